@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json;
 using Microsoft.AspNetCore.Components;
 using Microsoft.AspNetCore.Components.Rendering;
+using Microsoft.Extensions.Time.Testing;
 using NannyOrleans.Api.Dashboard.Calls;
 using NannyOrleans.Api.Dashboard.Pages.Clusters;
 using NannyOrleans.Api.Dashboard.Shell;
@@ -40,15 +41,15 @@ public sealed class LivePageTests
     [Fact]
     public async Task News_after_quiet_is_read_at_once_and_a_flood_of_it_once_more_after_a_rest()
     {
-        var clock = new StandingClock();
+        var clock = new FakeTimeProvider();
         var client = new SaidClient(_ =>
         {
-            clock.MoveOn(TimeSpan.FromMilliseconds(60));
+            clock.Advance(TimeSpan.FromMilliseconds(60));
             return new(200, Encoding.UTF8.GetBytes("[]"));
         });
         await using var pages = DrawnPages.With(client, clock);
         await pages.Draw<List>();
-        await pages.Dispatcher.InvokeAsync(() => clock.MoveOn(TimeSpan.FromSeconds(1)));
+        await pages.Dispatcher.InvokeAsync(() => clock.Advance(TimeSpan.FromSeconds(1)));
         await pages.Dispatcher.InvokeAsync(() =>
         {
             for (var news = 0; news < 50; news++)
@@ -57,11 +58,11 @@ public sealed class LivePageTests
             }
         });
         Assert.Equal(2, client.Asked.Count);
-        await pages.Dispatcher.InvokeAsync(() => clock.MoveOn(TimeSpan.FromMilliseconds(24)));
+        await pages.Dispatcher.InvokeAsync(() => clock.Advance(TimeSpan.FromMilliseconds(24)));
         Assert.Equal(2, client.Asked.Count);
-        await pages.Dispatcher.InvokeAsync(() => clock.MoveOn(TimeSpan.FromMilliseconds(1)));
+        await pages.Dispatcher.InvokeAsync(() => clock.Advance(TimeSpan.FromMilliseconds(1)));
         await Waiting.Until(() => Task.FromResult(client.Asked.Count), asked => asked > 2, "the page to read it");
-        await pages.Dispatcher.InvokeAsync(() => clock.MoveOn(TimeSpan.FromSeconds(1)));
+        await pages.Dispatcher.InvokeAsync(() => clock.Advance(TimeSpan.FromSeconds(1)));
         Assert.Equal(3, client.Asked.Count);
         await pages.Dispatcher.InvokeAsync(client.TellNews);
         Assert.Equal(4, client.Asked.Count);
@@ -70,11 +71,11 @@ public sealed class LivePageTests
     [Fact]
     public async Task News_that_comes_while_a_page_is_read_is_read_after_a_breath()
     {
-        var clock = new StandingClock();
+        var clock = new FakeTimeProvider();
         SaidClient? client = null;
         client = new(_ =>
         {
-            clock.MoveOn(TimeSpan.FromMilliseconds(300));
+            clock.Advance(TimeSpan.FromMilliseconds(300));
             if (client!.Asked.Count is 1)
             {
                 client.TellNews();
@@ -84,9 +85,9 @@ public sealed class LivePageTests
         });
         await using var pages = DrawnPages.With(client, clock);
         await pages.Draw<List>();
-        await pages.Dispatcher.InvokeAsync(() => clock.MoveOn(TimeSpan.FromMilliseconds(99)));
+        await pages.Dispatcher.InvokeAsync(() => clock.Advance(TimeSpan.FromMilliseconds(99)));
         Assert.Single(client.Asked);
-        await pages.Dispatcher.InvokeAsync(() => clock.MoveOn(TimeSpan.FromMilliseconds(1)));
+        await pages.Dispatcher.InvokeAsync(() => clock.Advance(TimeSpan.FromMilliseconds(1)));
         await Waiting.Until(() => Task.FromResult(client.Asked.Count), asked => asked > 1, "the page to read it");
         Assert.Equal(2, client.Asked.Count);
     }
@@ -94,10 +95,10 @@ public sealed class LivePageTests
     [Fact]
     public async Task What_a_person_does_is_shown_at_once_however_much_news_there_is()
     {
-        var clock = new StandingClock();
+        var clock = new FakeTimeProvider();
         var client = new SaidClient(path =>
         {
-            clock.MoveOn(TimeSpan.FromMilliseconds(path is "/api/things" ? 60 : 10));
+            clock.Advance(TimeSpan.FromMilliseconds(path is "/api/things" ? 60 : 10));
             return new(200, Encoding.UTF8.GetBytes("[]"));
         });
         await using var pages = DrawnPages.With(client, clock);
@@ -109,7 +110,7 @@ public sealed class LivePageTests
             return shown[0].Act();
         });
         Assert.Equal(["/api/things", "/api/act", "/api/things"], client.Asked);
-        await pages.Dispatcher.InvokeAsync(() => clock.MoveOn(TimeSpan.FromSeconds(1))); // and the news is in it
+        await pages.Dispatcher.InvokeAsync(() => clock.Advance(TimeSpan.FromSeconds(1))); // and the news is in it
         Assert.Equal(3, client.Asked.Count);
     }
 

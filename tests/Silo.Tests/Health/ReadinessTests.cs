@@ -2,6 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting.Internal;
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
 using NannyOrleans.Silo.Health;
 
 namespace NannyOrleans.Silo.Tests.Health;
@@ -34,7 +35,7 @@ public sealed class ReadinessTests
     [Fact]
     public async Task Many_who_ask_at_once_are_answered_by_one_look()
     {
-        var clock = new FrozenClock();
+        var clock = new FakeTimeProvider();
         var thing = new Thing(clock);
         await using var services = With(thing);
         var readiness = Of(services, clock);
@@ -101,14 +102,5 @@ public sealed class ReadinessTests
             Interlocked.Increment(ref asked);
             return Answer.Task;
         }
-    }
-
-    /// <summary>Nothing takes any time, and no limit is ever over.</summary>
-    private sealed class FrozenClock : TimeProvider
-    {
-        public override long GetTimestamp() => 0;
-
-        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
-            base.CreateTimer(callback, state, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 }

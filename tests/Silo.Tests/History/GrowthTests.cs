@@ -1,5 +1,6 @@
 using System.Globalization;
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
 using NannyOrleans.Silo.History;
 using NannyOrleans.Tests.Postgres;
 
@@ -23,13 +24,13 @@ public sealed class GrowthTests(SharedPostgres postgres, ITestOutputHelper outpu
     public async Task What_is_kept_for_a_time_comes_to_its_ceiling(bool onPostgres)
     {
         await using HistoryTables tables = onPostgres ? await new HistoryOnPostgres(postgres).Made() : await new HistoryFile().Made();
-        var (clock, before) = (new SetClock(), "");
+        var (clock, before) = (new FakeTimeProvider(), "");
         using var writes = tables.Writes();
         var pruning = new OperationPruning(new(tables, writes, clock), new(tables, writes), new(tables), null!, new(), clock, NullLogger<OperationPruning>.Instance);
         var metrics = new MetricsHistory(tables, clock, NullLogger<MetricsHistory>.Instance);
         for (var day = 0; day < Days; day++)
         {
-            clock.Now = Begin.AddDays(day + 1);
+            clock.SetUtcNow(Begin.AddDays(day + 1));
             await Pass(tables, day);
             if (day % 10 is 9)
             {
@@ -93,12 +94,5 @@ public sealed class GrowthTests(SharedPostgres postgres, ITestOutputHelper outpu
         }
 
         return string.Join(", ", counts);
-    }
-
-    private sealed class SetClock : TimeProvider
-    {
-        public DateTimeOffset Now { get; set; }
-
-        public override DateTimeOffset GetUtcNow() => Now;
     }
 }

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
 using NannyOrleans.Domain.Metrics;
 using NannyOrleans.Grains.Nodes;
 using NannyOrleans.Protocol.Ids;
@@ -193,7 +194,7 @@ public abstract class MetricsHistoryTests(TestSilo silo) : IAsyncLifetime
 
     private static DateTimeOffset Time(int step) => Noon + (step * MetricsRollup.Step);
 
-    private MetricsHistory History() => new(Tables, new AtNoon(), NullLogger<MetricsHistory>.Instance);
+    private MetricsHistory History() => new(Tables, new FakeTimeProvider(Noon), NullLogger<MetricsHistory>.Instance);
 
     private static async Task Write(MetricsHistory history, params MetricsRollup[] rollups)
     {
@@ -203,11 +204,6 @@ public abstract class MetricsHistoryTests(TestSilo silo) : IAsyncLifetime
         }
 
         await history.WriteAll(CancellationToken.None);
-    }
-
-    private sealed class AtNoon : TimeProvider
-    {
-        public override DateTimeOffset GetUtcNow() => Noon;
     }
 }
 

@@ -1,5 +1,6 @@
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Time.Testing;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Grains.Operations;
 using NannyOrleans.Protocol.Ids;
@@ -241,7 +242,7 @@ public abstract class OperationHistoryTests(TestSilo shared)
         Assert.Equal(2, await updates.Prune(now.AddDays(9), CancellationToken.None));
 
         async Task<IEnumerable<string>> Listed() => (await updates.List(new(0, 10))).Items.Select(one => $"{one.Package} {one.Available} {one.Held}");
-        Task Add(OperationRecord operation, DateTimeOffset at) => new OperationHistory(tables, tables.Writes(), new FixedClock(at)).Add(operation, new("out", "err"), Reporter);
+        Task Add(OperationRecord operation, DateTimeOffset at) => new OperationHistory(tables, tables.Writes(), new FakeTimeProvider(at)).Add(operation, new("out", "err"), Reporter);
         static PackageChange Change(string name, string to, bool security = false) => new(name, "0.9", to, security, null);
         OperationRecord Look(int number, DateTimeOffset at, IReadOnlyList<PackageChange> packages, params string[] held) => ended with
         {
@@ -269,15 +270,10 @@ public abstract class OperationHistoryTests(TestSilo shared)
 
         await history.Keep(ended with { Id = JobId.Parse("01M83HW1FS84TK000000000001"), Status = OperationStatus.Running, CompletedAt = null });
         await history.Add(ended with { Id = JobId.Parse("01M83HW1FS84TK000000000002"), CreatedAt = now, CompletedAt = DateTimeOffset.UnixEpoch }, new("out", "err"), Reporter); // a host without a clock
-        var pruning = new OperationPruning(history, new(tables, tables.Writes()), new(tables), shared.Silo.Grains, new() { OperationDays = 9 }, new FixedClock(now), Microsoft.Extensions.Logging.Abstractions.NullLogger<OperationPruning>.Instance);
+        var pruning = new OperationPruning(history, new(tables, tables.Writes()), new(tables), shared.Silo.Grains, new() { OperationDays = 9 }, new FakeTimeProvider(now), Microsoft.Extensions.Logging.Abstractions.NullLogger<OperationPruning>.Instance);
         Assert.Equal(OperationPruning.AtOnce + 50, await pruning.Prune(CancellationToken.None));
         Assert.Equal((2L, 1L), (await tables.Count("operations"), await tables.Count("operation_outputs")));
         Assert.Equal(0, await pruning.Prune(CancellationToken.None));
-    }
-
-    private sealed class FixedClock(DateTimeOffset now) : TimeProvider
-    {
-        public override DateTimeOffset GetUtcNow() => now;
     }
 }
 
