@@ -44,7 +44,7 @@ internal sealed class ProjectFile
             : [];
     }
 
-    private static string Repository()
+    public static string Repository()
     {
         var directory = new DirectoryInfo(AppContext.BaseDirectory);
         while (!File.Exists(System.IO.Path.Combine(directory.FullName, "NannyOrleans.sln")))

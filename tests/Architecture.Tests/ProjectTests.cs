@@ -16,6 +16,22 @@ public sealed class ProjectTests
         ["Lab"] = [],
     };
 
+    [Fact]
+    public void An_option_of_a_patch_is_in_five_files_beside_the_scripts()
+    {
+        var sources = Path.Combine(ProjectFile.Repository(), "src");
+        var naming = Directory.EnumerateFiles(sources, "*", SearchOption.AllDirectories)
+            .Where(file => Path.GetExtension(file) is ".cs" or ".razor" && !file.Contains("/obj/", StringComparison.Ordinal))
+            .Where(file => File.ReadAllText(file) is var text && (text.Contains("Autoremove") || text.Contains("\"autoremove\"")))
+            .Select(file => Path.GetRelativePath(sources, file));
+        string[] five =
+        [
+            "Agent/Jobs/PatchChecks.cs", "Api/Patches/PatchRequest.cs", "Ctl/Tasks/PatchOptions.cs", "Domain/Operations/PatchOptions.cs",
+            "Protocol/Jobs/Job.cs",
+        ];
+        Assert.Equal(five, naming.Order(StringComparer.Ordinal));
+    }
+
     [Fact] // Or all the rules below would hold of nothing.
     public void Finds_the_projects() => Assert.Contains("Protocol", ProjectFile.In("src").Select(p => p.Name));
 

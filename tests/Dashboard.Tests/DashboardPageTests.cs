@@ -6,7 +6,7 @@ namespace NannyOrleans.Dashboard.Tests;
 public sealed class DashboardPageTests(Installation installation)
 {
     /// <summary>Where <c>./nanny screenshots</c> wants the pictures; null: nobody does.</summary>
-    private static readonly string? Pictures = Environment.GetEnvironmentVariable("NANNY_SCREENSHOTS");
+    internal static readonly string? Pictures = Environment.GetEnvironmentVariable("NANNY_SCREENSHOTS");
 
     public static TheoryData<string> Pages => [.. DashboardPages.All.Select(page => page.Name)];
 
@@ -23,10 +23,16 @@ public sealed class DashboardPageTests(Installation installation)
 
         var path = await page.Path(installation);
         await (page.IsLive ? tab.Visit(path) : tab.VisitStill(path));
-        foreach (var look in LooksOf(page))
+        await Inspect(tab, name, LooksOf(page));
+    });
+
+    /// <summary>Checks the page that is open, and takes its pictures where they are wanted.</summary>
+    internal static async Task Inspect(Tab tab, string name, params Look[] looks)
+    {
+        foreach (var look in looks)
         {
             await tab.Become(look);
-            await tab.Page.HasNoSeriousViolation();
+            await tab.Page.HasNoViolation();
             Assert.False(await tab.IsTooWide(), $"It is wider than the window ({look.Name}).");
             if (Pictures is not null)
             {
@@ -38,8 +44,9 @@ public sealed class DashboardPageTests(Installation installation)
         {
             await tab.Become(size);
             Assert.False(await tab.IsTooWide(), $"It is wider than the window ({size.Name}).");
+            await (Pictures is null ? Task.CompletedTask : tab.Page.HasNoViolation()); // as long again as all the rest
         }
-    });
+    }
 
     // What axe finds is in the colours or in the width: one is looked at with the other. Pictures are of both.
     private static Look[] LooksOf(DashboardPage page) => page.IsForPhones

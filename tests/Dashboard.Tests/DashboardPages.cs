@@ -23,9 +23,9 @@ internal static class DashboardPages
         new("device", async place => $"/device?user_code={await place.AskForCode("pve9.attic.lan")}") { Who = null, IsLive = false, IsForPhones = true },
         new("device-done", _ => Task.FromResult("/device/done")) { Who = null, IsLive = false },
         new("signin", _ => Task.FromResult("/signin")) { Who = null, IsLive = false, IsForPhones = true },
-        new("fleet", _ => Task.FromResult("/")) { IsForPhones = true },
-        new("updates", _ => Task.FromResult("/updates")) { IsForPhones = true },
-        new("updates-packages", _ => Task.FromResult("/updates?by=package")) { IsForPhones = true },
+        new("fleet", place => Checked(place, "/")) { IsForPhones = true },
+        new("updates", place => Checked(place, "/updates")) { IsForPhones = true },
+        new("updates-packages", place => Checked(place, "/updates?by=package")) { IsForPhones = true },
         new("topology", _ => Task.FromResult("/topology")) { IsForPhones = true },
         new("graph", _ => Task.FromResult("/topology?view=graph")),
         new("cluster", place => Task.FromResult($"/clusters/{place.ClusterId}")) { IsForPhones = true },
@@ -40,7 +40,7 @@ internal static class DashboardPages
         new("operations", _ => Task.FromResult("/operations")) { IsForPhones = true },
         new("operation", async place => $"/operations/{(string)(await place.Server.PatchToEnd("lxc-101", "dry-run"))["operation_id"]!}") { IsForPhones = true },
         new("campaigns", _ => Task.FromResult("/campaigns")) { IsForPhones = true },
-        new("campaign-new", place => Task.FromResult($"/campaigns/new?cluster={place.ClusterId}")) { IsForPhones = true },
+        new("campaign-new", place => Checked(place, $"/campaigns/new?cluster={place.ClusterId}")) { IsForPhones = true },
         new("agents", _ => Task.FromResult("/agents")) { IsForPhones = true },
         new("exceptions", _ => Task.FromResult("/exceptions")) { IsForPhones = true },
         new("scripts", _ => Task.FromResult("/scripts")) { IsForPhones = true },
@@ -52,4 +52,16 @@ internal static class DashboardPages
         new("audit", _ => Task.FromResult("/audit")) { IsForPhones = true },
         new("settings", _ => Task.FromResult("/settings")) { IsForPhones = true },
     ];
+
+    private static Task? checks;
+
+    // As the daily checks leave it, for pictures. Among the other tests some of these machines are somebody else's.
+    private static async Task<string> Checked(Installation place, string path)
+    {
+        string[] machines = DashboardPageTests.Pictures is null
+            ? ["lxc-100"]
+            : ["pve1", "pve2", "pve3", .. Enumerable.Range(100, 6).Select(vmid => $"lxc-{vmid}")];
+        await (checks ??= Task.WhenAll(machines.Select(machine => place.Server.PatchToEnd(machine, "dry-run"))));
+        return path;
+    }
 }

@@ -17,12 +17,12 @@ public sealed class DeviceTests(Installation installation)
         await tab.VisitStill($"/device?user_code={code}");
         await Assertions.Expect(tab.Page.GetByRole(AriaRole.Definition).First).ToHaveTextAsync("phone-01");
         await Assertions.Expect(tab.Page.Locator("p.code")).ToHaveTextAsync(code); // to be compared with the machine's
-        await tab.Page.HasNoSeriousViolation();
+        await tab.Page.HasNoViolation();
         Assert.False(await tab.IsTooWide(), "It is wider than the phone.");
 
         await Answer(tab.Page, Person.Administrator.Name, Person.Password, "Approve");
         await Assertions.Expect(tab.Page.GetByText("Done.")).ToBeVisibleAsync();
-        await tab.Page.HasNoSeriousViolation();
+        await tab.Page.HasNoViolation();
         Assert.True(await register.Exit() is 0, register.Log);
         Assert.Contains((await installation.Server.Get("/api/agents")).AsArray(), row => (string?)row!["hostname"] is "phone-01");
     });
@@ -46,7 +46,7 @@ public sealed class DeviceTests(Installation installation)
         await Answer(tab.Page, Person.Administrator.Name, "not the password", "Approve");
         await Assertions.Expect(tab.Page.GetByRole(AriaRole.Alert)).ToBeVisibleAsync();
         await Assertions.Expect(tab.Page.GetByRole(AriaRole.Definition).First).ToHaveTextAsync("wrong.lan"); // and one can try again
-        await tab.Page.HasNoSeriousViolation();
+        await tab.Page.HasNoViolation();
     });
 
     [Fact]
@@ -64,7 +64,7 @@ public sealed class DeviceTests(Installation installation)
         tab.Expects("400: GET");
         await tab.VisitStill("/device?user_code=AAAA-AAAA");
         await Assertions.Expect(tab.Page.GetByRole(AriaRole.Alert)).ToContainTextAsync("not known");
-        await tab.Page.HasNoSeriousViolation();
+        await tab.Page.HasNoViolation();
     });
 
     [Theory]

@@ -56,7 +56,7 @@ public sealed class HostileTests(Installation installation)
             await Expect(log).ToContainTextAsync(Script);
             Assert.NotEqual("mine", await tab.Page.TitleAsync());
             Assert.False(await tab.IsTooWide(), "It is wider than the phone.");
-            await tab.Page.HasNoSeriousViolation();
+            await tab.Page.HasNoViolation();
         }
         finally
         {

@@ -74,6 +74,18 @@ public sealed class JourneyTests(Installation installation)
         var updates = tab.Page.GetByRole(AriaRole.Table, new() { Name = "Pending updates" });
         await Expect(updates).ToContainTextAsync("lab-web");
         Assert.Equal(LabCluster.Old, await installation.Lab.Versions(vmid)); // looking changes nothing
+        await Expect(tab.Page.GetByRole(AriaRole.Link, new() { Name = "Open in Proxmox" }))
+            .ToHaveAttributeAsync("href", new Regex($":8006/.*{vmid}"));
+
+        var changelog = tab.Page.GetByRole(AriaRole.Region, new() { Name = "Changelog" });
+        await updates.GetByRole(AriaRole.Button, new() { Name = "Changelog of lab-web" }).ClickAsync();
+        await Expect(changelog).ToContainTextAsync("No changelog of lab-web could be read");
+        await installation.Lab.Inside(vmid, "sh", "-c", """
+            mkdir -p /srv/changes/l/lab-tls && echo 'Closes <b>a hole</b>' >/srv/changes/l/lab-tls/lab-tls_3.0.13
+            echo 'Acquire::Changelogs::URI::Origin::Lab "copy:/srv/changes/@CHANGEPATH@";' >/etc/apt/apt.conf.d/changes
+            """);
+        await updates.GetByRole(AriaRole.Button, new() { Name = "Changelog of lab-tls" }).ClickAsync();
+        await Expect(changelog).ToContainTextAsync("Closes <b>a hole</b>");
 
         await tab.Visit("/");
         await tab.Page.GetByRole(AriaRole.Link, new() { Name = "cache-server" }).First.ClickAsync();
@@ -93,6 +105,7 @@ public sealed class JourneyTests(Installation installation)
 
         await updates.GetByRole(AriaRole.Button, new() { Name = "Hold lab-db" }).ClickAsync();
         await Expect(updates).ToContainTextAsync("held");
+        await Server.PatchToEnd($"lxc-{vmid}", "dry-run"); // which lists the package as left out
         await updates.GetByRole(AriaRole.Button, new() { Name = "Release lab-db" }).ClickAsync();
         await Expect(updates.GetByLabel("Install lab-db")).ToBeEnabledAsync();
     });
@@ -106,6 +119,12 @@ public sealed class JourneyTests(Installation installation)
         await tab.Visit("/");
         await tab.Page.GetByRole(AriaRole.Link, new() { Name = "Missing packages" }).ClickAsync();
         await Expect(tab.Page.GetByRole(AriaRole.Table)).ToContainTextAsync("lab-tls");
+        await tab.Visit("/updates?by=package&tag=four-clicks");
+        await tab.Page.GetByLabel("Choose lab-tls").CheckAsync();
+        await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Install 1 package…" }).ClickAsync();
+        await tab.Page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = "Install" }).ClickAsync();
+        await Expect(tab.Page.Locator(".card .chip").First).ToContainTextAsync("done");
+        Assert.Equal(new Dictionary<string, string>(LabCluster.Old) { ["lab-tls"] = "3.0.13" }, await installation.Lab.Versions(vmid));
 
         await tab.Visit("/");
         await tab.Page.GetByRole(AriaRole.Link, new() { Name = "Updates", Exact = true }).ClickAsync();
@@ -139,7 +158,7 @@ public sealed class JourneyTests(Installation installation)
         await Expect(tab.Page).ToHaveURLAsync(new Regex($"/campaigns/{installation.ClusterId}/[^/]+$"));
         await Expect(tab.Page.GetByRole(AriaRole.Heading, new() { Name = "awaits approval" })).ToBeVisibleAsync();
         await Expect(tab.Page.GetByRole(AriaRole.Button, new() { Name = "Approve…" })).ToBeVisibleAsync();
-        await tab.Page.HasNoSeriousViolation(); // votes over time, waiting conditions
+        await tab.Page.HasNoViolation(); // votes over time, waiting conditions
         await Say("Pause…", "Pause", "paused");
         await Say("Resume…", "Resume", "running");
         await Say("End…", "End", "aborted");
@@ -276,7 +295,7 @@ public sealed class JourneyTests(Installation installation)
         await tab.Visit("/");
         await Expect(tab.Page.GetByRole(AriaRole.Heading, new() { Name = "Connect the first host" })).ToBeVisibleAsync();
         await Expect(tab.Page.GetByRole(AriaRole.Main)).ToContainTextAsync($"nannyagent register --api-url {empty.Url.ToString().TrimEnd('/')}");
-        await tab.Page.HasNoSeriousViolation();
+        await tab.Page.HasNoViolation();
         Assert.False(await tab.IsTooWide(), "It is wider than the phone.");
         Assert.Empty(tab.Complaints);
     }

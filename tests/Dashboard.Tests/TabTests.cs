@@ -36,7 +36,7 @@ public sealed class TabTests(Installation installation)
     public async Task A_field_without_a_label_is_a_serious_violation()
     {
         await using var tab = await Show("<main><h1>Form</h1><input id='nameless'></main>", Strict);
-        var failure = await Assert.ThrowsAnyAsync<Exception>(tab.Page.HasNoSeriousViolation);
+        var failure = await Assert.ThrowsAnyAsync<Exception>(tab.Page.HasNoViolation);
         Assert.Contains("critical label", failure.Message, StringComparison.Ordinal);
         Assert.Contains("nameless", failure.Message, StringComparison.Ordinal);
     }

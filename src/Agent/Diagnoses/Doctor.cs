@@ -35,6 +35,10 @@ internal sealed class Doctor(Host host, NodeName? node, BoundedReads reads, Time
         return new(repository is null ? checks : [await Inside(vmid).Repository(repository, cancellationToken), .. checks]);
     }
 
+    /// <summary>Reads a package's changelog in a container, or without a <paramref name="vmid"/> on the machine.</summary>
+    public async Task<Diagnosis> Changelog(Vmid? vmid, string package, CancellationToken cancellationToken) =>
+        new([await Inside(vmid).Changelog(package, cancellationToken)]);
+
     // By pct exec, as jobs are: what is in its way is in theirs.
     private SystemLook Inside(Vmid? vmid) => vmid is { } guest
         ? new(programs, ["pct", "exec", guest.ToString(), "--"], string.Empty)

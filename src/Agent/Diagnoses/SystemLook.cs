@@ -61,6 +61,22 @@ internal sealed class SystemLook(Programs programs, IReadOnlyList<string> entry,
         };
     }
 
+    /// <summary>Reads the newest entries of the changelog of a package's pending version.</summary>
+    public async Task<Check> Changelog(string package, CancellationToken cancellationToken)
+    {
+        const string Script = """
+            if command -v apt-get >/dev/null; then apt-get -qq changelog "$1"
+            elif command -v dnf >/dev/null; then dnf -q repoquery --upgrades --latest-limit 1 --changelogs "$1"
+            else echo 'this package manager has changelogs of installed versions only' >&2
+            fi | head -n 60 | head -c 3500
+            """;
+        var end = await Run(["timeout", "-k", "5", "50", "sh", "-c", Script, "sh", package], LookLimit, cancellationToken);
+        var text = end.Output.Trim();
+        return end.ExitCode is 0 && text.Length > 0
+            ? new("changelog", CheckResult.Ok, PlainText.Lines(text), null)
+            : Verdicts.Unknown("changelog", $"No changelog of {package} could be read. {PlainText.Of(end.Error.Trim(), 300)}");
+    }
+
     // Without the command, of which the script would be a part.
     private static string Unrun(ProgramEnd end) =>
         string.Create(CultureInfo.InvariantCulture, $"the script printed nothing and ended with code {end.ExitCode}: {PlainText.Of(end.Error.Trim(), 200)}");

@@ -56,7 +56,9 @@ internal sealed class DiagnoseHandler(Host host, Doctor doctor, TimeProvider clo
     {
         try
         {
-            return (await doctor.Examine(job.Vmid, job.ExpectedFamily, cancellationToken, job.Repository), null);
+            return job.Changelog is { } package
+                ? (await doctor.Changelog(job.Vmid, package, cancellationToken), null)
+                : (await doctor.Examine(job.Vmid, job.ExpectedFamily, cancellationToken, job.Repository), null);
         }
         catch (Exception e) when (e is not OperationCanceledException)
         {
@@ -69,6 +71,7 @@ internal sealed class DiagnoseHandler(Host host, Doctor doctor, TimeProvider clo
     {
         { Vmid.Value: < Vmid.Smallest or > Vmid.Largest } => Cause.Invalid($"{job.Vmid} is not a vmid"),
         { TimeoutSeconds: < 1 or > 86400 } => Cause.Invalid($"a timeout of {job.TimeoutSeconds.ToString(CultureInfo.InvariantCulture)} s is not from 1 to 86400"),
+        { Changelog: { } package } when !PackagePattern.IsName(package) => Cause.Invalid("the changelog's package is not a package name"),
         _ => null,
     };
 }

@@ -65,7 +65,9 @@ internal static class PatchChecks
     /// <param name="isHost">Whether this machine is a Proxmox VE host.</param>
     public static IReadOnlyList<string> Command(PatchJob job, bool isHost)
     {
-        List<string> command = job.Gentle && isHost && job is not PatchVm ? ["nice", "-n", "19", "ionice", "-c", "3"] : [];
+        // Not every Linux has ionice; there the I/O priority follows from the niceness.
+        List<string> command = job.Gentle ? ["nice", "-n", "19"] : [];
+        command.AddRange(job.Gentle && isHost && job is not PatchVm ? ["ionice", "-c", "3"] : []);
         command.AddRange(job is PatchGuest { Vmid: var vmid } ? ["pct", "exec", vmid.ToString(), "--"] : []);
         command.AddRange(
         [

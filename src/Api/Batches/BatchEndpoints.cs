@@ -20,10 +20,20 @@ internal static class BatchEndpoints
     public static void MapBatches(this IEndpointRouteBuilder routes)
     {
         var batches = routes.MapGroup(Path).WithTags("Patches");
+        batches.MapGet("/planned", Planned).Needs(Powers.View).WithName("ListPlannedBatches")
+            .WithSummary("List batches that wait for their start_at, the next one first.");
         batches.MapGet("/{id}", Get).Needs(Powers.View).WithName("GetBatch")
             .WithSummary("Get a batch: how many targets have each status, and each target with its operation or the reason why there is none.");
         batches.MapPost("/{id}/cancel", Cancel).Needs(Powers.Operate).WithName("CancelBatch")
             .WithSummary("Cancel a batch: what has not started never does.");
+    }
+
+    internal static async Task<Ok<IEnumerable<PlannedBatch>>> Planned(Requester who, IGrainFactory grains)
+    {
+        var unfinished = await grains.GetGrain<IUnfinishedBatchesGrain>(0).All();
+        var planned = await Task.WhenAll(unfinished.Select(id => grains.GetGrain<IBatchGrain>(id.Value).Planned()));
+        var seen = planned.OfType<PlannedBatch>().Where(one => one.Clusters.All(who.Sight.Sees));
+        return TypedResults.Ok<IEnumerable<PlannedBatch>>(seen.OrderBy(one => one.StartAt));
     }
 
     /// <param name="id">The batch's id, as the request for it was answered with.</param>
@@ -82,6 +92,9 @@ internal sealed record BatchView(
     IReadOnlyDictionary<string, int> Counts,
     IReadOnlyList<BatchTargetView> Targets)
 {
+    /// <summary>When the batch starts; null for at once.</summary>
+    public DateTimeOffset? StartAt { get; init; }
+
     /// <summary>The view of a batch and its operations.</summary>
     public static BatchView Of(BatchProgress progress)
     {
@@ -89,7 +102,10 @@ internal sealed record BatchView(
         BatchTargetView[] targets = [.. batch.Targets.Zip(progress.Statuses, BatchTargetView.Of)];
         return new(
             batch.Id!.Value.Value, batch.Order!.Mode, batch.Order.Exclusions, batch.Order.RequestedBy, batch.CreatedAt, progress.IsDone, batch.Cancelled, targets.Length,
-            targets.CountBy(target => target.Status).OrderBy(count => count.Key, StringComparer.Ordinal).ToDictionary(), targets);
+            targets.CountBy(target => target.Status).OrderBy(count => count.Key, StringComparer.Ordinal).ToDictionary(), targets)
+        {
+            StartAt = batch.Order.StartAt,
+        };
     }
 }
 

@@ -24,12 +24,19 @@ internal static class DiagnosisEndpoints
     }
 
     /// <param name="id">Its id, or any short form that means one thing alone.</param>
+    /// <param name="changelog">A package: instead of the usual checks, one named changelog with the newest entries of its update.</param>
     /// <param name="who">Who asks.</param>
     /// <param name="grains">The control plane.</param>
     /// <param name="log">Queues it.</param>
     /// <param name="clock">The server's clock.</param>
-    internal static async Task<Results<Accepted<DiagnosisView>, ProblemHttpResult>> Start(string id, Requester who, IGrainFactory grains, OperationLog log, TimeProvider clock)
+    internal static async Task<Results<Accepted<DiagnosisView>, ValidationProblem, ProblemHttpResult>> Start(
+        string id, string? changelog, Requester who, IGrainFactory grains, OperationLog log, TimeProvider clock)
     {
+        if (changelog is not null && !PackagePattern.IsName(changelog))
+        {
+            return Problems.Invalid(new Dictionary<string, string[]> { ["changelog"] = ["It must be the name of one package."] });
+        }
+
         var (found, problem) = await grains.ResolveAgent(id, who);
         if (found is null)
         {
@@ -45,7 +52,8 @@ internal static class DiagnosisEndpoints
         }
 
         var now = clock.GetUtcNow();
-        var queued = await log.Queue(target.Value.Diagnose(PatchStart.NewId(now), who.Name, now));
+        var entry = target.Value.Diagnose(PatchStart.NewId(now), who.Name, now);
+        var queued = await log.Queue(entry with { Job = (Diagnose)entry.Job with { Changelog = changelog } });
         return queued.IsRefused
             ? TypedResults.Problem(queued.Refusal.ToProblem())
             : TypedResults.Accepted($"/api/diagnoses/{queued.Value.Id}", DiagnosisView.Of(queued.Value));

@@ -34,7 +34,7 @@ internal static class PatchEndpoints
     internal static async Task<Results<Accepted<PatchView>, Accepted<BatchView>, ValidationProblem, ProblemHttpResult>> Start(
         JsonBody<PatchRequest> body, Requester who, IGrainFactory grains, ScriptKeys keys, OperationLog log, TimeProvider clock)
     {
-        var errors = body.Value.Errors();
+        var errors = body.Value.Errors(clock.GetUtcNow());
         if (errors.Count > 0)
         {
             return Problems.Invalid(errors);

@@ -1,5 +1,6 @@
 using System.ComponentModel.DataAnnotations;
 using NannyOrleans.Api.Audit;
+using NannyOrleans.Domain;
 using NannyOrleans.Domain.Agents;
 using NannyOrleans.Domain.Batches;
 using NannyOrleans.Domain.Operations;
@@ -46,6 +47,14 @@ internal sealed record PatchRequest(string? AgentId = null, [property: Required]
         }
     } = [];
 
+    /// <summary>Only these packages, by name: all other updates of the target's last check are excluded. Absent: all.</summary>
+    public IReadOnlyList<string?>? Packages { get; init; }
+
+    /// <summary>When a batch starts, within 30 days. A target that can't begin within four hours after that is left alone.</summary>
+    public string? StartAt { get; init; }
+
+    private DateTimeOffset? Later => StartAt is null ? null : InstantText.Parse(StartAt);
+
     /// <summary>Only security updates. Absent: as the plan, or all.</summary>
     public bool? SecurityOnly { get; init; }
 
@@ -80,10 +89,13 @@ internal sealed record PatchRequest(string? AgentId = null, [property: Required]
             TimeoutSeconds = TimeoutSeconds ?? PatchOrder.UsualTimeoutSeconds,
             WaitSeconds = WaitSeconds ?? PatchOrder.UsualWaitSeconds,
             Plan = plan,
+            Packages = Packages?.OfType<string>().ToArray(),
+            StartAt = Later,
+            StartBy = Later?.AddHours(4), // an update for the night must not begin at noon, when the server or the host is back
         };
 
     /// <summary>What is wrong with each field; empty when nothing is.</summary>
-    internal Dictionary<string, string[]> Errors()
+    internal Dictionary<string, string[]> Errors(DateTimeOffset now)
     {
         var errors = new Dictionary<string, string[]>();
         if (IsBatch)
@@ -111,6 +123,20 @@ internal sealed record PatchRequest(string? AgentId = null, [property: Required]
         else if (Plan is not null && IsBatch)
         {
             errors["plan"] = ["A plan is one target's: name it with agent_id."];
+        }
+
+        if (StartAt is not null && !IsBatch)
+        {
+            errors["start_at"] = ["Only a batch starts later: name the target in agent_ids."];
+        }
+        else if (StartAt is not null && !(Later > now && Later <= now.AddDays(30)))
+        {
+            errors["start_at"] = [$"It must be a time within the next 30 days, written like {InstantText.Example}."];
+        }
+
+        if (Packages is { Count: 0 or > PackagePattern.MaxCount } || Packages?.All(PackagePattern.IsName) is false)
+        {
+            errors["packages"] = [$"It must be 1 to {PackagePattern.MaxCount} package names, without globs."];
         }
 
         CheckSeconds(errors, "timeout_seconds", TimeoutSeconds, 1);

@@ -5,7 +5,7 @@ using NannyOrleans.Protocol.Jobs;
 namespace NannyOrleans.Api.Patches;
 
 /// <summary>An operation as shown: the guide's fields, and the packages with their versions.</summary>
-internal sealed record PatchView : PatchOptions
+public sealed record PatchView : PatchOptions
 {
     /// <summary>One that a page has read.</summary>
     public PatchView()

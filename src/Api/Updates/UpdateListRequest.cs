@@ -89,11 +89,12 @@ internal sealed record UpdateListRequest
             cluster = named.Id.Value;
         }
 
+        var selected = new AgentQuery(filter, Sort: null, Take: 0, Deleted: false) { WithIds = true };
         return (
             new((page - 1) * perPage, perPage)
             {
                 AgentId = machine,
-                AgentIds = filter is null ? null : [.. (await grains.List(new(filter, Sort: null, Take: null, Deleted: false), who.Sight)).Rows.Select(row => row.Id)],
+                AgentIds = filter is null ? null : (await grains.List(selected, who.Sight)).Ids,
                 Package = NullIfEmpty(Package),
                 Security = Security is "true",
                 Cluster = cluster,

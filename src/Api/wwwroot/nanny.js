@@ -38,7 +38,7 @@ window.nanny = (() => {
     };
     const onConnectionDown = () => {
         if (since) { return; }
-        since = `${new Date().toISOString().slice(11, 16)} UTC`;
+        since = new Date().toTimeString().slice(0, 5);
         markLost();
         comeBack();
     };

@@ -7,16 +7,23 @@ namespace NannyOrleans.Domain.Agents;
 /// <param name="Deleted">Whether guests that were deleted lately are listed too.</param>
 public sealed record AgentQuery(string? Filter, string? Sort, int? Take, bool Deleted)
 {
+    /// <summary>Whether the ids of all matches are wanted, however few rows are taken.</summary>
+    public bool WithIds { get; init; }
+
     /// <summary>What of these rows is wanted.</summary>
     public AgentPage Of(IEnumerable<AgentRow> rows)
     {
         var test = Filter is null ? null : AgentFilter.Parse(Filter).Test ?? throw new FormatException("The filter was not checked.");
         AgentRow[] found = [.. rows.Where(row => (Deleted || row is not GuestRow { DeletedAt: not null }) && (test is null || test(row)))];
-        return new(found.Length, First(Order(found)));
+        return new(found.Length, First(Order(found))) { Ids = WithIds ? [.. found.Select(row => row.Id)] : [] };
     }
 
     /// <summary>Several answers to this query as one.</summary>
-    public AgentPage Merge(IReadOnlyList<AgentPage> pages) => new(pages.Sum(page => page.Total), First(Order([.. pages.SelectMany(page => page.Rows)])));
+    public AgentPage Merge(IReadOnlyList<AgentPage> pages) =>
+        new(pages.Sum(page => page.Total), First(Order([.. pages.SelectMany(page => page.Rows)])))
+        {
+            Ids = [.. pages.SelectMany(page => page.Ids)],
+        };
 
     private IEnumerable<AgentRow> Order(AgentRow[] rows)
     {
@@ -35,7 +42,11 @@ public sealed record AgentQuery(string? Filter, string? Sort, int? Take, bool De
 /// <summary>An answer to a query.</summary>
 /// <param name="Total">How many rows there are in all.</param>
 /// <param name="Rows">The first of them.</param>
-public sealed record AgentPage(int Total, IReadOnlyList<AgentRow> Rows);
+public sealed record AgentPage(int Total, IReadOnlyList<AgentRow> Rows)
+{
+    /// <summary>The ids of all matches, where the query asks for them.</summary>
+    public IReadOnlyList<string> Ids { get; init; } = [];
+}
 
 /// <summary>An order of rows: fields separated by commas, each the other way round with a minus before it.</summary>
 public static class AgentOrder

@@ -109,7 +109,7 @@ public abstract record AgentRow
     /// <summary>Why the last look or update failed; null when it did not.</summary>
     public Refusal? UpdateFailure { get; init; }
 
-    /// <summary>The operation that looked or updated last; null when there was none.</summary>
+    /// <summary>The operation of that failure, or else the one that looked or updated last; null when there was none.</summary>
     public string? UpdateOperation { get; init; }
 
     /// <summary>Whether a restart is needed; null when not known.</summary>
@@ -196,8 +196,8 @@ public abstract record AgentRow
             SecurityUpdates = UpdateStatuses.SecurityOn(node),
             UpdateStatus = Spell(node.UpdateStatus),
             UpdatesAt = host?.PackageListsAt ?? node.Patches?.At,
-            UpdateFailure = node.Patches?.Failure,
-            UpdateOperation = node.Patches?.Operation.Value,
+            UpdateFailure = node.Patches?.Trouble?.Failure,
+            UpdateOperation = (node.Patches?.Trouble?.Operation ?? node.Patches?.Operation)?.Value,
             RebootRequired = host?.RebootRequired,
             Tags = node.Tags,
             Notes = node.Notes,
@@ -398,8 +398,8 @@ public sealed record GuestRow : AgentRow
             UpdateStatus = Spell(guest.UpdateStatus),
             RebootRequired = guest.Patches?.RebootRequired,
             UpdatesAt = guest.Patches?.At,
-            UpdateFailure = guest.Patches?.Failure,
-            UpdateOperation = guest.Patches?.Operation.Value,
+            UpdateFailure = guest.Patches?.Trouble?.Failure,
+            UpdateOperation = (guest.Patches?.Trouble?.Operation ?? guest.Patches?.Operation)?.Value,
             SmbiosUuid = seen.SmbiosUuid,
             Lock = guest.Lock,
             Template = guest.Template,

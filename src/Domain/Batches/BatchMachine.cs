@@ -8,6 +8,9 @@ public static class BatchMachine
     /// <summary>Takes an order. The same again changes nothing, whatever has become of it since.</summary>
     public static BatchState Start(BatchState batch, BatchState asked) => batch.Id is null ? asked : batch;
 
+    /// <summary>Whether the batch waits for its time.</summary>
+    public static bool IsEarly(BatchState batch, DateTimeOffset now) => !batch.Cancelled && now < batch.Order?.StartAt;
+
     /// <summary>Whether targets are still to be started.</summary>
     public static bool HasWaiting(BatchState batch) => batch.Targets.Any(target => target.Step is BatchStep.Waiting);
 

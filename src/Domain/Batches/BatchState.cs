@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Domain.Batches;
 
@@ -24,6 +25,20 @@ public sealed record BatchState
 
     /// <summary>All targets, in the order they were asked for.</summary>
     public IReadOnlyList<BatchTarget> Targets { get; init; } = [];
+}
+
+/// <summary>A batch that waits for its time.</summary>
+/// <param name="Id">The batch.</param>
+/// <param name="Mode">List or install.</param>
+/// <param name="StartAt">When the batch starts.</param>
+/// <param name="Total">The number of its targets.</param>
+/// <param name="Clusters">Their clusters.</param>
+public sealed record PlannedBatch(JobId Id, PatchMode Mode, DateTimeOffset StartAt, int Total, IReadOnlyList<ClusterId> Clusters)
+{
+    /// <summary>Sums up a batch that has a start time.</summary>
+    public static PlannedBatch Of(BatchState batch) => new(
+        batch.Id!.Value, batch.Order!.Mode, batch.Order.StartAt!.Value, batch.Targets.Count,
+        [.. batch.Targets.Select(target => target.Cluster).OfType<ClusterId>().Distinct()]);
 }
 
 /// <summary>One target of a batch.</summary>

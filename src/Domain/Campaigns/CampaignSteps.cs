@@ -117,7 +117,7 @@ internal static partial class CampaignSteps
         {
             return now < node.Deadline
                 ? campaign
-                : Stop(campaign, node, $"{node.Step} was asked for at {node.Since:u}, and nobody knows how it ended.", now);
+                : Stop(campaign, node, $"{node.Step} was asked for at {node.Since:u}, and its outcome is unknown.", now);
         }
 
         return Undone(node) is not { } reason ? done()

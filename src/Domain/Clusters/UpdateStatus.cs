@@ -37,10 +37,13 @@ public static class UpdateStatuses
         : UpdateStatus.Pending;
 
     /// <summary>Whether a node itself is; null without an agent.</summary>
-    public static UpdateStatus? Of(NodeView node, DateTimeOffset now, TimeSpan standsFor) =>
-        node.Agent is null ? null
-        : node.Status is NodeStatus.Offline ? UpdateStatus.Unknown
-        : Of(PendingOn(node), node.Host?.PackageListsAt ?? node.Patches?.At, now, standsFor);
+    public static UpdateStatus? Of(NodeView node, DateTimeOffset now, TimeSpan standsFor) => node switch
+    {
+        { Agent: null } => null,
+        { Status: NodeStatus.Offline } => UpdateStatus.Unknown,
+        { Patches.Failure: not null } when PendingOn(node) is 0 => UpdateStatus.Unknown, // counted from lists that could not be renewed
+        _ => Of(PendingOn(node), node.Host?.PackageListsAt ?? node.Patches?.At, now, standsFor),
+    };
 
     /// <summary>Whether a guest is; null for one that can't be updated from here: a VM without an agent or with one of its own, a template, a deleted one.</summary>
     public static UpdateStatus? Of(GuestView guest, DateTimeOffset now, TimeSpan standsFor) =>

@@ -43,7 +43,7 @@ public static class GuestMachine
 
     /// <summary>Takes what a finished operation found. An operation older than the one known changes nothing.</summary>
     public static GuestState RecordPatch(GuestState guest, OperationRecord operation) =>
-        (Found(operation) ?? AfterRestart(guest.Patches, operation)) is { } patches && patches.IsNewerThan(guest.Patches) ? guest with { Patches = patches } : guest;
+        (Found(operation, guest.Patches) ?? AfterRestart(guest.Patches, operation)) is { } patches && patches.IsNewerThan(guest.Patches) ? guest with { Patches = patches } : guest;
 
     // That a restart was needed is old once there was one, or may have been one; that it is needed no more has nobody seen.
     private static PatchState? AfterRestart(PatchState? known, OperationRecord operation) =>
@@ -53,7 +53,7 @@ public static class GuestMachine
             : null;
 
     /// <summary>What a patch found of its guest's updates; null while it has not ended.</summary>
-    public static PatchState? Found(OperationRecord operation)
+    public static PatchState? Found(OperationRecord operation, PatchState? known = null)
     {
         // One that was cancelled before it started has looked at nothing, so what was known stands.
         // Nor has a look that nobody asked for, and that found its guest busy.
@@ -77,8 +77,10 @@ public static class GuestMachine
             (PatchMode.DryRun, _) => found.Packages.Count + found.Held.Count + found.KeptBack.Count,
             _ => found.Failed.Count + found.Held.Count + found.KeptBack.Count,
         };
+        var failedInstall = known is { Applied: true, Failure.Code: not "cancelled" } ? known.Trouble : known?.FailedInstall;
         return new(operation.Id, at, pending, found?.RebootRequired, operation.Failure)
         {
+            FailedInstall = operation.IsCheck && pending is not 0 ? failedInstall : null,
             Applied = operation is { Mode: PatchMode.Apply, StartedAt: not null },
             Security = pending is 0 ? 0 : operation.Mode is PatchMode.DryRun ? found?.Packages.Count(package => package.Security) : null,
         };

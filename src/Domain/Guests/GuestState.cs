@@ -30,6 +30,14 @@ public sealed record PatchState(JobId Operation, DateTimeOffset At, int? Pending
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public int? Security { get; init; }
 
+    /// <summary>An earlier install that failed: automatic checks keep it until nothing is pending. Null when there is none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public FailedPatch? FailedInstall { get; init; }
+
+    /// <summary>The failure that needs a person; null when there is none.</summary>
+    [JsonIgnore]
+    public FailedPatch? Trouble => Failure is null ? FailedInstall : new(Operation, Failure);
+
     /// <summary>Whether this is news beside what is known: operations' ids sort by time, and a late word of an old one is none.</summary>
     public bool IsNewerThan(PatchState? known) => known is null || string.CompareOrdinal(known.Operation.Value, Operation.Value) switch
     {
@@ -37,3 +45,8 @@ public sealed record PatchState(JobId Operation, DateTimeOffset At, int? Pending
         var order => order < 0,
     };
 }
+
+/// <summary>A check or install that failed.</summary>
+/// <param name="Operation">The operation.</param>
+/// <param name="Failure">Why.</param>
+public sealed record FailedPatch(JobId Operation, Refusal Failure);

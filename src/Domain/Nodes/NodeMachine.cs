@@ -272,7 +272,7 @@ public static class NodeMachine
     /// How an orphan ends: nobody can be asked any more what became of it. Even "accepted" was only the last word that arrived.
     /// </summary>
     public static JobReport EndOf(OutboxEntry orphan) =>
-        new(orphan.Job.Id, JobOutcome.Interrupted, "The node's agent was registered anew, or revoked, before the end of this was known.");
+        new(orphan.Job.Id, JobOutcome.Interrupted, "The node's agent was replaced or revoked before it reported this task's result.");
 
     private static bool IsOrphan(NodeState node, OutboxEntry entry) => entry is { Agent: { } agent, MovedTo: null } && agent != node.Agent;
 

@@ -22,13 +22,13 @@ public enum FailureHelp
 /// <param name="Help">The button for that.</param>
 public sealed record FailureAdvice(string Cause, string Cure, FailureHelp Help = FailureHelp.TryAgain)
 {
-    private static readonly FailureAdvice Other = new("could not do it", "Read what was printed. The checks may find the reason.", FailureHelp.RunChecks);
+    private static readonly FailureAdvice Other = new("ended the task with an error", "Read what was printed. The checks may find the reason.", FailureHelp.RunChecks);
 
     private static readonly FailureAdvice NoSpace = new("has no space left for it", "Make room: df -h and df -i say where.");
     private static readonly FailureAdvice NoMemory = new("ran out of memory", "Give it more memory, or stop something that runs there.");
     private static readonly FailureAdvice NoAgent = new("can't be reached: its host's agent is not connected", "Look on the host: systemctl status nannyagent.");
     private static readonly FailureAdvice NoInsideAgent = new("is a VM without an agent", "Install the agent inside it, or turn on its QEMU guest agent and allow updates through that.");
-    private static readonly FailureAdvice NotKnown = new("has an operating system that nobody recognised", "Choose what it is updated like: \"Edit\" on its page.");
+    private static readonly FailureAdvice NotKnown = new("has an operating system that nobody recognised", "Choose its OS family: \"Edit\" on its page.");
     private static readonly FailureAdvice Busy = new("is being worked on: a backup, snapshot or migration", "Wait until that has ended.");
     private static readonly FailureAdvice Cut = new("was interrupted", "Check it for updates. What was half installed is repaired by the next update.", FailureHelp.CheckAgain);
     private static readonly FailureAdvice NoScript = new("refused the update script", "After new signing keys the host has to be registered again. Otherwise see whether it reaches this server.", FailureHelp.RunChecks);
@@ -64,7 +64,7 @@ public sealed record FailureAdvice(string Cause, string Cure, FailureHelp Help =
         ["plan-changed"] = new("would have got something else than was listed", "Nothing was changed. Look at the new list.", FailureHelp.CheckAgain),
         ["no-advisories"] = new("has no repository that says which updates are for security", "Install all updates instead."),
         ["unsupported-option"] = new("has a package manager that can't do that", "Leave the option out."),
-        ["unsupported"] = new("has no package manager of the expected kind", "Choose what it is updated like: \"Edit\" on its page."),
+        ["unsupported"] = new("has no package manager of the expected kind", "Choose its OS family: \"Edit\" on its page."),
         ["image-based"] = new("is updated as a whole, not by packages", "Use its own updater."),
         ["unreadable-result"] = Unreadable,
         ["result-lost"] = Unreadable,

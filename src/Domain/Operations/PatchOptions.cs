@@ -8,6 +8,13 @@ namespace NannyOrleans.Domain.Operations;
 /// </summary>
 public record PatchOptions
 {
+    /// <summary>The options that are a check box each, with their fields in the API. Pages draw and send them from this list.</summary>
+    public static readonly IReadOnlyList<(string Field, string Label, Func<PatchOptions, bool> IsOn)> Switches =
+    [
+        ("autoremove", "Remove unused packages (autoremove)", options => options.Autoremove),
+        ("start_stopped", "Start stopped containers for the update", options => options.StartStopped),
+    ];
+
     /// <summary>Whether only security updates are installed.</summary>
     public bool SecurityOnly { get; init; }
 

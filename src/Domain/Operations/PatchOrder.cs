@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Updates;
@@ -36,6 +37,31 @@ public sealed record PatchOrder(PatchMode Mode, IReadOnlyList<string> Exclusions
 
     /// <summary>When it is too late to begin; null for never.</summary>
     public DateTimeOffset? StartBy { get; init; }
+
+    /// <summary>When a batch begins; null for at once.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DateTimeOffset? StartAt { get; init; }
+
+    /// <summary>The packages that are wanted; null for all. Agents know exclusions alone: see <see cref="Narrow"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? Packages { get; init; }
+
+    /// <summary>Excludes every update of the target's last check that is not among <see cref="Packages"/>.</summary>
+    public Outcome<PatchOrder> Narrow(string name, IReadOnlyList<PendingUpdate> pending)
+    {
+        var isWanted = pending.ToLookup(one => Packages!.Contains(one.Package));
+        if (!isWanted[true].Any())
+        {
+            return new Refusal("not-pending", $"The last check of {name} lists none of these packages. Check it for updates first.");
+        }
+
+        // A package that is not installed comes only with an update that needs it.
+        var others = isWanted[false].Where(one => one.Installed is not null || one.Held is not null).Select(one => one.Package);
+        string[] exclusions = [.. Exclusions.Union(others)];
+        return exclusions.Length > PackagePattern.MaxCount
+            ? new Refusal("too-many-exclusions", $"{name} lacks more than {PackagePattern.MaxCount} other updates. Install all of them.")
+            : this with { Exclusions = exclusions };
+    }
 
     /// <summary>The operation and its job, ready to be queued at the route's node.</summary>
     public OutboxEntry At(JobId id, ClusterId cluster, PatchRoute route, ScriptReference script, DateTimeOffset now)
@@ -92,7 +118,7 @@ public sealed record PinnedPlan(JobId Operation, string Fingerprint)
         { Kind: not OperationKind.Patch } or { Mode: not PatchMode.DryRun } => new Refusal("plan-not-a-dry-run", $"Operation {id} is no dry run, so it is no plan."),
         _ when run.Target != target => new Refusal("plan-of-another-target", $"Operation {id} is a dry run of {run.Target}, not of {target}."),
         _ when !run.Status.IsFinal() => new Refusal("plan-not-ended", $"Dry run {id} has not ended yet."),
-        { Status: not OperationStatus.Succeeded } or { Findings: null } => new Refusal("plan-failed", $"Dry run {id} did not succeed, so nobody knows what it would have listed."),
+        { Status: not OperationStatus.Succeeded } or { Findings: null } => new Refusal("plan-failed", $"Dry run {id} did not succeed, so it has no list of packages."),
         _ => new PinnedPlan(id, PlanFingerprint.Of(run.Findings.Packages.Select(package => (package.Name, package.To)), run.Findings.Removed)),
     };
 }

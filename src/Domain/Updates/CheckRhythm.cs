@@ -13,6 +13,7 @@ public sealed partial record CheckRhythm(TimeSpan Every, TimeOnly? From = null, 
     public const string Pattern = "^(off|(daily|weekly)( ([01][0-9]|2[0-3]):[0-5][0-9]-([01][0-9]|2[0-3]):[0-5][0-9])?)$";
 
     private static readonly TimeSpan Day = TimeSpan.FromDays(1);
+    private static readonly TimeSpan Spread = TimeSpan.FromHours(4);
 
     /// <summary>The rhythm that a setting of this <see cref="Pattern"/> means; null when nothing is looked for.</summary>
     public static CheckRhythm? Parse(string text)
@@ -30,15 +31,20 @@ public sealed partial record CheckRhythm(TimeSpan Every, TimeOnly? From = null, 
     }
 
     /// <summary>Whether a machine that was looked at so long ago is due at a time of day.</summary>
-    public bool IsDue(TimeSpan ago, TimeOnly time)
+    /// <param name="ago">The time since its last check.</param>
+    /// <param name="time">The time of day.</param>
+    /// <param name="place">Its host's place among all hosts, from 0 up to 1: a fleet must not ask its mirrors in the same minute.</param>
+    public bool IsDue(TimeSpan ago, TimeOnly time, double place = 0)
     {
         if (From is not { } from || To is not { } to)
         {
-            return ago >= Every;
+            return ago >= Every - (place * Spread);
         }
 
         // From one opening to the next, not from look to look: else each look would be a little later than the last, until it fell out of the hours.
-        return (from == to || time.IsBetween(from, to)) && ago > Every - Day + (time - from);
+        // Hosts begin in the first half of the hours, so that the last one has time for its guests.
+        var (length, open) = (from == to ? Day : to - from, time - from);
+        return open >= place * length / 2 && open < length && ago > Every - Day + open;
     }
 
     [GeneratedRegex(Pattern)]

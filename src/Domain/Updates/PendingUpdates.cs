@@ -12,7 +12,7 @@ namespace NannyOrleans.Domain.Updates;
 /// <param name="Security">Whether it comes from a security archive.</param>
 /// <param name="Origin">The archive, as the package manager names it; null when it does not say.</param>
 /// <param name="Held">Why it is held back: <c>excluded</c>, <c>held-before</c> or <c>kept-back</c>; null when it is not.</param>
-/// <param name="Since">When this version was first seen to be pending.</param>
+/// <param name="Since">When an update of the installed version was first seen to be pending.</param>
 /// <param name="CheckedAt">When it was last seen to be.</param>
 public sealed record PendingUpdate(
     string AgentId,

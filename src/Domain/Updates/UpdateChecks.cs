@@ -44,7 +44,8 @@ public static class UpdateChecks
         node is not { Status: NodeStatus.Online, Host.RunningTasks: [] } ? [] :
         [
             .. (node.Guests ?? [])
-                .Where(guest => CanBeLookedAt(guest) && askAgainAt.GetValueOrDefault(guest.Vmid) <= now && IsDue(guest.Patches, rhythm, now, time))
+                .Where(guest => CanBeLookedAt(guest) && askAgainAt.GetValueOrDefault(guest.Vmid) <= now)
+                .Where(guest => IsDue(node, guest.Patches, rhythm, now, time))
                 .OrderBy(guest => askAgainAt.GetValueOrDefault(guest.Vmid)).ThenBy(guest => guest.Patches?.Operation.Time).ThenBy(guest => guest.Vmid)
                 .Take(AtOnce),
         ];
@@ -57,16 +58,21 @@ public static class UpdateChecks
     /// <param name="now">The server's clock.</param>
     /// <param name="time">The time of day where the server is.</param>
     public static bool IsDue(NodeView node, bool isMachine, CheckRhythm rhythm, DateTimeOffset askAgainAt, DateTimeOffset now, TimeOnly time) =>
-        node is { Agent: not null, Status: NodeStatus.Online } && (isMachine || node.Host?.RunningTasks is []) && askAgainAt <= now && IsDue(node.Patches, rhythm, now, time);
+        node is { Agent: not null, Status: NodeStatus.Online } && (isMachine || node.Host?.RunningTasks is []) && askAgainAt <= now
+        && IsDue(node, node.Patches, rhythm, now, time);
 
     // A stopped one is not started for it, a locked one is being worked on, and what is inside a VM is a machine of its own.
     private static bool CanBeLookedAt(GuestView guest) =>
         guest is { DeletedAt: null, Template: false, Lock: null, Agent: null, Status: GuestStatus.Running } && (guest.Type is GuestType.Lxc || guest.AgentlessVm);
 
-    private static bool IsDue(PatchState? known, CheckRhythm rhythm, DateTimeOffset now, TimeOnly time) => known switch
+    private static bool IsDue(NodeView node, PatchState? known, CheckRhythm rhythm, DateTimeOffset now, TimeOnly time) => known switch
     {
         null or { Applied: true } or { RestartedBy: not null } => true,
         { Failure: not null } => now - known.Operation.Time >= AfterFailure,
-        _ => rhythm.IsDue(now - known.Operation.Time, time), // by the server's clock: a host's may be of another year
+        _ => rhythm.IsDue(now - known.Operation.Time, time, PlaceOf(node)), // by the server's clock: a host's may be of another year
     };
+
+    // An agent's id ends in random digits.
+    private static double PlaceOf(NodeView node) =>
+        (node.Agent?.Value ?? string.Empty).Aggregate(0, (sum, digit) => ((sum * 31) + digit) % 1009) / 1009d;
 }

@@ -58,6 +58,9 @@ internal sealed partial class BatchGrain(
         }
     }
 
+    public Task<PlannedBatch?> Planned() =>
+        Task.FromResult(BatchMachine.IsEarly(stored.State, clock.GetUtcNow()) ? PlannedBatch.Of(stored.State) : null);
+
     public async Task<BatchProgress?> Cancel()
     {
         if (stored.State.Id is null)
@@ -124,6 +127,11 @@ internal sealed partial class BatchGrain(
     /// <summary>Starts the next ones. What it does not get to comes with a later tick, what fails is tried again: an operation is started once per id.</summary>
     private async Task Advance()
     {
+        if (BatchMachine.IsEarly(stored.State, clock.GetUtcNow()))
+        {
+            return;
+        }
+
         if (pause > 0)
         {
             pause--;

@@ -17,6 +17,11 @@ public interface IBatchGrain : IGrainWithStringKey
     [Alias("Resume")]
     Task Resume();
 
+    /// <summary>The batch in short while it waits for its time; null otherwise.</summary>
+    [AlwaysInterleave]
+    [Alias("Planned")]
+    Task<PlannedBatch?> Planned();
+
     /// <summary>Starts nothing more; stored when this returns. Null when there is none of this id.</summary>
     [Alias("Cancel")]
     Task<BatchProgress?> Cancel();

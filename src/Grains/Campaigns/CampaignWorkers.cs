@@ -32,7 +32,7 @@ internal sealed class CampaignWorkers(ClusterId cluster, IGrainFactory grains, S
 
         if (work.Kind is WorkKind.PatchGuests)
         {
-            return await grains.GetGrain<IBatchGrain>(work.Job.Value).Get() is { IsDone: true } batch ? Of(batch) : null;
+            return await grains.GetGrain<IBatchGrain>(work.Job.Value).Get() is { IsDone: true } batch ? await Of(batch) : null;
         }
 
         if (await Operation(work).Get() is not { } operation)
@@ -159,14 +159,23 @@ internal sealed class CampaignWorkers(ClusterId cluster, IGrainFactory grains, S
         }
     }
 
-    private static WorkEnd Of(BatchProgress batch)
+    private async Task<WorkEnd> Of(BatchProgress batch)
     {
         var leftOut = batch.Batch.Targets.Where(target => target.Refusal?.Code is LeftOut).ToArray();
         var failed = batch.Batch.Targets.Zip(batch.Statuses).Where(one => one.Second is not OperationStatus.Succeeded).Select(one => one.First).Except(leftOut).ToArray();
-        return failed is []
-            ? new(true, GuestPatches.LeftOut(leftOut.Select(target => target.Refusal!.Message)))
-            : new(false, $"{failed.Length} of {batch.Batch.Targets.Count} guests were not patched (batch {batch.Batch.Id}): {string.Join(", ", failed.Take(5).Select(target => target.AgentId))}{(failed.Length > 5 ? ", …" : string.Empty)}.");
+        if (failed is [])
+        {
+            return new(true, GuestPatches.LeftOut(leftOut.Select(target => target.Refusal!.Message)));
+        }
+
+        var causes = await Task.WhenAll(failed.Take(5).Select(CauseOf));
+        return new(false, $"{failed.Length} of {batch.Batch.Targets.Count - leftOut.Length} guests failed. {string.Join(' ', causes)}");
     }
+
+    private async Task<string> CauseOf(BatchTarget target) =>
+        await grains.GetGrain<IOperationGrain>(target.Operation.Value).Get() is { Failure: { } failure } operation
+            ? $"{operation.Name} {FailureAdvice.Of(failure.Code).Cause}."
+            : $"{target.AgentId}: {target.Refusal?.Message}";
 
     private IOperationGrain Operation(CampaignWork work) => grains.GetGrain<IOperationGrain>(work.Job.Value);
 }

@@ -9,11 +9,9 @@ using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Targets;
-using NannyOrleans.Domain.Updates;
 using NannyOrleans.Grains.Campaigns;
 using NannyOrleans.Grains.Changes;
 using NannyOrleans.Grains.Nodes;
-using NannyOrleans.Grains.Operations;
 using NannyOrleans.Grains.Scripts;
 using NannyOrleans.Grains.Updates;
 using NannyOrleans.Protocol.Ids;
@@ -33,8 +31,6 @@ internal sealed partial class ClusterGrain(
     private readonly ShownNodes shown = new();
     private readonly HashSet<NodeName> unread = [];
     private readonly Dictionary<NodeName, Freshness> told = [];
-    private readonly Dictionary<Vmid, DateTimeOffset> lookForUpdatesAgainAt = [];
-    private readonly Dictionary<NodeName, DateTimeOffset> lookAtNodeAgainAt = [];
     private ClusterIndex index = new() { Stored = new() };
     private IReadOnlyList<MachineLink> machines = [];
     private Task gathering = Task.CompletedTask;
@@ -98,53 +94,7 @@ internal sealed partial class ClusterGrain(
         }
 
         LookForUpdates(node);
-    }
-
-    // With a node's own reports: so they are spread as those are, and a silent node is asked nothing. Nobody waits: a node that has its hands full
-    // must not hold up its cluster. A campaign looks by itself.
-    private void LookForUpdates(NodeName name)
-    {
-        var now = clock.GetUtcNow();
-        if (now < watchedUntil || checks.Value.Rhythm is not { } rhythm || index.Stored.Nodes.FirstOrDefault(member => member.Node == name) is not { } member)
-        {
-            return;
-        }
-
-        var node = shown.One(Id, index, machines, member, now);
-        var (time, alone) = (TimeOnly.FromDateTime(TimeZoneInfo.ConvertTime(now, clock.LocalTimeZone).DateTime), node with { Guests = null });
-        var itself = new Target(Id, index.Stored.Name ?? Id.Value, alone, Guest: null, Id.IsMachine ? TopologyView.Machine(Id, alone, []) : null);
-        if (UpdateChecks.IsDue(node, Id.IsMachine, rhythm, lookAtNodeAgainAt.GetValueOrDefault(name), now, time))
-        {
-            _ = LookForUpdates(lookAtNodeAgainAt, name, itself, now);
-            return; // nothing runs beside it; its end comes with another report
-        }
-
-        foreach (var guest in UpdateChecks.Due(node, rhythm, lookForUpdatesAgainAt, now, time))
-        {
-            _ = LookForUpdates(lookForUpdatesAgainAt, guest.Vmid, itself with { Guest = guest, Machine = null }, now);
-        }
-    }
-
-    private async Task LookForUpdates<T>(Dictionary<T, DateTimeOffset> againAt, T which, Target target, DateTimeOffset now)
-        where T : notnull
-    {
-        againAt[which] = now + UpdateChecks.Patience;
-        try
-        {
-            var entry = await GrainFactory.PreparePatch(keys, JobId.Parse(Ulid.NewUlid(now).ToString()), target, UpdateChecks.Order(now), now);
-            if (entry.IsRefused)
-            {
-                againAt[which] = now + UpdateChecks.AfterRefusal;
-            }
-            else if ((await GrainFactory.Queue(entry.Value)).IsRefused)
-            {
-                againAt[which] = now + UpdateChecks.AfterBusy; // its host has other work
-            }
-        }
-        catch (Exception failure)
-        {
-            Log.NotLookedFor(logger, target.Id, failure.Message);
-        }
+        _ = ForgetUpdatesOfDeleted(node);
     }
 
     public Task RecordMetrics(NodeName node, NodeMetrics metrics)
@@ -164,7 +114,11 @@ internal sealed partial class ClusterGrain(
     public async Task RecordPatch(Vmid vmid, PatchState patches)
     {
         await Gather();
-        await Store(index => index.RecordPatch(vmid, patches));
+        if (patches.IsNewerThan(index.Note(vmid).Patches))
+        {
+            await Store(index => index.RecordPatch(vmid, patches));
+            lookForUpdatesAgainAt.Remove(vmid); // what was found decides from here on: after an install the next check is due at once
+        }
     }
 
     public async Task<Refusal?> AnnotateGuest(Vmid vmid, AnnotationChange change)
@@ -389,5 +343,8 @@ internal sealed partial class ClusterGrain(
 
         [LoggerMessage(1202, LogLevel.Warning, "{Target}: its updates could not be looked for: {Reason}")]
         public static partial void NotLookedFor(ILogger logger, string target, string reason);
+
+        [LoggerMessage(1203, LogLevel.Warning, "Node {Node}: pending updates of deleted guests could not be dropped: {Reason}")]
+        public static partial void NotForgotten(ILogger logger, NodeName node, string reason);
     }
 }

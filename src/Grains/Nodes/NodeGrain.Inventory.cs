@@ -66,7 +66,7 @@ internal sealed partial class NodeGrain
 
     private async Task RecordPatch(OperationRecord operation)
     {
-        if (GuestMachine.Found(operation) is not { } found || !found.IsNewerThan(Latest.Patches))
+        if (GuestMachine.Found(operation, Latest.Patches) is not { } found || !found.IsNewerThan(Latest.Patches))
         {
             return;
         }

@@ -10,6 +10,7 @@ using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Nodes;
 using NannyOrleans.Grains.Scripts;
 using NannyOrleans.Grains.Telemetry;
+using NannyOrleans.Grains.Updates;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
 
@@ -37,6 +38,18 @@ public static class OperationStart
         if (order.StartStopped && route.Value is { Vmid: null } or { Type: not GuestType.Lxc })
         {
             return new Refusal("start-stopped-unsupported", $"Only a container can be started for its patch; {route.Value.Name} is none.");
+        }
+
+        if (order.Packages is not null)
+        {
+            var pending = await grains.GetGrain<IUpdatesGrain>(0).List(new(0, int.MaxValue) { AgentId = target.Id });
+            var narrowed = order.Narrow(route.Value.Name, pending.Items);
+            if (narrowed.IsRefused)
+            {
+                return narrowed.Refusal;
+            }
+
+            order = narrowed.Value;
         }
 
         // Both are asked at once: whoever starts it waits for them.

@@ -11,6 +11,10 @@ public interface IUpdatesGrain : IGrainWithIntegerKey
     [Alias("List")]
     Task<PendingPage<PendingUpdate>> List(PendingQuery query);
 
+    /// <inheritdoc cref="IPendingUpdates.Forget"/>
+    [Alias("Forget")]
+    Task Forget(IReadOnlyList<string> machines);
+
     /// <inheritdoc cref="IPendingUpdates.Packages"/>
     [Alias("Packages")]
     Task<PendingPage<PendingPackage>> Packages(PendingQuery query);
@@ -22,6 +26,9 @@ public interface IPendingUpdates
     /// <summary>By machine: security updates first, then the oldest.</summary>
     Task<PendingPage<PendingUpdate>> List(PendingQuery query);
 
+    /// <summary>Drops the updates of machines that are gone, by their ids. Idempotent.</summary>
+    Task Forget(IReadOnlyList<string> machines);
+
     /// <summary>By package: security updates first, then what most machines lack.</summary>
     Task<PendingPage<PendingPackage>> Packages(PendingQuery query);
 }
@@ -32,6 +39,8 @@ public interface IPendingUpdates
 internal sealed class UpdatesGrain(IPendingUpdates updates) : Grain, IUpdatesGrain
 {
     public Task<PendingPage<PendingUpdate>> List(PendingQuery query) => updates.List(query);
+
+    public Task Forget(IReadOnlyList<string> machines) => updates.Forget(machines);
 
     public Task<PendingPage<PendingPackage>> Packages(PendingQuery query) => updates.Packages(query);
 }

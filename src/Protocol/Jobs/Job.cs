@@ -60,7 +60,7 @@ public abstract record PatchJob(JobId Id, int TimeoutSeconds, PatchMode Mode, IR
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Autoremove { get; init; }
 
-    /// <summary>Whether nobody waits for it: on a Proxmox VE host it gets what processor and disk others leave.</summary>
+    /// <summary>Whether nobody waits for it: it gets what processor and disk others leave.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Gentle { get; init; }
 
@@ -147,6 +147,10 @@ public sealed record Diagnose(JobId Id, int TimeoutSeconds, Vmid? Vmid) : Job(Id
     /// <summary>The address of the repository that an update has failed at, which is looked at first; null when it failed at none. An older agent passes it over.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Repository { get; init; }
+
+    /// <summary>A package whose changelog is the one check that is wanted. An older agent makes its usual checks instead.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Changelog { get; init; }
 }
 
 /// <summary>

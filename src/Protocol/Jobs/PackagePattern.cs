@@ -13,6 +13,9 @@ public static class PackagePattern
     /// <summary>The most patterns in one request.</summary>
     public const int MaxCount = 256;
 
+    /// <summary>Whether <paramref name="text"/> is one package's name, and no glob.</summary>
+    public static bool IsName(string? text) => IsValid(text) && !text!.Contains('*');
+
     /// <summary>Whether <paramref name="text"/> is a package name or glob. It may not start with a hyphen: that would be an option.</summary>
     public static bool IsValid(string? text) =>
         text is { Length: > 0 and <= MaxLength }

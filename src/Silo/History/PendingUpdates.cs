@@ -28,7 +28,7 @@ internal sealed class PendingUpdates(IDbContextFactory<HistoryDb> databases) : I
 
         // The end of an older one may come late.
         var (target, created) = (operation.Target, operation.CreatedAt.ToUnixTimeMilliseconds());
-        if (await database.Operations.AnyAsync(row => row.Target == target && row.Created > created && row.Completed != null && row.Mode != null))
+        if (await database.Operations.AnyAsync(row => row.Target == target && row.Created > created && row.Status == "succeeded" && row.Mode != null))
         {
             return;
         }
@@ -78,12 +78,16 @@ internal sealed class PendingUpdates(IDbContextFactory<HistoryDb> databases) : I
                     Security = reason is null ? package.Security : known?.Security is true,
                     Origin = reason is not null ? known?.Origin : package.Origin is { } origin ? SqlText.Storable(origin) : null,
                     Held = reason is null ? null : SqlText.Storable(reason),
-                    Since = known is not null && known.Available == available ? known.Since : now,
+                    Since = known is not null && (reason is not null || IsStillPending(known, package)) ? known.Since : now,
                     Checked = now,
                 };
             }),
         ];
     }
+
+    // A newer version does not make a package's wait shorter. A security update has an age of its own.
+    private static bool IsStillPending(PendingUpdateRow known, PackageChange package) =>
+        (known.Installed ?? package.From) == package.From && (known.Security || !package.Security);
 
     private static bool IsSame(PendingUpdateRow? before, PendingUpdateRow now) => before is not null
         && (before.Name, before.Installed, before.Available, before.Security, before.Origin, before.Held) == (now.Name, now.Installed, now.Available, now.Security, now.Origin, now.Held);
@@ -94,6 +98,12 @@ internal sealed class PendingUpdates(IDbContextFactory<HistoryDb> databases) : I
         await using var database = await databases.CreateDbContextAsync(cancellationToken);
         var limit = before.ToUnixTimeMilliseconds();
         return await database.PendingUpdates.Where(row => row.Checked < limit).ExecuteDeleteAsync(cancellationToken);
+    }
+
+    public async Task Forget(IReadOnlyList<string> machines)
+    {
+        await using var database = await databases.CreateDbContextAsync();
+        await database.PendingUpdates.Where(row => machines.Contains(row.Target)).ExecuteDeleteAsync();
     }
 
     public async Task<PendingPage<PendingUpdate>> List(PendingQuery query)

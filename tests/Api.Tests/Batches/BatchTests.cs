@@ -8,6 +8,33 @@ public sealed class BatchTests(SharedServer shared)
     private const string Path = "/api/patches/batches";
 
     [Fact]
+    public async Task A_batch_for_later_waits_for_its_time_and_can_be_cancelled_until_then()
+    {
+        await using var host = await HostPeer.Register(shared.Admin, Some.Cluster());
+        var (web, other) = (Some.Container(), Some.Container());
+        await host.ConnectWith(shared.Server.Url, web, other);
+        var tomorrow = (await Plan(other.Name, DateTimeOffset.UtcNow.AddDays(1))).Is(202).Text("id");
+        var soon = DateTimeOffset.UtcNow;
+        await Waiting.Until(() => Plan(web.Name, soon = DateTimeOffset.UtcNow.AddSeconds(3)), one => one.Status is 202, "an order in time");
+
+        var job = await host.NextJob();
+        Assert.True(DateTimeOffset.UtcNow >= soon);
+        Assert.Equal((web.Vmid, soon.AddHours(4)), (job.Vmid, job.StartBy));
+        Assert.Contains(tomorrow, (await shared.Admin.Get($"{Path}/planned")).Is(200).Body);
+        var stranger = await shared.SignIn(("viewer", (await HostPeer.Register(shared.Admin, Some.Cluster())).Cluster.Value));
+        Assert.DoesNotContain(tomorrow, (await stranger.Get($"{Path}/planned")).Is(200).Body);
+        (await shared.Admin.Send("POST", $"{Path}/{tomorrow}/cancel")).Is(202);
+        Assert.DoesNotContain(tomorrow, (await shared.Admin.Get($"{Path}/planned")).Is(200).Body);
+        (await Plan(web.Name, soon.AddDays(31))).NamesField("start_at");
+        (await shared.Admin.PostJson("/api/patches", new { agent_id = web.Name, mode = "apply", start_at = soon.AddDays(1) }))
+            .NamesField("start_at");
+        Assert.True(host.HasNoJob());
+
+        Task<Answer> Plan(string name, DateTimeOffset at) =>
+            shared.Admin.PostJson("/api/patches", new { agent_ids = new[] { name }, mode = "apply", start_at = at });
+    }
+
+    [Fact]
     public async Task A_list_of_ids_in_any_form_is_one_batch_with_each_targets_operation_or_refusal()
     {
         await using var host = await HostPeer.Register(shared.Admin, Some.Cluster());

@@ -1,5 +1,4 @@
 using NannyOrleans.Api.Tests.Support;
-using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Api.Tests.Campaigns;
@@ -52,7 +51,7 @@ public sealed class CampaignTests(SharedServer shared)
         await using var host = await HostPeer.Register(shared.Admin, Some.Cluster());
         var web = Some.Container();
         await host.Connect(shared.Server.Url);
-        await host.ReportInventory(Seen(host, web) with { Host = Seen(host).Host! with { RunningTasks = ["backup of CT 100"] } });
+        await host.ReportInventory(Some.Healthy(host, web) with { Host = Some.Healthy(host).Host! with { RunningTasks = ["backup of CT 100"] } });
         var plan = (await shared.Admin.PostLikeCurl($"{Path(host)}/plan", """{"mode":"apply"}""")).Is(200);
         var node = Assert.Single(plan.Json.GetProperty("nodes").EnumerateArray());
         Assert.Equal(("pve1", 3, true), (node.GetProperty("node").GetString(), node.GetProperty("pending_updates").GetInt32(), node.GetProperty("can_be_rebooted").GetBoolean()));
@@ -80,7 +79,7 @@ public sealed class CampaignTests(SharedServer shared)
             while (!stop.IsCancellationRequested)
             {
                 await host.NextDiscover();
-                await host.ReportInventory(Seen(host) with { BootId = boot, Host = Seen(host).Host! with { RebootRequired = needed } });
+                await host.ReportInventory(Some.Healthy(host) with { BootId = boot, Host = Some.Healthy(host).Host! with { RebootRequired = needed } });
             }
         }, CancellationToken.None);
         var patch = await host.NextJob<PatchHost>();
@@ -130,7 +129,7 @@ public sealed class CampaignTests(SharedServer shared)
         await inside.Connect(shared.Server.Url);
         await inside.ReportInventory(Some.MachineInventory(inside, uuid));
         await host.Connect(shared.Server.Url);
-        await host.ReportInventory(Seen(host, web, vm with { SmbiosUuid = uuid }, windows));
+        await host.ReportInventory(Some.Healthy(host, web, vm with { SmbiosUuid = uuid }, windows));
         const string Order = """{"mode":"dry-run","guests":"all"}""";
         var plan = (await shared.Admin.PostLikeCurl($"{Path(host)}/plan", Order)).Is(200).Json.GetProperty("nodes")[0].GetProperty("patched_first");
         Assert.Equal(
@@ -152,7 +151,7 @@ public sealed class CampaignTests(SharedServer shared)
     {
         await using var host = await HostPeer.Register(shared.Admin, Some.Cluster());
         await host.Connect(shared.Server.Url);
-        await host.ReportInventory(Seen(host) with { Host = Seen(host).Host! with { RunningTasks = ["backup of CT 100"] } }); // its conditions never hold
+        await host.ReportInventory(Some.Healthy(host) with { Host = Some.Healthy(host).Host! with { RunningTasks = ["backup of CT 100"] } }); // its conditions never hold
         var id = (await shared.Admin.PostLikeCurl(Path(host), """{"mode":"apply"}""")).Is(202).Text("id");
         Assert.Equal("paused", (await shared.Admin.PostLikeCurl($"{Path(host)}/{id}/pause", "")).Is(202).Text("status"));
         Assert.Equal("window_end", (await shared.Admin.PostLikeCurl($"{Path(host)}/{id}/resume", """{"window_end":"2020-01-01T00:00:00Z"}""")).Is(400).Json.GetProperty("errors").EnumerateObject().Single().Name);
@@ -168,23 +167,6 @@ public sealed class CampaignTests(SharedServer shared)
     private async Task Connect(HostPeer host)
     {
         await host.Connect(shared.Server.Url);
-        await host.ReportInventory(Seen(host));
+        await host.ReportInventory(Some.Healthy(host));
     }
-
-    internal static Inventory Seen(HostPeer host, params GuestSeen[] guests) => new(
-        TimeProvider.System.GetUtcNow(), "0.2.0", host.Node.Value, "pve-manager/9.2.11/0", "boot-1",
-        new(host.ClusterName, true, [new(host.Node, true, 1)]) { Clustered = false, Ha = new(false, null, false, new Dictionary<string, string>(), []) }, guests, [])
-    {
-        Host = new()
-        {
-            KernelRunning = "6.17.4-1-pve",
-            KernelNewest = "6.17.4-1-pve",
-            RebootRequired = false,
-            PendingUpdates = 3,
-            RepositoryProblems = [],
-            RunningTasks = [],
-            RootFreeBytes = 20L << 30,
-            BootFreeBytes = 1L << 30,
-        },
-    };
 }

@@ -13,7 +13,7 @@ public sealed class CtlTests(SharedServer shared)
     {
         await using var host = await HostPeer.Register(shared.Admin, Some.Cluster());
         await host.Connect(shared.Server.Url);
-        await host.ReportInventory(CampaignTests.Seen(host, Some.Container()));
+        await host.ReportInventory(Some.Healthy(host, Some.Container()));
         var (code, said) = await Ctl("campaign", "plan", host.Cluster.Value, "--mode", "apply");
         Assert.Equal(0, code);
         Assert.Contains("pve1: 3 updates, reboot not needed so far", said, StringComparison.Ordinal);
@@ -25,7 +25,7 @@ public sealed class CtlTests(SharedServer shared)
             while (!stop.IsCancellationRequested)
             {
                 await host.NextDiscover();
-                await host.ReportInventory(CampaignTests.Seen(host));
+                await host.ReportInventory(Some.Healthy(host));
             }
         }, CancellationToken.None);
         await using var start = Start("campaign", "start", host.Cluster.Value, "--mode", "apply", "--settle-seconds", "0", "--exclude", "nginx", "--exclude", "lib*");
@@ -50,7 +50,7 @@ public sealed class CtlTests(SharedServer shared)
     {
         await using var host = await HostPeer.Register(shared.Admin, Some.Cluster());
         await host.Connect(shared.Server.Url);
-        await host.ReportInventory(CampaignTests.Seen(host) with { Host = CampaignTests.Seen(host).Host! with { RunningTasks = ["backup of CT 100"] } });
+        await host.ReportInventory(Some.Healthy(host) with { Host = Some.Healthy(host).Host! with { RunningTasks = ["backup of CT 100"] } });
         var (code, said) = await Ctl("campaign", "start", host.Cluster.Value, "--mode", "apply", "--gate-seconds", "1");
         Assert.Equal(3, code);
         Assert.Contains("pve1 is busy: backup of CT 100.", said, StringComparison.Ordinal);
@@ -66,7 +66,7 @@ public sealed class CtlTests(SharedServer shared)
     {
         await using var host = await HostPeer.Register(shared.Admin, Some.Cluster());
         await host.Connect(shared.Server.Url);
-        await host.ReportInventory(CampaignTests.Seen(host));
+        await host.ReportInventory(Some.Healthy(host));
         Assert.Equal((1, "drain: It must be one of migrate, shutdown, leave.\nmode: It must be one of dry-run, apply."), Sorted(await Ctl("campaign", "start", host.Cluster.Value, "--mode", "now", "--drain", "kill")));
         Assert.Equal((1, "There is no cluster 'nowhere'."), await Ctl("campaign", "watch", "nowhere"));
         Assert.Equal((1, $"Cluster {host.Cluster} never had a campaign."), await Ctl("campaign", "pause", host.Cluster.Value));

@@ -9,6 +9,12 @@ public sealed class LocalTimeTests
     private static readonly TimeZoneInfo Berlin = TimeZoneInfo.FindSystemTimeZoneById("Europe/Berlin");
 
     [Theory]
+    [InlineData("pve1 reported at 2026-12-18 23:41:12Z.", "pve1 reported at 2026-12-19 00:41:12.")]
+    [InlineData("named 2026-99-99 99:99:99Z", "named 2026-99-99 99:99:99Z")]
+    public void Times_in_a_message_are_shown_in_the_readers_zone(string said, string shown) =>
+        Assert.Equal(shown, LocalTime.InText(said, TimeZoneInfo.FindSystemTimeZoneById("Europe/Berlin")));
+
+    [Theory]
     [InlineData("2026-01-31T12:00", "2026-01-31T11:00:00Z")]
     [InlineData("2026-07-31T12:00", "2026-07-31T10:00:00Z")]
     [InlineData("2026-01-31T12:00:30", "2026-01-31T11:00:30Z")] // browsers say seconds where there are some

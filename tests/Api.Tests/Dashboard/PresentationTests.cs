@@ -1,7 +1,13 @@
 using NannyOrleans.Api.Dashboard.Pages.Operations;
+using NannyOrleans.Api.Dashboard.Pages.Patching;
 using NannyOrleans.Api.Dashboard.Shell;
+using NannyOrleans.Api.Patches;
+using NannyOrleans.Api.Tests.Support;
 using NannyOrleans.Domain;
+using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Operations;
+using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Api.Tests.Dashboard;
 
@@ -41,6 +47,13 @@ public sealed class PresentationTests
     }
 
     [Fact]
-    public void What_an_exception_had_added_is_not_asked_for_anew() => Assert.Equal(
-        ["nginx"], OperationWords.OwnExclusions(new() { Exclusions = ["nginx", "pve-kernel-*"], Exceptions = [new PackageExceptionApplied("1", ["pve-kernel-*"], null)] }));
+    public void A_retry_has_the_same_options_without_the_holds_of_the_first_try()
+    {
+        var route = new PatchRoute(NodeName.Parse("pve1"), Some.Vmid(), "web", PlatformFamily.Debian, "apt-update.sh");
+        var first = new PatchOrder(PatchMode.Apply, ["nginx", "pve-kernel-*"], "admin") { Autoremove = true }
+            .At(PatchStart.NewId(Some.Noon), Some.Cluster(), route, null!, Some.Noon).Operation;
+        var retry = InstallChoice.Of(PatchView.Of(first with { Exceptions = [new("1", ["pve-kernel-*"], null)] }, output: null));
+        Assert.Equal(["nginx"], retry.Exclusions);
+        Assert.Equal(["autoremove"], retry.Switches);
+    }
 }

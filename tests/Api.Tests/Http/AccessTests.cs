@@ -57,6 +57,7 @@ public sealed class AccessTests(SharedServer shared)
         ["GET /api/patches/{id}"] = "view",
         ["POST /api/patches/{id}/cancel"] = "operate",
         ["GET /api/patches/{id}/output"] = "view",
+        ["GET /api/patches/batches/planned"] = "view",
         ["GET /api/patches/batches/{id}"] = "view",
         ["POST /api/patches/batches/{id}/cancel"] = "operate",
         ["POST /api/reboots"] = "operate",

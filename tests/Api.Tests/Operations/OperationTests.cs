@@ -1,5 +1,4 @@
 using System.Text.Json;
-using NannyOrleans.Api.Tests.Campaigns;
 using NannyOrleans.Api.Tests.Support;
 using NannyOrleans.Protocol.Jobs;
 
@@ -14,7 +13,7 @@ public sealed class OperationTests(SharedServer shared)
         await using var host = await HostPeer.Register(shared.Admin, Some.Cluster());
         var web = Some.Container();
         await host.Connect(shared.Server.Url);
-        await host.ReportInventory(CampaignTests.Seen(host, web));
+        await host.ReportInventory(Some.Healthy(host, web));
         var campaign = (await shared.Admin.PostLikeCurl($"/api/clusters/{host.Cluster}/campaigns", """{"mode":"apply","reboot":"always"}""")).Is(202).Text("id");
         using var stop = new CancellationTokenSource();
         var reports = Task.Run(async () =>
@@ -22,7 +21,7 @@ public sealed class OperationTests(SharedServer shared)
             while (!stop.IsCancellationRequested)
             {
                 await host.NextDiscover();
-                await host.ReportInventory(CampaignTests.Seen(host, web));
+                await host.ReportInventory(Some.Healthy(host, web));
             }
         }, CancellationToken.None);
         await host.Report(Some.Success(await host.NextJob<PatchHost>()));

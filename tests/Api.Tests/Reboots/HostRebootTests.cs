@@ -1,4 +1,3 @@
-using NannyOrleans.Api.Tests.Campaigns;
 using NannyOrleans.Api.Tests.Support;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
@@ -100,7 +99,7 @@ public sealed class HostRebootTests(SharedServer shared) : IAsyncLifetime
 
     private Inventory Seen(HostPeer host)
     {
-        var seen = CampaignTests.Seen(host);
+        var seen = Some.Healthy(host);
         return seen with
         {
             BootId = $"boot-of-{host.Node}",

@@ -1,7 +1,6 @@
 using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json;
-using NannyOrleans.Api.Accounts;
 using NannyOrleans.Protocol;
 
 namespace NannyOrleans.Api.Tests.Support;
@@ -78,7 +77,7 @@ internal sealed class Caller(Uri url, string? token = null, params (string Name,
 
     public Task<Answer> AskForToken(string user, string password) => PostForm(
         Registration.TokenEndpoint,
-        ("grant_type", "password"), ("client_id", TokenSetup.CommandLineClient), ("username", user), ("password", password), ("scope", "api offline_access"));
+        ("grant_type", "password"), ("client_id", "nanny-cli"), ("username", user), ("password", password), ("scope", "api offline_access"));
 
     public Task<Answer> Refresh(string client, string refreshToken) => PostForm(
         Registration.TokenEndpoint, ("grant_type", "refresh_token"), ("client_id", client), ("refresh_token", refreshToken));

@@ -47,6 +47,24 @@ internal static class Some
         return inventory with { Cluster = inventory.Cluster! with { GuestsByNode = new Dictionary<NodeName, IReadOnlyList<Vmid>> { [host.Node] = [.. guests.Select(guest => guest.Vmid)] } } };
     }
 
+    /// <summary>A report of now, of a host of its own that a campaign finds in order.</summary>
+    public static Inventory Healthy(HostPeer host, params GuestSeen[] guests) => new(
+        TimeProvider.System.GetUtcNow(), "0.2.0", host.Node.Value, "pve-manager/9.2.11/0", "boot-1",
+        new(host.ClusterName, true, [new(host.Node, true, 1)]) { Clustered = false, Ha = new(false, null, false, new Dictionary<string, string>(), []) }, guests, [])
+    {
+        Host = new()
+        {
+            KernelRunning = "6.17.4-1-pve",
+            KernelNewest = "6.17.4-1-pve",
+            RebootRequired = false,
+            PendingUpdates = 3,
+            RepositoryProblems = [],
+            RunningTasks = [],
+            RootFreeBytes = 20L << 30,
+            BootFreeBytes = 1L << 30,
+        },
+    };
+
     /// <summary>What a machine outside Proxmox VE says.</summary>
     public static Inventory MachineInventory(HostPeer host, string? uuid = null) => new(Noon, "0.1.0", host.Node.Value, null, null, null, null, [])
     {

@@ -56,6 +56,43 @@ public sealed class UpdateTests(SharedServer shared) : IDisposable
         Assert.False(apply.Gentle);
         await host.Report(Some.Success(apply));
         Assert.Equal(["mc", "mysql-server"], (await admin.Get($"/api/updates?agent_id={web.Name}")).Is(200).Json.EnumerateArray().Select(one => one.GetProperty("package").GetString()!));
+
+        // A check follows each install, and does not make a failed one forgotten. A person's check does.
+        var failed = await Order("apply");
+        await host.Report(new(failed.Id, JobOutcome.Failed, "no") { Code = "no-space", StartedAt = DateTimeOffset.UtcNow });
+        await host.ReportInventory(Some.Healthy(host, web));
+        await host.Report(Some.Success(await host.NextJob()));
+        Assert.Equal(failed.Id.Value, (await admin.Get($"/api/agents/{web.Name}")).Text("update_operation"));
+        Assert.Equal("1", (await admin.Get("/api/agents?filter=update_failure=='no-space'")).Header("X-Total-Count"));
+        await host.Report(Some.Success(await Order("dry-run")));
+        Assert.Equal("0", (await admin.Get("/api/agents?filter=update_failure=='no-space'")).Header("X-Total-Count"));
+
+        async Task<PatchGuest> Order(string mode)
+        {
+            (await admin.PostLikeCurl("/api/patches", Some.Order(web.Name, mode))).Is(202);
+            return await host.NextJob();
+        }
+    }
+
+    [Fact]
+    public async Task Named_packages_are_installed_without_the_others_and_a_deleted_container_lacks_nothing()
+    {
+        await using var host = await HostPeer.Register(shared.Admin, Some.Cluster());
+        var web = Some.Container();
+        await host.ConnectWith(shared.Server.Url, web);
+        (await Install("nginx")).IsProblem(409, "not-pending");
+        (await Install("ng*")).NamesField("packages");
+        (await shared.Admin.Send("POST", $"/api/agents/{web.Name}/diagnose?changelog=-x")).NamesField("changelog");
+        (await shared.Admin.PostLikeCurl("/api/patches", Some.Order(web.Name))).Is(202);
+        await host.Report(Some.Success(await host.NextJob()));
+        (await Install("nginx")).Is(202);
+        Assert.Equal(["mc", "mysql-server"], (await host.NextJob()).Exclusions);
+
+        await host.ReportInventory(Some.Placed(host));
+        await Waiting.Until(() => shared.Admin.Get($"/api/updates?cluster={host.Cluster}"), all => all.Body is "[]", "its updates to go");
+
+        Task<Answer> Install(params string[] packages) =>
+            shared.Admin.PostJson("/api/patches", new { agent_id = web.Name, mode = "apply", packages });
     }
 
     private static async Task<string> Ctl(ServerProcess server, Caller who, params string[] arguments)

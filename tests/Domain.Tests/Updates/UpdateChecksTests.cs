@@ -15,6 +15,30 @@ public sealed class UpdateChecksTests
     private static readonly CheckRhythm Daily = CheckRhythm.Parse("daily")!;
 
     [Theory]
+    [InlineData("daily", 20, 24)]
+    [InlineData("daily 03:00-11:00", 24, 28)] // the first half of the hours
+    public void Hosts_that_were_checked_together_are_spread_over_four_hours(string setting, int from, int to)
+    {
+        var hosts = Enumerable.Range(0, 200).Select(number => Node() with
+        {
+            Agent = AgentId.Parse($"01M83HYC366EDV4QB830{number * 4999:D6}"),
+            Patches = Seen(TimeSpan.Zero),
+        });
+        var due = hosts.CountBy(host => Enumerable.Range(12, 24).First(hours => UpdateChecks.IsDue(
+            host, false, CheckRhythm.Parse(setting)!, default, Now.AddHours(hours), new TimeOnly(3, 0).AddHours(hours))));
+        Assert.All(due, hour => Assert.True(hour.Key >= from && hour.Key <= to && hour.Value < 80, $"{hour}"));
+    }
+
+    [Fact]
+    public void A_host_whose_check_failed_is_not_up_to_date_by_its_old_lists()
+    {
+        var host = Node() with { Agent = Some.Agent, Host = new() { PendingUpdates = 0, PackageListsAt = Now } };
+        var failed = host with { Patches = Seen(TimeSpan.Zero) with { Failure = new("subscription-required", "401") } };
+        Assert.Equal(UpdateStatus.UpToDate, UpdateStatuses.Of(host, Now, UpdateStatuses.UsuallyStandsFor));
+        Assert.Equal(UpdateStatus.Unknown, UpdateStatuses.Of(failed, Now, UpdateStatuses.UsuallyStandsFor));
+    }
+
+    [Theory]
     [InlineData("daily", "23:00", "12:00", false)]
     [InlineData("daily", "24:00", "12:00", true)]
     [InlineData("weekly", "6.23:00", "12:00", false)]

@@ -225,9 +225,9 @@ public abstract class OperationHistoryTests(TestSilo shared)
         await Add(first, now);
         Assert.Equal(["openssl 3.0.1 ", "curl 8.1 ", "nginx  excluded", "odd\uFFFD 1 "], await Listed());
 
-        // What is held back has the version it was seen with, and each stands since it was first seen.
-        await Add(Look(2, now.AddDays(1), [Change("openssl", "3.0.1", security: true), Change("vim", "9")], held: ["curl"]), now.AddDays(1));
-        Assert.Equal(["openssl 3.0.1 ", "curl 8.1 excluded", "vim 9 "], await Listed());
+        // What is held back has the version it was seen with, and each stands since it was first seen, whatever version has come since.
+        await Add(Look(2, now.AddDays(1), [Change("openssl", "3.0.2", security: true), Change("vim", "9")], held: ["curl"]), now.AddDays(1));
+        Assert.Equal(["openssl 3.0.2 ", "curl 8.1 excluded", "vim 9 "], await Listed());
         Assert.Equal([now, now, now.AddDays(1)], (await updates.List(new(0, 10))).Items.Select(one => one.Since));
         Assert.Equal([("openssl", 1)], (await updates.Packages(new(0, 10) { Security = true })).Items.Select(one => (one.Package, one.Machines)));
 

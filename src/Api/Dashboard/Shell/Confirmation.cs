@@ -5,6 +5,10 @@ namespace NannyOrleans.Api.Dashboard.Shell;
 /// <summary>Asks a person before something is done.</summary>
 internal static class Confirmation
 {
+    /// <summary>How dialogs look and close.</summary>
+    public static readonly DialogOptions Options =
+        new() { CloseOnEscapeKey = true, CloseOnNavigation = true, BackdropClick = false, MaxWidth = MaxWidth.Small, FullWidth = true };
+
     /// <summary>Asks.</summary>
     /// <param name="dialogs">Where dialogs are shown.</param>
     /// <param name="title">The question; harmless text.</param>
@@ -17,7 +21,7 @@ internal static class Confirmation
         var asked = await dialogs.ShowAsync<Confirm>(
             Show.Line(title, 200),
             new DialogParameters<Confirm> { { one => one.Title, Show.Line(title, 200) }, { one => one.Text, text }, { one => one.Action, action }, { one => one.Dangerous, dangerous } },
-            new DialogOptions { CloseOnEscapeKey = true, CloseOnNavigation = true, BackdropClick = false, MaxWidth = MaxWidth.Small, FullWidth = true, DefaultFocus = DefaultFocus.FirstChild });
+            Options with { DefaultFocus = DefaultFocus.FirstChild });
         return await asked.Result is { Canceled: false };
     }
 }

@@ -1,10 +1,11 @@
 using System.Globalization;
+using System.Text.RegularExpressions;
 using NannyOrleans.Domain;
 
 namespace NannyOrleans.Api.Dashboard.Shell;
 
 /// <summary>Times as a person puts them into a field, by the clock on the wall, and as they are in addresses and for the API, in UTC.</summary>
-internal static class LocalTime
+internal static partial class LocalTime
 {
     private const string Field = "yyyy-MM-dd'T'HH:mm";
 
@@ -29,4 +30,13 @@ internal static class LocalTime
 
     /// <summary>What a field holds, as the API takes times; what is none stays as it is, and the API says what is wrong with it.</summary>
     public static string Read(string text, TimeZoneInfo zone) => ToUtc(text, zone) ?? text;
+
+    /// <summary>Rewrites the UTC times in a message for a time zone.</summary>
+    public static string InText(string text, TimeZoneInfo zone) => Universal().Replace(text, found =>
+        InstantText.Parse(found.Value.Replace(' ', 'T')) is { } at
+            ? TimeZoneInfo.ConvertTime(at, zone).ToString("yyyy-MM-dd HH:mm:ss", CultureInfo.InvariantCulture)
+            : found.Value);
+
+    [GeneratedRegex("[0-9]{4}-[0-9]{2}-[0-9]{2} [0-9]{2}:[0-9]{2}:[0-9]{2}Z")]
+    private static partial Regex Universal();
 }

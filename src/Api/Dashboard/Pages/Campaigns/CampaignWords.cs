@@ -2,6 +2,7 @@ using System.Text.Json;
 using NannyOrleans.Api.Campaigns;
 using NannyOrleans.Api.Dashboard.Shell;
 using NannyOrleans.Domain.Campaigns;
+using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Api.Dashboard.Pages.Campaigns;
 
@@ -66,14 +67,17 @@ internal static class CampaignWords
     public static string Now(CampaignView campaign) => (campaign, WaitsFor(campaign)) switch
     {
         (_, { } waits) => $"waiting at {campaign.Current}: {waits}",
-        ({ Status: CampaignStatus.Running, Current: { } node }, _) => $"{campaign.Nodes.Count(one => one.Step.IsEnd())} of {campaign.Nodes.Count} done, now {node}: {Doing(campaign.Nodes.First(one => one.Node == node).Step)}",
+        ({ Status: CampaignStatus.Running, Current: { } node }, _) => $"{campaign.Nodes.Count(one => one.Step.IsEnd())} of {campaign.Nodes.Count} done, now {node}: "
+            + Doing(campaign.Nodes.First(one => one.Node == node).Step, campaign.Order.Mode),
         ({ Reason: { } reason }, _) => $"{Of(campaign.Status)}: {Show.Line(reason, 300)}",
         _ => Of(campaign.Status),
     };
 
     /// <summary>What happens in a step, in a word or two.</summary>
-    public static string Doing(NodeStep step) => step switch
+    public static string Doing(NodeStep step, PatchMode mode) => step switch
     {
+        NodeStep.PatchGuests when mode is PatchMode.DryRun => "checking containers for updates",
+        NodeStep.Patch when mode is PatchMode.DryRun => "checking for updates",
         NodeStep.Pending => "not begun",
         NodeStep.Preflight => "checking",
         NodeStep.PatchGuests => "updating containers",
@@ -86,7 +90,7 @@ internal static class CampaignWords
         NodeStep.Reboot => "restarting",
         NodeStep.Back => "waiting for it to come back",
         NodeStep.MaintenanceOff or NodeStep.GuestsHome => "moving guests back",
-        NodeStep.CephFlagsOff => "setting Ceph free",
+        NodeStep.CephFlagsOff => "clearing Ceph's noout",
         NodeStep.Settle => "done, pausing before the next",
         NodeStep.Done => "done",
         NodeStep.Failed => "failed",
@@ -101,32 +105,6 @@ internal static class CampaignWords
     public static string Progress(CampaignView campaign)
     {
         var (ended, failed, skipped) = (campaign.Nodes.Count(node => node.Step.IsEnd()), campaign.Nodes.Count(node => node.Step is NodeStep.Failed), campaign.Nodes.Count(node => node.Step is NodeStep.Skipped));
-        return $"{ended} of {Show.Count(campaign.Nodes.Count, "node")}{(failed > 0 ? $", {failed} failed" : string.Empty)}{(skipped > 0 ? $", {skipped} skipped" : string.Empty)}";
+        return $"{ended} of {Show.Count(campaign.Nodes.Count, "host")}{(failed > 0 ? $", {failed} failed" : string.Empty)}{(skipped > 0 ? $", {skipped} skipped" : string.Empty)}";
     }
-
-    /// <summary>What happens in a step.</summary>
-    public static string Meaning(NodeStep step) => step switch
-    {
-        NodeStep.Pending => "Its turn has not come.",
-        NodeStep.Preflight => "The conditions for changing anything on it are looked at.",
-        NodeStep.PatchGuests => "Its guests are patched.",
-        NodeStep.Patch => "It is patched.",
-        NodeStep.Assess => "Its word on whether it needs a reboot is awaited.",
-        NodeStep.Approval => "A person's approval of its reboot is awaited.",
-        NodeStep.Ready => "The conditions for taking it down are looked at.",
-        NodeStep.CephFlagsOn => "Ceph is told not to move data.",
-        NodeStep.MaintenanceOn => "It goes into HA's maintenance mode.",
-        NodeStep.Drain => "Its guests leave.",
-        NodeStep.LastLook => "The conditions for taking it down are looked at once more.",
-        NodeStep.Reboot => "It reboots.",
-        NodeStep.Back => "It is awaited: another boot, the expected kernel, quorum.",
-        NodeStep.MaintenanceOff => "It leaves maintenance mode.",
-        NodeStep.CephFlagsOff => "Ceph's flags come off.",
-        NodeStep.GuestsHome => "Its guests come home.",
-        NodeStep.Settle => "It is left alone for a while before the next.",
-        NodeStep.Done => "All that was asked for was done, or its note says what was not.",
-        NodeStep.Failed => "Not all that was asked for was done.",
-        NodeStep.Skipped => "It was never begun.",
-        _ => Show.Unknown,
-    };
 }

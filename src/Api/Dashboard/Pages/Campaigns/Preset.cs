@@ -16,7 +16,7 @@ public sealed record Preset(string Name, string Label, string Hint, IReadOnlyLis
     /// <summary>All but the last, which only a cluster has that was updated before.</summary>
     public static readonly IReadOnlyList<Preset> All =
     [
-        new("everything", "Everything", "containers first, then host by host; restarts if needed", ["mode:apply", "guests:all"]),
+        new("everything", "Everything", "host by host, each after its containers; restarts if needed", ["mode:apply", "guests:all"]),
         new(Containers, "Containers only", "no host is touched", ["mode:apply", "guests:all"]),
         new("hosts", "Hosts only", "host by host; restarts if needed", ["mode:apply"]),
         new("security", "Security updates only", "on containers and hosts", ["mode:apply", "guests:all", "security_only:true"]),

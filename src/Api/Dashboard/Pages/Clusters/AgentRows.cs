@@ -43,7 +43,8 @@ internal static class AgentRows
     public static string VersionOf(string? text) => Show.Line(text?.Split('/') is [_, var version, ..] ? version : text ?? Show.Unknown, 40);
 
     /// <summary>A filter: machines whose last look or update failed. That a stopped container was left alone is no failure.</summary>
-    public const string CouldNot = "update_failure!=null&&update_status!=null&&update_failure!='container-not-running'";
+    public const string CouldNot =
+        "update_failure!=null&&update_status!=null&&update_failure!='container-not-running'&&update_failure!='cancelled'";
 
     /// <summary>Where a row's page is.</summary>
     public static string PageOf(AgentRow row) => row is GuestRow ? $"/guests/{Uri.EscapeDataString(row.Id)}" : $"/agents/{Uri.EscapeDataString(row.Id)}";
@@ -75,12 +76,12 @@ internal static class AgentRows
         return ([.. rows.Skip(first % PerPage).Take(count)], total, null);
     }
 
-    /// <summary>The first rows that a filter selects, and how many there are in all; null where that is not known.</summary>
-    public static async Task<(IReadOnlyList<AgentRow> Rows, int? Total)> ReadFirst(IDashboardClient client, string filter, string sort, int count)
-    {
-        var answer = await client.Get($"/api/agents?filter={Uri.EscapeDataString(filter)}&sort={sort}&per_page={count}");
-        return answer.IsOk ? ([.. answer.Read().EnumerateArray().Select(Read)], answer.Total) : ([], null);
-    }
+    /// <summary>The address of the first rows that a filter selects.</summary>
+    public static string First(string filter, int count, string sort = "name") =>
+        $"/api/agents?filter={Uri.EscapeDataString(filter)}&sort={sort}&per_page={count}";
+
+    /// <summary>The rows that were read from such an address.</summary>
+    public static IReadOnlyList<AgentRow> Rows(this Reading<JsonElement[]> reading) => [.. (reading.Value ?? []).Select(Read)];
 
     private const int PerPage = 100;
 }

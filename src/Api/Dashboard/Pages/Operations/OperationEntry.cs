@@ -4,8 +4,8 @@ using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Api.Dashboard.Pages.Operations;
 
-/// <summary>An operation as the API shows it, a patch, a restart or a diagnosis: what one kind does not say is null.</summary>
-public sealed record OperationEntry : PatchOptions
+/// <summary>The heading of any task, read from the view of its kind. A patch has the rest in its <see cref="Patches.PatchView"/>.</summary>
+public sealed record OperationEntry
 {
     /// <summary>A patch's id.</summary>
     public string? OperationId { get; init; }
@@ -61,9 +61,6 @@ public sealed record OperationEntry : PatchOptions
     /// <summary>The campaign it is part of.</summary>
     public string? Campaign { get; init; }
 
-    /// <summary>The dry run it was approved from.</summary>
-    public string? Plan { get; init; }
-
     /// <summary>Why a restart was asked for, or what a campaign does.</summary>
     public string? Reason { get; init; }
 
@@ -76,50 +73,14 @@ public sealed record OperationEntry : PatchOptions
     /// <summary>What a step of a campaign wrote to standard error.</summary>
     public string? Stderr { get; init; }
 
-    /// <summary>The checks that ran because it failed.</summary>
-    public string? Diagnosis { get; init; }
-
     /// <summary>What a diagnosis found.</summary>
     public IReadOnlyList<Check>? Checks { get; init; }
-
-    /// <summary>Packages left as they are.</summary>
-    public IReadOnlyList<string> Exclusions { get; init; } = [];
-
-    /// <summary>The persistent exceptions that held.</summary>
-    public IReadOnlyList<PackageExceptionApplied> Exceptions { get; init; } = [];
-
-    /// <summary>The script.</summary>
-    public ScriptReference? Script { get; init; }
 
     /// <summary>Its exit code.</summary>
     public int? ExitCode { get; init; }
 
     /// <summary>Packages that were, or would be, upgraded or newly installed; null when not known.</summary>
     public IReadOnlyList<PackageChange>? Packages { get; init; }
-
-    /// <summary>Packages removed.</summary>
-    public IReadOnlyList<string>? PackagesRemoved { get; init; }
-
-    /// <summary>Packages that a person or an exclusion holds.</summary>
-    public IReadOnlyList<string>? PackagesHeld { get; init; }
-
-    /// <summary>Packages that the package manager would not take.</summary>
-    public IReadOnlyList<string>? PackagesKeptBack { get; init; }
-
-    /// <summary>Packages that should have been installed and were not.</summary>
-    public IReadOnlyList<string>? PackagesFailed { get; init; }
-
-    /// <summary>Whether the target needs a restart.</summary>
-    public bool? RebootRequired { get; init; }
-
-    /// <summary>Services that still run replaced code.</summary>
-    public IReadOnlyList<string>? ServicesToRestart { get; init; }
-
-    /// <summary>What the script warned of.</summary>
-    public IReadOnlyList<string>? Warnings { get; init; }
-
-    /// <summary>What has changed since the dry run it was approved from.</summary>
-    public PlanDifference? PlanDifference { get; init; }
 
     /// <summary>Whether nothing more comes of it.</summary>
     public bool IsOver => Status is not ("pending" or "running");

@@ -61,7 +61,4 @@ internal static class OperationWords
         { Packages.Count: 0 } => operation.Mode is "dry-run" ? "up to date" : "nothing to install",
         { Packages: { } packages } => $"{Show.Count(packages.Count, "package")}{(packages.Count(package => package.Security) is > 0 and var security ? $", {Show.Number(security)} for security" : string.Empty)}",
     };
-
-    /// <summary>What to ask for to have the same listed anew: what exceptions add, those of then will add.</summary>
-    public static IReadOnlyList<string> OwnExclusions(OperationEntry operation) => [.. operation.Exclusions.Except(operation.Exceptions.SelectMany(one => one.PackageNames), StringComparer.Ordinal)];
 }

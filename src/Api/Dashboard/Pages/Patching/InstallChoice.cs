@@ -1,26 +1,44 @@
+using NannyOrleans.Api.Patches;
+using NannyOrleans.Domain.Operations;
+
 namespace NannyOrleans.Api.Dashboard.Pages.Patching;
 
-/// <summary>Which updates somebody wants installed.</summary>
+/// <summary>Which updates somebody wants installed, and when.</summary>
 /// <param name="Exclusions">Packages to leave as they are: names, or globs with <c>*</c>.</param>
 /// <param name="SecurityOnly">Whether only security updates are installed.</param>
 public sealed record InstallChoice(IReadOnlyList<string> Exclusions, bool SecurityOnly)
 {
-    /// <summary>Whether packages that nothing needs any more are removed.</summary>
-    public bool Autoremove { get; init; }
+    /// <summary>The fields of the <see cref="PatchOptions.Switches"/> that are on.</summary>
+    public IReadOnlyList<string> Switches { get; init; } = [];
 
-    /// <summary>Whether stopped containers are started for it.</summary>
-    public bool StartStopped { get; init; }
+    /// <summary>Only these packages; null for all.</summary>
+    public IReadOnlyList<string>? Packages { get; init; }
+
+    /// <summary>The start, as the API takes times; null for now.</summary>
+    public string? StartAt { get; init; }
 
     /// <summary>Whether it is all there is, without any option.</summary>
-    public bool IsPlain => this is { Exclusions.Count: 0, SecurityOnly: false, Autoremove: false, StartStopped: false };
+    public bool IsPlain => this is { Exclusions.Count: 0, SecurityOnly: false, Switches.Count: 0, Packages: null, StartAt: null };
 
-    /// <summary>The request's body, without for whom.</summary>
-    public Dictionary<string, object?> Body() => new()
-    {
-        ["mode"] = "apply",
-        ["exclusions"] = Exclusions,
-        ["security_only"] = SecurityOnly,
-        ["autoremove"] = Autoremove,
-        ["start_stopped"] = StartStopped,
-    };
+    /// <summary>The choice behind an earlier patch, without the holds of that time: the server adds those of today.</summary>
+    public static InstallChoice Of(PatchView patch) =>
+        new([.. patch.Exclusions.Except(patch.Exceptions.SelectMany(one => one.PackageNames))], patch.SecurityOnly)
+        {
+            Switches = [.. PatchOptions.Switches.Where(one => one.IsOn(patch)).Select(one => one.Field)],
+        };
+
+    /// <summary>The request's body.</summary>
+    /// <param name="field"><c>agent_id</c>, <c>agent_ids</c> or <c>filter</c>.</param>
+    /// <param name="targets">That field's value.</param>
+    /// <param name="mode"><c>apply</c> or <c>dry-run</c>.</param>
+    public Dictionary<string, object?> Body(string field, object targets, string mode = "apply") =>
+        new(Switches.ToDictionary(name => name, object? (_) => true))
+        {
+            [field] = targets,
+            ["mode"] = mode,
+            ["exclusions"] = Exclusions,
+            ["security_only"] = SecurityOnly,
+            ["packages"] = Packages,
+            ["start_at"] = StartAt,
+        };
 }

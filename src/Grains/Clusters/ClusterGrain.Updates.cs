@@ -1,0 +1,84 @@
+using NannyOrleans.Domain.Clusters;
+using NannyOrleans.Domain.Targets;
+using NannyOrleans.Domain.Updates;
+using NannyOrleans.Grains.Operations;
+using NannyOrleans.Grains.Updates;
+using NannyOrleans.Protocol.Ids;
+
+namespace NannyOrleans.Grains.Clusters;
+
+// Keeps the list of pending updates current.
+internal sealed partial class ClusterGrain
+{
+    private readonly Dictionary<Vmid, DateTimeOffset> lookForUpdatesAgainAt = [];
+    private readonly Dictionary<NodeName, DateTimeOffset> lookAtNodeAgainAt = [];
+    private readonly HashSet<(Vmid Guest, DateTimeOffset? DeletedAt)> withoutUpdates = [];
+
+    // With a node's own reports: so they are spread as those are, and a silent node is asked nothing. Nobody waits: a node that has its hands full
+    // must not hold up its cluster. A campaign looks by itself.
+    private void LookForUpdates(NodeName name)
+    {
+        var now = clock.GetUtcNow();
+        if (now < watchedUntil || checks.Value.Rhythm is not { } rhythm || index.Stored.Nodes.FirstOrDefault(member => member.Node == name) is not { } member)
+        {
+            return;
+        }
+
+        var node = shown.One(Id, index, machines, member, now);
+        var (time, alone) = (TimeOnly.FromDateTime(TimeZoneInfo.ConvertTime(now, clock.LocalTimeZone).DateTime), node with { Guests = null });
+        var itself = new Target(Id, index.Stored.Name ?? Id.Value, alone, Guest: null, Id.IsMachine ? TopologyView.Machine(Id, alone, []) : null);
+        if (UpdateChecks.IsDue(node, Id.IsMachine, rhythm, lookAtNodeAgainAt.GetValueOrDefault(name), now, time))
+        {
+            _ = LookForUpdates(lookAtNodeAgainAt, name, itself, now);
+            return; // nothing runs beside it; its end comes with another report
+        }
+
+        foreach (var guest in UpdateChecks.Due(node, rhythm, lookForUpdatesAgainAt, now, time))
+        {
+            _ = LookForUpdates(lookForUpdatesAgainAt, guest.Vmid, itself with { Guest = guest, Machine = null }, now);
+        }
+    }
+
+    private async Task LookForUpdates<T>(Dictionary<T, DateTimeOffset> againAt, T which, Target target, DateTimeOffset now)
+        where T : notnull
+    {
+        againAt[which] = now + UpdateChecks.Patience;
+        try
+        {
+            var entry = await GrainFactory.PreparePatch(keys, JobId.Parse(Ulid.NewUlid(now).ToString()), target, UpdateChecks.Order(now), now);
+            if (entry.IsRefused)
+            {
+                againAt[which] = now + UpdateChecks.AfterRefusal;
+            }
+            else if ((await GrainFactory.Queue(entry.Value)).IsRefused)
+            {
+                againAt[which] = now + UpdateChecks.AfterBusy; // its host has other work
+            }
+        }
+        catch (Exception failure)
+        {
+            Log.NotLookedFor(logger, target.Id, failure.Message);
+        }
+    }
+
+    private async Task ForgetUpdatesOfDeleted(NodeName node)
+    {
+        var deleted = (index.Guests.GetValueOrDefault(node) ?? [])
+            .Where(guest => guest.Fate is GuestFate.Deleted && !withoutUpdates.Contains((guest.Seen.Vmid, guest.At))).ToArray();
+        if (deleted is [])
+        {
+            return;
+        }
+
+        try
+        {
+            var ids = deleted.Select(guest => TopologyView.GuestId(Id, guest.Seen.Type, guest.Seen.Vmid));
+            await GrainFactory.GetGrain<IUpdatesGrain>(0).Forget(ids.ToArray());
+            withoutUpdates.UnionWith(deleted.Select(guest => (guest.Seen.Vmid, (DateTimeOffset?)guest.At)));
+        }
+        catch (Exception failure)
+        {
+            Log.NotForgotten(logger, node, failure.Message); // the node's next report tries again
+        }
+    }
+}

@@ -1,0 +1,161 @@
+using Microsoft.Playwright;
+using NannyOrleans.Api.Tests.Support;
+using NannyOrleans.Browsing;
+using NannyOrleans.Protocol.Inventories;
+using NannyOrleans.Protocol.Jobs;
+using static Microsoft.Playwright.Assertions;
+
+namespace NannyOrleans.Dashboard.Tests;
+
+/// <summary>Forty clusters on a server of their own. Their hosts speak the protocol, and the test says what they find.</summary>
+public sealed class FleetTests(Installation installation) : IAsyncDisposable
+{
+    private readonly DataDirectory data = new();
+    private readonly List<(HostPeer Host, GuestSeen Guest)> fleet = [];
+    private Caller admin = null!;
+    private Tab tab = null!;
+
+    private ILocator Main => tab.Page.GetByRole(AriaRole.Main);
+
+    private ILocator NeedsYou => tab.Page.GetByRole(AriaRole.Region, new() { Name = "Needs you" });
+
+    public async ValueTask DisposeAsync()
+    {
+        await Task.WhenAll(fleet.Select(one => one.Host.Disconnect()));
+        data.Dispose();
+    }
+
+    // One after the other: a server and its forty registrations are what takes long.
+    [Fact]
+    public async Task The_first_page_leads_to_all_that_forty_clusters_need()
+    {
+        Installation.Need();
+        await using var server = await ServerProcess.Start(data.Path, Person.Password);
+        admin = await new Caller(server.Url).SignIn("admin", Person.Password);
+        for (var number = 0; number < 40; number++)
+        {
+            var host = await HostPeer.Register(admin, Some.Cluster(), clusterName: $"site-{number:D2}");
+            fleet.Add((host, Some.Container($"web-{number:D2}")));
+            await host.Connect(server.Url);
+            await Report(number);
+        }
+
+        await using var opened = tab = await installation.Open(Look.Light, server.Url);
+        await Chromium.SignIn(tab.Page.Context, server.Url, "admin", Person.Password);
+        await Missing_packages_are_one_click_away_security_first();
+        await Security_updates_are_planned_for_the_night();
+        await A_lost_quorum_comes_first_whatever_is_searched();
+        await A_plan_names_packages_minutes_and_what_is_left_out();
+        await All_clusters_are_updated_by_three_clicks();
+        await A_failure_is_named_with_its_cause_and_a_button();
+        Assert.Empty(tab.Complaints);
+    }
+
+    private async Task Missing_packages_are_one_click_away_security_first()
+    {
+        await Check(7, "web-07");
+        await Check(8, "web-08");
+        await tab.Visit("/");
+        await Click(AriaRole.Link, "Missing packages");
+        await Expect(Main.Locator("tbody tr").First).ToContainTextAsync("nginx 2 machines security", new() { UseInnerText = true });
+        await Expect(Main).ToContainTextAsync("not checked lately");
+    }
+
+    private async Task Security_updates_are_planned_for_the_night()
+    {
+        await tab.Visit("/updates?security=true");
+        await Click(AriaRole.Button, "Install updates on 2 machines…");
+        await Expect(tab.Page.GetByLabel("Only security updates")).ToBeCheckedAsync();
+        await tab.Page.GetByLabel("Later").CheckAsync();
+        await tab.Page.GetByLabel("Start at").FillAsync("2020-01-01T02:00");
+        await Click(AriaRole.Button, "Install");
+        await Expect(tab.Page.GetByRole(AriaRole.Dialog)).ToContainTextAsync("within the next 30 days");
+        await Inspect("install");
+        await tab.Page.GetByLabel("Start at").FillAsync($"{DateTime.UtcNow.AddDays(2):yyyy-MM-dd}T02:00");
+        await Click(AriaRole.Button, "Install");
+        await Expect(Main.Locator(".card .chip").First).ToContainTextAsync("planned");
+        await tab.Visit("/");
+        await Expect(Main).ToContainTextAsync("Install updates on 2 machines in ");
+        Assert.True(fleet[7].Host.HasNoJob());
+    }
+
+    private async Task A_lost_quorum_comes_first_whatever_is_searched()
+    {
+        await Report(39, seen => seen with { Cluster = seen.Cluster! with { Quorate = false } });
+        await Expect(Main.Locator("tbody tr").First).ToContainTextAsync("site-39");
+        await tab.Visit("/?name=site-01");
+        await Expect(NeedsYou).ToContainTextAsync("site-39: no quorum");
+        await Report(39);
+    }
+
+    private async Task A_plan_names_packages_minutes_and_what_is_left_out()
+    {
+        await Report(9, seen => seen with { Guests = [.. seen.Guests!, Some.Container("old") with { Status = GuestStatus.Stopped }] });
+        await Check(9, fleet[9].Host.Id.Value);
+        await tab.Visit("/campaigns/new?cluster=site-09");
+        await Expect(Main).ToContainTextAsync("1 container, then the host with 2 updates (nginx, libnew)");
+        await Expect(Main).ToContainTextAsync("about 5 min (estimated) Left out: old", new() { UseInnerText = true });
+        await tab.Page.GetByLabel("Security updates only").CheckAsync();
+        await Expect(Main).ToContainTextAsync("1 update (nginx)");
+        await tab.Page.GetByLabel("Containers only").CheckAsync();
+        await Expect(Main).ToContainTextAsync("do not run: 1 container (old)");
+    }
+
+    private async Task All_clusters_are_updated_by_three_clicks()
+    {
+        await Report(8, Busy);
+        await tab.Visit("/");
+        await Click(AriaRole.Link, "Update clusters…");
+        await tab.Page.GetByLabel("All 40 clusters").CheckAsync();
+        await Click(AriaRole.Button, "Update 40 clusters now");
+        await Expect(Main.GetByRole(AriaRole.Article)).ToHaveCountAsync(40);
+        await Report(8, Busy);
+        await Expect(Main.GetByRole(AriaRole.Article).Filter(new() { HasText = "site-08" })).ToContainTextAsync("vzdump of 103");
+
+        static Inventory Busy(Inventory seen) => seen with { Host = seen.Host! with { RunningTasks = ["vzdump of 103"] } };
+    }
+
+    private async Task A_failure_is_named_with_its_cause_and_a_button()
+    {
+        var host = fleet[30].Host;
+        await Report(30);
+        var job = await host.NextJob();
+        await host.Report(new(job.Id, JobOutcome.Failed, "E: No space left") { Code = "no-space", StartedAt = DateTimeOffset.UtcNow });
+        await tab.Visit("/");
+        await Expect(NeedsYou).ToContainTextAsync("Rolling update of site-30 stopped at pve1.");
+        await Expect(NeedsYou).ToContainTextAsync("web-30 has no space left");
+        await Inspect("forty");
+        await NeedsYou.GetByRole(AriaRole.Link, new() { Name = "See why", Exact = true }).ClickAsync();
+        await Expect(Main).ToContainTextAsync("Events");
+        await Inspect("campaign");
+        await tab.Visit($"/operations/{job.Id}");
+        await Expect(tab.Page.GetByRole(AriaRole.Region, new() { Name = "What went wrong" })).ToContainTextAsync("Make room");
+        await Inspect("failure");
+        await tab.Visit("/");
+        await Click(AriaRole.Button, "Try again");
+        await Expect(NeedsYou).Not.ToContainTextAsync("stopped at");
+        await Report(30);
+        Assert.Equal(job.Vmid, (await host.NextJob()).Vmid);
+    }
+
+    private async Task Inspect(string name)
+    {
+        await DashboardPageTests.Inspect(tab, name, Look.Light, Look.DarkPhone);
+        await tab.Become(Look.Light);
+    }
+
+    private Task Click(AriaRole role, string name) => tab.Page.GetByRole(role, new() { Name = name, Exact = true }).ClickAsync();
+
+    private async Task Report(int number, Func<Inventory, Inventory>? change = null)
+    {
+        var seen = Some.Healthy(fleet[number].Host, fleet[number].Guest);
+        await fleet[number].Host.ReportInventory(change?.Invoke(seen) ?? seen);
+    }
+
+    private async Task Check(int number, string machine)
+    {
+        (await admin.PostLikeCurl("/api/patches", Some.Order(machine))).Is(202);
+        var host = fleet[number].Host;
+        await host.Report(Some.Success(await host.NextPatch()) with { CompletedAt = DateTimeOffset.UtcNow });
+    }
+}
