@@ -2,6 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.SignalR;
+using Microsoft.Extensions.Hosting.Systemd;
 using NannyOrleans.Api.Accounts;
 using NannyOrleans.Api.Agents;
 using NannyOrleans.Api.Audit;
@@ -14,9 +15,11 @@ using NannyOrleans.Api.Dashboard.Live;
 using NannyOrleans.Api.Diagnoses;
 using NannyOrleans.Api.HostRegistration;
 using NannyOrleans.Api.Http;
+using NannyOrleans.Api.Leaving;
 using NannyOrleans.Api.Metrics;
 using NannyOrleans.Api.Operations;
 using NannyOrleans.Api.PackageHolds;
+using NannyOrleans.Api.Packages;
 using NannyOrleans.Api.Patches;
 using NannyOrleans.Api.People;
 using NannyOrleans.Api.Reboots;
@@ -25,6 +28,7 @@ using NannyOrleans.Api.Settings;
 using NannyOrleans.Api.Telemetry;
 using NannyOrleans.Api.Topologies;
 using NannyOrleans.Api.Updates;
+using NannyOrleans.Api.Upgrades;
 using NannyOrleans.Protocol;
 using NannyOrleans.Silo;
 using NannyOrleans.Silo.Audit;
@@ -155,9 +159,18 @@ static WebApplication Build(string[] args)
     audited.MapScripts();
     audited.MapTopology();
     audited.MapAudit();
-    audited.MapServer(ServerView.Of(app.Services.GetRequiredService<TimeProvider>().GetUtcNow(), silo, limits, access, oidc, telemetry));
+    audited.MapRegistrations();
+    audited.MapUpgrades();
+    audited.MapLeaving();
+    var packages = PackageRepository.Read(builder.Configuration);
+    packages.Map(app);
+    var server = ServerView.Of(app.Services.GetRequiredService<TimeProvider>().GetUtcNow(), silo, limits, access, oidc, telemetry);
+    audited.MapServer(server with { ReleaseKey = packages.Fingerprint });
     app.MapHub<NannyOrleans.Api.Agents.AgentHub>(NannyOrleans.Protocol.AgentHub.Path, ServerLimits.Bound);
     app.MapDashboard();
     app.CheckAudited();
+
+    // An upgrade waits for this, and goes back to the old version without it.
+    app.Lifetime.ApplicationStarted.Register(() => new SystemdNotifier().Notify(ServiceState.Ready));
     return app;
 }

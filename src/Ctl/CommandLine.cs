@@ -55,7 +55,7 @@ internal static class CommandLine
         [
             StatusCommand.Build(), UpdateCommands.Build(), .. PatchCommands.Build(), .. HoldCommands.Build(), MachineCommands.Build(), TaskCommands.Build(), RestartCommand.Build(),
             DiagnoseCommand.Build(), CampaignCommands.Build(), HostCommands.Build(), PeopleCommands.Build(), TokenCommands.Build(), AuditCommand.Build(), .. LoginCommands.Build(),
-            CompletionCommand.Build(),
+            LeavingCommands.Forget(), CompletionCommand.Build(),
         ])
         {
             root.Subcommands.Add(command);

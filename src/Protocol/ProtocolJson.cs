@@ -25,6 +25,7 @@ namespace NannyOrleans.Protocol;
 [JsonSerializable(typeof(SetCephFlag))]
 [JsonSerializable(typeof(MigrateGuest))]
 [JsonSerializable(typeof(PowerGuest))]
+[JsonSerializable(typeof(UpgradeAgent))]
 [JsonSerializable(typeof(CancelJob))]
 [JsonSerializable(typeof(JobReport))]
 [JsonSerializable(typeof(JobOutput))]

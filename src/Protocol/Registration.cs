@@ -30,6 +30,12 @@ public static class Registration
     /// <summary>Request parameter: the cluster's name as a person knows it; the node's on a standalone host.</summary>
     public const string ClusterName = "cluster_name";
 
+    /// <summary>Request parameter, <c>true</c>: the host needs no approval of its own if another member of its cluster has one.</summary>
+    public const string AsMember = "as_member";
+
+    /// <summary>Request parameter, <c>true</c>; and in the answer the address with the code as a QR code, in block characters.</summary>
+    public const string QrCode = "qr_code";
+
     /// <summary>Answer of the token endpoint beside the tokens: the <see cref="Ids.AgentId"/> given.</summary>
     public const string AgentId = "agent_id";
 

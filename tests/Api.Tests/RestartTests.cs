@@ -1,8 +1,10 @@
 using System.Globalization;
+using System.Net.NetworkInformation;
 using Microsoft.AspNetCore.SignalR;
 using Microsoft.Data.Sqlite;
 using NannyOrleans.Api.Tests.Support;
 using NannyOrleans.Protocol;
+using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Api.Tests;
@@ -15,6 +17,39 @@ public sealed class RestartTests : IAsyncDisposable
     private readonly DataDirectory data = new();
     private ServerProcess server = null!;
     private Caller admin = null!;
+
+    [Fact]
+    public async Task A_campaign_restarts_the_node_of_its_own_server_and_goes_on_when_that_is_back()
+    {
+        await Start();
+        await using var host = await HostPeer.Register(admin, Some.Cluster());
+        var mac = NetworkInterface.GetAllNetworkInterfaces().Select(one => one.GetPhysicalAddress().GetAddressBytes()).First(one => one.Length is 6);
+        var network = new GuestNetwork("net0", string.Join(':', mac.Select(part => $"{part:x2}")), null, null);
+        var own = Some.Container() with { Networks = [network], OnBoot = true, HaManaged = false };
+        await host.Connect(server.Url);
+        await host.ReportInventory(Some.Healthy(host, own));
+        var order = new { mode = "apply", reboot = "always", limits = new { settle_seconds = 0 } };
+        var campaign = (await admin.PostJson($"/api/clusters/{host.Cluster}/campaigns", order)).Is(202).Header("Location")!;
+        await ReportUntil("boot-1", _ => !host.HasNoJob());
+        await host.Report(Some.Success(await host.NextPatch()));
+        await ReportUntil("boot-1", _ => !host.HasNoJob());
+        var reboot = await host.NextJob<RebootHost>(); // any other guest of a single host is shut down first
+
+        await server.Kill();
+        await Start();
+        await host.Connect(server.Url);
+        await host.Report(new(reboot.Id, JobOutcome.Succeeded, null));
+        await ReportUntil("boot-2", now => now.Text("status") is "completed");
+
+        Task ReportUntil(string boot, Func<Answer, bool> isThere) => Waiting.Until(
+            async () =>
+            {
+                await host.ReportInventory(Some.Healthy(host, own) with { BootId = boot });
+                return await admin.Get(campaign);
+            },
+            isThere,
+            "the campaign's next step");
+    }
 
     [Fact]
     public async Task What_waits_and_what_runs_goes_on_where_it_was()

@@ -48,6 +48,7 @@ public sealed class FleetTests(Installation installation) : IAsyncDisposable
         await A_plan_names_packages_minutes_and_what_is_left_out();
         await All_clusters_are_updated_by_three_clicks();
         await A_failure_is_named_with_its_cause_and_a_button();
+        await A_host_waits_in_a_list_replaces_a_silent_one_and_is_forgotten(server.Url);
         Assert.Empty(tab.Complaints);
     }
 
@@ -136,6 +137,28 @@ public sealed class FleetTests(Installation installation) : IAsyncDisposable
         await Expect(NeedsYou).Not.ToContainTextAsync("stopped at");
         await Report(30);
         Assert.Equal(job.Vmid, (await host.NextJob()).Vmid);
+    }
+
+    private async Task A_host_waits_in_a_list_replaces_a_silent_one_and_is_forgotten(Uri server)
+    {
+        await fleet[0].Host.FallSilent(admin);
+        await using var successor = await HostPeer.Register(admin, Some.Cluster(), clusterName: "rebuilt");
+        await successor.ConnectWith(server);
+        await tab.Visit("/agents?connect=true");
+        var code = (await HostPeer.AskForCode(admin.With(null), Some.Cluster().Value, "pve7", "pve7.lan", "attic")).Text("user_code");
+        await Expect(tab.Page.GetByRole(AriaRole.Region, new() { Name = "Waiting for approval" })).ToContainTextAsync(code);
+        await Expect(Main).ToContainTextAsync("Replace the silent pve1 of site-00 with the new pve1 of rebuilt?");
+        await Inspect("connect");
+        await Click(AriaRole.Button, "Replace");
+        await Expect(Main).Not.ToContainTextAsync("site-00");
+        await Click(AriaRole.Link, "Approve or deny…");
+        await Expect(tab.Page.GetByRole(AriaRole.Button, new() { Name = "Approve this host" })).ToBeVisibleAsync();
+
+        await tab.Visit($"/clusters/{successor.Cluster}");
+        await Click(AriaRole.Button, "Forget cluster rebuilt");
+        await Click(AriaRole.Button, "Forget");
+        await tab.Page.WaitForURLAsync("**/");
+        (await admin.Get($"/api/clusters/{successor.Cluster}")).Is(404);
     }
 
     private async Task Inspect(string name)

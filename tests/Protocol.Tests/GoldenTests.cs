@@ -45,6 +45,7 @@ public sealed class GoldenTests
         ["job.migrate-guest.json"] = (typeof(Job), new MigrateGuest(Id, 1800, new(100), NodeName.Parse("pve2")) { StartBy = Noon }),
         ["job.power-guest.json"] = (typeof(Job), new PowerGuest(Id, 1800, new(201), On: true)),
         ["job.power-guest.through-ha.json"] = (typeof(Job), new PowerGuest(Id, 1800, new(101), On: false) { ThroughHa = true }),
+        ["job.upgrade-agent.json"] = (typeof(Job), new UpgradeAgent(Id, 900, "0.2.0-1")),
         ["cancel-job.json"] = (typeof(CancelJob), new CancelJob(Id)),
         ["job-output.json"] = (typeof(JobOutput), new JobOutput(Id, OutputChannel.StandardError, 4096, 12, "Setting up\n")),
         ["diagnosis.json"] = (typeof(Diagnosis), new Diagnosis(

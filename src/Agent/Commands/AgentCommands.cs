@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Reflection;
 using NannyOrleans.Agent.Configuration;
+using NannyOrleans.Agent.Jobs;
 using NannyOrleans.Agent.Linux;
 using NannyOrleans.Agent.Machines;
 using NannyOrleans.Agent.Proxmox;
@@ -20,8 +21,8 @@ internal static class AgentCommands
     public const int WrongUse = 2;
 
     /// <summary>The agent's version, as reported to the server.</summary>
-    public static string Version { get; } =
-        typeof(AgentCommands).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion ?? "unknown";
+    public static string Version { get; } = UpgradeCommand.PackageVersion
+        ?? typeof(AgentCommands).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion ?? "unknown";
 
     /// <summary>Runs one command line to its exit code.</summary>
     /// <param name="arguments">The arguments, without the program's name.</param>
@@ -40,7 +41,14 @@ internal static class AgentCommands
         var config = new Option<string>("--config") { Description = "Configuration file, below --root.", DefaultValueFactory = _ => AgentConfig.DefaultPath };
         var apiUrl = new Option<string?>("--api-url") { Description = "The server, such as https://nanny.example.com, or several of one installation, parted by commas. Default: api_url of the configuration." };
 
-        var register = new Command("register", "Register this host with the server; a person approves it in the browser.") { apiUrl, config };
+        var ifNeeded = new Option<bool>("--if-needed") { Description = "Do nothing if the server still accepts this host's registration." };
+        var asMember = new Option<bool>("--as-member") { Description = "Need no approval once another node of this cluster has one." };
+        var qr = new Option<bool>("--qr") { Description = "Also show the address as a QR code." };
+
+        var register = new Command("register", "Register this host with the server; a person approves it in the browser.")
+        {
+            apiUrl, config, ifNeeded, asMember, qr,
+        };
         var run = new Command("run", "Connect to the server, report this host and carry out its jobs.") { config };
         var status = new Command("status", "Show what this host is, where it is registered and which jobs it has.") { config };
         var vmid = new Argument<string?>("VMID") { Description = "A guest of this host. Without it: this machine itself.", Arity = ArgumentArity.ZeroOrOne };
@@ -48,7 +56,9 @@ internal static class AgentCommands
         const string Why = "Find out why this machine or one of its guests can't be patched. Changes nothing. "
             + "Exit codes: 0 OK (warnings allowed), 1 problem, 2 usage error, 3 undetermined.";
         var doctor = new Command("doctor", Why) { vmid, json, config };
-        register.SetAction((parsed, stopping) => RegisterCommand.Run(Terminal(parsed), parsed.GetValue(apiUrl), parsed.GetValue(config)!, stopping));
+        register.SetAction((parsed, stopping) => RegisterCommand.Run(
+            Terminal(parsed), parsed.GetValue(apiUrl), parsed.GetValue(config)!,
+            new(parsed.GetValue(ifNeeded), parsed.GetValue(asMember), parsed.GetValue(qr)), stopping));
         run.SetAction((parsed, stopping) => RunCommand.Run(Terminal(parsed), parsed.GetValue(config)!, stopping));
         status.SetAction((parsed, stopping) => StatusCommand.Run(Terminal(parsed), parsed.GetValue(config)!, stopping));
         doctor.SetAction((parsed, stopping) => DoctorCommand.Run(Terminal(parsed), parsed.GetValue(vmid), parsed.GetValue(json), parsed.GetValue(config)!, stopping));

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using NannyOrleans.Agent.Configuration;
 using NannyOrleans.Agent.Connection;
 using NannyOrleans.Agent.Proxmox;
@@ -8,7 +9,8 @@ namespace NannyOrleans.Agent.Commands;
 internal static class RegisterCommand
 {
     /// <summary>Runs it to its exit code.</summary>
-    public static async Task<int> Run(Terminal terminal, string? apiUrlText, string configPath, CancellationToken cancellationToken)
+    public static async Task<int> Run(
+        Terminal terminal, string? apiUrlText, string configPath, RegisterOptions options, CancellationToken cancellationToken)
     {
         var host = terminal.Host;
         var path = host.At(Path.GetFullPath(configPath));
@@ -66,14 +68,27 @@ internal static class RegisterCommand
         }
 
         using var http = ServerHttp.Create();
-        var flow = new DeviceFlow(new TokenEndpoint(new Servers([.. apiUrls], http, TimeProvider.System)), apiUrls, host, TimeProvider.System, terminal.Output);
+        var endpoint = new TokenEndpoint(new Servers([.. apiUrls], http, TimeProvider.System));
+        var flow = new DeviceFlow(endpoint, apiUrls, host, TimeProvider.System, terminal.Output) { Options = options };
         try
         {
+            if (options.IfNeeded && Credentials.Load(host) is { } known && known.AreFor(apiUrls) && known.Cluster == identity.Cluster
+                && (known.Cluster.IsMachine || known.Node == identity.Node)
+                && (await endpoint.Refresh(known.RefreshToken, cancellationToken)).Error is null)
+            {
+                await terminal.Output.WriteLineAsync($"Already registered as agent {known.AgentId}.");
+                return AgentCommands.Done;
+            }
+
             return await flow.Register(identity, membership, cancellationToken) is { } problem ? terminal.Fail(AgentCommands.Failed, problem) : AgentCommands.Done;
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
             return terminal.Fail(AgentCommands.Failed, "Stopped before anybody approved the code.");
+        }
+        catch (Exception e) when (e is HttpRequestException or OperationCanceledException or JsonException)
+        {
+            return terminal.Fail(AgentCommands.Failed, $"The registration in {Credentials.PathOn(host)} cannot be checked: {e.Message}");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

@@ -147,7 +147,10 @@ internal static partial class RunCommand
             : new MachineInventory(host, credentials.Node, credentials.Cluster, AgentCommands.Version, config.GuestDiscoveryInterval, clock));
         var sampler = new MetricsSampler(host, node, config.MetricsInterval, clock);
         var metrics = new MetricsReports(sampler.Sample, config.MetricsInterval, clock, loggers.CreateLogger<MetricsReports>());
-        var session = new HubSession(servers, tokens, inventories, metrics, jobs, config.GuestDiscoveryInterval, clock, loggers);
+        var session = new HubSession(servers, tokens, inventories, metrics, jobs, config.GuestDiscoveryInterval, clock, loggers)
+        {
+            Reported = () => UpgradeCommand.NoteReport(host),
+        };
 
         var logger = loggers.CreateLogger<HubSession>();
         if (whyMachine is null)

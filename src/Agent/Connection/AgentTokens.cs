@@ -1,6 +1,5 @@
 using Microsoft.Extensions.Logging;
 using NannyOrleans.Agent.Linux;
-using NannyOrleans.Protocol;
 
 namespace NannyOrleans.Agent.Connection;
 
@@ -53,12 +52,7 @@ internal sealed partial class AgentTokens(TokenEndpoint endpoint, Host host, Cre
 
     private async Task<string> Renew(CancellationToken cancellationToken)
     {
-        var answer = await endpoint.RequestTokens(
-        [
-            new("grant_type", "refresh_token"),
-            new("refresh_token", current.RefreshToken),
-            new("client_id", Registration.ClientId),
-        ], cancellationToken);
+        var answer = await endpoint.Refresh(current.RefreshToken, cancellationToken);
         if (answer.Error is "invalid_grant")
         {
             throw new RegistrationEndedException();

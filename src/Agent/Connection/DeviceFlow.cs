@@ -7,9 +7,15 @@ using NannyOrleans.Protocol.Ids;
 
 namespace NannyOrleans.Agent.Connection;
 
+/// <summary>The switches of <c>nannyagent register</c>.</summary>
+internal readonly record struct RegisterOptions(bool IfNeeded, bool AsMember, bool Qr);
+
 /// <summary>Registers this host: a person approves a code in the browser, RFC 8628, and the host gets its tokens.</summary>
 internal sealed class DeviceFlow(TokenEndpoint endpoint, IReadOnlyList<Uri> servers, Host host, TimeProvider clock, TextWriter output)
 {
+    /// <summary>The switches.</summary>
+    public RegisterOptions Options { get; init; }
+
     /// <summary>Runs it to its end. Only a success changes anything on disk.</summary>
     /// <returns>Null on success, else why not, in a person's words.</returns>
     /// <param name="identity">This host.</param>
@@ -28,6 +34,8 @@ internal sealed class DeviceFlow(TokenEndpoint endpoint, IReadOnlyList<Uri> serv
                 new(Registration.Node, identity.Node.Value),
                 new(Registration.Cluster, identity.Cluster.Value),
                 new(Registration.ClusterName, identity.ClusterName),
+                .. Switch(Registration.AsMember, Options.AsMember),
+                .. Switch(Registration.QrCode, Options.Qr),
             ], cancellationToken);
         }
         catch (Exception e) when (IsNetwork(e, cancellationToken))
@@ -53,7 +61,12 @@ internal sealed class DeviceFlow(TokenEndpoint endpoint, IReadOnlyList<Uri> serv
             await output.WriteLineAsync($"  or both: {PlainText.Of(complete)}");
         }
 
-        await output.WriteLineAsync();
+        await output.WriteLineAsync(code.QrCode is { Length: < 8000 } picture ? PlainText.Lines($"\n{picture}\n") : string.Empty);
+        if (Options.AsMember && membership is not null)
+        {
+            await output.WriteLineAsync("A further node of a cluster that is approved already goes on by itself in a few seconds.");
+        }
+
         await output.WriteLineAsync($"Waiting until {expires.ToString("u", CultureInfo.InvariantCulture)} ...");
         await output.FlushAsync(cancellationToken);
         return await Poll(identity, membership, deviceCode, expires, TimeSpan.FromSeconds(code.Interval is > 0 and var asked ? asked : DefaultIntervalSeconds), cancellationToken);
@@ -112,6 +125,8 @@ internal sealed class DeviceFlow(TokenEndpoint endpoint, IReadOnlyList<Uri> serv
 
         return lastProblem is null ? Expired : $"{Expired} The last problem was: {PlainText.Of(lastProblem)}";
     }
+
+    private static KeyValuePair<string, string>[] Switch(string name, bool isOn) => isOn ? [new(name, "true")] : [];
 
     // The key itself only where the server asks for it: once in a cluster's life.
     private static IEnumerable<KeyValuePair<string, string>> Shown(HostIdentity identity, byte[]? membership, string deviceCode, bool isFirst)

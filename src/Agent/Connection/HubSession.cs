@@ -34,6 +34,9 @@ internal sealed partial class HubSession(
     private long? connectedAt;
     private TimeSpan? asked;
 
+    /// <summary>Called when the server has answered an inventory.</summary>
+    public Action? Reported { get; init; }
+
     /// <summary>Runs until cancelled. No failure of the network or the server ends it.</summary>
     public async Task Run(CancellationToken stopping)
     {
@@ -250,7 +253,9 @@ internal sealed partial class HubSession(
                 Log.Problem(logger, problem);
             }
 
-            return inventories.Taken(await Ask<InventoryAnswer?>(connection, AgentHub.ReportInventory, inventory, cancellationToken));
+            var answer = await Ask<InventoryAnswer?>(connection, AgentHub.ReportInventory, inventory, cancellationToken);
+            Reported?.Invoke();
+            return inventories.Taken(answer);
         }
         catch (Exception e) when (!cancellationToken.IsCancellationRequested && connection.State is HubConnectionState.Connected)
         {

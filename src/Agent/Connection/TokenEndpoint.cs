@@ -7,7 +7,11 @@ using NannyOrleans.Protocol;
 namespace NannyOrleans.Agent.Connection;
 
 /// <summary>The device endpoint's answer, RFC 8628 section 3.2.</summary>
-internal sealed record DeviceAnswer(string? DeviceCode, string? UserCode, string? VerificationUri, string? VerificationUriComplete, int? ExpiresIn, int? Interval);
+internal sealed record DeviceAnswer(string? DeviceCode, string? UserCode, string? VerificationUri, string? VerificationUriComplete, int? ExpiresIn, int? Interval)
+{
+    /// <summary>The complete address as lines of block characters, where that was asked for.</summary>
+    public string? QrCode { get; init; }
+}
 
 /// <summary>The token endpoint's answer, good or bad, RFC 6749 sections 5.1 and 5.2.</summary>
 internal sealed record TokenAnswer(string? AccessToken, int? ExpiresIn, string? RefreshToken, string? AgentId, string? Error, string? ErrorDescription)
@@ -28,6 +32,10 @@ internal sealed class TokenEndpoint(Servers servers)
     /// <summary>Asks for a device code.</summary>
     public Task<DeviceAnswer> RequestCode(IEnumerable<KeyValuePair<string, string>> form, CancellationToken cancellationToken) =>
         Post(Registration.DeviceEndpoint, form, AgentJson.Default.DeviceAnswer, errorsAreAnswers: false, cancellationToken);
+
+    /// <summary>Asks for a new access token.</summary>
+    public Task<TokenAnswer> Refresh(string token, CancellationToken cancellationToken) => RequestTokens(
+        [new("grant_type", "refresh_token"), new("refresh_token", token), new("client_id", Registration.ClientId)], cancellationToken);
 
     /// <summary>Asks for tokens.</summary>
     public Task<TokenAnswer> RequestTokens(IEnumerable<KeyValuePair<string, string>> form, CancellationToken cancellationToken) =>

@@ -9,7 +9,7 @@ namespace NannyOrleans.Agent.Jobs;
 
 /// <summary>
 /// Carries out what is one command, at most once in a job's life: the world is asked first, the start is journalled, the command runs detached,
-/// and the world says how it went. What was begun is not cancelled. Without a <paramref name="node"/> every job is refused.
+/// and the world says how it went. What was begun is not cancelled. Without a <paramref name="node"/> only upgrades run.
 /// </summary>
 internal sealed partial class HostCommandHandler(Host host, NodeName? node, BoundedReads reads, TimeProvider clock, ILogger logger) : IJobHandler<Job>
 {
@@ -116,7 +116,7 @@ internal sealed partial class HostCommandHandler(Host host, NodeName? node, Boun
 
     private Cause? Refusal(Job job) => job switch
     {
-        _ when node is null => new(JobCode.UnsupportedJob, "this machine is no Proxmox VE host"),
+        not UpgradeAgent when node is null => new(JobCode.UnsupportedJob, "this machine is no Proxmox VE host"),
         { TimeoutSeconds: < 1 or > 86400 } => Cause.Invalid($"a timeout of {job.TimeoutSeconds.ToString(CultureInfo.InvariantCulture)} s is not from 1 to 86400"),
         { Target: { Value: < Vmid.Smallest or > Vmid.Largest } vmid } => Cause.Invalid($"{vmid} is not a vmid"),
         SetCephFlag { Flag: not SetCephFlag.Allowed } ceph =>
@@ -130,6 +130,7 @@ internal sealed partial class HostCommandHandler(Host host, NodeName? node, Boun
         SetMaintenance maintenance => new MaintenanceCommand(host, reads, clock, maintenance),
         SetCephFlag flag => new CephFlagCommand(host, flag),
         MigrateGuest move => new MigrateCommand(host, node!.Value, reads, move),
+        UpgradeAgent upgrade => new UpgradeCommand(upgrade),
         PowerGuest power => new PowerCommand(host, node!.Value, reads, power),
         _ => throw new InvalidOperationException($"{job.GetType().Name} is no job of this handler"),
     };

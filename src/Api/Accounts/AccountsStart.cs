@@ -1,5 +1,6 @@
 using System.Security.Claims;
 using Microsoft.AspNetCore.Identity;
+using NannyOrleans.Api.HostRegistration;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Protocol;
 using NannyOrleans.Silo;
@@ -41,6 +42,7 @@ internal sealed partial class AccountsStart(IServiceScopeFactory scopes, IConfig
                 Permissions.Endpoints.Token,
                 Permissions.GrantTypes.DeviceCode,
                 Permissions.GrantTypes.RefreshToken,
+                Permissions.Prefixes.GrantType + MemberGrant.Type,
                 Permissions.Prefixes.Scope + Registration.AgentScope,
             },
         });

@@ -2,6 +2,7 @@ using System.Security.Claims;
 using Microsoft.AspNetCore;
 using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Identity;
+using NannyOrleans.Api.HostRegistration;
 using NannyOrleans.Api.Http;
 using NannyOrleans.Grains.Clusters;
 using NannyOrleans.Grains.Fleet;
@@ -47,12 +48,19 @@ internal static class TokenEndpoints
             await next(http);
         }));
 
-    internal static async Task<IResult> Exchange(HttpContext http, PasswordCheck passwords, SignIns signIns, UserManager<Person> people, IGrainFactory grains, ScriptKeys keys)
+    internal static async Task<IResult> Exchange(
+        HttpContext http, PasswordCheck passwords, SignIns signIns, UserManager<Person> people, MemberGrant members,
+        IGrainFactory grains, ScriptKeys keys)
     {
         var request = http.GetOpenIddictServerRequest() ?? throw new InvalidOperationException("The token endpoint was reached without OpenIddict.");
         if (request.IsPasswordGrantType())
         {
             return await SignIn(request, passwords, signIns);
+        }
+
+        if (request.GrantType is MemberGrant.Type)
+        {
+            return await members.Redeem() is { } member ? await GiveAgent(request, member, grains, keys) : Refuse("The code is not valid.");
         }
 
         // OpenIddict has checked the code or token itself; what is in it is what was put there when it was approved.
@@ -106,7 +114,7 @@ internal static class TokenEndpoints
     {
         var (agent, key) = (principal.AgentId(), principal.NodeKey());
         var node = grains.GetGrain<INodeGrain>(key.ToString());
-        if (request.IsDeviceCodeGrantType())
+        if (!request.IsRefreshTokenGrantType())
         {
             // Stored before the token is out: an agent that has one is known. From the outside in, so that whoever finds the node finds
             // its cluster too.
@@ -128,7 +136,7 @@ internal static class TokenEndpoints
 
         var answer = new AuthenticationProperties();
         answer.SetParameter<object?>(Registration.AgentId, agent.Value);
-        if (request.IsDeviceCodeGrantType())
+        if (!request.IsRefreshTokenGrantType())
         {
             // With a person's approval alone: keys that came with each renewal would be no pins.
             answer.SetParameter<object?>(Registration.CatalogueKey, keys.CatalogueKey);

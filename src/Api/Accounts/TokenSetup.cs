@@ -156,6 +156,10 @@ internal static class TokenSetup
         server.Services.AddInstallationKey(data.PathOf("token-signing.pem"));
         server.Services.AddInstallationKey(data.PathOf(EncryptionKeyFile));
         server.AddEventHandler<OpenIddictServerEvents.HandleDeviceAuthorizationRequestContext>(handler => handler.UseSingletonHandler<DeviceCodeRequest>());
+        server.AddEventHandler<OpenIddictServerEvents.ApplyDeviceAuthorizationResponseContext>(
+            handler => handler.UseScopedHandler<Registrations.Note>().SetOrder(int.MinValue));
+        server.AllowCustomFlow(MemberGrant.Type).AddEventHandler<OpenIddictServerEvents.ExtractTokenRequestContext>(
+            handler => handler.UseScopedHandler<MemberGrant>().SetOrder(int.MaxValue));
         server.AddAudit();
 
         // TLS ends in front of this process, or does not matter on a loopback port.

@@ -197,7 +197,8 @@ internal static class DeviceEndpoints
               <dl><dt>Host</dt><dd>{host}</dd>
               <dt>{(IsMachine(asked) ? "Machine" : "Node")}</dt><dd>{Pages.Encode(asked.GetClaim(Policies.NodeClaim))}</dd>
               {(IsMachine(asked) ? string.Empty : $"<dt>Cluster</dt><dd>{Pages.Encode(asked.GetClaim(Registration.ClusterName))}</dd>")}</dl>
-              <p>Approve it only if you have just started <code>nannyagent register</code> there and it shows this code. It takes an administrator.</p>
+              <p>Approve it only if you have just installed the agent there and it shows this code. It takes an administrator.</p>
+              {(IsMachine(asked) ? string.Empty : "<p>The other nodes of its cluster then need no approval of their own.</p>")}
               """
             : $"""
               <p>A command line asks to sign in <strong>as you</strong>, and to do all that you may do:</p>

@@ -51,12 +51,20 @@ internal sealed record ServerView(
     bool MetricsToken,
     bool OrleansDashboard)
 {
+    /// <summary>The version of the Debian package that the server came in; null when it was installed otherwise.</summary>
+    public static readonly string? PackageVersion =
+        Path.Combine(AppContext.BaseDirectory, "version") is var file && File.Exists(file) ? File.ReadAllText(file).Trim() : null;
+
+    /// <summary>The fingerprint of the key that signed the packages below <c>/packages</c>; null when there are none.</summary>
+    public string? ReleaseKey { get; init; }
+
     /// <summary>As the settings say.</summary>
     public static ServerView Of(DateTimeOffset startedAt, SiloOptions silo, LimitOptions limits, AccessOptions access, OidcOptions oidc, TelemetryOptions telemetry)
     {
         var build = typeof(ServerView).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion ?? "unknown";
         return new(
-            build.Split('+')[0], build, startedAt, [], silo.OnPostgres ? "postgresql" : "sqlite", silo.Embedded, silo.Embedded ? silo.GuestJobsAtOnce : null, silo.Embedded ? silo.OperationDays : null,
+            PackageVersion ?? build.Split('+')[0], build, startedAt, [],
+            silo.OnPostgres ? "postgresql" : "sqlite", silo.Embedded, silo.Embedded ? silo.GuestJobsAtOnce : null, silo.Embedded ? silo.OperationDays : null,
             limits.RequestsPerSecond, limits.RegistrationsPerMinute, access.SeparationOfDuties, oidc.Provider?.Host, telemetry.MetricsToken is not null, telemetry.Dashboard);
     }
 }

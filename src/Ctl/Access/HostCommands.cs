@@ -15,7 +15,26 @@ internal static class HostCommands
         new("status", row => row["status"]) { IsState = true }, new("last_seen", row => row["last_seen"]) { Time = TimeForm.Minute }, new("agent", row => row["agent_version"]) { Rank = 3 },
     ];
 
-    public static Command Build() => CommandLine.Group("host", "List, approve or revoke hosts and machines with an agent.", List(), Approve(), Revoke());
+    public static Command Build() => CommandLine.Group(
+        "host", "List, approve, upgrade, replace or revoke hosts and machines with an agent.",
+        List(), Waiting(), Approve(), UpgradeCommand.Build(), LeavingCommands.Replace(), Revoke());
+
+    private static Command Waiting()
+    {
+        Column[] columns =
+        [
+            new("host", row => row["hostname"]), Column.Of("node", 2), new("cluster", row => row["cluster_name"]), Column.Of("address", 1),
+            Column.Of("code") with { IsWhole = true },
+        ];
+        var command = new Command("waiting", "List hosts that wait for approval.") { Listing.Option };
+        command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
+        {
+            var waiting = await server.Get<IReadOnlyList<JsonObject>>("api/registrations", cancellation);
+            Listing.For(parsed).Write(columns, waiting, "No host waits for approval.");
+            return ExitCodes.Done;
+        }));
+        return command;
+    }
 
     private static Command List()
     {
@@ -31,7 +50,7 @@ internal static class HostCommands
 
     private static Command Approve()
     {
-        var code = new Argument<string>("CODE") { Description = "The code that nannyagent register shows on the host.", HelpName = "CODE" };
+        var code = new Argument<string>("CODE") { Description = "The code that nannyagent register shows on the host; see host waiting.", HelpName = "CODE" };
         var command = new Command("approve", "Approve a host that asks to be managed by this server. Takes an administrator.") { code, Consent.Yes };
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {

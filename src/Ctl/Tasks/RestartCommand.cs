@@ -40,7 +40,7 @@ internal static class RestartCommand
             }
 
             var ended = parsed.GetValue(wait)
-                ? await TaskWait.OnStandardError().ForAll($"Restarting {string.Join(", ", chosen.Select(machine => machine.Name))}", () => Read(server, started, cancellation), cancellation)
+                ? await TaskWait.OnStandardError().ForAll($"Restarting {string.Join(", ", chosen.Select(machine => machine.Name))}", () => TaskSeen.Read(server, "reboots", started, cancellation), cancellation)
                 : started;
             var listing = Listing.For(parsed);
             listing.Write(Columns, [.. ended.Select(task => task.Row)], string.Empty);
@@ -60,16 +60,5 @@ internal static class RestartCommand
         {
             return TaskSeen.Refused(machine.Id, machine.Name, new JsonObject { ["message"] = failure.Message }, failure.IsAway ? "unknown" : "refused");
         }
-    }
-
-    private static async Task<IReadOnlyList<TaskSeen>> Read(NannyServer server, IReadOnlyList<TaskSeen> started, CancellationToken cancellation)
-    {
-        var now = new List<TaskSeen>();
-        foreach (var task in started)
-        {
-            now.Add(task is { Id: { } id, IsOver: false } ? new(await server.Get<JsonObject>($"api/reboots/{id}", cancellation)) : task);
-        }
-
-        return now;
     }
 }

@@ -62,6 +62,19 @@ internal sealed record TaskSeen(JsonObject Row)
         }
     }
 
+    /// <summary>Reads those again that have not ended, from below a path of the API.</summary>
+    public static async Task<IReadOnlyList<TaskSeen>> Read(
+        NannyServer server, string path, IReadOnlyList<TaskSeen> started, CancellationToken cancellation)
+    {
+        var now = new List<TaskSeen>();
+        foreach (var task in started)
+        {
+            now.Add(task is { Id: { } id, IsOver: false } ? new(await server.Get<JsonObject>($"api/{path}/{id}", cancellation)) : task);
+        }
+
+        return now;
+    }
+
     /// <summary>Says below a table why machines are not as they should be, and what helps: a cell would have cut that off.</summary>
     public static void Explain(Listing listing, IReadOnlyList<TaskSeen> tasks)
     {

@@ -12,6 +12,7 @@ internal static class CampaignEnding
     public static CampaignState Look(CampaignState campaign, ClusterPicture picture, DateTimeOffset now, Func<JobId> next) => campaign.Current switch
     {
         null or { Step: NodeStep.Pending } => End(campaign, now),
+        _ when picture.Nodes is [] => End(campaign, now, "The cluster was removed from NannyOrleans, so nothing was put back."),
         { Step: NodeStep.MaintenanceOff or NodeStep.CephFlagsOff or NodeStep.GuestsHome } node => PuttingBack(campaign, node, picture, now, next),
         // What runs on a host is awaited for as long as its step may take: what is put back beside it could collide with it.
         { } node when CampaignSteps.IsBusy(node) && now < node.Deadline => campaign,

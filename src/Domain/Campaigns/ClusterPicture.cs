@@ -130,6 +130,12 @@ public sealed record NodePicture
 /// <param name="Status">Its state.</param>
 public sealed record GuestPicture(Vmid Vmid, GuestType Type, string Name, GuestStatus Status)
 {
+    /// <summary>Whether the server that runs the campaign is in this guest.</summary>
+    public bool IsServer { get; init; }
+
+    /// <summary>Whether its node starts it at boot; null when not known.</summary>
+    public bool? OnBoot { get; init; }
+
     /// <summary>Whether it is a template, which never runs.</summary>
     public bool Template { get; init; }
 

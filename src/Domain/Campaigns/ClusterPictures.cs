@@ -13,26 +13,20 @@ public static class ClusterPictures
     /// <param name="index">What is known.</param>
     /// <param name="pace">How often a campaign has its nodes report, where that is more often than they would; null without one. A word counts for the present for two of these.</param>
     /// <param name="now">The server's clock.</param>
-    public static ClusterPicture Of(ClusterIndex index, TimeSpan? pace, DateTimeOffset now) =>
-        new([.. index.Stored.Nodes.Select(member => Node(index, member, pace, now)).OrderBy(node => node.Node.Value, StringComparer.Ordinal)]);
+    /// <param name="server">The guest that this server runs in; null when in none.</param>
+    public static ClusterPicture Of(ClusterIndex index, TimeSpan? pace, DateTimeOffset now, Vmid? server = null) => new(
+    [
+        .. index.Stored.Nodes.Select(member => Node(index, member, pace, now, server)).OrderBy(node => node.Node.Value, StringComparer.Ordinal),
+    ]);
 
-    /// <summary>The node that runs the guest which has one of these hardware addresses; null when none has.</summary>
+    /// <summary>The guest which has one of these hardware addresses; null when none has.</summary>
     /// <param name="index">What is known.</param>
     /// <param name="macs">Addresses of the machine that this server runs on, lower case with colons.</param>
-    public static NodeName? HostOf(ClusterIndex index, IReadOnlySet<string> macs)
-    {
-        foreach (var guest in index.Guests.Values.SelectMany(guests => guests))
-        {
-            if (guest.Fate is GuestFate.Present && guest.Seen.Networks?.Any(network => network.Mac is { } mac && macs.Contains(mac)) is true)
-            {
-                return guest.Node;
-            }
-        }
+    public static PlacedGuest? ServerOf(ClusterIndex index, IReadOnlySet<string> macs) => index.Guests.Values.SelectMany(guests => guests)
+        .Where(guest => guest is { Fate: GuestFate.Present, Seen.Status: not GuestStatus.Stopped }) // a restored copy has them too
+        .FirstOrDefault(guest => guest.Seen.Networks?.Any(network => network.Mac is { } mac && macs.Contains(mac)) is true);
 
-        return null;
-    }
-
-    private static NodePicture Node(ClusterIndex index, Member member, TimeSpan? pace, DateTimeOffset now)
+    private static NodePicture Node(ClusterIndex index, Member member, TimeSpan? pace, DateTimeOffset now, Vmid? server)
     {
         var known = index.Known.GetValueOrDefault(member.Node) ?? NodeKnown.Nothing;
         if (known is not { Spoken: true, Inventory: { Report: { } report, ReceivedAt: { } received } inventory })
@@ -67,7 +61,7 @@ public static class ClusterPictures
             AgentVersion = report.AgentVersion,
             // The last list is kept when a newer one could not be made: it is not of now.
             Guests = inventory.GuestsAt == inventory.ReceivedAt
-                ? [.. (report.Guests ?? []).Select(guest => Guest(index, guest, routes.GetValueOrDefault(guest.Vmid)))]
+                ? [.. (report.Guests ?? []).Select(guest => Guest(index, guest, routes.GetValueOrDefault(guest.Vmid), server))]
                 : null,
             Storages = report.Storages,
             AnswersTakeDown = report.AnswersTakeDown,
@@ -81,10 +75,12 @@ public static class ClusterPictures
     private static bool IsWithoutCeph(CephSeen? ceph) =>
         ceph is { Health: null, Problem: { } problem } && problem.Contains("binary not installed", StringComparison.Ordinal);
 
-    private static GuestPicture Guest(ClusterIndex index, GuestSeen guest, GuestRoute? route)
+    private static GuestPicture Guest(ClusterIndex index, GuestSeen guest, GuestRoute? route, Vmid? server)
     {
         return new(guest.Vmid, guest.Type, guest.Name, guest.Status)
         {
+            IsServer = guest.Vmid == server,
+            OnBoot = guest.OnBoot,
             Template = guest.Template,
             HaManaged = guest.HaManaged,
             HaState = guest.HaState,

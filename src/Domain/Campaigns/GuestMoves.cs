@@ -130,6 +130,13 @@ public static class GuestMoves
         {
             { HaManaged: true } when single => Is(GuestWay.Leave, "HA stops it with its node and starts it again."),
             { HaManaged: true } => OfHa(order, node, guest, picture, now),
+
+            // Once it is shut down nobody restarts the node, and a migration that fails may leave it down.
+            { IsServer: true } => Is(GuestWay.Leave, "This server runs in it: it goes down with its node and starts at boot.") with
+            {
+                Condition = guest.OnBoot is true ? null : new(
+                    "server", GateVerdict.Wait, $"This server runs in {Named(guest)}, which does not start at boot. Turn that on."),
+            },
             _ when order.Drain is DrainPolicy.Leave => Is(GuestWay.Leave, "It goes down with its node and is started again."),
             { Status: GuestStatus.Unknown } =>
                 Is(GuestWay.Leave, "It is not known whether it runs.") with
@@ -189,6 +196,12 @@ public static class GuestMoves
     private static Decision OfPinned(CampaignOrder order, NodePicture node, GuestPicture guest, string pinned)
     {
         var service = $"{(guest.Type is GuestType.Lxc ? "ct" : "vm")}:{guest.Vmid} {guest.Name}";
+        if (guest.IsServer)
+        {
+            var stuck = $"This server runs in {service}, which HA cannot move: {pinned}. Change that, or take it out of HA.";
+            return new(Move(guest, GuestWay.Ha, stuck), new(Gates.HaPinned, GateVerdict.Never, stuck));
+        }
+
         if (order.HaPinned is HaPinned.Refuse)
         {
             var reason = $"HA manages {service}, which cannot leave {node.Node}: {pinned}. "

@@ -38,6 +38,25 @@ public sealed record ClusterIndex
     /// <summary>The key that hosts prove their membership with; null while none of them has an agent: whoever is approved then is the first, also again.</summary>
     public string? MembershipKey => Stored.Nodes.Any(member => member.Agent is not null) ? Stored.MembershipKey : null;
 
+    /// <summary>Whether a host needs no approval: it proves the key, a member names it, and it never had an agent.</summary>
+    public bool Admits(ClusterId cluster, MembershipClaim claim) => MembershipKey is { } key && claim.Refused(cluster, key) is null
+        && Stored.Forgotten?.Contains(claim.Node) is not true
+        && Stored.Nodes.Any(member => member.Node == claim.Node && member is { Agent: null, Hostname: null });
+
+    /// <summary>Drops a node with all it has reported. With the last node that ever had an agent the whole cluster goes.</summary>
+    public ClusterIndex Without(NodeName node)
+    {
+        Member[] others = [.. Stored.Nodes.Where(member => member.Node != node)];
+        return others.Any(member => member.Hostname is not null)
+            ? With(Stored with { Nodes = others, Forgotten = [.. (Stored.Forgotten ?? []).Union([node])] }, Known.Remove(node))
+            : With(new ClusterState(), Known.Clear());
+    }
+
+    /// <summary>Drops a guest that no node lists any more.</summary>
+    public ClusterIndex Without(Vmid vmid) => With(
+        WithoutNotesOf([vmid], Stored),
+        Known.ToImmutableDictionary(node => node.Key, node => node.Value with { Inventory = node.Value.Inventory?.Without(vmid) }));
+
     /// <summary>Takes the first host's key.</summary>
     public ClusterIndex EnrolMembership(string key) => MembershipKey is null && Stored.MembershipKey != key ? this with { Stored = Stored with { MembershipKey = key } } : this;
 

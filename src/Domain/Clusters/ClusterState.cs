@@ -19,6 +19,10 @@ public sealed record ClusterState
 
     /// <summary>Guests of which somebody has said something, by vmid.</summary>
     public IReadOnlyList<GuestNote> Guests { get; init; } = [];
+
+    /// <summary>Nodes that a person has removed: they come back by an approval alone. Null when there are none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<NodeName>? Forgotten { get; init; }
 }
 
 /// <summary>A node as its cluster knows it.</summary>

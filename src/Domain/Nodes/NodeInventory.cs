@@ -33,6 +33,9 @@ public sealed record NodeInventory
 
     /// <summary>Guests that were here and are not any more, as far as the node could say where they went.</summary>
     public IReadOnlyList<DepartedGuest> Departed { get; init; } = [];
+
+    /// <summary>Drops a guest that has departed.</summary>
+    public NodeInventory Without(Vmid vmid) => this with { Departed = [.. Departed.Where(guest => guest.Seen.Vmid != vmid)] };
 }
 
 /// <summary>A guest that was on a node and is not any more.</summary>

@@ -172,6 +172,10 @@ public enum OperationKind
     /// <summary>Something else that a campaign does: maintenance mode, Ceph's flags, a guest moved, shut down or started.</summary>
     [JsonStringEnumMemberName("campaign-step")]
     CampaignStep,
+
+    /// <summary>Upgrades its agent.</summary>
+    [JsonStringEnumMemberName("agent-upgrade")]
+    AgentUpgrade,
 }
 
 /// <summary>A persistent package exception as it stood when an operation was asked for.</summary>

@@ -41,6 +41,13 @@ public sealed partial record OperationTarget(ClusterId Cluster, NodeName Node, s
         LastOutcome: null,
         Agent: null);
 
+    /// <summary>The operation and job of an upgrade of the agent.</summary>
+    public OutboxEntry Upgrade(UpgradeAgent job, string requestedBy, DateTimeOffset now) => new(
+        job,
+        Record(job.Id, OperationKind.AgentUpgrade, requestedBy, now) with { Reason = $"Upgrade to {job.Version} for the agent" },
+        LastOutcome: null,
+        Agent: null);
+
     /// <summary>The operation and job of a diagnosis, ready to be queued.</summary>
     /// <param name="id">The id it gets.</param>
     /// <param name="requestedBy">Who asks.</param>

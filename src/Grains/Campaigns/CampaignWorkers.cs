@@ -10,6 +10,7 @@ using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Nodes;
 using NannyOrleans.Grains.Operations;
 using NannyOrleans.Grains.Scripts;
+using NannyOrleans.Grains.Upgrades;
 using NannyOrleans.Protocol.Ids;
 
 namespace NannyOrleans.Grains.Campaigns;
@@ -58,7 +59,7 @@ internal sealed class CampaignWorkers(ClusterId cluster, IGrainFactory grains, S
     public async Task Begin(CampaignState campaign, CampaignWork work, ClusterPicture picture, DateTimeOffset now)
     {
         // An ended one must not be queued again.
-        if (refused.ContainsKey(work.Job) || await IsAsked(work))
+        if (refused.ContainsKey(work.Job) || await IsAsked(work) || await grains.GetGrain<IAgentUpgradesGrain>(cluster.Value).IsUnderWay())
         {
             return;
         }

@@ -9,11 +9,13 @@ using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Targets;
+using NannyOrleans.Domain.Upgrades;
 using NannyOrleans.Grains.Campaigns;
 using NannyOrleans.Grains.Changes;
 using NannyOrleans.Grains.Nodes;
 using NannyOrleans.Grains.Scripts;
 using NannyOrleans.Grains.Updates;
+using NannyOrleans.Grains.Upgrades;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Metrics;
 
@@ -30,6 +32,7 @@ internal sealed partial class ClusterGrain(
 {
     private readonly ShownNodes shown = new();
     private readonly HashSet<NodeName> unread = [];
+    private readonly HashSet<NodeName> forgotten = [];
     private readonly Dictionary<NodeName, Freshness> told = [];
     private ClusterIndex index = new() { Stored = new() };
     private IReadOnlyList<MachineLink> machines = [];
@@ -58,6 +61,7 @@ internal sealed partial class ClusterGrain(
     {
         await Gather();
         await Store(index => index.Enrol(node, enrolment), node);
+        forgotten.Remove(node);
     }
 
     public async Task<Refusal?> ProveMembership(MembershipClaim claim)
@@ -76,6 +80,22 @@ internal sealed partial class ClusterGrain(
         return null;
     }
 
+    public Task<bool> Admits(MembershipClaim claim) => Task.FromResult(index.Admits(Id, claim));
+
+    public async Task ForgetNode(NodeName node)
+    {
+        await Gather();
+        await Store(index => index.Without(node));
+        unread.Remove(node);
+        forgotten.Add(node);
+    }
+
+    public async Task ForgetGuest(Vmid vmid)
+    {
+        await Gather();
+        await Store(index => index.Without(vmid));
+    }
+
     public async Task Revoke(NodeName node)
     {
         await Gather();
@@ -84,6 +104,11 @@ internal sealed partial class ClusterGrain(
 
     public async Task RecordInventory(NodeName node, NodeInventory inventory)
     {
+        if (forgotten.Contains(node))
+        {
+            return; // a report that was on its way would bring the node back
+        }
+
         await Gather();
         await Store(index => index.RecordInventory(node, inventory, remembered: false, clock.GetUtcNow()), node);
         unread.Remove(node); // only now: a reader in between would see neither this nor what is stored
@@ -91,6 +116,11 @@ internal sealed partial class ClusterGrain(
         if (clock.GetUtcNow() < watchedUntil)
         {
             await GrainFactory.GetGrain<IClusterPatchOrchestrator>(this.GetPrimaryKeyString()).Look();
+        }
+
+        if (AgentUpgrades.IsPackaged(inventory.Report?.AgentVersion))
+        {
+            await GrainFactory.GetGrain<IAgentUpgradesGrain>(Id.Value).Resume();
         }
 
         LookForUpdates(node);
@@ -189,7 +219,8 @@ internal sealed partial class ClusterGrain(
         await Gather();
         var now = clock.GetUtcNow();
         watchedUntil = pace is null ? watchedUntil : now + WatchedFor;
-        return new(ClusterPictures.Of(index, pace, now), ClusterPictures.HostOf(index, Macs.Value));
+        var server = ClusterPictures.ServerOf(index, Macs.Value);
+        return new(ClusterPictures.Of(index, pace, now, server?.Seen.Vmid), server?.Node);
     }
 
     public async Task<bool> HasUnreadNode()

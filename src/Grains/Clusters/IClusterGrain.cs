@@ -27,6 +27,19 @@ public interface IClusterGrain : IGrainWithStringKey
     [Alias("ProveMembership")]
     Task<Refusal?> ProveMembership(MembershipClaim claim);
 
+    /// <inheritdoc cref="ClusterIndex.Admits"/>
+    [AlwaysInterleave]
+    [Alias("Admits")]
+    Task<bool> Admits(MembershipClaim claim);
+
+    /// <inheritdoc cref="ClusterIndex.Without(NodeName)"/>
+    [Alias("ForgetNode")]
+    Task ForgetNode(NodeName node);
+
+    /// <inheritdoc cref="ClusterIndex.Without(Vmid)"/>
+    [Alias("ForgetGuest")]
+    Task ForgetGuest(Vmid vmid);
+
     /// <summary>Takes that nobody speaks for one of its nodes any more. Repeating it changes nothing.</summary>
     [Alias("Revoke")]
     Task Revoke(NodeName node);

@@ -10,5 +10,8 @@ internal sealed class FleetGrain([PersistentState("fleet")] IPersistentState<Fle
         ? Task.CompletedTask
         : stored.Replace(new FleetState { Clusters = [.. stored.State.Clusters, cluster] }, this, changes, new(ChangeKind.Fleet));
 
+    public Task Remove(ClusterId cluster) =>
+        stored.Replace(new FleetState { Clusters = [.. stored.State.Clusters.Except([cluster])] }, this, changes, new(ChangeKind.Fleet));
+
     public Task<IReadOnlyList<ClusterId>> Clusters() => Task.FromResult(stored.State.Clusters);
 }

@@ -10,6 +10,10 @@ public interface IFleetGrain : IGrainWithIntegerKey
     [Alias("Add")]
     Task Add(ClusterId cluster);
 
+    /// <summary>Removes a cluster. Idempotent.</summary>
+    [Alias("Remove")]
+    Task Remove(ClusterId cluster);
+
     /// <summary>All clusters, in the order they came.</summary>
     [Alias("Clusters")]
     Task<IReadOnlyList<ClusterId>> Clusters();

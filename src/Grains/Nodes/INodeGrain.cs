@@ -23,6 +23,14 @@ public interface INodeGrain : IGrainWithStringKey
     [Alias("Revoke")]
     Task Revoke();
 
+    /// <summary>Revokes the agent, ends all jobs, and drops what the node has reported. Idempotent.</summary>
+    [Alias("Forget")]
+    Task Forget();
+
+    /// <summary>Drops a guest that has departed, and ends the jobs that wait for it. Idempotent.</summary>
+    [Alias("ForgetGuest")]
+    Task ForgetGuest(Vmid vmid);
+
     /// <summary>Opens a session; what is due is sent down it from now on. Hold the observer while the connection lives.</summary>
     [Alias("Attach")]
     Task<Outcome<SessionTicket>> Attach(AgentId agent, IAgentSession session);

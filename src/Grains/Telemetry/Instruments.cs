@@ -17,7 +17,7 @@ public sealed class Instruments
     /// <summary>The meter's name.</summary>
     public const string MeterName = "NannyOrleans";
 
-    /// <summary>Attribute: patch, check, reboot, diagnosis or campaign-step.</summary>
+    /// <summary>Attribute: patch, check, reboot, diagnosis, campaign-step or agent-upgrade.</summary>
     public const string OperationKind = "nanny.operation.kind";
 
     /// <summary>Attribute: the operation's status.</summary>

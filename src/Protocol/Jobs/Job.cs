@@ -17,6 +17,7 @@ namespace NannyOrleans.Protocol.Jobs;
 [JsonDerivedType(typeof(SetCephFlag), "set-ceph-flag")]
 [JsonDerivedType(typeof(MigrateGuest), "migrate-guest")]
 [JsonDerivedType(typeof(PowerGuest), "power-guest")]
+[JsonDerivedType(typeof(UpgradeAgent), "upgrade-agent")]
 public abstract record Job(JobId Id, int TimeoutSeconds)
 {
     /// <summary>
@@ -197,6 +198,12 @@ public sealed record PowerGuest(JobId Id, int TimeoutSeconds, Vmid Vmid, bool On
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool ThroughHa { get; init; }
 }
+
+/// <summary>Installs a newer package of the agent itself; done when that version has reported. Only for agents that came as a package.</summary>
+/// <param name="Id">The job.</param>
+/// <param name="TimeoutSeconds">How long it may take, 1 to 86400.</param>
+/// <param name="Version">The package's version.</param>
+public sealed record UpgradeAgent(JobId Id, int TimeoutSeconds, string Version) : Job(Id, TimeoutSeconds);
 
 /// <summary>What a patch job does.</summary>
 [JsonConverter(typeof(WireEnumConverter<PatchMode>))]

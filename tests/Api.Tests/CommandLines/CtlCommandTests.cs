@@ -13,6 +13,27 @@ public sealed class CtlCommandTests(SharedServer shared) : IDisposable
     public void Dispose() => config.Dispose();
 
     [Fact]
+    public async Task A_host_is_replaced_checked_restarted_revoked_and_forgotten()
+    {
+        var (name, web) = ($"pve{Some.Vmid()}", Some.Container());
+        await using var old = await HostPeer.Register(shared.Admin, Some.Cluster(), name);
+        await old.ConnectWith(shared.Server.Url);
+        await old.FallSilent(shared.Admin);
+        await using var host = await HostPeer.Register(shared.Admin, Some.Cluster(), name);
+        await host.ConnectWith(shared.Server.Url, web);
+        Assert.Equal((0, $"{name} of {old.ClusterName} is replaced."), await Ctl("host", "replace", name, "--yes"));
+
+        var check = Ctl("check", web.Name);
+        await host.Report(Some.Success(await host.NextJob()));
+        var restart = Ctl("restart", web.Name, "--yes");
+        await host.Report(new((await host.NextJob<RebootGuest>()).Id, JobOutcome.Succeeded, null));
+        Assert.Equal((0, 0), ((await check).Code, (await restart).Code));
+        Assert.Equal((0, $"{name} is revoked."), await Ctl("host", "revoke", name, "--yes"));
+        Assert.Equal((0, $"{name} is forgotten."), await Ctl("forget", name, "--yes"));
+        (await shared.Admin.Get($"/api/clusters/{host.Cluster}")).Is(404);
+    }
+
+    [Fact]
     public async Task Patch_installs_what_it_has_listed_on_the_machines_of_a_pattern_and_ends_with_a_line_for_each()
     {
         await using var host = await HostPeer.Register(shared.Admin, Some.Cluster());

@@ -23,6 +23,14 @@ public sealed class AccessTests(SharedServer shared)
         ["PATCH /api/agents/{id}"] = "operate",
         ["POST /api/agents/{id}/discover"] = "operate",
         ["POST /api/agents/{id}/revoke"] = "administer",
+        ["DELETE /api/agents/{id}"] = "administer",
+        ["POST /api/agents/{id}/replace"] = "administer",
+        ["POST /api/agents/{id}/upgrade"] = "administer",
+        ["POST /api/agents/upgrade"] = "administer",
+        ["GET /api/upgrades"] = "view",
+        ["GET /api/successions"] = "administer",
+        ["GET /api/registrations"] = "administer everywhere",
+        ["DELETE /api/clusters/{id}"] = "administer",
         ["GET /api/agents/{id}/metrics"] = "view",
         ["POST /api/agents/{id}/diagnose"] = "operate",
         ["GET /api/diagnoses/{id}"] = "view",
@@ -93,7 +101,8 @@ public sealed class AccessTests(SharedServer shared)
     private const string SignOut = "DELETE /api/session";
 
     // Not in the document: OAuth's own, a page, SignalR, the document itself.
-    private static readonly string[] HiddenForEverybody = ["GET /device", "POST /device", "GET /device/done", "POST /connect/device", "POST /connect/token", "POST /connect/revoke", "GET /connect/authorize", "POST /connect/authorize", "GET /signin/done", "GET /signin", "POST /signin", "POST /signout"];
+    private static readonly string[] HiddenForEverybody = ["GET /install.sh", "GET /packages/InRelease",
+        "GET /device", "POST /device", "GET /device/done", "POST /connect/device", "POST /connect/token", "POST /connect/revoke", "GET /connect/authorize", "POST /connect/authorize", "GET /signin/done", "GET /signin", "POST /signin", "POST /signout"];
 
     private static readonly string[] HiddenForAgents = ["GET /hubs/agent", "POST /hubs/agent", "POST /hubs/agent/negotiate?negotiateVersion=1"];
 
@@ -317,7 +326,7 @@ public sealed class AccessTests(SharedServer shared)
         var request = document.GetProperty("components").GetProperty("schemas").GetProperty("PatchRequest");
         Assert.Equal(["mode"], request.GetProperty("required").EnumerateArray().Select(field => field.GetString()));
         var fields = request.GetProperty("properties");
-        Assert.Equal(["agent_id", "agent_ids", "autoremove", "exclusions", "filter", "mode", "plan", "security_only", "start_stopped", "timeout_seconds", "wait_seconds"], fields.EnumerateObject().Select(field => field.Name).Order(StringComparer.Ordinal));
+        Assert.Equal(["agent_id", "agent_ids", "autoremove", "exclusions", "filter", "mode", "packages", "plan", "security_only", "start_at", "start_stopped", "timeout_seconds", "wait_seconds"], fields.EnumerateObject().Select(field => field.Name).Order(StringComparer.Ordinal));
     }
 
     [Theory] // Their converter is our own, of which the framework's document knows nothing by itself.

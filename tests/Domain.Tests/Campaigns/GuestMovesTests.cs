@@ -12,6 +12,22 @@ public sealed class GuestMovesTests
     private static readonly GuestPicture Web = Seen.Guest(100);
     private static readonly GuestPicture Db = Seen.Guest(101) with { HaManaged = true, HaState = "started", HaFailback = true };
 
+    [Theory]
+    [InlineData(DrainPolicy.Migrate, true)]
+    [InlineData(DrainPolicy.ShutDown, true)]
+    [InlineData(DrainPolicy.Leave, false)]
+    [InlineData(DrainPolicy.ShutDown, null)]
+    public void The_server_never_shuts_down_its_own_guest_and_waits_unless_that_starts_at_boot(DrainPolicy drain, bool? onBoot)
+    {
+        var order = Order with { Drain = drain, HaPinned = HaPinned.Stop };
+        var picture = Seen.Cluster(1, 1, 1).Answering("pve1", Web.Barred() with { IsServer = true, OnBoot = onBoot });
+        Assert.Equal(GuestWay.Leave, GuestMoves.Of(order, Some.Pve1, picture, Some.Noon).Single().Way);
+        Assert.Equal(onBoot is true ? [] : ["server"], GuestMoves.Conditions(order, Some.Pve1, picture, Some.Noon).Select(one => one.Name));
+
+        var pinned = picture.Answering("pve1", Db.Barred(("pve2", Mount), ("pve3", Mount)) with { IsServer = true });
+        Assert.Equal(GateVerdict.Never, GuestMoves.Conditions(order, Some.Pve1, pinned, Some.Noon).Single().Verdict);
+    }
+
     [Fact]
     public void A_guest_goes_only_where_Proxmox_VE_would_let_it_however_much_memory_is_elsewhere()
     {

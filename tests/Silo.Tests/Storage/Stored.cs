@@ -5,6 +5,7 @@ using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Operations;
+using NannyOrleans.Domain.Upgrades;
 using NannyOrleans.Grains.Batches;
 using NannyOrleans.Grains.Exceptions;
 using NannyOrleans.Grains.Fleet;
@@ -273,6 +274,11 @@ internal static class Stored
                 new(2, Noon, null, null, "2 of 3 votes are online; 2 are needed.", null) { Votes = new(3, 2, 2) },
             ],
             Events = 2,
+        },
+        ["agent-upgrades"] = new AgentUpgrades
+        {
+            Waiting = [new(new UpgradeAgent(Running.Id, 900, "0.2.0-1"), Running with { Kind = OperationKind.AgentUpgrade }, null, null)],
+            IsCleared = true,
         },
         ["unfinished-batches-state"] = new UnfinishedBatchesState { Batches = [JobId.Parse("01M83HW1FS84TGPXTCYJ45S8GC")] },
         ["custom-scripts-state"] = new CustomScriptsState

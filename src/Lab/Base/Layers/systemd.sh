@@ -3,5 +3,5 @@
 set -eu
 echo "deb [trusted=yes] $1 $2 main" >/etc/apt/sources.list
 apt-get -q update
-apt-get -q -y --no-install-recommends install systemd dbus lxc
+apt-get -q -y --no-install-recommends install systemd dbus lxc ca-certificates curl wget tinyproxy-bin
 rm -rf /etc/apt/sources.list /var/lib/apt/lists/* /var/cache/apt/*

@@ -1,0 +1,112 @@
+using System.ComponentModel.DataAnnotations;
+using Microsoft.AspNetCore.Http.HttpResults;
+using NannyOrleans.Api.Accounts;
+using NannyOrleans.Api.Audit;
+using NannyOrleans.Api.Http;
+using NannyOrleans.Api.Operations;
+using NannyOrleans.Api.Patches;
+using NannyOrleans.Api.Settings;
+using NannyOrleans.Domain;
+using NannyOrleans.Domain.Access;
+using NannyOrleans.Domain.Agents;
+using NannyOrleans.Domain.Operations;
+using NannyOrleans.Domain.Targets;
+using NannyOrleans.Domain.Upgrades;
+using NannyOrleans.Grains.Fleet;
+using NannyOrleans.Grains.Operations;
+using NannyOrleans.Grains.Upgrades;
+
+namespace NannyOrleans.Api.Upgrades;
+
+/// <summary>Upgrades of agents to the server's version.</summary>
+internal static class UpgradeEndpoints
+{
+    private const int Most = 1000;
+
+    public static void MapUpgrades(this IEndpointRouteBuilder routes)
+    {
+        var agents = routes.MapGroup("/api/agents").Needs(Powers.Administer).WithTags("Agents");
+        agents.MapPost("/{id}/upgrade", One).WithName("UpgradeAgent")
+            .WithSummary("Upgrade a host's agent to the server's version. The old one comes back unless the new one reports in a minute.");
+        agents.MapPost("/upgrade", Many).WithName("UpgradeAgents")
+            .WithSummary("Upgrade the outdated agents that a filter selects, 1,000 at most: node by node in each cluster, until one fails.");
+        routes.MapGet("/api/upgrades", List).Needs(Powers.View).WithTags("Agents").WithName("ListAgentUpgrades")
+            .WithSummary("List upgrades of agents, the newest 1,000.");
+    }
+
+    internal static async Task<Ok<IEnumerable<OperationView>>> List(Requester who, IGrainFactory grains)
+    {
+        var query = new OperationQuery(OperationKind.AgentUpgrade, 0, Most) { Clusters = who.Sight.Clusters?.Select(id => id.Value).ToArray() };
+        var page = await grains.GetGrain<IOperationsGrain>(0).List(query);
+        return TypedResults.Ok(page.Operations.Select(one => OperationView.Of(one, output: null)));
+    }
+
+    /// <param name="id">The host or machine, by its id or name.</param>
+    /// <param name="who">Who asks.</param>
+    /// <param name="grains">The control plane.</param>
+    /// <param name="clock">The time.</param>
+    internal static async Task<Results<Accepted<OperationView>, ProblemHttpResult>> One(
+        string id, Requester who, IGrainFactory grains, TimeProvider clock)
+    {
+        var (target, problem) = await grains.ResolveAgent(id, who);
+        if (target is null)
+        {
+            return problem!;
+        }
+
+        var started = await Start(target, who, grains, clock.GetUtcNow());
+        return started.IsRefused
+            ? TypedResults.Problem(started.Refusal.ToProblem())
+            : TypedResults.Accepted($"/api/operations/{started.Value.Id}", OperationView.Of(started.Value, output: null));
+    }
+
+    internal static async Task<Results<Accepted<List<StartedUpgrade>>, ValidationProblem>> Many(
+        JsonBody<UpgradeRequest> body, Requester who, IGrainFactory grains, TimeProvider clock)
+    {
+        var filter = body.Value.Filter;
+        if ((string.IsNullOrWhiteSpace(filter) ? "It is missing: id!=null selects all." : AgentFilter.Parse(filter).Problem) is { } wrong)
+        {
+            return Invalid(wrong);
+        }
+
+        var selected = (await grains.List(new(filter, Sort: null, Take: 0, Deleted: false) { WithIds = true }, who.Reach)).Ids.ToHashSet();
+        var fleet = await grains.ReadTopology(who.Reach);
+        var outdated = fleet.Clusters.SelectMany(cluster => cluster.Nodes.Select(node => new Target(cluster.Id, cluster.Name, node, null)))
+            .Concat(fleet.Standalone.Select(machine => new Target(machine.Id, machine.Node.Name.Value, machine.Node, null, machine)))
+            .Where(host => selected.Contains(host.Id) && AgentUpgrades.IsOlder(host.Node.AgentVersion, ServerView.PackageVersion))
+            .ToArray();
+        if (outdated.Length > Most)
+        {
+            return Invalid($"It selects {outdated.Length} outdated agents; {Most} is the most. Select fewer clusters.");
+        }
+
+        var all = new List<StartedUpgrade>();
+        foreach (var host in outdated)
+        {
+            var started = await Start(host, who, grains, clock.GetUtcNow());
+            all.Add(new(host.Id, host.Node.Name.Value, started.Value?.Id.Value, started.Refusal));
+        }
+
+        return TypedResults.Accepted((string?)null, all);
+
+        static ValidationProblem Invalid(string why) => Problems.Invalid(new Dictionary<string, string[]> { ["filter"] = [why] });
+    }
+
+    private static async Task<Outcome<OperationRecord>> Start(Target target, Requester who, IGrainFactory grains, DateTimeOffset now)
+    {
+        var upgrade = AgentUpgrades.Prepare(PatchStart.NewId(now), target, ServerView.PackageVersion, who.Name, now);
+        var cluster = target.Machine?.Vm?.Cluster ?? target.Cluster; // whose campaign could shut the machine down
+        return upgrade.IsRefused ? upgrade.Refusal : await grains.GetGrain<IAgentUpgradesGrain>(cluster.Value).Add(upgrade.Value);
+    }
+}
+
+/// <summary>What <c>POST /api/agents/upgrade</c> takes.</summary>
+/// <param name="Filter">The hosts and machines, in the filter language of <c>GET /api/agents</c>.</param>
+internal sealed record UpgradeRequest([property: Required] string? Filter = null) : IAudited;
+
+/// <summary>The upgrade of one agent among many.</summary>
+/// <param name="AgentId">The agent.</param>
+/// <param name="Name">Its node.</param>
+/// <param name="OperationId">The operation, at <c>/api/operations</c>; null when there is none.</param>
+/// <param name="Refusal">Why there is none; null otherwise.</param>
+internal sealed record StartedUpgrade(string AgentId, string Name, string? OperationId, Refusal? Refusal);

@@ -1,0 +1,53 @@
+using System.Text.RegularExpressions;
+using NannyOrleans.Domain.Clusters;
+using NannyOrleans.Domain.Nodes;
+using NannyOrleans.Domain.Operations;
+using NannyOrleans.Domain.Targets;
+using NannyOrleans.Protocol.Ids;
+
+namespace NannyOrleans.Domain.Upgrades;
+
+/// <summary>The upgrades of a cluster's agents that have not ended: one node at a time.</summary>
+public sealed partial record AgentUpgrades
+{
+    /// <summary>How long an upgrade waits for its host's other jobs, and how long it may then run.</summary>
+    public static readonly TimeSpan Patience = TimeSpan.FromMinutes(15);
+
+    /// <summary>In their order. The first one has its turn from when its job has a <see cref="Protocol.Jobs.Job.StartBy"/>.</summary>
+    public IReadOnlyList<OutboxEntry> Waiting { get; init; } = [];
+
+    /// <summary>Whether the first one has its turn with no campaign beside it, and so may be at its node.</summary>
+    public bool IsCleared { get; init; }
+
+    /// <summary>Whether an agent of this version knows the job: a package's version has a revision.</summary>
+    public static bool IsPackaged(string? version) => version?.Contains('-', StringComparison.Ordinal) is true;
+
+    /// <summary>Whether an agent's version is older than the server's. An unknown version is never up to date.</summary>
+    public static bool IsOlder(string? agent, string? server) =>
+        agent is null || server is null || string.CompareOrdinal(Sortable(agent), Sortable(server)) < 0;
+
+    /// <summary>The upgrade of a host's agent to the server's version, or why there is none.</summary>
+    public static Outcome<OutboxEntry> Prepare(JobId id, Target target, string? version, string requestedBy, DateTimeOffset now)
+    {
+        var (name, has) = (target.Node.Name, target.Node.AgentVersion);
+        return version switch
+        {
+            _ when target.Guest is not null => new Refusal("no-agent", $"{target.Guest.Name} is a guest. Name its host, {name}."),
+            null => new Refusal("not-packaged", "This server was not installed as a package, so it has no agent to give."),
+            _ when !IsOlder(has, version) => new Refusal("up-to-date", $"The agent of {name} has version {has} already."),
+            _ when !Succession.IsReporting(target.Node) => new Refusal("agent-offline", $"{name} does not report. Start its agent first."),
+            _ when !IsPackaged(has) => new Refusal("not-packaged", $"The agent of {name} is no package. Run the install line there once."),
+            _ => OperationTarget.Of(target).Value!.Upgrade(new(id, (int)Patience.TotalSeconds, version), requestedBy, now),
+        };
+    }
+
+    /// <summary>Gives the first one its turn, or with null takes that back.</summary>
+    public AgentUpgrades Claim(DateTimeOffset? now) =>
+        new() { Waiting = [Waiting[0] with { Job = Waiting[0].Job with { StartBy = now + Patience } }, .. Waiting.Skip(1)] };
+
+    // As in Debian's versions, digits count as numbers and a tilde comes before all else.
+    private static string Sortable(string version) => Digits().Replace(version.Replace('~', '!'), number => number.Value.PadLeft(20, '0'));
+
+    [GeneratedRegex("[0-9]+")]
+    private static partial Regex Digits();
+}
