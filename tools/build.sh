@@ -4,11 +4,16 @@
 # One compiler process for all projects: a clean build takes a quarter of the time. It is ended with the script.
 build_options=(--configuration Release --nologo -p:UseSharedCompilation=true)
 
-# The server as a person would install it. What is built already is not built again for the system it runs on, only compiled.
-build_server() {
-    quiet_build build src/Api "${checked[@]}"
-    dotnet restore src/Api --use-current-runtime --verbosity quiet
-    quiet_build publish src/Api --no-build --use-current-runtime -p:AppendRuntimeIdentifierToOutputPath=false --output artifacts/api
+# publish PROJECT DIRECTORY [OPTION...]: a program as the packages have it, with all of .NET that it needs.
+publish() { quiet_build publish "src/$1" "${checked[@]}" --self-contained --output "${@:2}"; }
+
+build_server() { publish Api artifacts/api --use-current-runtime; }
+
+# All that the packages are made of.
+build_programs() {
+    build_server
+    build_agent
+    publish Ctl artifacts/ctl --use-current-runtime
 }
 
 # A silo as it is built, with what of it is the same in the server from there, where it was compiled beforehand.

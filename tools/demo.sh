@@ -88,7 +88,7 @@ demo_server() {
     while (: <"/dev/tcp/127.0.0.1/$port") 2>/dev/null; do port=$((port + 1)); done
     url=http://127.0.0.1:$port
     demo_start server env NANNY_urls="$url" NANNY_Silo__Port=0 NANNY_Silo__DataDirectory="$demo/server/data" \
-        dotnet artifacts/api/nanny-api.dll
+        artifacts/api/nanny-api
     wait_for 60 "the server to answer at $url (see $demo/server.log)" curl -sf -o /dev/null "$url/healthz"
     password=$(sed -n "s/^First administrator: .*password '\([^']*\)'.*/\1/p" "$demo/server.log")
     token=$(curl -sf "$url/connect/token" -d grant_type=password -d client_id=nanny-cli -d scope=api \

@@ -37,15 +37,16 @@ internal sealed class BenchServer : IDisposable
 
     /// <summary>Starts it and signs in.</summary>
     /// <param name="settings">Configuration, such as <c>Silo__GuestJobsAtOnce</c> and its value.</param>
-    public static Task<BenchServer> Start(params (string Name, string Value)[] settings) => Start([$"{Repository}/artifacts/api/nanny-api.dll"], settings);
+    public static Task<BenchServer> Start(params (string Name, string Value)[] settings) => Start([$"{Repository}/artifacts/api/nanny-api"], settings);
 
     /// <summary>Starts a program that is the server with something replaced, and signs in.</summary>
-    /// <param name="program">The assembly and its arguments.</param>
+    /// <param name="program">The program or assembly, and its arguments.</param>
     /// <param name="settings">Configuration.</param>
     public static async Task<BenchServer> Start(IReadOnlyList<string> program, params (string Name, string Value)[] settings)
     {
         var directory = Directory.CreateTempSubdirectory("nanny-bench-").FullName;
-        var start = new ProcessStartInfo("setpriv", ["--pdeathsig", "KILL", "dotnet", .. program])
+        string[] runtime = program[0].EndsWith(".dll", StringComparison.Ordinal) ? ["dotnet"] : [];
+        var start = new ProcessStartInfo("setpriv", ["--pdeathsig", "KILL", .. runtime, .. program])
         {
             WorkingDirectory = "/",
             RedirectStandardOutput = true,

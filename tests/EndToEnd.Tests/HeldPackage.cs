@@ -106,5 +106,6 @@ internal sealed class HeldPackage(LabCluster lab, int vmid, string version) : IA
         setsid perl serve.pl </dev/null >/dev/null 2>&1 &
         echo $! >pid
         echo 'deb [trusted=yes] http://127.0.0.1:8099 ./' >/etc/apt/sources.list.d/held-up.list
+        echo 'Acquire::http::Timeout "600";' >/etc/apt/apt.conf.d/held-up # after 30 s apt would ask again, and be held again
         """;
 }

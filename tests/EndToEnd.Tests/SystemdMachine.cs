@@ -7,8 +7,8 @@ using NannyOrleans.Scripts.Tests;
 namespace NannyOrleans.EndToEnd.Tests;
 
 /// <summary>
-/// A Debian machine that systemd has booted, in a container that shares this machine's network, with the agent installed as it is shipped:
-/// its unit file, started by systemd.
+/// A Debian machine that systemd has booted, in a container that shares this machine's network: empty, or with agent and server
+/// installed by hand from their programs and unit files.
 /// </summary>
 internal sealed class SystemdMachine : IAsyncDisposable
 {
@@ -23,9 +23,9 @@ internal sealed class SystemdMachine : IAsyncDisposable
     private SystemdMachine(string directory) => this.directory = directory;
 
     /// <summary>Boots one whose packages come from an own repository at <c>/srv/repo</c> alone.</summary>
-    /// <param name="server">The agent's.</param>
+    /// <param name="server">The address of the agent's server; null for a machine with nothing of ours, and no .NET.</param>
     /// <param name="shared">Directories of this machine that are in that one, too, read-only, and where they are there.</param>
-    public static async Task<SystemdMachine> Boot(Server server, params (string Here, string There)[] shared)
+    public static async Task<SystemdMachine> Boot(string? server, params (string Here, string There)[] shared)
     {
         var lower = await DebianBase.Path("systemd");
         var machine = new SystemdMachine(Directory.CreateTempSubdirectory("nanny-systemd-").FullName);
@@ -33,9 +33,6 @@ internal sealed class SystemdMachine : IAsyncDisposable
         Directory.CreateDirectory($"{own}/upper");
         Directory.CreateDirectory($"{own}/lab");
 
-        // Programs are this machine's, read-only: the agent's, and the runtime that it needs as long as it is no native binary.
-        var (agent, api) = (Path.GetDirectoryName(BuiltProgram.Of("Agent"))!, Path.GetDirectoryName(BuiltProgram.Of("Api"))!);
-        var runtime = Path.GetFullPath(Path.Combine(RuntimeEnvironment.GetRuntimeDirectory(), "../../.."));
         await File.WriteAllTextAsync(
             $"{own}/config",
             $"""
@@ -43,10 +40,7 @@ internal sealed class SystemdMachine : IAsyncDisposable
             lxc.rootfs.path = overlay:{lower}:{own}/upper
             lxc.apparmor.profile = unconfined
             lxc.mount.auto = proc:mixed sys:mixed cgroup:mixed
-            lxc.mount.entry = {agent} opt/nannyagent none bind,ro,create=dir 0 0
-            lxc.mount.entry = {api} opt/nannyorleans/api none bind,ro,create=dir 0 0
-            {PagesFiles(api, own)}
-            lxc.mount.entry = {runtime} opt/dotnet none bind,ro,create=dir 0 0
+            {(server is null ? "" : await InstallByHand(own, server))}
             lxc.mount.entry = {own}/lab {Lab[1..]} none bind,create=dir 0 0
             {string.Join('\n', shared.Select(one => $"lxc.mount.entry = {one.Here} {one.There[1..]} none bind,ro,create=dir 0 0"))}
             # The kernel lets a container's container see what somebody above sees whole, and here that is these two.
@@ -58,30 +52,12 @@ internal sealed class SystemdMachine : IAsyncDisposable
             lxc.signal.halt = SIGRTMIN+3
 
             """);
-        foreach (var (file, text) in new Dictionary<string, string>
-        {
-            ["etc/hostname"] = "systemd-01\n",
-            ["etc/machine-id"] = Guid.NewGuid().ToString("N") + "\n",
-            ["etc/dotnet/install_location"] = "/opt/dotnet\n",
-            ["etc/apt/sources.list"] = "deb [trusted=yes] file:/srv/repo ./\n",
-            ["etc/nannyagent/config.yml"] = $"api_url: {server.Url}\nproxmox_mode: false\nmetrics_interval: 5\nguest_discovery_interval: 10\n",
-            ["opt/nannyorleans/backup.sh"] = await File.ReadAllTextAsync(Path.Combine(AppContext.BaseDirectory, "backup.sh")),
-        })
-        {
-            Directory.CreateDirectory(Path.GetDirectoryName($"{own}/upper/{file}")!);
-            await File.WriteAllTextAsync($"{own}/upper/{file}", text);
-        }
+        await Put(own, "etc/hostname", "systemd-01\n");
+        await Put(own, "etc/machine-id", $"{Guid.NewGuid():N}\n");
+        await Put(own, "etc/apt/sources.list", "deb [trusted=yes] file:/srv/repo ./\n");
 
-        File.SetUnixFileMode($"{own}/upper/opt/nannyorleans/backup.sh", (UnixFileMode)0b111_101_101);
-        foreach (var unit in (string[])["nannyagent.service", "nanny-api.service", "nanny-backup.service"])
-        {
-            var file = $"{own}/upper/etc/systemd/system/{unit}";
-            Directory.CreateDirectory($"{file}.d");
-            File.Copy(Path.Combine(AppContext.BaseDirectory, unit), file);
-
-            // A container's /dev is put together by LXC, and systemd cannot make another of it.
-            await File.WriteAllTextAsync($"{file}.d/container.conf", "[Service]\nPrivateDevices=no\n");
-        }
+        // A container's /dev is put together by LXC, and systemd cannot make another of it.
+        await Put(own, "etc/systemd/system/service.d/container.conf", "[Service]\nPrivateDevices=no\n");
 
         // The network is not its own: nothing in there sets it up, nor waits for it.
         string[] without =
@@ -94,8 +70,6 @@ internal sealed class SystemdMachine : IAsyncDisposable
             File.CreateSymbolicLink($"{own}/upper/etc/systemd/system/{unit}", "/dev/null");
         }
 
-        Directory.CreateDirectory($"{own}/upper/usr/local/bin");
-        File.CreateSymbolicLink($"{own}/upper/usr/local/bin/nannyagent", "/opt/nannyagent/nannyagent");
         await Command.Succeed("lxc-start", "-P", machine.directory, "-n", Name, "-o", $"{own}/log", "-l", "ERROR");
         try
         {
@@ -115,10 +89,13 @@ internal sealed class SystemdMachine : IAsyncDisposable
     /// <param name="agent">The agent's command, with options where it needs some.</param>
     public async Task Register(Server server, string agent = "nannyagent")
     {
-        await using var register = new RunningProgram(Entry($"{agent} register"), new Dictionary<string, string>());
+        await using var register = Start($"{agent} register");
         await server.Approve((await register.Line("  code:")).Split(':')[1].Trim());
         Assert.True(await register.Exit() is 0, register.Log);
     }
+
+    /// <summary>Starts a shell command in it.</summary>
+    public RunningProgram Start(string command) => new(Entry(command), new Dictionary<string, string>());
 
     /// <summary>Installs packages, as if they had always been there.</summary>
     public async Task Install(Package package)
@@ -177,6 +154,38 @@ internal sealed class SystemdMachine : IAsyncDisposable
     {
         await Command.Run("lxc-stop", ["-P", directory, "-n", Name, "--kill"]);
         Directory.Delete(directory, recursive: true);
+    }
+
+    // Gives the lines of the container's configuration.
+    private static async Task<string> InstallByHand(string own, string server)
+    {
+        await Put(own, "etc/dotnet/install_location", "/opt/dotnet\n");
+        await Put(own, "etc/nannyagent/config.yml", $"api_url: {server}\nproxmox_mode: false\nmetrics_interval: 5\nguest_discovery_interval: 10\n");
+        await Put(own, "opt/nannyorleans/backup.sh", await File.ReadAllTextAsync(Path.Combine(AppContext.BaseDirectory, "backup.sh")));
+        File.SetUnixFileMode($"{own}/upper/opt/nannyorleans/backup.sh", (UnixFileMode)0b111_101_101);
+        foreach (var unit in (string[])["nannyagent.service", "nanny-api.service", "nanny-backup.service"])
+        {
+            await Put(own, $"etc/systemd/system/{unit}", await File.ReadAllTextAsync(Path.Combine(AppContext.BaseDirectory, unit)));
+        }
+
+        Directory.CreateDirectory($"{own}/upper/usr/local/bin");
+        File.CreateSymbolicLink($"{own}/upper/usr/local/bin/nannyagent", "/opt/nannyagent/nannyagent");
+
+        // Programs are this machine's, read-only: the agent's, and the runtime that it needs as long as it is no native binary.
+        var (agent, api) = (Path.GetDirectoryName(BuiltProgram.Of("Agent"))!, Path.GetDirectoryName(BuiltProgram.Of("Api"))!);
+        var runtime = Path.GetFullPath(Path.Combine(RuntimeEnvironment.GetRuntimeDirectory(), "../../.."));
+        return $"""
+            lxc.mount.entry = {agent} opt/nannyagent none bind,ro,create=dir 0 0
+            lxc.mount.entry = {api} opt/nannyorleans/api none bind,ro,create=dir 0 0
+            {PagesFiles(api, own)}
+            lxc.mount.entry = {runtime} opt/dotnet none bind,ro,create=dir 0 0
+            """;
+    }
+
+    private static Task Put(string own, string file, string text)
+    {
+        Directory.CreateDirectory(Path.GetDirectoryName($"{own}/upper/{file}")!);
+        return File.WriteAllTextAsync($"{own}/upper/{file}", text);
     }
 
     /// <summary>

@@ -19,7 +19,7 @@ public sealed class SystemdTests(Cluster cluster)
     public async Task A_package_that_restarts_the_agent_in_the_middle_of_its_job_is_installed_once_and_its_result_arrives()
     {
         Cluster.NeedContainers();
-        await using var machine = await SystemdMachine.Boot(cluster.Server);
+        await using var machine = await SystemdMachine.Boot(cluster.Server.Url);
         await machine.Install(new("nannyagent", "1.0"));
         await machine.Publish(new("nannyagent", "2.0") { PostInstall = Upgrade });
         await machine.Register(cluster.Server);
@@ -56,7 +56,7 @@ public sealed class SystemdTests(Cluster cluster)
     public async Task The_server_runs_confined_in_its_unit_and_is_saved_by_that_for_backups()
     {
         Cluster.NeedContainers();
-        await using var machine = await SystemdMachine.Boot(cluster.Server);
+        await using var machine = await SystemdMachine.Boot(cluster.Server.Url);
         await machine.Succeed("useradd --system --home-dir /var/lib/nannyorleans --shell /usr/sbin/nologin nannyorleans && install -d -o nannyorleans -g nannyorleans -m 0700 /var/backups/nannyorleans && mkdir /etc/nannyorleans");
         await machine.Succeed("echo ASPNETCORE_URLS=http://127.0.0.1:0 >/etc/nannyorleans/api.env && echo NANNY_Silo__Port=0 >>/etc/nannyorleans/api.env && chmod 0600 /etc/nannyorleans/api.env");
         await machine.Succeed("systemctl start nanny-api");

@@ -10,37 +10,7 @@ namespace NannyOrleans.EndToEnd.Tests;
 [Collection("one lab")] // its server is restarted by the others
 public sealed class UnprivilegedTests(Cluster cluster)
 {
-    private const string Lab = $"{SystemdMachine.Lab}/pve";
-    // Named unlike those of the other lab, which is at the same server.
-    private const string Host = $"{Lab}/hosts/pve9";
-    private const string Path = $"{Host}/usr/sbin:{Host}/usr/bin:/usr/sbin:/usr/bin:/sbin:/bin";
-    private const string Agent = $"PATH={Path} /usr/local/bin/nannyagent --root {Host}";
-
-    /// <summary>What differs from the shipped unit: where the agent looks, and where the lab's commands write.</summary>
-    private const string Unit = $"""
-        [Service]
-        ExecStart=
-        ExecStart=/usr/local/bin/nannyagent --root {Host} run
-        Environment=PATH={Path}
-        ReadWritePaths={SystemdMachine.Lab}
-        """;
-
-    /// <summary>Where the machine has the lab's program.</summary>
-    private const string Programs = "/opt/lab";
-
-    /// <summary>Where a machine has control groups of version 1, its systemd leaves out two that LXC wants.</summary>
-    private const string Groups = """
-        [ -e /sys/fs/cgroup/cgroup.procs ] || mount -o remount,rw /sys/fs/cgroup
-        [ -e /sys/fs/cgroup/cgroup.procs ] || for one in cpu cpuacct; do
-            ! mountpoint -q /sys/fs/cgroup/$one || continue
-            rm -f /sys/fs/cgroup/$one
-            mkdir -p /sys/fs/cgroup/$one
-            mount -t cgroup -o $one cgroup /sys/fs/cgroup/$one
-        done
-        """;
-
-    /// <summary>The lab's <c>env</c> leads into a system of the host's own, and this machine's systemd is outside.</summary>
-    private const string SystemdRun = "#!/bin/sh\nPATH=/usr/bin:/bin exec /usr/bin/systemd-run \"$@\"\n";
+    private const string Agent = $"PATH={InnerLab.Path} /usr/local/bin/nannyagent --root {InnerLab.Host}";
 
     private static readonly Dictionary<int, (string Family, string Os, string? Version)> Guests = new()
     {
@@ -71,28 +41,15 @@ public sealed class UnprivilegedTests(Cluster cluster)
 
     private async Task<SystemdMachine> Boot()
     {
-        string[] needed = ["host-9.2", .. Guests.Values.Select(guest => guest.Family).Where(family => family is not "apt")];
-        foreach (var name in needed) { await DebianBase.Path(name); }
-        var lab = BuiltProgram.Of("Lab");
-        var machine = await SystemdMachine.Boot(
-            cluster.Server,
-            ("/var/cache/nanny-lab", "/var/cache/nanny-lab"),
-            ("/etc/apt", "/etc/apt"), // a mirror is a part of each recipe
-            (System.IO.Path.GetDirectoryName(lab)!, Programs)); // not below /tmp, where a repository may be: services have one of their own
+        foreach (var family in Guests.Values.Select(guest => guest.Family).Except(["apt"])) { await DebianBase.Path(family); }
+        var machine = await SystemdMachine.Boot(cluster.Server.Url, InnerLab.Shared);
         try
         {
             var guests = Guests.Select(one => $"guest {one.Key} lxc pve9 on unprivileged-{one.Value.Family} family={one.Value.Family}");
-            await machine.Write("/root/plan", $"host 1 pve9 10.97.0.11\n{string.Join('\n', guests)}\n");
-            await machine.Write("/etc/systemd/system/nannyagent.service.d/lab.conf", Unit);
-            await machine.Write("/root/systemd-run", SystemdRun);
+            await machine.StartLab("/usr/local/bin/nannyagent", guests);
             await machine.Succeed($"""
-                set -e
-                {Groups}
-                {Programs}/{System.IO.Path.GetFileName(lab)} up --dir {Lab} --plan /root/plan
-                mkdir -p {Host}/run/systemd/system {Host}/etc/nannyagent
-                chmod 755 /root/systemd-run
-                mv /root/systemd-run {Host}/usr/bin/
-                sed 's/^proxmox_mode:.*/proxmox_mode: true/' /etc/nannyagent/config.yml >{Host}/etc/nannyagent/config.yml
+                mkdir -p {InnerLab.Host}/etc/nannyagent
+                sed 's/^proxmox_mode:.*/proxmox_mode: true/' /etc/nannyagent/config.yml >{InnerLab.Host}/etc/nannyagent/config.yml
                 """);
             await machine.Register(cluster.Server, Agent);
             await machine.Succeed("systemctl daemon-reload; systemctl start nannyagent");
@@ -108,7 +65,7 @@ public sealed class UnprivilegedTests(Cluster cluster)
     private async Task Patch(SystemdMachine machine, int vmid)
     {
         var (family, os, version) = Guests[vmid];
-        Assert.Contains("unprivileged: 1", await machine.Succeed($"PATH={Path} pct config {vmid}"), StringComparison.Ordinal);
+        Assert.Contains("unprivileged: 1", await machine.Succeed($"PATH={InnerLab.Path} pct config {vmid}"), StringComparison.Ordinal);
         var row = await machine.WithJournal(cluster.Server.Until(() => Row(vmid), one => one?["os"] is not null, $"{family} to be seen"));
         Assert.Equal((os, version, null), ((string?)row!["os"], (string?)row["os_version"], (string?)row["problem"]));
         var id = (string)row["id"]!;
@@ -123,8 +80,7 @@ public sealed class UnprivilegedTests(Cluster cluster)
         Assert.Equal(["lab-db", "lab-slow", "lab-web"], dryRun["packages"]!.AsArray().Select(one => (string)one!["name"]!).Order());
 
         // Cancelled in the middle of a package, which is finished first.
-        Task<string> Inside(string[] command) =>
-            machine.Succeed($"PATH={Path} pct exec {vmid} -- {string.Join(' ', command.Select(Quoted))}");
+        Task<string> Inside(string[] command) => machine.Inside(vmid, command);
         var slow = new SlowPackage(vmid, Inside);
         await slow.Hold();
         var cancelled = await cluster.Server.StartPatch(id, "apply");
@@ -167,6 +123,4 @@ public sealed class UnprivilegedTests(Cluster cluster)
     private static string Shown(JsonNode diagnosis) => string.Join('\n', diagnosis["checks"]!.AsArray()
         .Where(check => Steady.Contains((string?)check!["name"]))
         .Select(check => $"{check!["name"]} {check["result"]}: {check["message"]}"));
-
-    private static string Quoted(string word) => $"'{word.Replace("'", "'\\''", StringComparison.Ordinal)}'";
 }

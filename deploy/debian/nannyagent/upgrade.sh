@@ -1,0 +1,56 @@
+#!/bin/sh
+# upgrade VERSION: installs that version of the agent, and the present one again unless the new one reports within a minute.
+# The agent runs this as a job, in a unit of its own that outlives the agent.
+set -eu
+export PATH=/usr/sbin:/usr/bin:/sbin:/bin DEBIAN_FRONTEND=noninteractive
+umask 022
+new=${1:?usage: upgrade VERSION}
+old=$(dpkg-query -W -f '${Version}' nannyagent)
+sources=/etc/nannyagent/packages.list reported=/var/lib/nannyagent/reported
+
+fail() { echo "$1" >&2; exit 1; }
+
+apt_get() {
+    apt-get -q -y -o APT::Get::Remove=false -o "Dir::Etc::SourceList=$sources" -o Dir::Etc::SourceParts=- \
+        -o "Dir::State::Lists=$work/lists" -o "Dir::Cache=$work" -o DPkg::Lock::Timeout=300 "$@"
+}
+
+# The server has its own version alone, so the way back is packed from the installed files.
+pack_installed() {
+    mkdir -p "$work/old/DEBIAN"
+    dpkg-query --listfiles nannyagent | while read -r file; do
+        [ ! -f "$file" ] || install -D -m "$(stat -c %a "$file")" "$file" "$work/old$file"
+    done
+    dpkg-query --status nannyagent | sed '/^Status:/d; /^Config-Version:/d' >"$work/old/DEBIAN/control"
+    for script in postinst prerm postrm; do
+        dpkg-query --control-show nannyagent "$script" | install /dev/stdin "$work/old/DEBIAN/$script"
+    done
+    dpkg-deb -Znone --build "$work/old" "$work/old.deb" >/dev/null
+}
+
+has_reported() {
+    for _ in $(seq 60); do
+        [ "$(cat "$reported" 2>/dev/null)" != "$new" ] || return 0
+        sleep 1
+    done
+    return 1
+}
+
+# A server that was taken over must not bring back an old version with a known hole.
+dpkg --compare-versions "$new" gt "$old" || fail "Version $new is not newer than the installed $old."
+[ -e "$sources" ] || fail "This host has no release key to check packages with. Run the server's install line here once."
+set -a
+# shellcheck source=/dev/null
+[ ! -e /etc/nannyagent/proxy.env ] || . /etc/nannyagent/proxy.env
+set +a
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+chmod 755 "$work"
+mkdir -p "$work/lists/partial" "$work/archives/partial"
+pack_installed
+apt_get update --error-on=any
+apt_get install --download-only "nannyagent=$new"
+rm -f "$reported"
+if apt_get install "nannyagent=$new" && has_reported; then exit 0; fi
+apt_get install --allow-downgrades "$work/old.deb"
+fail "Version $new did not report to the server within a minute. Version $old is installed again."

@@ -1,0 +1,143 @@
+#!/bin/sh
+# Installs the NannyOrleans agent on this host and registers it. Only the last line acts: a script cut off in transit does nothing.
+set -eu
+
+# A server fills these in.
+server=''
+version=''
+
+usage() {
+    cat <<'END'
+Usage, as root: curl -fsSL SERVER/install.sh | sh -s -- [OPTION...]
+
+  --key FINGERPRINT   refuse packages unless the release key has this fingerprint
+  --all-nodes         then do the same on the cluster's other nodes, over the cluster's own ssh
+  --server URL        the server as this host reaches it
+  --from DIRECTORY    take the packages from a copy of the repository, not from the server
+  --uninstall         remove the agent with its settings, its registration and what its jobs left
+
+http_proxy, https_proxy and no_proxy are used, and kept for the agent. Running this again is harmless.
+Exit codes: 0 done, 1 failed, 2 wrong usage.
+END
+}
+
+say() { printf '== %s\n' "$1"; }
+fail() { printf 'install.sh: %s\n' "$1" >&2; exit "${2:-1}"; }
+
+read_options() {
+    key='' from='' all_nodes='' uninstall=''
+    while [ $# -gt 0 ]; do
+        case $1,$# in --key,1 | --server,1 | --from,1) fail "$1 needs a value. See --help" 2 ;; esac
+        case $1 in
+            --key) key=$(printf %s "${2:-none}" | tr -d ' :' | tr A-F a-f); shift ;;
+            --server) server=${2%/}; shift ;;
+            --from) from=$(realpath -e -- "$2") || fail "--from must be the directory that ./nanny package made." 2; shift ;;
+            --all-nodes) all_nodes=yes ;;
+            --uninstall) uninstall=yes ;;
+            --help | -h) usage; exit ;;
+            *) fail "Unknown option: $1. See --help" 2 ;;
+        esac
+        shift
+    done
+}
+
+# fetch PATH FILE
+fetch() {
+    if command -v curl >/dev/null; then curl -fsSL --max-time 60 -o "$2" "$server/$1"; else wget -q -T 60 -t 1 -O "$2" "$server/$1"; fi ||
+        fail "$server/$1 could not be fetched. Is that the server's address as this host reaches it? --server names another."
+}
+
+check_key() {
+    if [ -n "$from" ]; then install -m 644 "$from/key.gpg" "$work/key.gpg"; else fetch packages/key.gpg "$work/key.gpg"; fi
+    fingerprint=$(sha256sum <"$work/key.gpg" | cut -c 1-64)
+    if [ -z "$key" ] && [ -e "$etc/key.gpg" ]; then key=$(sha256sum <"$etc/key.gpg" | cut -c 1-64); fi
+    [ "${key:-$fingerprint}" = "$fingerprint" ] ||
+        fail "The release key's fingerprint is $fingerprint, not $key. Nothing was installed. If the key has changed, name it with --key."
+    say "Release key: $fingerprint"
+    [ -n "$key" ] || echo "Compare it with the fingerprint of your release before you approve this host."
+}
+
+# The source is kept out of apt's own: a server that is down must not fail the host's updates, and those must not replace the agent.
+apt_get() {
+    apt-get -qq -y -o APT::Get::Remove=false -o "Dir::Etc::SourceList=$work/sources.list" -o Dir::Etc::SourceParts=- \
+        -o "Dir::State::Lists=$work/lists" -o "Dir::Cache=$work" -o DPkg::Lock::Timeout=300 "$@"
+}
+
+install_agent() {
+    say "Installing nannyagent $version"
+    mkdir -p "$work/lists/partial" "$work/archives/partial"
+    address=$server/packages
+    if [ -n "$from" ]; then
+        mkdir "$work/from" # apt reads as a user of its own
+        install -m 644 "$from/InRelease" "$from/Packages" "$from"/nannyagent_*.deb "$work/from/"
+        address=copy:$work/from
+    fi
+    echo "deb [signed-by=$work/key.gpg] $address ./" >"$work/sources.list"
+    apt_get update --error-on=any || fail "The repository can't be read, or the release key has not signed it. Nothing was installed."
+    [ -e /usr/sbin/update-ca-certificates ] || apt-get -qq -y install ca-certificates
+    apt_get install "nannyagent${version:+=$version}" || fail "apt could not install the agent; see above."
+    install -m 644 "$work/key.gpg" "$etc/"
+    echo "deb [signed-by=$etc/key.gpg] $server/packages ./" >"$etc/packages.list"
+}
+
+proxies() { env | grep -iE "^(https?|no)_proxy=[^']+$" | sed "s/=\(.*\)/='\1'/"; }
+
+register() {
+    grep -q '^api_url:' "$etc/config.yml" || printf '\napi_url: %s\n' "$server" >>"$etc/config.yml"
+    [ -z "$(proxies)" ] || proxies | install -m 600 /dev/stdin "$etc/proxy.env"
+    say "Registering this host"
+    nannyagent register --if-needed --as-member --qr
+    systemctl enable --quiet nannyagent
+    systemctl restart nannyagent
+    say "Checking this host"
+    nannyagent doctor || echo "The agent is installed. Updates may fail until the problems above are mended."
+}
+
+# on_other_nodes OPTIONS: the same on each other member of the cluster.
+on_other_nodes() {
+    [ -r /etc/pve/.members ] || fail "--all-nodes: this is no Proxmox VE host, or pve-cluster does not run."
+    # A script that was not piped in is the administrator's own copy, which may be trusted where the server is not.
+    case $0 in *.sh) cp "$0" "$work/install.sh" ;; *) fetch install.sh "$work/install.sh" ;; esac
+    sed -nE 's/^ *"([A-Za-z0-9-]+)": *\{ *"id".*"ip": *"([0-9a-fA-F.:]+)".*/\1 \2/p; s/^ *"([A-Za-z0-9-]+)": *\{ *"id".*/\1/p' \
+        /etc/pve/.members >"$work/members"
+    own=$(sed -nE 's/^ *"nodename": *"([^"]*)".*/\1/p' /etc/pve/.members) failed=''
+    while read -r node ip; do
+        [ "$node" != "$own" ] || continue
+        say "On $node"
+        { proxies | sed 's/^/export /'; cat "$work/install.sh"; } | ssh -o BatchMode=yes -o ConnectTimeout=10 -o "HostKeyAlias=$node" \
+            -o "UserKnownHostsFile=/etc/pve/nodes/$node/ssh_known_hosts" "root@${ip:-$node}" sh -s -- "$1" || failed="$failed $node"
+    done <"$work/members"
+    [ -z "$failed" ] || fail "Not done on:$failed. Run the same line there."
+}
+
+main() {
+    read_options "$@"
+    [ "$(id -u)" = 0 ] || fail "Run this as root."
+    { command -v apt-get >/dev/null && [ -d /run/systemd/system ]; } ||
+        fail "This needs Proxmox VE 8 or 9, or Debian 12 or 13 with systemd."
+    export DEBIAN_FRONTEND=noninteractive
+    umask 022
+    etc=/etc/nannyagent work=$(mktemp -d)
+    trap 'rm -rf "$work"' EXIT
+    trap 'exit 1' INT TERM HUP
+    chmod 755 "$work"
+    if [ -n "$uninstall" ]; then
+        [ ! -e /usr/local/bin/nannyagent ] || fail "This agent was installed by hand. Run the line without --uninstall first."
+        if dpkg-query --status nannyagent >/dev/null 2>&1; then apt-get -qq -y -o DPkg::Lock::Timeout=300 purge nannyagent; fi
+        say "The agent is removed. To drop this host from the server's lists: nannyctl forget $(uname -n)"
+        [ -z "$all_nodes" ] || on_other_nodes --uninstall
+        return
+    fi
+
+    printf %s "$server" | grep -zqxE 'https?://[][A-Za-z0-9._:/-]+' ||
+        fail "--server must be the server's address, such as https://nanny.example.com" 2
+    if grep -qs '^api_url:' "$etc/config.yml" && ! grep -qF "$server" "$etc/config.yml"; then
+        fail "$etc/config.yml names another server than $server. Use that address with --server, or --uninstall first."
+    fi
+    check_key
+    install_agent
+    register
+    [ -z "$all_nodes" ] || on_other_nodes "--key $fingerprint --server '$server'"
+}
+
+{ main "$@" </dev/null; }
