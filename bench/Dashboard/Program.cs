@@ -25,7 +25,8 @@ try
 {
     foreach (var agent in agents)
     {
-        await agent.Connect(server.Url, await server.Register(agent.Cluster.Value, agent.Node.Value, agent.ClusterName), job => _ = agent.ReportUpdates((PatchJob)job));
+        await agent.Connect(server.Url, await server.Register(agent.Cluster.Value, agent.Node.Value, agent.ClusterName),
+            job => _ = agent.ReportUpdates((PatchJob)job));
         await agent.ReportWhole();
         await agent.ReportMetrics();
     }
@@ -134,7 +135,8 @@ Figures.Print();
 static async Task<(int Looked, double CpuSeconds)> LookForUpdates(BenchServer server)
 {
     var before = ProcessCost.Of(server.Pid);
-    using var order = new StringContent("""{"mode":"dry-run","filter":"proxmox_type=='lxc'&&status=='running'"}""", Encoding.UTF8, "application/json");
+    using var order = new StringContent(
+        """{"mode":"dry-run","filter":"proxmox_type=='lxc'&&status=='running'"}""", Encoding.UTF8, "application/json");
     using var asked = await server.Http.PostAsync("/api/patches", order);
     var batch = JsonNode.Parse(await asked.EnsureSuccessStatusCode().Content.ReadAsStringAsync())!;
     while (!(bool)batch["done"]!)
@@ -144,7 +146,9 @@ static async Task<(int Looked, double CpuSeconds)> LookForUpdates(BenchServer se
     }
 
     var all = (int)batch["total"]!;
-    return (int?)batch["counts"]!["succeeded"] == all ? (all, ProcessCost.Of(server.Pid).CpuSeconds - before.CpuSeconds) : throw new InvalidOperationException($"Not all looks succeeded: {batch["counts"]}");
+    return (int?)batch["counts"]!["succeeded"] == all
+        ? (all, ProcessCost.Of(server.Pid).CpuSeconds - before.CpuSeconds)
+        : throw new InvalidOperationException($"Not all looks succeeded: {batch["counts"]}");
 }
 
 static int Number(string setting, int usual) => Environment.GetEnvironmentVariable(setting) is { } text ? int.Parse(text, CultureInfo.InvariantCulture) : usual;

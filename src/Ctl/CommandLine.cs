@@ -53,8 +53,10 @@ internal static class CommandLine
         root.Directives.OfType<SuggestDirective>().Single().Action = new Suggestions();
         foreach (var command in (IEnumerable<Command>)
         [
-            StatusCommand.Build(), UpdateCommands.Build(), .. PatchCommands.Build(), .. HoldCommands.Build(), MachineCommands.Build(), TaskCommands.Build(), RestartCommand.Build(),
-            DiagnoseCommand.Build(), CampaignCommands.Build(), HostCommands.Build(), PeopleCommands.Build(), TokenCommands.Build(), AuditCommand.Build(), .. LoginCommands.Build(),
+            StatusCommand.Build(), UpdateCommands.Build(), .. PatchCommands.Build(), .. HoldCommands.Build(), MachineCommands.Build(),
+            TaskCommands.Build(), RestartCommand.Build(),
+            DiagnoseCommand.Build(), CampaignCommands.Build(), HostCommands.Build(), PeopleCommands.Build(), TokenCommands.Build(),
+            AuditCommand.Build(), .. LoginCommands.Build(),
             LeavingCommands.Forget(), CompletionCommand.Build(),
         ])
         {
@@ -101,7 +103,8 @@ internal static class CommandLine
         var code = await parsed.InvokeAsync();
         return parsed.Action is ParseErrorAction && !Released.Contains(First(parsed.CommandResult)) ? ExitCodes.Usage : code;
 
-        static string First(CommandResult command) => command.Parent is CommandResult { Parent: not null } above ? First(above) : command.Command.Name;
+        static string First(CommandResult command) =>
+            command.Parent is CommandResult { Parent: not null } above ? First(above) : command.Command.Name;
     }
 
     /// <summary>Runs a command against the server; what cannot be done is said on standard error.</summary>
@@ -150,7 +153,8 @@ internal static class CommandLine
 
         if (name is null || url is not null)
         {
-            return new(url ?? Usual() ?? throw new CtlFailure("NANNY_URL is no address of a server: it must begin with http:// or https://."), token);
+            return new(url
+                ?? Usual() ?? throw new CtlFailure("NANNY_URL is no address of a server: it must begin with http:// or https://."), token);
         }
 
         // A token of the environment is some server's; it must not be shown to another.

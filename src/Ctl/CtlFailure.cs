@@ -16,7 +16,9 @@ internal sealed class CtlFailure : Exception
     /// <summary>What the program's exit code is.</summary>
     public int ExitCode { get; private init; } = ExitCodes.Failed;
 
-    /// <summary>Whether the server could not answer: it may be there again in a moment, and may have begun what it was asked for.</summary>
+    /// <summary>
+    /// Whether the server could not answer: it may be there again in a moment, and may have begun what it was asked for.
+    /// </summary>
     public bool IsAway { get; init; }
 
     /// <summary>Something was typed that can't be meant, and nothing was done.</summary>

@@ -52,7 +52,8 @@ internal sealed class NannyServer : IDisposable
         var all = new List<T>();
         for (var page = 1; ; page++)
         {
-            var rows = await Get<IReadOnlyList<T>>($"{path}{(path.Contains('?', StringComparison.Ordinal) ? '&' : '?')}page={page}&per_page={PerPage}", cancellation);
+            var rows = await Get<IReadOnlyList<T>>(
+                $"{path}{(path.Contains('?', StringComparison.Ordinal) ? '&' : '?')}page={page}&per_page={PerPage}", cancellation);
             all.AddRange(rows);
             if (rows.Count < PerPage)
             {
@@ -63,12 +64,17 @@ internal sealed class NannyServer : IDisposable
 
     public Task<T> Post<T>(string path, JsonNode? body, CancellationToken cancellation) => Ask<T>(HttpMethod.Post, path, body, cancellation);
 
-    public Task<T> Patch<T>(string path, JsonNode body, CancellationToken cancellation) => Ask<T>(HttpMethod.Patch, path, body, cancellation);
+    public Task<T> Patch<T>(string path, JsonNode body, CancellationToken cancellation) =>
+        Ask<T>(HttpMethod.Patch, path, body, cancellation);
 
     /// <summary>A request whose answer has nothing to read.</summary>
-    public Task Do(HttpMethod method, string path, HttpContent? body, CancellationToken cancellation) => Ask(method, path, body, _ => true, cancellation);
+    public Task Do(HttpMethod method, string path, HttpContent? body, CancellationToken cancellation) =>
+        Ask(method, path, body, _ => true, cancellation);
 
-    /// <summary>Follows a stream to its end. The server may be restarted, moved or killed meanwhile: it is taken up again after the last event seen.</summary>
+    /// <summary>
+    /// Follows a stream to its end. The server may be restarted, moved or killed meanwhile: it is taken up again after the last event
+    /// seen.
+    /// </summary>
     /// <param name="path">The stream.</param>
     /// <param name="take">Takes an event; true when there is nothing more to wait for.</param>
     /// <param name="trouble">Is told why the server can't be heard.</param>
@@ -109,7 +115,8 @@ internal sealed class NannyServer : IDisposable
     /// <param name="path">The stream.</param>
     /// <param name="after">The id of the last event seen; empty for all.</param>
     /// <param name="cancellation">Ends it.</param>
-    private async IAsyncEnumerable<SseItem<string>> Follow(string path, string after, [EnumeratorCancellation] CancellationToken cancellation)
+    private async IAsyncEnumerable<SseItem<string>> Follow(
+        string path, string after, [EnumeratorCancellation] CancellationToken cancellation)
     {
         using var request = new HttpRequestMessage(HttpMethod.Get, path);
         if (after.Length > 0)
@@ -175,7 +182,10 @@ internal sealed class NannyServer : IDisposable
         }
         catch (OperationCanceledException failure) when (!cancellation.IsCancellationRequested)
         {
-            throw new CtlFailure($"{http.BaseAddress} has not answered within {Patience.TotalSeconds:F0} s. What was asked for may have begun.", failure) { IsAway = true };
+            throw new CtlFailure(
+                $"{http.BaseAddress} has not answered within {Patience.TotalSeconds:F0} s. What was asked for may have begun.",
+                failure)
+            { IsAway = true };
         }
         catch (JsonException failure)
         {
@@ -187,19 +197,24 @@ internal sealed class NannyServer : IDisposable
     {
         if (response.StatusCode is HttpStatusCode.Unauthorized)
         {
-            throw new CtlFailure("You are not signed in: the access token is missing or has expired. Run nannyctl login, or set NANNY_TOKEN.");
+            throw new CtlFailure(
+                "You are not signed in: the access token is missing or has expired. Run nannyctl login, or set NANNY_TOKEN.");
         }
 
         if (!response.IsSuccessStatusCode)
         {
             var problem = Problem.Of(await response.Content.ReadAsStringAsync(cancellation));
             var words = problem?.Words();
-            throw new CtlFailure(string.IsNullOrEmpty(words) ? $"The server answered {(int)response.StatusCode}." : words) { IsAway = (int)response.StatusCode >= 500 };
+            throw new CtlFailure(string.IsNullOrEmpty(words) ? $"The server answered {(int)response.StatusCode}." : words)
+            {
+                IsAway = (int)response.StatusCode >= 500,
+            };
         }
     }
 
     /// <summary>Problem details (RFC 9457).</summary>
-    private sealed record Problem(string? Title, string? Detail, Dictionary<string, string[]>? Errors, IReadOnlyList<Candidate>? Candidates)
+    private sealed record Problem(
+        string? Title, string? Detail, Dictionary<string, string[]>? Errors, IReadOnlyList<Candidate>? Candidates)
     {
         public static Problem? Of(string body)
         {
@@ -224,7 +239,8 @@ internal sealed class NannyServer : IDisposable
 
             foreach (var candidate in Candidates ?? [])
             {
-                words.Append("\n  ").Append(candidate.Id).Append("  ").Append(candidate.Name).Append(candidate.Cluster is null ? string.Empty : $", cluster {candidate.Cluster}");
+                words.Append("\n  ").Append(candidate.Id).Append("  ").Append(candidate.Name)
+                    .Append(candidate.Cluster is null ? string.Empty : $", cluster {candidate.Cluster}");
             }
 
             return words.ToString();

@@ -3,7 +3,9 @@ namespace NannyOrleans.Ctl;
 /// <summary>The same thing done to several things, one after the other.</summary>
 internal static class Several
 {
-    /// <summary>Does it to each and says what was done. One that is refused is said on standard error and does not keep the others from theirs.</summary>
+    /// <summary>
+    /// Does it to each and says what was done. One that is refused is said on standard error and does not keep the others from theirs.
+    /// </summary>
     /// <returns>The program's exit code.</returns>
     public static async Task<int> Do<T>(IReadOnlyCollection<T> all, Func<T, string> name, Func<T, Task<string>> act)
     {

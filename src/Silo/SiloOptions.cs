@@ -51,11 +51,12 @@ public sealed class SiloOptions
     public int GuestJobsAtOnce { get; set; } = 4;
 
     /// <summary>
-    /// How often containers' updates are looked for without anybody asking: <c>daily</c> (the default), <c>weekly</c>, or <c>off</c>; also with hours of
-    /// the server's time, such as <c>daily 22:00-06:00</c>.
+    /// How often containers' updates are looked for without anybody asking: <c>daily</c> (the default), <c>weekly</c>, or <c>off</c>; also
+    /// with hours of the server's time, such as <c>daily 22:00-06:00</c>.
     /// </summary>
     [Required]
-    [RegularExpression(CheckRhythm.Pattern, ErrorMessage = "Silo:UpdateChecks must be off, daily or weekly, also with hours: daily 22:00-06:00.")]
+    [RegularExpression(
+        CheckRhythm.Pattern, ErrorMessage = "Silo:UpdateChecks must be off, daily or weekly, also with hours: daily 22:00-06:00.")]
     public string UpdateChecks { get; set; } = "daily";
 
     /// <summary>Days that an ended operation, what it printed, and an ended campaign are kept. Default 400, so that last year's can be looked at; 1 to 36500.</summary>

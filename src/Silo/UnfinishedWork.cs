@@ -49,6 +49,7 @@ internal sealed partial class UnfinishedWork(IGrainFactory grains, IClusterMembe
     private static readonly TimeSpan AfterFailure = TimeSpan.FromSeconds(5);
 
     // 3013 retired (CampaignsNotResumed): this says it.
-    [LoggerMessage(3011, LogLevel.Warning, "Unfinished batches and campaigns could not be resumed, trying again: {Reason}", EventName = "WorkNotResumed")]
+    [LoggerMessage(3011, LogLevel.Warning, "Unfinished batches and campaigns could not be resumed, trying again: {Reason}",
+        EventName = "WorkNotResumed")]
     private partial void LogNotResumed(string reason);
 }

@@ -23,7 +23,8 @@ public sealed class RestartTests : IAsyncDisposable
     {
         await Start();
         await using var host = await HostPeer.Register(admin, Some.Cluster());
-        var mac = NetworkInterface.GetAllNetworkInterfaces().Select(one => one.GetPhysicalAddress().GetAddressBytes()).First(one => one.Length is 6);
+        var mac = NetworkInterface.GetAllNetworkInterfaces().Select(one => one.GetPhysicalAddress().GetAddressBytes())
+            .First(one => one.Length is 6);
         var network = new GuestNetwork("net0", string.Join(':', mac.Select(part => $"{part:x2}")), null, null);
         var own = Some.Container() with { Networks = [network], OnBoot = true, HaManaged = false };
         await host.Connect(server.Url);

@@ -64,7 +64,8 @@ public sealed class JourneyTests(Installation installation)
     });
 
     [Fact]
-    public Task A_container_is_updated_without_one_package_by_three_clicks_and_what_is_printed_is_seen_meanwhile() => installation.Browse(Look.Moving, Person.Operator, async tab =>
+    public Task A_container_is_updated_without_one_package_by_three_clicks_and_what_is_printed_is_seen_meanwhile() =>
+        installation.Browse(Look.Moving, Person.Operator, async tab =>
     {
         const int vmid = 102;
         await installation.Lab.Inside(vmid, "sh", "-c", "echo 6 >/etc/lab-slow.seconds");
@@ -111,7 +112,8 @@ public sealed class JourneyTests(Installation installation)
     });
 
     [Fact]
-    public Task All_containers_with_a_tag_are_updated_by_four_clicks_and_missing_packages_are_one_away() => installation.Browse(Look.Moving, Person.Operator, async tab =>
+    public Task All_containers_with_a_tag_are_updated_by_four_clicks_and_missing_packages_are_one_away() =>
+        installation.Browse(Look.Moving, Person.Operator, async tab =>
     {
         const int vmid = 103;
         await Server.PatchAgent($"lxc-{vmid}", """{"tags": ["four-clicks"]}""");
@@ -131,12 +133,14 @@ public sealed class JourneyTests(Installation installation)
         await tab.Page.GetByRole(AriaRole.Link, new() { Name = "four-clicks" }).ClickAsync();
         await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Install updates on 1 machine…" }).ClickAsync();
         await tab.Page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = "Install" }).ClickAsync();
-        await Expect(tab.Page.GetByRole(AriaRole.Region, new() { Name = "Update of 1 machine" }).Locator(".chip").First).ToContainTextAsync("done");
+        await Expect(tab.Page.GetByRole(AriaRole.Region, new() { Name = "Update of 1 machine" }).Locator(".chip").First)
+            .ToContainTextAsync("done");
         Assert.Equal(LabCluster.New, await installation.Lab.Versions(vmid));
     });
 
     [Fact]
-    public Task A_rolling_update_is_two_clicks_away_and_says_before_what_happens() => installation.Browse(Look.Moving, Person.Operator, async tab =>
+    public Task A_rolling_update_is_two_clicks_away_and_says_before_what_happens() =>
+        installation.Browse(Look.Moving, Person.Operator, async tab =>
     {
         await tab.Visit("/");
         await tab.Page.GetByRole(AriaRole.Link, new() { Name = "Update lab…" }).ClickAsync();
@@ -145,7 +149,8 @@ public sealed class JourneyTests(Installation installation)
         await Expect(tab.Page.GetByRole(AriaRole.Listitem).Filter(new() { HasText = "pve2" }).First).ToContainTextAsync("then the host");
         await tab.Page.GetByLabel("Hosts only").CheckAsync();
         await Expect(tab.Page).ToHaveURLAsync(new Regex("preset=hosts"));
-        await Expect(tab.Page.GetByRole(AriaRole.Listitem).Filter(new() { HasText = "pve2" }).First).Not.ToContainTextAsync("then the host");
+        await Expect(tab.Page.GetByRole(AriaRole.Listitem).Filter(new() { HasText = "pve2" }).First).Not.ToContainTextAsync(
+            "then the host");
     });
 
     [Fact]

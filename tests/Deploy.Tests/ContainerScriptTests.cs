@@ -1,6 +1,8 @@
 namespace NannyOrleans.Deploy.Tests;
 
-/// <summary>What <c>proxmox/create.sh</c> asks of Proxmox VE. The lab has no templates, so its commands are stand-ins that take notes.</summary>
+/// <summary>
+/// What <c>proxmox/create.sh</c> asks of Proxmox VE. The lab has no templates, so its commands are stand-ins that take notes.
+/// </summary>
 public sealed class ContainerScriptTests : IDisposable
 {
     private const string Commands = """
@@ -41,5 +43,6 @@ public sealed class ContainerScriptTests : IDisposable
     }
 
     private Task<(int, string)> Create(params string[] options) =>
-        Deployment.Run("bash", ["-c", Commands, Deployment.PathOf("proxmox/create.sh"), directory.PathOf("calls"), .. options, "server.deb"]);
+        Deployment.Run(
+            "bash", ["-c", Commands, Deployment.PathOf("proxmox/create.sh"), directory.PathOf("calls"), .. options, "server.deb"]);
 }

@@ -2,7 +2,9 @@ using System.Text.RegularExpressions;
 
 namespace NannyOrleans.Deploy.Tests;
 
-/// <summary>Scripts that were written for a release go on working: commands, arguments and options are added to, and none is needed that was not.</summary>
+/// <summary>
+/// Scripts that were written for a release go on working: commands, arguments and options are added to, and none is needed that was not.
+/// </summary>
 public sealed partial class ReleasedCommandsTests
 {
     private const string Needed = " (REQUIRED)";
@@ -12,7 +14,9 @@ public sealed partial class ReleasedCommandsTests
     [InlineData("Agent", "nannyagent.0.1.0-38e5b6a.txt")]
     public async Task Commands_of_a_release_take_what_they_took_and_need_no_more(string project, string help)
     {
-        var released = Shape(await File.ReadAllTextAsync(Path.Combine(AppContext.BaseDirectory, "Golden", "commands", help), TestContext.Current.CancellationToken)).ToArray();
+        var released = Shape(
+            await File.ReadAllTextAsync(
+                Path.Combine(AppContext.BaseDirectory, "Golden", "commands", help), TestContext.Current.CancellationToken)).ToArray();
         var commands = released.Select(line => line.Split(": ")[0]).Distinct().ToArray();
         var now = (await Task.WhenAll(commands.Select(command => Help(project, command)))).SelectMany(Shape).ToHashSet();
         var lost = released.Where(line => !line.EndsWith(Needed, StringComparison.Ordinal)).Except(now).ToArray();
@@ -22,12 +26,15 @@ public sealed partial class ReleasedCommandsTests
 
     private static async Task<string> Help(string project, string command)
     {
-        await using var program = new RunningProgram([BuiltProgram.Of(project), .. command.Split(' ').Skip(1), "--help"], new Dictionary<string, string>());
+        await using var program = new RunningProgram(
+            [BuiltProgram.Of(project), .. command.Split(' ').Skip(1), "--help"], new Dictionary<string, string>());
         Assert.Equal(0, await program.Exit());
         return program.Log;
     }
 
-    /// <summary>Lines such as <c>nannyctl campaign plan: --node VALUE</c>, of the help of one command or of several, one after the other.</summary>
+    /// <summary>
+    /// Lines such as <c>nannyctl campaign plan: --node VALUE</c>, of the help of one command or of several, one after the other.
+    /// </summary>
     private static IEnumerable<string> Shape(string help)
     {
         var command = string.Empty;

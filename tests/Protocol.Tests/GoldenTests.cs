@@ -31,13 +31,20 @@ public sealed class GoldenTests
             StartStopped = true,
             WaitSeconds = 900,
         }),
-        ["job.patch-guest.gentle.json"] = (typeof(Job), new PatchGuest(Id, 3600, new(100), PatchMode.DryRun, [], Script) { Gentle = true }),
+        ["job.patch-guest.gentle.json"] = (typeof(Job), new PatchGuest(Id, 3600, new(100), PatchMode.DryRun, [], Script)
+        {
+            Gentle = true,
+        }),
         ["job.patch-host.json"] = (typeof(Job), new PatchHost(Id, 7200, PatchMode.DryRun, ["pve-kernel-*"], Script)),
         ["job.patch-vm.json"] = (typeof(Job), new PatchVm(Id, 3600, new(201), PatchMode.DryRun, [], Script with { Signer = ScriptSigner.Custom }) { WaitSeconds = 60 }),
         ["job.reboot-guest.json"] = (typeof(Job), new RebootGuest(Id, 300, new(100)) { WaitSeconds = 900 }),
         ["job.reboot-host.json"] = (typeof(Job), new RebootHost(Id, 1800)),
         ["job.diagnose.json"] = (typeof(Job), new Diagnose(Id, 120, new(100)) { ExpectedFamily = "debian" }),
-        ["job.diagnose.repository.json"] = (typeof(Job), new Diagnose(Id, 120, new(100)) { ExpectedFamily = "debian", Repository = "http://debian.example.invalid/debian" }),
+        ["job.diagnose.repository.json"] = (typeof(Job), new Diagnose(Id, 120, new(100))
+        {
+            ExpectedFamily = "debian",
+            Repository = "http://debian.example.invalid/debian",
+        }),
         ["job.diagnose.host.json"] = (typeof(Job), new Diagnose(Id, 120, Vmid: null)),
         ["job.set-maintenance.json"] = (typeof(Job), new SetMaintenance(Id, 300, NodeName.Parse("pve2"), On: true)),
         ["job.set-maintenance.campaign.json"] = (typeof(Job), new SetMaintenance(Id, 300, NodeName.Parse("pve2"), On: false) { Campaign = JobId.Parse("01M83HW1FS84TGPXTCYJ45S8GA") }),

@@ -41,7 +41,10 @@ internal static class AgentCommands
         var config = new Option<string>("--config") { Description = "Configuration file, below --root.", DefaultValueFactory = _ => AgentConfig.DefaultPath };
         var apiUrl = new Option<string?>("--api-url") { Description = "The server, such as https://nanny.example.com, or several of one installation, parted by commas. Default: api_url of the configuration." };
 
-        var ifNeeded = new Option<bool>("--if-needed") { Description = "Do nothing if the server still accepts this host's registration." };
+        var ifNeeded = new Option<bool>("--if-needed")
+        {
+            Description = "Do nothing if the server still accepts this host's registration.",
+        };
         var asMember = new Option<bool>("--as-member") { Description = "Need no approval once another node of this cluster has one." };
         var qr = new Option<bool>("--qr") { Description = "Also show the address as a QR code." };
 

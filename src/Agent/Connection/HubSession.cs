@@ -379,13 +379,15 @@ internal sealed partial class HubSession(
         [LoggerMessage(1105, LogLevel.Warning, "The server did not accept the inventory: {Reason}", EventName = "InventoryNotTaken")]
         public static partial void InventoryNotTaken(ILogger logger, string reason);
 
-        [LoggerMessage(1106, LogLevel.Warning, "The server did not accept the report of job {Job}: {Reason}", EventName = "ReportNotTaken")]
+        [LoggerMessage(
+            1106, LogLevel.Warning, "The server did not accept the report of job {Job}: {Reason}", EventName = "ReportNotTaken")]
         public static partial void ReportNotTaken(ILogger logger, NannyOrleans.Protocol.Ids.JobId job, string reason);
 
         [LoggerMessage(1107, LogLevel.Error, "Job {Job} cannot be written to the journal and is not accepted", EventName = "JobNotJournalled")]
         public static partial void NotJournalled(ILogger logger, NannyOrleans.Protocol.Ids.JobId job, Exception exception);
 
-        [LoggerMessage(1108, LogLevel.Error, "Job {Job} is reported, but that cannot be written to the journal", EventName = "ReportNotMarked")]
+        [LoggerMessage(
+            1108, LogLevel.Error, "Job {Job} is reported, but that cannot be written to the journal", EventName = "ReportNotMarked")]
         public static partial void NotMarked(ILogger logger, NannyOrleans.Protocol.Ids.JobId job, Exception exception);
     }
 }

@@ -87,7 +87,9 @@ internal sealed class Servers(Uri[] servers, HttpClient http, TimeProvider clock
     {
         lock (gate)
         {
-            return choice.ToAsk(Now) is { Count: > 0 } order ? order : throw new HttpRequestException("all servers are busy; trying again later");
+            return choice.ToAsk(Now) is { Count: > 0 } order
+                ? order
+                : throw new HttpRequestException("all servers are busy; trying again later");
         }
     }
 

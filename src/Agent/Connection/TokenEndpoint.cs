@@ -7,7 +7,8 @@ using NannyOrleans.Protocol;
 namespace NannyOrleans.Agent.Connection;
 
 /// <summary>The device endpoint's answer, RFC 8628 section 3.2.</summary>
-internal sealed record DeviceAnswer(string? DeviceCode, string? UserCode, string? VerificationUri, string? VerificationUriComplete, int? ExpiresIn, int? Interval)
+internal sealed record DeviceAnswer(
+    string? DeviceCode, string? UserCode, string? VerificationUri, string? VerificationUriComplete, int? ExpiresIn, int? Interval)
 {
     /// <summary>The complete address as lines of block characters, where that was asked for.</summary>
     public string? QrCode { get; init; }

@@ -29,9 +29,12 @@ internal sealed class Doctor(Host host, NodeName? node, BoundedReads reads, Time
     /// <param name="expectedFamily">The family it is taken for; null when none is known.</param>
     /// <param name="cancellationToken">Ends it.</param>
     /// <param name="repository">The repository that an update has failed at; null when it failed at none.</param>
-    public async Task<Diagnosis> Examine(Vmid? vmid, string? expectedFamily, CancellationToken cancellationToken, string? repository = null)
+    public async Task<Diagnosis> Examine(
+        Vmid? vmid, string? expectedFamily, CancellationToken cancellationToken, string? repository = null)
     {
-        var checks = vmid is { } guest ? await Guest(guest, expectedFamily, cancellationToken) : await Machine(expectedFamily, cancellationToken);
+        var checks = vmid is { } guest
+            ? await Guest(guest, expectedFamily, cancellationToken)
+            : await Machine(expectedFamily, cancellationToken);
         return new(repository is null ? checks : [await Inside(vmid).Repository(repository, cancellationToken), .. checks]);
     }
 

@@ -27,7 +27,8 @@ internal static class InsideChecks
 
         Check One(string name, Func<InsideSeen, Check?> check) => look.Seen is { } inside && whyNot is null && check(inside) is { } found
             ? found
-            : Unknown(name, whyNot ?? (look.Problem is { } problem ? $"the system could not be examined completely: {problem}" : "it did not say"));
+            : Unknown(name,
+                whyNot ?? (look.Problem is { } problem ? $"the system could not be examined completely: {problem}" : "it did not say"));
     }
 
     private static Check? Os(InsideSeen inside, string? osType, string? expectedFamily)

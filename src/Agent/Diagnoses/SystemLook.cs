@@ -32,17 +32,21 @@ internal sealed class SystemLook(Programs programs, IReadOnlyList<string> entry,
         return new() { Seen = seen, Problem = problem, LookedUp = name, Resolves = lookup.ExitCode switch { 0 => true, 2 or 124 => false, _ => null } };
     }
 
-    /// <summary>Looks whether the repository that an update has failed at is where its address says: a directory, or a host with a name.</summary>
+    /// <summary>
+    /// Looks whether the repository that an update has failed at is where its address says: a directory, or a host with a name.
+    /// </summary>
     public async Task<Check> Repository(string address, CancellationToken cancellationToken)
     {
         if (address.StartsWith("file:", StringComparison.Ordinal))
         {
             var path = $"/{address["file:".Length..].TrimStart('/')}".Split("/./")[0];
-            var there = await Run(["timeout", "-k", "5", "10", "sh", "-c", "test -e \"$1\"", "sh", $"{root}{path}"], LookUpLimit, cancellationToken);
+            var there = await Run(
+                ["timeout", "-k", "5", "10", "sh", "-c", "test -e \"$1\"", "sh", $"{root}{path}"], LookUpLimit, cancellationToken);
             return there.ExitCode switch
             {
                 0 => Verdicts.Ok("repository", $"its repository {path} is there"),
-                1 => Verdicts.Problem("repository", $"its repository {path} is not there", "Put it back, or correct the package source that names it."),
+                1 => Verdicts.Problem(
+                    "repository", $"its repository {path} is not there", "Put it back, or correct the package source that names it."),
                 _ => Verdicts.Unknown("repository", $"it cannot be told whether {path} is there"),
             };
         }
@@ -55,8 +59,11 @@ internal sealed class SystemLook(Programs programs, IReadOnlyList<string> entry,
         var lookup = await Run(["timeout", "-k", "5", "20", "sh", "-c", InsideScript.LookUp, "sh", name], LookUpLimit, cancellationToken);
         return lookup.ExitCode switch
         {
-            0 => Verdicts.Warning("repository", $"{name} has an address, but has not given what was asked for", "Look whether it serves this release, and at a proxy or certificate in between."),
-            2 or 124 => Verdicts.Problem("repository", $"the name of the repository that failed, {name}, cannot be resolved", "Look at its /etc/resolv.conf, and whether that server answers."),
+            0 => Verdicts.Warning("repository", $"{name} has an address, but has not given what was asked for",
+                "Look whether it serves this release, and at a proxy or certificate in between."),
+            2 or 124 =>
+                Verdicts.Problem("repository", $"the name of the repository that failed, {name}, cannot be resolved",
+                    "Look at its /etc/resolv.conf, and whether that server answers."),
             _ => Verdicts.Unknown("repository", $"it cannot be told whether {name} can be resolved"),
         };
     }

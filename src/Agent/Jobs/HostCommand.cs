@@ -76,7 +76,8 @@ internal static class HostCommandVerdict
                 var words = $"{command.Name}: exit code {code.ToString(CultureInfo.InvariantCulture)}: {CommandWords.Of(seen.Output, seen.Error)}";
                 return (world.AsAsked, command.Meaning) switch
                 {
-                    (true, ExitCodeMeaning.Required) => SeenEnd.Of(new Cause(JobCode.CommandFailed, $"{words}; it took effect nevertheless")),
+                    (true, ExitCodeMeaning.Required) =>
+                        SeenEnd.Of(new Cause(JobCode.CommandFailed, $"{words}; it took effect nevertheless")),
                     (true, _) => new(JobOutcome.Succeeded, words),
                     _ => IsTimeout(command, seen) ? Late(words) : SeenEnd.Of(new Cause(JobCode.CommandFailed, words)),
                 };

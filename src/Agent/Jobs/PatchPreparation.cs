@@ -9,11 +9,15 @@ using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Agent.Jobs;
 
-/// <summary>All that comes before a patch begins: its script is here and trusted, and its target is there, runs and is not locked.</summary>
-internal sealed partial class PatchPreparation(Host host, NodeName? node, BoundedReads reads, ScriptCache scripts, StoppedContainers stopped, TimeProvider clock, ILogger logger)
+/// <summary>
+/// All that comes before a patch begins: its script is here and trusted, and its target is there, runs and is not locked.
+/// </summary>
+internal sealed partial class PatchPreparation(
+    Host host, NodeName? node, BoundedReads reads, ScriptCache scripts, StoppedContainers stopped, TimeProvider clock, ILogger logger)
 {
     // No script and no refusal: it was cancelled meanwhile.
-    public async Task<(Cause? Refusal, string? Script)> Run(PatchJob job, JournalEntry entry, JobProgress progress, CancellationToken stopping)
+    public async Task<(Cause? Refusal, string? Script)> Run(
+        PatchJob job, JournalEntry entry, JobProgress progress, CancellationToken stopping)
     {
         using var wanted = CancellationTokenSource.CreateLinkedTokenSource(stopping, progress.Cancelled);
         try
@@ -26,7 +30,8 @@ internal sealed partial class PatchPreparation(Host host, NodeName? node, Bounde
         }
     }
 
-    private async Task<(Cause? Refusal, string? Script)> Prepare(PatchJob job, JournalEntry entry, JobProgress progress, CancellationToken wanted)
+    private async Task<(Cause? Refusal, string? Script)> Prepare(
+        PatchJob job, JournalEntry entry, JobProgress progress, CancellationToken wanted)
     {
         if (PatchChecks.Refusal(job) is { } wrong)
         {
@@ -36,7 +41,8 @@ internal sealed partial class PatchPreparation(Host host, NodeName? node, Bounde
         if (job.Target is not null && node is null)
         {
             var what = job is PatchVm ? "VM" : "container";
-            return (new(JobCode.UnsupportedJob, $"this machine is no Proxmox VE host and has no {what} {job.Target}; only the host that runs it can patch it"), null);
+            return (new(JobCode.UnsupportedJob,
+                $"this machine is no Proxmox VE host and has no {what} {job.Target}; only the host that runs it can patch it"), null);
         }
 
         // From the first attempt: a job may have waited for hours behind another on its container.
@@ -59,18 +65,22 @@ internal sealed partial class PatchPreparation(Host host, NodeName? node, Bounde
                 var container = file is { Type: GuestType.Lxc } ? file.Text : null;
                 var (refusal, locked) = job is PatchVm ? PatchChecks.OfVm(vmid, file) : (null, PatchChecks.LockOf(container));
                 var ha = await reads.Read(host.At("/etc/pve"), () => HaFiles.ReadGuests(host), wanted);
-                var busy = locked is not null ? new(JobCode.Locked, locked) : file is null ? null : PatchChecks.HaMoves(file.Type, vmid, ha);
+                var busy = locked is not null
+                    ? new(JobCode.Locked, locked)
+                    : file is null ? null : PatchChecks.HaMoves(file.Type, vmid, ha);
                 if (busy is null)
                 {
                     if (job is PatchGuest guest)
                     {
-                        refusal = PatchChecks.Refusal(vmid, container) ?? (guest.StartStopped ? await stopped.Start(guest, container!, ha, entry, wanted) : null);
+                        refusal = PatchChecks.Refusal(vmid, container)
+                            ?? (guest.StartStopped ? await stopped.Start(guest, container!, ha, entry, wanted) : null);
                     }
 
                     return refusal is null ? (null, script) : (refusal, null);
                 }
 
-                if (clock.GetElapsedTime(began) >= TimeSpan.FromSeconds(job is PatchVm vm ? vm.WaitSeconds : ((PatchGuest)job).WaitSeconds))
+                if (clock.GetElapsedTime(began)
+                    >= TimeSpan.FromSeconds(job is PatchVm vm ? vm.WaitSeconds : ((PatchGuest)job).WaitSeconds))
                 {
                     return (busy, null);
                 }
@@ -90,11 +100,13 @@ internal sealed partial class PatchPreparation(Host host, NodeName? node, Bounde
             {
                 return (Cause.Unknown(e.Message), null);
             }
-            catch (Exception e) when (e is HttpRequestException or RegistrationEndedException or TaskCanceledException && !wanted.IsCancellationRequested)
+            catch (Exception e) when (e is HttpRequestException or RegistrationEndedException or TaskCanceledException
+                && !wanted.IsCancellationRequested)
             {
                 if (clock.GetElapsedTime(began) > FetchLimit)
                 {
-                    return (new(JobCode.ScriptUnavailable, $"could not fetch the script {job.Script.Name}: {PlainText.Of(e.Message)}"), null);
+                    return (new(
+                        JobCode.ScriptUnavailable, $"could not fetch the script {job.Script.Name}: {PlainText.Of(e.Message)}"), null);
                 }
 
                 Log.CannotFetch(logger, job.Script.Name, e.Message);
@@ -108,7 +120,8 @@ internal sealed partial class PatchPreparation(Host host, NodeName? node, Bounde
 
     private static partial class Log
     {
-        [LoggerMessage(2002, LogLevel.Warning, "Script {Script} could not be fetched, trying again: {Reason}", EventName = "ScriptNotFetched")]
+        [LoggerMessage(
+            2002, LogLevel.Warning, "Script {Script} could not be fetched, trying again: {Reason}", EventName = "ScriptNotFetched")]
         public static partial void CannotFetch(ILogger logger, string script, string reason);
     }
 }

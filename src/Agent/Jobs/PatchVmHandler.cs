@@ -133,7 +133,9 @@ internal sealed partial class PatchVmHandler(Host host, PatchHandler patches, Ti
                 case { State: "ended", ExitCode: { } code } when ending is not null && code is not 0:
                     return (ending.And(forced ? "it did not end when asked and was killed" : "it ended as asked"), code);
                 case { State: "ended", ExitCode: { } code }:
-                    return (PatchVerdict.Of(job, code, clock.GetUtcNow() - started.At, EndReport.Errors(entry)) is { } why ? SeenEnd.Of(why) : SeenEnd.Good, code);
+                    return (PatchVerdict.Of(job, code, clock.GetUtcNow() - started.At, EndReport.Errors(entry)) is { } why
+                        ? SeenEnd.Of(why)
+                        : SeenEnd.Good, code);
                 case { State: "prevented" }:
                     return (SeenEnd.Of(notStarted is null
                         ? new(JobCode.NotStarted, "could not be started in the VM")
@@ -257,7 +259,8 @@ internal sealed partial class PatchVmHandler(Host host, PatchHandler patches, Ti
         [LoggerMessage(2013, LogLevel.Warning, "Job {Job}: {Reason}; ending it in the VM", EventName = "VmJobEnding")]
         public static partial void Ending(ILogger logger, JobId job, string reason);
 
-        [LoggerMessage(2014, LogLevel.Error, "Job {Job}: leftovers in its VM could not be removed: {Reason}", EventName = "VmJobNotCleanedUp")]
+        [LoggerMessage(
+            2014, LogLevel.Error, "Job {Job}: leftovers in its VM could not be removed: {Reason}", EventName = "VmJobNotCleanedUp")]
         public static partial void NotCleanedUp(ILogger logger, JobId job, string reason);
     }
 }

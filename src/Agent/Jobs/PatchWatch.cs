@@ -14,7 +14,8 @@ namespace NannyOrleans.Agent.Jobs;
 internal sealed partial class PatchWatch(Host host, TimeSpan grace, TimeProvider clock, ILogger logger)
 {
     /// <summary>Comes back when it has ended, with what is known of that.</summary>
-    public async Task<(SeenEnd End, int? ExitCode, DateTimeOffset? At)> UntilEnd(PatchJob job, JournalEntry entry, JobStart started, JobProgress progress, CancellationToken stopping)
+    public async Task<(SeenEnd End, int? ExitCode, DateTimeOffset? At)> UntilEnd(
+        PatchJob job, JournalEntry entry, JobStart started, JobProgress progress, CancellationToken stopping)
     {
         var run = entry.Run;
         var patience = clock.GetTimestamp();
@@ -56,7 +57,8 @@ internal sealed partial class PatchWatch(Host host, TimeSpan grace, TimeProvider
 
             if (runner is null && watched > RunnerPatience)
             {
-                // No runner ever said who it is. In the same boot its claim tells whether it began; in another one the claim itself may be lost.
+                // No runner ever said who it is. In the same boot its claim tells whether it began; in another one the claim itself may be
+                // lost.
                 var prevented = boot is not null && boot == started.BootId && run.TryPrevent();
                 return (prevented ? SeenEnd.Of(Cause.NeverRan) : new(JobOutcome.Interrupted, Unknown), null, null);
             }
@@ -95,7 +97,8 @@ internal sealed partial class PatchWatch(Host host, TimeSpan grace, TimeProvider
         }
     }
 
-    private (SeenEnd End, int? ExitCode, DateTimeOffset? At) Ended(PatchJob job, (int Code, DateTimeOffset At) end, JobStart started, Ending ending, bool anotherBoot, string stderr)
+    private (SeenEnd End, int? ExitCode, DateTimeOffset? At) Ended(
+        PatchJob job, (int Code, DateTimeOffset At) end, JobStart started, Ending ending, bool anotherBoot, string stderr)
     {
         if (anotherBoot && !PatchVerdict.HasStarted(stderr))
         {
@@ -104,7 +107,8 @@ internal sealed partial class PatchWatch(Host host, TimeSpan grace, TimeProvider
 
         if (ending.End is { } asked && end.Code is not 0)
         {
-            return (asked.And(ending.IsForced(clock, grace) ? "it did not end when asked and was killed" : "it ended as asked"), end.Code, end.At);
+            return (asked.And(ending.IsForced(clock, grace) ? "it did not end when asked and was killed" : "it ended as asked"),
+                end.Code, end.At);
         }
 
         return (PatchVerdict.Of(job, end.Code, end.At - started.At, stderr) is { } why ? SeenEnd.Of(why) : SeenEnd.Good, end.Code, end.At);
@@ -128,12 +132,14 @@ internal sealed partial class PatchWatch(Host host, TimeSpan grace, TimeProvider
         }
     }
 
-    // Until it has ended, which is noticed late by a hundredth of its time at most, or until the next whole look: those read a dozen files and send
-    // what was printed. Woken by a cancel, so that it is not noticed late; from then on each look is a whole one, since what is left over has to be known.
+    // Until it has ended, which is noticed late by a hundredth of its time at most, or until the next whole look: those read a dozen files
+    // and send what was printed. Woken by a cancel, so that it is not noticed late; from then on each look is a whole one, since what is
+    // left over has to be known.
     private async Task Wait(DetachedRun run, TimeSpan watched, JobProgress progress, Ending ending, CancellationToken stopping)
     {
         var began = clock.GetTimestamp();
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(stopping, ending.End is null ? progress.Cancelled : CancellationToken.None);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(
+            stopping, ending.End is null ? progress.Cancelled : CancellationToken.None);
         try
         {
             do
@@ -149,7 +155,8 @@ internal sealed partial class PatchWatch(Host host, TimeSpan grace, TimeProvider
     }
 
     /// <summary>A share of a job's time so far: it is looked at the rarer the longer it runs.</summary>
-    private static TimeSpan Share(TimeSpan watched, int part, TimeSpan least) => watched / part is var share && share < least ? least : share < LastPoll ? share : LastPoll;
+    private static TimeSpan Share(TimeSpan watched, int part, TimeSpan least) =>
+        watched / part is var share && share < least ? least : share < LastPoll ? share : LastPoll;
 
     private const string Unknown = "the job was started, its end is unknown";
     private static readonly TimeSpan Late = TimeSpan.FromSeconds(60);
@@ -172,13 +179,15 @@ internal sealed partial class PatchWatch(Host host, TimeSpan grace, TimeProvider
 
     private static partial class Log
     {
-        [LoggerMessage(2006, LogLevel.Warning, "Job {Job} prints a lot and its output keeps taking space: {Reason}", EventName = "JobOutputGrows")]
+        [LoggerMessage(
+            2006, LogLevel.Warning, "Job {Job} prints a lot and its output keeps taking space: {Reason}", EventName = "JobOutputGrows")]
         public static partial void NoSpaceGivenBack(ILogger logger, JobId job, string reason);
 
         [LoggerMessage(2004, LogLevel.Information, "Job {Job}: cancelled; it is asked to end", EventName = "JobCancelling")]
         public static partial void Cancelling(ILogger logger, JobId job);
 
-        [LoggerMessage(2003, LogLevel.Warning, "Job {Job} is far over its timeout; ending it from the host", EventName = "JobEndedFromOutside")]
+        [LoggerMessage(
+            2003, LogLevel.Warning, "Job {Job} is far over its timeout; ending it from the host", EventName = "JobEndedFromOutside")]
         public static partial void EndingFromOutside(ILogger logger, JobId job);
     }
 }

@@ -13,7 +13,9 @@ internal sealed partial class StoppedContainers(Host host, TimeProvider clock, I
 {
     private readonly Programs programs = new(host);
 
-    /// <summary>Starts a container that is stopped, having noted durably that it was: it is stopped again whatever comes of the job.</summary>
+    /// <summary>
+    /// Starts a container that is stopped, having noted durably that it was: it is stopped again whatever comes of the job.
+    /// </summary>
     /// <returns>Why it could not be; null when it runs.</returns>
     public async Task<Cause?> Start(PatchGuest job, string conf, HaFiles ha, JournalEntry entry, CancellationToken wanted)
     {
@@ -30,7 +32,8 @@ internal sealed partial class StoppedContainers(Host host, TimeProvider clock, I
 
         if (ha.Manages(GuestType.Lxc, job.Vmid) is not false)
         {
-            return new(JobCode.HaManaged, "the container is stopped and managed by HA, which decides when it runs; start it through HA first");
+            return new(
+                JobCode.HaManaged, "the container is stopped and managed by HA, which decides when it runs; start it through HA first");
         }
 
         entry.NoteStopped();
@@ -53,8 +56,10 @@ internal sealed partial class StoppedContainers(Host host, TimeProvider clock, I
             return null;
         }
 
-        var end = await programs.RunApart("pct", ["shutdown", vmid.ToString(), "--timeout", "60", "--forceStop", "1"], StopLimit, OutputLimit, stopping);
-        if (end.Problem is not { } problem || (await new GuestProcesses(host).Find(GuestType.Lxc, vmid, stopping)).Status is GuestStatus.Stopped)
+        var end = await programs.RunApart(
+            "pct", ["shutdown", vmid.ToString(), "--timeout", "60", "--forceStop", "1"], StopLimit, OutputLimit, stopping);
+        if (end.Problem is not { } problem
+            || (await new GuestProcesses(host).Find(GuestType.Lxc, vmid, stopping)).Status is GuestStatus.Stopped)
         {
             return null;
         }
@@ -92,7 +97,8 @@ internal sealed partial class StoppedContainers(Host host, TimeProvider clock, I
 
     private static partial class Log
     {
-        [LoggerMessage(2005, LogLevel.Error, "Job {Job}: container {Vmid} was stopped before it and could not be stopped again: {Reason}", EventName = "GuestNotStopped")]
+        [LoggerMessage(2005, LogLevel.Error, "Job {Job}: container {Vmid} was stopped before it and could not be stopped again: {Reason}",
+            EventName = "GuestNotStopped")]
         public static partial void NotStopped(ILogger logger, JobId job, Vmid vmid, string reason);
     }
 }

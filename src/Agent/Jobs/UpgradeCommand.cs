@@ -4,7 +4,9 @@ using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Agent.Jobs;
 
-/// <summary>Runs the package's own upgrade script. That restarts the agent: whichever version comes up finds the job and reports it.</summary>
+/// <summary>
+/// Runs the package's own upgrade script. That restarts the agent: whichever version comes up finds the job and reports it.
+/// </summary>
 internal sealed class UpgradeCommand(UpgradeAgent job) : IHostCommand
 {
     private const string Directory = "/usr/lib/nannyagent";

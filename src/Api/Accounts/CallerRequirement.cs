@@ -6,7 +6,8 @@ namespace NannyOrleans.Api.Accounts;
 /// <summary>What must be true of the token itself, whoever has it.</summary>
 /// <param name="holds">Whether it is.</param>
 /// <param name="otherwise">What is said to who is refused.</param>
-internal sealed class CallerRequirement(Func<ClaimsPrincipal, bool> holds, string otherwise) : IAuthorizationRequirement, IAuthorizationHandler
+internal sealed class CallerRequirement(Func<ClaimsPrincipal, bool> holds, string otherwise) : IAuthorizationRequirement,
+IAuthorizationHandler
 {
     /// <inheritdoc/>
     public Task HandleAsync(AuthorizationHandlerContext context)

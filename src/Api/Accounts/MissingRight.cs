@@ -3,7 +3,10 @@ using NannyOrleans.Protocol.Ids;
 
 namespace NannyOrleans.Api.Accounts;
 
-/// <summary>Why somebody was refused, in words for him: what he and his token may, and what it takes. Of others, and of what he can't see, it says nothing.</summary>
+/// <summary>
+/// Why somebody was refused, in words for him: what he and his token may, and what it takes. Of others, and of what he can't see, it says
+/// nothing.
+/// </summary>
 /// <param name="Words">The sentence.</param>
 internal sealed record MissingRight(string Words)
 {
@@ -11,7 +14,8 @@ internal sealed record MissingRight(string Words)
     public const string OfAgent = "This is the token of a host's agent; people and programs have their own.";
 
     /// <summary>Somebody has a token that is good for nothing here, or an account that was taken away.</summary>
-    public const string OfNobody = "This token opens nothing of the API: it has none of its scopes, or its account may not sign in any more.";
+    public const string OfNobody =
+        "This token opens nothing of the API: it has none of its scopes, or its account may not sign in any more.";
 
     /// <summary>A program's token is shown where the person himself is wanted.</summary>
     public const string OfProgram = "This needs a person's own sign-in; a token for programs does not open it.";
@@ -29,7 +33,8 @@ internal sealed record MissingRight(string Words)
     {
         _ when !rights.Scope.HasFlag(needed) => OfToken(rights.Scope, needed),
         { Grants: [] } => $"You have no role yet; this needs the permission to {Name(needed)}.",
-        _ when rights.Anywhere.HasFlag(needed) => $"You may {Name(needed)} single clusters; this needs the permission to {Name(needed)} everywhere.",
+        _ when rights.Anywhere.HasFlag(needed) =>
+            $"You may {Name(needed)} single clusters; this needs the permission to {Name(needed)} everywhere.",
         _ => $"Your role is {Roles(rights.Grants)}; this needs the permission to {Name(needed)}.",
     };
 
@@ -39,7 +44,8 @@ internal sealed record MissingRight(string Words)
         return $"This token may only {string.Join(" and ", may)}, as its scope says; this needs the permission to {Name(needed)}.";
     }
 
-    private static string Roles(IEnumerable<Grant> grants) => string.Join(" and ", grants.Select(grant => $"{grant.Role}".ToLowerInvariant()).Distinct());
+    private static string Roles(IEnumerable<Grant> grants) =>
+        string.Join(" and ", grants.Select(grant => $"{grant.Role}".ToLowerInvariant()).Distinct());
 
     private static string Name(Powers power) => $"{power}".ToLowerInvariant();
 }

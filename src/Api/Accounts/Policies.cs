@@ -36,9 +36,13 @@ internal static class Policies
         services.AddAuthorizationBuilder()
             .AddPolicy(Metrics, new AuthorizationPolicyBuilder(TokenMemory.SchemeName).AddRequirements(new PermissionRequirement(Powers.Administer, Everywhere: true, OrScrapeToken: true)).Build())
             .AddPolicy(Person, Of(new CallerRequirement(IsPerson, MissingRight.OfAgent)))
-            .AddPolicy(SignedIn, Of(new CallerRequirement(IsPerson, MissingRight.OfAgent), new CallerRequirement(caller => caller.HasScope(TokenSetup.ApiScope), MissingRight.OfProgram)))
+            .AddPolicy(SignedIn,
+                Of(new CallerRequirement(IsPerson, MissingRight.OfAgent),
+                    new CallerRequirement(caller => caller.HasScope(TokenSetup.ApiScope), MissingRight.OfProgram)))
             .AddPolicy(Dashboard, new AuthorizationPolicyBuilder(SessionCookie.SchemeName).RequireAuthenticatedUser().Build())
-            .AddPolicy(Agent, Of(new CallerRequirement(caller => caller.FindFirst(NodeClaim) is not null && caller.HasScope(Registration.AgentScope), MissingRight.OfPerson)))
+            .AddPolicy(Agent,
+                Of(new CallerRequirement(
+                    caller => caller.FindFirst(NodeClaim) is not null && caller.HasScope(Registration.AgentScope), MissingRight.OfPerson)))
             .SetDefaultPolicy(administrator)
             .SetFallbackPolicy(administrator);
     }

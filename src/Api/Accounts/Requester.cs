@@ -27,5 +27,6 @@ internal sealed record Requester(string Id, string Name, Rights Rights, Powers N
     public ProblemHttpResult? Refused(ClusterId cluster) => Refused(cluster, Needed);
 
     /// <summary>As <see cref="Refused(ClusterId)"/>, for something of an endpoint that needs more than the rest of it.</summary>
-    public ProblemHttpResult? Refused(ClusterId cluster, Powers needed) => Rights.On(cluster).HasFlag(needed) ? null : TypedResults.Problem(Problems.Forbidden(MissingRight.On(cluster, Rights, needed)));
+    public ProblemHttpResult? Refused(ClusterId cluster, Powers needed) =>
+        Rights.On(cluster).HasFlag(needed) ? null : TypedResults.Problem(Problems.Forbidden(MissingRight.On(cluster, Rights, needed)));
 }

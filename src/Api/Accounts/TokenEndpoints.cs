@@ -60,7 +60,9 @@ internal static class TokenEndpoints
 
         if (request.GrantType is MemberGrant.Type)
         {
-            return await members.Redeem() is { } member ? await GiveAgent(request, member, grains, keys) : Refuse("The code is not valid.");
+            return await members.Redeem() is { } member
+                ? await GiveAgent(request, member, grains, keys)
+                : Refuse("The code is not valid.");
         }
 
         // OpenIddict has checked the code or token itself; what is in it is what was put there when it was approved.

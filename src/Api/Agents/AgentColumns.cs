@@ -4,7 +4,9 @@ using NannyOrleans.Domain.Agents;
 
 namespace NannyOrleans.Api.Agents;
 
-/// <summary>The fields of rows that a list is wanted with. Each row has all of them; null is what does not apply to it or is not known.</summary>
+/// <summary>
+/// The fields of rows that a list is wanted with. Each row has all of them; null is what does not apply to it or is not known.
+/// </summary>
 internal sealed class AgentColumns
 {
     private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web)
@@ -41,7 +43,8 @@ internal sealed class AgentColumns
     // A host or machine has its name as hostname; where names stand in one column they are names.
     private static Dictionary<string, Func<object, object?>> Readers(Type kind)
     {
-        var readers = Json.GetTypeInfo(kind).Properties.Where(property => property.Get is not null).ToDictionary(property => property.Name, property => property.Get!);
+        var readers = Json.GetTypeInfo(kind).Properties.Where(property => property.Get is not null)
+            .ToDictionary(property => property.Name, property => property.Get!);
         readers.TryAdd("name", readers.GetValueOrDefault("hostname")!);
         return readers;
     }

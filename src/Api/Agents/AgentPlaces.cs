@@ -72,7 +72,8 @@ internal sealed partial class AgentPlaces(ILogger<AgentPlaces> logger)
 
     private static partial class Log
     {
-        [LoggerMessage(5151, LogLevel.Warning, "Agent at {Address} refused: {Descriptors} file descriptors (LimitNOFILE) leave no place for more")]
+        [LoggerMessage(
+            5151, LogLevel.Warning, "Agent at {Address} refused: {Descriptors} file descriptors (LimitNOFILE) leave no place for more")]
         public static partial void Full(ILogger logger, System.Net.IPAddress? address, long? descriptors);
     }
 }

@@ -88,7 +88,8 @@ internal static class CampaignEndpoints
     {
         var now = clock.GetUtcNow();
         var (order, errors) = body.Value.Read(who.Name, now);
-        var clusters = (body.Value.Clusters ?? []).OfType<string>().Select(name => name.Trim()).Where(name => name.Length > 0).Distinct(StringComparer.Ordinal).ToArray();
+        var clusters = (body.Value.Clusters ?? []).OfType<string>().Select(name => name.Trim()).Where(name => name.Length > 0)
+            .Distinct(StringComparer.Ordinal).ToArray();
         if (clusters.Length is 0 or > CampaignsRequest.MostClusters)
         {
             errors["clusters"] = [$"There must be 1 to {CampaignsRequest.MostClusters}: ids or names of clusters."];
@@ -111,25 +112,34 @@ internal static class CampaignEndpoints
 
     private const int AtOnce = 16;
 
-    private static async Task<StartedCampaign> StartNamed(string name, IReadOnlyList<ClusterOverview> known, CampaignOrder order, Requester who, IGrainFactory grains, DateTimeOffset now)
+    private static async Task<StartedCampaign> StartNamed(
+        string name, IReadOnlyList<ClusterOverview> known, CampaignOrder order, Requester who, IGrainFactory grains, DateTimeOffset now)
     {
-        var meant = known.Where(one => one.Id.Value == name).ToArray() is { Length: 1 } exact ? exact : [.. known.Where(one => one.Name == name)];
+        var meant = known.Where(one => one.Id.Value == name).ToArray() is { Length: 1 } exact
+            ? exact
+            : [.. known.Where(one => one.Name == name)];
         if (meant is not [var only])
         {
-            return new(name, null, meant is [] ? new("not-found", $"There is no cluster '{name}'.") : new("ambiguous-id", $"'{name}' is the name of {meant.Length} clusters: {string.Join(", ", meant.Select(one => one.Id))}."));
+            return new(name, null, meant is []
+                ? new("not-found", $"There is no cluster '{name}'.")
+                : new("ambiguous-id",
+                    $"'{name}' is the name of {meant.Length} clusters: {string.Join(", ", meant.Select(one => one.Id))}."));
         }
 
         // Of one that does not answer the others are told all the same.
         return (who.Refused(only.Id) is { } refused ? refused : (await StartOn(only.Id, order, grains, now)).Result) switch
         {
             Accepted<CampaignView> accepted => new(name, accepted.Value, null),
-            ProblemHttpResult { ProblemDetails: var no } => new(name, null, new($"{no.Extensions["code"]}", no.Detail ?? no.Title ?? "It was refused.")),
-            ValidationProblem { ProblemDetails: var wrong } => new(name, null, new("invalid-request", string.Join(' ', wrong.Errors.SelectMany(one => one.Value)))),
+            ProblemHttpResult { ProblemDetails: var no } =>
+                new(name, null, new($"{no.Extensions["code"]}", no.Detail ?? no.Title ?? "It was refused.")),
+            ValidationProblem { ProblemDetails: var wrong } =>
+                new(name, null, new("invalid-request", string.Join(' ', wrong.Errors.SelectMany(one => one.Value)))),
             var other => throw new InvalidOperationException($"{other} is no answer to a campaign's start."),
         };
     }
 
-    private static async Task<Results<Accepted<CampaignView>, ValidationProblem, ProblemHttpResult>> StartOn(ClusterId cluster, CampaignOrder order, IGrainFactory grains, DateTimeOffset now)
+    private static async Task<Results<Accepted<CampaignView>, ValidationProblem, ProblemHttpResult>> StartOn(
+        ClusterId cluster, CampaignOrder order, IGrainFactory grains, DateTimeOffset now)
     {
         var id = PatchStart.NewId(now);
         try

@@ -33,7 +33,8 @@ internal static class ClusterEndpoints
     /// <param name="http">Gets the header.</param>
     /// <param name="who">Who asks.</param>
     /// <param name="grains">The control plane.</param>
-    internal static async Task<IResult> List([AsParameters] ClusterListRequest request, HttpContext http, Requester who, IGrainFactory grains)
+    internal static async Task<IResult> List(
+        [AsParameters] ClusterListRequest request, HttpContext http, Requester who, IGrainFactory grains)
     {
         if (request.Errors() is { Count: > 0 } errors)
         {
@@ -47,7 +48,8 @@ internal static class ClusterEndpoints
 
     /// <param name="who">Who asks.</param>
     /// <param name="grains">The control plane.</param>
-    internal static async Task<Ok<FleetSummary>> Summary(Requester who, IGrainFactory grains) => TypedResults.Ok(await grains.ReadSummary(who.Sight));
+    internal static async Task<Ok<FleetSummary>> Summary(Requester who, IGrainFactory grains) =>
+        TypedResults.Ok(await grains.ReadSummary(who.Sight));
 
     /// <param name="id">The cluster: its id, or its name where only one has it.</param>
     /// <param name="who">Who asks.</param>

@@ -45,7 +45,9 @@ internal sealed record ClusterListRequest
     /// <summary>How many of these there are in all, and those of the page. For a request without <see cref="Errors"/>.</summary>
     public (int Total, IEnumerable<ClusterOverview> Page) Of(IReadOnlyList<ClusterOverview> all)
     {
-        var named = string.IsNullOrWhiteSpace(Name) ? all : [.. all.Where(one => one.Name.Contains(Name.Trim(), StringComparison.OrdinalIgnoreCase))];
+        var named = string.IsNullOrWhiteSpace(Name)
+            ? all
+            : [.. all.Where(one => one.Name.Contains(Name.Trim(), StringComparison.OrdinalIgnoreCase))];
         var sorted = Sort is "urgency" ? named.OrderByDescending(one => one.Urgency) : named.AsEnumerable();
         if (string.IsNullOrEmpty(Page) && string.IsNullOrEmpty(PerPage))
         {

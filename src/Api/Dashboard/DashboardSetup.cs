@@ -33,17 +33,21 @@ internal static class DashboardSetup
     }
 
     /// <summary>
-    /// Shows a browser that has a wrong address a page that says so, with the way back, once somebody has signed in. Below <c>/api</c>, and where no page is
-    /// asked for, programs are told in their way. After whatever answers without an endpoint.
+    /// Shows a browser that has a wrong address a page that says so, with the way back, once somebody has signed in. Below <c>/api</c>,
+    /// and where no page is asked for, programs are told in their way. After whatever answers without an endpoint.
     /// </summary>
     public static void UseNotFoundPage(this WebApplication app) => app.Use((http, next) =>
     {
-        if (http.GetEndpoint() is null && HttpMethods.IsGet(http.Request.Method) && !http.Request.Path.StartsWithSegments("/api", StringComparison.OrdinalIgnoreCase)
+        if (http.GetEndpoint() is null && HttpMethods.IsGet(http.Request.Method)
+            && !http.Request.Path.StartsWithSegments("/api", StringComparison.OrdinalIgnoreCase)
             && http.Request.Headers.Accept.ToString().Contains("text/html", StringComparison.OrdinalIgnoreCase))
         {
-            http.SetEndpoint(http.RequestServices.GetRequiredService<EndpointDataSource>().Endpoints.First(page => page.Metadata.GetMetadata<ComponentTypeMetadata>()?.Type == typeof(NotFound)));
+            http.SetEndpoint(
+                http.RequestServices.GetRequiredService<EndpointDataSource>().Endpoints.First(
+                    page => page.Metadata.GetMetadata<ComponentTypeMetadata>()?.Type == typeof(NotFound)));
             http.Response.StatusCode = StatusCodes.Status404NotFound;
-            http.Features.Set<IStatusCodeReExecuteFeature>(new StatusCodeReExecuteFeature { OriginalPath = http.Request.Path }); // else the framework leaves a 404 to others
+            // else the framework leaves a 404 to others
+            http.Features.Set<IStatusCodeReExecuteFeature>(new StatusCodeReExecuteFeature { OriginalPath = http.Request.Path });
         }
 
         return next(http);

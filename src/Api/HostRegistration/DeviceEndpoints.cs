@@ -94,7 +94,8 @@ internal static class DeviceEndpoints
     }
 
     /// <summary>What a browser lands on after the decision.</summary>
-    internal static IResult Done() => Html("<p>Done. You can close this page.</p><p><a href=\"/agents\">To the agents</a></p>", HttpStatusCode.OK);
+    internal static IResult Done() =>
+        Html("<p>Done. You can close this page.</p><p><a href=\"/agents\">To the agents</a></p>", HttpStatusCode.OK);
 
     private const string WrongCode = "This code is not known or has expired. Check it where it was shown; it changes with each attempt.";
 
@@ -218,6 +219,7 @@ internal sealed record DeviceView(string Hostname, string? Node, string? Cluster
 {
     /// <summary>The view of what was asked for.</summary>
     public static DeviceView Of(ClaimsPrincipal asked) => asked.HasClaim(Policies.NodeClaim)
-        ? new(asked.GetClaim(Registration.Hostname)!, asked.NodeKey().Node.Value, asked.NodeKey().Cluster.IsMachine ? null : asked.GetClaim(Registration.ClusterName))
+        ? new(asked.GetClaim(Registration.Hostname)!, asked.NodeKey().Node.Value,
+            asked.NodeKey().Cluster.IsMachine ? null : asked.GetClaim(Registration.ClusterName))
         : new(asked.GetClaim(Registration.Hostname)!, null, null);
 }

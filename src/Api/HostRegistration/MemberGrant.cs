@@ -15,7 +15,8 @@ namespace NannyOrleans.Api.HostRegistration;
 
 /// <summary>
 /// Registers a further member of an approved cluster without a person: root on one member is root on all. The host polls with its device
-/// code as ever. OpenIddict refuses a code that nobody has approved, so a request that the cluster admits is turned into a grant of our own.
+/// code as ever. OpenIddict refuses a code that nobody has approved, so a request that the cluster admits is turned into a grant of our
+/// own.
 /// </summary>
 internal sealed class MemberGrant(IOpenIddictTokenManager tokens, IGrainFactory grains, TimeProvider clock)
     : IOpenIddictServerHandler<ExtractTokenRequestContext>

@@ -27,7 +27,8 @@ namespace NannyOrleans.Api.HostRegistration;
 /// <param name="AskedAt">When; a code is good for 15 minutes.</param>
 /// <param name="AsMember">Whether the approval of another member of its cluster is enough.</param>
 internal sealed record WaitingHost(
-    string Code, string Hostname, NodeName Node, ClusterId Cluster, string ClusterName, string? Address, DateTimeOffset AskedAt, bool AsMember);
+    string Code, string Hostname, NodeName Node, ClusterId Cluster, string ClusterName, string? Address, DateTimeOffset AskedAt,
+    bool AsMember);
 
 /// <summary>The hosts that wait for approval. Each is noted in the row of its device code, so it leaves the list with that code.</summary>
 internal static class Registrations
@@ -37,11 +38,14 @@ internal static class Registrations
 
     public static void MapRegistrations(this IEndpointRouteBuilder routes) => routes.MapGet("/api/registrations", List)
         .RequireAuthorization().WithTags("Agents").WithName("ListRegistrations")
-        .WithSummary("List hosts that wait for approval, the newest 1,000. POST /device with user_code and decision=approve approves one.");
+        .WithSummary(
+            "List hosts that wait for approval, the newest 1,000. POST /device with user_code and decision=approve approves one.");
 
     /// <summary>The host that a device code's row is for; null when the code is a command line's.</summary>
     public static WaitingHost? HostOf(OpenIddictEntityFrameworkCoreToken code) =>
-        code.Properties is { } json && JsonElement.Parse(json).TryGetProperty(Property, out var host) ? host.Deserialize<WaitingHost>() : null;
+        code.Properties is { } json && JsonElement.Parse(json).TryGetProperty(Property, out var host)
+            ? host.Deserialize<WaitingHost>()
+            : null;
 
     internal static async Task<Ok<IEnumerable<WaitingHost>>> List(AccountsDb accounts, TimeProvider clock)
     {
@@ -68,7 +72,8 @@ internal static class Registrations
             var host = new WaitingHost(
                 answer.UserCode!, Text(Registration.Hostname), NodeName.Parse(Text(Registration.Node)),
                 ClusterId.Parse(Text(Registration.Cluster)), Text(Registration.ClusterName),
-                Audited.Address(context.Transaction.GetHttpRequest()?.HttpContext), clock.GetUtcNow(), Text(Registration.AsMember) is "true");
+                Audited.Address(context.Transaction.GetHttpRequest()?.HttpContext), clock.GetUtcNow(),
+                Text(Registration.AsMember) is "true");
             code.Properties = JsonSerializer.Serialize(new Dictionary<string, WaitingHost> { [Property] = host });
             await tokens.UpdateAsync(code);
             changes.Say(new(ChangeKind.People));

@@ -18,11 +18,16 @@ internal static class ApiDocument
         .AddOperationTransformer(AskForJson)
         .AddDocumentTransformer(Introduce));
 
-    /// <summary>Says that an endpoint answers a status with one of several views that others answer, too: the generator takes the last alone.</summary>
+    /// <summary>
+    /// Says that an endpoint answers a status with one of several views that others answer, too: the generator takes the last alone.
+    /// </summary>
     public static TBuilder AnswersOneOf<TBuilder>(this TBuilder endpoint, int status, params Type[] views)
         where TBuilder : IEndpointConventionBuilder => endpoint.AddOpenApiOperationTransformer((operation, context, cancellation) =>
         {
-            operation.Responses![$"{status}"].Content!["application/json"].Schema = new OpenApiSchema { OneOf = [.. views.Select(view => new OpenApiSchemaReference(view.Name, context.Document))] };
+            operation.Responses![$"{status}"].Content!["application/json"].Schema = new OpenApiSchema
+            {
+                OneOf = [.. views.Select(view => new OpenApiSchemaReference(view.Name, context.Document))],
+            };
             return Task.CompletedTask;
         });
 
@@ -30,7 +35,11 @@ internal static class ApiDocument
     {
         if (context.JsonTypeInfo.Type.IsAssignableTo(typeof(ProblemDetails)))
         {
-            schema.Properties!["code"] = new OpenApiSchema { Type = JsonSchemaType.String, Description = "What went wrong, for programs: it stays the same." };
+            schema.Properties!["code"] = new OpenApiSchema
+            {
+                Type = JsonSchemaType.String,
+                Description = "What went wrong, for programs: it stays the same.",
+            };
         }
 
         return Task.CompletedTask;
@@ -57,7 +66,12 @@ internal static class ApiDocument
     private static Task Introduce(OpenApiDocument document, OpenApiDocumentTransformerContext context, CancellationToken cancellation)
     {
         document.Info.Title = "NannyOrleans";
-        document.AddComponent(Bearer, new OpenApiSecurityScheme { Type = SecuritySchemeType.Http, Scheme = Bearer, Description = "A token of a person or a program." });
+        document.AddComponent(Bearer, new OpenApiSecurityScheme
+        {
+            Type = SecuritySchemeType.Http,
+            Scheme = Bearer,
+            Description = "A token of a person or a program.",
+        });
         document.Security = [new() { [new OpenApiSecuritySchemeReference(Bearer, document)] = [] }];
         return Task.CompletedTask;
     }

@@ -46,7 +46,8 @@ internal static class Problems
 
     /// <summary>Nothing that can be read has this id, and not all can be read: 503.</summary>
     public static ProblemDetails Unread(string id) => Of(
-        StatusCodes.Status503ServiceUnavailable, "node-unread", $"Some hosts' reports can't be read at the moment, and '{id}' is in none of the others. Try again in a minute.");
+        StatusCodes.Status503ServiceUnavailable, "node-unread",
+        $"Some hosts' reports can't be read at the moment, and '{id}' is in none of the others. Try again in a minute.");
 
     /// <summary>A short id means several things: 409, with what it may mean.</summary>
     public static ProblemDetails Ambiguous(string id, IEnumerable<Target> candidates)
@@ -82,8 +83,10 @@ internal static class Problems
     /// <summary>What is to be said where nothing of ours did: to who was not let in, or has a wrong address.</summary>
     private static string? WordsOf(HttpContext http, int? status) => status switch
     {
-        StatusCodes.Status401Unauthorized when http.Request.Headers.Authorization.Count > 0 => "This token is not known, has expired or was revoked.",
-        StatusCodes.Status401Unauthorized => "Nobody is signed in, or the sign-in has ended. A program sends its token in the header Authorization: Bearer TOKEN.",
+        StatusCodes.Status401Unauthorized when http.Request.Headers.Authorization.Count > 0 =>
+            "This token is not known, has expired or was revoked.",
+        StatusCodes.Status401Unauthorized =>
+            "Nobody is signed in, or the sign-in has ended. A program sends its token in the header Authorization: Bearer TOKEN.",
         StatusCodes.Status403Forbidden => http.Features.Get<MissingRight>()?.Words,
         StatusCodes.Status404NotFound when http.GetEndpoint() is null => "There is nothing at this address.",
         _ => null,
@@ -174,14 +177,18 @@ internal static class Problems
                     await Results.Problem(Of(StatusCodes.Status400BadRequest, "bad-request", form.Message)).ExecuteAsync(httpContext);
                     return true;
                 case DbUpdateConcurrencyException:
-                    await Results.Problem(Of(StatusCodes.Status409Conflict, "changed-meanwhile", "Somebody else changed it at the same time. Reload it and try again.")).ExecuteAsync(httpContext);
+                    await Results.Problem(
+                        Of(StatusCodes.Status409Conflict, "changed-meanwhile",
+                            "Somebody else changed it at the same time. Reload it and try again.")).ExecuteAsync(httpContext);
                     return true;
                 case IOException { Source: "Microsoft.AspNetCore.WebUtilities" or "Microsoft.AspNetCore.Server.Kestrel.Core" } broken:
                     // A body that is not what its head says: a form of several parts without an end, a chunk longer than there can be.
                     await Results.Problem(Of(StatusCodes.Status400BadRequest, "bad-request", broken.Message)).ExecuteAsync(httpContext);
                     return true;
                 case { } when OlderSilo.Answered(exception):
-                    await Results.Problem(Of(StatusCodes.Status503ServiceUnavailable, "older-release", "Some servers still run an older release; try again once all are upgraded.")).ExecuteAsync(httpContext);
+                    await Results.Problem(
+                        Of(StatusCodes.Status503ServiceUnavailable, "older-release",
+                            "Some servers still run an older release; try again once all are upgraded.")).ExecuteAsync(httpContext);
                     return true;
                 case { } when IsUnavailable(exception):
                     await Results.Problem(Of(StatusCodes.Status503ServiceUnavailable, "unavailable", "The control plane can't answer at the moment; try again.")).ExecuteAsync(httpContext);

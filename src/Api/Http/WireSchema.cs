@@ -38,5 +38,6 @@ internal sealed class WireSchema : IOpenApiSchemaTransformer
         }
     }
 
-    private static bool IsTextId(Type type) => type.GetInterfaces().Any(one => one.IsGenericType && one.GetGenericTypeDefinition() == typeof(ITextId<>));
+    private static bool IsTextId(Type type) =>
+        type.GetInterfaces().Any(one => one.IsGenericType && one.GetGenericTypeDefinition() == typeof(ITextId<>));
 }

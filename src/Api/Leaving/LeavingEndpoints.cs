@@ -20,20 +20,23 @@ internal static class LeavingEndpoints
     {
         var api = routes.MapGroup("/api").Needs(Powers.Administer).WithTags("Leaving");
         api.MapDelete("/agents/{id}", ForgetAgent).WithName("ForgetAgent")
-            .WithSummary("Forget a host, machine or deleted guest: ends its tasks, revokes its agent, drops tags and holds. History stays.");
+            .WithSummary(
+                "Forget a host, machine or deleted guest: ends its tasks, revokes its agent, drops tags and holds. History stays.");
         api.MapDelete("/clusters/{id}", ForgetCluster).WithName("ForgetCluster")
             .WithSummary("Forget a cluster with all its hosts and guests. Nothing changes on the hosts.");
         api.MapGet("/successions", Suggest).WithName("ListSuccessions")
             .WithSummary("List new hosts that seem to replace silent ones, among the 100 newest of each.");
         api.MapPost("/agents/{id}/replace", Replace).WithName("ReplaceAgent")
-            .WithSummary("Replace a silent host: its successor takes over tags, notes and holds, those of guests too, and it is forgotten.");
+            .WithSummary(
+                "Replace a silent host: its successor takes over tags, notes and holds, those of guests too, and it is forgotten.");
     }
 
     /// <param name="id">Its id or any short form; of a node without an agent also cluster id, slash and node name.</param>
     /// <param name="who">Who asks.</param>
     /// <param name="grains">The control plane.</param>
     /// <param name="note">Gets the name, which the id no longer leads to.</param>
-    internal static async Task<Results<NoContent, ProblemHttpResult>> ForgetAgent(string id, Requester who, IGrainFactory grains, AuditNote note)
+    internal static async Task<Results<NoContent, ProblemHttpResult>> ForgetAgent(
+        string id, Requester who, IGrainFactory grains, AuditNote note)
     {
         var (target, problem) = await grains.Resolve(Uri.UnescapeDataString(id), who);
         if (target is null)
@@ -51,7 +54,8 @@ internal static class LeavingEndpoints
     /// <param name="who">Who asks.</param>
     /// <param name="grains">The control plane.</param>
     /// <param name="note">Gets the name, which the id no longer leads to.</param>
-    internal static async Task<Results<NoContent, ProblemHttpResult>> ForgetCluster(string id, Requester who, IGrainFactory grains, AuditNote note)
+    internal static async Task<Results<NoContent, ProblemHttpResult>> ForgetCluster(
+        string id, Requester who, IGrainFactory grains, AuditNote note)
     {
         var (cluster, problem) = await ClusterEndpoints.Find(id, who, grains);
         note.Detail = $"{cluster?.Name} ({cluster?.Id})";

@@ -95,7 +95,9 @@ internal static class ExceptionEndpoints
         }
 
         var now = clock.GetUtcNow();
-        return TypedResults.Ok((await Exceptions(grains).All()).Where(one => who.Sight.Sees(one.Target.Cluster) && (only is null || only.Contains(one.Target))).Select(one => ExceptionView.Of(one, now)));
+        return TypedResults.Ok((await Exceptions(grains).All())
+            .Where(one => who.Sight.Sees(one.Target.Cluster) && (only is null || only.Contains(one.Target)))
+            .Select(one => ExceptionView.Of(one, now)));
     }
 
     /// <param name="id">The exception's id.</param>

@@ -17,7 +17,8 @@ internal static class PatchEndpoints
     {
         var patches = routes.MapGroup("/api/patches").WithTags("Patches");
         patches.MapPost("/", Start).Needs(Powers.Operate).WithName("StartPatch")
-            .WithSummary("List or install updates of a host, guest or machine; or of many, by agent_ids or a filter, which answers a batch.")
+            .WithSummary(
+                "List or install updates of a host, guest or machine; or of many, by agent_ids or a filter, which answers a batch.")
             .AnswersOneOf(StatusCodes.Status202Accepted, typeof(PatchView), typeof(BatchView));
         patches.MapGet("/", List).Needs(Powers.View).WithName("ListPatches")
             .WithSummary("List patches, running and ended, newest first, 100 a page. The total is in X-Total-Count.")
@@ -44,8 +45,11 @@ internal static class PatchEndpoints
 
         if (body.Value.IsBatch)
         {
-            var (batch, wrong) = await BatchStart.Start(body.Value, id, body.Value.Order(who.Name, run: null, plan: null), who, grains, clock.GetUtcNow());
-            return batch is not null ? TypedResults.Accepted($"{BatchEndpoints.Path}/{id}", batch) : wrong is ProblemHttpResult failed ? failed : (ValidationProblem)wrong!;
+            var (batch, wrong) = await BatchStart.Start(
+                body.Value, id, body.Value.Order(who.Name, run: null, plan: null), who, grains, clock.GetUtcNow());
+            return batch is not null
+                ? TypedResults.Accepted($"{BatchEndpoints.Path}/{id}", batch)
+                : wrong is ProblemHttpResult failed ? failed : (ValidationProblem)wrong!;
         }
 
         var (target, problem) = await grains.Resolve(body.Value.AgentId!.Trim(), who);

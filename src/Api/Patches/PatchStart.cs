@@ -12,12 +12,13 @@ namespace NannyOrleans.Api.Patches;
 internal static class PatchStart
 {
     /// <summary>
-    /// Queues a patch at the agent that carries it out, for a VM with an agent of its own that one. When this throws, it may be queued or not. The same id again
-    /// starts no second one.
+    /// Queues a patch at the agent that carries it out, for a VM with an agent of its own that one. When this throws, it may be queued or
+    /// not. The same id again starts no second one.
     /// </summary>
     /// <returns>The operation, or why there is none.</returns>
     internal static async Task<Outcome<OperationRecord>> Start(
-        this IGrainFactory grains, ScriptKeys keys, OperationLog log, JobId id, PatchRequest request, Target target, string requestedBy, DateTimeOffset now)
+        this IGrainFactory grains, ScriptKeys keys, OperationLog log, JobId id, PatchRequest request, Target target, string requestedBy,
+        DateTimeOffset now)
     {
         var run = request.DryRun is { } asked ? await grains.GetGrain<IOperationGrain>(asked.Value).Get() : null;
         var plan = request.DryRun is { } named ? PinnedPlan.Of(named, run, target.Id) : null;

@@ -12,7 +12,10 @@ public sealed record PatchView : PatchOptions
     {
     }
 
-    /// <summary>The checks that follow because it failed: <c>GET /api/diagnoses/{id}</c>, which answers 404 where they could not be asked for; null when none follow.</summary>
+    /// <summary>
+    /// The checks that follow because it failed: <c>GET /api/diagnoses/{id}</c>, which answers 404 where they could not be asked for; null
+    /// when none follow.
+    /// </summary>
     public string? Diagnosis { get; init; }
 
     private PatchView(PatchOptions options)

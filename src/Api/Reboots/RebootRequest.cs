@@ -8,7 +8,8 @@ namespace NannyOrleans.Api.Reboots;
 /// <param name="Reason">Why, for the record and the audit log.</param>
 /// <param name="TimeoutSeconds">How long it may take to be back, 1 to 86400 seconds; 900 without it.</param>
 /// <param name="WaitSeconds">How long a locked guest is waited for, 0 to 86400 seconds; 900 without it.</param>
-internal sealed record RebootRequest(string? AgentId, string? Reason = null, int? TimeoutSeconds = null, int? WaitSeconds = null) : IAudited
+internal sealed record RebootRequest(
+    string? AgentId, string? Reason = null, int? TimeoutSeconds = null, int? WaitSeconds = null) : IAudited
 {
     /// <summary>Whether a cluster's host is restarted whatever the cluster's conditions say: quorum, HA, Ceph, running tasks. That takes the permission to force.</summary>
     public bool Force { get; init; }

@@ -14,7 +14,8 @@ namespace NannyOrleans.Api.Scripts;
 /// <param name="OsVersion">The one version of it, as os-release's VERSION_ID; absent for all.</param>
 /// <param name="Content">Its text.</param>
 internal sealed partial record ScriptRequest(
-    string? Name, string? PlatformFamily = null, string? OsId = null, string? OsVersion = null, [property: Required] string? Content = null) : IAudited
+    string? Name, string? PlatformFamily = null, string? OsId = null, string? OsVersion = null,
+    [property: Required] string? Content = null) : IAudited
 {
     string? IAudited.AuditTarget => Name;
 

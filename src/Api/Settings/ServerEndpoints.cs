@@ -64,7 +64,8 @@ internal sealed record ServerView(
         var build = typeof(ServerView).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion ?? "unknown";
         return new(
             PackageVersion ?? build.Split('+')[0], build, startedAt, [],
-            silo.OnPostgres ? "postgresql" : "sqlite", silo.Embedded, silo.Embedded ? silo.GuestJobsAtOnce : null, silo.Embedded ? silo.OperationDays : null,
+            silo.OnPostgres ? "postgresql" : "sqlite", silo.Embedded, silo.Embedded ? silo.GuestJobsAtOnce : null,
+            silo.Embedded ? silo.OperationDays : null,
             limits.RequestsPerSecond, limits.RegistrationsPerMinute, access.SeparationOfDuties, oidc.Provider?.Host, telemetry.MetricsToken is not null, telemetry.Dashboard);
     }
 }

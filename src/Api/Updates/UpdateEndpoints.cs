@@ -31,10 +31,12 @@ internal static class UpdateEndpoints
     /// <param name="http">Gets the header.</param>
     /// <param name="who">Who asks.</param>
     /// <param name="grains">The control plane.</param>
-    internal static Task<IResult> Packages([AsParameters] UpdateListRequest request, HttpContext http, Requester who, IGrainFactory grains) =>
+    internal static Task<IResult> Packages(
+        [AsParameters] UpdateListRequest request, HttpContext http, Requester who, IGrainFactory grains) =>
         Answer(request, http, who, grains, query => grains.GetGrain<IUpdatesGrain>(0).Packages(query));
 
-    private static async Task<IResult> Answer<T>(UpdateListRequest request, HttpContext http, Requester who, IGrainFactory grains, Func<PendingQuery, Task<PendingPage<T>>> list)
+    private static async Task<IResult> Answer<T>(
+        UpdateListRequest request, HttpContext http, Requester who, IGrainFactory grains, Func<PendingQuery, Task<PendingPage<T>>> list)
     {
         var (query, problem) = await request.Read(http, who, grains);
         if (query is null)

@@ -84,7 +84,8 @@ internal sealed record UpdateListRequest
             machine = one.Id;
         }
 
-        if (cluster is not null && !ClusterId.TryParse(cluster, null, out _) && (await grains.ReadClusters(who.Sight)).Where(known => known.Name == cluster).ToArray() is [var named])
+        if (cluster is not null && !ClusterId.TryParse(cluster, null, out _)
+            && (await grains.ReadClusters(who.Sight)).Where(known => known.Name == cluster).ToArray() is [var named])
         {
             cluster = named.Id.Value;
         }

@@ -29,14 +29,18 @@ internal static class UpgradeEndpoints
         agents.MapPost("/{id}/upgrade", One).WithName("UpgradeAgent")
             .WithSummary("Upgrade a host's agent to the server's version. The old one comes back unless the new one reports in a minute.");
         agents.MapPost("/upgrade", Many).WithName("UpgradeAgents")
-            .WithSummary("Upgrade the outdated agents that a filter selects, 1,000 at most: node by node in each cluster, until one fails.");
+            .WithSummary(
+                "Upgrade the outdated agents that a filter selects, 1,000 at most: node by node in each cluster, until one fails.");
         routes.MapGet("/api/upgrades", List).Needs(Powers.View).WithTags("Agents").WithName("ListAgentUpgrades")
             .WithSummary("List upgrades of agents, the newest 1,000.");
     }
 
     internal static async Task<Ok<IEnumerable<OperationView>>> List(Requester who, IGrainFactory grains)
     {
-        var query = new OperationQuery(OperationKind.AgentUpgrade, 0, Most) { Clusters = who.Sight.Clusters?.Select(id => id.Value).ToArray() };
+        var query = new OperationQuery(OperationKind.AgentUpgrade, 0, Most)
+        {
+            Clusters = who.Sight.Clusters?.Select(id => id.Value).ToArray(),
+        };
         var page = await grains.GetGrain<IOperationsGrain>(0).List(query);
         return TypedResults.Ok(page.Operations.Select(one => OperationView.Of(one, output: null)));
     }

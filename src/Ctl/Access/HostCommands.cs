@@ -11,8 +11,10 @@ internal static class HostCommands
 {
     private static readonly Column[] Columns =
     [
-        new("host", row => new Machine(row).Name), new("type", row => new Machine(row).Kind) { Rank = 2 }, new("cluster", row => row["proxmox_cluster"]) { Rank = 1 },
-        new("status", row => row["status"]) { IsState = true }, new("last_seen", row => row["last_seen"]) { Time = TimeForm.Minute }, new("agent", row => row["agent_version"]) { Rank = 3 },
+        new("host", row => new Machine(row).Name), new("type", row => new Machine(row).Kind) { Rank = 2 },
+        new("cluster", row => row["proxmox_cluster"]) { Rank = 1 },
+        new("status", row => row["status"]) { IsState = true }, new("last_seen", row => row["last_seen"]) { Time = TimeForm.Minute },
+        new("agent", row => row["agent_version"]) { Rank = 3 },
     ];
 
     public static Command Build() => CommandLine.Group(
@@ -42,7 +44,8 @@ internal static class HostCommands
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
             var all = (await server.Get<IReadOnlyList<JsonObject>>("api/agents", cancellation)).Where(row => new Machine(row).HasOwnAgent);
-            Listing.For(parsed).Write(Columns, [.. all.OrderBy(row => new Machine(row).Name, StringComparer.OrdinalIgnoreCase)], "No host is connected yet. Run nannyagent register on one.");
+            Listing.For(parsed).Write(Columns, [.. all.OrderBy(row => new Machine(row).Name, StringComparer.OrdinalIgnoreCase)],
+                "No host is connected yet. Run nannyagent register on one.");
             return ExitCodes.Done;
         }));
         return command;
@@ -50,8 +53,13 @@ internal static class HostCommands
 
     private static Command Approve()
     {
-        var code = new Argument<string>("CODE") { Description = "The code that nannyagent register shows on the host; see host waiting.", HelpName = "CODE" };
-        var command = new Command("approve", "Approve a host that asks to be managed by this server. Takes an administrator.") { code, Consent.Yes };
+        var code = new Argument<string>("CODE")
+        {
+            Description = "The code that nannyagent register shows on the host; see host waiting.",
+            HelpName = "CODE",
+        };
+        var command =
+            new Command("approve", "Approve a host that asks to be managed by this server. Takes an administrator.") { code, Consent.Yes };
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
             Consent.MustBePossible(parsed);
@@ -63,7 +71,8 @@ internal static class HostCommands
             }
 
             var cluster = Listing.Plain(asked["cluster"]) is { } named ? $" of cluster {named}" : string.Empty;
-            if (!Consent.IsGiven(parsed, $"Let {server.Url} manage {node}{cluster} ({Listing.Plain(asked["hostname"])}), with root rights?"))
+            if (!Consent.IsGiven(
+                parsed, $"Let {server.Url} manage {node}{cluster} ({Listing.Plain(asked["hostname"])}), with root rights?"))
             {
                 return ExitCodes.Failed;
             }
@@ -84,7 +93,8 @@ internal static class HostCommands
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
             Consent.MustBePossible(parsed);
-            var machine = new Machine(await server.Get<JsonObject>($"api/agents/{Uri.EscapeDataString(parsed.GetValue(host)!)}", cancellation));
+            var machine = new Machine(
+                await server.Get<JsonObject>($"api/agents/{Uri.EscapeDataString(parsed.GetValue(host)!)}", cancellation));
             if (!Consent.IsGiven(parsed, $"Revoke {machine.Name} ({machine.Kind})? Its tasks end as interrupted."))
             {
                 return ExitCodes.Failed;

@@ -34,7 +34,11 @@ internal static class LeavingCommands
     public static Command Replace()
     {
         var old = new Argument<string>("OLD") { Description = "The silent host, by name or id.", HelpName = "OLD" };
-        var successor = new Option<string?>("--with") { Description = "The new host. Default: the one the server suggests.", HelpName = "NEW" };
+        var successor = new Option<string?>("--with")
+        {
+            Description = "The new host. Default: the one the server suggests.",
+            HelpName = "NEW",
+        };
         old.CompletionSources.Add(ServerNames.Hosts);
         var command = new Command("replace", "Give a silent host's tags, notes and held packages to its successor, and forget it.")
         {

@@ -12,11 +12,15 @@ internal static class PeopleCommands
 
     private static readonly Column[] Columns =
     [
-        new("name", row => row["user_name"]), new("roles", row => new JsonArray([.. row["roles"]!.AsArray().Select(role => JsonValue.Create(Role(role!)))])),
-        new("disabled", row => row["disabled"]) { Words = row => YesOrNo(row["disabled"]) }, new("second_factor", row => row["second_factor"]) { Words = row => YesOrNo(row["second_factor"]), Rank = 1 },
+        new("name", row => row["user_name"]),
+        new("roles", row => new JsonArray([.. row["roles"]!.AsArray().Select(role => JsonValue.Create(Role(role!)))])),
+        new("disabled", row => row["disabled"]) { Words = row => YesOrNo(row["disabled"]) },
+        new("second_factor", row => row["second_factor"]) { Words = row => YesOrNo(row["second_factor"]), Rank = 1 },
     ];
 
-    public static Command Build() => CommandLine.Group("people", "List people's accounts and roles, or change them. Takes an administrator.", List(), Add(), Change(), Remove());
+    public static Command Build() =>
+        CommandLine.Group(
+            "people", "List people's accounts and roles, or change them. Takes an administrator.", List(), Add(), Change(), Remove());
 
     private static Command List()
     {
@@ -46,8 +50,10 @@ internal static class PeopleCommands
         var command = new Command("add", "Create an account. Its password is generated and shown once.") { name, roles };
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
-            var made = await server.Post<JsonObject>(Path, new JsonObject { ["user_name"] = parsed.GetValue(name), ["roles"] = Read(parsed.GetValue(roles) ?? []) }, cancellation);
-            Console.WriteLine(Safe.Line($"{Listing.Plain(made["user_name"])} can sign in with the password {Listing.Plain(made["password"])}"));
+            var made = await server.Post<JsonObject>(Path,
+                new JsonObject { ["user_name"] = parsed.GetValue(name), ["roles"] = Read(parsed.GetValue(roles) ?? []) }, cancellation);
+            Console.WriteLine(
+                Safe.Line($"{Listing.Plain(made["user_name"])} can sign in with the password {Listing.Plain(made["password"])}"));
             return ExitCodes.Done;
         }));
         return command;
@@ -56,9 +62,19 @@ internal static class PeopleCommands
     private static Command Change()
     {
         var (name, roles) = (Name(known: true), Roles());
-        var disabled = new Option<bool?>("--disabled") { Description = "Whether the person may not sign in: true or false.", HelpName = "BOOL" };
-        var password = new Option<bool>("--new-password") { Description = "Generate a new password, show it once, and end all sign-ins.", Arity = ArgumentArity.Zero };
-        var command = new Command("change", "Change an account: its roles, whether it is disabled, its password.") { name, roles, disabled, password };
+        var disabled = new Option<bool?>("--disabled")
+        {
+            Description = "Whether the person may not sign in: true or false.",
+            HelpName = "BOOL",
+        };
+        var password = new Option<bool>("--new-password")
+        {
+            Description = "Generate a new password, show it once, and end all sign-ins.",
+            Arity = ArgumentArity.Zero,
+        };
+        var command =
+            new Command(
+                "change", "Change an account: its roles, whether it is disabled, its password.") { name, roles, disabled, password };
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
             var change = new JsonObject();
@@ -125,12 +141,16 @@ internal static class PeopleCommands
     };
 
     private static JsonArray Read(IEnumerable<string> roles) =>
-        [.. roles.Select(role => role.Split('@', 2) is [var name, var cluster] ? new JsonObject { ["role"] = name, ["cluster"] = cluster } : new JsonObject { ["role"] = role })];
+        [.. roles.Select(role => role.Split('@', 2) is [var name, var cluster]
+            ? new JsonObject { ["role"] = name, ["cluster"] = cluster }
+            : new JsonObject { ["role"] = role })];
 
-    private static string Role(JsonNode role) => $"{Listing.Plain(role["role"])}{(role["cluster"] is { } cluster ? $"@{Listing.Plain(cluster)}" : string.Empty)}";
+    private static string Role(JsonNode role) =>
+        $"{Listing.Plain(role["role"])}{(role["cluster"] is { } cluster ? $"@{Listing.Plain(cluster)}" : string.Empty)}";
 
     private static async Task<Dictionary<string, string>> ClusterNames(NannyServer server, CancellationToken cancellation) =>
-        (await server.Get<IReadOnlyList<JsonObject>>("api/clusters", cancellation)).ToDictionary(cluster => Listing.Plain(cluster["id"])!, cluster => Listing.Plain(cluster["name"])!);
+        (await server.Get<IReadOnlyList<JsonObject>>("api/clusters", cancellation))
+            .ToDictionary(cluster => Listing.Plain(cluster["id"])!, cluster => Listing.Plain(cluster["name"])!);
 
     private static string PathOf(string name) => $"{Path}/{Uri.EscapeDataString(name)}";
 

@@ -13,19 +13,30 @@ internal static class TokenCommands
     private static readonly Column[] Columns =
     [
         new("id", row => row["id"]) { IsWhole = true }, new("name", row => row["name"]), new("scopes", row => row["scopes"]),
-        new("expires", row => row["expires_at"]) { Time = TimeForm.Minute }, new("last_used", row => row["last_used_at"]) { Time = TimeForm.Minute, Rank = 1 },
+        new("expires", row => row["expires_at"]) { Time = TimeForm.Minute }, new("last_used", row => row["last_used_at"])
+        {
+            Time = TimeForm.Minute,
+            Rank = 1,
+        },
     ];
 
-    private static readonly Option<string?> Person = new("--person") { Description = "Another person's tokens, by user name. Takes an administrator.", HelpName = "NAME" };
+    private static readonly Option<string?> Person = new("--person")
+    {
+        Description = "Another person's tokens, by user name. Takes an administrator.",
+        HelpName = "NAME",
+    };
 
-    public static Command Build() => CommandLine.Group("tokens", "List, create or revoke personal access tokens, for programs that have nobody to ask for a password.", List(), Create(), Revoke());
+    public static Command Build() =>
+        CommandLine.Group("tokens", "List, create or revoke personal access tokens, for programs that have nobody to ask for a password.",
+            List(), Create(), Revoke());
 
     private static Command List()
     {
         var command = new Command("list", "List your tokens, without the tokens themselves.") { Person, Listing.Option };
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
-            Listing.For(parsed).Write(Columns, await server.Get<IReadOnlyList<JsonObject>>($"{Path}{Of(parsed)}", cancellation), "There are no tokens yet. nannyctl tokens create makes one.");
+            Listing.For(parsed).Write(Columns, await server.Get<IReadOnlyList<JsonObject>>($"{Path}{Of(parsed)}", cancellation),
+                "There are no tokens yet. nannyctl tokens create makes one.");
             return ExitCodes.Done;
         }));
         return command;
@@ -34,12 +45,23 @@ internal static class TokenCommands
     private static Command Create()
     {
         var name = new Argument<string>("NAME") { Description = "What it is for.", HelpName = "NAME" };
-        var scopes = new Option<string[]>("--scope") { Description = "view, operate, approve, administer or force; may be repeated.", HelpName = "SCOPE", Required = true };
-        var until = new Option<string>("--until") { Description = $"When it expires, within a year: {Times.Typable}.", HelpName = "TIME", Required = true };
+        var scopes = new Option<string[]>("--scope")
+        {
+            Description = "view, operate, approve, administer or force; may be repeated.",
+            HelpName = "SCOPE",
+            Required = true,
+        };
+        var until = new Option<string>("--until")
+        {
+            Description = $"When it expires, within a year: {Times.Typable}.",
+            HelpName = "TIME",
+            Required = true,
+        };
         var command = new Command("create", "Create a token and print it, once.") { name, scopes, until };
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
-            var end = Times.Typed(parsed.GetValue(until)!, TimeProvider.System.GetUtcNow()) ?? throw CtlFailure.Usage($"--until: '{parsed.GetValue(until)}' is no time. It can be {Times.Typable}.");
+            var end = Times.Typed(parsed.GetValue(until)!, TimeProvider.System.GetUtcNow())
+                ?? throw CtlFailure.Usage($"--until: '{parsed.GetValue(until)}' is no time. It can be {Times.Typable}.");
             var made = await server.Post<JsonObject>(Path, new JsonObject
             {
                 ["name"] = parsed.GetValue(name),
@@ -65,5 +87,6 @@ internal static class TokenCommands
         return command;
     }
 
-    private static string Of(ParseResult parsed) => parsed.GetValue(Person) is { } person ? $"?person={Uri.EscapeDataString(person)}" : string.Empty;
+    private static string Of(ParseResult parsed) =>
+        parsed.GetValue(Person) is { } person ? $"?person={Uri.EscapeDataString(person)}" : string.Empty;
 }

@@ -45,7 +45,8 @@ internal static class CampaignCommands
             }
             else if (!listing.Write(answer))
             {
-                listing.Write([.. PlannedFields.Select(field => Column.Of(field))], [.. answer["nodes"]!.AsArray().OfType<JsonObject>()], none: null);
+                listing.Write([.. PlannedFields.Select(field => Column.Of(field))],
+                    [.. answer["nodes"]!.AsArray().OfType<JsonObject>()], none: null);
             }
 
             return plan.Refusal is null ? ExitCodes.Done : ExitCodes.NotAll;
@@ -97,10 +98,13 @@ internal static class CampaignCommands
                 new("started", row => row["started_at"]) { Time = TimeForm.Minute, Rank = 1 },
                 new("ended", row => row["ended_at"]) { Time = TimeForm.Minute, Rank = 2 },
                 new("nodes", row => $"{row["nodes"]!.AsArray().Count(node => Listing.Plain(node!["step"]) is "done")} of {row["nodes"]!.AsArray().Count} done") { Rank = 3 },
-                .. named is null ? [new("cluster", row => names.GetValueOrDefault(Listing.Plain(row["cluster"])!, Listing.Plain(row["cluster"])!))] : Array.Empty<Column>(),
+                .. named is null
+                    ? [new("cluster", row => names.GetValueOrDefault(Listing.Plain(row["cluster"])!, Listing.Plain(row["cluster"])!))]
+                    : Array.Empty<Column>(),
                 new("reason", row => row["reason"]) { Title = string.Empty, Rank = 4 },
             ];
-            var (listing, campaigns) = (Listing.For(parsed), await server.Get<IReadOnlyList<JsonObject>>(named is null ? "api/campaigns" : PathOf(named), cancellation));
+            var (listing, campaigns) = (Listing.For(parsed),
+                await server.Get<IReadOnlyList<JsonObject>>(named is null ? "api/campaigns" : PathOf(named), cancellation));
             listing.Write(columns, campaigns, none: null);
             foreach (var halted in campaigns.Where(campaign => listing.IsTable && Listing.Plain(campaign["status"]) is "halted"))
             {

@@ -16,7 +16,8 @@ internal sealed class Suggestions : SynchronousCommandLineAction
 
         // Options come when they are asked for; else they would hide the few names among them.
         foreach (var found in CommandLine.Build().Parse(typed).GetCompletions(typed.Length).Select(item => item.InsertText ?? item.Label)
-            .Where(text => text.StartsWith(word, StringComparison.OrdinalIgnoreCase) && text[0] is not '/' && text[0] is '-' == word.StartsWith('-')))
+            .Where(text =>
+                text.StartsWith(word, StringComparison.OrdinalIgnoreCase) && text[0] is not '/' && text[0] is '-' == word.StartsWith('-')))
         {
             parseResult.InvocationConfiguration.Output.WriteLine(found);
         }

@@ -15,10 +15,19 @@ internal static class HoldCommands
 
     private static Command Hold()
     {
-        var packages = CommandLine.WithoutOptions(new("PACKAGE") { Description = "Packages, or quoted patterns such as 'postgresql-*'. Without any: lists held packages.", HelpName = "PACKAGE", Arity = ArgumentArity.ZeroOrMore });
+        var packages = CommandLine.WithoutOptions(new("PACKAGE")
+        {
+            Description = "Packages, or quoted patterns such as 'postgresql-*'. Without any: lists held packages.",
+            HelpName = "PACKAGE",
+            Arity = ArgumentArity.ZeroOrMore,
+        });
         packages.CompletionSources.Add(ServerNames.Packages);
         var where = new MachineOptions(isNeeded: false, asOption: true);
-        var until = new Option<string?>("--until") { Description = $"Until when: {Times.Typable}. For good without it.", HelpName = "TIME" };
+        var until = new Option<string?>("--until")
+        {
+            Description = $"Until when: {Times.Typable}. For good without it.",
+            HelpName = "TIME",
+        };
         var reason = new Option<string?>("--reason") { Description = "Why, for others to read.", HelpName = "TEXT" };
         var command = where.AddTo(new("hold", "Hold packages: no update touches them until they are released. Without arguments: list held packages.") { packages, until, reason, Listing.Option });
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
@@ -34,7 +43,9 @@ internal static class HoldCommands
             }
 
             var now = TimeProvider.System.GetUtcNow();
-            var end = parsed.GetValue(until) is { } text ? Times.Typed(text, now) ?? throw CtlFailure.Usage($"--until: '{text}' is no time. It can be {Times.Typable}.") : (DateTimeOffset?)null;
+            var end = parsed.GetValue(until) is { } text
+                ? Times.Typed(text, now) ?? throw CtlFailure.Usage($"--until: '{text}' is no time. It can be {Times.Typable}.")
+                : (DateTimeOffset?)null;
             if (!where.IsGiven(parsed))
             {
                 throw CtlFailure.Usage("--on: name the machines, or use --tag or --cluster. --on '*' means all.");
@@ -57,10 +68,17 @@ internal static class HoldCommands
 
     private static Command Release()
     {
-        var packages = CommandLine.WithoutOptions(new("PACKAGE") { Description = "Packages or patterns, as nannyctl hold lists them.", HelpName = "PACKAGE", Arity = ArgumentArity.OneOrMore });
+        var packages = CommandLine.WithoutOptions(new("PACKAGE")
+        {
+            Description = "Packages or patterns, as nannyctl hold lists them.",
+            HelpName = "PACKAGE",
+            Arity = ArgumentArity.OneOrMore,
+        });
         packages.CompletionSources.Add(ServerNames.HeldPackages);
         var where = new MachineOptions(isNeeded: false, asOption: true);
-        var command = where.AddTo(new("release", "Release held packages: the next update installs them again. Everywhere, or on some machines.") { packages, Consent.Yes });
+        var command = where.AddTo(
+            new("release",
+                "Release held packages: the next update installs them again. Everywhere, or on some machines.") { packages, Consent.Yes });
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
             Consent.MustBePossible(parsed);
@@ -71,7 +89,8 @@ internal static class HoldCommands
                 throw new CtlFailure($"PACKAGE: '{unknown}' is not held there. nannyctl hold lists held packages.");
             }
 
-            if (!Consent.IsGiven(parsed, $"Release {string.Join(", ", names)} on {string.Join(", ", held.Select(one => one.Machine).Distinct())}?"))
+            if (!Consent.IsGiven(
+                parsed, $"Release {string.Join(", ", names)} on {string.Join(", ", held.Select(one => one.Machine).Distinct())}?"))
             {
                 return ExitCodes.Failed;
             }
@@ -82,7 +101,9 @@ internal static class HoldCommands
                 var (path, rest) = ($"{Path}/{Listing.Plain(row["id"])}", Names(row).Except(names).ToArray());
                 await (rest.Length is 0
                     ? server.Do(HttpMethod.Delete, path, null, cancellation)
-                    : server.Patch<JsonObject>(path, new JsonObject { ["package_names"] = new JsonArray([.. rest.Select(name => JsonValue.Create(name))]) }, cancellation));
+                    : server.Patch<JsonObject>(
+                        path, new JsonObject { ["package_names"] = new JsonArray([.. rest.Select(name => JsonValue.Create(name))]) },
+                        cancellation));
                 return $"{string.Join(", ", Names(row).Intersect(names))} released on {machine}.";
             });
         }));
@@ -95,7 +116,10 @@ internal static class HoldCommands
         var names = held.ToDictionary(one => one.Row, one => one.Machine);
         Listing.For(parsed).Write(
             [
-                new("machine", row => names[row]), new("packages", row => row["package_names"]), new("until", row => row["expires_at"]) { Time = TimeForm.Minute },
+                new("machine", row => names[row]), new("packages", row => row["package_names"]), new("until", row => row["expires_at"])
+                {
+                    Time = TimeForm.Minute,
+                },
                 new("reason", row => row["reason"]) { Rank = 1 }, new("by", row => row["created_by"]) { Rank = 2 },
             ],
             [.. held.Select(one => one.Row)], "No packages are held.");
@@ -103,9 +127,12 @@ internal static class HoldCommands
     }
 
     /// <summary>What holds now, with the machines' names.</summary>
-    private static async Task<IReadOnlyList<(JsonObject Row, string Machine)>> Held(NannyServer server, ParseResult parsed, MachineOptions where, CancellationToken cancellation)
+    private static async Task<IReadOnlyList<(JsonObject Row, string Machine)>> Held(
+        NannyServer server, ParseResult parsed, MachineOptions where, CancellationToken cancellation)
     {
-        var machines = where.IsGiven(parsed) ? await where.Read(parsed, server, cancellation) : [.. (await server.Get<IReadOnlyList<JsonObject>>("api/agents", cancellation)).Select(row => new Machine(row))];
+        var machines = where.IsGiven(parsed)
+            ? await where.Read(parsed, server, cancellation)
+            : [.. (await server.Get<IReadOnlyList<JsonObject>>("api/agents", cancellation)).Select(row => new Machine(row))];
         var names = machines.ToDictionary(machine => machine.Id, machine => machine.Name);
         foreach (var vm in machines.Where(machine => machine.AgentInside is not null))
         {
@@ -115,7 +142,8 @@ internal static class HoldCommands
         return
         [
             .. (await server.Get<IReadOnlyList<JsonObject>>(Path, cancellation)).Where(row => row["expired"]?.GetValue<bool>() is not true)
-                .Select(row => (Row: row, Id: Listing.Plain(row["agent_id"])!)).Where(one => !where.IsGiven(parsed) || names.ContainsKey(one.Id))
+                .Select(row => (Row: row, Id: Listing.Plain(row["agent_id"])!))
+                .Where(one => !where.IsGiven(parsed) || names.ContainsKey(one.Id))
                 .Select(one => (one.Row, names.GetValueOrDefault(one.Id, one.Id))),
         ];
     }

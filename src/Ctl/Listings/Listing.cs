@@ -26,7 +26,8 @@ internal sealed class Listing(IAnsiConsole console, OutputForm form, DateTimeOff
     /// <summary>Whether a person reads it: only then there is anything beside the list itself.</summary>
     public bool IsTable => form is OutputForm.Table;
 
-    public static Listing For(ParseResult parsed) => new(AnsiConsole.Console, parsed.GetValue(Option), Console.IsOutputRedirected ? null : TimeProvider.System.GetUtcNow());
+    public static Listing For(ParseResult parsed) =>
+        new(AnsiConsole.Console, parsed.GetValue(Option), Console.IsOutputRedirected ? null : TimeProvider.System.GetUtcNow());
 
     /// <summary>Writes a list.</summary>
     /// <param name="columns">What a table and csv have of each row; json and yaml have all.</param>
@@ -37,7 +38,8 @@ internal sealed class Listing(IAnsiConsole console, OutputForm form, DateTimeOff
         switch (form)
         {
             case OutputForm.Csv:
-                Raw(Texts.Csv([columns.Select(column => column.Name), .. rows.Select(row => columns.Select(column => Plain(column.Value(row))))]));
+                Raw(Texts.Csv(
+                    [columns.Select(column => column.Name), .. rows.Select(row => columns.Select(column => Plain(column.Value(row))))]));
                 break;
             case OutputForm.Table when rows.Count is 0 && none is not null:
                 Say(none);
@@ -98,7 +100,8 @@ internal sealed class Listing(IAnsiConsole console, OutputForm form, DateTimeOff
     private void Table(IReadOnlyList<Column> columns, IReadOnlyList<JsonObject> rows)
     {
         var cells = rows.Select(row => columns.Select(column => Safe.Line(Shown(column, row))).ToArray()).ToArray();
-        var natural = columns.Select((column, place) => Math.Max(TableLayout.WidthOf(column.Title), cells.Select(row => TableLayout.WidthOf(row[place])).DefaultIfEmpty().Max())).ToArray();
+        var natural = columns.Select((column, place) => Math.Max(
+            TableLayout.WidthOf(column.Title), cells.Select(row => TableLayout.WidthOf(row[place])).DefaultIfEmpty().Max())).ToArray();
         var layout = TableLayout.Fit(natural, columns, console.Profile.Width);
         var table = new Table().Border(TableBorder.Rounded);
         foreach (var (place, width) in layout.Columns.Zip(layout.Widths))
@@ -108,7 +111,9 @@ internal sealed class Listing(IAnsiConsole console, OutputForm form, DateTimeOff
 
         foreach (var row in cells)
         {
-            table.AddRow(layout.Columns.Zip(layout.Widths, (place, width) => new Text(TableLayout.Cut(row[place], width), columns[place].IsState ? Mood(row[place]) : null)));
+            table.AddRow(
+                layout.Columns.Zip(layout.Widths,
+                    (place, width) => new Text(TableLayout.Cut(row[place], width), columns[place].IsState ? Mood(row[place]) : null)));
         }
 
         console.Write(table);

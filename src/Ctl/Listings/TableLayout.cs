@@ -28,7 +28,8 @@ internal sealed record TableLayout(IReadOnlyList<int> Columns, IReadOnlyList<int
 
         // What is of use only as a whole is cut last.
         var widths = columns.ToDictionary(column => column, column => natural[column]);
-        while (Width(column => widths[column]) > room && widths.MaxBy(one => (one.Value > 1 && !wanted[one.Key].IsWhole, one.Value)) is { Value: > 1, Key: var widest })
+        while (Width(column => widths[column]) > room
+            && widths.MaxBy(one => (one.Value > 1 && !wanted[one.Key].IsWhole, one.Value)) is { Value: > 1, Key: var widest })
         {
             widths[widest]--;
         }

@@ -7,10 +7,16 @@ using YamlDotNet.Core.Events;
 
 namespace NannyOrleans.Ctl.Listings;
 
-/// <summary>The API's answers for other programs. What a terminal would obey is escaped, or <c>?</c> where the form has no escapes.</summary>
+/// <summary>
+/// The API's answers for other programs. What a terminal would obey is escaped, or <c>?</c> where the form has no escapes.
+/// </summary>
 internal static partial class Texts
 {
-    private static readonly JsonSerializerOptions Indented = new() { WriteIndented = true, Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+    private static readonly JsonSerializerOptions Indented = new()
+    {
+        WriteIndented = true,
+        Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
+    };
 
     public static string Json(JsonNode value) => Escaped(value.ToJsonString(Indented)) + "\n";
 
@@ -28,7 +34,8 @@ internal static partial class Texts
     }
 
     /// <summary>RFC 4180, a header first. A cell that a spreadsheet would take for a formula has an apostrophe before it.</summary>
-    public static string Csv(IEnumerable<IEnumerable<string?>> rows) => string.Concat(rows.Select(row => string.Join(',', row.Select(Cell)) + "\r\n"));
+    public static string Csv(IEnumerable<IEnumerable<string?>> rows) =>
+        string.Concat(rows.Select(row => string.Join(',', row.Select(Cell)) + "\r\n"));
 
     private static string Cell(string? text)
     {
@@ -62,19 +69,25 @@ internal static partial class Texts
                 break;
             case JsonValue said when said.GetValueKind() is JsonValueKind.String:
                 var text = said.GetValue<string>();
-                emitter.Emit(new Scalar(null, null, text, Plain().IsMatch(text) ? ScalarStyle.Plain : ScalarStyle.DoubleQuoted, isPlainImplicit: true, isQuotedImplicit: true));
+                emitter.Emit(
+                    new Scalar(null, null, text, Plain().IsMatch(text) ? ScalarStyle.Plain : ScalarStyle.DoubleQuoted,
+                        isPlainImplicit: true, isQuotedImplicit: true));
                 break;
             default:
-                emitter.Emit(new Scalar(null, null, value?.ToJsonString() ?? "null", ScalarStyle.Plain, isPlainImplicit: true, isQuotedImplicit: false));
+                emitter.Emit(
+                    new Scalar(
+                        null, null, value?.ToJsonString() ?? "null", ScalarStyle.Plain, isPlainImplicit: true, isQuotedImplicit: false));
                 break;
         }
     }
 
     // Outside of quoted texts neither form has any of these but line breaks.
-    private static string Escaped(string text) => Obeyed().Replace(text, match => string.Concat(match.Value.Select(letter => $"\\u{(int)letter:x4}")));
+    private static string Escaped(string text) =>
+        Obeyed().Replace(text, match => string.Concat(match.Value.Select(letter => $"\\u{(int)letter:x4}")));
 
     // Begins with a letter, has nothing that means something to YAML, and is no word that some reader takes for a truth value or a null.
-    [GeneratedRegex(@"^(?!(?:true|false|yes|no|on|off|null|y|n)$)[a-z_][a-z0-9_./@+-]*( [a-z0-9_./@+-]+)*$", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
+    [GeneratedRegex(@"^(?!(?:true|false|yes|no|on|off|null|y|n)$)[a-z_][a-z0-9_./@+-]*( [a-z0-9_./@+-]+)*$",
+        RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
     private static partial Regex Plain();
 
     [GeneratedRegex(@"[\p{Cc}\p{Cf}\p{Zl}\p{Zp}-[\n]]|\uDB40[\uDC00-\uDFFF]")]

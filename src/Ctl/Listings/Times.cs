@@ -11,7 +11,8 @@ internal static partial class Times
 
     /// <summary>The moment that a field of the API names; null when it names none.</summary>
     public static DateTimeOffset? Read(JsonNode? value) =>
-        value is JsonValue text && text.TryGetValue<string>(out var said) && DateTimeOffset.TryParse(said, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var at) ? at : null;
+        value is JsonValue text && text.TryGetValue<string>(out var said)
+            && DateTimeOffset.TryParse(said, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var at) ? at : null;
 
     /// <summary>Such as <c>12 min ago</c> or <c>in 3 days</c>; a date for what is further away than two months.</summary>
     public static string Relative(DateTimeOffset at, DateTimeOffset now)
@@ -39,7 +40,8 @@ internal static partial class Times
     }
 
     /// <summary>The time where the reader is.</summary>
-    public static string Exact(DateTimeOffset at, TimeForm form) => at.ToLocalTime().ToString(form is TimeForm.Day ? "yyyy-MM-dd" : "yyyy-MM-dd HH:mm", CultureInfo.InvariantCulture);
+    public static string Exact(DateTimeOffset at, TimeForm form) =>
+        at.ToLocalTime().ToString(form is TimeForm.Day ? "yyyy-MM-dd" : "yyyy-MM-dd HH:mm", CultureInfo.InvariantCulture);
 
     /// <summary>The moment that somebody has typed: a date, a time, or how long from now, such as <c>7d</c>.</summary>
     /// <param name="text">What was typed.</param>
@@ -47,7 +49,8 @@ internal static partial class Times
     /// <param name="back">Whether a length of time goes back from now.</param>
     public static DateTimeOffset? Typed(string text, DateTimeOffset now, bool back = false)
     {
-        if (Length().Match(text) is { Success: true } length && int.TryParse(length.Groups["number"].ValueSpan, CultureInfo.InvariantCulture, out var number) && number <= 10_000)
+        if (Length().Match(text) is { Success: true } length
+            && int.TryParse(length.Groups["number"].ValueSpan, CultureInfo.InvariantCulture, out var number) && number <= 10_000)
         {
             var span = number * (length.Groups["unit"].Value switch { "m" => TimeSpan.FromMinutes(1), "h" => TimeSpan.FromHours(1), "d" => Day, _ => 7 * Day });
             return back ? now - span : now + span;

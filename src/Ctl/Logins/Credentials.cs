@@ -34,7 +34,8 @@ internal sealed class Credentials(string directory)
     public Login? Find(Uri server) => Read().Servers.GetValueOrDefault(server.AbsoluteUri);
 
     /// <summary>Servers by the names that a person has given them.</summary>
-    public IReadOnlyDictionary<string, Uri> Contexts => (Read().Contexts ?? new Dictionary<string, string>()).ToDictionary(one => one.Key, one => new Uri(one.Value));
+    public IReadOnlyDictionary<string, Uri> Contexts =>
+        (Read().Contexts ?? new Dictionary<string, string>()).ToDictionary(one => one.Key, one => new Uri(one.Value));
 
     /// <summary>All servers that somebody is signed in to.</summary>
     public IReadOnlyList<Uri> SignedIn => [.. Read().Servers.Keys.Select(url => new Uri(url))];
@@ -63,13 +64,18 @@ internal sealed class Credentials(string directory)
             }
 
             var stays = all.Last is { } last && (servers.ContainsKey(last) || all.Contexts?.Values.Contains(last) is true);
-            return all with { Last = before is null && after is not null ? server.AbsoluteUri : stays ? all.Last : null, Servers = servers };
+            return all with
+            {
+                Last = before is null && after is not null ? server.AbsoluteUri : stays ? all.Last : null,
+                Servers = servers,
+            };
         }, cancellation);
         return after;
     }
 
     /// <summary>Makes a server the one that is asked where none is named.</summary>
-    public Task Use(Uri server, CancellationToken cancellation) => Edit(all => Task.FromResult(all with { Last = server.AbsoluteUri }), cancellation);
+    public Task Use(Uri server, CancellationToken cancellation) =>
+        Edit(all => Task.FromResult(all with { Last = server.AbsoluteUri }), cancellation);
 
     /// <summary>Gives a server a name, or takes a name back: null.</summary>
     public Task Name(string name, Uri? server, CancellationToken cancellation) => Edit(all =>
@@ -145,5 +151,6 @@ internal sealed class Credentials(string directory)
         }
     }
 
-    private sealed record Logins(string? Last, IReadOnlyDictionary<string, Login> Servers, IReadOnlyDictionary<string, string>? Contexts = null);
+    private sealed record Logins(
+        string? Last, IReadOnlyDictionary<string, Login> Servers, IReadOnlyDictionary<string, string>? Contexts = null);
 }

@@ -78,18 +78,28 @@ internal static class LoginCommands
             Console.WriteLine(Safe.Line($"{parsed.GetValue(name)} is no name of {url} any more."));
             return ExitCodes.Done;
         }));
-        return CommandLine.Group("context", "List servers by name, and choose one. login --context NAME --url URL names one; --context NAME uses it for one command.", list, use, remove);
+        return CommandLine.Group("context",
+            "List servers by name, and choose one. login --context NAME --url URL names one; --context NAME uses it for one command.",
+            list, use, remove);
     }
 
     private static int List(Listing listing)
     {
         var known = Credentials.OfThisPerson;
         var (named, signedIn, last) = (known.Contexts, known.SignedIn, known.Last);
-        var servers = named.Select(one => (one.Key, one.Value)).Concat(signedIn.Except(named.Values).Select(url => (url.AbsoluteUri, url)));
+        var servers = named.Select(one => (one.Key, one.Value))
+            .Concat(signedIn.Except(named.Values).Select(url => (url.AbsoluteUri, url)));
         listing.Write(
             [
-                new("current", row => row["current"]) { Title = string.Empty, Words = row => row["current"]!.GetValue<bool>() ? "*" : string.Empty },
-                Column.Of("name"), Column.Of("url"), new("signed_in", row => row["signed_in"]) { Words = row => row["signed_in"]!.GetValue<bool>() ? "yes" : "no" },
+                new("current", row => row["current"])
+                {
+                    Title = string.Empty,
+                    Words = row => row["current"]!.GetValue<bool>() ? "*" : string.Empty,
+                },
+                Column.Of("name"), Column.Of("url"), new("signed_in", row => row["signed_in"])
+                {
+                    Words = row => row["signed_in"]!.GetValue<bool>() ? "yes" : "no",
+                },
             ],
             [.. servers.Select(one => new JsonObject { ["name"] = one.Item1, ["url"] = one.Item2.AbsoluteUri, ["current"] = one.Item2 == last, ["signed_in"] = signedIn.Contains(one.Item2) })],
             "You have named no server and are signed in to none. nannyctl login --url URL --context NAME does both.");

@@ -2,7 +2,9 @@ using System.Text.Json.Nodes;
 
 namespace NannyOrleans.Ctl.Machines;
 
-/// <summary>How all machines stand, in a few numbers. What could not be checked is a number of its own and counts as nothing else.</summary>
+/// <summary>
+/// How all machines stand, in a few numbers. What could not be checked is a number of its own and counts as nothing else.
+/// </summary>
 /// <param name="NeedUpdates">Machines with pending updates.</param>
 /// <param name="Updates">Those updates.</param>
 /// <param name="NeedSecurityUpdates">Machines that lack security updates.</param>
@@ -12,7 +14,8 @@ namespace NannyOrleans.Ctl.Machines;
 /// <param name="RestartNeeded">Names of machines that need a restart.</param>
 /// <param name="Silent">Names of hosts and machines whose agent does not report.</param>
 internal sealed record FleetStatus(
-    long NeedUpdates, long Updates, int NeedSecurityUpdates, long UpToDate, long NotChecked, long WithoutAgent, IReadOnlyList<string> RestartNeeded, IReadOnlyList<string> Silent)
+    long NeedUpdates, long Updates, int NeedSecurityUpdates, long UpToDate, long NotChecked, long WithoutAgent,
+    IReadOnlyList<string> RestartNeeded, IReadOnlyList<string> Silent)
 {
     /// <summary>The numbers.</summary>
     /// <param name="summary">What the server counts.</param>
@@ -21,7 +24,8 @@ internal sealed record FleetStatus(
     /// <exception cref="CtlFailure">A part of the servers does not count.</exception>
     public static FleetStatus Of(JsonObject summary, IEnumerable<Machine> restartNeeded, IEnumerable<Machine> silent)
     {
-        var counts = summary["patches"] ?? throw new CtlFailure("Which machines need updates is not known: a part of the servers is of an older release.");
+        var counts = summary["patches"]
+            ?? throw new CtlFailure("Which machines need updates is not known: a part of the servers is of an older release.");
         return new(
             Number("pending"), Number("updates"), (int)Number("security"), Number("up_to_date"), Number("unknown"), Number("unmanaged"),
             [.. restartNeeded.Select(machine => machine.Name)], [.. silent.Select(machine => machine.Name)]);

@@ -37,7 +37,10 @@ internal sealed record Machine(JsonObject Row)
     /// <summary>The other agent through which it is reached: that inside a VM, or that of its host.</summary>
     public string? ReachedBy => HasOwnAgent ? null : AgentInside ?? Text("proxmox_parent_host");
 
-    /// <summary>Whether its updates can be known at all: not those of a template, nor of a VM that has no agent and may not be updated from outside.</summary>
+    /// <summary>
+    /// Whether its updates can be known at all: not those of a template, nor of a VM that has no agent and may not be updated from
+    /// outside.
+    /// </summary>
     public bool CanBeUpdated => Row["template"]?.GetValue<bool>() is not true
         && (Text("proxmox_type") is not "qemu" || AgentInside is not null || Row["agentless_vm"]?.GetValue<bool>() is true);
 

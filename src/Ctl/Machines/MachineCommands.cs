@@ -14,7 +14,11 @@ internal static class MachineCommands
         new("host", row => row["proxmox_node_name"]) { Rank = 2 },
         new("cluster", row => row["proxmox_cluster"]) { Rank = 5 },
         new("status", row => row["status"]) { IsState = true },
-        new("updates", row => row["pending_updates"]) { Words = row => !new Machine(row).CanBeUpdated ? "no agent" : Listing.Plain(row["pending_updates"]) ?? "unknown", IsState = true },
+        new("updates", row => row["pending_updates"])
+        {
+            Words = row => !new Machine(row).CanBeUpdated ? "no agent" : Listing.Plain(row["pending_updates"]) ?? "unknown",
+            IsState = true,
+        },
         new("checked", row => row["updates_at"]) { Time = TimeForm.Minute, Rank = 3 },
         new("os", row => row["os"]) { Rank = 6 },
         new("tags", row => row["tags"]) { Rank = 4 },
@@ -26,7 +30,8 @@ internal static class MachineCommands
         var command = machines.AddTo(new("machines", "List hosts, containers, VMs and other machines.") { Listing.Option });
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
-            Listing.For(parsed).Write(Columns, [.. (await machines.Read(parsed, server, cancellation)).Select(machine => machine.Row)], string.Empty);
+            Listing.For(parsed)
+                .Write(Columns, [.. (await machines.Read(parsed, server, cancellation)).Select(machine => machine.Row)], string.Empty);
             return ExitCodes.Done;
         }));
         return command;

@@ -12,9 +12,17 @@ internal sealed class MachineOptions
 
     private readonly Option<string[]>? on;
 
-    private readonly Option<string[]> tags = new("--tag") { Description = "Only machines with this tag; repeat for several, of which one is enough.", HelpName = "TAG" };
+    private readonly Option<string[]> tags = new("--tag")
+    {
+        Description = "Only machines with this tag; repeat for several, of which one is enough.",
+        HelpName = "TAG",
+    };
 
-    private readonly Option<string?> cluster = new("--cluster") { Description = "Only this cluster, by name or id.", HelpName = "CLUSTER" };
+    private readonly Option<string?> cluster = new("--cluster")
+    {
+        Description = "Only this cluster, by name or id.",
+        HelpName = "CLUSTER",
+    };
 
     private readonly bool isNeeded;
 
@@ -25,7 +33,11 @@ internal sealed class MachineOptions
         this.isNeeded = isNeeded;
         if (asOption)
         {
-            on = new("--on") { Description = "A machine, by name, id or quoted pattern such as 'web-*'; may be repeated. '*' is all.", HelpName = "MACHINE" };
+            on = new("--on")
+            {
+                Description = "A machine, by name, id or quoted pattern such as 'web-*'; may be repeated. '*' is all.",
+                HelpName = "MACHINE",
+            };
             on.CompletionSources.Add(ServerNames.Machines);
         }
         else
@@ -59,20 +71,25 @@ internal sealed class MachineOptions
     }
 
     /// <summary>Whether anything was said of which machines are meant.</summary>
-    public bool IsGiven(ParseResult parsed) => Texts(parsed).Length > 0 || parsed.GetValue(tags) is { Length: > 0 } || parsed.GetValue(cluster) is not null;
+    public bool IsGiven(ParseResult parsed) =>
+        Texts(parsed).Length > 0 || parsed.GetValue(tags) is { Length: > 0 } || parsed.GetValue(cluster) is not null;
 
     /// <summary>The machines that are meant.</summary>
-    public Task<IReadOnlyList<Machine>> Read(ParseResult parsed, NannyServer server, CancellationToken cancellation) => isNeeded && !IsGiven(parsed)
+    public Task<IReadOnlyList<Machine>> Read(ParseResult parsed, NannyServer server, CancellationToken cancellation) =>
+        isNeeded && !IsGiven(parsed)
         ? throw CtlFailure.Usage("MACHINE: name one or more machines, or use --tag or --cluster. '*' means all.")
         : Find(server, Texts(parsed), parsed.GetValue(tags) ?? [], parsed.GetValue(cluster), cancellation);
 
     /// <summary>The machines that texts, tags and a cluster mean. What a name means the server decides, as it does everywhere.</summary>
-    public static async Task<IReadOnlyList<Machine>> Find(NannyServer server, IReadOnlyList<string> texts, IReadOnlyList<string> tags, string? cluster, CancellationToken cancellation)
+    public static async Task<IReadOnlyList<Machine>> Find(
+        NannyServer server, IReadOnlyList<string> texts, IReadOnlyList<string> tags, string? cluster, CancellationToken cancellation)
     {
         var wanted = new List<Wanted>();
         foreach (var text in texts.Distinct(StringComparer.Ordinal))
         {
-            wanted.Add(Wanted.IsPattern(text) ? new(text) : new(text, new Machine(await server.Get<JsonObject>($"api/agents/{Uri.EscapeDataString(text)}", cancellation)).Id));
+            wanted.Add(Wanted.IsPattern(text)
+                ? new(text)
+                : new(text, new Machine(await server.Get<JsonObject>($"api/agents/{Uri.EscapeDataString(text)}", cancellation)).Id));
         }
 
         var all = Machine.All(await server.Get<IReadOnlyList<JsonObject>>("api/agents", cancellation));
@@ -85,7 +102,8 @@ internal sealed class MachineOptions
     {
         var path = $"api/clusters/{Uri.EscapeDataString(cluster)}";
         var id = Listing.Plain((await server.Get<JsonObject>(path, cancellation))["id"]);
-        var hosts = (await server.Get<IReadOnlyList<JsonObject>>($"{path}/nodes", cancellation)).Select(node => Listing.Plain(node["agent"])).OfType<string>().ToHashSet();
+        var hosts = (await server.Get<IReadOnlyList<JsonObject>>($"{path}/nodes", cancellation))
+            .Select(node => Listing.Plain(node["agent"])).OfType<string>().ToHashSet();
         return machine => hosts.Contains(machine.Id) || (machine.Vm ?? machine.Id).StartsWith($"{id}-", StringComparison.Ordinal);
     }
 }

@@ -10,24 +10,33 @@ internal sealed record Wanted(string Text, string? Id = null)
     /// <summary>Whether a text is a pattern and no name.</summary>
     public static bool IsPattern(string text) => text.AsSpan().ContainsAny('*', '?');
 
-    // A pattern is for names. By ids it would mean machines that nobody thinks of: all of a cluster's begin with the same letter, and all containers' with another.
+    // A pattern is for names. By ids it would mean machines that nobody thinks of: all of a cluster's begin with the same letter, and all
+    // containers' with another.
     public bool Means(Machine machine) => Id is not null ? machine.Id == Id
         : FileSystemName.MatchesSimpleExpression(Text, machine.Name)
-            || (machine.ShortId is { } form && Text.StartsWith(form[..(form.IndexOf('-', StringComparison.Ordinal) + 1)], StringComparison.Ordinal) && FileSystemName.MatchesSimpleExpression(Text, form));
+            || (machine.ShortId is { } form
+                && Text.StartsWith(form[..(form.IndexOf('-', StringComparison.Ordinal) + 1)], StringComparison.Ordinal)
+                && FileSystemName.MatchesSimpleExpression(Text, form));
 }
 
 /// <summary>From names, patterns, tags and a cluster to machines.</summary>
 internal static class Selection
 {
-    /// <summary>The machines that are meant, by name. Each text that was typed must mean one at least: a misspelled one would be left out in silence.</summary>
+    /// <summary>
+    /// The machines that are meant, by name. Each text that was typed must mean one at least: a misspelled one would be left out in
+    /// silence.
+    /// </summary>
     /// <param name="all">All there are.</param>
     /// <param name="wanted">What was typed; nothing for all.</param>
     /// <param name="tags">Only machines with one of these tags; nothing for all.</param>
     /// <param name="isMember">Whether a machine belongs to the cluster that is asked for; null for all.</param>
-    public static IReadOnlyList<Machine> Of(IReadOnlyList<Machine> all, IReadOnlyList<Wanted> wanted, IReadOnlyList<string> tags, Func<Machine, bool>? isMember)
+    public static IReadOnlyList<Machine> Of(
+        IReadOnlyList<Machine> all, IReadOnlyList<Wanted> wanted, IReadOnlyList<string> tags, Func<Machine, bool>? isMember)
     {
-        var within = all.Where(machine => (tags.Count is 0 || machine.Tags.Intersect(tags, StringComparer.OrdinalIgnoreCase).Any()) && isMember?.Invoke(machine) is not false).ToArray();
-        var bounds = string.Concat(tags.Count is 0 ? string.Empty : $" with the tag {string.Join(" or ", tags)}", isMember is null ? string.Empty : " in this cluster");
+        var within = all.Where(machine => (tags.Count is 0 || machine.Tags.Intersect(tags, StringComparer.OrdinalIgnoreCase).Any())
+            && isMember?.Invoke(machine) is not false).ToArray();
+        var bounds = string.Concat(tags.Count is 0 ? string.Empty : $" with the tag {string.Join(" or ", tags)}",
+            isMember is null ? string.Empty : " in this cluster");
         if (wanted.FirstOrDefault(one => !within.Any(one.Means)) is { } lost)
         {
             throw new CtlFailure($"MACHINE: '{lost.Text}' matches no machine{bounds}. nannyctl machines lists them.");
@@ -38,7 +47,8 @@ internal static class Selection
         // A VM and the machine inside it are one thing, and the server finds the way from the VM to the agent in it.
         var inside = chosen.Select(machine => machine.AgentInside).OfType<string>().ToHashSet();
         return chosen.Length > 0
-            ? [.. chosen.Where(machine => !inside.Contains(machine.Id)).OrderBy(machine => machine.Name, StringComparer.OrdinalIgnoreCase).ThenBy(machine => machine.Id, StringComparer.Ordinal)]
+            ? [.. chosen.Where(machine => !inside.Contains(machine.Id)).OrderBy(machine => machine.Name, StringComparer.OrdinalIgnoreCase)
+                .ThenBy(machine => machine.Id, StringComparer.Ordinal)]
             : throw new CtlFailure($"There is no machine{bounds}.");
     }
 }

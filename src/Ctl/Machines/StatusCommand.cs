@@ -10,13 +10,18 @@ internal static class StatusCommand
 {
     public static Command Build()
     {
-        var command = new Command("status", "Show how many machines need updates, which need a restart, what runs, and which hosts are silent.") { Listing.Option };
+        var command =
+            new Command("status",
+                "Show how many machines need updates, which need a restart, what runs, and which hosts are silent.") { Listing.Option };
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
             var status = FleetStatus.Of(
-                await server.Get<JsonObject>("api/summary", cancellation), await Where(server, "reboot_required==true&&status!='offline'", cancellation), await Where(server, "status=='offline'", cancellation));
+                await server.Get<JsonObject>("api/summary", cancellation),
+                await Where(server, "reboot_required==true&&status!='offline'", cancellation),
+                await Where(server, "status=='offline'", cancellation));
             var tasks = await TaskCommands.List(server, "per_page=1000&status=pending,running", cancellation);
-            var campaigns = (await server.Get<IReadOnlyList<JsonObject>>("api/campaigns", cancellation)).Where(campaign => Listing.Plain(campaign["status"]) is not ("completed" or "aborted")).ToArray();
+            var campaigns = (await server.Get<IReadOnlyList<JsonObject>>("api/campaigns", cancellation))
+                .Where(campaign => Listing.Plain(campaign["status"]) is not ("completed" or "aborted")).ToArray();
             Write(Listing.For(parsed), status, tasks, campaigns);
             return ExitCodes.Done;
         }));
@@ -24,7 +29,8 @@ internal static class StatusCommand
     }
 
     private static async Task<IEnumerable<Machine>> Where(NannyServer server, string filter, CancellationToken cancellation) =>
-        (await server.GetAll<JsonObject>($"api/agents?sort=name&filter={Uri.EscapeDataString(filter)}", cancellation)).Select(row => new Machine(row));
+        (await server.GetAll<JsonObject>($"api/agents?sort=name&filter={Uri.EscapeDataString(filter)}", cancellation))
+            .Select(row => new Machine(row));
 
     private static void Write(Listing listing, FleetStatus status, IReadOnlyList<TaskSeen> tasks, JsonObject[] campaigns)
     {
@@ -55,8 +61,11 @@ internal static class StatusCommand
         Some("Restart needed: ", status.RestartNeeded);
         Some("Silent: ", status.Silent);
         Some("VMs without an agent: ", status.WithoutAgent is 0 ? [] : [$"{status.WithoutAgent}"]);
-        Some("Rolling update: ", [.. campaigns.Select(campaign => $"{Listing.Plain(campaign["status"])}{(Listing.Plain(campaign["current"]) is { } host ? $" at {host}" : string.Empty)}")]);
-        Some("Running: ", [.. tasks.GroupBy(task => task.What).Select(kind => $"{kind.Key} on {Shortened([.. kind.Select(task => task.Name)])}")]);
+        Some("Rolling update: ",
+            [.. campaigns.Select(campaign =>
+                $"{Listing.Plain(campaign["status"])}{(Listing.Plain(campaign["current"]) is { } host ? $" at {host}" : string.Empty)}")]);
+        Some("Running: ",
+            [.. tasks.GroupBy(task => task.What).Select(kind => $"{kind.Key} on {Shortened([.. kind.Select(task => task.Name)])}")]);
 
         void Some(string title, IReadOnlyList<string> names)
         {
@@ -67,7 +76,8 @@ internal static class StatusCommand
         }
     }
 
-    private static string Shortened(IReadOnlyList<string> names) => names.Count <= 10 ? string.Join(", ", names) : $"{string.Join(", ", names.Take(9))} and {names.Count - 9} more";
+    private static string Shortened(IReadOnlyList<string> names) =>
+        names.Count <= 10 ? string.Join(", ", names) : $"{string.Join(", ", names.Take(9))} and {names.Count - 9} more";
 
     private static JsonArray List(IEnumerable<string> names) => [.. names.Select(name => JsonValue.Create(name))];
 }

@@ -10,7 +10,10 @@ internal static class DiagnoseCommand
 {
     private static readonly Column[] Columns =
     [
-        new("machine", row => row["machine"]), new("check", row => row["name"]) { Rank = 1 }, new("result", row => row["result"]) { IsState = true },
+        new("machine", row => row["machine"]), new("check", row => row["name"]) { Rank = 1 }, new("result", row => row["result"])
+        {
+            IsState = true,
+        },
         new("message", row => row["message"]), new("advice", row => row["advice"]) { Rank = 2 },
     ];
 
@@ -24,14 +27,19 @@ internal static class DiagnoseCommand
             var started = new List<TaskSeen>(); // of a VM whose own agent is silent the host still sees enough
             foreach (var machine in chosen)
             {
-                started.Add(machine is { IsSilent: true, AgentInside: null } ? TaskSeen.Silent(machine) : await Begin(server, machine, cancellation));
+                started.Add(machine is { IsSilent: true, AgentInside: null }
+                    ? TaskSeen.Silent(machine)
+                    : await Begin(server, machine, cancellation));
             }
 
-            var ended = await TaskWait.OnStandardError().ForAll($"Checking {string.Join(", ", chosen.Select(machine => machine.Name))}", async () =>
+            var ended = await TaskWait.OnStandardError()
+                .ForAll($"Checking {string.Join(", ", chosen.Select(machine => machine.Name))}", async () =>
             {
                 for (var i = 0; i < started.Count; i++)
                 {
-                    started[i] = started[i].IsOver ? started[i] : new(await server.Get<JsonObject>($"api/diagnoses/{started[i].Id}", cancellation));
+                    started[i] = started[i].IsOver
+                        ? started[i]
+                        : new(await server.Get<JsonObject>($"api/diagnoses/{started[i].Id}", cancellation));
                 }
 
                 return started;
@@ -47,7 +55,9 @@ internal static class DiagnoseCommand
                 }
             }
 
-            return ended.All(task => task.IsGood) && !checks.Any(check => Listing.Plain(check["result"]) is "problem") ? ExitCodes.Done : ExitCodes.Failed;
+            return ended.All(task => task.IsGood) && !checks.Any(check => Listing.Plain(check["result"]) is "problem")
+                ? ExitCodes.Done
+                : ExitCodes.Failed;
         }));
         return command;
     }

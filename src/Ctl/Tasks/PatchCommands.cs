@@ -10,9 +10,16 @@ internal static class PatchCommands
 {
     private static readonly Column Name = new("machine", row => row["name"]);
 
-    private static readonly Column Updates = new("updates", row => new TaskSeen(row).Updates) { Words = row => Known(new TaskSeen(row).Updates) };
+    private static readonly Column Updates = new("updates", row => new TaskSeen(row).Updates)
+    {
+        Words = row => Known(new TaskSeen(row).Updates),
+    };
 
-    private static readonly Column Security = new("security", row => new TaskSeen(row).SecurityUpdates) { Words = row => Known(new TaskSeen(row).SecurityUpdates), Rank = 1 };
+    private static readonly Column Security = new("security", row => new TaskSeen(row).SecurityUpdates)
+    {
+        Words = row => Known(new TaskSeen(row).SecurityUpdates),
+        Rank = 1,
+    };
 
     private static readonly Column Restart = new("restart_needed", row => row["reboot_required"])
     {
@@ -21,23 +28,29 @@ internal static class PatchCommands
     };
 
     /// <summary>The packages, and those that are left out; of what went wrong the cause, which a table explains below.</summary>
-    private static readonly Column Details = new("details", row => new TaskSeen(row).Trouble ?? Packages(new(row))) { Words = row => new TaskSeen(row).Why ?? Packages(new(row)) };
+    private static readonly Column Details = new("details", row => new TaskSeen(row).Trouble ?? Packages(new(row)))
+    {
+        Words = row => new TaskSeen(row).Why ?? Packages(new(row)),
+    };
 
     private static readonly Column[] Found = [Name, Updates, Security, Details];
 
-    private static readonly Column[] Done = [Name, new("result", row => row["status"]) { Words = row => Result(new(row)), IsState = true }, Restart, Details];
+    private static readonly Column[] Done = [Name, new("result", row => row["status"]) { Words = row => Result(new(row)), IsState = true },
+        Restart, Details];
 
     public static IEnumerable<Command> Build() => [Check(), Patch()];
 
     private static Command Check()
     {
         var (machines, updates) = (new MachineOptions(isNeeded: false), new PatchOptions());
-        var command = updates.AddTo(machines.AddTo(new("check", "Check for updates now. Installs nothing. Exit code 3: a machine could not be checked.")));
+        var command = updates.AddTo(
+            machines.AddTo(new("check", "Check for updates now. Installs nothing. Exit code 3: a machine could not be checked.")));
         command.Options.Add(Listing.Option);
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
             var chosen = await machines.Read(parsed, server, cancellation);
-            var tasks = await Look(server, TaskWait.OnStandardError(), (ids, areContainers) => updates.Check(parsed, ids, areContainers), chosen, cancellation);
+            var tasks = await Look(server, TaskWait.OnStandardError(), (ids, areContainers) => updates.Check(parsed, ids, areContainers),
+                chosen, cancellation);
             var listing = Listing.For(parsed);
             listing.Write(Found, [.. tasks.Select(task => task.Row)], string.Empty);
             TaskSeen.Explain(listing, tasks);
@@ -49,7 +62,11 @@ internal static class PatchCommands
     private static Command Patch()
     {
         var (machines, updates) = (new MachineOptions(isNeeded: true), new PatchOptions());
-        var wait = new Option<bool>("--wait") { Description = "Wait for the end and say how each went (the usual). --wait false: return once all have begun.", DefaultValueFactory = _ => true };
+        var wait = new Option<bool>("--wait")
+        {
+            Description = "Wait for the end and say how each went (the usual). --wait false: return once all have begun.",
+            DefaultValueFactory = _ => true,
+        };
         var command = updates.AddTo(machines.AddTo(new(
             "patch",
             "Install updates: checks the machines, shows what there is, asks, and installs exactly that. Exit code 3: not all of it was installed.")));
@@ -62,7 +79,8 @@ internal static class PatchCommands
         {
             Consent.MustBePossible(parsed);
             var (chosen, progress) = (await machines.Read(parsed, server, cancellation), TaskWait.OnStandardError());
-            var checks = await Look(server, progress, (ids, areContainers) => updates.Check(parsed, ids, areContainers), chosen, cancellation);
+            var checks = await Look(
+                server, progress, (ids, areContainers) => updates.Check(parsed, ids, areContainers), chosen, cancellation);
             var due = checks.Where(check => check is { IsGood: true, HasWork: true }).ToArray();
             if (due.Length > 0)
             {
@@ -77,11 +95,13 @@ internal static class PatchCommands
             var started = new List<TaskSeen>();
             foreach (var check in due)
             {
-                started.Add(await Begin(server, check, updates.Install(parsed, Listing.Plain(check.Row["agent_id"])!, check.Id!), cancellation));
+                started.Add(
+                    await Begin(server, check, updates.Install(parsed, Listing.Plain(check.Row["agent_id"])!, check.Id!), cancellation));
             }
 
             var ended = parsed.GetValue(wait) && started.Count > 0
-                ? await progress.ForAll($"Installing updates on {Count(started.Count, "machine")}", () => Read(server, started, cancellation), cancellation)
+                ? await progress.ForAll(
+                    $"Installing updates on {Count(started.Count, "machine")}", () => Read(server, started, cancellation), cancellation)
                 : started;
             var all = checks.Except(due).Concat(ended).OrderBy(task => task.Name, StringComparer.OrdinalIgnoreCase).ToArray();
             var listing = Listing.For(parsed);
@@ -97,8 +117,12 @@ internal static class PatchCommands
         return command;
     }
 
-    /// <summary>Checks machines and gives what was found on each, or why nothing was. Containers apart from others: only those can be started for it.</summary>
-    private static async Task<IReadOnlyList<TaskSeen>> Look(NannyServer server, TaskWait progress, Func<IEnumerable<string>, bool, JsonObject> order, IReadOnlyList<Machine> chosen, CancellationToken cancellation)
+    /// <summary>
+    /// Checks machines and gives what was found on each, or why nothing was. Containers apart from others: only those can be started for
+    /// it.
+    /// </summary>
+    private static async Task<IReadOnlyList<TaskSeen>> Look(NannyServer server, TaskWait progress,
+        Func<IEnumerable<string>, bool, JsonObject> order, IReadOnlyList<Machine> chosen, CancellationToken cancellation)
     {
         var found = new List<TaskSeen>();
         foreach (var kind in chosen.GroupBy(machine => machine.IsContainer))
@@ -109,7 +133,8 @@ internal static class PatchCommands
         return [.. found.OrderBy(task => task.Name, StringComparer.OrdinalIgnoreCase)];
     }
 
-    private static async Task<IReadOnlyList<TaskSeen>> LookAtOnce(NannyServer server, TaskWait progress, Func<IEnumerable<string>, JsonObject> order, IReadOnlyList<Machine> chosen, CancellationToken cancellation)
+    private static async Task<IReadOnlyList<TaskSeen>> LookAtOnce(NannyServer server, TaskWait progress,
+        Func<IEnumerable<string>, JsonObject> order, IReadOnlyList<Machine> chosen, CancellationToken cancellation)
     {
         var names = chosen.Where(machine => !machine.IsSilent).ToDictionary(machine => machine.Id, machine => machine.Name);
         var silent = chosen.Where(machine => machine.IsSilent).Select(TaskSeen.Silent);
@@ -125,7 +150,8 @@ internal static class PatchCommands
             return [.. now["targets"]!.AsArray().Select(target => Named(target!.AsObject()))];
         }, cancellation);
         var found = TaskSeen.ById(await server.GetAll<JsonObject>($"api/patches?batch={batch}", cancellation));
-        return [.. targets.Select(target => target.Id is { } id && found.TryGetValue(id, out var task) ? task : target).Concat(silent).OrderBy(task => task.Name, StringComparer.OrdinalIgnoreCase)];
+        return [.. targets.Select(target => target.Id is { } id && found.TryGetValue(id, out var task) ? task : target).Concat(silent)
+            .OrderBy(task => task.Name, StringComparer.OrdinalIgnoreCase)];
 
         TaskSeen Named(JsonObject target)
         {
@@ -145,15 +171,18 @@ internal static class PatchCommands
         }
         catch (CtlFailure failure)
         {
-            return TaskSeen.Refused(Listing.Plain(check.Row["agent_id"])!, check.Name, new JsonObject { ["message"] = failure.Message }, failure.IsAway ? "unknown" : "refused");
+            return TaskSeen.Refused(Listing.Plain(check.Row["agent_id"])!, check.Name, new JsonObject { ["message"] = failure.Message },
+                failure.IsAway ? "unknown" : "refused");
         }
     }
 
     // One list for all of them, and not a request for each.
-    private static async Task<IReadOnlyList<TaskSeen>> Read(NannyServer server, IReadOnlyList<TaskSeen> started, CancellationToken cancellation)
+    private static async Task<IReadOnlyList<TaskSeen>> Read(
+        NannyServer server, IReadOnlyList<TaskSeen> started, CancellationToken cancellation)
     {
         var since = started.Min(task => Times.Read(task.Row["created_at"]));
-        var now = TaskSeen.ById(since is null ? [] : await server.GetAll<JsonObject>($"api/patches?since={since.Value.UtcDateTime:O}", cancellation));
+        var now = TaskSeen.ById(
+            since is null ? [] : await server.GetAll<JsonObject>($"api/patches?since={since.Value.UtcDateTime:O}", cancellation));
         return [.. started.Select(task => task.Id is { } id ? now.GetValueOrDefault(id, task) : task)];
     }
 

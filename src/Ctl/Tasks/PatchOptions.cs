@@ -9,11 +9,23 @@ internal sealed class PatchOptions
 {
     private readonly Option<bool> security = new("--security") { Description = "Only security updates.", Arity = ArgumentArity.Zero };
 
-    private readonly Option<string[]> exclusions = new("--exclude") { Description = "A package or pattern to leave out this time; may be repeated.", HelpName = "PACKAGE" };
+    private readonly Option<string[]> exclusions = new("--exclude")
+    {
+        Description = "A package or pattern to leave out this time; may be repeated.",
+        HelpName = "PACKAGE",
+    };
 
-    private readonly Option<bool> autoremove = new("--autoremove") { Description = "Also remove packages that nothing needs any more.", Arity = ArgumentArity.Zero };
+    private readonly Option<bool> autoremove = new("--autoremove")
+    {
+        Description = "Also remove packages that nothing needs any more.",
+        Arity = ArgumentArity.Zero,
+    };
 
-    private readonly Option<bool> startStopped = new("--start-stopped") { Description = "Start stopped containers for the check and the update, and stop them again.", Arity = ArgumentArity.Zero };
+    private readonly Option<bool> startStopped = new("--start-stopped")
+    {
+        Description = "Start stopped containers for the check and the update, and stop them again.",
+        Arity = ArgumentArity.Zero,
+    };
 
     public PatchOptions() => exclusions.CompletionSources.Add(ServerNames.Packages);
 

@@ -18,19 +18,45 @@ internal static class TaskCommands
         new("status", row => row["status"]) { IsState = true },
         new("asked", row => row["created_at"]) { Time = TimeForm.Minute, Rank = 1 },
         new("by", row => row["requested_by"]) { Rank = 3 },
-        new("details", row => new TaskSeen(row).Trouble ?? Listing.Plain(row["waiting_for"])) { Words = row => new TaskSeen(row).Why, Rank = 2 },
+        new("details", row => new TaskSeen(row).Trouble ?? Listing.Plain(row["waiting_for"]))
+        {
+            Words = row => new TaskSeen(row).Why,
+            Rank = 2,
+        },
     ];
 
     public static Command Build()
     {
-        var id = new Argument<string?>("ID") { Description = "One task, with what it printed. Without it: the newest.", HelpName = "ID", Arity = ArgumentArity.ZeroOrOne };
+        var id = new Argument<string?>("ID")
+        {
+            Description = "One task, with what it printed. Without it: the newest.",
+            HelpName = "ID",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
         id.CompletionSources.Add(ServerNames.Tasks);
-        var machine = new Option<string?>("--machine") { Description = "Only tasks of this machine, by name or id.", HelpName = "MACHINE" };
+        var machine = new Option<string?>("--machine")
+        {
+            Description = "Only tasks of this machine, by name or id.",
+            HelpName = "MACHINE",
+        };
         machine.CompletionSources.Add(ServerNames.Machines);
         var running = new Option<bool>("--running") { Description = "Only tasks that run or wait.", Arity = ArgumentArity.Zero };
-        var limit = new Option<int>("--limit") { Description = $"How many at most, 1 to 1000; {Usual} without it.", HelpName = "NUMBER", DefaultValueFactory = _ => Usual };
-        var follow = new Option<bool>("--follow", "-f") { Description = "Show what it prints until it ends. Exit code 1: it failed.", Arity = ArgumentArity.Zero };
-        var cancel = new Option<bool>("--cancel") { Description = "Cancel it. A package that is being installed is finished first.", Arity = ArgumentArity.Zero };
+        var limit = new Option<int>("--limit")
+        {
+            Description = $"How many at most, 1 to 1000; {Usual} without it.",
+            HelpName = "NUMBER",
+            DefaultValueFactory = _ => Usual,
+        };
+        var follow = new Option<bool>("--follow", "-f")
+        {
+            Description = "Show what it prints until it ends. Exit code 1: it failed.",
+            Arity = ArgumentArity.Zero,
+        };
+        var cancel = new Option<bool>("--cancel")
+        {
+            Description = "Cancel it. A package that is being installed is finished first.",
+            Arity = ArgumentArity.Zero,
+        };
         var command = new Command("task", "List tasks (updates, checks, restarts), or show, follow or cancel one.") { id, machine, running, limit, follow, cancel, Listing.Option };
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
@@ -46,14 +72,18 @@ internal static class TaskCommands
 
             var query = $"per_page={parsed.GetValue(limit)}{(parsed.GetValue(running) ? "&status=pending,running" : string.Empty)}"
                 + (parsed.GetValue(machine) is { } of ? $"&agent_id={Uri.EscapeDataString(of)}" : string.Empty);
-            var tasks = (await List(server, query, cancellation)).OrderByDescending(task => Times.Read(task.Row["created_at"])).Take(parsed.GetValue(limit)).ToArray();
-            Listing.For(parsed).Write(Columns, [.. tasks.Select(task => task.Row)], parsed.GetValue(running) ? "Nothing is running." : "There are no tasks yet.");
+            var tasks = (await List(server, query, cancellation)).OrderByDescending(task => Times.Read(task.Row["created_at"]))
+                .Take(parsed.GetValue(limit)).ToArray();
+            Listing.For(parsed).Write(Columns, [.. tasks.Select(task => task.Row)],
+                parsed.GetValue(running) ? "Nothing is running." : "There are no tasks yet.");
             return ExitCodes.Done;
         }));
         return command;
     }
 
-    /// <summary>Updates, checks and restarts that a query selects, each with its kind, as <c>GET /api/operations/{id}</c> names it.</summary>
+    /// <summary>
+    /// Updates, checks and restarts that a query selects, each with its kind, as <c>GET /api/operations/{id}</c> names it.
+    /// </summary>
     public static async Task<IReadOnlyList<TaskSeen>> List(NannyServer server, string query, CancellationToken cancellation)
     {
         var all = new List<TaskSeen>();
@@ -69,7 +99,8 @@ internal static class TaskCommands
         return all;
     }
 
-    private static async Task<int> One(NannyServer server, ParseResult parsed, string id, bool follow, bool cancel, CancellationToken cancellation)
+    private static async Task<int> One(
+        NannyServer server, ParseResult parsed, string id, bool follow, bool cancel, CancellationToken cancellation)
     {
         var kind = Listing.Plain((await server.Get<JsonObject>($"api/operations/{Uri.EscapeDataString(id)}", cancellation))["kind"]);
         var path = $"api/{kind switch { "patch" => "patches", "reboot" => "reboots", "diagnosis" => "diagnoses", _ => "operations" }}/{Uri.EscapeDataString(id)}";
@@ -116,7 +147,8 @@ internal static class TaskCommands
         if (task.Row["packages"] is JsonArray { Count: > 0 } packages)
         {
             listing.Write(
-                [new("package", row => row["name"]), new("installed", row => row["from"]), new("available", row => row["to"]), new("kind", row => row["security"]?.GetValue<bool>() is true ? "security" : null) { IsState = true }],
+                [new("package", row => row["name"]), new("installed", row => row["from"]), new("available", row => row["to"]),
+                    new("kind", row => row["security"]?.GetValue<bool>() is true ? "security" : null) { IsState = true }],
                 [.. packages.OfType<JsonObject>()], string.Empty);
         }
 
@@ -132,12 +164,14 @@ internal static class TaskCommands
         }
     }
 
-    // An update's own standard output is its result for programs, which the end of the task shows as a table; what the package manager says is beside it.
+    // An update's own standard output is its result for programs, which the end of the task shows as a table; what the package manager
+    // says is beside it.
     private static Task Follow(NannyServer server, string path, CancellationToken cancellation) => server.FollowToEnd(
         $"{path}/output?follow=true",
         item =>
         {
-            if (item.EventType is "output" && NannyServer.Read<JsonObject>(item.Data) is var said && Listing.Plain(said["channel"]) is "stderr")
+            if (item.EventType is "output" && NannyServer.Read<JsonObject>(item.Data) is var said
+                && Listing.Plain(said["channel"]) is "stderr")
             {
                 Console.Write(Safe.Text(Listing.Plain(said["text"])));
             }

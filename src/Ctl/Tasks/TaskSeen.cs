@@ -33,7 +33,9 @@ internal sealed record TaskSeen(JsonObject Row)
     public bool HasWork => Updates > 0 || Removals > 0;
 
     /// <summary>Why it did not succeed, and what helps; null when it did.</summary>
-    public string? Trouble => Row["failure"] is JsonObject failure ? $"{Listing.Plain(failure["message"])?.Trim().ReplaceLineEndings(" ")} {Cures.Of(Listing.Plain(failure["code"]), Name)}".Trim() : null;
+    public string? Trouble => Row["failure"] is JsonObject failure
+        ? $"{Listing.Plain(failure["message"])?.Trim().ReplaceLineEndings(" ")} {Cures.Of(Listing.Plain(failure["code"]), Name)}".Trim()
+        : null;
 
     /// <summary>Why it did not succeed, or what it waits for, in a word or two for a table.</summary>
     public string? Why => Listing.Plain(Row["failure"]?["code"]) ?? Text("waiting_for");
@@ -51,13 +53,16 @@ internal sealed record TaskSeen(JsonObject Row)
         var (kind, _) => kind ?? string.Empty,
     };
 
-    /// <summary>Packages that were removed, or not touched though there are updates of them, each with what became of it; null when there are none.</summary>
+    /// <summary>
+    /// Packages that were removed, or not touched though there are updates of them, each with what became of it; null when there are none.
+    /// </summary>
     public string? Others
     {
         get
         {
             var parts = new[] { ("removed", "packages_removed"), ("held", "packages_held"), ("kept back", "packages_kept_back"), ("failed", "packages_failed") }
-                .Where(part => Row[part.Item2] is JsonArray { Count: > 0 }).Select(part => $"{part.Item1}: {Listing.Plain(Row[part.Item2])}");
+                .Where(part => Row[part.Item2] is JsonArray { Count: > 0 })
+                .Select(part => $"{part.Item1}: {Listing.Plain(Row[part.Item2])}");
             return string.Join("; ", parts) is { Length: > 0 } all ? all : null;
         }
     }
@@ -89,7 +94,10 @@ internal sealed record TaskSeen(JsonObject Row)
         }
     }
 
-    /// <summary>The program's exit code. Machines that are out of reach do not count beside others: a pattern takes them in without anybody meaning them.</summary>
+    /// <summary>
+    /// The program's exit code. Machines that are out of reach do not count beside others: a pattern takes them in without anybody meaning
+    /// them.
+    /// </summary>
     /// <param name="tasks">The tasks, one for each machine.</param>
     /// <param name="isDone">What is good enough.</param>
     public static int ExitCode(IReadOnlyList<TaskSeen> tasks, Func<TaskSeen, bool> isDone)
@@ -99,10 +107,13 @@ internal sealed record TaskSeen(JsonObject Row)
     }
 
     /// <summary>A task that was not begun, because it would wait for an agent that does not report.</summary>
-    public static TaskSeen Silent(Machine machine) => Refused(machine.Id, machine.Name, new JsonObject { ["code"] = "agent-offline", ["message"] = "Its agent, or that of its host, does not report." });
+    public static TaskSeen Silent(Machine machine) =>
+        Refused(machine.Id, machine.Name,
+            new JsonObject { ["code"] = "agent-offline", ["message"] = "Its agent, or that of its host, does not report." });
 
     /// <summary>Tasks by their ids. While a list is read page by page it grows, and the same one comes twice.</summary>
-    public static IReadOnlyDictionary<string, TaskSeen> ById(IEnumerable<JsonObject> rows) => rows.Select(row => new TaskSeen(row)).DistinctBy(task => task.Id).ToDictionary(task => task.Id!);
+    public static IReadOnlyDictionary<string, TaskSeen> ById(IEnumerable<JsonObject> rows) =>
+        rows.Select(row => new TaskSeen(row)).DistinctBy(task => task.Id).ToDictionary(task => task.Id!);
 
     /// <summary>A task that there is not, because the server refuses it or could not be asked.</summary>
     public static TaskSeen Refused(string id, string name, JsonNode? failure, string status = "refused") =>

@@ -4,8 +4,8 @@ using Spectre.Console;
 namespace NannyOrleans.Ctl.Tasks;
 
 /// <summary>
-/// Waits until tasks have ended and says meanwhile how far they are: on a terminal in one line that changes, elsewhere with a line for each that ends. It
-/// says so on standard error, where it is no part of the result.
+/// Waits until tasks have ended and says meanwhile how far they are: on a terminal in one line that changes, elsewhere with a line for
+/// each that ends. It says so on standard error, where it is no part of the result.
 /// </summary>
 internal sealed class TaskWait(IAnsiConsole screen)
 {
@@ -32,14 +32,17 @@ internal sealed class TaskWait(IAnsiConsole screen)
     /// <param name="doing">What goes on, such as <c>Installing updates on 3 machines</c>.</param>
     /// <param name="look">Reads how they stand.</param>
     /// <param name="cancellation">A person who has seen enough: the tasks go on.</param>
-    public async Task<IReadOnlyList<TaskSeen>> ForAll(string doing, Func<Task<IReadOnlyList<TaskSeen>>> look, CancellationToken cancellation)
+    public async Task<IReadOnlyList<TaskSeen>> ForAll(
+        string doing, Func<Task<IReadOnlyList<TaskSeen>>> look, CancellationToken cancellation)
     {
         try
         {
             if (Screen.Profile.Capabilities is { Interactive: true, Ansi: true })
             {
                 return await Screen.Status().StartAsync(Markup.Escape(Safe.Line(doing)), status => Poll(
-                    look, tasks => status.Status = Markup.Escape(Safe.Line($"{doing}: {tasks.Count(task => task.IsOver)} of {tasks.Count} done{Last(tasks)}")), cancellation));
+                    look, tasks =>
+                        status.Status = Markup.Escape(
+                            Safe.Line($"{doing}: {tasks.Count(task => task.IsOver)} of {tasks.Count} done{Last(tasks)}")), cancellation));
             }
 
             Screen.WriteLine(Safe.Line(doing));
@@ -60,11 +63,13 @@ internal sealed class TaskWait(IAnsiConsole screen)
     }
 
     // Who is waited for says why it takes so long.
-    private static string Last(IReadOnlyList<TaskSeen> tasks) => tasks.Where(task => !task.IsOver).Select(task => task.Name).ToArray() is { Length: > 0 and <= 3 } few && tasks.Count > 1
+    private static string Last(IReadOnlyList<TaskSeen> tasks) =>
+        tasks.Where(task => !task.IsOver).Select(task => task.Name).ToArray() is { Length: > 0 and <= 3 } few && tasks.Count > 1
         ? $", waiting for {string.Join(", ", few)}"
         : string.Empty;
 
-    private async Task<IReadOnlyList<TaskSeen>> Poll(Func<Task<IReadOnlyList<TaskSeen>>> look, Action<IReadOnlyList<TaskSeen>> tell, CancellationToken cancellation)
+    private async Task<IReadOnlyList<TaskSeen>> Poll(
+        Func<Task<IReadOnlyList<TaskSeen>>> look, Action<IReadOnlyList<TaskSeen>> tell, CancellationToken cancellation)
     {
         var (away, isTold) = ((Stopwatch?)null, false);
         for (var pause = First; ; pause = pause < Longest ? pause * 1.5 : Longest)
@@ -83,7 +88,8 @@ internal sealed class TaskWait(IAnsiConsole screen)
             {
                 if (!isTold)
                 {
-                    Screen.WriteLine(Safe.Line($"{failure.Message} It is asked again for {NannyServer.MostAway.TotalMinutes:F0} minutes."));
+                    Screen.WriteLine(
+                        Safe.Line($"{failure.Message} It is asked again for {NannyServer.MostAway.TotalMinutes:F0} minutes."));
                 }
 
                 isTold = true;

@@ -13,41 +13,62 @@ internal static class UpdateCommands
 
     private static readonly Column[] Packages =
     [
-        new("package", row => row["package"]), new("version", row => row["available"]), new("kind", row => Kind(row)) { Title = string.Empty, IsState = true }, new("machines", row => row["machines"]),
+        new("package", row => row["package"]), new("version", row => row["available"]),
+        new("kind", row => Kind(row)) { Title = string.Empty, IsState = true }, new("machines", row => row["machines"]),
         new("since", row => row["since"]) { Time = TimeForm.Day, Rank = 1 },
     ];
 
     private static readonly Column[] ByMachine =
     [
-        new("machine", row => row["name"]), new("package", row => row["package"]), new("installed", row => row["installed"]) { Rank = 2 }, new("available", row => row["available"]),
-        new("kind", row => Kind(row)) { Title = string.Empty, IsState = true }, new("since", row => row["since"]) { Time = TimeForm.Day, Rank = 1 },
+        new("machine", row => row["name"]), new("package", row => row["package"]), new("installed", row => row["installed"]) { Rank = 2 },
+        new("available", row => row["available"]),
+        new("kind", row => Kind(row)) { Title = string.Empty, IsState = true }, new("since", row => row["since"])
+        {
+            Time = TimeForm.Day,
+            Rank = 1,
+        },
     ];
 
     public static Command Build()
     {
-        var machine = new Argument<string?>("MACHINE") { Description = "A machine, by name, id or quoted pattern. Without it: all, package by package.", HelpName = "MACHINE", Arity = ArgumentArity.ZeroOrOne };
+        var machine = new Argument<string?>("MACHINE")
+        {
+            Description = "A machine, by name, id or quoted pattern. Without it: all, package by package.",
+            HelpName = "MACHINE",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
         machine.CompletionSources.Add(ServerNames.Machines);
         var security = new Option<bool>("--security") { Description = "Only security updates." };
         var package = new Option<string?>("--package") { Description = "The machines that lack this package.", HelpName = "NAME" };
         package.CompletionSources.Add(ServerNames.Packages);
         var cluster = new Option<string?>("--cluster") { Description = "Only this cluster, by name or id.", HelpName = "CLUSTER" };
         cluster.CompletionSources.Add(ServerNames.Clusters);
-        var tags = new Option<string[]>("--tag") { Description = "Only machines with this tag; repeat for several, of which one is enough.", HelpName = "TAG" };
+        var tags = new Option<string[]>("--tag")
+        {
+            Description = "Only machines with this tag; repeat for several, of which one is enough.",
+            HelpName = "TAG",
+        };
         tags.CompletionSources.Add(ServerNames.Tags);
-        var command = new Command("updates", "List pending updates, security updates first.") { machine, security, package, cluster, tags, Listing.Option };
+        var command =
+            new Command(
+                "updates", "List pending updates, security updates first.") { machine, security, package, cluster, tags, Listing.Option };
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
             var (of, named, tagged) = (parsed.GetValue(machine), parsed.GetValue(package), parsed.GetValue(tags) ?? []);
             var isSelection = tagged.Length > 0 || (of is not null && Wanted.IsPattern(of));
             (string Name, string? Value)[] query =
-                [("agent_id", isSelection ? null : of), ("package", named), ("cluster", parsed.GetValue(cluster)), ("security", parsed.GetValue(security) ? "true" : null)];
-            var path = string.Join('&', query.Where(one => one.Value is not null).Select(one => $"{one.Name}={Uri.EscapeDataString(one.Value!)}"));
+                [("agent_id", isSelection ? null : of), ("package", named), ("cluster", parsed.GetValue(cluster)),
+                    ("security", parsed.GetValue(security) ? "true" : null)];
+            var path = string.Join(
+                '&', query.Where(one => one.Value is not null).Select(one => $"{one.Name}={Uri.EscapeDataString(one.Value!)}"));
             var byPackage = of is null && named is null;
-            var rows = await server.GetAll<JsonObject>($"api/updates{(byPackage && !isSelection ? "/packages" : string.Empty)}?{path}", cancellation);
+            var rows = await server.GetAll<JsonObject>(
+                $"api/updates{(byPackage && !isSelection ? "/packages" : string.Empty)}?{path}", cancellation);
             if (isSelection)
             {
                 // The server knows no tags of updates: it lists those of all machines, and here it is known which are meant.
-                var chosen = (await MachineOptions.Find(server, of is null ? [] : [of], tagged, null, cancellation)).SelectMany(one => new[] { one.Id, one.AgentInside }).ToHashSet();
+                var chosen = (await MachineOptions.Find(server, of is null ? [] : [of], tagged, null, cancellation))
+                    .SelectMany(one => new[] { one.Id, one.AgentInside }).ToHashSet();
                 rows = [.. rows.Where(row => chosen.Contains(Listing.Plain(row["agent_id"])))];
                 rows = byPackage ? Together(rows) : rows;
             }
@@ -70,8 +91,10 @@ internal static class UpdateCommands
                 ["machines"] = same.Select(row => Listing.Plain(row["agent_id"])).Distinct().Count(),
                 ["since"] = same.MinBy(row => Times.Read(row["since"]))!["since"]!.DeepClone(),
             })
-            .OrderByDescending(row => row["security"]!.GetValue<bool>()).ThenBy(row => Listing.Plain(row["package"]), StringComparer.Ordinal),
+            .OrderByDescending(row => row["security"]!.GetValue<bool>())
+            .ThenBy(row => Listing.Plain(row["package"]), StringComparer.Ordinal),
     ];
 
-    private static string Kind(JsonObject row) => Listing.Plain(row["held"]) is { } held ? $"held ({held})" : row["security"]?.GetValue<bool>() is true ? "security" : string.Empty;
+    private static string Kind(JsonObject row) =>
+        Listing.Plain(row["held"]) is { } held ? $"held ({held})" : row["security"]?.GetValue<bool>() is true ? "security" : string.Empty;
 }

@@ -100,7 +100,10 @@ public abstract record AgentRow
     /// <summary>How many of them are for security; null when not known.</summary>
     public int? SecurityUpdates { get; init; }
 
-    /// <summary><c>up-to-date</c>, <c>pending</c>, or <c>unknown</c> when nobody has looked lately or could tell; null for what can't be updated from here.</summary>
+    /// <summary>
+    /// <c>up-to-date</c>, <c>pending</c>, or <c>unknown</c> when nobody has looked lately or could tell; null for what can't be updated
+    /// from here.
+    /// </summary>
     public string? UpdateStatus { get; init; }
 
     /// <summary>When its updates were last looked at; null when never.</summary>

@@ -142,7 +142,9 @@ internal static partial class CampaignSteps
         : Ask(campaign, node, NodeStep.PatchGuests, [new(next(), WorkKind.PatchGuests, node.Node)], $"Updating the guests of {node.Node}.", now);
 
     private static CampaignState TellLeftOut(CampaignState campaign, NodeProgress node, DateTimeOffset now) =>
-        node.Work.Select(work => work.End?.Detail).OfType<string>().FirstOrDefault() is { } leftOut ? campaign.Tell(node.Node, leftOut, now) : campaign;
+        node.Work.Select(work => work.End?.Detail).OfType<string>().FirstOrDefault() is { } leftOut
+            ? campaign.Tell(node.Node, leftOut, now)
+            : campaign;
 
     // A node whose packages are known to be installed is not patched a second time, whatever was tried again.
     private static CampaignState Patch(CampaignState campaign, NodeProgress node, DateTimeOffset now, Func<JobId> next) => node.PatchedAt is null

@@ -16,7 +16,8 @@ public static class ClusterPictures
     /// <param name="server">The guest that this server runs in; null when in none.</param>
     public static ClusterPicture Of(ClusterIndex index, TimeSpan? pace, DateTimeOffset now, Vmid? server = null) => new(
     [
-        .. index.Stored.Nodes.Select(member => Node(index, member, pace, now, server)).OrderBy(node => node.Node.Value, StringComparer.Ordinal),
+        .. index.Stored.Nodes.Select(member => Node(index, member, pace, now, server))
+        .OrderBy(node => node.Node.Value, StringComparer.Ordinal),
     ]);
 
     /// <summary>The guest which has one of these hardware addresses; null when none has.</summary>

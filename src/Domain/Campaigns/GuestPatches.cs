@@ -17,8 +17,8 @@ public sealed record GuestPatch(Vmid Vmid, GuestType Type, string Name, string? 
 public static class GuestPatches
 {
     /// <summary>
-    /// The guests of a node that were asked for: containers from outside, a VM by the agent inside it, or through its QEMU guest agent where that is
-    /// allowed for it. What does not run, and a VM with neither, is named with the reason why it is left out.
+    /// The guests of a node that were asked for: containers from outside, a VM by the agent inside it, or through its QEMU guest agent
+    /// where that is allowed for it. What does not run, and a VM with neither, is named with the reason why it is left out.
     /// </summary>
     /// <param name="order">What was asked for.</param>
     /// <param name="node">The node; null when nobody knows it.</param>
@@ -29,7 +29,8 @@ public static class GuestPatches
     [
         .. meant.Select(guest => guest switch
         {
-            { Status: not GuestStatus.Running } => new(guest.Vmid, guest.Type, guest.Name, null, $"It is {guest.Status.ToString().ToLowerInvariant()}."),
+            { Status: not GuestStatus.Running } =>
+                new(guest.Vmid, guest.Type, guest.Name, null, $"It is {guest.Status.ToString().ToLowerInvariant()}."),
             { PlatformFamily: PlatformFamily.Unknown, Seen.Os: { } os } when WholeSystems.UpdateOf(os) is { } update =>
                 new(guest.Vmid, guest.Type, guest.Name, null, $"It is updated as a whole, by itself ({update})."),
             { Type: GuestType.Lxc } or { Agent: null, AgentlessVm: true } => new GuestPatch(guest.Vmid, guest.Type, guest.Name, guest.Id, null),
@@ -47,7 +48,8 @@ public static class GuestPatches
     };
 
     /// <summary>Why a guest is left out, with its name.</summary>
-    public static string WhyNot(GuestPatch guest) => $"{guest.Name} ({(guest.Type is GuestType.Lxc ? "CT" : "VM")} {guest.Vmid}): {guest.Reason}";
+    public static string WhyNot(GuestPatch guest) =>
+        $"{guest.Name} ({(guest.Type is GuestType.Lxc ? "CT" : "VM")} {guest.Vmid}): {guest.Reason}";
 
     private const int MostNamed = 20;
 

@@ -8,7 +8,8 @@ namespace NannyOrleans.Domain.Clusters;
 /// <param name="Patches">How far they are patched; null while a part of the servers is of an older release.</param>
 /// <param name="LooksForUpdates">Whether updates are looked for without anybody asking; null while that is not known.</param>
 /// <param name="Tags">The tags there are, by name, the first <see cref="ClusterOverview.MostTags"/>.</param>
-public sealed record FleetSummary(int Clusters, int Quorate, int? Machines, PatchCounts? Patches, bool? LooksForUpdates, IReadOnlyList<string> Tags)
+public sealed record FleetSummary(
+    int Clusters, int Quorate, int? Machines, PatchCounts? Patches, bool? LooksForUpdates, IReadOnlyList<string> Tags)
 {
     /// <summary>The sum of clusters, and of machines, each of which is one of its own.</summary>
     public static FleetSummary Of(IReadOnlyList<ClusterOverview> all)
@@ -17,6 +18,7 @@ public sealed record FleetSummary(int Clusters, int Quorate, int? Machines, Patc
         return new(
             clusters.Length, clusters.Count(one => one.Quorate is true), patches?.UpToDate + patches?.Pending + patches?.Unknown, patches,
             all.Select(one => one.LooksForUpdates).Distinct().ToArray() is [{ } same] ? same : null,
-            [.. all.SelectMany(one => one.Tags ?? []).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal).Take(ClusterOverview.MostTags)]);
+            [.. all.SelectMany(one => one.Tags ?? []).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal)
+                .Take(ClusterOverview.MostTags)]);
     }
 }

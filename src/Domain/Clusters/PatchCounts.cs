@@ -20,11 +20,13 @@ public sealed record PatchCounts(int UpToDate, int Pending, int Unknown, int Unm
     public int? Security { get; init; }
 
     /// <summary>Several together; null when one of them is not known: a sum with a gap is no sum.</summary>
-    public static PatchCounts? Sum(IEnumerable<PatchCounts?> all) => all.Aggregate((PatchCounts?)new(0, 0, 0, 0, 0, 0) { Security = 0 }, (sum, one) => sum is null || one is null ? null : new(
-        sum.UpToDate + one.UpToDate, sum.Pending + one.Pending, sum.Unknown + one.Unknown, sum.Unmanaged + one.Unmanaged, sum.Updates + one.Updates, sum.RebootRequired + one.RebootRequired)
-    {
-        Security = sum.Security + one.Security,
-    });
+    public static PatchCounts? Sum(IEnumerable<PatchCounts?> all) =>
+        all.Aggregate((PatchCounts?)new(0, 0, 0, 0, 0, 0) { Security = 0 }, (sum, one) => sum is null || one is null ? null : new(
+        sum.UpToDate + one.UpToDate, sum.Pending + one.Pending, sum.Unknown + one.Unknown, sum.Unmanaged + one.Unmanaged,
+        sum.Updates + one.Updates, sum.RebootRequired + one.RebootRequired)
+        {
+            Security = sum.Security + one.Security,
+        });
 
     /// <summary>The counts of some nodes and their guests.</summary>
     /// <param name="nodes">The nodes.</param>
@@ -35,10 +37,12 @@ public sealed record PatchCounts(int UpToDate, int Pending, int Unknown, int Unm
         var (upToDate, pending, unknown, unmanaged, updates, reboots, security) = (0, 0, 0, 0, 0L, 0, 0);
         foreach (var node in nodes)
         {
-            Count(UpdateStatuses.Of(node, now, standsFor), UpdateStatuses.PendingOn(node), UpdateStatuses.SecurityOn(node), node.Status is NodeStatus.Offline ? null : node.Host?.RebootRequired);
+            Count(UpdateStatuses.Of(node, now, standsFor), UpdateStatuses.PendingOn(node), UpdateStatuses.SecurityOn(node),
+                node.Status is NodeStatus.Offline ? null : node.Host?.RebootRequired);
             foreach (var guest in node.Guests ?? [])
             {
-                Count(UpdateStatuses.Of(guest, now, standsFor), guest.Patches?.Pending, guest.Patches?.Security, guest.Patches?.RebootRequired);
+                Count(UpdateStatuses.Of(guest, now, standsFor), guest.Patches?.Pending, guest.Patches?.Security,
+                    guest.Patches?.RebootRequired);
                 unmanaged += guest is { DeletedAt: null, Template: false, Type: GuestType.Qemu, AgentlessVm: false, Agent: null } ? 1 : 0;
             }
         }

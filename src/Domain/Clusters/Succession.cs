@@ -11,7 +11,9 @@ namespace NannyOrleans.Domain.Clusters;
 /// <param name="Successor">The new one.</param>
 public sealed record Succession(NamedHost Predecessor, NamedHost Successor)
 {
-    /// <summary>Pairs each silent host with the one host that registered after its last report and has its hardware, or else its name.</summary>
+    /// <summary>
+    /// Pairs each silent host with the one host that registered after its last report and has its hardware, or else its name.
+    /// </summary>
     public static IEnumerable<Succession> Of(IReadOnlyList<AgentRow> silent, IReadOnlyList<AgentRow> reporting) =>
         from old in silent
         let likeliest = reporting.Where(row => JobId.Parse(row.Id).Time > old.LastSeen).GroupBy(row => Likeness(old, row))
@@ -55,7 +57,8 @@ public sealed record Succession(NamedHost Predecessor, NamedHost Successor)
 
     // Cheap boards share one uuid, so the name counts too.
     private static int Likeness(AgentRow old, AgentRow row) =>
-        (old.SmbiosUuid is not null && old.SmbiosUuid == row.SmbiosUuid ? 2 : 0) + (NamedHost.Of(old).Name == NamedHost.Of(row).Name ? 1 : 0);
+        (old.SmbiosUuid is not null && old.SmbiosUuid == row.SmbiosUuid ? 2 : 0)
+            + (NamedHost.Of(old).Name == NamedHost.Of(row).Name ? 1 : 0);
 
     private static IEnumerable<string> OwnTags(GuestView guest) => guest.Tags.Except(guest.Seen.Tags ?? []);
 

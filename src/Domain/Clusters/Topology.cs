@@ -75,7 +75,9 @@ public sealed record ClusterOverview(ClusterId Id, string Name, bool? Quorate, s
     /// <summary>What a person should know of it, the worst first; null from a silo of an older release.</summary>
     public IReadOnlyList<ClusterAlert>? Alerts { get; init; }
 
-    /// <summary>The tags of its hosts and guests, by name, the first <see cref="MostTags"/>; null from a silo of an older release.</summary>
+    /// <summary>
+    /// The tags of its hosts and guests, by name, the first <see cref="MostTags"/>; null from a silo of an older release.
+    /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? Tags { get; init; }
 
@@ -89,7 +91,8 @@ public sealed record ClusterOverview(ClusterId Id, string Name, bool? Quorate, s
     /// <summary>How much it wants a person: the one with the greatest value first.</summary>
     [JsonIgnore]
     public (bool NoQuorum, int Errors, int? Security, int? Pending, int? Unknown) Urgency =>
-        (Quorate is not true, Alerts?.Count(alert => alert.Level is AlertLevel.Error) ?? 0, Patches?.Security, Patches?.Pending, Patches?.Unknown);
+        (Quorate is not true, Alerts?.Count(alert => alert.Level is AlertLevel.Error) ?? 0, Patches?.Security, Patches?.Pending,
+            Patches?.Unknown);
 }
 
 /// <summary>A cluster's votes (corosync's votequorum).</summary>

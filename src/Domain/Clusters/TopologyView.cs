@@ -56,7 +56,9 @@ public static class TopologyView
             GuestResources = Totals.Sum(nodes.Select(node => node.GuestResources)),
             Storages = Storages(index, now),
             Patches = PatchCounts.Of(nodes, now, index.UpdatesStandFor),
-            Tags = [.. nodes.SelectMany(node => node.Tags.Concat((node.Guests ?? []).Where(guest => guest.DeletedAt is null).SelectMany(guest => guest.Tags))).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal).Take(ClusterOverview.MostTags)],
+            Tags = [.. nodes.SelectMany(
+                node => node.Tags.Concat((node.Guests ?? []).Where(guest => guest.DeletedAt is null).SelectMany(guest => guest.Tags)))
+                    .Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal).Take(ClusterOverview.MostTags)],
             LooksForUpdates = index.LooksForUpdates,
         };
         return overview with { Alerts = ClusterAlert.Of(overview, nodes) };
@@ -79,7 +81,10 @@ public static class TopologyView
         var listed = known.Inventory?.GuestsAt is not null;
         IReadOnlyList<GuestView>? guests = !listed && placed.Count is 0
             ? null
-            : [.. placed.Where(guest => !freshness.IsForgotten(guest)).Select(guest => Guest(cluster, guest, notes.GetValueOrDefault(guest.Seen.Vmid), known, measured[guest.Seen.Vmid].FirstOrDefault(), agents, freshness)).Select(guest => guest with { UpdateStatus = UpdateStatuses.Of(guest, freshness.Hour, index.UpdatesStandFor) })];
+            : [.. placed.Where(guest => !freshness.IsForgotten(guest))
+                .Select(guest => Guest(cluster, guest, notes.GetValueOrDefault(guest.Seen.Vmid), known,
+                    measured[guest.Seen.Vmid].FirstOrDefault(), agents, freshness))
+                        .Select(guest => guest with { UpdateStatus = UpdateStatuses.Of(guest, freshness.Hour, index.UpdatesStandFor) })];
         var present = (guests ?? []).Where(guest => guest.DeletedAt is null).ToArray();
         var node = new NodeView(
             member.Node,

@@ -45,12 +45,21 @@ public static class UpdateStatuses
         _ => Of(PendingOn(node), node.Host?.PackageListsAt ?? node.Patches?.At, now, standsFor),
     };
 
-    /// <summary>Whether a guest is; null for one that can't be updated from here: a VM without an agent or with one of its own, a template, a deleted one.</summary>
+    /// <summary>
+    /// Whether a guest is; null for one that can't be updated from here: a VM without an agent or with one of its own, a template, a
+    /// deleted one.
+    /// </summary>
     public static UpdateStatus? Of(GuestView guest, DateTimeOffset now, TimeSpan standsFor) =>
-        guest is { DeletedAt: null, Template: false } && (guest.Type is GuestType.Lxc || guest.AgentlessVm) ? Of(guest.Patches?.Pending, guest.Patches?.At, now, standsFor) : null;
+        guest is { DeletedAt: null, Template: false } && (guest.Type is GuestType.Lxc || guest.AgentlessVm)
+            ? Of(guest.Patches?.Pending, guest.Patches?.At, now, standsFor)
+            : null;
 
-    /// <summary>Updates pending on a node itself: a Proxmox VE host keeps count, any other machine is as the last look found it. Null when not known.</summary>
-    public static int? PendingOn(NodeView node) => node.Host is { PendingUpdates: null, PendingUpdatesProblem: null } ? node.Patches?.Pending : node.Host?.PendingUpdates;
+    /// <summary>
+    /// Updates pending on a node itself: a Proxmox VE host keeps count, any other machine is as the last look found it. Null when not
+    /// known.
+    /// </summary>
+    public static int? PendingOn(NodeView node) =>
+        node.Host is { PendingUpdates: null, PendingUpdatesProblem: null } ? node.Patches?.Pending : node.Host?.PendingUpdates;
 
     /// <summary>How many of those are for security.</summary>
     public static int? SecurityOn(NodeView node) => PendingOn(node) switch

@@ -43,7 +43,9 @@ public static class GuestMachine
 
     /// <summary>Takes what a finished operation found. An operation older than the one known changes nothing.</summary>
     public static GuestState RecordPatch(GuestState guest, OperationRecord operation) =>
-        (Found(operation, guest.Patches) ?? AfterRestart(guest.Patches, operation)) is { } patches && patches.IsNewerThan(guest.Patches) ? guest with { Patches = patches } : guest;
+        (Found(operation, guest.Patches) ?? AfterRestart(guest.Patches, operation)) is { } patches && patches.IsNewerThan(guest.Patches)
+            ? guest with { Patches = patches }
+            : guest;
 
     // That a restart was needed is old once there was one, or may have been one; that it is needed no more has nobody seen.
     private static PatchState? AfterRestart(PatchState? known, OperationRecord operation) =>
@@ -57,7 +59,8 @@ public static class GuestMachine
     {
         // One that was cancelled before it started has looked at nothing, so what was known stands.
         // Nor has a look that nobody asked for, and that found its guest busy.
-        if (operation is not { Kind: OperationKind.Patch, CompletedAt: { } at } || operation is { Status: OperationStatus.Cancelled, StartedAt: null } or { IsCheck: true, StartedAt: null })
+        if (operation is not { Kind: OperationKind.Patch, CompletedAt: { } at }
+            || operation is { Status: OperationStatus.Cancelled, StartedAt: null } or { IsCheck: true, StartedAt: null })
         {
             return null;
         }

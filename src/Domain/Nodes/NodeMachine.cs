@@ -61,7 +61,8 @@ public static class NodeMachine
     // What nobody asked for waits behind nothing, so that nothing waits behind more of it than a few.
     private static bool HasRoomForCheck(NodeState node, OutboxEntry check) =>
         check.Job.Target is null ? node.Outbox.Count is 0
-        : node.Outbox.Count(entry => entry.Operation.IsCheck) < UpdateChecks.AtOnce && node.Outbox.All(entry => entry.Job.Target is { } guest && guest != check.Job.Target);
+        : node.Outbox.Count(entry => entry.Operation.IsCheck) < UpdateChecks.AtOnce
+            && node.Outbox.All(entry => entry.Job.Target is { } guest && guest != check.Job.Target);
 
     /// <summary>
     /// Takes what the agent says of a job on its way; a job that is not in the outbox has been closed and is no news. A final report

@@ -22,19 +22,29 @@ public enum FailureHelp
 /// <param name="Help">The button for that.</param>
 public sealed record FailureAdvice(string Cause, string Cure, FailureHelp Help = FailureHelp.TryAgain)
 {
-    private static readonly FailureAdvice Other = new("ended the task with an error", "Read what was printed. The checks may find the reason.", FailureHelp.RunChecks);
+    private static readonly FailureAdvice Other = new(
+        "ended the task with an error", "Read what was printed. The checks may find the reason.", FailureHelp.RunChecks);
 
     private static readonly FailureAdvice NoSpace = new("has no space left for it", "Make room: df -h and df -i say where.");
     private static readonly FailureAdvice NoMemory = new("ran out of memory", "Give it more memory, or stop something that runs there.");
-    private static readonly FailureAdvice NoAgent = new("can't be reached: its host's agent is not connected", "Look on the host: systemctl status nannyagent.");
-    private static readonly FailureAdvice NoInsideAgent = new("is a VM without an agent", "Install the agent inside it, or turn on its QEMU guest agent and allow updates through that.");
-    private static readonly FailureAdvice NotKnown = new("has an operating system that nobody recognised", "Choose its OS family: \"Edit\" on its page.");
+    private static readonly FailureAdvice NoAgent = new(
+        "can't be reached: its host's agent is not connected", "Look on the host: systemctl status nannyagent.");
+    private static readonly FailureAdvice NoInsideAgent = new(
+        "is a VM without an agent", "Install the agent inside it, or turn on its QEMU guest agent and allow updates through that.");
+    private static readonly FailureAdvice NotKnown = new(
+        "has an operating system that nobody recognised", "Choose its OS family: \"Edit\" on its page.");
     private static readonly FailureAdvice Busy = new("is being worked on: a backup, snapshot or migration", "Wait until that has ended.");
-    private static readonly FailureAdvice Cut = new("was interrupted", "Check it for updates. What was half installed is repaired by the next update.", FailureHelp.CheckAgain);
-    private static readonly FailureAdvice NoScript = new("refused the update script", "After new signing keys the host has to be registered again. Otherwise see whether it reaches this server.", FailureHelp.RunChecks);
-    private static readonly FailureAdvice OddHost = new("is on a host or in a cluster that is not in order", "Look at its cluster first: pvecm status.", FailureHelp.RunChecks);
-    private static readonly FailureAdvice Unreadable = new("did it, or a part of it, and its answer can't be read", "Check it for updates to see what is left.", FailureHelp.CheckAgain);
-    private static readonly FailureAdvice Conflict = new("has packages that do not fit together", "Hold one of them, or remove it there by hand.");
+    private static readonly FailureAdvice Cut = new(
+        "was interrupted", "Check it for updates. What was half installed is repaired by the next update.", FailureHelp.CheckAgain);
+    private static readonly FailureAdvice NoScript = new("refused the update script",
+        "After new signing keys the host has to be registered again. Otherwise see whether it reaches this server.",
+        FailureHelp.RunChecks);
+    private static readonly FailureAdvice OddHost = new(
+        "is on a host or in a cluster that is not in order", "Look at its cluster first: pvecm status.", FailureHelp.RunChecks);
+    private static readonly FailureAdvice Unreadable = new(
+        "did it, or a part of it, and its answer can't be read", "Check it for updates to see what is left.", FailureHelp.CheckAgain);
+    private static readonly FailureAdvice Conflict = new(
+        "has packages that do not fit together", "Hold one of them, or remove it there by hand.");
 
     /// <summary>All of them, by the failure's code.</summary>
     public static readonly IReadOnlyDictionary<string, FailureAdvice> All = new Dictionary<string, FailureAdvice>(StringComparer.Ordinal)
@@ -46,22 +56,31 @@ public sealed record FailureAdvice(string Cause, string Cure, FailureHelp Help =
         ["read-only"] = new("has a file system that is mounted read-only", "It is often damaged: dmesg says why.", FailureHelp.RunChecks),
         ["no-memory"] = NoMemory,
         ["killed"] = NoMemory,
-        ["no-repositories"] = new("has no package repository that answers", "Look at its package sources, such as /etc/apt/sources.list.", FailureHelp.RunChecks),
-        ["repository-unreachable"] = new("could not reach its package repository", "Usually the repository moved, or the machine has no network, DNS or proxy.", FailureHelp.RunChecks),
-        ["repository-changed"] = new("has a repository with another name or release than before", "If that is meant to be, accept it there once: apt-get update --allow-releaseinfo-change."),
+        ["no-repositories"] = new("has no package repository that answers", "Look at its package sources, such as /etc/apt/sources.list.",
+            FailureHelp.RunChecks),
+        ["repository-unreachable"] = new("could not reach its package repository",
+            "Usually the repository moved, or the machine has no network, DNS or proxy.", FailureHelp.RunChecks),
+        ["repository-changed"] = new("has a repository with another name or release than before",
+            "If that is meant to be, accept it there once: apt-get update --allow-releaseinfo-change."),
         ["repository-inconsistent"] = new("found its package repository in the middle of a change", "Try again in an hour."),
-        ["subscription-required"] = new("uses Proxmox VE's enterprise repository without a subscription", "Add the subscription, or use the no-subscription repository."),
+        ["subscription-required"] = new("uses Proxmox VE's enterprise repository without a subscription",
+            "Add the subscription, or use the no-subscription repository."),
         ["clock"] = new("has a wrong clock, or a repository whose data has expired", "Set the clock there: timedatectl."),
-        ["signature"] = new("does not know the key that its repository is signed with", "Install the repository's present key, if you trust it."),
+        ["signature"] = new(
+            "does not know the key that its repository is signed with", "Install the repository's present key, if you trust it."),
         ["broken-dependencies"] = Conflict,
         ["conflict"] = Conflict,
-        ["hook-failed"] = new("has a package whose own script failed", "Mend what it complains of. The next update runs the script again."),
-        ["database-damaged"] = new("has a damaged package database", "What the package manager said has the repair. Otherwise restore a backup.", FailureHelp.RunChecks),
-        ["would-remove"] = new("would lose packages by this update", "Read which. If that is what you want, do this update there by hand."),
+        ["hook-failed"] = new(
+            "has a package whose own script failed", "Mend what it complains of. The next update runs the script again."),
+        ["database-damaged"] = new("has a damaged package database",
+            "What the package manager said has the repair. Otherwise restore a backup.", FailureHelp.RunChecks),
+        ["would-remove"] = new(
+            "would lose packages by this update", "Read which. If that is what you want, do this update there by hand."),
         ["would-change-excluded"] = new("would change packages that are held", "Release them, or leave the updates out that need them."),
         ["packages-failed"] = new("still lacks some of the updates", "See which failed, and what they say.", FailureHelp.CheckAgain),
         ["sandbox"] = new("is a container in which pacman's sandbox does not work", "Put DisableSandbox into its /etc/pacman.conf."),
-        ["plan-changed"] = new("would have got something else than was listed", "Nothing was changed. Look at the new list.", FailureHelp.CheckAgain),
+        ["plan-changed"] = new(
+            "would have got something else than was listed", "Nothing was changed. Look at the new list.", FailureHelp.CheckAgain),
         ["no-advisories"] = new("has no repository that says which updates are for security", "Install all updates instead."),
         ["unsupported-option"] = new("has a package manager that can't do that", "Leave the option out."),
         ["unsupported"] = new("has no package manager of the expected kind", "Choose its OS family: \"Edit\" on its page."),
@@ -82,8 +101,10 @@ public sealed record FailureAdvice(string Cause, string Cure, FailureHelp Help =
         ["os-unread"] = new("has not said yet which operating system it has", "Try again in a minute."),
         ["requires-agent"] = NoInsideAgent,
         ["no-guest-agent"] = NoInsideAgent,
-        ["guest-agent-silent"] = new("has a QEMU guest agent that does not answer", "See whether it runs there: systemctl status qemu-guest-agent."),
-        ["guest-exec-forbidden"] = new("has a QEMU guest agent that runs no commands", "Allow guest-exec in its configuration, or install the agent inside."),
+        ["guest-agent-silent"] = new(
+            "has a QEMU guest agent that does not answer", "See whether it runs there: systemctl status qemu-guest-agent."),
+        ["guest-exec-forbidden"] = new(
+            "has a QEMU guest agent that runs no commands", "Allow guest-exec in its configuration, or install the agent inside."),
         ["not-on-node"] = NoAgent,
         ["unknown-guest"] = NoAgent,
         ["no-agent"] = NoAgent,
@@ -99,11 +120,13 @@ public sealed record FailureAdvice(string Cause, string Cure, FailureHelp Help =
         ["not-started"] = Cut,
         ["host-restarted"] = Cut,
         ["interrupted"] = Cut,
-        ["wrong-kernel"] = new("runs another kernel than the newest or pinned one", "Look at its boot loader's configuration: proxmox-boot-tool status."),
+        ["wrong-kernel"] = new(
+            "runs another kernel than the newest or pinned one", "Look at its boot loader's configuration: proxmox-boot-tool status."),
         ["start-stopped-unsupported"] = new("is no container, and only those are started for an update", "Leave the option out."),
         ["invalid-job"] = new("has an agent that does not know this", "Upgrade the agent."),
         ["unsupported-job"] = new("has an agent that does not know this", "Upgrade the agent."),
-        ["would-lose-quorum"] = new("could never restart a host without losing quorum", "Choose \"update it and do not restart it\", or add a quorum device."),
+        ["would-lose-quorum"] = new(
+            "could never restart a host without losing quorum", "Choose \"update it and do not restart it\", or add a quorum device."),
         ["outbox-full"] = new("is on a host for which 1,000 tasks wait", "See whether its agent runs: systemctl status nannyagent."),
     };
 

@@ -16,7 +16,8 @@ namespace NannyOrleans.Domain.Operations;
 /// <param name="Type">The guest's kind; null when it is the node itself.</param>
 /// <param name="Agent">The node's agent when it is the node itself.</param>
 /// <param name="Family">The family it is taken for.</param>
-public sealed partial record OperationTarget(ClusterId Cluster, NodeName Node, string Name, Vmid? Vmid, GuestType? Type, AgentId? Agent, PlatformFamily Family)
+public sealed partial record OperationTarget(
+    ClusterId Cluster, NodeName Node, string Name, Vmid? Vmid, GuestType? Type, AgentId? Agent, PlatformFamily Family)
 {
     /// <summary>How long a restart may take if nobody says otherwise: a server with much memory tests it first.</summary>
     public const int UsualRebootSeconds = 900;
@@ -54,28 +55,35 @@ public sealed partial record OperationTarget(ClusterId Cluster, NodeName Node, s
     /// <param name="now">When.</param>
     /// <param name="repository">The repository that an update has failed at; null when it failed at none.</param>
     public OutboxEntry Diagnose(JobId id, string requestedBy, DateTimeOffset now, string? repository = null) => new(
-        new Diagnose(id, DiagnosisSeconds, Vmid) { ExpectedFamily = Family is PlatformFamily.Unknown ? null : PlatformFamilies.Spell(Family), Repository = repository },
+        new Diagnose(id, DiagnosisSeconds, Vmid)
+        {
+            ExpectedFamily = Family is PlatformFamily.Unknown ? null : PlatformFamilies.Spell(Family),
+            Repository = repository,
+        },
         Record(id, OperationKind.Diagnosis, requestedBy, now),
         LastOutcome: null,
         Agent: null);
 
     /// <summary>
-    /// The checks that follow an update that has failed for a reason they can find out more of; null when none do. For one update it is always the same
-    /// diagnosis, however often its end is said.
+    /// The checks that follow an update that has failed for a reason they can find out more of; null when none do. For one update it is
+    /// always the same diagnosis, however often its end is said.
     /// </summary>
     public static OutboxEntry? ChecksAfter(OperationRecord failed, DateTimeOffset now) => ChecksAfter(failed) is { } id
-        ? new OperationTarget(failed.Cluster, failed.Node, failed.Name, failed.Vmid, failed.Type, failed.Agent, failed.Family ?? PlatformFamily.Unknown).Diagnose(id, "(after a failure)", now, RepositoryIn(failed.Failure!.Message))
+        ? new OperationTarget(failed.Cluster, failed.Node, failed.Name, failed.Vmid, failed.Type, failed.Agent,
+            failed.Family ?? PlatformFamily.Unknown).Diagnose(id, "(after a failure)", now, RepositoryIn(failed.Failure!.Message))
         : null;
 
     /// <summary>The first address of a repository in what a package manager said; null when there is none.</summary>
-    public static string? RepositoryIn(string message) => Address().Match(message) is { Success: true, Length: <= 400 } found ? found.Value : null;
+    public static string? RepositoryIn(string message) =>
+        Address().Match(message) is { Success: true, Length: <= 400 } found ? found.Value : null;
 
     [GeneratedRegex("""\b(https?|ftp|file):/[^\s'"<>()\[\]]+""")]
     private static partial Regex Address();
 
     /// <summary>The id of these checks.</summary>
     public static JobId? ChecksAfter(OperationRecord failed) =>
-        failed is { Kind: OperationKind.Patch, IsCheck: false, CompletedAt: not null, Failure: { } why } && FailureAdvice.All.TryGetValue(why.Code, out var advice) && advice.Help is FailureHelp.RunChecks
+        failed is { Kind: OperationKind.Patch, IsCheck: false, CompletedAt: not null, Failure: { } why }
+            && FailureAdvice.All.TryGetValue(why.Code, out var advice) && advice.Help is FailureHelp.RunChecks
             ? IdOfChecksAfter(failed.Id)
             : null;
 

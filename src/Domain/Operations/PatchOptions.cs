@@ -3,8 +3,8 @@ using NannyOrleans.Protocol.Jobs;
 namespace NannyOrleans.Domain.Operations;
 
 /// <summary>
-/// What may be chosen for a patch beside its packages. The order, the operation and its view are such options and take them from one another.
-/// A job has its own, which agents read (<see cref="For"/>), and a request may leave each of them out.
+/// What may be chosen for a patch beside its packages. The order, the operation and its view are such options and take them from one
+/// another. A job has its own, which agents read (<see cref="For"/>), and a request may leave each of them out.
 /// </summary>
 public record PatchOptions
 {

@@ -96,7 +96,8 @@ public sealed record PatchOrder(PatchMode Mode, IReadOnlyList<string> Exclusions
         PatchJob job = route switch
         {
             { Vmid: null } => new PatchHost(id, TimeoutSeconds, Mode, Exclusions, script),
-            { Vmid: { } vmid, Type: GuestType.Lxc } => new PatchGuest(id, TimeoutSeconds, vmid, Mode, Exclusions, script) { WaitSeconds = WaitSeconds },
+            { Vmid: { } vmid, Type: GuestType.Lxc } =>
+                new PatchGuest(id, TimeoutSeconds, vmid, Mode, Exclusions, script) { WaitSeconds = WaitSeconds },
             { Vmid: { } vmid } => new PatchVm(id, TimeoutSeconds, vmid, Mode, Exclusions, script) { WaitSeconds = WaitSeconds },
         };
         return For(job) with { Plan = Plan?.Fingerprint, StartBy = StartBy, Gentle = RequestedBy == UpdateChecks.Asker };
@@ -118,7 +119,8 @@ public sealed record PinnedPlan(JobId Operation, string Fingerprint)
         { Kind: not OperationKind.Patch } or { Mode: not PatchMode.DryRun } => new Refusal("plan-not-a-dry-run", $"Operation {id} is no dry run, so it is no plan."),
         _ when run.Target != target => new Refusal("plan-of-another-target", $"Operation {id} is a dry run of {run.Target}, not of {target}."),
         _ when !run.Status.IsFinal() => new Refusal("plan-not-ended", $"Dry run {id} has not ended yet."),
-        { Status: not OperationStatus.Succeeded } or { Findings: null } => new Refusal("plan-failed", $"Dry run {id} did not succeed, so it has no list of packages."),
+        { Status: not OperationStatus.Succeeded } or { Findings: null } =>
+            new Refusal("plan-failed", $"Dry run {id} did not succeed, so it has no list of packages."),
         _ => new PinnedPlan(id, PlanFingerprint.Of(run.Findings.Packages.Select(package => (package.Name, package.To)), run.Findings.Removed)),
     };
 }

@@ -74,7 +74,9 @@ public static class Targets
 
         // A VM and the machine inside it mostly have one name, and are one thing: whoever goes to the VM finds the way inside.
         var inside = present.Select(target => target.Guest?.Agent).OfType<AgentId>().ToHashSet();
-        return present.Length is 0 ? candidates : inside.Count is 0 ? present : [.. present.Where(target => target.Machine?.Node.Agent is not { } agent || !inside.Contains(agent))];
+        return present.Length is 0 ? candidates : inside.Count is 0
+            ? present
+            : [.. present.Where(target => target.Machine?.Node.Agent is not { } agent || !inside.Contains(agent))];
     }
 
     private const string ContainerMark = "-lxc-";

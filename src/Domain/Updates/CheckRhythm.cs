@@ -9,7 +9,10 @@ namespace NannyOrleans.Domain.Updates;
 /// <param name="To">When no further machine is begun with.</param>
 public sealed partial record CheckRhythm(TimeSpan Every, TimeOnly? From = null, TimeOnly? To = null)
 {
-    /// <summary>What a setting may be: <c>off</c>, <c>daily</c>, <c>weekly</c>, and of the latter two also with hours, such as <c>daily 22:00-06:00</c>.</summary>
+    /// <summary>
+    /// What a setting may be: <c>off</c>, <c>daily</c>, <c>weekly</c>, and of the latter two also with hours, such as <c>daily
+    /// 22:00-06:00</c>.
+    /// </summary>
     public const string Pattern = "^(off|(daily|weekly)( ([01][0-9]|2[0-3]):[0-5][0-9]-([01][0-9]|2[0-3]):[0-5][0-9])?)$";
 
     private static readonly TimeSpan Day = TimeSpan.FromDays(1);
@@ -26,7 +29,8 @@ public sealed partial record CheckRhythm(TimeSpan Every, TimeOnly? From = null, 
         var parts = text.Split(' ', '-');
         var every = parts[0] switch { "daily" => Day, "weekly" => 7 * Day, _ => TimeSpan.Zero };
         return every == TimeSpan.Zero ? null
-            : parts is [_, var from, var to] ? new(every, TimeOnly.Parse(from, CultureInfo.InvariantCulture), TimeOnly.Parse(to, CultureInfo.InvariantCulture))
+            : parts is [_, var from, var to] ? new(
+                every, TimeOnly.Parse(from, CultureInfo.InvariantCulture), TimeOnly.Parse(to, CultureInfo.InvariantCulture))
             : new(every);
     }
 
@@ -41,8 +45,8 @@ public sealed partial record CheckRhythm(TimeSpan Every, TimeOnly? From = null, 
             return ago >= Every - (place * Spread);
         }
 
-        // From one opening to the next, not from look to look: else each look would be a little later than the last, until it fell out of the hours.
-        // Hosts begin in the first half of the hours, so that the last one has time for its guests.
+        // From one opening to the next, not from look to look: else each look would be a little later than the last, until it fell out of
+        // the hours. Hosts begin in the first half of the hours, so that the last one has time for its guests.
         var (length, open) = (from == to ? Day : to - from, time - from);
         return open >= place * length / 2 && open < length && ago > Every - Day + open;
     }

@@ -29,41 +29,48 @@ public static class UpdateChecks
     public static readonly TimeSpan AfterRefusal = TimeSpan.FromDays(1);
 
     /// <summary>What is asked for. It waits for nothing: with a later report it is asked for again.</summary>
-    public static PatchOrder Order(DateTimeOffset now) => new(PatchMode.DryRun, [], Asker) { TimeoutSeconds = 600, WaitSeconds = 0, StartBy = now + TimeSpan.FromMinutes(5) };
+    public static PatchOrder Order(DateTimeOffset now) =>
+        new(PatchMode.DryRun, [], Asker) { TimeoutSeconds = 600, WaitSeconds = 0, StartBy = now + TimeSpan.FromMinutes(5) };
 
     /// <summary>
-    /// Guests of a node whose turn it is, those first that were not tried lately. None while a backup, migration or replication runs on the node, or
-    /// while that is not known.
+    /// Guests of a node whose turn it is, those first that were not tried lately. None while a backup, migration or replication runs on
+    /// the node, or while that is not known.
     /// </summary>
     /// <param name="node">The node as shown.</param>
     /// <param name="rhythm">How often.</param>
     /// <param name="askAgainAt">Before this time one is not asked for again.</param>
     /// <param name="now">The server's clock.</param>
     /// <param name="time">The time of day where the server is.</param>
-    public static IReadOnlyList<GuestView> Due(NodeView node, CheckRhythm rhythm, IReadOnlyDictionary<Vmid, DateTimeOffset> askAgainAt, DateTimeOffset now, TimeOnly time) =>
+    public static IReadOnlyList<GuestView> Due(
+        NodeView node, CheckRhythm rhythm, IReadOnlyDictionary<Vmid, DateTimeOffset> askAgainAt, DateTimeOffset now, TimeOnly time) =>
         node is not { Status: NodeStatus.Online, Host.RunningTasks: [] } ? [] :
         [
             .. (node.Guests ?? [])
                 .Where(guest => CanBeLookedAt(guest) && askAgainAt.GetValueOrDefault(guest.Vmid) <= now)
                 .Where(guest => IsDue(node, guest.Patches, rhythm, now, time))
-                .OrderBy(guest => askAgainAt.GetValueOrDefault(guest.Vmid)).ThenBy(guest => guest.Patches?.Operation.Time).ThenBy(guest => guest.Vmid)
+                .OrderBy(guest => askAgainAt.GetValueOrDefault(guest.Vmid)).ThenBy(guest => guest.Patches?.Operation.Time)
+                .ThenBy(guest => guest.Vmid)
                 .Take(AtOnce),
         ];
 
-    /// <summary>Whether it is a node's own turn: a Proxmox VE host's, or that of a machine, where nothing of Proxmox VE's can run.</summary>
+    /// <summary>
+    /// Whether it is a node's own turn: a Proxmox VE host's, or that of a machine, where nothing of Proxmox VE's can run.
+    /// </summary>
     /// <param name="node">The node as shown.</param>
     /// <param name="isMachine">Whether it is a machine outside Proxmox VE.</param>
     /// <param name="rhythm">How often.</param>
     /// <param name="askAgainAt">Before this time it is not asked for again.</param>
     /// <param name="now">The server's clock.</param>
     /// <param name="time">The time of day where the server is.</param>
-    public static bool IsDue(NodeView node, bool isMachine, CheckRhythm rhythm, DateTimeOffset askAgainAt, DateTimeOffset now, TimeOnly time) =>
+    public static bool IsDue(
+        NodeView node, bool isMachine, CheckRhythm rhythm, DateTimeOffset askAgainAt, DateTimeOffset now, TimeOnly time) =>
         node is { Agent: not null, Status: NodeStatus.Online } && (isMachine || node.Host?.RunningTasks is []) && askAgainAt <= now
         && IsDue(node, node.Patches, rhythm, now, time);
 
     // A stopped one is not started for it, a locked one is being worked on, and what is inside a VM is a machine of its own.
     private static bool CanBeLookedAt(GuestView guest) =>
-        guest is { DeletedAt: null, Template: false, Lock: null, Agent: null, Status: GuestStatus.Running } && (guest.Type is GuestType.Lxc || guest.AgentlessVm);
+        guest is { DeletedAt: null, Template: false, Lock: null, Agent: null, Status: GuestStatus.Running }
+            && (guest.Type is GuestType.Lxc || guest.AgentlessVm);
 
     private static bool IsDue(NodeView node, PatchState? known, CheckRhythm rhythm, DateTimeOffset now, TimeOnly time) => known switch
     {

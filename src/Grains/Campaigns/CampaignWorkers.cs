@@ -124,7 +124,8 @@ internal sealed class CampaignWorkers(ClusterId cluster, IGrainFactory grains, S
 
         if (guests.All(guest => guest.Target is null))
         {
-            refused[work.Job] = new(true, GuestPatches.LeftOut(guests.Select(GuestPatches.WhyNot))); // nothing to do is done; after a restart it is found out anew
+            // nothing to do is done; after a restart it is found out anew
+            refused[work.Job] = new(true, GuestPatches.LeftOut(guests.Select(GuestPatches.WhyNot)));
             return;
         }
 
@@ -143,7 +144,8 @@ internal sealed class CampaignWorkers(ClusterId cluster, IGrainFactory grains, S
     private async Task<BatchTarget> Target(GuestPatch guest, DateTimeOffset now)
     {
         var operation = JobId.Parse(Ulid.NewUlid(now).ToString());
-        return guest.Target is null ? new(operation, TopologyView.GuestId(cluster, guest.Type, guest.Vmid), cluster, guest.Vmid, null, BatchStep.Refused, new(LeftOut, GuestPatches.WhyNot(guest)))
+        return guest.Target is null ? new(operation, TopologyView.GuestId(cluster, guest.Type, guest.Vmid), cluster, guest.Vmid, null,
+            BatchStep.Refused, new(LeftOut, GuestPatches.WhyNot(guest)))
             : guest.Target == TopologyView.GuestId(cluster, guest.Type, guest.Vmid)
             ? new(operation, guest.Target, cluster, guest.Vmid, null, BatchStep.Waiting, null)
             : await grains.Find(guest.Target!, Sight.All) is [var machine]
@@ -163,7 +165,8 @@ internal sealed class CampaignWorkers(ClusterId cluster, IGrainFactory grains, S
     private async Task<WorkEnd> Of(BatchProgress batch)
     {
         var leftOut = batch.Batch.Targets.Where(target => target.Refusal?.Code is LeftOut).ToArray();
-        var failed = batch.Batch.Targets.Zip(batch.Statuses).Where(one => one.Second is not OperationStatus.Succeeded).Select(one => one.First).Except(leftOut).ToArray();
+        var failed = batch.Batch.Targets.Zip(batch.Statuses).Where(one => one.Second is not OperationStatus.Succeeded)
+            .Select(one => one.First).Except(leftOut).ToArray();
         if (failed is [])
         {
             return new(true, GuestPatches.LeftOut(leftOut.Select(target => target.Refusal!.Message)));

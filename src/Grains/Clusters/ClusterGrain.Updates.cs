@@ -14,19 +14,24 @@ internal sealed partial class ClusterGrain
     private readonly Dictionary<NodeName, DateTimeOffset> lookAtNodeAgainAt = [];
     private readonly HashSet<(Vmid Guest, DateTimeOffset? DeletedAt)> withoutUpdates = [];
 
-    // With a node's own reports: so they are spread as those are, and a silent node is asked nothing. Nobody waits: a node that has its hands full
-    // must not hold up its cluster. A campaign looks by itself.
+    // With a node's own reports: so they are spread as those are, and a silent node is asked nothing. Nobody waits: a node that has its
+    // hands full must not hold up its cluster. A campaign looks by itself.
     private void LookForUpdates(NodeName name)
     {
         var now = clock.GetUtcNow();
-        if (now < watchedUntil || checks.Value.Rhythm is not { } rhythm || index.Stored.Nodes.FirstOrDefault(member => member.Node == name) is not { } member)
+        if (now < watchedUntil || checks.Value.Rhythm is not { } rhythm
+            || index.Stored.Nodes.FirstOrDefault(member => member.Node == name) is not { } member)
         {
             return;
         }
 
         var node = shown.One(Id, index, machines, member, now);
-        var (time, alone) = (TimeOnly.FromDateTime(TimeZoneInfo.ConvertTime(now, clock.LocalTimeZone).DateTime), node with { Guests = null });
-        var itself = new Target(Id, index.Stored.Name ?? Id.Value, alone, Guest: null, Id.IsMachine ? TopologyView.Machine(Id, alone, []) : null);
+        var (time, alone) = (TimeOnly.FromDateTime(TimeZoneInfo.ConvertTime(now, clock.LocalTimeZone).DateTime), node with
+        {
+            Guests = null,
+        });
+        var itself = new Target(
+            Id, index.Stored.Name ?? Id.Value, alone, Guest: null, Id.IsMachine ? TopologyView.Machine(Id, alone, []) : null);
         if (UpdateChecks.IsDue(node, Id.IsMachine, rhythm, lookAtNodeAgainAt.GetValueOrDefault(name), now, time))
         {
             _ = LookForUpdates(lookAtNodeAgainAt, name, itself, now);
@@ -45,7 +50,8 @@ internal sealed partial class ClusterGrain
         againAt[which] = now + UpdateChecks.Patience;
         try
         {
-            var entry = await GrainFactory.PreparePatch(keys, JobId.Parse(Ulid.NewUlid(now).ToString()), target, UpdateChecks.Order(now), now);
+            var entry = await GrainFactory.PreparePatch(
+                keys, JobId.Parse(Ulid.NewUlid(now).ToString()), target, UpdateChecks.Order(now), now);
             if (entry.IsRefused)
             {
                 againAt[which] = now + UpdateChecks.AfterRefusal;

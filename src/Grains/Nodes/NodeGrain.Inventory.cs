@@ -51,7 +51,9 @@ internal sealed partial class NodeGrain
 
     private NodeInventory Latest => latest ??= reported.State;
 
-    /// <summary>A host that speaks for another is for a person to look at. Once an hour for each kind says it as well as each five minutes.</summary>
+    /// <summary>
+    /// A host that speaks for another is for a person to look at. Once an hour for each kind says it as well as each five minutes.
+    /// </summary>
     private async Task Audit(AgentId agent, Refusal refusal)
     {
         if (refusal.Code is InventoryMachine.NeedsWhole || clock.GetUtcNow() < auditAgainAt.GetValueOrDefault(refusal.Code))
@@ -60,8 +62,12 @@ internal sealed partial class NodeGrain
         }
 
         Log.Refused(logger, this.GetPrimaryKeyString(), refusal.Code, refusal.Message);
-        await audit.Add(new(clock.GetUtcNow(), $"agent {agent}", "report-inventory", this.GetPrimaryKeyString(), refusal.Code, refusal.Message) { Cluster = Key.Cluster });
-        auditAgainAt[refusal.Code] = clock.GetUtcNow() + TimeSpan.FromHours(1); // only now: what could not be written is to be written the next time
+        await audit.Add(
+            new(clock.GetUtcNow(), $"agent {agent}", "report-inventory", this.GetPrimaryKeyString(), refusal.Code,
+                refusal.Message)
+            { Cluster = Key.Cluster });
+        // only now: what could not be written is to be written the next time
+        auditAgainAt[refusal.Code] = clock.GetUtcNow() + TimeSpan.FromHours(1);
     }
 
     private async Task RecordPatch(OperationRecord operation)

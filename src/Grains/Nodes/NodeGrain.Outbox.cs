@@ -221,7 +221,8 @@ internal sealed partial class NodeGrain
         {
             // A crash came between storing the job and opening its operation.
             await Operation(report.Id).Open(entry.Operation);
-            operation = await Operation(report.Id).Report(report) ?? throw new InvalidOperationException($"Operation {report.Id} was opened and is not there.");
+            operation = await Operation(report.Id).Report(report)
+                ?? throw new InvalidOperationException($"Operation {report.Id} was opened and is not there.");
         }
 
         if (!report.Outcome.IsFinal())

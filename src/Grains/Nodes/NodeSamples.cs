@@ -5,7 +5,9 @@ using NannyOrleans.Protocol.Metrics;
 
 namespace NannyOrleans.Grains.Nodes;
 
-/// <summary>What a host has measured: the samples of the last day, which are in memory alone, and means over five minutes, which go to history.</summary>
+/// <summary>
+/// What a host has measured: the samples of the last day, which are in memory alone, and means over five minutes, which go to history.
+/// </summary>
 internal sealed class NodeSamples(NodeKey node, IMetricsHistory history)
 {
     private readonly MetricsRing samples = new();

@@ -80,7 +80,8 @@ public sealed class Instruments
 
     private static TagList Of(OperationRecord operation)
     {
-        TagList tags = [new(OperationKind, operation.IsCheck ? "check" : Word(operation.Kind))]; // a mirror that is away fails them by the hundred
+        // a mirror that is away fails them by the hundred
+        TagList tags = [new(OperationKind, operation.IsCheck ? "check" : Word(operation.Kind))];
         if (operation.Mode is { } mode)
         {
             tags.Add("nanny.patch.mode", Word<PatchMode>(mode));

@@ -3,7 +3,10 @@ using Orleans.Concurrency;
 
 namespace NannyOrleans.Grains.Updates;
 
-/// <summary>Lists pending updates, for processes that have no database of their own. There is one name, key 0, and as many activations as are needed.</summary>
+/// <summary>
+/// Lists pending updates, for processes that have no database of their own. There is one name, key 0, and as many activations as are
+/// needed.
+/// </summary>
 [GrainInterfaceType("updates")]
 public interface IUpdatesGrain : IGrainWithIntegerKey
 {

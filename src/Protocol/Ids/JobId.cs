@@ -30,7 +30,9 @@ public readonly record struct JobId : ITextId<JobId>
     }
 
     /// <summary>When it was made, by the clock of the server that made it: the first ten characters are milliseconds.</summary>
-    public DateTimeOffset Time => DateTimeOffset.FromUnixTimeMilliseconds(Value[..10].Aggregate(0L, (sum, digit) => (sum * 32) + "0123456789ABCDEFGHJKMNPQRSTVWXYZ".IndexOf(digit)));
+    public DateTimeOffset Time =>
+        DateTimeOffset.FromUnixTimeMilliseconds(
+            Value[..10].Aggregate(0L, (sum, digit) => (sum * 32) + "0123456789ABCDEFGHJKMNPQRSTVWXYZ".IndexOf(digit)));
 
     /// <inheritdoc/>
     public override string ToString() => Value;

@@ -145,7 +145,10 @@ public sealed record Diagnose(JobId Id, int TimeoutSeconds, Vmid? Vmid) : Job(Id
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? ExpectedFamily { get; init; }
 
-    /// <summary>The address of the repository that an update has failed at, which is looked at first; null when it failed at none. An older agent passes it over.</summary>
+    /// <summary>
+    /// The address of the repository that an update has failed at, which is looked at first; null when it failed at none. An older agent
+    /// passes it over.
+    /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Repository { get; init; }
 
@@ -199,7 +202,9 @@ public sealed record PowerGuest(JobId Id, int TimeoutSeconds, Vmid Vmid, bool On
     public bool ThroughHa { get; init; }
 }
 
-/// <summary>Installs a newer package of the agent itself; done when that version has reported. Only for agents that came as a package.</summary>
+/// <summary>
+/// Installs a newer package of the agent itself; done when that version has reported. Only for agents that came as a package.
+/// </summary>
 /// <param name="Id">The job.</param>
 /// <param name="TimeoutSeconds">How long it may take, 1 to 86400.</param>
 /// <param name="Version">The package's version.</param>

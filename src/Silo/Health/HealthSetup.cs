@@ -43,9 +43,11 @@ public static class HealthSetup
     /// <summary>Maps <c>/healthz</c>, whether the process answers, and <c>/readyz</c>, whether it can work. Anybody may ask, and learns no more than that.</summary>
     public static void MapHealth(this IEndpointRouteBuilder routes)
     {
-        routes.MapGet("/healthz", () => TypedResults.Text("ok\n")).AllowAnonymous().WithTags("Health").WithName("IsAlive").WithSummary("Whether this process answers.")
+        routes.MapGet("/healthz", () => TypedResults.Text("ok\n")).AllowAnonymous().WithTags("Health").WithName("IsAlive")
+            .WithSummary("Whether this process answers.")
             .Produces<string>(contentType: "text/plain");
-        routes.MapGet("/readyz", Ready).AllowAnonymous().WithTags("Health").WithName("IsReady").WithSummary("Whether this process can do its work: the silo cluster and the databases answer, and it is not stopping.")
+        routes.MapGet("/readyz", Ready).AllowAnonymous().WithTags("Health").WithName("IsReady")
+            .WithSummary("Whether this process can do its work: the silo cluster and the databases answer, and it is not stopping.")
             .Produces<string>(contentType: "text/plain").ProducesProblem(StatusCodes.Status503ServiceUnavailable);
     }
 

@@ -110,13 +110,15 @@ internal sealed class OperationHistory(IDbContextFactory<HistoryDb> databases, H
     /// <param name="cancellationToken">Ends it.</param>
     /// <param name="checks">Whether those alone that nobody has asked for.</param>
     /// <returns>How many were dropped; as long as it is <paramref name="atMost"/> there may be more.</returns>
-    public async Task<int> Prune(DateTimeOffset before, int atMost, Func<JobId, Task> emptied, CancellationToken cancellationToken, bool checks = false)
+    public async Task<int> Prune(
+        DateTimeOffset before, int atMost, Func<JobId, Task> emptied, CancellationToken cancellationToken, bool checks = false)
     {
         await using var database = await databases.CreateDbContextAsync(cancellationToken);
         var limit = before.ToUnixTimeMilliseconds();
 
         // By both clocks: the end is by the host's, and one that thinks it is 1970 must not lose its results at once.
-        var old = await database.Operations.Where(row => row.Completed < limit && row.Created < limit && (!checks || row.Kind == Check)).OrderBy(row => row.Completed).Take(atMost).Select(row => row.Id).ToListAsync(cancellationToken);
+        var old = await database.Operations.Where(row => row.Completed < limit && row.Created < limit && (!checks || row.Kind == Check))
+            .OrderBy(row => row.Completed).Take(atMost).Select(row => row.Id).ToListAsync(cancellationToken);
 
         var batches = database.Operations.Where(row => row.Batch != null && old.Contains(row.Id)).Select(row => row.Batch!).Distinct();
         foreach (var batch in await batches.Where(batch => !database.Operations.Any(row => row.Batch == batch && !old.Contains(row.Id))).ToListAsync(cancellationToken))

@@ -6,7 +6,8 @@ namespace NannyOrleans.Silo.History;
 /// Drops operations and campaigns that ended longer ago than they are kept, and batches with their last operation; some at a time, so that nobody waits
 /// for a long transaction.
 /// </summary>
-internal sealed partial class OperationPruning(OperationHistory history, CampaignHistory campaigns, PendingUpdates updates, IGrainFactory grains, SiloOptions options, TimeProvider clock, ILogger<OperationPruning> logger) : BackgroundService
+internal sealed partial class OperationPruning(OperationHistory history, CampaignHistory campaigns, PendingUpdates updates,
+    IGrainFactory grains, SiloOptions options, TimeProvider clock, ILogger<OperationPruning> logger) : BackgroundService
 {
     /// <summary>Operations or campaigns of one transaction.</summary>
     public const int AtOnce = 200;

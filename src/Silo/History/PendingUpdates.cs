@@ -21,14 +21,17 @@ internal sealed class PendingUpdates(IDbContextFactory<HistoryDb> databases) : I
     public static async Task Take(HistoryDb database, OperationRecord operation, DateTimeOffset now)
     {
         // One that lists only security updates says nothing of the others.
-        if (operation is not { Kind: OperationKind.Patch, Findings: { Error: null } found } || operation is { Mode: PatchMode.DryRun, SecurityOnly: true } or { Mode: PatchMode.DryRun, Status: not OperationStatus.Succeeded })
+        if (operation is not { Kind: OperationKind.Patch, Findings: { Error: null } found }
+            || operation is { Mode: PatchMode.DryRun, SecurityOnly: true }
+                or { Mode: PatchMode.DryRun, Status: not OperationStatus.Succeeded })
         {
             return;
         }
 
         // The end of an older one may come late.
         var (target, created) = (operation.Target, operation.CreatedAt.ToUnixTimeMilliseconds());
-        if (await database.Operations.AnyAsync(row => row.Target == target && row.Created > created && row.Status == "succeeded" && row.Mode != null))
+        if (await database.Operations.AnyAsync(
+            row => row.Target == target && row.Created > created && row.Status == "succeeded" && row.Mode != null))
         {
             return;
         }
@@ -46,20 +49,25 @@ internal sealed class PendingUpdates(IDbContextFactory<HistoryDb> databases) : I
 
         // Most of them are there from the day before, and stay.
         var changed = pending.Where(row => !IsSame(before.GetValueOrDefault(row.Package), row)).ToArray();
-        string[] old = [.. before.Keys.Except(pending.Select(row => row.Package), StringComparer.Ordinal), .. changed.Select(row => row.Package)];
+        string[] old = [.. before.Keys.Except(pending.Select(row => row.Package), StringComparer.Ordinal),
+            .. changed.Select(row => row.Package)];
         await rows.Where(row => old.Contains(row.Package)).ExecuteDeleteAsync();
         await rows.ExecuteUpdateAsync(row => row.SetProperty(one => one.Checked, now.ToUnixTimeMilliseconds()));
         database.PendingUpdates.AddRange(changed);
     }
 
-    private static IReadOnlyList<PendingUpdateRow> Listed(OperationRecord operation, PatchFindings found, Dictionary<string, PendingUpdateRow> before, long now)
+    private static IReadOnlyList<PendingUpdateRow> Listed(
+        OperationRecord operation, PatchFindings found, Dictionary<string, PendingUpdateRow> before, long now)
     {
-        var held = found.Held.Select(one => (one.Name, Reason: one.Reason ?? KeptBack)).Concat(found.KeptBack.Select(name => (Name: name, Reason: KeptBack)));
+        var held = found.Held.Select(one => (one.Name, Reason: one.Reason ?? KeptBack))
+            .Concat(found.KeptBack.Select(name => (Name: name, Reason: KeptBack)));
         IEnumerable<(PackageChange Package, string? Held)> all =
-            [.. found.Packages.Select(package => (package, (string?)null)), .. held.Select(one => (new PackageChange(one.Name, null, string.Empty, Security: false, null), (string?)one.Reason))];
+            [.. found.Packages.Select(package => (package, (string?)null)),
+                .. held.Select(one => (new PackageChange(one.Name, null, string.Empty, Security: false, null), (string?)one.Reason))];
         return
         [
-            .. all.Where(one => one.Package.Name.Length <= LongestName).DistinctBy(one => SqlText.Storable(one.Package.Name)).Take(MostRows).Select(one =>
+            .. all.Where(one => one.Package.Name.Length <= LongestName).DistinctBy(one => SqlText.Storable(one.Package.Name))
+            .Take(MostRows).Select(one =>
             {
                 var (package, reason) = one;
                 var name = SqlText.Storable(package.Name);
@@ -90,7 +98,8 @@ internal sealed class PendingUpdates(IDbContextFactory<HistoryDb> databases) : I
         (known.Installed ?? package.From) == package.From && (known.Security || !package.Security);
 
     private static bool IsSame(PendingUpdateRow? before, PendingUpdateRow now) => before is not null
-        && (before.Name, before.Installed, before.Available, before.Security, before.Origin, before.Held) == (now.Name, now.Installed, now.Available, now.Security, now.Origin, now.Held);
+        && (before.Name, before.Installed, before.Available, before.Security, before.Origin, before.Held) == (now.Name, now.Installed,
+            now.Available, now.Security, now.Origin, now.Held);
 
     /// <summary>Drops those of machines that nobody has looked at since a time: they are gone, or never answer.</summary>
     public async Task<int> Prune(DateTimeOffset before, CancellationToken cancellationToken)
@@ -110,12 +119,14 @@ internal sealed class PendingUpdates(IDbContextFactory<HistoryDb> databases) : I
     {
         await using var database = await databases.CreateDbContextAsync();
         var rows = Selected(database, query);
-        var page = await rows.OrderByDescending(row => row.Security).ThenBy(row => row.Since).ThenBy(row => row.Target).ThenBy(row => row.Package)
+        var page = await rows.OrderByDescending(row => row.Security).ThenBy(row => row.Since).ThenBy(row => row.Target)
+            .ThenBy(row => row.Package)
             .Skip(query.Skip).Take(query.Take).ToListAsync();
         return new(await rows.CountAsync(),
         [
             .. page.Select(row => new PendingUpdate(
-                row.Target, row.Name, ClusterId.Parse(row.Cluster), row.Package, row.Installed, row.Available, row.Security, row.Origin, row.Held, Time(row.Since), Time(row.Checked))),
+                row.Target, row.Name, ClusterId.Parse(row.Cluster), row.Package, row.Installed, row.Available, row.Security, row.Origin,
+                row.Held, Time(row.Since), Time(row.Checked))),
         ]);
     }
 
@@ -124,9 +135,11 @@ internal sealed class PendingUpdates(IDbContextFactory<HistoryDb> databases) : I
         await using var database = await databases.CreateDbContextAsync();
         var packages = Selected(database, query).GroupBy(row => new { row.Package, row.Available })
             .Select(rows => new { rows.Key.Package, rows.Key.Available, Security = rows.Max(row => row.Security ? 1 : 0), Machines = rows.Count(), Since = rows.Min(row => row.Since) });
-        var page = await packages.OrderByDescending(one => one.Security).ThenByDescending(one => one.Machines).ThenBy(one => one.Package).ThenBy(one => one.Available)
+        var page = await packages.OrderByDescending(one => one.Security).ThenByDescending(one => one.Machines).ThenBy(one => one.Package)
+            .ThenBy(one => one.Available)
             .Skip(query.Skip).Take(query.Take).ToListAsync();
-        return new(await packages.CountAsync(), [.. page.Select(one => new PendingPackage(one.Package, one.Available, one.Security is 1, one.Machines, Time(one.Since)))]);
+        return new(await packages.CountAsync(),
+            [.. page.Select(one => new PendingPackage(one.Package, one.Available, one.Security is 1, one.Machines, Time(one.Since)))]);
     }
 
     private static IQueryable<PendingUpdateRow> Selected(HistoryDb database, PendingQuery query)

@@ -42,6 +42,7 @@ internal sealed partial class RebootWatch(OperationHistory history, IGrainFactor
 
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(15);
 
-    [LoggerMessage(3012, LogLevel.Warning, "Restarts under way could not be checked, trying again: {Reason}", EventName = "RebootsNotWatched")]
+    [LoggerMessage(
+        3012, LogLevel.Warning, "Restarts under way could not be checked, trying again: {Reason}", EventName = "RebootsNotWatched")]
     private partial void LogNotWatched(string reason);
 }

@@ -143,7 +143,8 @@ internal sealed partial class FleetSurvey : BackgroundService
 
     private sealed record Figure(string Name, double Value, params string[] Attributes);
 
-    [LoggerMessage(3021, LogLevel.Warning, "The list of clusters could not be read for metrics, trying again: {Reason}", EventName = "FleetNotSurveyed")]
+    [LoggerMessage(3021, LogLevel.Warning, "The list of clusters could not be read for metrics, trying again: {Reason}",
+        EventName = "FleetNotSurveyed")]
     private partial void LogNotSurveyed(string reason);
 
     [LoggerMessage(3022, LogLevel.Warning, "Cluster {Cluster} could not be asked for metrics: {Reason}", EventName = "ClusterNotSurveyed")]

@@ -149,7 +149,8 @@ public sealed class DoctorTests : IDisposable
     {
         host.Command("pct", """case "$4" in id) echo 0 ;; *) echo 'timeout: not found' >&2; exit 127 ;; esac""");
         Assert.Equal(
-            (CheckResult.Unknown, "the system could not be examined completely: the script printed nothing and ended with code 127: timeout: not found"),
+            (CheckResult.Unknown,
+                "the system could not be examined completely: the script printed nothing and ended with code 127: timeout: not found"),
             (Of(await Examine(100), "os").Result, Of(await Examine(100), "os").Message));
     }
 

@@ -146,7 +146,8 @@ public sealed class HostCommandHandlerTests : IDisposable
         host.Write("etc/pve/ha/resources.cfg", "ct: 100\n");
         Answer("ha-manager", "printf 'ct: 100\n\tstate %s\n' $4 > $root/etc/pve/ha/resources.cfg");
         var job = new PowerGuest(Id(1), 1, new(100), On: false) { ThroughHa = true };
-        Assert.Equal(("timeout", "timeout: ha-manager set succeeded, but the requested state was not reached"), await Run(job) is var end ? (end.Code, end.Detail) : default);
+        Assert.Equal(("timeout", "timeout: ha-manager set succeeded, but the requested state was not reached"),
+            await Run(job) is var end ? (end.Code, end.Detail) : default);
 
         host.Runs(); // it has stopped by itself, and HA would start it
         host.Write("etc/pve/ha/resources.cfg", "ct: 100\n\tstate started\n");
@@ -346,10 +347,12 @@ public sealed class HostCommandHandlerTests : IDisposable
     [Theory]
     [InlineData("migrate", false, "Failed the host itself was restarted while pct migrate ran, and the requested state was not reached")]
     [InlineData("migrate", true, "Succeeded the host itself was restarted meanwhile")]
-    [InlineData("maintenance on", false, "Failed the host itself was restarted while ha-manager crm-command ran, and the requested state was not reached")]
+    [InlineData("maintenance on", false,
+        "Failed the host itself was restarted while ha-manager crm-command ran, and the requested state was not reached")]
     [InlineData("maintenance on", true, "Succeeded the host itself was restarted meanwhile")]
     [InlineData("flag on", false, "Failed the host itself was restarted while ceph osd set ran, and the requested state was not reached")]
-    [InlineData("shut down", false, "Failed the host itself was restarted while pct shutdown ran, and the requested state was not reached")]
+    [InlineData(
+        "shut down", false, "Failed the host itself was restarted while pct shutdown ran, and the requested state was not reached")]
     [InlineData("shut down", true, "Succeeded the host itself was restarted meanwhile")]
     public async Task After_a_restart_of_the_host_the_world_says_how_it_went(string name, bool asAsked, string expected)
     {

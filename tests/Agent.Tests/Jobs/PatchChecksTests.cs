@@ -64,7 +64,9 @@ public sealed class PatchChecksTests
     [Fact]
     public void What_nobody_waits_for_gets_what_others_leave()
     {
-        Assert.StartsWith("nice -n 19 ionice -c 3 pct exec 100 -- ", string.Join(' ', PatchChecks.Command(Good with { Vmid = new(100), Gentle = true }, isHost: true)), StringComparison.Ordinal);
-        Assert.StartsWith("pct exec 100 -- ", string.Join(' ', PatchChecks.Command(Good with { Vmid = new(100) }, isHost: true)), StringComparison.Ordinal);
+        Assert.StartsWith("nice -n 19 ionice -c 3 pct exec 100 -- ",
+            string.Join(' ', PatchChecks.Command(Good with { Vmid = new(100), Gentle = true }, isHost: true)), StringComparison.Ordinal);
+        Assert.StartsWith("pct exec 100 -- ", string.Join(' ', PatchChecks.Command(Good with { Vmid = new(100) }, isHost: true)),
+            StringComparison.Ordinal);
     }
 }

@@ -113,11 +113,15 @@ public sealed partial class AgentPageTests(SharedServer shared)
     public async Task Rows_have_the_fields_that_are_asked_for_in_that_order_and_no_others()
     {
         await using var host = await HostPeer.Register(shared.Admin, Some.Cluster());
-        var (web, vm) = (Some.Container("web") with { PrimaryAddress = "10.0.0.5", Addresses = ["10.0.0.5"], Tags = ["prod"], MemoryBytes = 2L << 50 }, Some.Machine("win"));
+        var (web, vm) =
+            (Some.Container("web") with { PrimaryAddress = "10.0.0.5", Addresses = ["10.0.0.5"], Tags = ["prod"], MemoryBytes = 2L << 50 },
+                Some.Machine("win"));
         await host.ConnectWith(shared.Server.Url, web, vm);
         var of = $"?filter={Uri.EscapeDataString($"proxmox_cluster=='{host.ClusterName}'")}&sort=-proxmox_role,name";
 
-        var inventory = (await shared.Admin.Get($"/api/agents{of}&fields=id,name,ip_address,status,os,tags,proxmox_cluster,proxmox_node_name,proxmox_type,proxmox_vmid")).Is(200);
+        var inventory = (await shared.Admin.Get(
+            $"/api/agents{of}&fields=id,name,ip_address,status,os,tags,proxmox_cluster,proxmox_node_name,proxmox_type,proxmox_vmid"))
+                .Is(200);
         Assert.Equal(
             [
                 $$"""{"id":"{{host.Id}}","name":"pve1","ip_address":null,"status":"online","os":null,"tags":[],"proxmox_cluster":"{{host.ClusterName}}","proxmox_node_name":"pve1","proxmox_type":null,"proxmox_vmid":null}""",

@@ -15,7 +15,8 @@ public sealed class BatchTests(SharedServer shared)
         await host.ConnectWith(shared.Server.Url, web, other);
         var tomorrow = (await Plan(other.Name, DateTimeOffset.UtcNow.AddDays(1))).Is(202).Text("id");
         var soon = DateTimeOffset.UtcNow;
-        await Waiting.Until(() => Plan(web.Name, soon = DateTimeOffset.UtcNow.AddSeconds(3)), one => one.Status is 202, "an order in time");
+        await Waiting.Until(
+            () => Plan(web.Name, soon = DateTimeOffset.UtcNow.AddSeconds(3)), one => one.Status is 202, "an order in time");
 
         var job = await host.NextJob();
         Assert.True(DateTimeOffset.UtcNow >= soon);

@@ -87,7 +87,10 @@ public sealed class CampaignListTests(SharedServer shared)
     private async Task<string> Start(HostPeer host)
     {
         await host.Connect(shared.Server.Url);
-        await host.ReportInventory(Some.Healthy(host) with { Host = Some.Healthy(host).Host! with { RunningTasks = ["backup of CT 100"] } });
+        await host.ReportInventory(Some.Healthy(host) with
+        {
+            Host = Some.Healthy(host).Host! with { RunningTasks = ["backup of CT 100"] },
+        });
         return (await shared.Admin.PostLikeCurl(Path(host), """{"mode":"apply"}""")).Is(202).Text("id");
     }
 

@@ -51,7 +51,10 @@ public sealed class CampaignTests(SharedServer shared)
         await using var host = await HostPeer.Register(shared.Admin, Some.Cluster());
         var web = Some.Container();
         await host.Connect(shared.Server.Url);
-        await host.ReportInventory(Some.Healthy(host, web) with { Host = Some.Healthy(host).Host! with { RunningTasks = ["backup of CT 100"] } });
+        await host.ReportInventory(Some.Healthy(host, web) with
+        {
+            Host = Some.Healthy(host).Host! with { RunningTasks = ["backup of CT 100"] },
+        });
         var plan = (await shared.Admin.PostLikeCurl($"{Path(host)}/plan", """{"mode":"apply"}""")).Is(200);
         var node = Assert.Single(plan.Json.GetProperty("nodes").EnumerateArray());
         Assert.Equal(("pve1", 3, true), (node.GetProperty("node").GetString(), node.GetProperty("pending_updates").GetInt32(), node.GetProperty("can_be_rebooted").GetBoolean()));
@@ -79,7 +82,11 @@ public sealed class CampaignTests(SharedServer shared)
             while (!stop.IsCancellationRequested)
             {
                 await host.NextDiscover();
-                await host.ReportInventory(Some.Healthy(host) with { BootId = boot, Host = Some.Healthy(host).Host! with { RebootRequired = needed } });
+                await host.ReportInventory(Some.Healthy(host) with
+                {
+                    BootId = boot,
+                    Host = Some.Healthy(host).Host! with { RebootRequired = needed },
+                });
             }
         }, CancellationToken.None);
         var patch = await host.NextJob<PatchHost>();
@@ -151,7 +158,11 @@ public sealed class CampaignTests(SharedServer shared)
     {
         await using var host = await HostPeer.Register(shared.Admin, Some.Cluster());
         await host.Connect(shared.Server.Url);
-        await host.ReportInventory(Some.Healthy(host) with { Host = Some.Healthy(host).Host! with { RunningTasks = ["backup of CT 100"] } }); // its conditions never hold
+        // its conditions never hold
+        await host.ReportInventory(Some.Healthy(host) with
+        {
+            Host = Some.Healthy(host).Host! with { RunningTasks = ["backup of CT 100"] },
+        });
         var id = (await shared.Admin.PostLikeCurl(Path(host), """{"mode":"apply"}""")).Is(202).Text("id");
         Assert.Equal("paused", (await shared.Admin.PostLikeCurl($"{Path(host)}/{id}/pause", "")).Is(202).Text("status"));
         Assert.Equal("window_end", (await shared.Admin.PostLikeCurl($"{Path(host)}/{id}/resume", """{"window_end":"2020-01-01T00:00:00Z"}""")).Is(400).Json.GetProperty("errors").EnumerateObject().Single().Name);

@@ -50,7 +50,10 @@ public sealed class CtlTests(SharedServer shared)
     {
         await using var host = await HostPeer.Register(shared.Admin, Some.Cluster());
         await host.Connect(shared.Server.Url);
-        await host.ReportInventory(Some.Healthy(host) with { Host = Some.Healthy(host).Host! with { RunningTasks = ["backup of CT 100"] } });
+        await host.ReportInventory(Some.Healthy(host) with
+        {
+            Host = Some.Healthy(host).Host! with { RunningTasks = ["backup of CT 100"] },
+        });
         var (code, said) = await Ctl("campaign", "start", host.Cluster.Value, "--mode", "apply", "--gate-seconds", "1");
         Assert.Equal(3, code);
         Assert.Contains("pve1 is busy: backup of CT 100.", said, StringComparison.Ordinal);

@@ -37,7 +37,8 @@ public sealed class CtlCommandTests(SharedServer shared) : IDisposable
     public async Task Patch_installs_what_it_has_listed_on_the_machines_of_a_pattern_and_ends_with_a_line_for_each()
     {
         await using var host = await HostPeer.Register(shared.Admin, Some.Cluster());
-        var (good, bad, idle, vm, other) = (Some.Container("a-good"), Some.Container("a-late"), Some.Container("a-new"), Some.Machine("a-vm"), Some.Container("b-other"));
+        var (good, bad, idle, vm, other) = (Some.Container("a-good"), Some.Container("a-late"), Some.Container("a-new"),
+            Some.Machine("a-vm"), Some.Container("b-other"));
         await host.ConnectWith(shared.Server.Url, good, bad, idle, vm, other);
         await using var patch = Start("patch", "a-*", "--cluster", host.ClusterName, "--security", "--exclude", "mc", "--yes");
         var plans = new Dictionary<Protocol.Ids.Vmid, string?>();
@@ -55,7 +56,11 @@ public sealed class CtlCommandTests(SharedServer shared) : IDisposable
             plans[apply.Vmid] = apply.Plan;
             await host.Report(apply.Vmid == good.Vmid
                 ? Some.Success(apply)
-                : new(apply.Id, JobOutcome.Failed, null) { ExitCode = 1, StandardOutput = """{"mode":"apply","error":{"code":"no-space","message":"/var is full."}}""" });
+                : new(apply.Id, JobOutcome.Failed, null)
+                {
+                    ExitCode = 1,
+                    StandardOutput = """{"mode":"apply","error":{"code":"no-space","message":"/var is full."}}""",
+                });
         }
 
         Assert.Equal(3, await patch.Exit());
@@ -73,7 +78,8 @@ public sealed class CtlCommandTests(SharedServer shared) : IDisposable
         // The same as a program reads it.
         var (code, said) = await Ctl("task", "--machine", Some.GuestId(host, bad), "--limit", "1", "-o", "json");
         var task = Assert.Single(JsonDocument.Parse(said).RootElement.EnumerateArray());
-        Assert.Equal((0, "no-space", "apply"), (code, task.GetProperty("failure").GetProperty("code").GetString(), task.GetProperty("mode").GetString()));
+        Assert.Equal((0, "no-space", "apply"),
+            (code, task.GetProperty("failure").GetProperty("code").GetString(), task.GetProperty("mode").GetString()));
     }
 
     [Theory]
@@ -87,7 +93,8 @@ public sealed class CtlCommandTests(SharedServer shared) : IDisposable
     public async Task Wrong_usage_is_exit_code_2_says_what_is_wrong_and_does_nothing(string words, params string[] arguments)
     {
         // No server is there to do anything.
-        await using var program = new RunningProgram([BuiltProgram.Of("Ctl"), .. arguments], new Dictionary<string, string> { ["NANNY_URL"] = "http://127.0.0.1:1", ["XDG_CONFIG_HOME"] = config.Path });
+        await using var program = new RunningProgram([BuiltProgram.Of("Ctl"), .. arguments],
+            new Dictionary<string, string> { ["NANNY_URL"] = "http://127.0.0.1:1", ["XDG_CONFIG_HOME"] = config.Path });
         Assert.Equal(2, await program.Exit());
         Assert.Contains(words, program.Log, StringComparison.Ordinal);
     }
@@ -99,11 +106,16 @@ public sealed class CtlCommandTests(SharedServer shared) : IDisposable
         var web = Some.Container();
         await host.ConnectWith(shared.Server.Url, web);
         Assert.Equal((0, $"nginx, php* held on {web.Name}."), await Ctl("hold", "nginx", "php*", "--on", web.Name, "--reason", "=1+1"));
-        Assert.Equal((0, $"machine,packages,until,reason,by\n{web.Name},\"nginx, php*\",,'=1+1,admin"), await Ctl("hold", "--on", web.Name, "-o", "csv"));
+        Assert.Equal((0, $"machine,packages,until,reason,by\n{web.Name},\"nginx, php*\",,'=1+1,admin"),
+            await Ctl("hold", "--on", web.Name, "-o", "csv"));
         Assert.Equal((0, $"nginx released on {web.Name}."), await Ctl("release", "nginx", "--on", web.Name, "--yes"));
-        Assert.Equal((1, "PACKAGE: 'nginx' is not held there. nannyctl hold lists held packages."), await Ctl("release", "nginx", "--on", web.Name, "--yes"));
-        Assert.Equal(["php*"], (await shared.Admin.Get($"/api/packages/exceptions?agent_id={web.Name}")).Json[0].GetProperty("package_names").EnumerateArray().Select(name => name.GetString()!));
-        Assert.Equal((1, "MACHINE: 'nothing-like-*' matches no machine. nannyctl machines lists them."), await Ctl("machines", "nothing-like-*"));
+        Assert.Equal((1, "PACKAGE: 'nginx' is not held there. nannyctl hold lists held packages."),
+            await Ctl("release", "nginx", "--on", web.Name, "--yes"));
+        Assert.Equal(
+            ["php*"], (await shared.Admin.Get($"/api/packages/exceptions?agent_id={web.Name}")).Json[0].GetProperty("package_names")
+                .EnumerateArray().Select(name => name.GetString()!));
+        Assert.Equal(
+            (1, "MACHINE: 'nothing-like-*' matches no machine. nannyctl machines lists them."), await Ctl("machines", "nothing-like-*"));
     }
 
     [Fact]
@@ -112,7 +124,8 @@ public sealed class CtlCommandTests(SharedServer shared) : IDisposable
         await using var host = await HostPeer.Register(shared.Admin, Some.Cluster());
         var web = Some.Container();
         await host.ConnectWith(shared.Server.Url, web);
-        var id = (await shared.Admin.PostLikeCurl("/api/patches", Some.Order(Some.GuestId(host, web), "apply"))).Is(202).Text("operation_id");
+        var id = (await shared.Admin.PostLikeCurl("/api/patches", Some.Order(Some.GuestId(host, web), "apply"))).Is(202)
+            .Text("operation_id");
         var job = await host.NextJob();
         await using var follow = Start("task", id, "--follow");
         await host.Call(AgentHub.ReportOutput, new JobOutput(job.Id, OutputChannel.StandardError, 0, 10, "\u001b[2JHit:1\n"));
@@ -123,7 +136,11 @@ public sealed class CtlCommandTests(SharedServer shared) : IDisposable
 
         await using var diagnose = Start("diagnose", web.Name);
         var look = await host.NextJob<Diagnose>();
-        await host.Report(new(look.Id, JobOutcome.Succeeded, null) { StandardOutput = """{"checks":[{"name":"disk-space","result":"problem","message":"/var has 10 MB left.","advice":"Make room."}]}""" });
+        await host.Report(new(look.Id, JobOutcome.Succeeded, null)
+        {
+            StandardOutput =
+                """{"checks":[{"name":"disk-space","result":"problem","message":"/var has 10 MB left.","advice":"Make room."}]}""",
+        });
         Assert.Equal(1, await diagnose.Exit());
         Assert.Matches(@"disk-space .* problem .* /var has 10 MB left\. .* Make room\.", diagnose.Log);
     }
@@ -135,16 +152,23 @@ public sealed class CtlCommandTests(SharedServer shared) : IDisposable
         var web = Some.Container();
         await host.ConnectWith(shared.Server.Url, web);
         var person = $"kim-{web.Vmid}";
-        Assert.Matches($"^{person} can sign in with the password .{{12,}}$", (await Ctl("people", "add", person, "--role", "viewer", "--role", $"operator@{host.ClusterName}")).Said);
-        Assert.StartsWith("nanny_pat_", (await Ctl("tokens", "create", person, "--scope", "view", "--until", "1d")).Said, StringComparison.Ordinal);
+        Assert.Matches($"^{person} can sign in with the password .{{12,}}$",
+            (await Ctl("people", "add", person, "--role", "viewer", "--role", $"operator@{host.ClusterName}")).Said);
+        Assert.StartsWith(
+            "nanny_pat_", (await Ctl("tokens", "create", person, "--scope", "view", "--until", "1d")).Said, StringComparison.Ordinal);
         var answers = await Task.WhenAll(
-            Ctl("machines", web.Name, "-o", "json"), Ctl("machines", "--cluster", host.Cluster.Value, "-o", "csv"), Ctl("host", "-o", "json"), Ctl("people", "-o", "csv"), Ctl("tokens", "-o", "yaml"),
-            Ctl("audit", "--action", "add-person", "--target", person, "-o", "csv"), Ctl("status", "-o", "json"), Ctl("restart", "nothing-*", "--yes"));
+            Ctl("machines", web.Name, "-o", "json"), Ctl("machines", "--cluster", host.Cluster.Value, "-o", "csv"),
+            Ctl("host", "-o", "json"), Ctl("people", "-o", "csv"), Ctl("tokens", "-o", "yaml"),
+            Ctl("audit", "--action", "add-person", "--target", person, "-o", "csv"), Ctl("status", "-o", "json"),
+            Ctl("restart", "nothing-*", "--yes"));
         Assert.Equal([0, 0, 0, 0, 0, 0, 0, 1], answers.Select(answer => answer.Code));
         var said = answers.Select(answer => answer.Said).ToArray();
-        Assert.Equal(Some.GuestId(host, web), Assert.Single(JsonDocument.Parse(said[0]).RootElement.EnumerateArray()).GetProperty("id").GetString());
-        Assert.Equal(["machine", host.Node.Value, web.Name], said[1].Split('\n').Select(line => line.Split(',')[0])); // the cluster's host too, and nobody else's
-        Assert.Contains(JsonDocument.Parse(said[2]).RootElement.EnumerateArray(), row => row.GetProperty("id").GetString() == host.Id.Value);
+        Assert.Equal(Some.GuestId(host, web),
+            Assert.Single(JsonDocument.Parse(said[0]).RootElement.EnumerateArray()).GetProperty("id").GetString());
+        // the cluster's host too, and nobody else's
+        Assert.Equal(["machine", host.Node.Value, web.Name], said[1].Split('\n').Select(line => line.Split(',')[0]));
+        Assert.Contains(
+            JsonDocument.Parse(said[2]).RootElement.EnumerateArray(), row => row.GetProperty("id").GetString() == host.Id.Value);
         Assert.Contains($"{person},\"viewer, operator@{host.Cluster}\",false,false", said[3], StringComparison.Ordinal);
         Assert.Contains($"name: {person}", said[4], StringComparison.Ordinal);
         Assert.Contains($",person admin,add-person,{person},", said[5], StringComparison.Ordinal);
@@ -161,11 +185,13 @@ public sealed class CtlCommandTests(SharedServer shared) : IDisposable
         (await HostPeer.Poll(shared.Anonymous, asked.Text("device_code"))).Is(200);
 
         // Somebody who sends a code of his own would sign in with the rights of whoever approves it.
-        var login = (await shared.Anonymous.PostForm(Registration.DeviceEndpoint, ("client_id", "nanny-cli"), ("scope", "api offline_access"), ("hostname", "eve@laptop"))).Is(200);
+        var login = (await shared.Anonymous.PostForm(
+            Registration.DeviceEndpoint, ("client_id", "nanny-cli"), ("scope", "api offline_access"), ("hostname", "eve@laptop"))).Is(200);
         (code, said) = await Ctl("host", "approve", login.Text("user_code"), "--yes");
         Assert.Equal(1, code);
         Assert.Contains("by nannyctl login on eve@laptop", said, StringComparison.Ordinal);
-        Assert.Contains("This code is not known or has expired", (await Ctl("host", "approve", "ABCD-EFGH", "--yes")).Said, StringComparison.Ordinal);
+        Assert.Contains(
+            "This code is not known or has expired", (await Ctl("host", "approve", "ABCD-EFGH", "--yes")).Said, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -185,7 +211,8 @@ public sealed class CtlCommandTests(SharedServer shared) : IDisposable
         Assert.Equal(0, await suggest.Exit());
         Assert.Contains(web.Name, suggest.Lines);
         Assert.All(suggest.Lines, name => Assert.StartsWith(web.Name[..^1], name, StringComparison.Ordinal));
-        await using var silent = new RunningProgram([BuiltProgram.Of("Ctl"), "[suggest]", line], new Dictionary<string, string> { ["NANNY_URL"] = "http://127.0.0.1:1" });
+        await using var silent = new RunningProgram(
+            [BuiltProgram.Of("Ctl"), "[suggest]", line], new Dictionary<string, string> { ["NANNY_URL"] = "http://127.0.0.1:1" });
         Assert.Equal((0, string.Empty), (await silent.Exit(), silent.Log));
     }
 

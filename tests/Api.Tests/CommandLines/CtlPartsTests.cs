@@ -15,7 +15,8 @@ public sealed class CtlPartsTests
 {
     private static readonly Column[] Columns =
     [
-        Column.Of("name"), Column.Of("status") with { IsState = true }, new("seen", row => row["seen"]) { Time = TimeForm.Minute, Rank = 1 }, Column.Of("note", rank: 2),
+        Column.Of("name"), Column.Of("status") with { IsState = true },
+        new("seen", row => row["seen"]) { Time = TimeForm.Minute, Rank = 1 }, Column.Of("note", rank: 2),
     ];
 
     [Theory]
@@ -26,22 +27,30 @@ public sealed class CtlPartsTests
     [InlineData(12, "n… st…")]
     public void A_table_fits_the_terminal_and_drops_what_matters_least(int width, string titles)
     {
-        var lines = Written(OutputForm.Table, width, Row("web-1", "online", "a note that is so long that no terminal could ever have room for it, not even a wide one"), Row("web-2 with a long name", "offline", null)).Split('\n', StringSplitOptions.RemoveEmptyEntries);
+        var lines =
+            Written(OutputForm.Table, width,
+                Row("web-1", "online", "a note that is so long that no terminal could ever have room for it, not even a wide one"),
+                Row("web-2 with a long name", "offline", null)).Split('\n', StringSplitOptions.RemoveEmptyEntries);
         Assert.Equal(6, lines.Length); // a frame of four lines, and one for each row
         Assert.All(lines, line => Assert.InRange(line.Length, 1, width));
-        Assert.Equal(titles, string.Join(' ', lines[1].Split('│', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)));
+        Assert.Equal(
+            titles, string.Join(' ', lines[1].Split('│', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)));
     }
 
     [Fact]
     public void An_id_is_cut_after_all_else() =>
-        Assert.Equal([26, 8], TableLayout.Fit([26, 30, 9], [Column.Of("id") with { IsWhole = true }, Column.Of("name"), Column.Of("by", rank: 1)], 41).Widths);
+        Assert.Equal([26, 8],
+            TableLayout.Fit(
+                [26, 30, 9], [Column.Of("id") with { IsWhole = true }, Column.Of("name"), Column.Of("by", rank: 1)], 41).Widths);
 
     [Fact]
     public void Times_are_relative_on_a_terminal_and_exact_for_programs()
     {
         Assert.Contains("12 min ago", Written(OutputForm.Table, 200, Row("web", "online", null)), StringComparison.Ordinal);
-        Assert.Equal("name,status,seen,note\r\nweb,online,2026-11-23T11:48:00Z,\r\n", Written(OutputForm.Csv, 10, Row("web", "online", null)));
-        Assert.Contains("\"seen\": \"2026-11-23T11:48:00Z\"", Written(OutputForm.Json, 10, Row("web", "online", null)), StringComparison.Ordinal);
+        Assert.Equal(
+            "name,status,seen,note\r\nweb,online,2026-11-23T11:48:00Z,\r\n", Written(OutputForm.Csv, 10, Row("web", "online", null)));
+        Assert.Contains(
+            "\"seen\": \"2026-11-23T11:48:00Z\"", Written(OutputForm.Json, 10, Row("web", "online", null)), StringComparison.Ordinal);
         Assert.Equal("No rows.\n", Written(OutputForm.Table, 200));
         Assert.Equal("[]\n", Written(OutputForm.Json, 200));
     }
@@ -68,8 +77,11 @@ public sealed class CtlPartsTests
         var stream = new YamlStream();
         stream.Load(new StringReader(yaml));
         var (key, value) = Assert.Single((YamlMappingNode)stream.Documents[0].RootNode);
-        Assert.Equal([text, text, "1", "true", "null"], [((YamlScalarNode)key).Value, .. ((YamlSequenceNode)value).Take(4).Select(item => ((YamlScalarNode)item).Value)]);
-        Assert.Equal(text.StartsWith("plain", StringComparison.Ordinal) ? YamlDotNet.Core.ScalarStyle.DoubleQuoted : ((YamlScalarNode)key).Style, ((YamlScalarNode)key).Style);
+        Assert.Equal([text, text, "1", "true", "null"],
+            [((YamlScalarNode)key).Value, .. ((YamlSequenceNode)value).Take(4).Select(item => ((YamlScalarNode)item).Value)]);
+        Assert.Equal(text.StartsWith("plain", StringComparison.Ordinal)
+            ? YamlDotNet.Core.ScalarStyle.DoubleQuoted
+            : ((YamlScalarNode)key).Style, ((YamlScalarNode)key).Style);
         Assert.NotEqual(YamlDotNet.Core.ScalarStyle.Plain, ((YamlScalarNode)key).Style); // a reader could take it for something else
     }
 
@@ -80,7 +92,8 @@ public sealed class CtlPartsTests
     [InlineData("@a", "'@a")]
     [InlineData("a,\"b\"", "\"a,\"\"b\"\"\"")]
     [InlineData("a\nb", "a?b")]
-    public void A_cell_of_csv_is_one_cell_and_no_formula(string text, string cell) => Assert.Equal($"{cell},x\r\n", Texts.Csv([[text, "x"]]));
+    public void A_cell_of_csv_is_one_cell_and_no_formula(string text, string cell) =>
+        Assert.Equal($"{cell},x\r\n", Texts.Csv([[text, "x"]]));
 
     [Theory]
     [InlineData(-30, "just now")]
@@ -88,7 +101,8 @@ public sealed class CtlPartsTests
     [InlineData(-90000, "1 day ago")]
     [InlineData(604790, "in 7 days")]
     [InlineData(-8640000, "2026-08-15")]
-    public void A_time_is_as_far_away_as_a_person_would_say(int seconds, string words) => Assert.Equal(words, Times.Relative(Some.Noon.AddSeconds(seconds), Some.Noon));
+    public void A_time_is_as_far_away_as_a_person_would_say(int seconds, string words) =>
+        Assert.Equal(words, Times.Relative(Some.Noon.AddSeconds(seconds), Some.Noon));
 
     [Theory]
     [InlineData("7d", "2026-11-30T12:00:00Z")]
@@ -96,14 +110,16 @@ public sealed class CtlPartsTests
     [InlineData("2026-12-31T04:00Z", "2026-12-31T04:00:00Z")]
     [InlineData("friday", null)]
     [InlineData("99999w", null)]
-    public void A_time_is_a_date_or_a_length(string text, string? time) => Assert.Equal(time is null ? null : DateTimeOffset.Parse(time, null), Times.Typed(text, Some.Noon));
+    public void A_time_is_a_date_or_a_length(string text, string? time) =>
+        Assert.Equal(time is null ? null : DateTimeOffset.Parse(time, null), Times.Typed(text, Some.Noon));
 
     [Fact]
     public void Machines_are_chosen_by_pattern_tag_and_cluster_and_a_vm_and_the_agent_in_it_are_one()
     {
         Machine[] all =
         [
-            Of("lab-lxc-100", "web-1", "prod"), Of("lab-lxc-101", "web-2", "test"), Of("home-lxc-100", "Web-10", "prod"), Of("lab-qemu-102", "db", "prod", inside: "AGENT"), Of("AGENT", "db-inside", "prod"),
+            Of("lab-lxc-100", "web-1", "prod"), Of("lab-lxc-101", "web-2", "test"), Of("home-lxc-100", "Web-10", "prod"),
+            Of("lab-qemu-102", "db", "prod", inside: "AGENT"), Of("AGENT", "db-inside", "prod"),
         ];
         Assert.Equal(["web-1", "web-2"], Chosen([new("web-?")]));
         Assert.Equal(["web-1", "Web-10"], Chosen([new("WEB-*")], ["PROD"]));
@@ -112,16 +128,21 @@ public sealed class CtlPartsTests
         Assert.Equal(["db-inside"], Chosen([new("db-inside", "AGENT")]));
         Assert.Equal(["web-1", "Web-10"], Chosen([new("lxc-10?")], ["prod"]));
         Assert.Throws<CtlFailure>(() => Chosen([new("l*")])); // ids begin so, and no name
-        Assert.Contains("'web-2' matches no machine with the tag prod", Assert.Throws<CtlFailure>(() => Chosen([new("web-1"), new("web-2", "lab-lxc-101")], ["prod"])).Message, StringComparison.Ordinal);
+        Assert.Contains("'web-2' matches no machine with the tag prod",
+            Assert.Throws<CtlFailure>(() => Chosen([new("web-1"), new("web-2", "lab-lxc-101")], ["prod"])).Message,
+            StringComparison.Ordinal);
 
-        string[] Chosen(Wanted[] wanted, string[]? tags = null, Func<Machine, bool>? isMember = null) => [.. Selection.Of(all, wanted, tags ?? [], isMember).Select(machine => machine.Name)];
+        string[] Chosen(Wanted[] wanted, string[]? tags = null, Func<Machine, bool>? isMember = null) =>
+            [.. Selection.Of(all, wanted, tags ?? [], isMember).Select(machine => machine.Name)];
 
         static Machine Of(string id, string name, string tag, string? inside = null) => new(new JsonObject
         {
             ["id"] = id,
             ["name"] = name,
             ["tags"] = new JsonArray(tag),
-            ["proxmox_type"] = id.Contains("qemu", StringComparison.Ordinal) ? "qemu" : id.Contains("lxc", StringComparison.Ordinal) ? "lxc" : null,
+            ["proxmox_type"] = id.Contains("qemu", StringComparison.Ordinal)
+                ? "qemu"
+                : id.Contains("lxc", StringComparison.Ordinal) ? "lxc" : null,
             ["proxmox_vmid"] = id.Split('-')[^1],
             ["vm_agent"] = inside,
         });
@@ -155,7 +176,9 @@ public sealed class CtlPartsTests
     [Fact]
     public void Updates_of_chosen_machines_are_counted_by_package()
     {
-        var rows = UpdateCommands.Together([Update("a", "vim", false, "2026-11-02"), Update("a", "openssl", false, "2026-11-03"), Update("b", "openssl", true, "2026-11-01")]);
+        var rows = UpdateCommands.Together(
+            [Update("a", "vim", false, "2026-11-02"), Update("a", "openssl", false, "2026-11-03"),
+                Update("b", "openssl", true, "2026-11-01")]);
         Assert.Equal([("openssl", 2, true, "2026-11-01"), ("vim", 1, false, "2026-11-02")],
             rows.Select(row => ((string)row["package"]!, (int)row["machines"]!, (bool)row["security"]!, (string)row["since"]!)));
 
@@ -182,12 +205,18 @@ public sealed class CtlPartsTests
 
     private static JsonObject Read(string json) => JsonNode.Parse(json)!.AsObject();
 
-    private static JsonObject Row(string name, string status, string? note) => new() { ["name"] = name, ["status"] = status, ["seen"] = "2026-11-23T11:48:00Z", ["note"] = note };
+    private static JsonObject Row(string name, string status, string? note) =>
+        new() { ["name"] = name, ["status"] = status, ["seen"] = "2026-11-23T11:48:00Z", ["note"] = note };
 
     private static string Written(OutputForm form, int width, params JsonObject[] rows)
     {
         var output = new StringWriter { NewLine = "\n" };
-        var console = AnsiConsole.Create(new() { Ansi = AnsiSupport.No, Interactive = InteractionSupport.No, Out = new AnsiConsoleOutput(output) });
+        var console = AnsiConsole.Create(new()
+        {
+            Ansi = AnsiSupport.No,
+            Interactive = InteractionSupport.No,
+            Out = new AnsiConsoleOutput(output),
+        });
         console.Profile.Width = width;
         new Listing(console, form, Some.Noon).Write(Columns, rows, "No rows.");
         return output.ToString();

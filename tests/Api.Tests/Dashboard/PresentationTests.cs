@@ -42,7 +42,11 @@ public sealed class PresentationTests
         Assert.Equal("nothing to install", OperationWords.ResultOf(new() { Status = "succeeded", Packages = [] }));
         Assert.Equal("2 packages, 1 for security", OperationWords.ResultOf(new() { Status = "succeeded", Packages = [new("a", "1", "2", true, null), new("b", null, "2", false, null)] }));
         Assert.Equal("It is locked.", OperationWords.ResultOf(new() { Status = "pending", WaitingFor = "It is locked." }));
-        Assert.Equal("Is stopped", OperationWords.ResultOf(new() { Status = "failed", Failure = new Refusal("container-not-running", "CT 100 is stopped.") }));
+        Assert.Equal("Is stopped", OperationWords.ResultOf(new()
+        {
+            Status = "failed",
+            Failure = new Refusal("container-not-running", "CT 100 is stopped."),
+        }));
         Assert.Equal("No.", OperationWords.ResultOf(new() { Status = "failed", Failure = new Refusal("no", "No."), Packages = [] }));
     }
 

@@ -15,7 +15,8 @@ public sealed class MemberTests(SharedServer shared)
     {
         var code = await Ask("pve2");
         (await Poll(code, "pve2")).IsOAuthError("authorization_pending");
-        Assert.Contains($$"""{"code":"{{code.Text("user_code")}}","hostname":"pve2.lan","node":"pve2","cluster":"{{cluster}}",""", await List());
+        Assert.Contains(
+            $$"""{"code":"{{code.Text("user_code")}}","hostname":"pve2.lan","node":"pve2","cluster":"{{cluster}}",""", await List());
         await using var first = await First();
 
         var tokens = (await Poll(code, "pve2")).Is(200);
@@ -72,7 +73,8 @@ public sealed class MemberTests(SharedServer shared)
     private async Task<string> List() => (await shared.Admin.Get("/api/registrations")).Is(200).Body;
 
     private Task<Answer> Ask(string node, string asMember = "true") => HostPeer.AskForCode(
-        shared.Anonymous, ("cluster", cluster.Value), ("node", node), ("hostname", $"{node}.lan"), ("cluster_name", "lab"), ("as_member", asMember));
+        shared.Anonymous, ("cluster", cluster.Value), ("node", node), ("hostname", $"{node}.lan"), ("cluster_name", "lab"),
+        ("as_member", asMember));
 
     private Task<Answer> Poll(Answer code, string node) => HostPeer.Poll(shared.Anonymous, code.Text("device_code"), Proof(code, node));
 

@@ -102,7 +102,8 @@ public sealed class AccessTests(SharedServer shared)
 
     // Not in the document: OAuth's own, a page, SignalR, the document itself.
     private static readonly string[] HiddenForEverybody = ["GET /install.sh", "GET /packages/InRelease",
-        "GET /device", "POST /device", "GET /device/done", "POST /connect/device", "POST /connect/token", "POST /connect/revoke", "GET /connect/authorize", "POST /connect/authorize", "GET /signin/done", "GET /signin", "POST /signin", "POST /signout"];
+        "GET /device", "POST /device", "GET /device/done", "POST /connect/device", "POST /connect/token", "POST /connect/revoke",
+        "GET /connect/authorize", "POST /connect/authorize", "GET /signin/done", "GET /signin", "POST /signin", "POST /signout"];
 
     private static readonly string[] HiddenForAgents = ["GET /hubs/agent", "POST /hubs/agent", "POST /hubs/agent/negotiate?negotiateVersion=1"];
 
@@ -326,7 +327,10 @@ public sealed class AccessTests(SharedServer shared)
         var request = document.GetProperty("components").GetProperty("schemas").GetProperty("PatchRequest");
         Assert.Equal(["mode"], request.GetProperty("required").EnumerateArray().Select(field => field.GetString()));
         var fields = request.GetProperty("properties");
-        Assert.Equal(["agent_id", "agent_ids", "autoremove", "exclusions", "filter", "mode", "packages", "plan", "security_only", "start_at", "start_stopped", "timeout_seconds", "wait_seconds"], fields.EnumerateObject().Select(field => field.Name).Order(StringComparer.Ordinal));
+        Assert.Equal(
+            ["agent_id", "agent_ids", "autoremove", "exclusions", "filter", "mode", "packages", "plan", "security_only", "start_at",
+                "start_stopped", "timeout_seconds", "wait_seconds"],
+                fields.EnumerateObject().Select(field => field.Name).Order(StringComparer.Ordinal));
     }
 
     [Theory] // Their converter is our own, of which the framework's document knows nothing by itself.
@@ -347,7 +351,8 @@ public sealed class AccessTests(SharedServer shared)
         Assert.Empty(OpenApiDocument.Parse(answer.Body, "json").Diagnostic!.Errors);
         var document = answer.Json;
         Assert.StartsWith("3.1", document.GetProperty("openapi").GetString(), StringComparison.Ordinal);
-        var names = document.GetProperty("paths").EnumerateObject().SelectMany(path => path.Value.EnumerateObject()).Select(method => method.Value.GetProperty("operationId").GetString()).ToArray();
+        var names = document.GetProperty("paths").EnumerateObject().SelectMany(path => path.Value.EnumerateObject())
+            .Select(method => method.Value.GetProperty("operationId").GetString()).ToArray();
         Assert.Distinct(names); // generated clients have methods of these names
         foreach (var path in document.GetProperty("paths").EnumerateObject().Where(path => path.Name.StartsWith("/api/", StringComparison.Ordinal)))
         {
@@ -364,9 +369,11 @@ public sealed class AccessTests(SharedServer shared)
         }
 
         var list = document.GetProperty("paths").EnumerateObject().Single(path => path.Name.TrimEnd('/') is "/api/agents").Value.GetProperty("get");
-        Assert.Equal(["deleted", "fields", "filter", "page", "per_page", "sort"], list.GetProperty("parameters").EnumerateArray().Select(parameter => parameter.GetProperty("name").GetString()!).Order(StringComparer.Ordinal));
+        Assert.Equal(["deleted", "fields", "filter", "page", "per_page", "sort"], list.GetProperty("parameters").EnumerateArray()
+            .Select(parameter => parameter.GetProperty("name").GetString()!).Order(StringComparer.Ordinal));
         var one = document.GetProperty("paths").GetProperty("/api/agents/{id}").GetProperty("patch");
-        Assert.Equal(["200", "400", "404", "409", "default"], one.GetProperty("responses").EnumerateObject().Select(response => response.Name).Order(StringComparer.Ordinal));
+        Assert.Equal(["200", "400", "404", "409", "default"],
+            one.GetProperty("responses").EnumerateObject().Select(response => response.Name).Order(StringComparer.Ordinal));
 
         // The guide's fields, as rows have them.
         var schemas = document.GetProperty("components").GetProperty("schemas");

@@ -9,10 +9,14 @@ public sealed class RefusalWordsTests(SharedServer shared)
     public async Task A_token_that_may_do_less_than_its_person_says_so()
     {
         var program = await TokenFor("view");
-        Assert.Equal("This token may only view, as its scope says; this needs the permission to operate.", await Refused(program.PostLikeCurl("/api/patches", "{}")));
-        Assert.Equal("This token may only view, as its scope says; this needs the permission to administer.", await Refused(program.Get("/api/people")));
-        Assert.Equal("This needs a person's own sign-in; a token for programs does not open it.", await Refused(program.Get("/api/tokens")));
-        Assert.StartsWith("This token may only view and operate,", await Refused((await TokenFor("operate", "view")).Get("/api/audit")), StringComparison.Ordinal);
+        Assert.Equal("This token may only view, as its scope says; this needs the permission to operate.",
+            await Refused(program.PostLikeCurl("/api/patches", "{}")));
+        Assert.Equal("This token may only view, as its scope says; this needs the permission to administer.",
+            await Refused(program.Get("/api/people")));
+        Assert.Equal(
+            "This needs a person's own sign-in; a token for programs does not open it.", await Refused(program.Get("/api/tokens")));
+        Assert.StartsWith("This token may only view and operate,", await Refused((await TokenFor("operate", "view")).Get("/api/audit")),
+            StringComparison.Ordinal);
     }
 
     [Fact]
@@ -20,8 +24,10 @@ public sealed class RefusalWordsTests(SharedServer shared)
     {
         await using var host = await HostPeer.Register(shared.Admin, Some.Cluster());
         await using var other = await HostPeer.Register(shared.Admin, Some.Cluster());
-        Assert.Equal("You have no role yet; this needs the permission to view.", await Refused((await shared.SignIn()).Get("/api/agents")));
-        Assert.Equal("Your role is viewer; this needs the permission to operate.", await Refused((await shared.SignIn(("viewer", null))).PostLikeCurl("/api/patches", "{}")));
+        Assert.Equal(
+            "You have no role yet; this needs the permission to view.", await Refused((await shared.SignIn()).Get("/api/agents")));
+        Assert.Equal("Your role is viewer; this needs the permission to operate.",
+            await Refused((await shared.SignIn(("viewer", null))).PostLikeCurl("/api/patches", "{}")));
         Assert.Equal(
             "You may administer single clusters; this needs the permission to administer everywhere.",
             await Refused((await shared.SignIn(("administrator", host.Cluster.Value))).Get("/api/people")));
@@ -43,10 +49,12 @@ public sealed class RefusalWordsTests(SharedServer shared)
     [Fact]
     public async Task Who_shows_no_token_is_told_how_and_who_shows_a_bad_one_that_it_is_bad()
     {
-        Assert.Contains("Authorization: Bearer TOKEN", (await shared.Anonymous.Get("/api/agents")).IsProblem(401, "unauthorized").GetProperty("detail").GetString(), StringComparison.Ordinal);
+        Assert.Contains("Authorization: Bearer TOKEN", (await shared.Anonymous.Get("/api/agents")).IsProblem(401, "unauthorized")
+            .GetProperty("detail").GetString(), StringComparison.Ordinal);
         foreach (var bad in (string[])["garbage", "nanny_pat_garbage"])
         {
-            Assert.Equal("This token is not known, has expired or was revoked.", (await shared.Anonymous.With(bad).Get("/api/agents")).IsProblem(401, "unauthorized").GetProperty("detail").GetString());
+            Assert.Equal("This token is not known, has expired or was revoked.",
+                (await shared.Anonymous.With(bad).Get("/api/agents")).IsProblem(401, "unauthorized").GetProperty("detail").GetString());
         }
     }
 
@@ -55,7 +63,8 @@ public sealed class RefusalWordsTests(SharedServer shared)
     {
         foreach (var caller in new[] { await TokenFor("view"), await shared.SignIn(), shared.Admin })
         {
-            Assert.Equal("There is nothing at this address.", (await caller.Get("/api/agnets")).IsProblem(404, "not-found").GetProperty("detail").GetString());
+            Assert.Equal("There is nothing at this address.",
+                (await caller.Get("/api/agnets")).IsProblem(404, "not-found").GetProperty("detail").GetString());
             (await caller.Send("PUT", "/api/topology")).IsProblem(405, "method-not-allowed");
         }
     }
@@ -63,12 +72,14 @@ public sealed class RefusalWordsTests(SharedServer shared)
     [Fact]
     public async Task A_browser_with_a_wrong_address_sees_a_page_with_the_way_back_and_a_program_a_problem()
     {
-        var browser = (await (await NewPerson.Make(shared)).SignInByCookie()).Saying(("Accept", "text/html,application/xhtml+xml,*/*;q=0.8"));
+        var browser = (await (await NewPerson.Make(shared)).SignInByCookie())
+            .Saying(("Accept", "text/html,application/xhtml+xml,*/*;q=0.8"));
         var page = (await browser.Get("/no/such/page")).Is(404);
         Assert.Equal("text/html", page.ContentType);
         Assert.Contains("<h1>Page not found</h1>", page.Body, StringComparison.Ordinal);
         Assert.Matches("<a [^>]*href=\"/\"[^>]*>Overview", page.Body);
-        Assert.Contains("script-src 'self'", page.Header("Content-Security-Policy"), StringComparison.Ordinal); // it is drawn as the others are
+        // it is drawn as the others are
+        Assert.Contains("script-src 'self'", page.Header("Content-Security-Policy"), StringComparison.Ordinal);
 
         (await browser.Get("/api/no-such-thing")).IsProblem(404, "not-found");
         (await shared.Admin.Get("/no/such/page")).IsProblem(404, "not-found");
@@ -80,8 +91,10 @@ public sealed class RefusalWordsTests(SharedServer shared)
         Assert.Contains("no%2Fsuch%2Fpage", door.Header("Location"), StringComparison.Ordinal);
     }
 
-    private static async Task<string?> Refused(Task<Answer> call) => (await call).IsProblem(403, "forbidden").GetProperty("detail").GetString();
+    private static async Task<string?> Refused(Task<Answer> call) =>
+        (await call).IsProblem(403, "forbidden").GetProperty("detail").GetString();
 
     private async Task<Caller> TokenFor(params string[] scopes) => shared.Anonymous.With(
-        (await shared.Admin.PostJson("/api/tokens", new { name = "a program", scopes, expires_at = TimeProvider.System.GetUtcNow().AddDays(1) })).Is(201).Text("token"));
+        (await shared.Admin.PostJson("/api/tokens",
+            new { name = "a program", scopes, expires_at = TimeProvider.System.GetUtcNow().AddDays(1) })).Is(201).Text("token"));
 }

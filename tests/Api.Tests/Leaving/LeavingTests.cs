@@ -84,7 +84,8 @@ public sealed class LeavingTests(SharedServer shared)
         await Describe(web.Name);
         (await Replace(old)).IsProblem(409, "still-there");
         await old.FallSilent(Admin);
-        await using var successor = await HostPeer.Register(Admin, isSameCluster ? old.Cluster : Some.Cluster(), isSameName ? name : $"{name}b");
+        await using var successor = await HostPeer.Register(
+            Admin, isSameCluster ? old.Cluster : Some.Cluster(), isSameName ? name : $"{name}b");
         await Report(successor);
 
         var suggested = (await Admin.Get("/api/successions")).Is(200).Json.EnumerateArray().Select(one => one.GetRawText());
@@ -110,7 +111,8 @@ public sealed class LeavingTests(SharedServer shared)
         }
     }
 
-    private async Task<string> Order(string machine) => (await Admin.PostLikeCurl("/api/patches", Some.Order(machine))).Is(202).Header("Location")!;
+    private async Task<string> Order(string machine) =>
+        (await Admin.PostLikeCurl("/api/patches", Some.Order(machine))).Is(202).Header("Location")!;
 
     // Gives the address of the hold.
     private async Task<string> Describe(string machine)

@@ -24,7 +24,9 @@ internal sealed class ApiDocument
             schema!.AsObject().Remove("required");
         }
 
-        SchemaRegistry.Global.Register(JsonSchema.FromText($$"""{"$id":"{{Parts}}","$defs":{{components.ToJsonString().Replace(Components, Parts, StringComparison.Ordinal)}}}"""));
+        SchemaRegistry.Global.Register(
+            JsonSchema.FromText(
+                $$"""{"$id":"{{Parts}}","$defs":{{components.ToJsonString().Replace(Components, Parts, StringComparison.Ordinal)}}}"""));
         operations =
         [
             .. from path in document.GetProperty("paths").EnumerateObject()
@@ -36,25 +38,31 @@ internal sealed class ApiDocument
     /// <summary>The one of the shared server; null before that has started.</summary>
     public static ApiDocument? Shared { get; set; }
 
-    /// <summary>What an answer has otherwise than the document says; null when nothing, or when the document is silent about the address.</summary>
+    /// <summary>
+    /// What an answer has otherwise than the document says; null when nothing, or when the document is silent about the address.
+    /// </summary>
     public string? Contradicts(HttpMethod method, Uri address, Answer answer)
     {
         var segments = address.AbsolutePath.Trim('/').Split('/');
-        var known = operations.Where(one => one.Method == method.Method && one.Path.Length == segments.Length && one.Path.Zip(segments).All(pair => pair.First is ['{', ..] || pair.First == pair.Second))
+        var known = operations.Where(one => one.Method == method.Method && one.Path.Length == segments.Length
+            && one.Path.Zip(segments).All(pair => pair.First is ['{', ..] || pair.First == pair.Second))
             .OrderBy(one => one.Path.Count(segment => segment is ['{', ..])).FirstOrDefault();
-        if (known.Path is null || answer.Body.Length is 0 or > Longest || answer.ContentType is not ("application/json" or "application/problem+json"))
+        if (known.Path is null || answer.Body.Length is 0 or > Longest
+            || answer.ContentType is not ("application/json" or "application/problem+json"))
         {
             return null;
         }
 
-        if (!known.Responses.TryGetProperty($"{answer.Status}", out var said) && (answer.Status < 300 || !known.Responses.TryGetProperty("default", out said)))
+        if (!known.Responses.TryGetProperty($"{answer.Status}", out var said)
+            && (answer.Status < 300 || !known.Responses.TryGetProperty("default", out said)))
         {
             return $"It has no {answer.Status}.";
         }
 
         return !said.TryGetProperty("content", out var content) || !content.TryGetProperty(answer.ContentType, out var type)
             ? $"It has no {answer.ContentType} with {answer.Status}."
-            : Wrong(type.GetProperty("schema").GetRawText().Replace(Components, address.Query.Contains("fields=", StringComparison.Ordinal) ? Parts : Components, StringComparison.Ordinal), answer.Body);
+            : Wrong(type.GetProperty("schema").GetRawText().Replace(Components,
+                address.Query.Contains("fields=", StringComparison.Ordinal) ? Parts : Components, StringComparison.Ordinal), answer.Body);
     }
 
     private string? Wrong(string schema, string body)
@@ -63,7 +71,10 @@ internal sealed class ApiDocument
         {
             var known = schemas.TryGetValue(schema, out var found) ? found : schemas[schema] = JsonSchema.FromText(schema);
             var result = known.Evaluate(JsonNode.Parse(body), new() { OutputFormat = OutputFormat.List });
-            return result.IsValid ? null : string.Join('\n', result.Details.Where(one => one.HasErrors).Select(one => $"{one.InstanceLocation}: {string.Join(' ', one.Errors!.Values)}").Take(10));
+            return result.IsValid
+                ? null
+                : string.Join('\n', result.Details.Where(one => one.HasErrors)
+                    .Select(one => $"{one.InstanceLocation}: {string.Join(' ', one.Errors!.Values)}").Take(10));
         }
     }
 }

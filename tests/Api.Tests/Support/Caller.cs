@@ -6,8 +6,8 @@ using NannyOrleans.Protocol;
 namespace NannyOrleans.Api.Tests.Support;
 
 /// <summary>
-/// What a command line does: HTTP with or without a token. No answer may be a server error, show the server's insides, or be another than the
-/// OpenAPI document says.
+/// What a command line does: HTTP with or without a token. No answer may be a server error, show the server's insides, or be another than
+/// the OpenAPI document says.
 /// </summary>
 internal sealed class Caller(Uri url, string? token = null, params (string Name, string Value)[] headers)
 {
@@ -77,7 +77,8 @@ internal sealed class Caller(Uri url, string? token = null, params (string Name,
 
     public Task<Answer> AskForToken(string user, string password) => PostForm(
         Registration.TokenEndpoint,
-        ("grant_type", "password"), ("client_id", "nanny-cli"), ("username", user), ("password", password), ("scope", "api offline_access"));
+        ("grant_type", "password"), ("client_id", "nanny-cli"), ("username", user), ("password", password),
+        ("scope", "api offline_access"));
 
     public Task<Answer> Refresh(string client, string refreshToken) => PostForm(
         Registration.TokenEndpoint, ("grant_type", "refresh_token"), ("client_id", client), ("refresh_token", refreshToken));
@@ -108,7 +109,8 @@ internal sealed class Caller(Uri url, string? token = null, params (string Name,
             Assert.DoesNotContain("   at ", answer.Headers + body, StringComparison.Ordinal);
             Assert.DoesNotContain("NannyOrleans.Api.", answer.Headers + body, StringComparison.Ordinal);
             var contradiction = ApiDocument.Shared?.Contradicts(request.Method, request.RequestUri!, answer);
-            Assert.True(contradiction is null, $"{request.Method} {request.RequestUri} answers otherwise than the OpenAPI document says:\n{contradiction}\n{answer}");
+            Assert.True(contradiction is null,
+                $"{request.Method} {request.RequestUri} answers otherwise than the OpenAPI document says:\n{contradiction}\n{answer}");
             return answer;
         }
     }

@@ -25,9 +25,14 @@ public sealed class UpdateTests(SharedServer shared) : IDisposable
         var itself = await host.NextJob<PatchHost>();
         Assert.Equal((PatchMode.DryRun, true), (itself.Mode, itself.Gentle));
         await host.Report(Some.Success(itself));
-        await host.ReportInventory(Some.Inventory(host, web) with { Host = new HostSeen { RunningTasks = [], PendingUpdates = 4, PackageListsAt = DateTimeOffset.UtcNow } });
+        await host.ReportInventory(Some.Inventory(host, web) with
+        {
+            Host = new HostSeen { RunningTasks = [], PendingUpdates = 4, PackageListsAt = DateTimeOffset.UtcNow },
+        });
         var row = (await admin.Get($"/api/agents/{host.Id}")).Is(200).Json;
-        Assert.Equal(("pending", 4, 1), (row.GetProperty("update_status").GetString(), row.GetProperty("pending_updates").GetInt32(), row.GetProperty("security_updates").GetInt32()));
+        Assert.Equal(("pending", 4, 1),
+            (row.GetProperty("update_status").GetString(), row.GetProperty("pending_updates").GetInt32(),
+                row.GetProperty("security_updates").GetInt32()));
 
         var look = await host.NextJob();
         Assert.Equal((web.Vmid, PatchMode.DryRun, true), (look.Vmid, look.Mode, look.Gentle));
@@ -36,17 +41,23 @@ public sealed class UpdateTests(SharedServer shared) : IDisposable
         Assert.Equal("succeeded", (await admin.Get($"/api/patches/{look.Id}")).Is(200).Text("status"));
 
         var summary = (await admin.Get("/api/summary")).Is(200).Json;
-        Assert.Equal((2, 2, 2, true), (summary.GetProperty("machines").GetInt32(), summary.GetProperty("patches").GetProperty("pending").GetInt32(), summary.GetProperty("patches").GetProperty("security").GetInt32(), summary.GetProperty("looks_for_updates").GetBoolean()));
-        Assert.Equal("4", (await admin.Get($"/api/updates?filter={Uri.EscapeDataString("proxmox_role=='host'")}")).Is(200).Header("X-Total-Count"));
+        Assert.Equal((2, 2, 2, true),
+            (summary.GetProperty("machines").GetInt32(), summary.GetProperty("patches").GetProperty("pending").GetInt32(),
+                summary.GetProperty("patches").GetProperty("security").GetInt32(), summary.GetProperty("looks_for_updates").GetBoolean()));
+        Assert.Equal(
+            "4", (await admin.Get($"/api/updates?filter={Uri.EscapeDataString("proxmox_role=='host'")}")).Is(200).Header("X-Total-Count"));
 
         var all = (await admin.Get($"/api/updates?agent_id={web.Name}")).Is(200);
         Assert.Equal("4", all.Header("X-Total-Count"));
-        Assert.Equal(["nginx", "libnew", "mc", "mysql-server"], all.Json.EnumerateArray().Select(one => one.GetProperty("package").GetString()!));
+        Assert.Equal(
+            ["nginx", "libnew", "mc", "mysql-server"], all.Json.EnumerateArray().Select(one => one.GetProperty("package").GetString()!));
         Assert.Equal(Some.GuestId(host, web), all.Json[0].GetProperty("agent_id").GetString());
         (await admin.Get("/api/updates?agent_id=nobody")).IsProblem(404, "not-found");
         Assert.Equal("excluded", all.Json[3].GetProperty("held").GetString());
         var security = (await admin.Get("/api/updates/packages?security=true")).Is(200).Json;
-        Assert.Equal(("nginx", "1.24.0", 2), (security[0].GetProperty("package").GetString(), security[0].GetProperty("available").GetString(), security[0].GetProperty("machines").GetInt32()));
+        Assert.Equal(("nginx", "1.24.0", 2),
+            (security[0].GetProperty("package").GetString(), security[0].GetProperty("available").GetString(),
+                security[0].GetProperty("machines").GetInt32()));
         Assert.Equal(1, security.GetArrayLength());
         Assert.Matches(@"nginx .* 1\.24\.0 .* security .* 2 ", await Ctl(server, admin, "updates", "--security"));
         Assert.Matches($@"{web.Name} .* mysql-server .* held \(excluded\)", await Ctl(server, admin, "updates", web.Name));
@@ -55,7 +66,8 @@ public sealed class UpdateTests(SharedServer shared) : IDisposable
         var apply = await host.NextJob();
         Assert.False(apply.Gentle);
         await host.Report(Some.Success(apply));
-        Assert.Equal(["mc", "mysql-server"], (await admin.Get($"/api/updates?agent_id={web.Name}")).Is(200).Json.EnumerateArray().Select(one => one.GetProperty("package").GetString()!));
+        Assert.Equal(["mc", "mysql-server"], (await admin.Get($"/api/updates?agent_id={web.Name}")).Is(200).Json.EnumerateArray()
+            .Select(one => one.GetProperty("package").GetString()!));
 
         // A check follows each install, and does not make a failed one forgotten. A person's check does.
         var failed = await Order("apply");
@@ -97,7 +109,8 @@ public sealed class UpdateTests(SharedServer shared) : IDisposable
 
     private static async Task<string> Ctl(ServerProcess server, Caller who, params string[] arguments)
     {
-        await using var program = new RunningProgram([BuiltProgram.Of("Ctl"), .. arguments], new Dictionary<string, string> { ["NANNY_URL"] = server.Url.ToString(), ["NANNY_TOKEN"] = who.Token! });
+        await using var program = new RunningProgram([BuiltProgram.Of("Ctl"), .. arguments],
+            new Dictionary<string, string> { ["NANNY_URL"] = server.Url.ToString(), ["NANNY_TOKEN"] = who.Token! });
         Assert.True(await program.Exit() is 0, program.Log);
         return program.Log;
     }

@@ -22,7 +22,8 @@ public sealed class GuestMovesTests
         var order = Order with { Drain = drain, HaPinned = HaPinned.Stop };
         var picture = Seen.Cluster(1, 1, 1).Answering("pve1", Web.Barred() with { IsServer = true, OnBoot = onBoot });
         Assert.Equal(GuestWay.Leave, GuestMoves.Of(order, Some.Pve1, picture, Some.Noon).Single().Way);
-        Assert.Equal(onBoot is true ? [] : ["server"], GuestMoves.Conditions(order, Some.Pve1, picture, Some.Noon).Select(one => one.Name));
+        Assert.Equal(
+            onBoot is true ? [] : ["server"], GuestMoves.Conditions(order, Some.Pve1, picture, Some.Noon).Select(one => one.Name));
 
         var pinned = picture.Answering("pve1", Db.Barred(("pve2", Mount), ("pve3", Mount)) with { IsServer = true });
         Assert.Equal(GateVerdict.Never, GuestMoves.Conditions(order, Some.Pve1, pinned, Some.Noon).Single().Verdict);

@@ -23,7 +23,8 @@ public sealed class GlanceTests
     {
         var guest = Guest();
         Assert.Equal(new PatchCounts(0, 0, 1, 0, 0, 0) { Security = 0 }, Of(guest));
-        Assert.Equal(new PatchCounts(0, 0, 0, 0, 0, 0) { Security = 0 }, Of(guest with { Seen = guest.Seen with { Template = true } }, guest with { DeletedAt = Noon }));
+        Assert.Equal(new PatchCounts(0, 0, 0, 0, 0, 0) { Security = 0 },
+            Of(guest with { Seen = guest.Seen with { Template = true } }, guest with { DeletedAt = Noon }));
         var machine = guest with { Seen = Machine(), Management = GuestManagement.RequiresAgent };
         Assert.Equal(new PatchCounts(0, 0, 0, 1, 0, 0) { Security = 0 }, Of(machine));
         Assert.Equal(new PatchCounts(0, 0, 1, 0, 0, 0) { Security = 0 }, Of(machine with { AgentlessVm = true }));
@@ -46,10 +47,19 @@ public sealed class GlanceTests
         var guest = Guest() with { Patches = new(Id(1), Noon, 3, RebootRequired: false, Failure: null) };
         Assert.Equal((1, 0), (Of(guest).Pending, Of(guest).Security));
         Assert.Equal(1, Of(guest with { Patches = guest.Patches with { Security = 2 } }).Security);
-        var host = Node() with { Agent = Agent, Status = NodeStatus.Online, Host = new() { PendingUpdates = 3, PackageListsAt = Noon }, Patches = guest.Patches with { Security = 2 } };
+        var host = Node() with
+        {
+            Agent = Agent,
+            Status = NodeStatus.Online,
+            Host = new() { PendingUpdates = 3, PackageListsAt = Noon },
+            Patches = guest.Patches with { Security = 2 },
+        };
         Assert.Equal(1, Of(host).Security);
-        Assert.Equal(0, Of(host with { Host = host.Host with { PendingUpdates = 1 } }).Security); // installed since the last look: of which kind the rest is, nobody knows
-        Assert.Equal((1, 0), (Of(host with { Host = host.Host with { PendingUpdates = 0 } }).UpToDate, Of(host with { Host = host.Host with { PendingUpdates = 0 } }).Security));
+        // installed since the last look: of which kind the rest is, nobody knows
+        Assert.Equal(0, Of(host with { Host = host.Host with { PendingUpdates = 1 } }).Security);
+        Assert.Equal(
+            (1, 0), (Of(host with { Host = host.Host with { PendingUpdates = 0 } }).UpToDate,
+                Of(host with { Host = host.Host with { PendingUpdates = 0 } }).Security));
     }
 
     [Fact]

@@ -19,7 +19,8 @@ public sealed class ChecksAfterFailureTests
     {
         var checks = OperationTarget.ChecksAfter(Failed, Some.Noon)!;
         var job = Assert.IsType<Diagnose>(checks.Job);
-        Assert.Equal((Failed.Vmid, "file:/srv/repo/./Packages", OperationKind.Diagnosis), (job.Vmid, job.Repository, checks.Operation.Kind));
+        Assert.Equal(
+            (Failed.Vmid, "file:/srv/repo/./Packages", OperationKind.Diagnosis), (job.Vmid, job.Repository, checks.Operation.Kind));
         Assert.Equal(job.Id, OperationTarget.ChecksAfter(Failed, Some.Noon.AddHours(1))!.Job.Id);
         Assert.NotEqual(Failed.Id, job.Id);
     }
@@ -30,12 +31,14 @@ public sealed class ChecksAfterFailureTests
         Assert.Null(OperationTarget.ChecksAfter(Failed with { Failure = null }, Some.Noon));
         Assert.Null(OperationTarget.ChecksAfter(Failed with { RequestedBy = UpdateChecks.Asker }, Some.Noon));
         Assert.Null(OperationTarget.ChecksAfter(Failed with { Failure = new("container-not-running", "It is stopped.") }, Some.Noon));
-        Assert.Null(OperationTarget.ChecksAfter(Failed with { Failure = new("apt-failed", "E: odd") }, Some.Noon)); // what it is about is in the output
+        // what it is about is in the output
+        Assert.Null(OperationTarget.ChecksAfter(Failed with { Failure = new("apt-failed", "E: odd") }, Some.Noon));
     }
 
     [Theory]
     [InlineData("Err:1 http://deb.example/debian stable InRelease", "http://deb.example/debian")]
     [InlineData("Cannot retrieve 'https://mirror.example/repodata/repomd.xml' (404)", "https://mirror.example/repodata/repomd.xml")]
     [InlineData("Temporary failure resolving", null)]
-    public void The_address_is_found_in_what_the_package_manager_said(string message, string? address) => Assert.Equal(address, OperationTarget.RepositoryIn(message));
+    public void The_address_is_found_in_what_the_package_manager_said(string message, string? address) =>
+        Assert.Equal(address, OperationTarget.RepositoryIn(message));
 }

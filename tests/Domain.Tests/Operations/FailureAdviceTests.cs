@@ -11,10 +11,13 @@ public sealed partial class FailureAdviceTests
     public void Each_code_of_the_manual_has_its_advice_and_the_other_way_round()
     {
         var manual = File.ReadAllText(Path.Combine(Repository, "docs/troubleshooting.md"));
-        var codes = manual[..manual.IndexOf("## Other answers", StringComparison.Ordinal)].Split('\n').Where(line => line.StartsWith("| `", StringComparison.Ordinal))
-            .SelectMany(line => Code().Matches(line.Split('|')[1]).Select(match => match.Groups[1].Value)).Where(code => !code.Contains(' ', StringComparison.Ordinal) && !code.StartsWith('/')).ToArray();
+        var codes = manual[..manual.IndexOf("## Other answers", StringComparison.Ordinal)].Split('\n')
+            .Where(line => line.StartsWith("| `", StringComparison.Ordinal))
+            .SelectMany(line => Code().Matches(line.Split('|')[1]).Select(match => match.Groups[1].Value))
+            .Where(code => !code.Contains(' ', StringComparison.Ordinal) && !code.StartsWith('/')).ToArray();
         Assert.NotEmpty(codes);
-        Assert.Equal(codes.Where(code => !code.EndsWith("-failed", StringComparison.Ordinal) || FailureAdvice.All.ContainsKey(code)).Order(StringComparer.Ordinal), FailureAdvice.All.Keys.Where(code => code is not "interrupted").Order(StringComparer.Ordinal));
+        Assert.Equal(codes.Where(code => !code.EndsWith("-failed", StringComparison.Ordinal) || FailureAdvice.All.ContainsKey(code))
+            .Order(StringComparer.Ordinal), FailureAdvice.All.Keys.Where(code => code is not "interrupted").Order(StringComparer.Ordinal));
     }
 
     [Fact]
@@ -27,7 +30,8 @@ public sealed partial class FailureAdviceTests
         }
     }
 
-    private static string Repository => AppContext.BaseDirectory[..AppContext.BaseDirectory.LastIndexOf("/tests/", StringComparison.Ordinal)];
+    private static string Repository =>
+        AppContext.BaseDirectory[..AppContext.BaseDirectory.LastIndexOf("/tests/", StringComparison.Ordinal)];
 
     [GeneratedRegex("`([^`]+)`")]
     private static partial Regex Code();

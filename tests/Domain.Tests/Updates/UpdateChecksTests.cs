@@ -67,7 +67,8 @@ public sealed class UpdateChecksTests
     [Fact]
     public void Those_never_looked_at_come_first_and_few_at_once()
     {
-        var node = Node(Guest(101, Seen(TimeSpan.FromHours(30))), Guest(102, Seen(TimeSpan.FromHours(2))), Guest(103, null), Guest(104, Seen(TimeSpan.FromHours(40))));
+        var node = Node(Guest(101, Seen(TimeSpan.FromHours(30))), Guest(102, Seen(TimeSpan.FromHours(2))), Guest(103, null),
+            Guest(104, Seen(TimeSpan.FromHours(40))));
         Assert.Equal([103, 104], Due(node));
         Assert.Equal([104, 101], Due(node, (103, Now.AddMinutes(5)))); // it was asked for already
         Assert.Equal([104, 101], Due(node, (103, Now.AddMinutes(-5)))); // and nothing came of that: the others first
@@ -82,7 +83,10 @@ public sealed class UpdateChecksTests
         Assert.Equal([101], Due(Node(Guest(101, seen with { Applied = true }))));
         Assert.Equal([101], Due(Node(Guest(101, seen with { RestartedBy = seen.Operation }))));
         Assert.Empty(Due(Node(Guest(101, seen with { Failure = new("repository-unreachable", "It can't be reached.") }))));
-        Assert.Equal([101], Due(Node(Guest(101, Seen(TimeSpan.FromHours(6)) with { Failure = new("repository-unreachable", "It can't be reached.") }))));
+        Assert.Equal([101], Due(Node(Guest(101, Seen(TimeSpan.FromHours(6)) with
+        {
+            Failure = new("repository-unreachable", "It can't be reached."),
+        }))));
     }
 
     [Fact]
@@ -96,7 +100,12 @@ public sealed class UpdateChecksTests
         Assert.Empty(Due(Node(guest with { Seen = guest.Seen with { Lock = "backup" } })));
         Assert.Empty(Due(Node(guest with { Seen = guest.Seen with { Template = true } })));
         Assert.Empty(Due(Node(guest with { Seen = guest.Seen with { Type = GuestType.Qemu } })));
-        Assert.Empty(Due(Node(guest with { Seen = guest.Seen with { Type = GuestType.Qemu }, AgentlessVm = true, Agent = AgentId.Parse("01M83HYC366EDV4QB830883JAT") })));
+        Assert.Empty(Due(Node(guest with
+        {
+            Seen = guest.Seen with { Type = GuestType.Qemu },
+            AgentlessVm = true,
+            Agent = AgentId.Parse("01M83HYC366EDV4QB830883JAT"),
+        })));
         Assert.Equal([101], Due(Node(guest with { Seen = guest.Seen with { Type = GuestType.Qemu }, AgentlessVm = true })));
         Assert.Empty(Due(Node(guest) with { Status = NodeStatus.Maintenance }));
         Assert.Empty(Due(Node(guest) with { Host = new() { RunningTasks = ["vzdump of 103"] } }));
@@ -128,7 +137,8 @@ public sealed class UpdateChecksTests
         var second = Take(first, Look(2, 102))!;
         Assert.Null(Take(second, Look(3, 103))); // a third at the same time
         Assert.NotNull(Take(second, Some.Entry(3, vmid: 103))); // a person's order is none of them
-        Assert.Null(Take(new() { Agent = Some.Agent, Outbox = [Some.Entry(4) with { Job = new RebootHost(Some.Id(4), 60) }] }, Look(5, 101)));
+        Assert.Null(
+            Take(new() { Agent = Some.Agent, Outbox = [Some.Entry(4) with { Job = new RebootHost(Some.Id(4), 60) }] }, Look(5, 101)));
         var host = Look(6, 101) with { Job = new PatchHost(Some.Id(6), 60, PatchMode.DryRun, [], Some.Script) };
         Assert.Null(Take(first, host)); // it holds up the guests' jobs
         Assert.NotNull(Take(new() { Agent = Some.Agent }, host));
@@ -139,11 +149,13 @@ public sealed class UpdateChecksTests
             return entry with { Operation = entry.Operation with { RequestedBy = UpdateChecks.Asker } };
         }
 
-        static NodeState? Take(NodeState node, OutboxEntry entry) => NodeMachine.Enqueue(node, entry) is { IsRefused: false } taken ? taken.Value : null;
+        static NodeState? Take(NodeState node, OutboxEntry entry) =>
+            NodeMachine.Enqueue(node, entry) is { IsRefused: false } taken ? taken.Value : null;
     }
 
     private static int[] Due(NodeView node, params (int Vmid, DateTimeOffset At)[] asked) =>
-        [.. UpdateChecks.Due(node, Daily, asked.ToDictionary(one => new Vmid(one.Vmid), one => one.At), Now, new(3, 0)).Select(guest => guest.Vmid.Value)];
+        [.. UpdateChecks.Due(node, Daily, asked.ToDictionary(one => new Vmid(one.Vmid), one => one.At), Now, new(3, 0))
+            .Select(guest => guest.Vmid.Value)];
 
     // By the id, which the server makes: the host's clock may say anything.
     private static PatchState Seen(TimeSpan ago) => new(JobId.Parse(Ulid(Now - ago)), DateTimeOffset.UnixEpoch, 0, false, null);
@@ -160,7 +172,8 @@ public sealed class UpdateChecksTests
     }
 
     private static GuestView Guest(int vmid, PatchState? patches) => new(
-        $"c0123456789abcdef-lxc-{vmid}", new(new(vmid), GuestType.Lxc, $"web-{vmid}", GuestStatus.Running, "debian", null, null, false, null),
+        $"c0123456789abcdef-lxc-{vmid}",
+        new(new(vmid), GuestType.Lxc, $"web-{vmid}", GuestStatus.Running, "debian", null, null, false, null),
         GuestStatus.Running, PlatformFamily.Debian, GuestManagement.Agentless, null)
     {
         Patches = patches,

@@ -79,7 +79,8 @@ public sealed partial class PackageTests(Releases releases) : IClassFixture<Rele
         var installed = await machine.Succeed($"cd /opt/releases/{Releases.Old} && yes | {lines[1]}");
         await SignIn(Password().Match(installed).Groups[1].Value);
         await Approved(lines[3], Approve);
-        var said = await Approved(lines[2], code => machine.Succeed($"nannyctl host waiting | grep {code} && nannyctl host approve {code} -y"));
+        var said = await Approved(
+            lines[2], code => machine.Succeed($"nannyctl host waiting | grep {code} && nannyctl host approve {code} -y"));
         Assert.Matches("(?s)Release key: [0-9a-f]{64}.*█.*Registered as agent.*Checking this host", said);
         await Until(lines[4], "lab-tls");
         Note($"From nothing to the first pending updates: {clock.Elapsed.TotalSeconds:F0} s");
@@ -138,7 +139,8 @@ public sealed partial class PackageTests(Releases releases) : IClassFixture<Rele
         var repository = $"/opt/releases/{Releases.Old}/repo";
         await machine.Succeed($"mkdir /root/copy && cd {repository} && cp InRelease Packages key.gpg nannyagent_* /root/copy");
         await machine.Succeed("printf x | dd of=$(echo /root/copy/*.deb) bs=1 seek=9 conv=notrunc");
-        Assert.Contains("Hash Sum mismatch", await machine.Try($"sh {repository}/install.sh --from /root/copy --server {url}"));
+        var refused = await machine.Try($"sh {repository}/install.sh --from /root/copy --server {url}");
+        Assert.True(refused.Contains("Hash Sum mismatch"), refused);
         Assert.Contains("Already registered", await machine.Succeed($"sh {repository}/install.sh --from {repository} --server {url}"));
 
         var proxy = Port.Free();
@@ -199,7 +201,8 @@ public sealed partial class PackageTests(Releases releases) : IClassFixture<Rele
     {
         var guests = Enumerable.Range(Guest, Containers).Select(vmid => $"guest {vmid} lxc pve{9 - (vmid % 3)} on packaged-{vmid}");
         await machine.StartLab("/usr/bin/nannyagent", ["host 2 pve8 10.97.0.12", "host 3 pve7 10.97.0.13", .. guests]);
-        await machine.Write("/usr/local/sbin/nannyagent", $"#!/bin/sh\nPATH={InnerLab.Path} exec /usr/bin/nannyagent --root {InnerLab.Host} \"$@\"");
+        await machine.Write(
+            "/usr/local/sbin/nannyagent", $"#!/bin/sh\nPATH={InnerLab.Path} exec /usr/bin/nannyagent --root {InnerLab.Host} \"$@\"");
         await machine.Succeed($"""
             chmod +x /usr/local/sbin/nannyagent && mkdir -m 700 /var/lib/nannyagent && ln -s {InnerLab.Host}/etc/pve /etc/
             ln -s /etc/nannyagent {InnerLab.Host}/etc/ && ln -s /var/lib/nannyagent {InnerLab.Host}/var/lib/

@@ -4,7 +4,9 @@ using CliWrap.Buffered;
 
 namespace NannyOrleans.EndToEnd.Tests.Packages;
 
-/// <summary>Two releases of the programs that <c>./nanny test</c> has published, made by the README's line and signed with one key.</summary>
+/// <summary>
+/// Two releases of the programs that <c>./nanny test</c> has published, made by the README's line and signed with one key.
+/// </summary>
 public sealed partial class Releases : IAsyncLifetime
 {
     public const string Old = "0.1.0-1";
@@ -18,7 +20,8 @@ public sealed partial class Releases : IAsyncLifetime
     /// <summary>Where a machine has them: <c>/opt/releases/VERSION/repo</c>.</summary>
     public (string Here, string There) Shared => (directory.PathOf("all"), "/opt/releases");
 
-    private static string Checkout => AppContext.BaseDirectory[..AppContext.BaseDirectory.LastIndexOf("/tests/", StringComparison.Ordinal)];
+    private static string Checkout =>
+        AppContext.BaseDirectory[..AppContext.BaseDirectory.LastIndexOf("/tests/", StringComparison.Ordinal)];
 
     public async ValueTask InitializeAsync()
     {

@@ -24,7 +24,8 @@ public sealed class ReleasedDataTests(SharedPostgres postgres) : IDisposable
         var clock = await SetClock.Begin(data.PathOf("clock"));
         await clock.Set($"@{day} 12:00:00");
         var database = File.Exists(Path.Combine(released, "data", "database.dump")) ? await postgres.NewDatabase() : string.Empty;
-        (string, string)[] settings = [("NANNY_Silo__DataDirectory", data.PathOf("data")), ("NANNY_Silo__Postgres", database), .. clock.Environment];
+        (string, string)[] settings = [("NANNY_Silo__DataDirectory", data.PathOf("data")), ("NANNY_Silo__Postgres", database),
+            .. clock.Environment];
         string[] command = [BuiltProgram.Of("Api"), "restore", Path.Combine(released, "data")];
         await using (var restore = new RunningProgram(command, settings.ToDictionary()))
         {

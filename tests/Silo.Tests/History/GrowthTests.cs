@@ -26,7 +26,8 @@ public sealed class GrowthTests(SharedPostgres postgres, ITestOutputHelper outpu
         await using HistoryTables tables = onPostgres ? await new HistoryOnPostgres(postgres).Made() : await new HistoryFile().Made();
         var (clock, before) = (new FakeTimeProvider(), "");
         using var writes = tables.Writes();
-        var pruning = new OperationPruning(new(tables, writes, clock), new(tables, writes), new(tables), null!, new(), clock, NullLogger<OperationPruning>.Instance);
+        var pruning = new OperationPruning(
+            new(tables, writes, clock), new(tables, writes), new(tables), null!, new(), clock, NullLogger<OperationPruning>.Instance);
         var metrics = new MetricsHistory(tables, clock, NullLogger<MetricsHistory>.Instance);
         for (var day = 0; day < Days; day++)
         {

@@ -221,15 +221,19 @@ public abstract class OperationHistoryTests(TestSilo shared)
     {
         await using var tables = await shared.NewHistory();
         var (now, updates) = (new DateTimeOffset(2026, 12, 23, 4, 0, 0, TimeSpan.Zero), new PendingUpdates(tables));
-        var first = Look(1, now, [Change("openssl", "3.0.1", security: true), Change("curl", "8.1"), Change(new string('x', 5000), "1"), Change("odd\0", "1")], held: ["nginx"]);
+        var first = Look(
+            1, now, [Change("openssl", "3.0.1", security: true), Change("curl", "8.1"), Change(new string('x', 5000), "1"),
+                Change("odd\0", "1")], held: ["nginx"]);
         await Add(first, now);
         Assert.Equal(["openssl 3.0.1 ", "curl 8.1 ", "nginx  excluded", "odd\uFFFD 1 "], await Listed());
 
         // What is held back has the version it was seen with, and each stands since it was first seen, whatever version has come since.
-        await Add(Look(2, now.AddDays(1), [Change("openssl", "3.0.2", security: true), Change("vim", "9")], held: ["curl"]), now.AddDays(1));
+        await Add(
+            Look(2, now.AddDays(1), [Change("openssl", "3.0.2", security: true), Change("vim", "9")], held: ["curl"]), now.AddDays(1));
         Assert.Equal(["openssl 3.0.2 ", "curl 8.1 excluded", "vim 9 "], await Listed());
         Assert.Equal([now, now, now.AddDays(1)], (await updates.List(new(0, 10))).Items.Select(one => one.Since));
-        Assert.Equal([("openssl", 1)], (await updates.Packages(new(0, 10) { Security = true })).Items.Select(one => (one.Package, one.Machines)));
+        Assert.Equal(
+            [("openssl", 1)], (await updates.Packages(new(0, 10) { Security = true })).Items.Select(one => (one.Package, one.Machines)));
 
         // Neither the late end of an older one nor a list of security updates alone says what is pending.
         await Add(first with { Id = JobId.Parse("01M83HW1FS84TR000000000003"), CreatedAt = now.AddHours(1) }, now.AddDays(2));
@@ -241,8 +245,10 @@ public abstract class OperationHistoryTests(TestSilo shared)
         Assert.Equal(["curl 8.1 excluded", "vim 9 "], await Listed());
         Assert.Equal(2, await updates.Prune(now.AddDays(9), CancellationToken.None));
 
-        async Task<IEnumerable<string>> Listed() => (await updates.List(new(0, 10))).Items.Select(one => $"{one.Package} {one.Available} {one.Held}");
-        Task Add(OperationRecord operation, DateTimeOffset at) => new OperationHistory(tables, tables.Writes(), new FakeTimeProvider(at)).Add(operation, new("out", "err"), Reporter);
+        async Task<IEnumerable<string>> Listed() =>
+            (await updates.List(new(0, 10))).Items.Select(one => $"{one.Package} {one.Available} {one.Held}");
+        Task Add(OperationRecord operation, DateTimeOffset at) =>
+            new OperationHistory(tables, tables.Writes(), new FakeTimeProvider(at)).Add(operation, new("out", "err"), Reporter);
         static PackageChange Change(string name, string to, bool security = false) => new(name, "0.9", to, security, null);
         OperationRecord Look(int number, DateTimeOffset at, IReadOnlyList<PackageChange> packages, params string[] held) => ended with
         {
@@ -253,7 +259,8 @@ public abstract class OperationHistoryTests(TestSilo shared)
             SecurityOnly = false,
             Failure = null,
             CreatedAt = at,
-            Findings = new(PatchMode.DryRun, packages, [], [.. held.Select(name => new HeldPackage(name, "excluded"))], [], [], null, [], null),
+            Findings = new(
+                PatchMode.DryRun, packages, [], [.. held.Select(name => new HeldPackage(name, "excluded"))], [], [], null, [], null),
         };
     }
 
@@ -270,7 +277,9 @@ public abstract class OperationHistoryTests(TestSilo shared)
 
         await history.Keep(ended with { Id = JobId.Parse("01M83HW1FS84TK000000000001"), Status = OperationStatus.Running, CompletedAt = null });
         await history.Add(ended with { Id = JobId.Parse("01M83HW1FS84TK000000000002"), CreatedAt = now, CompletedAt = DateTimeOffset.UnixEpoch }, new("out", "err"), Reporter); // a host without a clock
-        var pruning = new OperationPruning(history, new(tables, tables.Writes()), new(tables), shared.Silo.Grains, new() { OperationDays = 9 }, new FakeTimeProvider(now), Microsoft.Extensions.Logging.Abstractions.NullLogger<OperationPruning>.Instance);
+        var pruning = new OperationPruning(
+            history, new(tables, tables.Writes()), new(tables), shared.Silo.Grains, new() { OperationDays = 9 }, new FakeTimeProvider(now),
+            Microsoft.Extensions.Logging.Abstractions.NullLogger<OperationPruning>.Instance);
         Assert.Equal(OperationPruning.AtOnce + 50, await pruning.Prune(CancellationToken.None));
         Assert.Equal((2L, 1L), (await tables.Count("operations"), await tables.Count("operation_outputs")));
         Assert.Equal(0, await pruning.Prune(CancellationToken.None));

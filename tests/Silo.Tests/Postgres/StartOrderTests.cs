@@ -44,7 +44,8 @@ public sealed class StartOrderTests : IDisposable
     }
 
     /// <summary>
-    /// As its service manager has it: of two that start on a busy machine, one may not answer the other for six seconds, is declared dead, and ends.
+    /// As its service manager has it: of two that start on a busy machine, one may not answer the other for six seconds, is declared dead,
+    /// and ends.
     /// </summary>
     private static async Task Comes(RunningProgram server, Func<RunningProgram> again)
     {

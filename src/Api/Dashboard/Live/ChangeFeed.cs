@@ -111,7 +111,8 @@ internal sealed partial class ChangeFeed(IGrainFactory grains, SiloDepartures de
         }
     }
 
-    [LoggerMessage(5501, LogLevel.Warning, "Changes can't be received at the moment, trying again: {Reason}", EventName = "FeedNotRenewed")]
+    [LoggerMessage(
+        5501, LogLevel.Warning, "Changes can't be received at the moment, trying again: {Reason}", EventName = "FeedNotRenewed")]
     private partial void LogNotRenewed(string reason);
 }
 

@@ -66,7 +66,9 @@ internal static class Show
             return at > now ? "in a moment" : "just now";
         }
 
-        var words = span.TotalHours < 1 ? $"{(int)span.TotalMinutes} min" : span.TotalDays < 1 ? $"{(int)span.TotalHours} h" : Count((int)span.TotalDays, "day");
+        var words = span.TotalHours < 1
+            ? $"{(int)span.TotalMinutes} min"
+            : span.TotalDays < 1 ? $"{(int)span.TotalHours} h" : Count((int)span.TotalDays, "day");
         return at > now ? $"in {words}" : $"{words} ago";
     }
 

@@ -55,7 +55,8 @@ internal static class CampaignWords
 
     /// <summary>The node whose restart awaits somebody's approval; null when none does.</summary>
     public static NodeProgress? Awaiting(CampaignView campaign) =>
-        campaign.Nodes.FirstOrDefault(node => node.Node == campaign.Current && node is { Step: NodeStep.Approval, Approved: false } && !IsOver(campaign));
+        campaign.Nodes.FirstOrDefault(
+            node => node.Node == campaign.Current && node is { Step: NodeStep.Approval, Approved: false } && !IsOver(campaign));
 
     /// <summary>What it waits for at the moment; null when it waits for nothing.</summary>
     public static string? WaitsFor(CampaignView campaign) => campaign.Status is CampaignStatus.Running
@@ -67,7 +68,8 @@ internal static class CampaignWords
     public static string Now(CampaignView campaign) => (campaign, WaitsFor(campaign)) switch
     {
         (_, { } waits) => $"waiting at {campaign.Current}: {waits}",
-        ({ Status: CampaignStatus.Running, Current: { } node }, _) => $"{campaign.Nodes.Count(one => one.Step.IsEnd())} of {campaign.Nodes.Count} done, now {node}: "
+        ({ Status: CampaignStatus.Running, Current: { } node }, _) =>
+            $"{campaign.Nodes.Count(one => one.Step.IsEnd())} of {campaign.Nodes.Count} done, now {node}: "
             + Doing(campaign.Nodes.First(one => one.Node == node).Step, campaign.Order.Mode),
         ({ Reason: { } reason }, _) => $"{Of(campaign.Status)}: {Show.Line(reason, 300)}",
         _ => Of(campaign.Status),

@@ -29,8 +29,12 @@ public sealed class OrderForm
         }
     }
 
-    /// <summary>What an address says of it: <c>field:text</c> for the mode, so that an address is never without it, and for each field that is not as usual.</summary>
-    public IReadOnlyList<string> Settings => [.. Fields.Where(one => one.Name is "mode" || values.ContainsKey(one.Name)).Select(one => $"{one.Name}:{this[one.Name]}")];
+    /// <summary>
+    /// What an address says of it: <c>field:text</c> for the mode, so that an address is never without it, and for each field that is not
+    /// as usual.
+    /// </summary>
+    public IReadOnlyList<string> Settings =>
+        [.. Fields.Where(one => one.Name is "mode" || values.ContainsKey(one.Name)).Select(one => $"{one.Name}:{this[one.Name]}")];
 
     /// <summary>Reads what an address says. A field that there is none of is passed over.</summary>
     public static OrderForm Read(IEnumerable<string?>? settings)
@@ -62,14 +66,16 @@ public sealed class OrderForm
 
         return form;
 
-        static string? Find(JsonElement at, string name) => name.Split('.').Aggregate((JsonElement?)at, (inside, part) => inside is { ValueKind: JsonValueKind.Object } one && one.TryGetProperty(part, out var found) ? found : null) switch
-        {
-            null or { ValueKind: JsonValueKind.Null } => null,
-            { ValueKind: JsonValueKind.True } => "true",
-            { ValueKind: JsonValueKind.False } => "false",
-            { ValueKind: JsonValueKind.Array } list => string.Join(", ", list.EnumerateArray().Select(one => one.GetString())),
-            { } other => other.ToString(),
-        };
+        static string? Find(JsonElement at, string name) =>
+            name.Split('.').Aggregate((JsonElement?)at, (inside, part) =>
+                inside is { ValueKind: JsonValueKind.Object } one && one.TryGetProperty(part, out var found) ? found : null) switch
+            {
+                null or { ValueKind: JsonValueKind.Null } => null,
+                { ValueKind: JsonValueKind.True } => "true",
+                { ValueKind: JsonValueKind.False } => "false",
+                { ValueKind: JsonValueKind.Array } list => string.Join(", ", list.EnumerateArray().Select(one => one.GetString())),
+                { } other => other.ToString(),
+            };
     }
 
     /// <summary>The request's body.</summary>
@@ -112,8 +118,14 @@ public sealed class OrderForm
     public static IReadOnlyList<OrderField> Fields { get; } =
     [
         new("mode", "Mode", "dry-run", OrderFieldKind.Choice, "A dry run only lists what would be installed.") { Choices = [("dry-run", "dry run"), ("apply", "apply")] },
-        new("reboot", "Restart hosts", "if-needed", OrderFieldKind.Choice, "When something installed needs it, each, or none.") { Choices = [("if-needed", "if needed"), ("always", "always"), ("never", "never")] },
-        new("approve_reboots", "Approval of restarts", "false", OrderFieldKind.Switch, "Whether a person approves each restart.") { Choices = [("false", "not needed"), ("true", "a person approves each")] },
+        new("reboot", "Restart hosts", "if-needed", OrderFieldKind.Choice, "When something installed needs it, each, or none.")
+        {
+            Choices = [("if-needed", "if needed"), ("always", "always"), ("never", "never")],
+        },
+        new("approve_reboots", "Approval of restarts", "false", OrderFieldKind.Switch, "Whether a person approves each restart.")
+        {
+            Choices = [("false", "not needed"), ("true", "a person approves each")],
+        },
         new("without_quorum", "If a host can't restart without losing quorum", "stop", OrderFieldKind.Choice, "One without which the rest can never keep quorum, such as one of two without a quorum device.") { Choices = [("stop", "don't start"), ("patch-only", "update it and don't restart it")] },
         new("on_failure", "If a host fails", "stop", OrderFieldKind.Choice, "Halt and wait for a person, or put it back and go on with the next.") { Choices = [("stop", "stop"), ("skip-node", "continue with the next")] },
         new("drain", "Containers and VMs on a restarting host", "migrate", OrderFieldKind.Choice, "When their node reboots. What can't move is shut down and started again.") { Choices = [("migrate", "move"), ("shutdown", "shut down"), ("leave", "leave")] },
@@ -123,12 +135,19 @@ public sealed class OrderForm
         {
             Choices = [("refuse", "do not reboot their node"), ("stop", "have HA stop and start them")],
         },
-        new("guests", "Containers", "none", OrderFieldKind.Choice, "Updated before their host.") { Choices = [("none", "none"), ("tagged", "those with a tag"), ("all", "all that run")] },
+        new("guests", "Containers", "none", OrderFieldKind.Choice, "Updated before their host.")
+        {
+            Choices = [("none", "none"), ("tagged", "those with a tag"), ("all", "all that run")],
+        },
         new("guest_tag", "Tag of those containers", "", OrderFieldKind.Text, "Goes with \"those with a tag\" alone."),
-        new("nodes", "Hosts", "", OrderFieldKind.Names, "In this order, with commas between. Empty: all, in the order that disturbs least."),
+        new("nodes", "Hosts", "", OrderFieldKind.Names,
+            "In this order, with commas between. Empty: all, in the order that disturbs least."),
         new("canary", "First host, then wait", "", OrderFieldKind.Text, "It goes first and is watched before the next."),
         new("soak_seconds", "Wait for", "3600", OrderFieldKind.Seconds, "Seconds, 0 to 604800."),
-        new("security_only", "Updates", "false", OrderFieldKind.Switch, "On hosts and containers.") { Choices = [("false", "all"), ("true", "only security updates")] },
+        new("security_only", "Updates", "false", OrderFieldKind.Switch, "On hosts and containers.")
+        {
+            Choices = [("false", "all"), ("true", "only security updates")],
+        },
         new("exclusions", "Leave these packages as they are", "", OrderFieldKind.Names, "Names, or globs with *, with commas or spaces between."),
         new("window_end", "No new host after", "", OrderFieldKind.Text, "Empty: no end."),
         new("ceph_flags", "Ceph's noout flag", "true", OrderFieldKind.Switch, "Tells Ceph not to move data while a node reboots.") { Choices = [("true", "set while a node reboots"), ("false", "leave it alone")] },

@@ -40,7 +40,8 @@ internal static class AgentRows
     };
 
     /// <summary>Proxmox VE's version without the package's name and its build: <c>9.2.11</c> of <c>pve-manager/9.2.11/…</c>.</summary>
-    public static string VersionOf(string? text) => Show.Line(text?.Split('/') is [_, var version, ..] ? version : text ?? Show.Unknown, 40);
+    public static string VersionOf(string? text) =>
+        Show.Line(text?.Split('/') is [_, var version, ..] ? version : text ?? Show.Unknown, 40);
 
     /// <summary>A filter: machines whose last look or update failed. That a stopped container was left alone is no failure.</summary>
     public const string CouldNot =

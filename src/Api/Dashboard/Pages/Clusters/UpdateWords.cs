@@ -15,7 +15,8 @@ internal static class UpdateWords
         GuestRow { ProxmoxType: "qemu", AgentlessVm: not true, VmAgent: null } => "Install the agent to update this VM",
         { UpdateStatus: null } => "Updates",
         { UpdateStatus: "up-to-date" } => "Up to date",
-        { UpdateStatus: "pending", SecurityUpdates: > 0 } => $"{Show.Count(row.PendingUpdates ?? 0, "update")}, {Show.Number(row.SecurityUpdates)} for security",
+        { UpdateStatus: "pending", SecurityUpdates: > 0 } =>
+            $"{Show.Count(row.PendingUpdates ?? 0, "update")}, {Show.Number(row.SecurityUpdates)} for security",
         { UpdateStatus: "pending" } => Show.Count(row.PendingUpdates ?? 0, "update"),
         _ when updates is { Count: > 0 } => $"{Show.Count(updates.Count, "update")} when last checked",
         _ => "Updates not known",

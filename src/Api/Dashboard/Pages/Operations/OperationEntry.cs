@@ -4,7 +4,9 @@ using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Api.Dashboard.Pages.Operations;
 
-/// <summary>The heading of any task, read from the view of its kind. A patch has the rest in its <see cref="Patches.PatchView"/>.</summary>
+/// <summary>
+/// The heading of any task, read from the view of its kind. A patch has the rest in its <see cref="Patches.PatchView"/>.
+/// </summary>
 public sealed record OperationEntry
 {
     /// <summary>A patch's id.</summary>

@@ -54,7 +54,9 @@ internal static class OperationWords
     /// <summary>What came of it, in a few words; null while nothing is known.</summary>
     public static string? ResultOf(OperationEntry operation) => operation switch
     {
-        { Failure: { } failure } => FailureAdvice.All.TryGetValue(failure.Code, out var advice) ? $"{char.ToUpperInvariant(advice.Cause[0])}{advice.Cause[1..]}" : failure.Message,
+        { Failure: { } failure } => FailureAdvice.All.TryGetValue(failure.Code, out var advice)
+            ? $"{char.ToUpperInvariant(advice.Cause[0])}{advice.Cause[1..]}"
+            : failure.Message,
         { IsOver: false, CancelRequested: true } => "Cancelling",
         { IsOver: false, WaitingFor: { } waits } => waits,
         { Packages: null } => null,
