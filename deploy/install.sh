@@ -70,7 +70,7 @@ install_agent() {
     if [ -n "$from" ]; then
         mkdir "$work/from" # apt reads as a user of its own
         install -m 644 "$from/InRelease" "$from/Packages" "$from"/nannyagent_*.deb "$work/from/"
-        address=copy:$work/from
+        address=file:$work/from
     fi
     echo "deb [signed-by=$work/key.gpg] $address ./" >"$work/sources.list"
     apt_get update --error-on=any || fail "The repository can't be read, or the release key has not signed it. Nothing was installed."
