@@ -129,12 +129,15 @@ files_of_nannyorleans() {
     local home=/usr/lib/nannyorleans
     local paths="s|/opt/nannyorleans/api|$home/current|; s|/opt/nannyorleans|$home|; /^# useradd/d; /^# install -d/d"
     add_program "$built/api" "$root$home/packaged" nanny-api
+    local -A strip=([amd64]=strip [arm64]=aarch64-linux-gnu-strip)
+    "${strip[$architecture]}" --strip-unneeded "$root$home/packaged/libe_sqlite3.so"
     mv "$root$home/version" "$root$home/packaged/"
     sed -i -E "s/[A-Z][a-z]{2}, [0-9]{2} [A-Z][a-z]{2} [0-9]{4} [0-9:]{8} GMT/$(date -d "@$SOURCE_DATE_EPOCH" '+%a, %d %b %Y %T GMT')/g" \
         "$root$home/packaged/nanny-api.staticwebassets.endpoints.json" # the files' Last-Modified
     [[ -z $key ]] || cp -a "$staging/agents" "$root$home/packaged/packages"
     sed "$paths" deploy/backup.sh | install /dev/stdin "$root$home/backup.sh"
     install "$own/nanny-api.sh" "$root/usr/bin/nanny-api"
+    name=nanny-api add_manual "$root/usr/bin/nanny-api"
     add_unit nanny-api.service "$paths; s|^Type=simple|Type=notify\nTimeoutStartSec=30min|"
     add_unit nanny-backup.service "$paths"
     add_unit nanny-backup.timer "$paths"
@@ -192,7 +195,7 @@ sign_repository() {
         "$(date -R -d "@$SOURCE_DATE_EPOCH")" "$(sha256sum <"$1/Packages" | cut -c 1-64)" "$(stat -c %s "$1/Packages")" |
         gpg --yes --faked-system-time "$signed!" --digest-algo SHA512 --clearsign --output "$1/InRelease" 2>&1) || stop "$said"
     gpg --export >"$1/key.gpg"
-    install -m 644 deploy/install.sh "$1/"
+    install deploy/install.sh "$1/"
 }
 
 # The server's package on a minimal Debian, as an archive for `docker load` and `podman load`. It takes no engine and no registry.

@@ -141,6 +141,7 @@ public sealed class FleetTests(Installation installation) : IAsyncDisposable
 
     private async Task A_host_waits_in_a_list_replaces_a_silent_one_and_is_forgotten(Uri server)
     {
+        await Report(0); // after the other hosts of its name have registered
         await fleet[0].Host.FallSilent(admin);
         await using var successor = await HostPeer.Register(admin, Some.Cluster(), clusterName: "rebuilt");
         await successor.ConnectWith(server);
