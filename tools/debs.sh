@@ -74,8 +74,10 @@ publish_programs() {
         need_packages gcc-aarch64-linux-gnu libc6-dev-arm64-cross
         runtime=linux-arm64 cross=(-p:ObjCopyName=aarch64-linux-gnu-objcopy)
     fi
+    # Debug symbols differ from build to build: they hold the logging generator's code, which comes in any order.
+    local same=(-p:DebugType=none --artifacts-path "$PWD/artifacts/package-build")
     for project in Agent Ctl Api; do
-        publish "$project" "$staging/$architecture/${project,,}" --runtime "$runtime" "${cross[@]}"
+        publish "$project" "$staging/$architecture/${project,,}" --runtime "$runtime" "${same[@]}" "${cross[@]}"
     done
 }
 
