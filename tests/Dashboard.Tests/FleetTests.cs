@@ -141,6 +141,8 @@ public sealed class FleetTests(Installation installation) : IAsyncDisposable
 
     private async Task A_host_waits_in_a_list_replaces_a_silent_one_and_is_forgotten(Uri server)
     {
+        var campaigns = $"/api/clusters/{fleet[0].Host.Cluster}/campaigns";
+        await admin.Send("POST", $"{campaigns}/{(await admin.Get(campaigns)).Json[0].GetProperty("id")}/abort");
         await Report(0); // after the other hosts of its name have registered
         await fleet[0].Host.FallSilent(admin);
         await using var successor = await HostPeer.Register(admin, Some.Cluster(), clusterName: "rebuilt");

@@ -26,13 +26,12 @@ public static class FleetLeaving
     {
         var cluster = grains.GetGrain<IClusterGrain>(id.Value);
         var all = (await cluster.View([])).Nodes;
-        var staying = all.Where(node => only is not null && node.Name != only && node.Hostname is not null).ToArray();
-        if (await grains.HeldByCampaign(id, isGone: staying is [] && !all.Any(Succession.IsReporting)) is { } refusal)
+        if (await grains.HeldByCampaign(id, only) is { } refusal)
         {
             return refusal;
         }
 
-        await grains.Release(held => staying is [] && held.Cluster == id);
+        await grains.Release(held => IsLast(all, only) && held.Cluster == id);
         foreach (var node in all.Where(node => only is null || node.Name == only))
         {
             await grains.GetGrain<IAgentUpgradesGrain>(id.Value).Forget(node.Name);
@@ -71,7 +70,9 @@ public static class FleetLeaving
     /// <returns>Why not; null when done.</returns>
     public static async Task<Refusal?> Replace(this IGrainFactory grains, Target predecessor, Target successor)
     {
-        if ((Succession.Refused(predecessor, successor) ?? await grains.HeldByCampaign(predecessor.Cluster, isGone: false)) is { } refusal)
+        var refusal = Succession.Refused(predecessor, successor)
+            ?? await grains.HeldByCampaign(predecessor.Cluster, predecessor.Node.Name);
+        if (refusal is not null)
         {
             return refusal;
         }
@@ -99,13 +100,19 @@ public static class FleetLeaving
     }
 
     // Silence alone proves nothing: hosts reboot. Once a person has aborted, only hosts that report can still put anything back.
-    private static async Task<Refusal?> HeldByCampaign(this IGrainFactory grains, ClusterId id, bool isGone) =>
-        await grains.GetGrain<IClusterPatchOrchestrator>(id.Value).Get() switch
+    private static async Task<Refusal?> HeldByCampaign(this IGrainFactory grains, ClusterId id, NodeName? only)
+    {
+        var all = (await grains.GetGrain<IClusterGrain>(id.Value).View([])).Nodes;
+        return await grains.GetGrain<IClusterPatchOrchestrator>(id.Value).Get() switch
         {
             { Id: null } or { IsOver: true } => null,
-            { Status: CampaignStatus.Aborting } when isGone => null,
+            { Status: CampaignStatus.Aborting } when IsLast(all, only) && !all.Any(Succession.IsReporting) => null,
             _ => new("campaign-running", "A rolling update of this cluster has not ended. End it first."),
         };
+    }
+
+    private static bool IsLast(IEnumerable<NodeView> all, NodeName? only) =>
+        only is null || all.All(node => node.Name == only || node.Hostname is null);
 
     private static async Task Release(this IGrainFactory grains, Func<ExceptionTarget, bool> isGone)
     {
