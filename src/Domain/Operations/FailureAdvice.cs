@@ -25,7 +25,7 @@ public sealed record FailureAdvice(string Cause, string Cure, FailureHelp Help =
     private static readonly FailureAdvice Other = new(
         "ended the task with an error", "Read what was printed. The checks may find the reason.", FailureHelp.RunChecks);
 
-    private static readonly FailureAdvice NoSpace = new("has no space left for it", "Make room: df -h and df -i say where.");
+    private static readonly FailureAdvice NoSpace = new("has no space left", "Make room: df -h and df -i say where.");
     private static readonly FailureAdvice NoMemory = new("ran out of memory", "Give it more memory, or stop something that runs there.");
     private static readonly FailureAdvice NoAgent = new(
         "can't be reached: its host's agent is not connected", "Look on the host: systemctl status nannyagent.");

@@ -69,7 +69,7 @@ internal static class CampaignWords
     {
         (_, { } waits) => $"waiting at {campaign.Current}: {waits}",
         ({ Status: CampaignStatus.Running, Current: { } node }, _) =>
-            $"{campaign.Nodes.Count(one => one.Step.IsEnd())} of {campaign.Nodes.Count} done, now {node}: "
+            $"{campaign.Nodes.Count(one => one.Step is NodeStep.Done)} of {campaign.Nodes.Count} done, now {node}: "
             + Doing(campaign.Nodes.First(one => one.Node == node).Step, campaign.Order.Mode),
         ({ Reason: { } reason }, _) => $"{Of(campaign.Status)}: {Show.Line(reason, 300)}",
         _ => Of(campaign.Status),
@@ -107,6 +107,7 @@ internal static class CampaignWords
     public static string Progress(CampaignView campaign)
     {
         var (ended, failed, skipped) = (campaign.Nodes.Count(node => node.Step.IsEnd()), campaign.Nodes.Count(node => node.Step is NodeStep.Failed), campaign.Nodes.Count(node => node.Step is NodeStep.Skipped));
-        return $"{ended} of {Show.Count(campaign.Nodes.Count, "host")}{(failed > 0 ? $", {failed} failed" : string.Empty)}{(skipped > 0 ? $", {skipped} skipped" : string.Empty)}";
+        return $"{ended - failed - skipped} of {Show.Count(campaign.Nodes.Count, "host")} done"
+            + $"{(failed > 0 ? $", {failed} failed" : string.Empty)}{(skipped > 0 ? $", {skipped} skipped" : string.Empty)}";
     }
 }
