@@ -19,7 +19,7 @@ public static class UpdateChecks
     /// <summary>How long one that was asked for, and has not come to anything, is not asked for again.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromHours(1);
 
-    /// <summary>How long one whose host has other work is not asked for again: others get their turn.</summary>
+    /// <summary>How long a host that has other work is not asked for its own updates again: its guests get their turn.</summary>
     public static readonly TimeSpan AfterBusy = TimeSpan.FromMinutes(10);
 
     /// <summary>How long after a look that has failed the next one is.</summary>

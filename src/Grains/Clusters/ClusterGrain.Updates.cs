@@ -16,7 +16,7 @@ internal sealed partial class ClusterGrain
 
     // With a node's own reports: so they are spread as those are, and a silent node is asked nothing. Nobody waits: a node that has its
     // hands full must not hold up its cluster. A campaign looks by itself.
-    private void LookForUpdates(NodeName name)
+    private void LookForUpdates(NodeName name, int most = UpdateChecks.AtOnce)
     {
         var now = clock.GetUtcNow();
         if (now < watchedUntil || checks.Value.Rhythm is not { } rhythm
@@ -26,10 +26,8 @@ internal sealed partial class ClusterGrain
         }
 
         var node = shown.One(Id, index, machines, member, now);
-        var (time, alone) = (TimeOnly.FromDateTime(TimeZoneInfo.ConvertTime(now, clock.LocalTimeZone).DateTime), node with
-        {
-            Guests = null,
-        });
+        var time = TimeOnly.FromDateTime(TimeZoneInfo.ConvertTime(now, clock.LocalTimeZone).DateTime);
+        var alone = node with { Guests = null };
         var itself = new Target(
             Id, index.Stored.Name ?? Id.Value, alone, Guest: null, Id.IsMachine ? TopologyView.Machine(Id, alone, []) : null);
         if (UpdateChecks.IsDue(node, Id.IsMachine, rhythm, lookAtNodeAgainAt.GetValueOrDefault(name), now, time))
@@ -38,9 +36,18 @@ internal sealed partial class ClusterGrain
             return; // nothing runs beside it; its end comes with another report
         }
 
-        foreach (var guest in UpdateChecks.Due(node, rhythm, lookForUpdatesAgainAt, now, time))
+        foreach (var guest in UpdateChecks.Due(node, rhythm, lookForUpdatesAgainAt, now, time).Take(most))
         {
             _ = LookForUpdates(lookForUpdatesAgainAt, guest.Vmid, itself with { Guest = guest, Machine = null }, now);
+        }
+    }
+
+    // A check that has ended makes room for the next: reports are minutes apart. What was found decides when this guest is due again.
+    private void LookAtNextGuest(Vmid ended)
+    {
+        if (lookForUpdatesAgainAt.Remove(ended) && index.Find(ended) is { } placed)
+        {
+            LookForUpdates(placed.Node, most: 1);
         }
     }
 
@@ -58,7 +65,8 @@ internal sealed partial class ClusterGrain
             }
             else if ((await GrainFactory.Queue(entry.Value)).IsRefused)
             {
-                againAt[which] = now + UpdateChecks.AfterBusy; // its host has other work
+                // The host has other work. A guest only goes to the end of the line.
+                againAt[which] = target.Guest is null ? now + UpdateChecks.AfterBusy : now;
             }
         }
         catch (Exception failure)

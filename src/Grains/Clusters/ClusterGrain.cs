@@ -147,7 +147,7 @@ internal sealed partial class ClusterGrain(
         if (patches.IsNewerThan(index.Note(vmid).Patches))
         {
             await Store(index => index.RecordPatch(vmid, patches));
-            lookForUpdatesAgainAt.Remove(vmid); // what was found decides from here on: after an install the next check is due at once
+            LookAtNextGuest(vmid);
         }
     }
 

@@ -79,6 +79,15 @@ public sealed class UpdateTests(SharedServer shared) : IDisposable
         await host.Report(Some.Success(await Order("dry-run")));
         Assert.Equal("0", (await admin.Get("/api/agents?filter=update_failure=='no-space'")).Header("X-Total-Count"));
 
+        // One report is enough for more containers than are checked at once.
+        await host.ReportInventory(Some.Healthy(host, [.. Enumerable.Range(0, 5).Select(_ => Some.Container())]));
+        for (var left = 5; left > 0; left--)
+        {
+            await host.Report(Some.Success(await host.NextJob()) with { CompletedAt = DateTimeOffset.UtcNow });
+        }
+
+        Assert.Equal(5, (await admin.Get("/api/agents?filter=proxmox_role=='guest'%26%26update_status=='pending'")).Json.GetArrayLength());
+
         async Task<PatchGuest> Order(string mode)
         {
             (await admin.PostLikeCurl("/api/patches", Some.Order(web.Name, mode))).Is(202);

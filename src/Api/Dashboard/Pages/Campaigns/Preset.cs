@@ -19,6 +19,7 @@ public sealed record Preset(string Name, string Label, string Hint, IReadOnlyLis
         new("everything", "Everything", "host by host, each after its containers; restarts if needed", ["mode:apply", "guests:all"]),
         new(Containers, "Containers only", "no host is touched", ["mode:apply", "guests:all"]),
         new("hosts", "Hosts only", "host by host; restarts if needed", ["mode:apply"]),
-        new("security", "Security updates only", "on containers and hosts; restarts if needed", ["mode:apply", "guests:all", "security_only:true"]),
+        new("security", "Security updates only", "on containers and hosts; restarts if needed",
+            ["mode:apply", "guests:all", "security_only:true"]),
     ];
 }
