@@ -217,5 +217,6 @@ make_image() {
             ExposedPorts: { "8090/tcp": {} }, Volumes: { "/var/lib/nannyorleans": {} } } }' >"$archive/config.json"
     jq -n --arg tag "nannyorleans:${version//\~/-}" '[{ Config: "config.json", RepoTags: [$tag], Layers: ["layer.tar"] }]' \
         >"$archive/manifest.json"
-    tar -C "$archive" -czf "$repository/nannyorleans_${version}_image.tar.gz" manifest.json config.json layer.tar
+    # Not compressed: Debian 12's skopeo fails on that.
+    tar -C "$archive" -cf "$repository/nannyorleans_${version}_image.tar" manifest.json config.json layer.tar
 }
