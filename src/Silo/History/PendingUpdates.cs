@@ -31,7 +31,7 @@ internal sealed class PendingUpdates(IDbContextFactory<HistoryDb> databases) : I
         // The end of an older one may come late.
         var (target, created) = (operation.Target, operation.CreatedAt.ToUnixTimeMilliseconds());
         if (await database.Operations.AnyAsync(
-            row => row.Target == target && row.Created > created && row.Status == "succeeded" && row.Mode != null))
+            row => row.Target == target && row.Created > created && row.Status == nameof(OperationStatus.Succeeded) && row.Mode != null))
         {
             return;
         }

@@ -190,6 +190,7 @@ internal static class Stored
             MembershipKey = "AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=",
             Nodes = [new(Node, Agent, "pve1.lan", Said)],
             Guests = [new(new(100), Said, Patches)],
+            Forgotten = [Node],
         },
         ["fleet-state"] = new FleetState { Clusters = [Cluster] },
         ["operation-state"] = new OperationState { Operation = Running },
