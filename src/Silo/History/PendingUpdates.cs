@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Microsoft.EntityFrameworkCore;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Updates;
@@ -28,8 +29,14 @@ internal sealed class PendingUpdates(IDbContextFactory<HistoryDb> databases) : I
             return;
         }
 
-        // The end of an older one may come late.
         var (target, created) = (operation.Target, operation.CreatedAt.ToUnixTimeMilliseconds());
+        if (operation.Mode is PatchMode.Apply)
+        {
+            await RemoveInstalled(database, target, created, found);
+            return;
+        }
+
+        // The end of an older one may come late.
         if (await database.Operations.AnyAsync(
             row => row.Target == target && row.Created > created && row.Status == nameof(OperationStatus.Succeeded) && row.Mode != null))
         {
@@ -37,13 +44,6 @@ internal sealed class PendingUpdates(IDbContextFactory<HistoryDb> databases) : I
         }
 
         var rows = database.PendingUpdates.Where(row => row.Target == target);
-        if (operation.Mode is PatchMode.Apply)
-        {
-            string[] installed = [.. found.Packages.Select(package => package.Name).Except(found.Failed, StringComparer.Ordinal)];
-            await rows.Where(row => installed.Contains(row.Package)).ExecuteDeleteAsync();
-            return;
-        }
-
         var before = await rows.AsNoTracking().ToDictionaryAsync(row => row.Package);
         var pending = Listed(operation, found, before, now.ToUnixTimeMilliseconds());
 
@@ -54,6 +54,19 @@ internal sealed class PendingUpdates(IDbContextFactory<HistoryDb> databases) : I
         await rows.Where(row => old.Contains(row.Package)).ExecuteDeleteAsync();
         await rows.ExecuteUpdateAsync(row => row.SetProperty(one => one.Checked, now.ToUnixTimeMilliseconds()));
         database.PendingUpdates.AddRange(changed);
+    }
+
+    // One statement, which costs a fraction of LINQ's queries: each installation comes here.
+    private static Task<int> RemoveInstalled(HistoryDb database, string target, long created, PatchFindings found)
+    {
+        var installed = found.Packages.Select(package => package.Name).Except(found.Failed).Select(SqlText.Storable);
+        var names = database is PostgresHistoryDb ? "json_array_elements_text({2}::json)" : "json_each({2})";
+        var statement = $$"""
+            DELETE FROM "pending_updates" WHERE "Target" = {0} AND "Package" IN (SELECT value FROM {{names}})
+            AND NOT EXISTS (
+                SELECT 1 FROM "operations" WHERE "Target" = {0} AND "Created" > {1} AND "Status" = 'Succeeded' AND "Mode" IS NOT NULL)
+            """;
+        return database.Database.ExecuteSqlRawAsync(statement, target, created, JsonSerializer.Serialize(installed));
     }
 
     private static IReadOnlyList<PendingUpdateRow> Listed(
