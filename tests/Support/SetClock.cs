@@ -17,6 +17,7 @@ internal sealed class SetClock(string file)
     public (string Name, string Value)[] Environment =>
     [
         ("LD_PRELOAD", Faked), ("FAKETIME_TIMESTAMP_FILE", file), ("FAKETIME_NO_CACHE", "1"), ("FAKETIME_DONT_FAKE_MONOTONIC", "1"),
+        ("FAKETIME_FORCE_MONOTONIC_FIX", "0"), // or every timed wait of .NET returns at once, and its threads spin
     ];
 
     /// <summary>Sets it.</summary>
