@@ -14,6 +14,7 @@ bench_command() {
     need_servers postgresql-15 haproxy
     if [[ " ${projects[*],,} " == *" bench/patch/"* ]]; then need_packages ansible-core; fi
     if [[ " ${projects[*],,} " == *" bench/dashboard/"* ]]; then need_packages chromium; fi
+    if [[ " ${projects[*],,} " == *" bench/schedules/"* ]]; then need_packages libfaketime; fi
     trap end_compiler EXIT
     # The benchmarks start these as programs; the exploration starts none, and failover those that it builds itself.
     if [[ ${projects[*],,} != bench/@(explore/explore|failover/failover).csproj ]]; then

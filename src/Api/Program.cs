@@ -13,6 +13,8 @@ using NannyOrleans.Api.Dashboard;
 using NannyOrleans.Api.Dashboard.Calls;
 using NannyOrleans.Api.Dashboard.Live;
 using NannyOrleans.Api.Diagnoses;
+using NannyOrleans.Api.Freezes;
+using NannyOrleans.Api.Groups;
 using NannyOrleans.Api.HostRegistration;
 using NannyOrleans.Api.Http;
 using NannyOrleans.Api.Leaving;
@@ -23,6 +25,7 @@ using NannyOrleans.Api.Packages;
 using NannyOrleans.Api.Patches;
 using NannyOrleans.Api.People;
 using NannyOrleans.Api.Reboots;
+using NannyOrleans.Api.Schedules;
 using NannyOrleans.Api.Scripts;
 using NannyOrleans.Api.Settings;
 using NannyOrleans.Api.Telemetry;
@@ -91,6 +94,7 @@ static WebApplication Build(string[] args)
     builder.Services.AddSingleton<AgentConnections>();
     builder.Services.AddHostedService(services => services.GetRequiredService<AgentConnections>());
     builder.Services.AddSingleton<OperationLog>();
+    builder.Services.AddSchedules();
     builder.Services.AddSingleton<HubMessages>();
     builder.Services.AddSignalR()
         .AddHubOptions<NannyOrleans.Api.Agents.AgentHub>(hub =>
@@ -152,6 +156,11 @@ static WebApplication Build(string[] args)
     audited.MapUpdates();
     audited.MapBatches();
     audited.MapCampaigns();
+    audited.MapSchedules();
+    audited.MapRuns();
+    audited.MapCalendar();
+    audited.MapFreezes();
+    audited.MapGroups();
     audited.MapPackageExceptions();
     audited.MapReboots();
     audited.MapDiagnoses();

@@ -64,6 +64,8 @@ internal sealed class NannyServer : IDisposable
 
     public Task<T> Post<T>(string path, JsonNode? body, CancellationToken cancellation) => Ask<T>(HttpMethod.Post, path, body, cancellation);
 
+    public Task<T> Put<T>(string path, JsonNode body, CancellationToken cancellation) => Ask<T>(HttpMethod.Put, path, body, cancellation);
+
     public Task<T> Patch<T>(string path, JsonNode body, CancellationToken cancellation) =>
         Ask<T>(HttpMethod.Patch, path, body, cancellation);
 

@@ -30,6 +30,8 @@ main() {
     wished=0
     [ ! -s "$work/patterns" ] || wished=$(wc -l <"$work/patterns")
     [ -z "$host" ] || widen_kernels
+    preferences=
+    [ -z "${NANNY_VERSIONS:-}" ] || pin_versions
     write_preferences
     settle_interrupted_dpkg
     refresh_lists
@@ -117,6 +119,16 @@ widen_kernels() {
     warn 'An excluded kernel holds all kernels of Proxmox VE, of both namings, with their metapackages.'
 }
 
+# NANNY_VERSIONS is NAME=VERSION[,...]: what an earlier ring has tested. A priority below 1000 never downgrades, and a version that no
+# repository has any more changes nothing. Exclusions are written afterwards, and so stand before these.
+pin_versions() {
+    case $NANNY_VERSIONS in *[!A-Za-z0-9.+:~_@=,-]*) fail apt-failed 'NANNY_VERSIONS is not a list of NAME=VERSION.' ;; esac
+    printf '%s\n' "$NANNY_VERSIONS" | tr , '\n' \
+        | awk -F = '{ printf "Package: %s\nPin: version %s\nPin-Priority: 999\n\n", $1, $2 }' >"$work/pins" \
+        || fail no-space 'The versions cannot be written.'
+    put_pins_first
+}
+
 # Exclusions are pins in a preferences file of this run alone, never holds: nothing is written to dpkg's selections, so
 # there is nothing to take back after a crash and a person's own hold cannot be lost. Each excluded package is pinned to
 # the version it has, with the highest priority there is; every other version of an excluded name, installed or not,
@@ -125,7 +137,6 @@ widen_kernels() {
 # Without any, apt goes by the machine's own.
 write_preferences() {
     : >"$work/excluded"
-    preferences=
     [ -s "$work/patterns" ] || return 0
     # shellcheck disable=SC2016 # awk's fields, not the shell's
     LC_ALL=C awk -F '\t' -v excluded="$work/excluded" -v warnings="$work/warnings" -v wished="$wished" '

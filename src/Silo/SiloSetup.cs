@@ -8,6 +8,7 @@ using NannyOrleans.Grains.Changes;
 using NannyOrleans.Grains.History;
 using NannyOrleans.Grains.Nodes;
 using NannyOrleans.Grains.Operations;
+using NannyOrleans.Grains.Schedules;
 using NannyOrleans.Grains.Updates;
 using NannyOrleans.Silo.Audit;
 using NannyOrleans.Silo.Health;
@@ -181,6 +182,7 @@ public static class SiloSetup
         services.AddHealthChecks().AddCheck<RefusedWrites>("writes");
         services.AddSingleton<OperationHistory>();
         services.AddSingleton<IOperationHistory>(provider => provider.GetRequiredService<OperationHistory>());
+        services.AddSingleton<IOperationTimes, OperationTimes>();
         services.AddSingleton<PendingUpdates>();
         services.AddSingleton<IPendingUpdates>(provider => provider.GetRequiredService<PendingUpdates>());
         services.AddSingleton<CampaignHistory>();

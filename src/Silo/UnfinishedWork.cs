@@ -1,6 +1,7 @@
 using NannyOrleans.Grains.Batches;
 using NannyOrleans.Grains.Campaigns;
 using NannyOrleans.Grains.Fleet;
+using NannyOrleans.Grains.Groups;
 
 namespace NannyOrleans.Silo;
 
@@ -26,7 +27,9 @@ internal sealed partial class UnfinishedWork(IGrainFactory grains, IClusterMembe
             {
                 // Batches again and again: a write that failed has ended the activation that worked on one, and none has a reminder. Each by itself: one
                 // that can't be read must not keep the others, nor the campaigns, from going on.
-                await Task.WhenAll(ResumeBatches(), present == seen ? Task.CompletedTask : ResumeCampaigns());
+                await Task.WhenAll(
+                    ResumeBatches(), grains.GetGrain<IHeldOperationsGrain>(0).Resume(),
+                    present == seen ? Task.CompletedTask : ResumeCampaigns());
                 (seen, due) = (present, clock.GetUtcNow() + Period);
             }
             catch (Exception failure) when (!stoppingToken.IsCancellationRequested)

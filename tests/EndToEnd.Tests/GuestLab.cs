@@ -52,6 +52,9 @@ public sealed class GuestLab : IAsyncLifetime
     /// <summary>A container of pve2 of a distribution that nobody knows.</summary>
     internal const int Unknown = 129;
 
+    /// <summary>The containers of pve2 that schedules patch.</summary>
+    internal const int RingTest = 131, RingWeb = 132, RingDns = 133;
+
     /// <summary>The container of pve2 that a generated client patches, found by its name.</summary>
     internal const int ByClient = 130;
 
@@ -76,6 +79,9 @@ public sealed class GuestLab : IAsyncLifetime
         $"guest {OddOnPve1} lxc pve1 on odd-1",
         $"guest {Unknown} lxc pve2 on unknown",
         $"guest {ByClient} lxc pve2 on by-client",
+        $"guest {RingTest} lxc pve2 on ring-test",
+        $"guest {RingWeb} lxc pve2 on ring-web",
+        $"guest {RingDns} lxc pve2 on ring-dns",
         .. Stubborn.Select(one => $"guest {one.Key} lxc pve3 on stubborn-{one.Key} family={one.Value}"),
     ];
 

@@ -23,6 +23,8 @@ internal static class PatchChecks
         { Script: null } => "there is no script",
         _ when !IsPlainName(job.Script.Name) => $"'{PlainText.Of(job.Script.Name ?? string.Empty, 80)}' is not a script's name",
         _ when job.Script.Sha256 is not { Length: 64 } hash || !hash.All(char.IsAsciiHexDigitLower) => $"the SHA-256 of {job.Script.Name} is not 64 hex digits",
+        { Versions: { } pins } when pins.Count > PackagePattern.MaxCount || !pins.All(PackagePattern.IsPin) =>
+            $"the versions are not up to {PackagePattern.MaxCount} of the form name=version",
         { Exclusions: null } => "there is no list of exclusions",
         { Exclusions.Count: > PackagePattern.MaxCount } => $"more than {PackagePattern.MaxCount} exclusions",
         _ when job.Exclusions.FirstOrDefault(pattern => !PackagePattern.IsValid(pattern)) is { } wrong => $"'{PlainText.Of(wrong, 80)}' is not a package name",
@@ -72,6 +74,7 @@ internal static class PatchChecks
         command.AddRange(
         [
             "env", "-i", "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "HOME=/root", "LANG=C.UTF-8",
+            .. job.Versions is { Count: > 0 } pins ? [$"NANNY_VERSIONS={string.Join(',', pins)}"] : Array.Empty<string>(),
             "timeout", "-k", "10", job.TimeoutSeconds.ToString(CultureInfo.InvariantCulture),
             "sh",
         ]);

@@ -51,6 +51,10 @@ internal static class Policies
     public static TBuilder Needs<TBuilder>(this TBuilder endpoint, Powers permission)
         where TBuilder : IEndpointConventionBuilder => endpoint.RequireAuthorization(Of(new PermissionRequirement(permission)));
 
+    /// <summary>Lets in people with a permission on all clusters.</summary>
+    public static TBuilder NeedsEverywhere<TBuilder>(this TBuilder endpoint, Powers permission)
+        where TBuilder : IEndpointConventionBuilder => endpoint.RequireAuthorization(Of(new PermissionRequirement(permission, true)));
+
     /// <summary>The node an agent's token is for. A name in a message would let one agent speak for another.</summary>
     public static NodeKey NodeKey(this ClaimsPrincipal agent) => Domain.Nodes.NodeKey.Parse(agent.GetClaim(NodeClaim)!);
 

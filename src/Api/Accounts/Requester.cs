@@ -26,6 +26,11 @@ internal sealed record Requester(string Id, string Name, Rights Rights, Powers N
     /// <summary>The 403 that says what is missing on a cluster that the person may look at; null when nothing is.</summary>
     public ProblemHttpResult? Refused(ClusterId cluster) => Refused(cluster, Needed);
 
+    /// <summary>As <see cref="Refused(ClusterId)"/>, for a thing that spans clusters; none stands for the whole fleet.</summary>
+    public ProblemHttpResult? Refused(IReadOnlyList<ClusterId> clusters) => clusters is [] && !Rights.Everywhere.HasFlag(Needed)
+        ? TypedResults.Problem(Problems.Forbidden(MissingRight.Anywhere(Rights, Needed)))
+        : clusters.Select(Refused).FirstOrDefault(problem => problem is not null);
+
     /// <summary>As <see cref="Refused(ClusterId)"/>, for something of an endpoint that needs more than the rest of it.</summary>
     public ProblemHttpResult? Refused(ClusterId cluster, Powers needed) =>
         Rights.On(cluster).HasFlag(needed) ? null : TypedResults.Problem(Problems.Forbidden(MissingRight.On(cluster, Rights, needed)));

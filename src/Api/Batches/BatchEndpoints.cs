@@ -99,7 +99,11 @@ internal sealed record BatchView(
     public static BatchView Of(BatchProgress progress)
     {
         var batch = progress.Batch;
-        BatchTargetView[] targets = [.. batch.Targets.Zip(progress.Statuses, BatchTargetView.Of)];
+        BatchTargetView[] targets =
+        [
+            .. batch.Targets.Zip(progress.Statuses, (target, status) =>
+                BatchTargetView.Of(target, status) with { WaitingFor = progress.Waits?.GetValueOrDefault(target.Operation) }),
+        ];
         return new(
             batch.Id!.Value.Value, batch.Order!.Mode, batch.Order.Exclusions, batch.Order.RequestedBy, batch.CreatedAt, progress.IsDone, batch.Cancelled, targets.Length,
             targets.CountBy(target => target.Status).OrderBy(count => count.Key, StringComparer.Ordinal).ToDictionary(), targets)
@@ -116,6 +120,9 @@ internal sealed record BatchView(
 /// <param name="Refusal">Why there is no operation; null otherwise.</param>
 internal sealed record BatchTargetView(string AgentId, string? OperationId, string Status, Refusal? Refusal)
 {
+    /// <summary>The group that the target waits for; null when none.</summary>
+    public string? WaitingFor { get; init; }
+
     /// <summary>The view of a target and its operation's status.</summary>
     public static BatchTargetView Of(BatchTarget target, OperationStatus? status) => new(
         target.AgentId,

@@ -144,7 +144,7 @@ internal record CampaignRequest(string? Mode) : IAudited
     }
 
     // The words are those of the record itself, as its JSON spells them.
-    private static T Choice<T>(Dictionary<string, string[]> errors, string field, string? text, T? usual)
+    internal static T Choice<T>(Dictionary<string, string[]> errors, string field, string? text, T? usual)
         where T : struct, Enum
     {
         var words = Enum.GetValues<T>().ToDictionary(value => JsonSerializer.Serialize(value).Trim('"'), StringComparer.Ordinal);

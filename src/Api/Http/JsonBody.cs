@@ -31,6 +31,9 @@ internal sealed record JsonBody<T>(T Value) : IJsonBody, IEndpointParameterMetad
         NumberHandling = JsonNumberHandling.Strict,
     };
 
+    /// <summary>Reads a JSON object that is part of another body.</summary>
+    public static T Parse(string json) => JsonSerializer.Deserialize<T>(json, Json)!;
+
     /// <summary>Called by ASP.NET Core to make the parameter.</summary>
     public static async ValueTask<JsonBody<T>> BindAsync(HttpContext context)
     {

@@ -34,6 +34,9 @@ internal static class Problems
         return problem;
     }
 
+    /// <summary>A refusal as an answer; null for none.</summary>
+    public static ProblemHttpResult? ToResult(this Refusal? refusal) => refusal is null ? null : TypedResults.Problem(refusal.ToProblem());
+
     /// <summary>Nothing has this id: 404.</summary>
     public static ProblemDetails NotFound(string what, string id) => Of(StatusCodes.Status404NotFound, "not-found", $"There is no {what} '{id}'.");
 
@@ -156,6 +159,16 @@ internal static class Problems
         Extensions = { ["code"] = code },
     };
 
+    // The serializer speaks of .NET types and of its own coordinates; the path is in the field's name already.
+    public static string Plain(JsonException json) => json.Message switch
+    {
+        var message when message.Contains("could not be mapped to any", StringComparison.Ordinal) => "There is no such field.",
+        var message when message.Contains("could not be converted to", StringComparison.Ordinal) => "It has the wrong type.",
+        var message when message.StartsWith("Duplicate property", StringComparison.Ordinal) => "It is there more than once.",
+        var message when message.Contains("does not contain any JSON", StringComparison.Ordinal) => "It is empty; a JSON object is expected.",
+        var message => message.Split(" Path: ")[0].Split(" LineNumber: ")[0],
+    };
+
     private sealed class Handler : IExceptionHandler
     {
         public async ValueTask<bool> TryHandleAsync(HttpContext httpContext, Exception exception, CancellationToken cancellationToken)
@@ -197,15 +210,5 @@ internal static class Problems
                     return false;
             }
         }
-
-        // The serializer speaks of .NET types and of its own coordinates; the path is in the field's name already.
-        private static string Plain(JsonException json) => json.Message switch
-        {
-            var message when message.Contains("could not be mapped to any", StringComparison.Ordinal) => "There is no such field.",
-            var message when message.Contains("could not be converted to", StringComparison.Ordinal) => "It has the wrong type.",
-            var message when message.StartsWith("Duplicate property", StringComparison.Ordinal) => "It is there more than once.",
-            var message when message.Contains("does not contain any JSON", StringComparison.Ordinal) => "It is empty; a JSON object is expected.",
-            var message => message.Split(" Path: ")[0].Split(" LineNumber: ")[0],
-        };
     }
 }

@@ -4,6 +4,7 @@ using NannyOrleans.Api.Http;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Operations;
+using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.Nodes;
 using NannyOrleans.Grains.Operations;
 using NannyOrleans.Protocol.Ids;
@@ -27,6 +28,7 @@ internal static class OperationCalls
     }
 
     /// <summary>Ends an operation, or says why that can't be.</summary>
-    internal static Task<Outcome<OperationRecord>> Cancel(this IGrainFactory grains, OperationRecord operation) =>
-        grains.GetGrain<INodeGrain>(new NodeKey(operation.Cluster, operation.Node).ToString()).Cancel(operation.Id);
+    internal static async Task<Outcome<OperationRecord>> Cancel(this IGrainFactory grains, OperationRecord operation) =>
+        await grains.GetGrain<IHeldOperationsGrain>(0).Cancel(operation.Id)
+        ?? await grains.GetGrain<INodeGrain>(new NodeKey(operation.Cluster, operation.Node).ToString()).Cancel(operation.Id);
 }

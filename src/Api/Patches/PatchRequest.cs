@@ -89,6 +89,7 @@ internal sealed record PatchRequest(string? AgentId = null, [property: Required]
             TimeoutSeconds = TimeoutSeconds ?? PatchOrder.UsualTimeoutSeconds,
             WaitSeconds = WaitSeconds ?? PatchOrder.UsualWaitSeconds,
             Plan = plan,
+            Versions = run?.Versions,
             Packages = Packages?.OfType<string>().ToArray(),
             StartAt = Later,
             StartBy = Later?.AddHours(4), // an update for the night must not begin at noon, when the server or the host is back

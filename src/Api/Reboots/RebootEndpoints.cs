@@ -7,6 +7,7 @@ using NannyOrleans.Api.Patches;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Operations;
+using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.Operations;
 using NannyOrleans.Protocol.Jobs;
 
@@ -63,6 +64,8 @@ internal static class RebootEndpoints
 
         var id = PatchStart.NewId(now);
         var entry = restarted.Value.Reboot(id, ask.Reason, ask.TimeoutSeconds ?? OperationTarget.UsualRebootSeconds, ask.WaitSeconds ?? PatchOrder.UsualWaitSeconds, person, now);
+        var rules = await grains.ReadGroups();
+        entry = entry.InGroups(rules, target, await grains.GroupsOf(rules, target));
         if (ask.Force && entry.Job is RebootHost && who.Refused(target.Cluster, Powers.Force) is { } mayNot)
         {
             return mayNot;

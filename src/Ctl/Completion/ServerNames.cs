@@ -37,6 +37,9 @@ internal static class ServerNames
     public static IEnumerable<CompletionItem> Tasks(CompletionContext context) =>
         Ask(context, "api/patches", row => [Listing.Plain(row["operation_id"])]);
 
+    public static IEnumerable<CompletionItem> Named(CompletionContext context, string path) =>
+        Ask(context, path, row => [Listing.Plain(row["name"])!]);
+
     public static IEnumerable<CompletionItem> Contexts(CompletionContext context) => Of(context, Credentials.OfThisPerson.Contexts.Keys);
 
     private static IEnumerable<CompletionItem> Ask(CompletionContext context, string path, Func<JsonObject, IEnumerable<string?>> names)

@@ -24,6 +24,7 @@ internal sealed class MachineOptions
         HelpName = "CLUSTER",
     };
 
+    private readonly Option<string?> group = new("--group") { Description = "Only members of this group.", HelpName = "GROUP" };
     private readonly bool isNeeded;
 
     /// <param name="isNeeded">Whether a command must be told which; else nothing means all.</param>
@@ -53,6 +54,7 @@ internal sealed class MachineOptions
 
         tags.CompletionSources.Add(ServerNames.Tags);
         cluster.CompletionSources.Add(ServerNames.Clusters);
+        group.CompletionSources.Add(context => ServerNames.Named(context, "api/groups"));
     }
 
     public Command AddTo(Command command)
@@ -62,7 +64,7 @@ internal sealed class MachineOptions
             command.Arguments.Add(machines);
         }
 
-        foreach (var option in new Option?[] { on, tags, cluster }.OfType<Option>())
+        foreach (var option in new Option?[] { on, tags, cluster, group }.OfType<Option>())
         {
             command.Options.Add(option);
         }
@@ -72,13 +74,27 @@ internal sealed class MachineOptions
 
     /// <summary>Whether anything was said of which machines are meant.</summary>
     public bool IsGiven(ParseResult parsed) =>
-        Texts(parsed).Length > 0 || parsed.GetValue(tags) is { Length: > 0 } || parsed.GetValue(cluster) is not null;
+        Texts(parsed).Length > 0 || parsed.GetValue(tags) is { Length: > 0 } || parsed.GetValue(cluster) is not null
+        || parsed.GetValue(group) is not null;
 
     /// <summary>The machines that are meant.</summary>
-    public Task<IReadOnlyList<Machine>> Read(ParseResult parsed, NannyServer server, CancellationToken cancellation) =>
-        isNeeded && !IsGiven(parsed)
+    public async Task<IReadOnlyList<Machine>> Read(ParseResult parsed, NannyServer server, CancellationToken cancellation)
+    {
+        var found = isNeeded && !IsGiven(parsed)
         ? throw CtlFailure.Usage("MACHINE: name one or more machines, or use --tag or --cluster. '*' means all.")
-        : Find(server, Texts(parsed), parsed.GetValue(tags) ?? [], parsed.GetValue(cluster), cancellation);
+        : await Find(server, Texts(parsed), parsed.GetValue(tags) ?? [], parsed.GetValue(cluster), cancellation);
+        if (parsed.GetValue(group) is not { } name)
+        {
+            return found;
+        }
+
+        var filter = Listing.Plain((await server.Get<JsonObject>($"api/groups/{Uri.EscapeDataString(name)}", cancellation))["filter"])!;
+        var members = (await server.Get<JsonObject[]>($"api/agents?filter={Uri.EscapeDataString(filter)}", cancellation))
+            .Select(row => Listing.Plain(row["id"])).ToHashSet();
+        return found.Where(machine => members.Overlaps([machine.Id, machine.AgentInside, machine.Vm])).ToArray() is { Length: > 0 } some
+            ? some
+            : throw new CtlFailure($"--group: {name} has no such member. nannyctl group lists the members.");
+    }
 
     /// <summary>The machines that texts, tags and a cluster mean. What a name means the server decides, as it does everywhere.</summary>
     public static async Task<IReadOnlyList<Machine>> Find(

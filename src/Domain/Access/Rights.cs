@@ -13,6 +13,9 @@ public sealed record Rights(IReadOnlyList<Grant> Grants, Powers Scope = Powers.A
     /// <summary>What may be done on one cluster or machine.</summary>
     public Powers On(ClusterId cluster) => Sum(Grants.Where(grant => grant.Cluster is null || grant.Cluster == cluster));
 
+    /// <summary>The powers on every one of these clusters; none stands for the whole fleet.</summary>
+    public Powers OnAll(IReadOnlyList<ClusterId> clusters) => clusters is [] ? Everywhere : clusters.Select(On).Aggregate((a, b) => a & b);
+
     /// <summary>What may be done on all of them, those that are yet to come included.</summary>
     public Powers Everywhere => Sum(Grants.Where(grant => grant.Cluster is null));
 

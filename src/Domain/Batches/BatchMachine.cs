@@ -1,4 +1,8 @@
+using NannyOrleans.Domain.Nodes;
+using NannyOrleans.Domain.Operations;
+using NannyOrleans.Domain.Targets;
 using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Protocol.Inventories;
 
 namespace NannyOrleans.Domain.Batches;
 
@@ -10,6 +14,9 @@ public static class BatchMachine
 
     /// <summary>Whether the batch waits for its time.</summary>
     public static bool IsEarly(BatchState batch, DateTimeOffset now) => !batch.Cancelled && now < batch.Order?.StartAt;
+
+    /// <summary>True while targets wait, or the batch holds room in groups.</summary>
+    public static bool HasWork(BatchState batch) => batch.TakesTurns || HasWaiting(batch);
 
     /// <summary>Whether targets are still to be started.</summary>
     public static bool HasWaiting(BatchState batch) => batch.Targets.Any(target => target.Step is BatchStep.Waiting);
@@ -44,7 +51,31 @@ public static class BatchMachine
         Targets = [.. batch.Targets.Select(target => target.Step is BatchStep.Waiting ? After(target, new("cancelled", "The batch was cancelled before this was started.")) : target)],
     };
 
-    private const string OutboxFull = "outbox-full";
+    /// <summary>The batch's order for one target. A schedule selects containers and VMs alike, and starts only the containers.</summary>
+    public static PatchOrder OrderFor(BatchState batch, BatchTarget target, Target found) => batch.Order! with
+    {
+        Batch = batch.Id,
+        StartBy = target.StartBy ?? batch.Order.StartBy,
+        StartStopped = batch.Order.StartStopped && (target.Via is null || found.Guest?.Type is GuestType.Lxc),
+        Exclusions = [.. batch.Order.Exclusions.Union(target.Pins?.Excluded ?? [])],
+        Versions = target.Pins?.Versions,
+    };
+
+    /// <summary>The restart of one target of a batch, ready to be queued.</summary>
+    public static Outcome<OutboxEntry> Restart(JobId id, Target found, PatchOrder order, string reason, DateTimeOffset now)
+    {
+        var target = OperationTarget.Of(found);
+        if (target.IsRefused)
+        {
+            return target.Refusal;
+        }
+
+        var entry = target.Value.Reboot(id, reason, order.TimeoutSeconds, order.WaitSeconds, order.RequestedBy, now);
+        return entry with { Job = entry.Job with { StartBy = order.StartBy }, Operation = entry.Operation with { Batch = order.Batch } };
+    }
+
+    /// <summary>The refusal of a host that has too many jobs waiting.</summary>
+    public const string OutboxFull = "outbox-full";
 
     private static BatchTarget After(BatchTarget target, Refusal? refusal) =>
         target with { Step = refusal is null ? BatchStep.Started : BatchStep.Refused, Refusal = refusal };

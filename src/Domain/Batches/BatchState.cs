@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
@@ -22,6 +23,18 @@ public sealed record BatchState
 
     /// <summary>Whether a person has ended it: nothing more is started.</summary>
     public bool Cancelled { get; init; }
+
+    /// <summary>True while the batch obeys groups or a schedule, and may hold room in the line of the groups.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool TakesTurns { get; init; }
+
+    /// <summary>The reason of a batch that restarts its targets. Its order is a dry run, which is all an older release sees.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Restart { get; init; }
+
+    /// <summary>True when the batch installs or restarts.</summary>
+    [JsonIgnore]
+    public bool Disturbs => Order?.Mode is PatchMode.Apply || Restart is not null;
 
     /// <summary>All targets, in the order they were asked for.</summary>
     public IReadOnlyList<BatchTarget> Targets { get; init; } = [];
@@ -49,7 +62,32 @@ public sealed record PlannedBatch(JobId Id, PatchMode Mode, DateTimeOffset Start
 /// <param name="Node">The node; null when it is a guest, which may move.</param>
 /// <param name="Step">How far it is.</param>
 /// <param name="Refusal">Why it was not started; null otherwise.</param>
-public sealed record BatchTarget(JobId Operation, string AgentId, ClusterId? Cluster, Vmid? Vmid, NodeName? Node, BatchStep Step, Refusal? Refusal);
+public sealed record BatchTarget(JobId Operation, string AgentId, ClusterId? Cluster, Vmid? Vmid, NodeName? Node, BatchStep Step, Refusal? Refusal)
+{
+    /// <summary>Its groups; null until the batch has looked.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? Groups { get; init; }
+
+    /// <summary>The machine that is patched, which for a VM may be the agent inside; null for <see cref="AgentId"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Machine { get; init; }
+
+    /// <summary>The node whose agent does a schedule's work; null in a person's batch.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public NodeKey? Via { get; init; }
+
+    /// <summary>The last moment to begin; null for the order's.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DateTimeOffset? StartBy { get; init; }
+
+    /// <summary>The dry run that the installation is held to; null for none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public JobId? Plan { get; init; }
+
+    /// <summary>The limits that a ring sets for its dry run; null for none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public Pins? Pins { get; init; }
+}
 
 /// <summary>How far the start of one target is.</summary>
 [JsonConverter(typeof(JsonStringEnumConverter<BatchStep>))]

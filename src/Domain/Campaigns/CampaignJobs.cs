@@ -49,14 +49,14 @@ public static class CampaignJobs
 
     /// <summary>What a campaign asks of a patch of its node, or of the node's guests.</summary>
     /// <param name="campaign">The campaign.</param>
-    /// <param name="plan">The dry run the node's patch was approved from; null without one.</param>
-    public static PatchOrder Patch(CampaignState campaign, PinnedPlan? plan) => new(campaign.Order!.Mode, campaign.Order.Exclusions, campaign.Order.RequestedBy)
+    public static PatchOrder Patch(CampaignState campaign) => new(campaign.Order!.Mode, campaign.Order.Exclusions, campaign.Order.RequestedBy)
     {
         TimeoutSeconds = campaign.Order.Limits.PatchSeconds,
         WaitSeconds = Math.Min(PatchOrder.UsualWaitSeconds, campaign.Order.Limits.PatchSeconds),
-        Plan = plan,
         Campaign = campaign.Id,
-        StartBy = campaign.Current!.Deadline,
+        StartBy = campaign.Order is { Scheduled: not null, WindowEnd: { } end } && end < campaign.Current!.Deadline
+            ? end
+            : campaign.Current!.Deadline,
         SecurityOnly = campaign.Order.SecurityOnly,
     };
 

@@ -83,7 +83,7 @@ public static class CampaignMachine
         {
             Status = CampaignStatus.Running,
             Reason = null,
-            Order = windowEnd is null ? campaign.Order : campaign.Order! with { WindowEnd = windowEnd },
+            Order = windowEnd is null ? campaign.Order : campaign.Order! with { WindowEnd = windowEnd, Scheduled = null },
         };
         on = on.Tell(on.Current?.Node, $"{by} resumed the campaign.", now);
         return on.Current is not { } node ? on : on.With(Renew(node with { Anew = 0 }));
@@ -147,7 +147,7 @@ public static class CampaignMachine
             return [];
         }
 
-        var due = node.Work.Where(work => work.End is null).ToArray();
+        var due = node.Work.Where(work => work.End is null && picture.Groups?.HoldsBack(work, node) is not true).ToArray();
         return due is [] || IsPuttingBack(node.Step) ? due
             : campaign.Status is CampaignStatus.Aborting ? []
             : (node.Step is NodeStep.PatchGuests or NodeStep.Patch ? Gates.BeforePatch(campaign, node.Node, picture, now) : Gates.BeforeTakeDown(campaign, node.Node, picture, now)).Hold() ? due

@@ -60,9 +60,19 @@ public sealed record CampaignOrder(PatchMode Mode, string RequestedBy)
     /// <summary>The dry run of each node that this was approved from: a node where something else would be installed now fails. Null without.</summary>
     public IReadOnlyDictionary<NodeName, JobId>? Plans { get; init; }
 
+    /// <summary>The nodes of a schedule's campaign, which skips a node that does not fit the window; null for a person's.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<ScheduledNode>? Scheduled { get; init; }
+
     /// <summary>How long each step may take.</summary>
     public StepLimits Limits { get; init; } = new();
 }
+
+/// <summary>A node that a schedule has selected.</summary>
+/// <param name="Node">The node.</param>
+/// <param name="StartBy">The last moment to begin it.</param>
+/// <param name="IsFirst">True when the last run left it out.</param>
+public sealed record ScheduledNode(NodeName Node, DateTimeOffset StartBy, bool IsFirst);
 
 /// <summary>How long steps may take, in seconds.</summary>
 public sealed record StepLimits

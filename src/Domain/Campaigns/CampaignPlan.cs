@@ -85,7 +85,9 @@ public sealed record CampaignPlan(CampaignOrder Order, IReadOnlyList<NodePlan> N
         var nodes = order.Nodes ??
         [
             .. picture.Nodes
-                .OrderBy(node => node.Node == serverOn)
+                .Where(node => order.Scheduled?.Any(one => one.Node == node.Node) is not false)
+                .OrderByDescending(node => order.Scheduled?.Any(one => one.Node == node.Node && one.IsFirst))
+                .ThenBy(node => node.Node == serverOn)
                 .ThenBy(node => node.Node == master)
                 .ThenBy(node => node.Guests?.Count(guest => guest.Status is not GuestStatus.Stopped) ?? int.MaxValue)
                 .ThenBy(node => node.Node.Value, StringComparer.Ordinal)

@@ -13,6 +13,7 @@ internal static partial class CampaignSteps
         var seen = picture.Find(node.Node);
         return node.Step switch
         {
+            _ when OutOfTime(campaign, node, now) is { } note => LeaveForNextTime(campaign, node with { Note = note }, now),
             NodeStep.Pending => campaign.Go(node, NodeStep.Preflight, $"Checking {node.Node}.", now),
             NodeStep.Preflight => AtGates(campaign, node, Gates.BeforePatch(campaign, node.Node, picture, now), now, () => AfterPreflight(campaign, node, now, next)),
             NodeStep.PatchGuests => AfterWork(campaign, node, now, () => Patch(TellLeftOut(campaign, node, now), node, now, next)),
@@ -72,6 +73,30 @@ internal static partial class CampaignSteps
         return IsBusy(node) || failed.Any(work => work.Kind is not WorkKind.MoveGuest) ? [] : failed;
     }
 
+    private static string? OutOfTime(CampaignState campaign, NodeProgress node, DateTimeOffset now)
+    {
+        if (campaign.Order is not { Scheduled: { } slots, WindowEnd: { } end } order)
+        {
+            return null;
+        }
+
+        var needed = TimeSpan.FromSeconds(node.Guests is null ? order.Limits.RebootSeconds : 0);
+        return node.Step switch
+        {
+            NodeStep.Pending or NodeStep.Preflight when now >= slots.First(slot => slot.Node == node.Node).StartBy =>
+                $"{node.Node} would not be done by the end of the window.",
+            NodeStep.PatchGuests when now >= end && !IsBusy(node) && Undone(node) is null =>
+                $"The window ended after the guests of {node.Node} were updated.",
+            NodeStep.Approval or NodeStep.Ready or NodeStep.LastLook when node.BootId is null && now + needed >= end =>
+                $"{node.Node} is updated, but the window has no time left for its restart.",
+            _ => null,
+        };
+    }
+
+    private static CampaignState LeaveForNextTime(CampaignState campaign, NodeProgress node, DateTimeOffset now) => node.Guests is null
+        ? campaign.Go(node, NodeStep.Skipped, node.Note!, now)
+        : campaign.Go(node with { Failed = true }, NodeStep.Back, $"{node.Note} Its guests come home.", now);
+
     private static CampaignState AtGates(CampaignState campaign, NodeProgress node, IReadOnlyList<GateResult> gates, DateTimeOffset now, Func<CampaignState> pass)
     {
         if (gates.Hold())
@@ -87,7 +112,7 @@ internal static partial class CampaignSteps
 
         // Most of them are the whole cluster's: there the next node would wait as well.
         var reason = never ? gates.Reasons() : $"It has waited since {node.Since:u}. {gates.Reasons()}";
-        return gates.Any(gate => gate is { Name: Gates.HaPinned, Verdict: GateVerdict.Never })
+        return gates.Any(gate => gate is { Name: Gates.HaPinned or GroupedGuests.Gate, Verdict: GateVerdict.Never })
             ? Fail(campaign, node, reason, now)
             : Stop(campaign, node, reason, now, gates);
     }

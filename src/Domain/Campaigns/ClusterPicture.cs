@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
 
@@ -7,6 +8,10 @@ namespace NannyOrleans.Domain.Campaigns;
 /// <param name="Nodes">All nodes the cluster has or may have, by name; one that nobody has heard is among them.</param>
 public sealed record ClusterPicture(IReadOnlyList<NodePicture> Nodes)
 {
+    /// <summary>The guests' limited groups; null when no group has a limit.</summary>
+    [JsonIgnore]
+    public GroupedGuests? Groups { get; init; }
+
     /// <summary>A node; null when the cluster has none of that name.</summary>
     public NodePicture? Find(NodeName node)
     {

@@ -124,6 +124,11 @@ internal static class Draining
 
         var then = texts.Zip(instead.Moves.Select(Then), (text, next) => $"{text} {next}");
         var moves = node.Guests!.Select(move => instead.Moves.FirstOrDefault(one => one.Vmid == move.Vmid) ?? move).ToArray();
+        if (picture.Groups?.Overdrawn(node.Node, moves) is { } overdrawn)
+        {
+            return Fail(campaign, node, $"{string.Join(" ", texts)} {overdrawn}", now);
+        }
+
         return campaign.Go(node with { Guests = moves }, NodeStep.Drain, string.Join(" ", then), now);
 
         static string Then(GuestMove move) => move.Target is { } next ? $"It goes to {next}." : "It is shut down and started again.";

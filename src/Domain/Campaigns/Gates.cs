@@ -87,7 +87,7 @@ public static class Gates
             takesDown ? CephWithout(campaign, seen, picture, now) : Ceph(campaign, picture, now),
             Tasks(seen, node),
             Agent(seen, node),
-            Window(order, now, takesDown),
+            Window(order, now, takesDown && !IsScheduledAndBegun(campaign)),
         ];
         if (takesDown)
         {
@@ -307,8 +307,17 @@ public static class Gates
             { Guests: not null, Step: not NodeStep.Ready } => [],
             { Guests: not null } =>
                 GuestMoves.Conditions(campaign.Order!, node, picture, now).Where(gate => gate.Verdict is GateVerdict.Never),
-            _ => GuestMoves.Conditions(campaign.Order!, node, picture, now),
+            _ => WithGroups(GuestMoves.Conditions(campaign.Order!, node, picture, now), campaign, node, picture, now),
         };
+
+    private static IEnumerable<GateResult> WithGroups(
+        IReadOnlyList<GateResult> gates, CampaignState campaign, NodeName node, ClusterPicture picture, DateTimeOffset now) =>
+        picture.Groups is { } groups && gates.Hold()
+            ? gates.Append(groups.Condition(campaign, node, GuestMoves.Of(campaign.Order!, node, picture, now)))
+            : gates;
+
+    // A node whose guests are leaving is restarted for as long as the window is open: nobody is there to resume a halt.
+    private static bool IsScheduledAndBegun(CampaignState campaign) => campaign is { Order.Scheduled: not null, Current.Guests: not null };
 
     private static GateResult Window(CampaignOrder order, DateTimeOffset now, bool takesDown)
     {

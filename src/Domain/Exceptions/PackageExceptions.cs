@@ -49,8 +49,11 @@ public static class PackageExceptions
     /// An operation that is about to be queued, with the exceptions that hold for its target: its job leaves their packages alone too, and
     /// its record says which they were.
     /// </summary>
-    public static Outcome<OutboxEntry> Merge(OutboxEntry entry, IReadOnlyList<ExceptionRecord> holding)
+    public static Outcome<OutboxEntry> Merge(
+        OutboxEntry entry, IReadOnlyList<ExceptionRecord> own, params IEnumerable<PackageExceptionApplied> ofGroups)
     {
+        List<PackageExceptionApplied> holding =
+            [.. own.Select(one => new PackageExceptionApplied(one.Id.Value, one.PackageNames, one.Reason)), .. ofGroups];
         if (holding.Count is 0 || entry.Job is not PatchJob job)
         {
             return entry;
@@ -65,7 +68,7 @@ public static class PackageExceptions
                 Operation = entry.Operation with
                 {
                     Exclusions = exclusions,
-                    Exceptions = [.. holding.Select(one => new PackageExceptionApplied(one.Id.Value, one.PackageNames, one.Reason))],
+                    Exceptions = holding,
                 },
             };
     }

@@ -43,6 +43,10 @@ public sealed record OutboxEntry(Job Job, OperationRecord Operation, JobOutcome?
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Trace { get; init; }
 
+    /// <summary>The groups in which a single operation waits for its turn; null for none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? Groups { get; init; }
+
     /// <summary>Whether it is not sent before somebody has looked at the cluster: a restart of one of its hosts.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsHeld { get; init; }

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Domain.Operations;
@@ -24,10 +25,15 @@ public record PatchOptions
     /// <summary>Whether a stopped container is started for it and stopped again.</summary>
     public bool StartStopped { get; init; }
 
+    /// <summary>Versions to install instead of the newest, as <c>name=version</c>; null for none. Rings set them.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? Versions { get; init; }
+
     /// <summary>The job with these options.</summary>
     protected PatchJob For(PatchJob job) => (job is PatchGuest guest ? guest with { StartStopped = StartStopped } : job) with
     {
         SecurityOnly = SecurityOnly,
         Autoremove = Autoremove,
+        Versions = Versions,
     };
 }

@@ -63,6 +63,15 @@ public sealed record PatchOrder(PatchMode Mode, IReadOnlyList<string> Exclusions
             : this with { Exclusions = exclusions };
     }
 
+    /// <summary>The order for exactly what a dry run of the target listed, or why that run is no plan.</summary>
+    public Outcome<PatchOrder> HeldTo(JobId id, OperationRecord? run, string target)
+    {
+        var plan = PinnedPlan.Of(id, run, target);
+        return plan.IsRefused
+            ? plan.Refusal
+            : this with { Plan = plan.Value, Exclusions = [.. Exclusions.Union(run!.Exclusions)], Versions = run.Versions };
+    }
+
     /// <summary>The operation and its job, ready to be queued at the route's node.</summary>
     public OutboxEntry At(JobId id, ClusterId cluster, PatchRoute route, ScriptReference script, DateTimeOffset now)
     {

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
@@ -12,6 +13,10 @@ namespace NannyOrleans.Domain.Targets;
 /// <param name="Machine">The machine outside Proxmox VE that is meant; null when it is none.</param>
 public sealed record Target(ClusterId Cluster, string ClusterName, NodeView Node, GuestView? Guest, MachineView? Machine = null)
 {
+    /// <summary>True for a Proxmox VE host.</summary>
+    [JsonIgnore]
+    public bool IsHost => Guest is null && Machine is null;
+
     /// <summary>The one id that always means this: a guest's id, or the agent of a host or machine.</summary>
     public string Id => Guest?.Id ?? Node.Agent?.Value ?? $"{Cluster}/{Node.Name}";
 }

@@ -1,12 +1,16 @@
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Batches;
+using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Operations;
+using NannyOrleans.Domain.Targets;
 using NannyOrleans.Grains.Changes;
 using NannyOrleans.Grains.Clusters;
 using NannyOrleans.Grains.Fleet;
+using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.Nodes;
 using NannyOrleans.Grains.Operations;
 using NannyOrleans.Grains.Scripts;
@@ -19,6 +23,7 @@ internal sealed partial class BatchGrain(
     [PersistentState("batch")] IPersistentState<BatchState> stored,
     IOperationHistory history,
     ScriptKeys keys,
+    IOptions<NodeOptions> nodes,
     Announcer changes,
     TimeProvider clock,
     ILogger<BatchGrain> logger) : Grain, IBatchGrain
@@ -47,7 +52,7 @@ internal sealed partial class BatchGrain(
 
     public async Task Resume()
     {
-        if (BatchMachine.HasWaiting(stored.State))
+        if (BatchMachine.HasWork(stored.State))
         {
             StartTimer();
         }
@@ -97,12 +102,15 @@ internal sealed partial class BatchGrain(
 
         // A row is there before its target counts as started: one that is missing has been dropped for its age.
         var statuses = await history.StatusesOf(id);
-        return new(batch, [.. batch.Targets.Select(target => statuses.TryGetValue(target.Operation.Value, out var status) && target.Step is BatchStep.Started ? status : (OperationStatus?)null)]);
+        return new(batch, [.. batch.Targets.Select(target => statuses.TryGetValue(target.Operation.Value, out var status) && target.Step is BatchStep.Started ? status : (OperationStatus?)null)])
+        {
+            Waits = waits,
+        };
     }
 
     public async Task Forget()
     {
-        if (stored.State.Id is not { } id || BatchMachine.HasWaiting(stored.State))
+        if (stored.State.Id is not { } id || BatchMachine.HasWork(stored.State))
         {
             return;
         }
@@ -118,7 +126,7 @@ internal sealed partial class BatchGrain(
 
     private void StartTimer()
     {
-        if (timer is null && BatchMachine.HasWaiting(stored.State))
+        if (timer is null && BatchMachine.HasWork(stored.State))
         {
             timer = this.RegisterGrainTimer(Advance, new GrainTimerCreationOptions(TimeSpan.Zero, Period) { KeepAlive = true });
         }
@@ -141,23 +149,19 @@ internal sealed partial class BatchGrain(
         try
         {
             var before = stored.State;
-            for (var done = 0; done < PerTick && BatchMachine.Next(stored.State, next, AtOnce) is { Count: > 0 } some; done += some.Count)
+            var rules = await GrainFactory.ReadGroups();
+            if (await FindGroups(rules))
             {
-                next = IndexAfter(some[^1]);
-
-                // Started before, and the answer was lost, perhaps a moment ago: an ended one must not be queued again. One question for all of these.
-                var started = await history.StatusesOf(stored.State.Id!.Value);
-                var tried = await Task.WhenAll(some.Select(target => TryStart(target, started)));
-                await Store(BatchMachine.Tried(stored.State, tried.Where(one => one.Known).ToDictionary(one => one.Operation, one => one.Refusal)));
+                await (stored.State.TakesTurns ? TakeTurns(rules) : StartAll());
             }
 
-            if (!BatchMachine.HasWaiting(stored.State))
+            if (!BatchMachine.HasWork(stored.State))
             {
                 await Unfinished.Remove(stored.State.Id!.Value);
                 timer?.Dispose();
                 timer = null;
             }
-            else if (ReferenceEquals(before, stored.State))
+            else if (ReferenceEquals(before, stored.State) && !before.TakesTurns)
             {
                 pause = TicksOfPause; // full outboxes empty slowly
             }
@@ -167,6 +171,19 @@ internal sealed partial class BatchGrain(
             // The tick is a loop's turn. After a failed write this activation ends; the timer of the next one goes on.
             LogNotAdvanced(this.GetPrimaryKeyString(), failure);
             pause = TicksOfPause;
+        }
+    }
+
+    private async Task StartAll()
+    {
+        for (var done = 0; done < PerTick && BatchMachine.Next(stored.State, next, AtOnce) is { Count: > 0 } some; done += some.Count)
+        {
+            next = IndexAfter(some[^1]);
+
+            // Started before, and the answer was lost, perhaps a moment ago: an ended one must not be queued again. One question for all of these.
+            var started = await history.StatusesOf(stored.State.Id!.Value);
+            var tried = await Task.WhenAll(some.Select(target => TryStart(target, started)));
+            await Store(BatchMachine.Tried(stored.State, tried.Where(one => one.Known).ToDictionary(one => one.Operation, one => one.Refusal)));
         }
     }
 
@@ -192,16 +209,14 @@ internal sealed partial class BatchGrain(
                 return (target.Operation, true, null);
             }
 
-            var batch = stored.State;
-            if (await GrainFactory.Find(target.AgentId, Sight.All) is not [var found])
+            // A schedule queues nothing for a silent host: the target stays waiting, and is skipped if the host does not come back.
+            var (found, gone) = await Find(target);
+            if (found is null || (target.Via is not null && !Succession.IsReporting(found.Node)))
             {
-                // A host that can't be read just now may well have it: that is no answer, and is asked again. One that could be read only after
-                // the look was made is looked at once more.
-                var unread = target is { Vmid: not null, Cluster: { } cluster } && await GrainFactory.GetGrain<IClusterGrain>(cluster.Value).HasUnreadNode();
-                return unread || await GrainFactory.Find(target.AgentId, Sight.All) is [_] ? (target.Operation, false, null) : (target.Operation, true, new("not-found", $"There is no host or guest '{target.AgentId}' any more."));
+                return (target.Operation, gone is not null, gone);
             }
 
-            var entry = await GrainFactory.PreparePatch(keys, target.Operation, found, batch.Order! with { Batch = batch.Id }, clock.GetUtcNow());
+            var entry = await Prepare(stored.State, target, found);
             return (target.Operation, true, entry.IsRefused ? entry.Refusal : (await GrainFactory.Queue(entry.Value)).Refusal);
         }
         catch (Exception failure) when (failure is not OperationCanceledException)
@@ -209,6 +224,35 @@ internal sealed partial class BatchGrain(
             LogNotStarted(target.AgentId, target.Operation.Value, failure);
             return (target.Operation, false, null);
         }
+    }
+
+    // Neither target nor refusal: a host that can't be read just now may have it. One that became readable meanwhile is asked once more.
+    private async Task<(Target? Found, Refusal? Gone)> Find(BatchTarget target)
+    {
+        if (await GrainFactory.Find(target.AgentId, Sight.All) is [var found])
+        {
+            return (found, null);
+        }
+
+        var unread = target is { Vmid: not null, Cluster: { } cluster }
+            && await GrainFactory.GetGrain<IClusterGrain>(cluster.Value).HasUnreadNode();
+        return unread || await GrainFactory.Find(target.AgentId, Sight.All) is [_]
+            ? (null, null)
+            : (null, new("not-found", $"There is no host or guest '{target.AgentId}' any more."));
+    }
+
+    private async Task<Outcome<OutboxEntry>> Prepare(BatchState batch, BatchTarget target, Target found)
+    {
+        var (order, now) = (BatchMachine.OrderFor(batch, target, found), clock.GetUtcNow());
+        if (batch.Restart is { } reason)
+        {
+            return BatchMachine.Restart(target.Operation, found, order, reason, now);
+        }
+
+        var held = target.Plan is { } plan
+            ? order.HeldTo(plan, await GrainFactory.GetGrain<IOperationGrain>(plan.Value).Get(), found.Id)
+            : order;
+        return held.IsRefused ? held.Refusal : await GrainFactory.PreparePatch(keys, target.Operation, found, held.Value, now);
     }
 
     [LoggerMessage(2301, LogLevel.Warning, "Batch {Batch} could not go on, trying again", EventName = "BatchNotAdvanced")]

@@ -1,3 +1,4 @@
+using NannyOrleans.Domain;
 using NannyOrleans.Domain.Batches;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Protocol.Ids;
@@ -25,6 +26,12 @@ public interface IBatchGrain : IGrainWithStringKey
     /// <summary>Starts nothing more; stored when this returns. Null when there is none of this id.</summary>
     [Alias("Cancel")]
     Task<BatchProgress?> Cancel();
+
+    /// <summary>Takes back some operations unless they have begun; stored when this returns. Idempotent.</summary>
+    /// <param name="reasons">The reason for each.</param>
+    /// <param name="alsoRunning">True to cancel those that have begun, too.</param>
+    [Alias("Withdraw")]
+    Task Withdraw(Dictionary<JobId, Refusal> reasons, bool alsoRunning);
 
     /// <summary>Forgets the batch: its operations are dropped for their age. One that still has something to start stays.</summary>
     [Alias("Forget")]
@@ -58,6 +65,9 @@ public interface IUnfinishedBatchesGrain : IGrainWithIntegerKey
 /// <param name="Statuses">For each target in order its operation's status; null when there is no operation: not yet, never, or not any more.</param>
 public sealed record BatchProgress(BatchState Batch, IReadOnlyList<OperationStatus?> Statuses)
 {
+    /// <summary>The reasons of the targets that wait for a group, by operation; null when not known.</summary>
+    public IReadOnlyDictionary<JobId, string>? Waits { get; init; }
+
     /// <summary>Whether nothing more will come.</summary>
     [System.Text.Json.Serialization.JsonIgnore]
     public bool IsDone => Batch.Targets.Zip(Statuses).All(one => one.First.Step is BatchStep.Refused || (one.First.Step is BatchStep.Started && one.Second?.IsFinal() is not false));

@@ -97,27 +97,28 @@ internal sealed class CampaignWorkers(ClusterId cluster, IGrainFactory grains, S
             return; // its conditions will say what is wrong with it
         }
 
-        PinnedPlan? plan = null;
+        var order = CampaignJobs.Patch(campaign);
         if (campaign.Order!.Plans?.GetValueOrDefault(work.Via) is { } id && id != default)
         {
-            var pinned = PinnedPlan.Of(id, await grains.GetGrain<IOperationGrain>(id.Value).Get(), target.Id);
+            var pinned = order.HeldTo(id, await grains.GetGrain<IOperationGrain>(id.Value).Get(), target.Id);
             if (pinned.IsRefused)
             {
                 Take(work, pinned.Refusal);
                 return;
             }
 
-            plan = pinned.Value;
+            order = pinned.Value;
         }
 
-        var entry = await grains.PreparePatch(keys, work.Job, target, CampaignJobs.Patch(campaign, plan), now);
+        var entry = await grains.PreparePatch(keys, work.Job, target, order, now);
         Take(work, entry.IsRefused ? entry.Refusal : (await grains.Queue(entry.Value)).Refusal);
     }
 
     private async Task PatchGuests(CampaignState campaign, CampaignWork work, DateTimeOffset now)
     {
         var view = await grains.ReadCluster(cluster, Sight.All);
-        if (GuestPatches.Of(campaign.Order!, view?.Nodes.FirstOrDefault(one => one.Name == work.Via)) is not { } guests)
+        if (GuestPatches.Of(campaign.Order!, view?.Nodes.FirstOrDefault(one => one.Name == work.Via)) is not { } own
+            || await new CampaignGroups(cluster, grains).WithEarlier(own, campaign, view!) is not { } guests)
         {
             return;
         }
@@ -134,7 +135,7 @@ internal sealed class CampaignWorkers(ClusterId cluster, IGrainFactory grains, S
         await grains.GetGrain<IBatchGrain>(work.Job.Value).Start(new()
         {
             Id = work.Job,
-            Order = CampaignJobs.Patch(campaign, plan: null),
+            Order = CampaignJobs.Patch(campaign),
             CreatedAt = clock.GetUtcNow(),
             Targets = targets,
         });

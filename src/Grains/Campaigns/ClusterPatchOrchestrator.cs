@@ -40,6 +40,8 @@ internal sealed partial class ClusterPatchOrchestrator(
 
     private CampaignWorkers Workers => workers ??= new(Id, GrainFactory, keys, clock);
 
+    private CampaignGroups Groups => field ??= new(Id, GrainFactory);
+
     private IClusterGrain Cluster => GrainFactory.GetGrain<IClusterGrain>(this.GetPrimaryKeyString());
 
     public override Task OnActivateAsync(CancellationToken cancellationToken)
@@ -54,7 +56,7 @@ internal sealed partial class ClusterPatchOrchestrator(
     {
         var takesDown = order is { Mode: PatchMode.Apply, Reboot: not RebootPolicy.Never };
         var seen = takesDown ? await GrainFactory.PictureForTakeDown(Id, order.Nodes, clock) : await Cluster.Picture(pace: null);
-        var plan = CampaignPlan.Of(order, seen.Picture, seen.ServerOn, clock.GetUtcNow());
+        var plan = CampaignPlan.Of(order, await Groups.Into(seen.Picture), seen.ServerOn, clock.GetUtcNow());
         return order.Guests is GuestsFirst.None ? plan : plan.With(await GrainFactory.ReadCluster(Id, Sight.All));
     }
 
@@ -200,9 +202,10 @@ internal sealed partial class ClusterPatchOrchestrator(
     /// <returns>Whether something has ended at once, so that more can be taken.</returns>
     private async Task<bool> TakeSteps()
     {
-        var picture = (await Cluster.Picture(CampaignReports.Pace)).Picture;
+        var picture = await Groups.Into((await Cluster.Picture(CampaignReports.Pace)).Picture);
         var now = clock.GetUtcNow();
         var next = await WithEnds(stored.State, now);
+        picture = await Groups.Reserve(next, picture, now);
         for (CampaignState? last = null; !ReferenceEquals(last, next);)
         {
             last = next;
@@ -210,6 +213,11 @@ internal sealed partial class ClusterPatchOrchestrator(
         }
 
         await Store(next);
+        if (next.IsOver)
+        {
+            await Groups.Reserve(next, picture, now); // while its news wait, a crash here brings another turn
+        }
+
         await Tell();
         var work = CampaignMachine.Due(stored.State, picture, now);
         await Ask(picture, await IsUnasked(stored.State), now);

@@ -60,6 +60,9 @@ public enum ChangeKind
 
     /// <summary>Agents that wait for approval.</summary>
     Devices = 12,
+
+    /// <summary>Schedules and their runs, freezes and groups.</summary>
+    Schedules = 13,
 }
 
 /// <summary>How far the feed is.</summary>

@@ -8,6 +8,7 @@ using NannyOrleans.Grains.Campaigns;
 using NannyOrleans.Grains.Clusters;
 using NannyOrleans.Grains.Exceptions;
 using NannyOrleans.Grains.Nodes;
+using NannyOrleans.Grains.Schedules;
 using NannyOrleans.Grains.Updates;
 using NannyOrleans.Grains.Upgrades;
 using NannyOrleans.Protocol.Ids;
@@ -96,6 +97,7 @@ public static class FleetLeaving
             }
         }
 
+        await grains.Book().Inherit(predecessor.Cluster, successor.Cluster);
         return await grains.Forget(predecessor.Cluster, predecessor.Node.Name);
     }
 

@@ -7,6 +7,7 @@ using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Targets;
 using NannyOrleans.Grains.Exceptions;
 using NannyOrleans.Grains.Fleet;
+using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.Nodes;
 using NannyOrleans.Grains.Scripts;
 using NannyOrleans.Grains.Telemetry;
@@ -52,12 +53,20 @@ public static class OperationStart
             order = narrowed.Value;
         }
 
-        // Both are asked at once: whoever starts it waits for them.
+        // All are asked at once: whoever starts it waits for them.
         var excepting = grains.ExceptionsFor(ExceptionTarget.Of(target.Cluster, route.Value.Vmid, route.Value.Node));
         var selecting = grains.SelectScript(keys, route.Value);
-        await Task.WhenAll(excepting, selecting);
-        var script = await selecting;
-        return script.IsRefused ? script.Refusal : PackageExceptions.Merge(order.At(id, target.Cluster, route.Value, script.Value, now), await excepting);
+        var grouping = grains.ReadGroups();
+        await Task.WhenAll(excepting, selecting, grouping);
+        var (script, rules) = (await selecting, await grouping);
+        if (script.IsRefused)
+        {
+            return script.Refusal;
+        }
+
+        var groups = await grains.GroupsOf(rules, target);
+        var entry = order.At(id, target.Cluster, route.Value, script.Value, now).InGroups(rules, target, groups);
+        return PackageExceptions.Merge(entry, await excepting, rules.Holds(groups));
     }
 
     /// <summary>The machine that a VM is when its own agent is inside, which does there what is asked; anything else is what it is.</summary>
@@ -76,6 +85,8 @@ public static class OperationStart
     public static Task<Outcome<OperationRecord>> Queue(this IGrainFactory grains, OutboxEntry entry)
     {
         Traces.Mark(entry.Operation);
-        return grains.GetGrain<INodeGrain>(new NodeKey(entry.Operation.Cluster, entry.Operation.Node).ToString()).Enqueue(entry);
+        return entry.Groups is null
+            ? grains.GetGrain<INodeGrain>(new NodeKey(entry.Operation.Cluster, entry.Operation.Node).ToString()).Enqueue(entry)
+            : grains.GetGrain<IHeldOperationsGrain>(0).Add(entry);
     }
 }

@@ -61,6 +61,13 @@ public abstract record PatchJob(JobId Id, int TimeoutSeconds, PatchMode Mode, IR
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Autoremove { get; init; }
 
+    /// <summary>
+    /// Versions to install instead of the newest, as <c>name=version</c>; null for none. An older agent and most scripts pass them over,
+    /// so only the list of a dry run shows that they hold.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? Versions { get; init; }
+
     /// <summary>Whether nobody waits for it: it gets what processor and disk others leave.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Gentle { get; init; }

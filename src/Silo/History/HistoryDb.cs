@@ -138,6 +138,9 @@ internal sealed class OperationRow
     /// <summary>Unix milliseconds; null while it has not ended.</summary>
     public required long? Completed { get; set; }
 
+    /// <summary>The time that it took; null unless it has succeeded.</summary>
+    public int? Seconds { get; init; }
+
     public required string Record { get; set; }
 }
 

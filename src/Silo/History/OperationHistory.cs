@@ -92,7 +92,8 @@ internal sealed class OperationHistory(IDbContextFactory<HistoryDb> databases, H
     {
         await using var database = await databases.CreateDbContextAsync();
         return await database.Operations.AsNoTracking().Where(row => row.Batch == batch.Value).Select(row => new { row.Id, row.Status })
-            .ToDictionaryAsync(row => row.Id, row => Enum.Parse<OperationStatus>(row.Status));
+            .ToDictionaryAsync(
+                row => row.Id, row => row.Status is TimedOut ? OperationStatus.Failed : Enum.Parse<OperationStatus>(row.Status));
     }
 
     /// <summary>Nodes that a restart is under way on, or waits for.</summary>
@@ -186,11 +187,13 @@ internal sealed class OperationHistory(IDbContextFactory<HistoryDb> databases, H
     // By a statement and not by a tracked row: this is what the server does most. An end that is there stands; one alive is written over, or stands too.
     private static Task<int> Insert(HistoryDb database, OperationRecord operation, bool overAlive) => database.Database.ExecuteSqlAsync(
         $"""
-        INSERT INTO "operations" ("Id", "Kind", "Cluster", "Node", "Target", "Name", "Mode", "Batch", "RequestedBy", "Status", "Created", "Completed", "Record")
+        INSERT INTO "operations" ("Id", "Kind", "Cluster", "Node", "Target", "Name", "Mode", "Batch", "RequestedBy", "Status", "Created", "Completed", "Record",
+            "Seconds")
         VALUES ({operation.Id.Value}, {(operation.IsCheck ? Check : $"{operation.Kind}")}, {operation.Cluster.Value}, {operation.Node.Value}, {operation.Target}, {SqlText.Storable(operation.Name)}, {operation.Mode?.ToString()},
             {operation.Batch?.Value}, {operation.RequestedBy}, {Shown(operation)}, {operation.CreatedAt.ToUnixTimeMilliseconds()}, {operation.CompletedAt?.ToUnixTimeMilliseconds()},
-            {JsonSerializer.Serialize(operation, Json)})
-        ON CONFLICT ("Id") DO UPDATE SET "Status" = excluded."Status", "Completed" = excluded."Completed", "Record" = excluded."Record"
+            {JsonSerializer.Serialize(operation, Json)}, {OperationTimes.SecondsOf(operation)})
+        ON CONFLICT ("Id") DO UPDATE SET "Status" = excluded."Status", "Completed" = excluded."Completed", "Record" = excluded."Record",
+            "Seconds" = excluded."Seconds"
         WHERE "operations"."Completed" IS NULL AND {overAlive}
         """);
 }

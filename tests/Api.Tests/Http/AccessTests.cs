@@ -72,6 +72,33 @@ public sealed class AccessTests(SharedServer shared)
         ["GET /api/reboots"] = "view",
         ["GET /api/reboots/{id}"] = "view",
         ["POST /api/reboots/{id}/cancel"] = "operate",
+        ["GET /api/schedules"] = "view",
+        ["POST /api/schedules"] = "operate",
+        ["GET /api/schedules/{name}"] = "view",
+        ["PUT /api/schedules/{name}"] = "operate",
+        ["DELETE /api/schedules/{name}"] = "operate",
+        ["GET /api/schedules/{name}/targets"] = "view",
+        ["GET /api/schedules/{name}/runs"] = "view",
+        ["POST /api/schedules/{name}/runs"] = "operate",
+        ["GET /api/schedules/{name}/runs/{id}"] = "view",
+        ["POST /api/schedules/{name}/runs/{id}/approve"] = "approve",
+        ["POST /api/schedules/{name}/runs/{id}/reject"] = "approve",
+        ["POST /api/presets/homelab"] = "operate",
+        ["GET /api/pause"] = "view",
+        ["PUT /api/pause"] = "operate everywhere",
+        ["DELETE /api/pause"] = "operate everywhere",
+        ["GET /api/calendar"] = "view",
+        ["POST /api/calendar/subscription"] = "view",
+        ["DELETE /api/calendar/subscription"] = "view",
+        ["GET /api/freezes"] = "view",
+        ["POST /api/freezes"] = "operate",
+        ["PUT /api/freezes/{name}"] = "operate",
+        ["DELETE /api/freezes/{name}"] = "operate",
+        ["GET /api/groups"] = "view",
+        ["POST /api/groups"] = "operate everywhere",
+        ["GET /api/groups/{name}"] = "view",
+        ["PUT /api/groups/{name}"] = "operate everywhere",
+        ["DELETE /api/groups/{name}"] = "operate everywhere",
         ["GET /api/scripts"] = "view",
         ["POST /api/scripts"] = "administer everywhere",
         ["GET /api/scripts/{id}"] = "view",
@@ -101,7 +128,7 @@ public sealed class AccessTests(SharedServer shared)
     private const string SignOut = "DELETE /api/session";
 
     // Not in the document: OAuth's own, a page, SignalR, the document itself.
-    private static readonly string[] HiddenForEverybody = ["GET /install.sh", "GET /packages/InRelease",
+    private static readonly string[] HiddenForEverybody = ["GET /install.sh", "GET /calendar.ics", "GET /packages/InRelease",
         "GET /device", "POST /device", "GET /device/done", "POST /connect/device", "POST /connect/token", "POST /connect/revoke",
         "GET /connect/authorize", "POST /connect/authorize", "GET /signin/done", "GET /signin", "POST /signin", "POST /signout"];
 
@@ -114,10 +141,10 @@ public sealed class AccessTests(SharedServer shared)
     {
         [""] = ["nothing"],
         ["viewer"] = ["nothing", "view"],
-        ["operator"] = ["nothing", "view", "operate"],
+        ["operator"] = ["nothing", "view", "operate", "operate everywhere"],
         ["approver"] = ["nothing", "view", "approve"],
-        ["supervisor"] = ["nothing", "view", "operate"],
-        ["administrator"] = ["nothing", "view", "operate", "approve", "administer", "administer everywhere"],
+        ["supervisor"] = ["nothing", "view", "operate", "operate everywhere"],
+        ["administrator"] = ["nothing", "view", "operate", "operate everywhere", "approve", "administer", "administer everywhere"],
     };
 
     [Fact]

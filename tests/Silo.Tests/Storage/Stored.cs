@@ -2,13 +2,16 @@ using System.Text.Json;
 using NannyOrleans.Domain.Batches;
 using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Domain.Clusters;
+using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Operations;
+using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Domain.Upgrades;
 using NannyOrleans.Grains.Batches;
 using NannyOrleans.Grains.Exceptions;
 using NannyOrleans.Grains.Fleet;
+using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.Operations;
 using NannyOrleans.Grains.Scripts;
 using NannyOrleans.Protocol.Ids;
@@ -194,16 +197,21 @@ internal static class Stored
         },
         ["fleet-state"] = new FleetState { Clusters = [Cluster] },
         ["operation-state"] = new OperationState { Operation = Running },
-        ["operation-record"] = Whole,
+        ["operation-record"] = Whole with { Versions = ["mc=1"] },
         ["batch-state"] = new BatchState
         {
             Id = JobId.Parse("01M83HW1FS84TGPXTCYJ45S8GC"),
             Order = new(PatchMode.Apply, ["nginx"], "admin"),
             CreatedAt = Noon,
             Cancelled = true,
+            TakesTurns = true,
+            Restart = "Kernel",
             Targets =
             [
-                new(JobId.Parse("01M83HW1FS84TGPXTCYJ45S8GD"), "c0123456789abcdef-lxc-100", Cluster, new(100), null, BatchStep.Started, null),
+                new(JobId.Parse("01M83HW1FS84TGPXTCYJ45S8GD"), "c0123456789abcdef-lxc-100", Cluster, new(100), null, BatchStep.Started, null)
+                {
+                    Groups = ["db"], Machine = "web", Via = new(Cluster, Node), StartBy = Noon, Plan = Running.Id, Pins = new(["mc=1"], []),
+                },
                 new(JobId.Parse("01M83HW1FS84TGPXTCYJ45S8GE"), "01M83HYC366EDV4QB830883JAT", Cluster, null, Node, BatchStep.Waiting, null),
                 new(JobId.Parse("01M83HW1FS84TGPXTCYJ45S8GF"), "nobody", null, null, null, BatchStep.Refused, new("not-found", "There is none.")),
             ],
@@ -286,6 +294,64 @@ internal static class Stored
             Waiting = [new(new UpgradeAgent(Running.Id, 900, "0.2.0-1"), Running with { Kind = OperationKind.AgentUpgrade }, null, null)],
             IsCleared = true,
         },
+        ["groups-state"] = new GroupsState
+        {
+            Groups =
+            [
+                new("db")
+                {
+                    Filter = "name~'db'", Tags = ["db"], Pools = ["acme"], HeldPackages = ["mc"], MaxUnavailable = 1, After = ["dns"],
+                    StopAfterFailures = 2,
+                },
+            ],
+        },
+        ["group-line"] = new GroupLine { Claims = [new("single", [["db"]], [Turn])] },
+        ["held-operations"] = new HeldOperations
+        {
+            Waiting = [new(new RebootGuest(Running.Id, 900, new(100)), Running, null, null) { Groups = ["db"] }],
+            Started = [Turn],
+        },
+        ["schedule-book"] = new ScheduleBook
+        {
+            Revision = 3,
+            Schedules = [Weekly],
+            Freezes =
+            [
+                new("holidays", [new(Noon, Noon.AddDays(1))])
+                {
+                    Schedules = ["hosts"], Groups = ["db"], Clusters = [Cluster], TimeZone = "Europe/Berlin",
+                    Url = new("https://example.org/a.ics"), ReadAt = Noon, Problem = "No answer.", KnownUntil = Noon.AddYears(2),
+                },
+            ],
+            PausedBy = "admin",
+            Subscriptions = [new("1", "ab")],
+        },
+        ["schedule-state"] = new ScheduleState
+        {
+            Handled = Noon,
+            Run = new(Running.Id, Weekly, new(Noon, Noon.AddHours(4)), Noon)
+            {
+                Status = RunStatus.AwaitingApproval,
+                IsExtra = true,
+                Batch = Running.Id,
+                Round = 2,
+                StartedAt = Noon,
+                AnsweredBy = "admin",
+                Targets =
+                [
+                    new("web", "web", new(Cluster, Node))
+                    {
+                        Vmid = new(100), Around = Cluster, System = "debian 13", CanPin = true, Groups = ["db"], Takes = new(60, 90),
+                        IsFirst = true, Status = TargetStatus.Skipped, Reason = new("frozen", "Frozen."), Work = Running.Id,
+                        StartBy = Noon, Plan = Running.Id, Packages = 2, Pins = new(["mc=1"], ["nginx"]),
+                    },
+                ],
+            },
+            Past = [new(Running.Id, Weekly, new(Noon, Noon), Noon) { Reason = new("missed", "Off."), EndedAt = Noon }],
+            First = ["web"],
+            Trials = [new(Noon, ["web"], [new("debian 13", "mc", "1")])],
+            Reported = Running.Id,
+        },
         ["unfinished-batches-state"] = new UnfinishedBatchesState { Batches = [JobId.Parse("01M83HW1FS84TGPXTCYJ45S8GC")] },
         ["custom-scripts-state"] = new CustomScriptsState
         {
@@ -310,6 +376,31 @@ internal static class Stored
                 new() { Id = ExceptionId.Parse("01M83HW1FS84TGPXTCYJ45S8GB"), Target = new(Cluster, null, Node), AgentId = Agent.Value, PackageNames = ["mc"], CreatedBy = "admin", CreatedAt = Noon },
             ],
         },
+    };
+
+    private static Ticket Turn => new(Running.Id, "web", ["db"]) { IsStarted = true, IsUnordered = true };
+
+    private static Schedule Weekly => new()
+    {
+        Id = Running.Id,
+        Name = "hosts",
+        Action = ScheduleAction.Campaign,
+        Patch = new(PatchMode.Apply, ["mc"], "admin"),
+        Campaign = new(PatchMode.Apply, "admin") { Scheduled = [new(Node, Noon, true)] },
+        RestartReason = "Kernel",
+        Options = """{"exclusions":["mc"]}""",
+        Filter = "name~'pve'",
+        Groups = ["db"],
+        Clusters = [Cluster],
+        When = "Sunday 02:00",
+        TimeZone = "Europe/Berlin",
+        Length = TimeSpan.FromHours(4),
+        CancelsAtEnd = true,
+        ApprovalLead = TimeSpan.FromHours(18),
+        Follows = new("test", 5, 1),
+        Enabled = false,
+        OwnerId = "1",
+        ChangedAt = Noon,
     };
 
     /// <summary>For comparing records that hold lists, which compare by reference.</summary>

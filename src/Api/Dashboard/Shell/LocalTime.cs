@@ -17,9 +17,14 @@ internal static partial class LocalTime
             return null;
         }
 
-        var utc = zone.IsInvalidTime(time) ? time - zone.GetUtcOffset(time.AddDays(-1)) : TimeZoneInfo.ConvertTimeToUtc(time, zone);
-        return utc.ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture);
+        return ToInstant(time, zone).ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture);
     }
+
+    /// <summary>
+    /// The instant of a time on a zone's clocks. A time that a clock change skips is read by the clock before the change.
+    /// </summary>
+    public static DateTimeOffset ToInstant(DateTime time, TimeZoneInfo zone) =>
+        new DateTimeOffset(time.Ticks, zone.GetUtcOffset(zone.IsInvalidTime(time) ? time.AddDays(-1) : time)).ToUniversalTime();
 
     /// <summary>What stands in an address, for a field; null when that is nothing or no time.</summary>
     public static string? FromUtc(string? utc, TimeZoneInfo zone) =>

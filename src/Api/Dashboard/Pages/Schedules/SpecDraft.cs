@@ -1,0 +1,41 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using NannyOrleans.Api.Dashboard.Calls;
+
+namespace NannyOrleans.Api.Dashboard.Pages.Schedules;
+
+/// <summary>
+/// A request's body while a form edits it. Fields that the form does not show stay as they are; the API judges all values.
+/// </summary>
+public sealed class SpecDraft(object start)
+{
+    private static readonly JsonSerializerOptions Json = new() { PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower };
+
+    /// <summary>The body.</summary>
+    public JsonObject Body { get; } = JsonSerializer.SerializeToNode(start, Json)!.AsObject();
+
+    /// <summary>The reason why the body was not taken.</summary>
+    public ApiProblem? Problem { get; set; }
+
+    /// <summary>The fields that the form shows, and that so show their own problems.</summary>
+    public HashSet<string> Shown { get; } = [];
+
+    /// <summary>A field, such as <c>when</c> or <c>follows.days</c>; null removes it.</summary>
+    public JsonNode? this[string path]
+    {
+        get => path.Split('.').Aggregate<string, JsonNode?>(Body, (node, name) => node?[name]);
+        set
+        {
+            var names = path.Split('.');
+            var parent = names is [var outer, _] ? (Body[outer] ??= new JsonObject()).AsObject() : Body;
+            parent.Remove(names[^1]);
+            if (value is not null)
+            {
+                parent[names[^1]] = value;
+            }
+        }
+    }
+
+    /// <summary>A field as text; a list with commas.</summary>
+    public string Text(string path) => this[path] is JsonArray list ? string.Join(", ", list) : $"{this[path]}";
+}

@@ -1,0 +1,107 @@
+using System.ComponentModel;
+using Microsoft.AspNetCore.Http.HttpResults;
+using NannyOrleans.Api.Accounts;
+using NannyOrleans.Api.Http;
+using NannyOrleans.Api.Schedules;
+using NannyOrleans.Domain;
+using NannyOrleans.Domain.Access;
+using NannyOrleans.Domain.Schedules;
+using NannyOrleans.Grains.Schedules;
+using NannyOrleans.Protocol.Ids;
+
+namespace NannyOrleans.Api.Freezes;
+
+/// <summary>Freezes: times in which schedules start nothing.</summary>
+internal static class FreezeEndpoints
+{
+    private const string Named = "The freeze's name.";
+
+    public static void MapFreezes(this IEndpointRouteBuilder routes)
+    {
+        var freezes = routes.MapGroup("/api/freezes").WithTags("Schedules");
+        freezes.MapGet("/", List).Needs(Powers.View).WithName("ListFreezes")
+            .WithSummary("List freezes, each with its next 100 periods.");
+        freezes.MapPost("/", Add).Needs(Powers.Operate).WithName("AddFreeze")
+            .WithSummary("Create a freeze, unless its name is taken.");
+        freezes.MapPut("/{name}", Put).Needs(Powers.Operate).WithName("PutFreeze")
+            .WithSummary("Create or replace a freeze: a range of days, an .ics file, or the address of one.");
+        freezes.MapDelete("/{name}", Remove).Needs(Powers.Operate).WithName("DeleteFreeze")
+            .WithSummary("Delete a freeze. Windows that it has skipped are not caught up.");
+    }
+
+    internal static async Task<Ok<IEnumerable<FreezeView>>> List(Requester who, IGrainFactory grains, TimeProvider clock) =>
+        TypedResults.Ok((await grains.Book().Get()).Freezes.Where(one => Sees(who, one)).Select(one => FreezeView.Of(one, clock)));
+
+    internal static async Task<Results<Ok<FreezeView>, ValidationProblem, ProblemHttpResult>> Add(
+        JsonBody<FreezeSpec> body, Requester who, IGrainFactory grains, ScheduleTicks ticks, TimeProvider clock)
+    {
+        var name = body.Value.Name?.Trim() ?? string.Empty;
+        return await Find(name, grains) is null
+            ? await Put(name, body, who, grains, ticks, clock)
+            : TypedResults.Problem(new Refusal("name-taken", $"name: there is a freeze '{name}' already. Choose another.").ToProblem());
+    }
+
+    internal static async Task<Results<Ok<FreezeView>, ValidationProblem, ProblemHttpResult>> Put(
+        [Description(Named)] string name, JsonBody<FreezeSpec> body, Requester who, IGrainFactory grains, ScheduleTicks ticks,
+        TimeProvider clock)
+    {
+        if (body.Value.Url is not null && !who.Rights.Everywhere.HasFlag(Powers.Administer))
+        {
+            return TypedResults.Problem(Problems.Forbidden("url: only an administrator has the server read an address. Upload the file."));
+        }
+
+        var errors = new Dictionary<string, string[]>();
+        var freeze = await body.Value.Read(errors, name, who, grains, clock);
+        if (errors.Count > 0)
+        {
+            return Problems.Invalid(errors);
+        }
+
+        var before = await Find(name, grains) ?? freeze;
+        if ((who.Refused(before.Clusters) ?? who.Refused(freeze.Clusters) ?? (await grains.Book().PutFreeze(freeze)).ToResult()) is { } problem)
+        {
+            return problem;
+        }
+
+        await ticks.Now();
+        return TypedResults.Ok(FreezeView.Of(freeze, clock));
+    }
+
+    internal static async Task<Results<NoContent, ProblemHttpResult>> Remove(
+        [Description(Named)] string name, Requester who, IGrainFactory grains)
+    {
+        var problem = await Find(name, grains) is { } found && Sees(who, found)
+            ? who.Refused(found.Clusters)
+            : TypedResults.Problem(Problems.NotFound("freeze", name));
+        if (problem is not null)
+        {
+            return problem;
+        }
+
+        await grains.Book().RemoveFreeze(name);
+        return TypedResults.NoContent();
+    }
+
+    private static async Task<Freeze?> Find(string name, IGrainFactory grains) =>
+        (await grains.Book().Get()).Freezes.FirstOrDefault(one => one.Name == name);
+
+    private static bool Sees(Requester who, Freeze freeze) => freeze.Clusters is [] || freeze.Clusters.Any(who.Sight.Sees);
+}
+
+/// <summary>A freeze as shown.</summary>
+/// <param name="Name">Its name.</param>
+/// <param name="Periods">Its next 100 periods.</param>
+/// <param name="Schedules">Only for these schedules; empty for all.</param>
+/// <param name="Groups">Only for members of these groups; empty for all.</param>
+/// <param name="Clusters">Only in these clusters; empty for all.</param>
+/// <param name="Host">The host of its calendar's address. The whole address may be a secret.</param>
+/// <param name="ReadAt">The time at which that address was last read.</param>
+/// <param name="Problem">The reason why the last read failed.</param>
+internal sealed record FreezeView(
+    string Name, IReadOnlyList<Period> Periods, IReadOnlyList<string> Schedules, IReadOnlyList<string> Groups,
+    IReadOnlyList<ClusterId> Clusters, string? Host, DateTimeOffset? ReadAt, string? Problem)
+{
+    public static FreezeView Of(Freeze one, TimeProvider clock) => new(
+        one.Name, [.. one.Periods.Where(period => period.End > clock.GetUtcNow()).Take(100)], one.Schedules, one.Groups, one.Clusters,
+        one.Url?.Host, one.ReadAt, one.Problem);
+}

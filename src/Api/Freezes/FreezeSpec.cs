@@ -1,0 +1,116 @@
+using System.Text.Json;
+using NannyOrleans.Api.Accounts;
+using NannyOrleans.Api.Audit;
+using NannyOrleans.Api.Dashboard.Shell;
+using NannyOrleans.Api.Schedules;
+using NannyOrleans.Domain;
+using NannyOrleans.Domain.Schedules;
+using NannyOrleans.Grains.Fleet;
+using NannyOrleans.Grains.Groups;
+using NannyOrleans.Grains.Schedules;
+
+namespace NannyOrleans.Api.Freezes;
+
+/// <summary>A freeze as it is sent: a range, a calendar, or a calendar's address.</summary>
+internal sealed record FreezeSpec : IAudited
+{
+    /// <summary>Its name, which is its id.</summary>
+    public string? Name { get; init; }
+
+    /// <summary>The first frozen day or time, such as <c>2026-12-20</c> or <c>2026-12-20T18:00</c>; now without it.</summary>
+    public string? From { get; init; }
+
+    /// <summary>The last frozen day, or the time at which the freeze ends.</summary>
+    public string? Until { get; init; }
+
+    /// <summary>The text of an .ics file: each event is a frozen time.</summary>
+    public string? Calendar { get; init; }
+
+    /// <summary>The address of an .ics file, read again each hour. Administrators only.</summary>
+    public string? Url { get; init; }
+
+    /// <summary>The IANA time zone of days and times that name none; the server's without it.</summary>
+    public string? TimeZone { get; init; }
+
+    /// <summary>Only for these schedules.</summary>
+    public IReadOnlyList<string?>? Schedules { get; init; }
+
+    /// <summary>Only for members of these groups.</summary>
+    public IReadOnlyList<string?>? Groups { get; init; }
+
+    /// <summary>Only in these clusters, by id or name. Absent: wherever the caller may operate.</summary>
+    public IReadOnlyList<string?>? Clusters { get; init; }
+
+    string? IAudited.AuditTarget => Name;
+
+    // An address is often a secret, and a calendar is long.
+    string IAudited.AuditDetail => JsonSerializer.Serialize(new
+    {
+        from = From,
+        until = Until,
+        calendar_length = Calendar?.Length,
+        host = Address?.Host,
+        schedules = Schedules,
+        groups = Groups,
+        clusters = Clusters,
+    });
+
+    private Uri? Address =>
+        Uri.TryCreate(Url?.Trim().Replace("webcal://", "https://", StringComparison.OrdinalIgnoreCase), UriKind.Absolute, out var url)
+        && url is { Scheme: "http" or "https", OriginalString.Length: <= 2000 } ? url : null;
+
+    /// <summary>The freeze that this is. It is of no use if there are errors.</summary>
+    public async Task<Freeze> Read(Dictionary<string, string[]> errors, string name, Requester who, IGrainFactory grains, TimeProvider clock)
+    {
+        var (book, rules, zone) = (await grains.Book().Get(), await grains.ReadGroups(), errors.ReadZone(TimeZone, clock));
+        var clusters = await errors.ReadClusters(Clusters, before: null, who.Sight, grains);
+        var freeze = new Freeze(errors.ReadName(Name, name), [])
+        {
+            Schedules = errors.ReadKnown("schedules", Schedules, one => book.Find(one) is not null),
+            Groups = errors.ReadKnown("groups", Groups, one => rules.Find(one) is not null),
+            Clusters = clusters is [] && who.Reach.Clusters is { } reach ? [.. reach] : clusters,
+            TimeZone = zone.Id,
+            Url = Address,
+        };
+        var (field, read) = (From ?? Until, Calendar, Url) switch
+        {
+            _ when errors.Count > 0 => (string.Empty, freeze),
+            (not null, null, null) => Range(freeze, zone, clock.GetUtcNow()),
+            (null, not null, null) => ("calendar", CalendarFile.Read(freeze, Calendar, 10, clock)),
+            (null, null, not null) when Address is null => Wrong("url", "It must begin with https://, http:// or webcal://."),
+            (null, null, not null) => ("url", await CalendarFile.Fetch(freeze, clock)),
+            _ => Wrong("until", "Give exactly one of: from and until, calendar, url."),
+        };
+        if (read.IsRefused)
+        {
+            errors[field] = [read.Refusal.Message];
+        }
+
+        return read.Value ?? freeze;
+    }
+
+    private (string, Outcome<Freeze>) Range(Freeze freeze, TimeZoneInfo zone, DateTimeOffset now)
+    {
+        const string Forms = "It must be a day such as 2026-12-20, or a time such as 2026-12-20T18:00.";
+        return (From is null ? now : Instant(From, zone, daysLater: 0), Instant(Until ?? string.Empty, zone, daysLater: 1)) switch
+        {
+            (null, _) => Wrong("from", Forms),
+            (_, null) => Wrong("until", Forms),
+            ({ } start, { } end) when end > start && end > now => ("until", freeze with { Periods = [new(start, end)] }),
+            _ => Wrong("until", "It must be later than from, and than now."),
+        };
+    }
+
+    private static DateTimeOffset? Instant(string text, TimeZoneInfo zone, int daysLater)
+    {
+        text = text.Trim().Replace(' ', 'T');
+        if (InstantText.Parse(text) is not { Year: > 1970 and < 3000 } time)
+        {
+            return null;
+        }
+
+        return text.Contains('T') ? InstantText.Parse(LocalTime.Read(text, zone)) : LocalTime.ToInstant(time.Date.AddDays(daysLater), zone);
+    }
+
+    private static (string, Outcome<Freeze>) Wrong(string field, string message) => (field, new Refusal("invalid-request", message));
+}

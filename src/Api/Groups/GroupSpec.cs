@@ -1,0 +1,77 @@
+using NannyOrleans.Api.Audit;
+using NannyOrleans.Api.Patches;
+using NannyOrleans.Api.Schedules;
+using NannyOrleans.Domain.Agents;
+using NannyOrleans.Domain.Batches;
+using NannyOrleans.Domain.Groups;
+using NannyOrleans.Protocol.Jobs;
+
+namespace NannyOrleans.Api.Groups;
+
+/// <summary>A group as it is sent and shown. Its filter, any of its tags, or any of its pools makes a member.</summary>
+public sealed record GroupSpec : IAudited
+{
+    /// <summary>Its name, which is its id.</summary>
+    public string? Name { get; init; }
+
+    /// <summary>A filter of <c>GET /api/agents</c>.</summary>
+    public string? Filter { get; init; }
+
+    /// <summary>Tags, Proxmox VE's or a person's.</summary>
+    public IReadOnlyList<string?>? Tags { get; init; }
+
+    /// <summary>Proxmox VE's resource pools.</summary>
+    public IReadOnlyList<string?>? Pools { get; init; }
+
+    /// <summary>Packages that no update of a member touches: names, or globs with <c>*</c>.</summary>
+    public IReadOnlyList<string?>? HeldPackages { get; init; }
+
+    /// <summary>The most members that are being patched, restarted or not running at once. Absent: no limit.</summary>
+    public int? MaxUnavailable { get; init; }
+
+    /// <summary>Groups whose members go first.</summary>
+    public IReadOnlyList<string?>? After { get; init; }
+
+    /// <summary>The failures in one batch or run that stop this group and those after it. Absent: no limit.</summary>
+    public int? StopAfterFailures { get; init; }
+
+    string? IAudited.AuditTarget => Name;
+
+    internal static GroupSpec Of(Group one) => new()
+    {
+        Name = one.Name,
+        Filter = one.Filter,
+        Tags = one.Tags,
+        Pools = one.Pools,
+        HeldPackages = one.HeldPackages,
+        MaxUnavailable = one.MaxUnavailable,
+        After = one.After,
+        StopAfterFailures = one.StopAfterFailures,
+    };
+
+    /// <summary>The group that this is. It is of no use if there are errors.</summary>
+    internal Group Read(Dictionary<string, string[]> errors, string name)
+    {
+        var group = new Group(errors.ReadName(Name, name))
+        {
+            Filter = errors.ReadFilter(Filter),
+            Tags = errors.ReadTexts("tags", Tags),
+            Pools = errors.ReadTexts("pools", Pools),
+            HeldPackages = errors.ReadTexts("held_packages", HeldPackages),
+            MaxUnavailable = errors.ReadNumber("max_unavailable", MaxUnavailable, 1, BatchState.MaxTargets),
+            After = errors.ReadTexts("after", After),
+            StopAfterFailures = errors.ReadNumber("stop_after_failures", StopAfterFailures, 1, BatchState.MaxTargets),
+        };
+        if (errors.Count is 0 && AgentFilter.Parse(group.Members).Test is null)
+        {
+            errors["tags"] = [$"Name the members by tags, pools or a filter, together in at most {AgentFilter.MaxLength} characters."];
+        }
+
+        if (!group.HeldPackages.All(PackagePattern.IsValid))
+        {
+            errors["held_packages"] = [PatchRequest.WrongPattern];
+        }
+
+        return group;
+    }
+}

@@ -1,0 +1,89 @@
+using System.ComponentModel;
+using System.Security.Cryptography;
+using System.Text;
+using Ical.Net.CalendarComponents;
+using Ical.Net.Serialization;
+using Microsoft.AspNetCore.Http.HttpResults;
+using NannyOrleans.Api.Accounts;
+using NannyOrleans.Api.Http;
+using NannyOrleans.Domain.Access;
+using NannyOrleans.Domain.Schedules;
+using NannyOrleans.Grains.Schedules;
+
+namespace NannyOrleans.Api.Schedules;
+
+/// <summary>The coming windows of all schedules, as JSON and as a feed for calendar programs.</summary>
+internal static class CalendarEndpoints
+{
+    private const string FeedPath = "/calendar.ics";
+    private const int MostDays = 92;
+
+    public static void MapCalendar(this IEndpointRouteBuilder routes)
+    {
+        var calendar = routes.MapGroup("/api/calendar").WithTags("Schedules");
+        calendar.MapGet("/", List).Needs(Powers.View).WithName("PreviewSchedules")
+            .WithSummary("List the coming windows with their machines, forecast, freezes and conflicts.");
+        calendar.MapPost("/subscription", Subscribe).Needs(Powers.View).WithName("SubscribeToCalendar")
+            .WithSummary("Make the secret address of an .ics feed of the windows that the caller sees. An earlier address ends.");
+        calendar.MapDelete("/subscription", Unsubscribe).Needs(Powers.View).WithName("UnsubscribeFromCalendar")
+            .WithSummary("End the caller's address of the .ics feed.");
+        routes.MapGet(FeedPath, Feed).AllowAnonymous().ExcludeFromDescription();
+    }
+
+    internal static async Task<Results<Ok<IEnumerable<ComingRun>>, ValidationProblem>> List(
+        [Description("The days to look ahead, 1 to 92; 30 without it.")] string? days, Requester who, IGrainFactory grains,
+        Previews previews, TimeProvider clock)
+    {
+        var errors = new Dictionary<string, string[]>();
+        var end = clock.GetUtcNow().AddDays(errors.Number("days", days, 1, MostDays) ?? 30);
+        return errors.Count > 0
+            ? Problems.Invalid(errors)
+            : TypedResults.Ok(Preview.Until(await previews.For(who.Rights, await grains.Book().Get()), end));
+    }
+
+    internal static async Task<Ok<SubscriptionView>> Subscribe(Requester who, IGrainFactory grains)
+    {
+        var key = RandomNumberGenerator.GetHexString(40, lowercase: true);
+        await grains.Book().Subscribe(who.Id, Hash(key));
+        return TypedResults.Ok(new SubscriptionView($"{FeedPath}?key={key}"));
+    }
+
+    internal static async Task<NoContent> Unsubscribe(Requester who, IGrainFactory grains)
+    {
+        await grains.Book().Subscribe(who.Id, hash: null);
+        return TypedResults.NoContent();
+    }
+
+    // Calendar programs send no header, so the key is in the address. It opens nothing else, and the feed names no machine.
+    internal static async Task<IResult> Feed(string? key, IGrainFactory grains, PersonAccess people, Previews previews, TimeProvider clock)
+    {
+        var (book, hash) = (await grains.Book().Get(), Hash(key ?? string.Empty));
+        if (book.Subscriptions.FirstOrDefault(one => one.Hash == hash) is not { } known || await people.Of(known.PersonId) is not { } person)
+        {
+            return TypedResults.NotFound();
+        }
+
+        var calendar = new Ical.Net.Calendar();
+        calendar.AddProperty("X-WR-CALNAME", "NannyOrleans");
+        foreach (var run in Preview.Until(await previews.For(new(person.Grants), book), clock.GetUtcNow().AddDays(MostDays)))
+        {
+            calendar.Events.Add(new CalendarEvent
+            {
+                Uid = $"{book.Find(run.Schedule)!.Id}-{run.Start.ToUnixTimeSeconds()}",
+                Summary = $"NannyOrleans: {run.Schedule}",
+                Description = $"Machines: {run.Targets}. Skipped: {run.Skipped}. About {run.Minutes} min.",
+                Status = run is { Targets: 0, Skipped: > 0 } ? "CANCELLED" : "CONFIRMED",
+                Start = new(run.Start.UtcDateTime),
+                End = new(run.End.UtcDateTime),
+            });
+        }
+
+        return TypedResults.Text(new CalendarSerializer().SerializeToString(calendar), "text/calendar; charset=utf-8");
+    }
+
+    private static string Hash(string key) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(key)));
+}
+
+/// <summary>The address of a calendar feed.</summary>
+/// <param name="Path">The address on this server. It is shown this once.</param>
+internal sealed record SubscriptionView(string Path);

@@ -1,0 +1,118 @@
+using System.ComponentModel;
+using Microsoft.AspNetCore.Http.HttpResults;
+using NannyOrleans.Api.Accounts;
+using NannyOrleans.Api.Http;
+using NannyOrleans.Domain;
+using NannyOrleans.Domain.Access;
+using NannyOrleans.Domain.Schedules;
+using NannyOrleans.Grains.Schedules;
+using NannyOrleans.Protocol.Ids;
+
+namespace NannyOrleans.Api.Schedules;
+
+/// <summary>The runs of a schedule, and the switch that pauses all schedules.</summary>
+internal static class RunEndpoints
+{
+    private const string Named = ScheduleEndpoints.Named;
+    private const string RunId = "The run's id, as the list of runs has it.";
+
+    public static void MapRuns(this IEndpointRouteBuilder routes)
+    {
+        var runs = routes.MapGroup(ScheduleEndpoints.Path + "/{name}/runs").WithTags("Schedules");
+        runs.MapGet("/", List).Needs(Powers.View).WithName("ListRuns")
+            .WithSummary("List a schedule's recent runs, newest first, skipped and missed ones too.");
+        runs.MapPost("/", Start).Needs(Powers.Operate).WithName("StartRun")
+            .WithSummary("Open an extra window now. Freezes, approval and rings apply as always.");
+        runs.MapGet("/{id}", Get).Needs(Powers.View).WithName("GetRun")
+            .WithSummary("Get a run with each machine's plan, result, or reason for being skipped.");
+        runs.MapPost("/{id}/approve", Approve).Needs(Powers.Approve).WithName("ApproveRun")
+            .WithSummary("Approve a run's plan: exactly what it lists is installed in the window.");
+        runs.MapPost("/{id}/reject", Reject).Needs(Powers.Approve).WithName("RejectRun")
+            .WithSummary("Reject a run's plan, or take an approval back: the window is skipped.");
+        var pause = routes.MapGroup("/api/pause").WithTags("Schedules");
+        pause.MapGet("/", GetPause).Needs(Powers.View).WithName("GetPause")
+            .WithSummary("Say whether all schedules are paused, and by whom.");
+        pause.MapPut("/", Pause).NeedsEverywhere(Powers.Operate).WithName("PauseSchedules")
+            .WithSummary("Pause all schedules: work that has not begun is withdrawn, and windows are skipped.");
+        pause.MapDelete("/", Resume).NeedsEverywhere(Powers.Operate).WithName("ResumeSchedules")
+            .WithSummary("Resume all schedules from their next windows on.");
+    }
+
+    internal static async Task<Results<Ok<RunSummary[]>, ProblemHttpResult>> List(
+        [Description(Named)] string name, Requester who, IGrainFactory grains)
+    {
+        var (schedule, problem) = await ScheduleEndpoints.Find(name, who, grains);
+        return schedule is null ? problem! : TypedResults.Ok(await grains.RunsOf(schedule).Runs(int.MaxValue));
+    }
+
+    internal static async Task<Results<Accepted<RunSummary>, ProblemHttpResult>> Start(
+        [Description(Named)] string name, Requester who, IGrainFactory grains, ScheduleTicks ticks)
+    {
+        var (schedule, problem) = await ScheduleEndpoints.Find(name, who, grains);
+        return schedule is null ? problem! : Accepted(name, await grains.RunsOf(schedule).RunNow(await ticks.OwnerOf(schedule)));
+    }
+
+    internal static async Task<Results<Ok<RunView>, ProblemHttpResult>> Get(
+        [Description(Named)] string name, [Description(RunId)] string id, Requester who, IGrainFactory grains)
+    {
+        var (run, problem) = await Find(name, id, who, grains);
+        return run is null
+            ? problem!
+            : TypedResults.Ok(new RunView(RunSummary.Of(run), [.. run.Targets.Select(one => RunTargetView.Of(one, run.Schedule))]));
+    }
+
+    internal static async Task<Results<Accepted<RunSummary>, ProblemHttpResult>> Approve(
+        [Description(Named)] string name, [Description(RunId)] string id, Requester who, IGrainFactory grains, AccessOptions access)
+    {
+        var (run, problem) = await Find(name, id, who, grains);
+        if (access.SeparationOfDuties && run?.Schedule.OwnerId == who.Id)
+        {
+            return TypedResults.Problem(Problems.Forbidden("A schedule's owner can't approve its plans on this server; somebody else has to."));
+        }
+
+        return run is null ? problem! : Accepted(name, await grains.RunsOf(run.Schedule).Answer(run.Id, isApproved: true, who.Name));
+    }
+
+    internal static async Task<Results<Accepted<RunSummary>, ProblemHttpResult>> Reject(
+        [Description(Named)] string name, [Description(RunId)] string id, Requester who, IGrainFactory grains)
+    {
+        var (run, problem) = await Find(name, id, who, grains);
+        return run is null ? problem! : Accepted(name, await grains.RunsOf(run.Schedule).Answer(run.Id, isApproved: false, who.Name));
+    }
+
+    internal static async Task<Ok<PauseView>> GetPause(IGrainFactory grains) =>
+        TypedResults.Ok(new PauseView((await grains.Book().Get()).PausedBy));
+
+    internal static async Task<NoContent> Pause(Requester who, IGrainFactory grains, ScheduleTicks ticks)
+    {
+        await grains.Book().Pause(who.Name);
+        await ticks.Now();
+        return TypedResults.NoContent();
+    }
+
+    internal static async Task<NoContent> Resume(IGrainFactory grains)
+    {
+        await grains.Book().Pause(null);
+        return TypedResults.NoContent();
+    }
+
+    // The schedule may have had other clusters when it ran.
+    private static async Task<(ScheduleRun? Run, ProblemHttpResult? Problem)> Find(string name, string id, Requester who, IGrainFactory grains)
+    {
+        var (schedule, problem) = await ScheduleEndpoints.Find(name, who, grains);
+        if (schedule is null || !JobId.TryParse(id, null, out var wanted) || await grains.RunsOf(schedule).Find(wanted) is not { } run)
+        {
+            return (null, problem ?? TypedResults.Problem(Problems.NotFound("run", id)));
+        }
+
+        return who.Refused(run.Schedule.Clusters) is { } refused ? (null, refused) : (run, null);
+    }
+
+    private static Results<Accepted<RunSummary>, ProblemHttpResult> Accepted(string name, Outcome<RunSummary> run) => run.IsRefused
+        ? TypedResults.Problem(run.Refusal.ToProblem())
+        : TypedResults.Accepted($"{ScheduleEndpoints.Path}/{Uri.EscapeDataString(name)}/runs/{run.Value.Id}", run.Value);
+}
+
+/// <summary>The switch for all schedules.</summary>
+/// <param name="PausedBy">The person who has paused them; null while they run.</param>
+internal sealed record PauseView(string? PausedBy);

@@ -1,0 +1,163 @@
+using System.ComponentModel;
+using Microsoft.AspNetCore.Http.HttpResults;
+using NannyOrleans.Api.Accounts;
+using NannyOrleans.Api.Audit;
+using NannyOrleans.Api.Freezes;
+using NannyOrleans.Api.Http;
+using NannyOrleans.Domain.Access;
+using NannyOrleans.Domain.Schedules;
+using NannyOrleans.Grains.Schedules;
+
+namespace NannyOrleans.Api.Schedules;
+
+/// <summary>
+/// Schedules. A schedule is one thing: a person needs the permission on all its clusters, or everywhere if it names none.
+/// </summary>
+internal static class ScheduleEndpoints
+{
+    public const string Path = "/api/schedules";
+
+    public static void AddSchedules(this IServiceCollection services)
+    {
+        services.AddSingleton<ScheduleTicks>();
+        services.AddHostedService(provider => provider.GetRequiredService<ScheduleTicks>());
+        services.AddSingleton<Previews>();
+        services.AddHostedService<CalendarRenewal>();
+    }
+
+    public static void MapSchedules(this IEndpointRouteBuilder routes)
+    {
+        var schedules = routes.MapGroup(Path).WithTags("Schedules");
+        schedules.MapGet("/", List).Needs(Powers.View).WithName("ListSchedules")
+            .WithSummary("List schedules, each with its next window and its last run.");
+        schedules.MapPost("/", Add).Needs(Powers.Operate).WithName("AddSchedule")
+            .WithSummary("Create a schedule. It acts with the caller's rights at the time of each run.");
+        schedules.MapGet("/{name}", Get).Needs(Powers.View).WithName("GetSchedule")
+            .WithSummary("Get one schedule with its next window and its last run.");
+        schedules.MapPut("/{name}", Replace).Needs(Powers.Operate).WithName("ReplaceSchedule")
+            .WithSummary("Replace a schedule's settings. The caller becomes its owner, and a waiting plan is dropped.");
+        schedules.MapDelete("/{name}", Remove).Needs(Powers.Operate).WithName("DeleteSchedule")
+            .WithSummary("Delete a schedule. Work that has not begun is withdrawn.");
+        schedules.MapGet("/{name}/targets", ListTargets).Needs(Powers.View).WithName("ListScheduleTargets")
+            .WithSummary("List the machines of a schedule's next window, with the reason for each that would be skipped.");
+        routes.MapPost("/api/presets/homelab", AddPreset).WithTags("Schedules").Needs(Powers.Operate).WithName("AddHomelabPreset")
+            .WithSummary("Create a homelab's schedules: check daily, guests on Sunday, hosts on the first Saturday with approval.");
+    }
+
+    internal static async Task<Ok<ScheduleView[]>> List(Requester who, IGrainFactory grains, Previews previews) => TypedResults.Ok(
+        await Task.WhenAll((await previews.For(who.Rights, await grains.Book().Get())).Select(one => ScheduleView.Of(one, grains))));
+
+    internal static async Task<Results<Created<ScheduleView>, ValidationProblem, ProblemHttpResult>> Add(
+        JsonBody<ScheduleSpec> body, Requester who, IGrainFactory grains, Previews previews, TimeProvider clock)
+    {
+        var errors = new Dictionary<string, string[]>();
+        var schedule = await body.Value.Read(errors, before: null, who, grains, clock);
+        if (errors.Count > 0)
+        {
+            return Problems.Invalid(errors);
+        }
+
+        return await Save(schedule, who, grains) is { } problem
+            ? problem
+            : TypedResults.Created($"{Path}/{Uri.EscapeDataString(schedule.Name)}", await View(schedule.Name, who, grains, previews));
+    }
+
+    internal static async Task<Results<Ok<ScheduleView>, ProblemHttpResult>> Get(
+        [Description(Named)] string name, Requester who, IGrainFactory grains, Previews previews) =>
+        await View(name, who, grains, previews) is { } view ? TypedResults.Ok(view) : None(name);
+
+    internal static async Task<Results<Ok<ScheduleView>, ValidationProblem, ProblemHttpResult>> Replace(
+        [Description(Named)] string name, JsonBody<ScheduleSpec> body, Requester who, IGrainFactory grains, Previews previews,
+        ScheduleTicks ticks, TimeProvider clock)
+    {
+        var (before, problem) = await Find(name, who, grains);
+        if (before is null)
+        {
+            return problem!;
+        }
+
+        var errors = new Dictionary<string, string[]>();
+        var schedule = await body.Value.Read(errors, before, who, grains, clock);
+        if (errors.Count > 0)
+        {
+            return Problems.Invalid(errors);
+        }
+
+        if (await Save(schedule, who, grains) is { } refused)
+        {
+            return refused;
+        }
+
+        await ticks.Tick(schedule);
+        return TypedResults.Ok(await View(name, who, grains, previews));
+    }
+
+    internal static async Task<Results<NoContent, ProblemHttpResult>> Remove(
+        [Description(Named)] string name, Requester who, IGrainFactory grains)
+    {
+        var (schedule, problem) = await Find(name, who, grains);
+        problem ??= (await grains.RunsOf(schedule!).Delete()).ToResult();
+        return problem is null ? TypedResults.NoContent() : problem;
+    }
+
+    internal static async Task<Results<Ok<IEnumerable<RunTargetView>>, ProblemHttpResult>> ListTargets(
+        [Description(Named)] string name, Requester who, IGrainFactory grains, Previews previews) =>
+        await PreviewOf(name, who, grains, previews) is { World: var (_, schedule, _, now) } preview
+            ? TypedResults.Ok(preview.TargetsOf(schedule.WindowsAfter(now).First()).Select(one => RunTargetView.Of(one, schedule)))
+            : None(name);
+
+    internal static async Task<Results<Ok<ScheduleView[]>, ValidationProblem, ProblemHttpResult>> AddPreset(
+        JsonBody<PresetRequest> body, Requester who, IGrainFactory grains, Previews previews, TimeProvider clock)
+    {
+        ScheduleSpec[] homelab =
+        [
+            new() { Name = "daily-check", Action = "check", When = "daily at 07:00", WindowMinutes = 120 },
+            new() { Name = "guests", Action = "patch-guests", When = "every Sunday at 03:00" },
+            new() { Name = "hosts", Action = "campaign", When = "first Saturday at 03:00", ApprovalHours = 18 },
+        ];
+        var (book, errors) = (await grains.Book().Get(), new Dictionary<string, string[]>());
+        foreach (var spec in homelab.Where(spec => book.Find(spec.Name!) is null))
+        {
+            var schedule = await (spec with { TimeZone = body.Value.TimeZone }).Read(errors, before: null, who, grains, clock);
+            if (errors.Count > 0)
+            {
+                return Problems.Invalid(errors);
+            }
+
+            if (await Save(schedule, who, grains) is { } problem)
+            {
+                return problem;
+            }
+        }
+
+        return await List(who, grains, previews);
+    }
+
+    /// <summary>The schedule of a name, or the 404 or 403 that says why there is none.</summary>
+    internal static async Task<(Schedule? Found, ProblemHttpResult? Problem)> Find(string name, Requester who, IGrainFactory grains)
+    {
+        if ((await grains.Book().Get()).Find(name) is not { } found || !who.Rights.OnAll(found.Clusters).HasFlag(Powers.View))
+        {
+            return (null, None(name));
+        }
+
+        return who.Refused(found.Clusters) is { } refused ? (null, refused) : (found, null);
+    }
+
+    private static async Task<ProblemHttpResult?> Save(Schedule schedule, Requester who, IGrainFactory grains) =>
+        who.Refused(schedule.Clusters) ?? (await grains.Book().Put(schedule)).ToResult();
+
+    private static async Task<Preview?> PreviewOf(string name, Requester who, IGrainFactory grains, Previews previews) =>
+        (await previews.For(who.Rights, await grains.Book().Get())).FirstOrDefault(one => one.World.Schedule.Name == name);
+
+    private static async Task<ScheduleView?> View(string name, Requester who, IGrainFactory grains, Previews previews) =>
+        await PreviewOf(name, who, grains, previews) is { } preview ? await ScheduleView.Of(preview, grains) : null;
+
+    private static ProblemHttpResult None(string name) => TypedResults.Problem(Problems.NotFound("schedule", name));
+
+    internal const string Named = "The schedule's name.";
+}
+
+/// <summary>The body of a preset.</summary>
+/// <param name="TimeZone">An IANA time zone; the server's without it.</param>
+internal sealed record PresetRequest(string? TimeZone = null) : IAudited;

@@ -1,0 +1,126 @@
+using System.Text.Json;
+using NannyOrleans.Api.Accounts;
+using NannyOrleans.Api.Audit;
+using NannyOrleans.Api.Campaigns;
+using NannyOrleans.Api.Patches;
+using NannyOrleans.Domain.Access;
+using NannyOrleans.Domain.Batches;
+using NannyOrleans.Domain.Campaigns;
+using NannyOrleans.Domain.Schedules;
+using NannyOrleans.Grains.Groups;
+using NannyOrleans.Grains.Schedules;
+using NannyOrleans.Protocol.Jobs;
+
+namespace NannyOrleans.Api.Schedules;
+
+/// <summary>A schedule as it is sent and shown.</summary>
+public sealed record ScheduleSpec : IAudited
+{
+    /// <summary>Its name, which is its id.</summary>
+    public string? Name { get; init; }
+
+    /// <summary><c>check</c>, <c>patch-guests</c>, <c>patch-machines</c>, <c>reboot</c> or <c>campaign</c>.</summary>
+    public string? Action { get; init; }
+
+    /// <summary>Fields of the call that it makes: of a patch, a reboot or a campaign.</summary>
+    public Dictionary<string, JsonElement>? Options { get; init; }
+
+    /// <summary>Only what a filter of <c>GET /api/agents</c> selects.</summary>
+    public string? Filter { get; init; }
+
+    /// <summary>Only members of any of these groups.</summary>
+    public IReadOnlyList<string?>? Groups { get; init; }
+
+    /// <summary>Only in these clusters, by id or name. Absent: wherever the caller may operate.</summary>
+    public IReadOnlyList<string?>? Clusters { get; init; }
+
+    /// <summary>Such as <c>every Sunday at 02:00</c>, <c>second Tuesday plus 3 days at 22:00</c>, or a cron expression.</summary>
+    public string? When { get; init; }
+
+    /// <summary>An IANA time zone; the server's without it.</summary>
+    public string? TimeZone { get; init; }
+
+    /// <summary>The length of the window, 1 to 10080; 240 without it.</summary>
+    public int? WindowMinutes { get; init; }
+
+    /// <summary>Work that still runs at the window's end: <c>finish</c> (the usual) or <c>cancel</c>.</summary>
+    public string? AtEnd { get; init; }
+
+    /// <summary>Makes a plan this long before each window, 1 to 336, and runs only if a person approves it.</summary>
+    public int? ApprovalHours { get; init; }
+
+    /// <summary>Installs only what another schedule has installed and run with.</summary>
+    public Ring? Follows { get; init; }
+
+    /// <summary>False switches it off.</summary>
+    public bool? Enabled { get; init; }
+
+    string? IAudited.AuditTarget => Name;
+
+    internal static ScheduleSpec Of(Schedule one) => new()
+    {
+        Name = one.Name,
+        Action = JsonSerializer.Serialize(one.Action).Trim('"'),
+        Options = JsonSerializer.Deserialize<Dictionary<string, JsonElement>>(one.Options),
+        Filter = one.Filter,
+        Groups = one.Groups,
+        Clusters = [.. one.Clusters.Select(id => id.Value)],
+        When = one.When,
+        TimeZone = one.TimeZone,
+        WindowMinutes = (int)one.Length.TotalMinutes,
+        AtEnd = one.CancelsAtEnd ? "cancel" : "finish",
+        ApprovalHours = (int?)one.ApprovalLead?.TotalHours,
+        Follows = one.Follows,
+        Enabled = one.Enabled,
+    };
+
+    /// <summary>The schedule that this is, owned by the caller. It is of no use if there are errors.</summary>
+    internal async Task<Schedule> Read(
+        Dictionary<string, string[]> errors, Schedule? before, Requester who, IGrainFactory grains, TimeProvider clock)
+    {
+        var (now, zone, rules) = (clock.GetUtcNow(), errors.ReadZone(TimeZone, clock), await grains.ReadGroups());
+        var clusters = await errors.ReadClusters(Clusters, before?.Clusters, who.Sight, grains);
+        var schedule = ScheduledCall.Read(errors, Options ?? [], new()
+        {
+            Id = before?.Id ?? PatchStart.NewId(now),
+            Name = errors.ReadName(Name, before?.Name),
+            Action = CampaignRequest.Choice<ScheduleAction>(errors, "action", Action, null),
+            Patch = new(PatchMode.DryRun, [], who.Name),
+            Filter = errors.ReadFilter(Filter),
+            Groups = errors.ReadKnown("groups", Groups, name => rules.Find(name) is not null),
+            Clusters = clusters is [] && who.Reach.Clusters is { } reach ? [.. reach] : clusters,
+            When = When?.Trim() ?? string.Empty,
+            TimeZone = zone.Id,
+            Length = TimeSpan.FromMinutes(errors.ReadNumber("window_minutes", WindowMinutes, 1, 10080) ?? 240),
+            CancelsAtEnd = AtEnd is "cancel",
+            ApprovalLead = errors.ReadNumber("approval_hours", ApprovalHours, 1, 336) is { } hours ? TimeSpan.FromHours(hours) : null,
+            Follows = Follows,
+            Enabled = Enabled ?? true,
+            OwnerId = who.Id,
+            ChangedAt = now,
+        });
+        errors.ReadNumber("follows.days", Follows?.Days, 0, 90);
+        errors.ReadNumber("follows.max_failures", Follows?.MaxFailures, 0, BatchState.MaxTargets);
+        var earlier = Follows is null ? null : (await grains.Book().Get()).Find(Follows.Schedule);
+        Check("when", Recurrence.Parse(schedule.When, zone)?.After(now).Any() is true, $"It must be a time like {Recurrence.Examples}.");
+        Check("at_end", AtEnd is null or "finish" or "cancel", "It must be finish or cancel.");
+        Check(
+            "follows.schedule", Follows is null || (earlier is not null && who.Rights.OnAll(earlier.Clusters).HasFlag(Powers.View)),
+            "It must be the name of another schedule.");
+        Check(
+            "follows", Follows is null || schedule.Action is not (ScheduleAction.Check or ScheduleAction.Reboot),
+            "Only a schedule that installs updates can follow another.");
+        Check(
+            "options.guests", schedule is not { NeedsPlan: true, Campaign.Guests: not GuestsFirst.None },
+            "The plan of a rolling update covers its hosts alone. Give the guests a schedule of their own.");
+        return schedule;
+
+        void Check(string field, bool holds, string otherwise)
+        {
+            if (!holds)
+            {
+                errors[field] = [otherwise];
+            }
+        }
+    }
+}

@@ -1,0 +1,71 @@
+using NannyOrleans.Domain;
+using NannyOrleans.Domain.Schedules;
+using NannyOrleans.Grains.Schedules;
+using NannyOrleans.Protocol.Ids;
+
+namespace NannyOrleans.Api.Schedules;
+
+/// <summary>A schedule as shown.</summary>
+/// <param name="Name">Its name.</param>
+/// <param name="Spec">Its settings, as <c>PUT</c> takes them.</param>
+/// <param name="Owner">The person with whose rights it acts.</param>
+/// <param name="Notice">The reason why it starts nothing: switched off, suspended, paused, or stopped by its ring.</param>
+/// <param name="Next">Its next window; null while it is switched off.</param>
+/// <param name="Current">The run that has not ended.</param>
+/// <param name="Last">The newest run that has ended.</param>
+public sealed record ScheduleView(
+    string Name, ScheduleSpec Spec, string Owner, Refusal? Notice, ComingRun? Next, RunSummary? Current, RunSummary? Last)
+{
+    internal static async Task<ScheduleView> Of(Preview preview, IGrainFactory grains)
+    {
+        var schedule = preview.World.Schedule;
+        var runs = await grains.RunsOf(schedule).Runs(2);
+        return new(
+            schedule.Name, ScheduleSpec.Of(schedule), schedule.Patch.RequestedBy, preview.World.Halt ?? preview.World.Ring,
+            preview.Next is { } window ? preview.Of(window) : null,
+            runs.FirstOrDefault(run => run.EndedAt is null), runs.FirstOrDefault(run => run.EndedAt is not null));
+    }
+}
+
+/// <summary>A run with its targets, in the order of their start.</summary>
+/// <param name="Run">The run.</param>
+/// <param name="Targets">Its targets.</param>
+internal sealed record RunView(RunSummary Run, IReadOnlyList<RunTargetView> Targets);
+
+/// <summary>One machine of a run.</summary>
+/// <param name="AgentId">Its id.</param>
+/// <param name="Name">Its name.</param>
+/// <param name="Cluster">Its cluster.</param>
+/// <param name="Status">Its progress.</param>
+/// <param name="Reason">The reason why it waits, was skipped, or failed.</param>
+public sealed record RunTargetView(string AgentId, string Name, ClusterId Cluster, TargetStatus Status, Refusal? Reason)
+{
+    /// <summary>Its operation; null while there is none.</summary>
+    public JobId? OperationId { get; init; }
+
+    /// <summary>The campaign that updates a host.</summary>
+    public JobId? CampaignId { get; init; }
+
+    /// <summary>The dry run that lists exactly what is installed.</summary>
+    public JobId? Plan { get; init; }
+
+    /// <summary>The number of packages planned, then installed.</summary>
+    public int? Packages { get; init; }
+
+    /// <summary>The packages left out because the earlier ring has not tested their new version.</summary>
+    public IReadOnlyList<string> Untested { get; init; } = [];
+
+    internal static RunTargetView Of(RunTarget one, Schedule schedule)
+    {
+        var work = one.Status is TargetStatus.Waiting ? null : one.Work;
+        var isCampaign = schedule.Campaign is not null && (one.Plan is not null || !schedule.NeedsPlan);
+        return new(one.Id, one.Name, one.Via.Cluster, one.Status, one.Reason)
+        {
+            OperationId = isCampaign ? null : work,
+            CampaignId = isCampaign ? work : null,
+            Plan = one.Plan,
+            Packages = one.Packages,
+            Untested = one.Pins?.Excluded ?? [],
+        };
+    }
+}

@@ -1,0 +1,76 @@
+using System.Text.Json;
+using NannyOrleans.Api.Campaigns;
+using NannyOrleans.Api.Http;
+using NannyOrleans.Api.Patches;
+using NannyOrleans.Api.Reboots;
+using NannyOrleans.Domain.Operations;
+using NannyOrleans.Domain.Schedules;
+using NannyOrleans.Protocol.Jobs;
+
+namespace NannyOrleans.Api.Schedules;
+
+/// <summary>Reads a schedule's options as the request of the call that it makes, so that both always take the same.</summary>
+internal static class ScheduledCall
+{
+    private static readonly string[] OwnFields =
+        ["mode", "agent_id", "agent_ids", "filter", "plan", "plans", "start_at", "window_end", "force"];
+
+    /// <summary>Adds the options to a schedule, and notes what is wrong with each.</summary>
+    public static Schedule Read(Dictionary<string, string[]> errors, Dictionary<string, JsonElement> options, Schedule schedule)
+    {
+        IReadOnlyDictionary<string, string[]> wrong = options.Keys.Intersect(OwnFields, StringComparer.OrdinalIgnoreCase)
+            .ToDictionary(field => field, string[] (_) => ["The schedule decides this itself; leave it out."]);
+        try
+        {
+            if (wrong.Count is 0 && !errors.ContainsKey("action"))
+            {
+                (schedule, wrong) = Read(schedule with { Options = JsonSerializer.Serialize(options) });
+            }
+        }
+        catch (JsonException malformed)
+        {
+            errors[$"options{malformed.Path?.TrimStart('$')}"] = [Problems.Plain(malformed)];
+        }
+
+        foreach (var (field, problems) in wrong)
+        {
+            errors[$"options.{field}"] = problems;
+        }
+
+        return schedule;
+    }
+
+    private static (Schedule, IReadOnlyDictionary<string, string[]>) Read(Schedule schedule) => schedule.Action switch
+    {
+        ScheduleAction.Campaign => Campaign(schedule, JsonBody<CampaignRequest>.Parse(schedule.Options) with { Mode = "apply" }),
+        ScheduleAction.Reboot => Reboot(schedule, JsonBody<RebootRequest>.Parse(schedule.Options) with { AgentId = "each" }),
+        var action => Patch(schedule, JsonBody<PatchRequest>.Parse(schedule.Options) with
+        {
+            AgentId = "each",
+            Mode = action is ScheduleAction.Check ? "dry-run" : "apply",
+        }),
+    };
+
+    private static (Schedule, IReadOnlyDictionary<string, string[]>) Patch(Schedule schedule, PatchRequest request)
+    {
+        var errors = request.Errors(schedule.ChangedAt);
+        return (errors.Count > 0 ? schedule : schedule with { Patch = request.Order(schedule.Patch.RequestedBy, null, null) }, errors);
+    }
+
+    private static (Schedule, IReadOnlyDictionary<string, string[]>) Reboot(Schedule schedule, RebootRequest request)
+    {
+        var limits = schedule.Patch with
+        {
+            TimeoutSeconds = request.TimeoutSeconds ?? OperationTarget.UsualRebootSeconds,
+            WaitSeconds = request.WaitSeconds ?? PatchOrder.UsualWaitSeconds,
+        };
+        return (schedule with { Patch = limits, RestartReason = request.Reason ?? $"Schedule {schedule.Name}" }, request.Problems());
+    }
+
+    private static (Schedule, IReadOnlyDictionary<string, string[]>) Campaign(Schedule schedule, CampaignRequest request)
+    {
+        var (order, errors) = request.Read(schedule.Patch.RequestedBy, schedule.ChangedAt);
+        var patch = schedule.Patch with { Mode = PatchMode.Apply, Exclusions = order?.Exclusions ?? [], SecurityOnly = request.SecurityOnly };
+        return (schedule with { Campaign = order, Patch = patch }, errors);
+    }
+}

@@ -1,0 +1,112 @@
+using System.Text.RegularExpressions;
+using NannyOrleans.Domain.Access;
+using NannyOrleans.Domain.Agents;
+using NannyOrleans.Grains.Fleet;
+using NannyOrleans.Protocol.Ids;
+
+namespace NannyOrleans.Api.Schedules;
+
+/// <summary>Reads the fields that schedules, groups and freezes have in common, and notes what is wrong with each.</summary>
+internal static partial class SpecFields
+{
+    private const int MostListed = 256;
+
+    /// <summary>Reads the name of a new thing, or checks that a body does not rename the one in the address.</summary>
+    public static string ReadName(this Dictionary<string, string[]> errors, string? given, string? addressed)
+    {
+        var name = addressed ?? given?.Trim() ?? string.Empty;
+        if (!Name().IsMatch(name))
+        {
+            errors["name"] = ["It must be 1 to 64 letters, digits, spaces and . _ - = : ( ), and begin with a letter or digit."];
+        }
+        else if (given is not null && given.Trim() != name)
+        {
+            errors["name"] = [$"A name can't be changed: send '{name}', or leave it out."];
+        }
+
+        return name;
+    }
+
+    public static string[] ReadTexts(this Dictionary<string, string[]> errors, string field, IReadOnlyList<string?>? texts)
+    {
+        if (texts?.Count > MostListed || texts?.Any(text => string.IsNullOrWhiteSpace(text) || text.Length > 128) is true)
+        {
+            errors[field] = [$"It must be a list of up to {MostListed} names of 1 to 128 characters."];
+            return [];
+        }
+
+        return [.. (texts ?? []).Select(text => text!.Trim()).Distinct()];
+    }
+
+    public static string[] ReadKnown(
+        this Dictionary<string, string[]> errors, string field, IReadOnlyList<string?>? texts, Func<string, bool> exists)
+    {
+        var names = errors.ReadTexts(field, texts);
+        if (names.FirstOrDefault(name => !exists(name)) is { } unknown)
+        {
+            errors[field] = [$"'{unknown}' is none of the {field}. Check its spelling, or create it first."];
+        }
+
+        return names;
+    }
+
+    public static string? ReadFilter(this Dictionary<string, string[]> errors, string? filter)
+    {
+        if (filter is not null && (string.IsNullOrWhiteSpace(filter) ? "It is empty; leave it out." : AgentFilter.Parse(filter).Problem) is { } wrong)
+        {
+            errors["filter"] = [wrong];
+        }
+
+        return filter?.Trim();
+    }
+
+    public static int? ReadNumber(this Dictionary<string, string[]> errors, string field, int? number, int least, int most)
+    {
+        if (number < least || number > most)
+        {
+            errors[field] = [$"It must be a whole number from {least} to {most}."];
+            return null;
+        }
+
+        return number;
+    }
+
+    public static TimeZoneInfo ReadZone(this Dictionary<string, string[]> errors, string? name, TimeProvider clock)
+    {
+        var id = name?.Trim() ?? clock.LocalTimeZone.Id;
+        if (Zone().IsMatch(id) && TimeZoneInfo.TryFindSystemTimeZoneById(id, out var zone))
+        {
+            return zone;
+        }
+
+        errors["time_zone"] = ["It must be an IANA time zone, such as Europe/Berlin, America/New_York or UTC."];
+        return TimeZoneInfo.Utc;
+    }
+
+    /// <summary>Reads clusters by id or name. One that was forgotten since may stay.</summary>
+    public static async Task<ClusterId[]> ReadClusters(
+        this Dictionary<string, string[]> errors, IReadOnlyList<string?>? texts, IReadOnlyList<ClusterId>? before, Sight sight,
+        IGrainFactory grains)
+    {
+        var (ids, named) = (await grains.GetGrain<IFleetGrain>(0).Clusters(), await grains.ReadClusters(sight));
+        var clusters = new List<ClusterId>();
+        foreach (var text in errors.ReadTexts("clusters", texts))
+        {
+            var meant = ids.Union(before ?? []).Where(id => id.Value == text && sight.Sees(id))
+                .Union(named.Where(one => one.Name == text).Select(one => one.Id)).ToArray();
+            clusters.AddRange(meant);
+            if (meant.Length is not 1)
+            {
+                errors["clusters"] = [meant is [] ? $"There is no cluster '{text}'." : $"'{text}' names several clusters; use an id."];
+            }
+        }
+
+        return [.. clusters.Distinct()];
+    }
+
+    [GeneratedRegex(@"\A[\p{L}\p{N}][\p{L}\p{M}\p{N} ._=:()-]{0,63}(?<! )\z")]
+    private static partial Regex Name();
+
+    [GeneratedRegex(@"\A[A-Za-z][A-Za-z0-9/_+-]{0,63}\z")]
+    private static partial Regex Zone();
+}

@@ -1,0 +1,72 @@
+using System.CommandLine;
+using System.Text.Json.Nodes;
+
+namespace NannyOrleans.Ctl;
+
+/// <summary>Options that each stand for a field of a request. The server judges their values.</summary>
+internal class BodyOptions
+{
+    private readonly List<(Option Option, string[] Field, Func<ParseResult, JsonNode?> Read)> options = [];
+
+    public Command AddTo(Command command)
+    {
+        foreach (var (option, _, _) in options)
+        {
+            command.Options.Add(option);
+        }
+
+        return command;
+    }
+
+    /// <summary>The request's body.</summary>
+    public JsonObject Read(ParseResult parsed, JsonObject? body = null)
+    {
+        body ??= [];
+        foreach (var (option, field, read) in options)
+        {
+            if (parsed.GetResult(option) is not { Implicit: false })
+            {
+                continue;
+            }
+
+            if (field is [var outer, var inner])
+            {
+                body[outer] ??= new JsonObject();
+                body[outer]![inner] = read(parsed);
+            }
+            else
+            {
+                body[field[0]] = read(parsed);
+            }
+        }
+
+        return body;
+    }
+
+    public Option Text(string name, string description, string helpName, params string[] field)
+    {
+        var option = new Option<string>(name) { Description = description, HelpName = helpName };
+        options.Add((option, field, parsed => parsed.GetValue(option)));
+        return option;
+    }
+
+    public void Seconds(string name, string description, params string[] field) => Number(name, description, "SECONDS", field);
+
+    public void Number(string name, string description, string helpName, params string[] field)
+    {
+        var option = new Option<int>(name) { Description = description, HelpName = helpName };
+        options.Add((option, field, parsed => parsed.GetValue(option)));
+    }
+
+    public void Flag(string name, string description, bool meaning, params string[] field)
+    {
+        var option = new Option<bool>(name) { Description = description };
+        options.Add((option, field, parsed => parsed.GetValue(option) ? meaning : !meaning));
+    }
+
+    public void List(string name, string description, string helpName, params string[] field)
+    {
+        var option = new Option<string[]>(name) { Description = description, HelpName = helpName };
+        options.Add((option, field, parsed => new JsonArray([.. parsed.GetValue(option)!.Select(value => (JsonNode)value)])));
+    }
+}

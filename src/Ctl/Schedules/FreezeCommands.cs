@@ -1,0 +1,57 @@
+using System.CommandLine;
+using System.Text.Json.Nodes;
+using NannyOrleans.Ctl.Listings;
+
+namespace NannyOrleans.Ctl.Schedules;
+
+/// <summary><c>nannyctl freeze</c>.</summary>
+internal static class FreezeCommands
+{
+    private const int MostBytes = 700_000; // as JSON it must fit into a request
+
+    public static Command Build()
+    {
+        var (freezes, fields) = (new NamedThings("freeze"), new BodyOptions());
+        fields.Text("--from", "The first frozen day or time, such as 2026-12-20; now without it.", "TIME", "from");
+        fields.Text("--until", "The last frozen day, or the time at which the freeze ends.", "TIME", "until");
+        fields.Text("--address", "The address of an .ics file, which the server reads each hour.", "URL", "url");
+        fields.Text("--time-zone", "The time zone of days and times; the server's without it.", "ZONE", "time_zone");
+        fields.List("--schedule", "Only for this schedule; may be repeated.", "SCHEDULE", "schedules");
+        fields.List("--group", "Only for this group; may be repeated.", "GROUP", "groups");
+        fields.List("--cluster", "Only in this cluster; may be repeated.", "CLUSTER", "clusters");
+        var file = new Option<FileInfo>("--file") { Description = "An .ics file: each event is frozen.", HelpName = "FILE" };
+        var set = freezes.About("set", "Create or replace a freeze.", async (call, name, path) =>
+        {
+            var body = fields.Read(call.Parsed);
+            body["calendar"] = call.Parsed.GetValue(file) is { } chosen ? Read(chosen) : null;
+            return Next(await call.Put(path, body)) is { } next
+                ? $"{name} is saved. Next frozen: {Time(next["start"])} to {Time(next["end"])}."
+                : $"{name} is saved, but its calendar has no coming event.";
+        }, file);
+        return CommandLine.Group(
+            "freeze", "Freezes: times in which schedules start nothing.",
+            freezes.List(
+                Column.Of("name"), new("from", row => Next(row)?["start"]) { Time = TimeForm.Minute },
+                new("until", row => Next(row)?["end"]) { Time = TimeForm.Minute },
+                Column.Of("schedules", 1), Column.Of("groups", 1), Column.Of("clusters", 1), Column.Of("problem")),
+            fields.AddTo(set), freezes.Delete());
+    }
+
+    private static string Read(FileInfo file)
+    {
+        try
+        {
+            return file.Length <= MostBytes
+                ? File.ReadAllText(file.FullName)
+                : throw CtlFailure.Usage($"--file: it may have {MostBytes / 1000} kB at most. Give its --address instead.");
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            throw CtlFailure.Usage($"--file: {failure.Message}");
+        }
+    }
+
+    private static JsonNode? Next(JsonObject freeze) => freeze["periods"]!.AsArray().FirstOrDefault();
+
+    private static string Time(JsonNode? value) => Times.Exact(Times.Read(value)!.Value, TimeForm.Minute);
+}

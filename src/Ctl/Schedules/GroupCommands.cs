@@ -1,0 +1,29 @@
+using System.CommandLine;
+using NannyOrleans.Ctl.Listings;
+
+namespace NannyOrleans.Ctl.Schedules;
+
+/// <summary><c>nannyctl group</c>.</summary>
+internal static class GroupCommands
+{
+    public static Command Build()
+    {
+        var (groups, fields) = (new NamedThings("group"), new BodyOptions());
+        fields.List("--tag", "Machines with this tag are members; may be repeated.", "TAG", "tags");
+        fields.List("--pool", "Guests of this Proxmox VE pool are members; may be repeated.", "POOL", "pools");
+        fields.Text("--filter", "Machines that this filter selects are members, such as \"name~'db'\".", "FILTER", "filter");
+        fields.List("--hold", "A package or pattern that no update touches; may be repeated.", "PACKAGE", "held_packages");
+        fields.Number("--max-unavailable", "The most members that are being patched or down at once.", "N", "max_unavailable");
+        fields.List("--after", "A group that goes first; may be repeated.", "GROUP", "after");
+        fields.Number("--stop-after-failures", "The failures that stop this group and those after it.", "N", "stop_after_failures");
+        return CommandLine.Group(
+            "group", "Groups: order, limits and held packages for machines that belong together.",
+            groups.List(
+                Column.Of("name"), Column.Of("members"), Column.Of("names", 1), Rule("max_unavailable"), Rule("after"),
+                Rule("stop_after_failures") with { Rank = 2 }, Rule("held_packages") with { Rank = 2 }, Column.Of("filter", 3)),
+            groups.Set(fields, async (call, name, path, spec, _) => $"{name} is saved. Members: {(await call.Put(path, spec))["members"]}."),
+            groups.Delete());
+    }
+
+    private static Column Rule(string field) => new(field, row => row["spec"]![field]);
+}

@@ -1,0 +1,96 @@
+using System.CommandLine;
+using System.Text.Json.Nodes;
+using NannyOrleans.Ctl.Completion;
+using NannyOrleans.Ctl.Listings;
+
+namespace NannyOrleans.Ctl.Schedules;
+
+/// <summary>Makes the commands for things that people name: schedules, groups and freezes.</summary>
+/// <param name="kind">The word for one of them.</param>
+internal sealed class NamedThings(string kind)
+{
+    public string Path => $"api/{kind}s";
+
+    /// <summary>A command that does something and says so.</summary>
+    public static Command Plain(string verb, string description, Func<Invocation, Task<string?>> act)
+    {
+        var command = new Command(verb, description);
+        command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
+        {
+            if (await act(new(server, parsed, cancellation)) is { } said)
+            {
+                Console.WriteLine(Safe.Line(said));
+            }
+
+            return ExitCodes.Done;
+        }));
+        return command;
+    }
+
+    public Command List(params Column[] columns) => With(
+        Plain("list", $"List {kind}s.", call => call.List(Path, columns, $"No {kind}s. nannyctl {kind} set --help shows how to make one.")),
+        Listing.Option);
+
+    /// <summary>A command about one thing, which gets the thing's name and address.</summary>
+    public Command About(string verb, string description, Func<Invocation, string, string, Task<string?>> act, params Option[] options)
+    {
+        var name = new Argument<string>("NAME") { Description = $"The {kind}.", HelpName = "NAME" };
+        name.CompletionSources.Add(context => ServerNames.Named(context, Path));
+        var command = Plain(verb, description, call =>
+            act(call, call.Parsed.GetRequiredValue(name), $"{Path}/{Uri.EscapeDataString(call.Parsed.GetRequiredValue(name))}"));
+        command.Arguments.Add(name);
+        return With(command, options);
+    }
+
+    /// <summary>
+    /// The command that creates a thing or changes the given fields. <paramref name="save"/> gets its body, and whether it exists.
+    /// </summary>
+    public Command Set(BodyOptions fields, Func<Invocation, string, string, JsonObject, bool, Task<string?>> save, params Option[] more)
+    {
+        var unset = new Option<string[]>("--unset") { Description = "A field to remove, as list -o json names it.", HelpName = "FIELD" };
+        return fields.AddTo(About("set", $"Create a {kind}, or change what is given of it.", async (call, name, path) =>
+        {
+            var known = (await call.Get<JsonObject[]>(Path)).FirstOrDefault(row => Listing.Plain(row["name"]) == name);
+            var spec = known?["spec"]!.DeepClone().AsObject() ?? [];
+            if (call.Parsed.GetValue(unset)?.FirstOrDefault(field => !spec.Remove(field.Replace('-', '_'))) is { } unknown)
+            {
+                throw CtlFailure.Usage($"--unset: {name} has no field '{unknown}'. It has {string.Join(", ", spec.Select(one => one.Key))}.");
+            }
+
+            return await save(call, name, path, fields.Read(call.Parsed, spec), known is not null);
+        }, [.. more, unset]));
+    }
+
+    public Command Delete() => About("delete", $"Delete a {kind}.", async (call, name, path) =>
+        Consent.IsGiven(call.Parsed, $"Delete {kind} {name}?")
+            ? await call.Do(HttpMethod.Delete, path, $"{name} is deleted.")
+            : throw new CtlFailure($"{name} stays."), Consent.Yes);
+
+    public static Command With(Command command, params Option[] options)
+    {
+        Array.ForEach(options, command.Options.Add);
+        return command;
+    }
+}
+
+/// <summary>One run of a command.</summary>
+internal sealed record Invocation(NannyServer Server, ParseResult Parsed, CancellationToken Cancellation)
+{
+    public Task<T> Get<T>(string path) => Server.Get<T>(path, Cancellation);
+
+    public Task<JsonObject> Put(string path, JsonObject body) => Server.Put<JsonObject>(path, body, Cancellation);
+
+    public Task<JsonNode> Post(string path, JsonObject? body = null) => Server.Post<JsonNode>(path, body, Cancellation);
+
+    public async Task<string?> Do(HttpMethod method, string path, string done)
+    {
+        await Server.Do(method, path, null, Cancellation);
+        return done;
+    }
+
+    public async Task<string?> List(string path, Column[] columns, string none)
+    {
+        Listing.For(Parsed).Write(columns, await Get<JsonObject[]>(path), none);
+        return null;
+    }
+}

@@ -1,0 +1,154 @@
+using System.CommandLine;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using NannyOrleans.Ctl.Listings;
+
+namespace NannyOrleans.Ctl.Schedules;
+
+/// <summary><c>nannyctl schedule</c>.</summary>
+internal static class ScheduleCommands
+{
+    private static readonly NamedThings Schedules = new("schedule");
+    private static readonly Column Start = Column.Of("start") with { Time = TimeForm.Minute };
+    private static readonly Column[] Machines =
+    [
+        Column.Of("name"), Column.Of("status") with { IsState = true }, Column.Of("packages", 1), Column.Of("untested", 2),
+        new("reason", row => row["reason"]?["message"]),
+    ];
+
+    public static Command Build() => CommandLine.Group(
+        "schedule", "Schedules: updates that run by themselves, each in its window.",
+        Schedules.List(
+            Column.Of("name"), new("action", row => row["spec"]!["action"]) { Rank = 2 }, new("when", row => row["spec"]!["when"]),
+            new("time_zone", row => row["spec"]!["time_zone"]) { Rank = 3 },
+            new("next", row => row["next"]?["start"]) { Time = TimeForm.Minute }, new("machines", row => row["next"]?["targets"]) { Rank = 1 },
+            new("state", row => row["notice"]?["code"] ?? row["current"]?["status"]), new("last", row => row["last"]?["text"])),
+        Set(), Schedules.Delete(), Preset(), Preview(), Show(), Answer("approve", "approved"), Answer("reject", "rejected"),
+        Schedules.About(
+            "targets", "List the machines of the next window.",
+            (call, _, path) => call.List($"{path}/targets", Machines, "No machines."), Listing.Option),
+        Schedules.About(
+            "runs", "List recent runs.",
+            (call, _, path) => call.List($"{path}/runs", [Start, Column.Of("status"), Column.Of("text"), Column.Of("id", 1)], "No runs."),
+            Listing.Option),
+        Schedules.About("run", "Open an extra window now.", async (call, name, path) => Consent.IsGiven(call.Parsed, $"Run {name} now?")
+            ? await call.Do(HttpMethod.Post, $"{path}/runs", $"{name} has started. nannyctl schedule show says how far it is.")
+            : throw new CtlFailure($"{name} was not started."), Consent.Yes),
+        NamedThings.Plain("pause", "Pause all schedules.", call => call.Do(HttpMethod.Put, "api/pause", "All schedules are paused.")),
+        NamedThings.Plain("resume", "Resume all schedules.", call => call.Do(HttpMethod.Delete, "api/pause", "Schedules run again.")),
+        NamedThings.Plain("subscribe", "Print a new secret address for calendar programs; your earlier one ends.", async call =>
+            new Uri(call.Server.Url, Listing.Plain((await call.Post("api/calendar/subscription"))["path"])![1..]).ToString()));
+
+    private static Command Set()
+    {
+        var fields = new BodyOptions();
+        fields.Text("--action", "check, patch-guests, patch-machines, reboot or campaign.", "WHAT", "action");
+        fields.Text("--when", "Such as 'Sunday 02:00', 'second Tuesday plus 3 days at 22:00', or cron's '0 2 * * 0'.", "WHEN", "when");
+        fields.Text("--time-zone", "Such as Europe/Berlin; the server's without it.", "ZONE", "time_zone");
+        fields.Number("--window-minutes", "The length of the window; 240 without it.", "N", "window_minutes");
+        fields.Text("--at-end", "Work that still runs at the window's end: finish (the usual) or cancel.", "WHAT", "at_end");
+        fields.Text("--filter", "Only what this filter selects, such as \"tags=='web'\".", "FILTER", "filter");
+        fields.List("--group", "Only members of this group; may be repeated.", "GROUP", "groups");
+        fields.List("--cluster", "Only in this cluster; may be repeated.", "CLUSTER", "clusters");
+        fields.Number("--approval-hours", "Make a plan this long before, and run only if it is approved.", "N", "approval_hours");
+        fields.Text("--follows", "Install only what this other schedule has tested.", "SCHEDULE", "follows", "schedule");
+        fields.Number("--after-days", "The days that a version must have run there; 3 without it.", "N", "follows", "days");
+        fields.Number("--max-failures", "The most machines that may have failed there; 0 without it.", "N", "follows", "max_failures");
+        fields.Flag("--security", "Only security updates.", true, "options", "security_only");
+        fields.List("--exclude", "A package or pattern to leave out; may be repeated.", "PACKAGE", "options", "exclusions");
+        fields.Flag("--disable", "Switch it off.", false, "enabled");
+        fields.Flag("--enable", "Switch it on.", true, "enabled");
+        var options = new Option<string[]>("--option")
+        {
+            Description = "Any field of the API call that it makes, such as reboot=never or start_stopped=true; may be repeated.",
+            HelpName = "FIELD=VALUE",
+        };
+        return Schedules.Set(fields, async (call, name, path, spec, exists) =>
+        {
+            foreach (var pair in (call.Parsed.GetValue(options) ?? []).Select(text => text.Split('=', 2)))
+            {
+                (spec["options"] ??= new JsonObject())[pair[0]] = Value(pair.ElementAtOrDefault(1) ?? "true");
+            }
+
+            spec["name"] = name;
+            var saved = exists ? await call.Put(path, spec) : await call.Post(Schedules.Path, spec);
+            return $"{name} is saved. {saved["notice"]?["message"]?.ToString() ?? Next(saved["next"]!)}";
+        }, options);
+    }
+
+    private static Command Preset()
+    {
+        var fields = new BodyOptions();
+        fields.Text("--time-zone", "Such as Europe/Berlin; the server's without it.", "ZONE", "time_zone");
+        const string Homelab = "check daily; guests on Sunday at 3; hosts on the first Saturday, with approval.";
+        return fields.AddTo(NamedThings.Plain("preset", $"Set up a homelab: {Homelab}", async call =>
+        {
+            await call.Post("api/presets/homelab", fields.Read(call.Parsed));
+            return $"Set up: {Homelab}";
+        }));
+    }
+
+    private static Command Preview()
+    {
+        var days = new Option<int>("--days") { Description = "The days to look ahead.", HelpName = "N", DefaultValueFactory = _ => 30 };
+        Column[] columns = [Start, Column.Of("schedule"), Column.Of("targets"), Column.Of("minutes", 1), Column.Of("notes"), Column.Of("conflicts")];
+        var command = NamedThings.Plain("preview", "List the coming windows with forecast, freezes and conflicts.", call =>
+            call.List($"api/calendar?days={call.Parsed.GetValue(days)}", columns, "Nothing is scheduled."));
+        return NamedThings.With(command, days, Listing.Option);
+    }
+
+    private static Command Show()
+    {
+        var id = new Option<string?>("--run") { Description = "An earlier run, as runs lists it.", HelpName = "ID" };
+        return Schedules.About("show", "Show the newest run, machine by machine.", async (call, name, path) =>
+        {
+            var (run, listing) = (await Run(call, name, path, call.Parsed.GetValue(id)), Listing.For(call.Parsed));
+            if (!listing.Write(run))
+            {
+                listing.Say($"{name}, {listing.When(run["run"]!["start"])}: {run["run"]!["status"]}, {run["run"]!["text"]}");
+                listing.Write(Machines, [.. run["targets"]!.AsArray().OfType<JsonObject>()], "No machines.");
+            }
+
+            return null;
+        }, id, Listing.Option);
+    }
+
+    private static Command Answer(string verb, string done) => Schedules.About(verb, $"Show the waiting plan and {verb} it.", async (call, name, path) =>
+    {
+        var run = await Run(call, name, path, id: null);
+        foreach (var target in run["targets"]!.AsArray().Where(one => Listing.Plain(one!["status"]) is "waiting"))
+        {
+            var plan = target!["plan"] is { } id ? await call.Get<JsonObject>($"api/patches/{id}") : null;
+            var packages = (plan?["packages"]?.AsArray() ?? []).Select(one => $"{one!["name"]} {one["to"]}")
+                .Concat((plan?["packages_removed"]?.AsArray() ?? []).Select(one => $"remove {one}"));
+            Console.WriteLine(Safe.Line($"{target["name"]}: {string.Join(", ", packages.DefaultIfEmpty("no packages"))}"));
+        }
+
+        return Consent.IsGiven(call.Parsed, $"{name}: {verb} this plan?")
+            ? await call.Do(HttpMethod.Post, $"{path}/runs/{run["run"]!["id"]}/{verb}", $"The plan of {name} is {done}.")
+            : throw new CtlFailure("The plan stays as it was.");
+    }, Consent.Yes);
+
+    private static async Task<JsonObject> Run(Invocation call, string name, string path, string? id)
+    {
+        id ??= (await call.Get<JsonObject[]>($"{path}/runs")).Select(run => Listing.Plain(run["id"])).FirstOrDefault()
+            ?? throw new CtlFailure($"{name} has no run yet. nannyctl schedule preview shows what is coming.");
+        return await call.Get<JsonObject>($"{path}/runs/{Uri.EscapeDataString(id)}");
+    }
+
+    private static string Next(JsonNode run) =>
+        $"Next: {Times.Exact(Times.Read(run["start"])!.Value, TimeForm.Minute)}, machines: {run["targets"]}, about {run["minutes"]} min. "
+        + string.Join(' ', run["notes"]!.AsArray());
+
+    private static JsonNode? Value(string text)
+    {
+        try
+        {
+            return JsonNode.Parse(text);
+        }
+        catch (JsonException)
+        {
+            return text;
+        }
+    }
+}

@@ -1,0 +1,107 @@
+using NannyOrleans.Domain.Groups;
+using NannyOrleans.Domain.Nodes;
+using NannyOrleans.Domain.Operations;
+using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Protocol.Jobs;
+
+namespace NannyOrleans.Domain.Batches;
+
+/// <summary>The decisions of a batch that obeys groups or a schedule, and so follows its operations to their end.</summary>
+public static class BatchTurns
+{
+    /// <summary>The refusal of a target whose group, or an earlier group, was stopped.</summary>
+    public const string GroupStopped = "group-stopped";
+
+    /// <summary>Refuses the waiting targets that are too late, or whose groups are stopped.</summary>
+    /// <param name="batch">The batch.</param>
+    /// <param name="statuses">Its operations by id.</param>
+    /// <param name="rules">The groups.</param>
+    /// <param name="waits">The last reasons of targets that wait for a group.</param>
+    /// <param name="now">The server's clock.</param>
+    public static BatchState Settle(
+        BatchState batch, IReadOnlyDictionary<string, OperationStatus> statuses, GroupRules rules, IReadOnlyDictionary<JobId, string> waits,
+        DateTimeOffset now)
+    {
+        batch = Refuse(batch, statuses, target => now > (target.StartBy ?? batch.Order!.StartBy) ? TooLate(target) : null);
+        if (!batch.Disturbs)
+        {
+            return batch;
+        }
+
+        var stopped = batch.Targets.Where(target => StatusOf(target, statuses) is OperationStatus.Failed or OperationStatus.Interrupted)
+            .SelectMany(GroupsOf).CountBy(name => name).Where(one => one.Value >= rules.Find(one.Key)?.StopAfterFailures).ToDictionary();
+        var late = batch.Targets.Where(target => target.Refusal?.Code is JobCode.TooLate).SelectMany(GroupsOf).ToHashSet();
+        return stopped.Count + late.Count is 0 ? batch : Refuse(batch, statuses, Stopped);
+
+        Refusal TooLate(BatchTarget target) => new(JobCode.TooLate, waits.TryGetValue(target.Operation, out var reason)
+            ? $"No time was left after waiting for {reason}."
+            : $"To be over in time, the work had to begin by {target.StartBy ?? batch.Order!.StartBy:u}.");
+
+        Refusal? Stopped(BatchTarget target)
+        {
+            var earlier = rules.Before(GroupsOf(target)).ToArray();
+            if (GroupsOf(target).Concat(earlier).FirstOrDefault(stopped.ContainsKey) is { } failed)
+            {
+                return new(GroupStopped, $"Group {failed} was stopped: {stopped[failed]} of its members failed.");
+            }
+
+            return earlier.FirstOrDefault(late.Contains) is { } unfinished
+                ? new(JobCode.TooLate, $"Group {unfinished} goes first, and no time was left for all its members.")
+                : null;
+        }
+    }
+
+    /// <summary>Refuses the waiting targets that have a reason. One whose operation exists was started, though the answer was lost.</summary>
+    public static BatchState Refuse(
+        BatchState batch, IReadOnlyDictionary<string, OperationStatus> statuses, Func<BatchTarget, Refusal?> reason)
+    {
+        var news = new Dictionary<JobId, Refusal?>();
+        foreach (var target in batch.Targets.Where(target => target.Step is BatchStep.Waiting))
+        {
+            if (StatusOf(target, statuses) is not null)
+            {
+                news[target.Operation] = null;
+            }
+            else if (reason(target) is { } refusal)
+            {
+                news[target.Operation] = refusal;
+            }
+        }
+
+        return BatchMachine.Tried(batch, news);
+    }
+
+    /// <summary>Lists the batch's unended work on members of groups.</summary>
+    public static Ticket[] Tickets(BatchState batch, IReadOnlyDictionary<string, OperationStatus> statuses) =>
+    [
+        .. from target in batch.Targets
+           where batch.Disturbs && target.Groups is { Count: > 0 } && (target.Step is BatchStep.Waiting || IsAlive(target, statuses))
+           select new Ticket(target.Operation, target.Machine ?? target.AgentId, target.Groups!) { IsStarted = IsAlive(target, statuses) },
+    ];
+
+    /// <summary>
+    /// Lists the targets that may start, in order. A schedule gives a host only as much as it runs at once: the rest can still be
+    /// withdrawn, and a person's request does not queue behind it.
+    /// </summary>
+    public static IEnumerable<BatchTarget> Next(
+        BatchState batch, IReadOnlyDictionary<string, OperationStatus> statuses, IReadOnlyDictionary<JobId, string> waits, int perHost)
+    {
+        var load = batch.Targets.Where(target => IsAlive(target, statuses)).Select(target => target.Via).OfType<NodeKey>()
+            .CountBy(host => host).ToDictionary();
+        foreach (var target in batch.Targets.Where(target => target.Step is BatchStep.Waiting && !waits.ContainsKey(target.Operation)))
+        {
+            if (target.Via is not { } host || (load[host] = load.GetValueOrDefault(host) + 1) <= perHost)
+            {
+                yield return target;
+            }
+        }
+    }
+
+    private static IReadOnlyList<string> GroupsOf(BatchTarget target) => target.Groups ?? [];
+
+    private static bool IsAlive(BatchTarget target, IReadOnlyDictionary<string, OperationStatus> statuses) =>
+        StatusOf(target, statuses)?.IsFinal() is false;
+
+    private static OperationStatus? StatusOf(BatchTarget target, IReadOnlyDictionary<string, OperationStatus> statuses) =>
+        statuses.TryGetValue(target.Operation.Value, out var status) ? status : null;
+}

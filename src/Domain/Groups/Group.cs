@@ -1,0 +1,35 @@
+using System.Text.Json.Serialization;
+using NannyOrleans.Domain.Agents;
+
+namespace NannyOrleans.Domain.Groups;
+
+/// <summary>Machines that belong together, and the rules for patching them.</summary>
+/// <param name="Name">Its name, which is its id.</param>
+public sealed record Group(string Name)
+{
+    /// <summary>Members by an <see cref="AgentFilter"/>; null for none.</summary>
+    public string? Filter { get; init; }
+
+    /// <summary>Members by tag.</summary>
+    public IReadOnlyList<string> Tags { get; init; } = [];
+
+    /// <summary>Members by Proxmox VE's resource pool.</summary>
+    public IReadOnlyList<string> Pools { get; init; } = [];
+
+    /// <summary>Packages that no update of a member touches.</summary>
+    public IReadOnlyList<string> HeldPackages { get; init; } = [];
+
+    /// <summary>The most members that are being patched or down at once; null for no limit.</summary>
+    public int? MaxUnavailable { get; init; }
+
+    /// <summary>Groups whose members go first.</summary>
+    public IReadOnlyList<string> After { get; init; } = [];
+
+    /// <summary>The number of failed members after which a batch starts no other member; null for no limit.</summary>
+    public int? StopAfterFailures { get; init; }
+
+    /// <summary>Filter, tags and pools as one filter: any of them makes a member.</summary>
+    [JsonIgnore]
+    public string Members => string.Join("||", Tags.Select(tag => $"tags=={AgentFilter.Quote(tag)}")
+        .Concat(Pools.Select(pool => $"pool=={AgentFilter.Quote(pool)}")).Append(Filter).OfType<string>());
+}

@@ -1,0 +1,62 @@
+using NannyOrleans.Protocol.Ids;
+
+namespace NannyOrleans.Domain.Schedules;
+
+/// <summary>Times in which schedules start nothing.</summary>
+/// <param name="Name">Its name, which is its id.</param>
+/// <param name="Periods">The frozen times, by start.</param>
+public sealed record Freeze(string Name, IReadOnlyList<Period> Periods)
+{
+    /// <summary>Only for these schedules; empty for all.</summary>
+    public IReadOnlyList<string> Schedules { get; init; } = [];
+
+    /// <summary>Only for members of these groups, and hosts of their clusters; empty for all.</summary>
+    public IReadOnlyList<string> Groups { get; init; } = [];
+
+    /// <summary>Only in these clusters; empty for all.</summary>
+    public IReadOnlyList<ClusterId> Clusters { get; init; } = [];
+
+    /// <summary>The time zone of dates and times that name none.</summary>
+    public string TimeZone { get; init; } = "UTC";
+
+    /// <summary>The address of a calendar that is read again and again; null for none.</summary>
+    public Uri? Url { get; init; }
+
+    /// <summary>The time at which the address was last read whole.</summary>
+    public DateTimeOffset? ReadAt { get; init; }
+
+    /// <summary>The reason why the last read failed; null when it did not.</summary>
+    public string? Problem { get; init; }
+
+    /// <summary>The end of what was read of a calendar; null when all is known. Later times count as frozen.</summary>
+    public DateTimeOffset? KnownUntil { get; init; }
+
+    /// <summary>The time for which a calendar counts after its address was read.</summary>
+    public static readonly TimeSpan StandsFor = TimeSpan.FromDays(3);
+
+    /// <summary>The first instant of a window that is frozen and not yet past, with the reason; null when there is none.</summary>
+    public Frost? In(Period window, DateTimeOffset now)
+    {
+        var rest = window with { Start = now > window.Start ? now : window.Start };
+        if (now - ReadAt > StandsFor || rest.End > KnownUntil)
+        {
+            var cure = Url is null ? "Upload the calendar again." : Problem;
+            return new(this, rest.Start, new("frozen", $"The calendar of freeze {Name} is not known for this time. {cure}".TrimEnd()));
+        }
+
+        return Periods.FirstOrDefault(rest.Overlaps) is { } period
+            ? new(this, period.Start, new("frozen", $"Freeze {Name} holds from {period.Start:u} to {period.End:u}."))
+            : null;
+    }
+}
+
+/// <summary>A freeze that reaches into a window.</summary>
+/// <param name="Freeze">The freeze.</param>
+/// <param name="From">The instant from which it holds; for its targets the window ends there.</param>
+/// <param name="Reason">The reason of the targets that it holds back.</param>
+public sealed record Frost(Freeze Freeze, DateTimeOffset From, Refusal Reason)
+{
+    /// <summary>True when the freeze is for this target.</summary>
+    public bool Covers(RunTarget target) => (Freeze.Groups is [] || Freeze.Groups.Any(target.Groups.Contains))
+        && (Freeze.Clusters is [] || Freeze.Clusters.Any(target.IsIn));
+}

@@ -1,0 +1,113 @@
+using NannyOrleans.Domain.Agents;
+using NannyOrleans.Domain.Operations;
+using NannyOrleans.Protocol.Jobs;
+
+namespace NannyOrleans.Domain.Schedules;
+
+/// <summary>A schedule's promise to install only what another one has tested.</summary>
+/// <param name="Schedule">The name of the earlier ring.</param>
+/// <param name="Days">The days for which a version must have run there.</param>
+/// <param name="MaxFailures">The most machines that may have failed there.</param>
+public sealed record Ring(string Schedule, int Days = 3, int MaxFailures = 0)
+{
+    /// <summary>The refusal while the health of the earlier ring is not known. A run waits for that.</summary>
+    public const string Unknown = "ring-unknown";
+
+    /// <summary>Lists the versions that the earlier ring ran with for long enough and without too many failures, the newest last.</summary>
+    public IReadOnlyList<PackageVersion> Tested(IReadOnlyList<Trial> trials, DateTimeOffset now)
+    {
+        var tested = new List<PackageVersion>();
+        var running = new Dictionary<(string, string), (PackageVersion Version, DateTimeOffset Since)>();
+        DateTimeOffset? wellSince = null;
+        foreach (var trial in trials)
+        {
+            Pass(trial.At);
+            wellSince = trial.Failed.Count > MaxFailures ? null : wellSince ?? trial.At;
+            foreach (var version in trial.Installed.Where(one => running.GetValueOrDefault((one.System, one.Name)).Version != one))
+            {
+                running[(version.System, version.Name)] = (version, trial.At);
+            }
+        }
+
+        Pass(now);
+        return tested;
+
+        void Pass(DateTimeOffset until)
+        {
+            var latest = until.AddDays(-Days);
+            foreach (var (key, (version, _)) in running.Where(one => wellSince <= latest && one.Value.Since <= latest).ToArray())
+            {
+                tested.Add(version);
+                running.Remove(key);
+            }
+        }
+    }
+
+    /// <summary>Says why the next ring may not run; null when it may.</summary>
+    /// <param name="earlier">The earlier ring.</param>
+    /// <param name="unwell">The fleet's machines that do not run, or whose last check or update has failed.</param>
+    public Refusal? Stops(ScheduleState earlier, IReadOnlyList<AgentRow> unwell)
+    {
+        var last = earlier.Past.FirstOrDefault(Trial.IsOne);
+        var patched = (last?.Targets ?? []).Where(one => one.Status is TargetStatus.Succeeded).Select(one => one.Id).ToHashSet();
+        var since = unwell.Where(row => patched.Contains(row.Id)).ToArray();
+        var failed = (earlier.Trials is [.., var trial] ? trial.Failed : [])
+            .Union((earlier.Run?.Targets ?? []).Where(one => one.Status is TargetStatus.Failed).Select(one => one.Id))
+            .Union(since.Where(HasFailed).Select(row => row.Id)).ToArray();
+        if (failed.Length > MaxFailures)
+        {
+            return new("ring-stopped", $"In ring {Schedule}, {Named(failed)} failed or stopped running; max_failures is {MaxFailures}.");
+        }
+
+        var silent = since.Where(row => row.Status is "unknown" or "offline").Select(row => row.Id).Except(failed).ToArray();
+        return failed.Length + silent.Length > MaxFailures ? new(Unknown, $"In ring {Schedule}, {Named(silent)} did not report.") : null;
+
+        bool HasFailed(AgentRow row) => row.UpdateFailure is not null || (row.Status is "stopped" && !last!.Schedule.Patch.StartStopped);
+
+        string Named(string[] ids) =>
+            string.Join(", ", ids.Take(5).Select(id => (earlier.Run ?? last)?.Targets.FirstOrDefault(one => one.Id == id)?.Name ?? id))
+            + (ids.Length > 5 ? $" and {ids.Length - 5} more" : string.Empty);
+    }
+}
+
+/// <summary>A version of a package on one distribution.</summary>
+/// <param name="System">See <see cref="RunTarget.System"/>.</param>
+/// <param name="Name">The package.</param>
+/// <param name="Version">The version.</param>
+public sealed record PackageVersion(string System, string Name, string Version);
+
+/// <summary>The part of a run that the next ring decides from.</summary>
+/// <param name="At">The run's end.</param>
+/// <param name="Failed">The machines that failed, in this run or earlier without a success since.</param>
+/// <param name="Installed">The versions installed with success.</param>
+public sealed record Trial(DateTimeOffset At, IReadOnlyList<string> Failed, IReadOnlyList<PackageVersion> Installed)
+{
+    private const int MostKept = 20_000;
+
+    /// <summary>True for a run that has tried to install anything.</summary>
+    public static bool IsOne(ScheduleRun run) => run is { Status: RunStatus.Completed, Schedule.Patch.Mode: PatchMode.Apply }
+        && run.Targets.Any(target => target.Status is not TargetStatus.Skipped);
+
+    /// <summary>Adds an ended run, if it is news. The oldest trials go when there are too many versions.</summary>
+    public static IReadOnlyList<Trial> Add(IReadOnlyList<Trial> trials, ScheduleRun run, IReadOnlyList<OperationRecord> operations)
+    {
+        var before = (trials is [.., var last] ? last.Failed : []).ToHashSet();
+        var failed = run.Targets
+            .Where(one => one.Status is TargetStatus.Failed || (one.Status is TargetStatus.Skipped && before.Contains(one.Id)));
+        var installed =
+            from target in run.Targets
+            join operation in operations on target.Id equals operation.Target
+            where target.Status is TargetStatus.Succeeded
+            from package in operation.Findings?.Packages ?? []
+            where PackagePattern.IsName(package.Name) && package.To.Length <= PackagePattern.MaxLength
+            select new PackageVersion(target.System, package.Name, package.To);
+        var trial = new Trial(run.EndedAt!.Value, [.. failed.Select(one => one.Id)], [.. installed.Distinct().Take(MostKept)]);
+        if (!IsOne(run) || (trial.Installed is [] && before.SetEquals(trial.Failed)))
+        {
+            return trials;
+        }
+
+        var size = 0;
+        return [.. trials.Reverse().TakeWhile(one => (size += one.Installed.Count + one.Failed.Count + 1) <= MostKept).Reverse(), trial];
+    }
+}

@@ -1,0 +1,61 @@
+using NannyOrleans.Protocol.Ids;
+
+namespace NannyOrleans.Domain.Schedules;
+
+/// <summary>A run without its targets.</summary>
+/// <param name="Id">The run.</param>
+/// <param name="Status">Its progress.</param>
+/// <param name="Start">The start of its window.</param>
+/// <param name="End">The end of its window.</param>
+public sealed record RunSummary(JobId Id, RunStatus Status, DateTimeOffset Start, DateTimeOffset End)
+{
+    /// <summary>The number of its targets.</summary>
+    public int Total { get; init; }
+
+    /// <summary>The number that have succeeded.</summary>
+    public int Succeeded { get; init; }
+
+    /// <summary>The number that have failed.</summary>
+    public int Failed { get; init; }
+
+    /// <summary>The number that were skipped.</summary>
+    public int Skipped { get; init; }
+
+    /// <summary>The reason why it did nothing; null otherwise.</summary>
+    public Refusal? Reason { get; init; }
+
+    /// <summary>The person who approved or rejected its plan.</summary>
+    public string? AnsweredBy { get; init; }
+
+    /// <summary>Its end.</summary>
+    public DateTimeOffset? EndedAt { get; init; }
+
+    /// <summary>All this for a person, such as "12 patched, 1 failed".</summary>
+    public string Text { get; init; } = string.Empty;
+
+    /// <summary>Sums up a run.</summary>
+    public static RunSummary Of(ScheduleRun run)
+    {
+        var counts = run.Targets.CountBy(target => target.Status).ToDictionary();
+        var parts = counts.OrderBy(one => one.Key).Select(one => $"{one.Value} {Called(one.Key)}").DefaultIfEmpty("no machines");
+        return new(run.Id, run.Status, run.Window.Start, run.Window.End)
+        {
+            Total = run.Targets.Count,
+            Succeeded = counts.GetValueOrDefault(TargetStatus.Succeeded),
+            Failed = counts.GetValueOrDefault(TargetStatus.Failed),
+            Skipped = counts.GetValueOrDefault(TargetStatus.Skipped),
+            Reason = run.Reason,
+            AnsweredBy = run.AnsweredBy,
+            EndedAt = run.EndedAt,
+            Text = run.Status is RunStatus.Starting ? "waiting for hosts to report" : run.Reason?.Message ?? string.Join(", ", parts),
+        };
+
+        string Called(TargetStatus status) => (status, run.Schedule.Action) switch
+        {
+            (TargetStatus.Succeeded, ScheduleAction.Check) => "checked",
+            (TargetStatus.Succeeded, ScheduleAction.Reboot) => "restarted",
+            (TargetStatus.Succeeded, _) => "patched",
+            _ => $"{status}".ToLowerInvariant(),
+        };
+    }
+}

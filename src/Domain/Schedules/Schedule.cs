@@ -1,0 +1,110 @@
+using System.Text.Json.Serialization;
+using NannyOrleans.Domain.Campaigns;
+using NannyOrleans.Domain.Operations;
+using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Protocol.Jobs;
+
+namespace NannyOrleans.Domain.Schedules;
+
+/// <summary>Work that the server does by itself, again and again.</summary>
+public sealed record Schedule
+{
+    /// <summary>Tells it from an earlier schedule of the same name.</summary>
+    public required JobId Id { get; init; }
+
+    /// <summary>Its name, which is its id in the API.</summary>
+    public required string Name { get; init; }
+
+    /// <summary>The work.</summary>
+    public required ScheduleAction Action { get; init; }
+
+    /// <summary>The options of patches, of the dry runs of a plan, and the time limits of restarts.</summary>
+    public required PatchOrder Patch { get; init; }
+
+    /// <summary>The options of a rolling update; null for other work.</summary>
+    public CampaignOrder? Campaign { get; init; }
+
+    /// <summary>The reason that restarts are recorded with; null for other work.</summary>
+    public string? RestartReason { get; init; }
+
+    /// <summary>The options as they were sent, as JSON: what is shown and edited.</summary>
+    public string Options { get; init; } = "{}";
+
+    /// <summary>Only machines that this <see cref="Agents.AgentFilter"/> selects; null for all.</summary>
+    public string? Filter { get; init; }
+
+    /// <summary>Only members of any of these groups; empty for all.</summary>
+    public IReadOnlyList<string> Groups { get; init; } = [];
+
+    /// <summary>Only in these clusters; empty for all.</summary>
+    public IReadOnlyList<ClusterId> Clusters { get; init; } = [];
+
+    /// <summary>A <see cref="Recurrence"/>.</summary>
+    public required string When { get; init; }
+
+    /// <summary>The IANA time zone of <see cref="When"/>.</summary>
+    public required string TimeZone { get; init; }
+
+    /// <summary>The length of a window: time that passes, whatever clocks do.</summary>
+    public required TimeSpan Length { get; init; }
+
+    /// <summary>True when work that still runs at the window's end is cancelled.</summary>
+    public bool CancelsAtEnd { get; init; }
+
+    /// <summary>The time before a window at which a plan is made for approval; null for no approval.</summary>
+    public TimeSpan? ApprovalLead { get; init; }
+
+    /// <summary>The ring that tests updates first; null for none.</summary>
+    public Ring? Follows { get; init; }
+
+    /// <summary>False while it is switched off.</summary>
+    public bool Enabled { get; init; } = true;
+
+    /// <summary>The account that saved it last, with whose rights it acts.</summary>
+    public required string OwnerId { get; init; }
+
+    /// <summary>The time of the last save. Earlier windows are not caught up.</summary>
+    public required DateTimeOffset ChangedAt { get; init; }
+
+    /// <summary>True when dry runs come first and the installation is held to them.</summary>
+    [JsonIgnore]
+    public bool NeedsPlan => Patch.Mode is PatchMode.Apply && (ApprovalLead is not null || Follows is not null);
+
+    /// <summary>Lists the windows that open after an instant.</summary>
+    public IEnumerable<Period> WindowsAfter(DateTimeOffset instant) =>
+        Recurrence.Parse(When, TimeZoneInfo.FindSystemTimeZoneById(TimeZone))!.After(instant).Select(at => new Period(at, at + Length));
+}
+
+/// <summary>A stretch of time.</summary>
+/// <param name="Start">Its first instant.</param>
+/// <param name="End">The first instant after it.</param>
+public sealed record Period(DateTimeOffset Start, DateTimeOffset End)
+{
+    /// <summary>True when both have an instant in common.</summary>
+    public bool Overlaps(Period other) => Start < other.End && other.Start < End;
+}
+
+/// <summary>The work of a schedule.</summary>
+[JsonConverter(typeof(JsonStringEnumConverter<ScheduleAction>))]
+public enum ScheduleAction
+{
+    /// <summary>Lists pending updates.</summary>
+    [JsonStringEnumMemberName("check")]
+    Check,
+
+    /// <summary>Installs updates in containers and VMs.</summary>
+    [JsonStringEnumMemberName("patch-guests")]
+    PatchGuests,
+
+    /// <summary>Installs updates on machines outside Proxmox VE.</summary>
+    [JsonStringEnumMemberName("patch-machines")]
+    PatchMachines,
+
+    /// <summary>Restarts the guests and machines that need it.</summary>
+    [JsonStringEnumMemberName("reboot")]
+    Reboot,
+
+    /// <summary>Updates hosts, each cluster node by node.</summary>
+    [JsonStringEnumMemberName("campaign")]
+    Campaign,
+}

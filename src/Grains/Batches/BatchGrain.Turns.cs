@@ -1,0 +1,99 @@
+using NannyOrleans.Domain;
+using NannyOrleans.Domain.Batches;
+using NannyOrleans.Domain.Groups;
+using NannyOrleans.Domain.Operations;
+using NannyOrleans.Grains.Groups;
+using NannyOrleans.Grains.Operations;
+using NannyOrleans.Protocol.Ids;
+
+namespace NannyOrleans.Grains.Batches;
+
+// Batches that obey groups or a schedule.
+internal sealed partial class BatchGrain
+{
+    private Dictionary<JobId, string> waits = [];
+
+    public async Task Withdraw(Dictionary<JobId, Refusal> reasons, bool alsoRunning)
+    {
+        var statuses = await history.StatusesOf(stored.State.Id!.Value);
+        await Store(BatchTurns.Refuse(stored.State, statuses, target => reasons.GetValueOrDefault(target.Operation)));
+        var queued = reasons.Keys.Where(id => statuses.TryGetValue(id.Value, out var status)
+            && (status is OperationStatus.Pending || (alsoRunning && status is OperationStatus.Running)));
+        foreach (var some in queued.Chunk(AtOnce))
+        {
+            await Task.WhenAll(some.Select(CancelOne));
+        }
+    }
+
+    // Once, before the first start: a filter may name what the patch itself changes.
+    private async Task<bool> FindGroups(GroupRules rules)
+    {
+        if (rules.All is [] || !stored.State.Disturbs || !stored.State.Targets.Any(IsUnplaced))
+        {
+            return true;
+        }
+
+        var targets = new List<BatchTarget>();
+        foreach (var some in stored.State.Targets.Chunk(AtOnce))
+        {
+            targets.AddRange(await Task.WhenAll(some.Select(WithGroups)));
+        }
+
+        var takesTurns = rules.TakesTurns(targets.SelectMany(target => target.Groups ?? []).Distinct());
+        await Store(stored.State with { Targets = targets, TakesTurns = takesTurns });
+        return !targets.Any(IsUnplaced);
+
+        static bool IsUnplaced(BatchTarget target) => target is { Step: BatchStep.Waiting, Groups: null };
+
+        async Task<BatchTarget> WithGroups(BatchTarget target)
+        {
+            if (!IsUnplaced(target))
+            {
+                return target;
+            }
+
+            var (found, gone) = await Find(target);
+            if (found is null)
+            {
+                return gone is null ? target : target with { Step = BatchStep.Refused, Refusal = gone };
+            }
+
+            var machine = await GrainFactory.Inside(found);
+            return target with { Machine = machine.Id, Groups = machine.IsHost ? [] : await GrainFactory.GroupsOf(rules, machine) };
+        }
+    }
+
+    private async Task TakeTurns(GroupRules rules)
+    {
+        var id = stored.State.Id!.Value;
+        var statuses = await history.StatusesOf(id);
+        await Store(BatchTurns.Settle(stored.State, statuses, rules, waits, clock.GetUtcNow()));
+        var tickets = BatchTurns.Tickets(stored.State, statuses);
+        waits = await GrainFactory.GetGrain<IGroupsGrain>(0).Ask(id.Value, tickets);
+        if (tickets is [] && !BatchMachine.HasWaiting(stored.State))
+        {
+            await Store(stored.State with { TakesTurns = false });
+            return;
+        }
+
+        // A few at a time: requests of people share the databases with these.
+        var tried = new Dictionary<JobId, Refusal?>();
+        var next = BatchTurns.Next(stored.State, statuses, waits, nodes.Value.GuestJobsAtOnce);
+        foreach (var some in next.Chunk(InOrderAtOnce).TakeWhile(_ => tried.Count < PerTick))
+        {
+            var answers = await Task.WhenAll(some.Select(target => TryStart(target, statuses)));
+            foreach (var answer in answers.Where(answer => answer is { Known: true, Refusal: not { Code: BatchMachine.OutboxFull } }))
+            {
+                tried[answer.Operation] = answer.Refusal;
+            }
+        }
+
+        await Store(BatchMachine.Tried(stored.State, tried));
+        if (tried.Count > 0)
+        {
+            timer?.Change(Period / 5, Period);
+        }
+    }
+
+    private const int InOrderAtOnce = 4;
+}

@@ -1,0 +1,76 @@
+using NannyOrleans.Domain.Access;
+using NannyOrleans.Domain.Campaigns;
+using NannyOrleans.Domain.Clusters;
+using NannyOrleans.Domain.Groups;
+using NannyOrleans.Grains.Fleet;
+using NannyOrleans.Grains.Groups;
+using NannyOrleans.Grains.Operations;
+using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Protocol.Jobs;
+
+namespace NannyOrleans.Grains.Campaigns;
+
+/// <summary>Makes a cluster's campaign obey the groups of its guests.</summary>
+internal sealed class CampaignGroups(ClusterId cluster, IGrainFactory grains)
+{
+    /// <summary>Adds the guests' limited groups to a picture.</summary>
+    public async Task<ClusterPicture> Into(ClusterPicture picture)
+    {
+        var rules = await grains.ReadGroups();
+        if (rules.All.All(group => group.MaxUnavailable is null))
+        {
+            return picture;
+        }
+
+        var limited = (await OfGuests(rules, await grains.ReadCluster(cluster, Sight.All)))
+            .ToDictionary(one => one.Key, IReadOnlyList<Group> (one) => [.. rules.Limited(one.Value)]);
+        return picture with { Groups = new(limited) };
+    }
+
+    /// <summary>Asks for the room that the campaign needs, frees all other room, and adds the answer to the picture.</summary>
+    public async Task<ClusterPicture> Reserve(CampaignState campaign, ClusterPicture picture, DateTimeOffset now)
+    {
+        var ticket = picture.Groups?.TicketOf(campaign, picture, now);
+        var waits = await grains.GetGrain<IGroupsGrain>(0).Ask(cluster.Value, ticket is null ? [] : [ticket]);
+        if (ticket is null)
+        {
+            return picture;
+        }
+
+        return waits.TryGetValue(ticket.Id, out var reason)
+            ? picture with { Groups = picture.Groups! with { WaitsFor = reason } }
+            : picture with { Groups = picture.Groups! with { Admitted = campaign.Current!.Node } };
+    }
+
+    /// <summary>Adds to a node's guests those of the campaign's other nodes whose groups go first. Null when those are not known.</summary>
+    public async Task<IReadOnlyList<GuestPatch>?> WithEarlier(IReadOnlyList<GuestPatch> guests, CampaignState campaign, ClusterView view)
+    {
+        var rules = await grains.ReadGroups();
+        var groups = await OfGuests(rules, view);
+        var earlier = rules.Before(guests.Where(guest => guest.Target is not null).SelectMany(guest => groups[guest.Vmid])).ToHashSet();
+        if (earlier.Count is 0 || campaign.Order!.Mode is PatchMode.DryRun)
+        {
+            return guests;
+        }
+
+        var others = campaign.Nodes.Where(node => node.Step is NodeStep.Pending or NodeStep.Failed or NodeStep.Skipped)
+            .Select(node => GuestPatches.Of(campaign.Order, view.Nodes.FirstOrDefault(one => one.Name == node.Node))).ToArray();
+        return others.Contains(null)
+            ? null
+            : [.. others.SelectMany(some => some!).Where(guest => earlier.Overlaps(groups[guest.Vmid])), .. guests];
+    }
+
+    private async Task<Dictionary<Vmid, string[]>> OfGuests(GroupRules rules, ClusterView? view)
+    {
+        var groups = new Dictionary<Vmid, string[]>();
+        foreach (var node in view?.Nodes ?? [])
+        {
+            foreach (var guest in (node.Guests ?? []).Where(guest => guest.DeletedAt is null))
+            {
+                groups[guest.Vmid] = await grains.GroupsOf(rules, await grains.Inside(new(cluster, view!.Name, node, guest)));
+            }
+        }
+
+        return groups;
+    }
+}

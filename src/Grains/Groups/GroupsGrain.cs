@@ -1,0 +1,95 @@
+using System.Text.Json.Serialization;
+using NannyOrleans.Domain;
+using NannyOrleans.Domain.Access;
+using NannyOrleans.Domain.Agents;
+using NannyOrleans.Domain.Groups;
+using NannyOrleans.Grains.Changes;
+using NannyOrleans.Grains.Fleet;
+using NannyOrleans.Protocol.Ids;
+using Orleans.Concurrency;
+
+namespace NannyOrleans.Grains.Groups;
+
+/// <summary>All groups, and the line in which work on their members waits. There is one, key 0.</summary>
+[GrainInterfaceType("groups")]
+public interface IGroupsGrain : IGrainWithIntegerKey
+{
+    /// <summary>Lists the groups by name.</summary>
+    [AlwaysInterleave]
+    [Alias("All")]
+    Task<GroupsState> All();
+
+    /// <inheritdoc cref="GroupRules.With"/>
+    [Alias("Put")]
+    Task<Refusal?> Put(Group group);
+
+    /// <summary>Deletes a group, unless another one comes after it. Idempotent.</summary>
+    [Alias("Remove")]
+    Task<Refusal?> Remove(string name);
+
+    /// <summary>Replaces an asker's tickets, and says what each waits for. The others may begin; that is stored when this returns.</summary>
+    [Alias("Ask")]
+    Task<Dictionary<JobId, string>> Ask(string owner, Ticket[] tickets);
+}
+
+/// <summary>The stored groups.</summary>
+public sealed record GroupsState
+{
+    /// <summary>The groups by name.</summary>
+    public IReadOnlyList<Group> Groups { get; init; } = [];
+
+    /// <summary>The groups with their filters parsed, once for all callers in a process.</summary>
+    [JsonIgnore]
+    public GroupRules Rules => field ??= new(Groups);
+}
+
+[GrainType("groups")]
+internal sealed class GroupsGrain(
+    [PersistentState("groups")] IPersistentState<GroupsState> stored,
+    [PersistentState("line")] IPersistentState<GroupLine> line,
+    Announcer changes,
+    TimeProvider clock) : Grain, IGroupsGrain
+{
+    private const string NotRunning = "proxmox_role!='host'&&template!=true&&status!='running'&&status!='online'";
+
+    public Task<GroupsState> All() => Task.FromResult(stored.State);
+
+    public async Task<Refusal?> Put(Group group)
+    {
+        var next = stored.State.Rules.With(group);
+        if (!next.IsRefused)
+        {
+            await Store(next.Value);
+        }
+
+        return next.Refusal;
+    }
+
+    public async Task<Refusal?> Remove(string name)
+    {
+        if (stored.State.Groups.FirstOrDefault(group => group.After.Contains(name)) is { } later)
+        {
+            return new("in-use", $"Group {later.Name} comes after {name}. Change that group first.");
+        }
+
+        await Store([.. stored.State.Groups.Where(group => group.Name != name)]);
+        return null;
+    }
+
+    public async Task<Dictionary<JobId, string>> Ask(string owner, Ticket[] tickets)
+    {
+        var rules = stored.State.Rules;
+        var down = tickets.Any(ticket => !ticket.IsStarted && rules.Limited(ticket.Groups).Any()) ? await Down(rules) : [];
+        var (next, waits) = line.State.Ask(owner, tickets, rules, down, clock.GetUtcNow());
+        await line.Replace(next, this);
+        return waits;
+    }
+
+    private async Task<DownMember[]> Down(GroupRules rules) =>
+    [
+        .. (await GrainFactory.List(new(NotRunning, Sort: null, Take: null, Deleted: false), Sight.All)).Rows
+            .Select(row => new DownMember((row as GuestRow)?.VmAgent ?? row.Id, rules.Of(row))),
+    ];
+
+    private Task Store(IReadOnlyList<Group> groups) => stored.Replace(new() { Groups = groups }, this, changes, new(ChangeKind.Schedules));
+}

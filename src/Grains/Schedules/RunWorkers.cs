@@ -1,0 +1,88 @@
+using NannyOrleans.Domain;
+using NannyOrleans.Domain.Batches;
+using NannyOrleans.Domain.Campaigns;
+using NannyOrleans.Domain.Operations;
+using NannyOrleans.Domain.Schedules;
+using NannyOrleans.Grains.Batches;
+using NannyOrleans.Grains.Campaigns;
+using NannyOrleans.Grains.Operations;
+
+namespace NannyOrleans.Grains.Schedules;
+
+/// <summary>Starts, follows and withdraws the work of a run, under the ids that the run has stored.</summary>
+internal sealed class RunWorkers(IGrainFactory grains, IOperationHistory history)
+{
+    /// <summary>True when a batch has ended, or is long overdue: a host that died at work must not block all later runs.</summary>
+    public static bool IsOver(BatchProgress batch, ScheduleRun run, DateTimeOffset now) => batch.IsDone
+        || (now > run.Open.Max(target => target.StartBy)?.AddSeconds(2 * run.Schedule.Patch.TimeoutSeconds)
+            && !BatchMachine.HasWaiting(batch.Batch));
+
+    /// <summary>Starts the run's batch unless it exists, and withdraws the targets that have a reason.</summary>
+    public async Task<BatchProgress> Batch(ScheduleRun run, DateTimeOffset now)
+    {
+        var batch = grains.GetGrain<IBatchGrain>(run.Batch!.Value.Value);
+        if (await batch.Get() is not { } known)
+        {
+            await batch.Start(RunWork.Batch(run, now));
+            return (await batch.Get())!;
+        }
+
+        var reasons = run.Open.Where(one => one is { Reason: not null, Work: not null }).ToDictionary(one => one.Work!.Value, one => one.Reason!);
+        if (reasons.Count > 0 && !known.IsDone)
+        {
+            await batch.Withdraw(reasons, alsoRunning: run.Schedule.CancelsAtEnd && now >= run.Window.End);
+        }
+
+        return known;
+    }
+
+    /// <summary>
+    /// Starts the run's campaigns unless they exist, aborts those that are withdrawn, and gives the run with their progress.
+    /// </summary>
+    public async Task<ScheduleRun> Campaigns(ScheduleRun run, DateTimeOffset now)
+    {
+        var clusters = run.Open.GroupBy(host => host.Via.Cluster);
+        var found = (await Task.WhenAll(clusters.Select(async hosts => (hosts.Key, await Campaign(run, [.. hosts]))))).ToDictionary();
+        return run.WithOpen(host => found[host.Via.Cluster] switch
+        {
+            { Value: { } campaign } => RunWork.Result(host, campaign, now),
+            var refused => host.Skip(refused.Refusal) with { Work = null },
+        });
+    }
+
+    /// <summary>Reads the operations of the run's batch, or the patches of its hosts.</summary>
+    public async Task<IReadOnlyList<OperationRecord>> Operations(ScheduleRun run)
+    {
+        var kind = run.Schedule.Action is ScheduleAction.Reboot ? OperationKind.Reboot : OperationKind.Patch;
+        var all = new OperationQuery(kind, 0, BatchState.MaxTargets);
+        if (run.Batch is { } batch)
+        {
+            return (await history.List(all with { Batch = batch })).Operations;
+        }
+
+        var patches = new List<OperationRecord>();
+        foreach (var host in run.Targets.Where(host => host.Work is not null))
+        {
+            var page = await history.List(all with { Target = host.Id, Since = run.Window.Start });
+            patches.AddRange(page.Operations.Where(one => one.Campaign == host.Work));
+        }
+
+        return patches;
+    }
+
+    private async Task<Outcome<CampaignState>> Campaign(ScheduleRun run, RunTarget[] hosts)
+    {
+        var (cluster, id) = (hosts[0].Via.Cluster, hosts[0].Work!.Value);
+        var orchestrator = grains.GetGrain<IClusterPatchOrchestrator>(cluster.Value);
+        var withdrawn = hosts.FirstOrDefault(host => host.Reason is not null)?.Reason;
+        var last = await orchestrator.Get();
+        if ((last.Id == id ? last : await grains.GetGrain<ICampaignsGrain>(0).Find(cluster, id)) is not { } campaign)
+        {
+            return withdrawn ?? await orchestrator.Start(id, RunWork.Campaign(run, hosts));
+        }
+
+        return withdrawn is null || campaign.IsOver
+            ? campaign
+            : (await orchestrator.Abort(id, $"schedule {run.Schedule.Name} ({withdrawn.Code})")).Value ?? campaign;
+    }
+}

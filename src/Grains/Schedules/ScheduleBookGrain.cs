@@ -1,0 +1,93 @@
+using NannyOrleans.Domain;
+using NannyOrleans.Domain.Schedules;
+using NannyOrleans.Grains.Changes;
+using NannyOrleans.Protocol.Ids;
+
+namespace NannyOrleans.Grains.Schedules;
+
+/// <summary>All schedules and freezes. There is one, key 0. Each change is stored when its call returns, and is idempotent.</summary>
+[GrainInterfaceType("schedule-book")]
+public interface IScheduleBookGrain : IGrainWithIntegerKey
+{
+    /// <summary>Reads the book.</summary>
+    [Alias("Get")]
+    Task<ScheduleBook> Get();
+
+    /// <summary>Reads the book unless it still has this revision.</summary>
+    [Alias("Changed")]
+    Task<ScheduleBook?> Changed(long revision);
+
+    /// <inheritdoc cref="ScheduleBook.With(Schedule)"/>
+    [Alias("Put")]
+    Task<Refusal?> Put(Schedule schedule);
+
+    /// <inheritdoc cref="ScheduleBook.Without"/>
+    [Alias("Remove")]
+    Task<Refusal?> Remove(Schedule schedule);
+
+    /// <inheritdoc cref="ScheduleBook.With(Freeze)"/>
+    [Alias("PutFreeze")]
+    Task<Refusal?> PutFreeze(Freeze freeze);
+
+    /// <summary>Replaces a freeze by a newer read of its address, unless it was changed or deleted since the read at this time.</summary>
+    [Alias("RenewFreeze")]
+    Task<Refusal?> RenewFreeze(Freeze freeze, DateTimeOffset? readAt);
+
+    /// <summary>Deletes a freeze.</summary>
+    [Alias("RemoveFreeze")]
+    Task RemoveFreeze(string name);
+
+    /// <summary>Pauses all schedules in a person's name; null resumes them.</summary>
+    [Alias("Pause")]
+    Task Pause(string? person);
+
+    /// <summary>Replaces a person's key to the calendar feed; null revokes it.</summary>
+    [Alias("Subscribe")]
+    Task Subscribe(string personId, string? hash);
+
+    /// <inheritdoc cref="ScheduleBook.Inherit"/>
+    [Alias("Inherit")]
+    Task Inherit(ClusterId predecessor, ClusterId successor);
+}
+
+[GrainType("schedule-book")]
+internal sealed class ScheduleBookGrain([PersistentState("book")] IPersistentState<ScheduleBook> stored, Announcer changes)
+    : Grain, IScheduleBookGrain
+{
+    private ScheduleBook Book => stored.State;
+
+    public Task<ScheduleBook> Get() => Task.FromResult(Book);
+
+    public Task<ScheduleBook?> Changed(long revision) => Task.FromResult(Book.Revision == revision ? null : Book);
+
+    public Task<Refusal?> Put(Schedule schedule) => Store(Book.With(schedule));
+
+    public Task<Refusal?> Remove(Schedule schedule) => Store(Book.Without(schedule));
+
+    public Task<Refusal?> PutFreeze(Freeze freeze) => Store(Book.With(freeze));
+
+    public async Task<Refusal?> RenewFreeze(Freeze freeze, DateTimeOffset? readAt) =>
+        Book.Freezes.Any(one => one.Name == freeze.Name && one.ReadAt == readAt) ? await PutFreeze(freeze) : null;
+
+    public Task RemoveFreeze(string name) => Store(Book with { Freezes = [.. Book.Freezes.Where(one => one.Name != name)] });
+
+    public Task Pause(string? person) => Store(Book with { PausedBy = person });
+
+    public Task Subscribe(string personId, string? hash)
+    {
+        var others = Book.Subscriptions.Where(one => one.PersonId != personId);
+        return Store(Book with { Subscriptions = hash is null ? [.. others] : [.. others, new(personId, hash)] });
+    }
+
+    public Task Inherit(ClusterId predecessor, ClusterId successor) => Store(Book.Inherit(predecessor, successor));
+
+    private async Task<Refusal?> Store(Outcome<ScheduleBook> next)
+    {
+        if (!next.IsRefused)
+        {
+            await stored.Replace(next.Value with { Revision = Book.Revision + 1 }, this, changes, new(ChangeKind.Schedules));
+        }
+
+        return next.Refusal;
+    }
+}

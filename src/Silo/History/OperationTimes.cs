@@ -1,0 +1,30 @@
+using Microsoft.EntityFrameworkCore;
+using NannyOrleans.Domain.Operations;
+using NannyOrleans.Grains.Schedules;
+using NannyOrleans.Protocol.Jobs;
+
+namespace NannyOrleans.Silo.History;
+
+/// <summary>The times that operations took, from their rows.</summary>
+internal sealed class OperationTimes(IDbContextFactory<HistoryDb> databases) : IOperationTimes
+{
+    private const int MostRead = 200_000;
+
+    /// <summary>
+    /// The seconds that an operation took if it has succeeded, by its host's clock; null when that clock was set meanwhile.
+    /// </summary>
+    public static int? SecondsOf(OperationRecord operation) =>
+        operation.Status is OperationStatus.Succeeded && operation.CompletedAt - operation.StartedAt is { TotalDays: >= 0 and <= 1 } took
+            ? (int)Math.Ceiling(took.TotalSeconds)
+            : null;
+
+    public async Task<IEnumerable<(string Target, int Seconds)>> Since(DateTimeOffset since, PatchMode? mode)
+    {
+        await using var database = await databases.CreateDbContextAsync();
+        var kind = mode is null ? nameof(OperationKind.Reboot) : nameof(OperationKind.Patch);
+        var (from, name) = (since.ToUnixTimeMilliseconds(), mode?.ToString());
+        var rows = await database.Operations.Where(row => row.Kind == kind && row.Created >= from && row.Mode == name && row.Seconds != null)
+            .OrderByDescending(row => row.Created).Take(MostRead).Select(row => new { row.Target, row.Seconds }).ToListAsync();
+        return rows.Select(row => (row.Target, row.Seconds!.Value));
+    }
+}

@@ -1,0 +1,289 @@
+using System.Text;
+using NannyOrleans.Api.Schedules;
+using NannyOrleans.Api.Tests.Support;
+using NannyOrleans.Domain.Schedules;
+using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Protocol.Inventories;
+using NannyOrleans.Protocol.Jobs;
+using static NannyOrleans.Api.Tests.Schedules.SimulatedFleet;
+
+namespace NannyOrleans.Api.Tests.Schedules;
+
+/// <summary>One server for these tests, which set its clock and pause it; each has a cluster of its own.</summary>
+public sealed class OwnFleet : IAsyncLifetime
+{
+    internal SimulatedFleet Fleet { get; private set; } = null!;
+
+    public async ValueTask InitializeAsync()
+    {
+        Fleet = await Start();
+        Fleet.Publish("openssl");
+        await Fleet.Add("groups", """{"name":"db","tags":["db"],"max_unavailable":1,"held_packages":["postgresql-*"]}""");
+        await Fleet.Add("groups", """{"name":"dns","tags":["dns"],"stop_after_failures":1}""");
+        await Fleet.Add("groups", """{"name":"web","filter":"tags=='web'","after":["dns"]}""");
+    }
+
+    public ValueTask DisposeAsync() => Fleet.DisposeAsync();
+}
+
+public sealed class ScheduleTests(OwnFleet own) : IClassFixture<OwnFleet>, IAsyncDisposable
+{
+    private readonly SimulatedFleet fleet = own.Fleet;
+    private readonly TaskCompletionSource<bool> release = new();
+    private readonly TaskCompletionSource<Work> begun = new();
+
+    private Caller Admin => fleet.Admin;
+
+    public async ValueTask DisposeAsync()
+    {
+        release.TrySetResult(true);
+        fleet.AtWork = _ => Task.FromResult(true);
+        foreach (var path in (string[])["schedules/s", "schedules/t", "freezes/f", "pause"])
+        {
+            await Admin.Send("DELETE", $"/api/{path}");
+        }
+
+        fleet.Done.Clear();
+    }
+
+    [Fact]
+    public async Task A_missed_window_is_caught_up_while_it_is_open_and_else_skipped_and_said()
+    {
+        await Schedule(await fleet.AddCluster(1, Guest("a"), Guest("off") with { Status = GuestStatus.Stopped }));
+        var window = await fleet.NextWindow("s");
+        await fleet.KillAndRestart(offUntil: window.AddDays(1).AddHours(1));
+
+        Assert.Equal("missed", (await fleet.Run("s", window)).Run.Reason?.Code);
+        Assert.Equal(["a", "off not-running"], Ends(await fleet.Run("s", window.AddDays(1))));
+        Assert.Contains("The server was off", (await Admin.Get("/api/audit?action=end-run")).Body);
+    }
+
+    [Fact]
+    public async Task Only_an_approved_plan_is_installed_and_no_answer_means_no()
+    {
+        await Schedule(await fleet.AddCluster(1, Guest("a")), """ "approval_hours":2 """);
+        Assert.Equal(["a not-approved"], await After(_ => Task.CompletedTask, hours: 5));
+        Assert.Equal(["a rejected"], await After(run => fleet.Add($"{run}/reject", "")));
+        Assert.Equal(["a plan-changed"], await After(run =>
+        {
+            fleet.Publish("openssl");
+            return fleet.Add($"{run}/approve", "");
+        }));
+        Assert.Empty(fleet.Done);
+        Assert.Equal(["a"], await After(async _ => Assert.Contains("a: openssl ", await Ctl("schedule", "approve", "s", "--yes"))));
+        Assert.NotNull(Assert.IsType<PatchGuest>(Assert.Single(fleet.Done).Job).Plan);
+
+        async Task<string[]> After(Func<string, Task> answer, int hours = 0)
+        {
+            var window = await fleet.NextWindow("s");
+            await fleet.SetClockTo(window.AddHours(-2));
+            await answer($"schedules/s/runs/{(await fleet.Run("s", window, RunStatus.AwaitingApproval)).Run.Id}");
+            await fleet.SetClockTo(window.AddHours(hours));
+            return Ends(await fleet.Run("s", window));
+        }
+    }
+
+    [Theory]
+    [InlineData("pause", null, "paused")]
+    [InlineData("freezes/f", """{"until":"2999-01-01","groups":["db"]}""", "frozen")]
+    public async Task A_pause_or_freeze_withdraws_what_has_not_begun_which_is_first_next_time(string path, string? body, string code)
+    {
+        var window = await Underway();
+        (await Admin.Send("POST", "/api/schedules/s/runs")).IsProblem(409, "run-under-way");
+        await Admin.Send("PUT", $"/api/{path}", body is null ? null : Encoding.UTF8.GetBytes(body));
+        release.SetResult(true);
+        Assert.Equal(["a", $"b {code}"], Ends(await fleet.Run("s", window)));
+
+        (await Admin.Send("DELETE", $"/api/{path}")).Is(204);
+        await fleet.RunNow("s");
+        Assert.Equal(["a", "b", "a"], fleet.Done.Select(one => one.Name));
+    }
+
+    [Fact]
+    public async Task Work_at_the_end_of_the_window_is_cancelled_where_the_schedule_says_so()
+    {
+        var window = await Underway(""" "at_end":"cancel","window_minutes":30 """);
+        await fleet.SetClockTo(window.AddMinutes(31));
+        Assert.Equal("a window-ended", Ends(await fleet.Run("s", window))[0]);
+        Assert.Empty(fleet.Done);
+    }
+
+    [Fact]
+    public async Task Work_is_finished_after_the_window_and_not_begun_again_in_one_that_its_history_does_not_fit()
+    {
+        var window = await Underway(""" "window_minutes":30 """);
+        await fleet.SetClockTo(window.AddMinutes(31));
+        release.SetResult(true);
+        Assert.Equal(["a", "b too-late"], Ends(await fleet.Run("s", window)));
+        Assert.Contains("a too-late", Ends(await fleet.RunNow("s")));
+
+        // The other tests' containers are of the same kind.
+        await Admin.Send("DELETE", "/api/schedules/s");
+        await fleet.SetClockTo(window + Durations.Memory + TimeSpan.FromDays(1));
+    }
+
+    [Fact]
+    public async Task A_group_has_one_limit_for_a_schedule_a_batch_a_single_patch_and_a_restart()
+    {
+        var window = await Underway();
+        await fleet.AddCluster(1, Guest("db-c", "db"), Guest("db-d", "db"), Guest("db-e", "db"));
+        var batch = (await fleet.Add("patches", """{"agent_ids":["db-c"],"mode":"apply"}""")).Header("Location")!;
+        var single = (await fleet.Add("patches", """{"agent_id":"db-d","mode":"apply"}""")).Header("Location")!;
+        var restart = (await fleet.Add("reboots", """{"agent_id":"db-e"}""")).Header("Location")!;
+        await fleet.KillAndRestart();
+        foreach (var path in (string[])[batch, single, restart])
+        {
+            await fleet.Until(() => Admin.Get(path), answer => answer.Body.Contains("room in group db: 1 busy"), $"{path} to wait");
+        }
+
+        Assert.Equal("cancelled", (await Admin.Send("POST", $"{restart}/cancel")).Is(202).Text("status"));
+        release.SetResult(true);
+        await fleet.Run("s", window);
+        await fleet.Until(() => Task.FromResult(fleet.Done.Count), count => count is 4, "all patches");
+        YearTests.AssertGroups([.. fleet.Done]);
+        Assert.All(fleet.Done, one => Assert.Equal(["postgresql-*"], Assert.IsType<PatchGuest>(one.Job).Exclusions));
+    }
+
+    [Fact]
+    public async Task A_failed_group_stops_those_after_it_and_no_others()
+    {
+        await Schedule(await fleet.AddCluster(1, Guest("w", "web"), Guest("d", "dns"), Guest("other")));
+        fleet.AtWork = work => Task.FromResult(work.Name is not "d");
+        var run = await fleet.RunNow("s");
+        Assert.Equal(["w group-stopped", "d no-space", "other"], Ends(run));
+        Assert.Equal("1 patched, 1 failed, 1 skipped", run.Run.Text);
+    }
+
+    [Fact]
+    public async Task A_campaign_patches_an_earlier_group_first_though_it_is_on_a_later_node()
+    {
+        var cluster = await fleet.AddCluster(2, Guest("w", "web"), Guest("d", "dns"));
+        await Schedule(cluster, """ "options":{"guests":"all","reboot":"never","limits":{"settle_seconds":0}} """, "campaign");
+        Assert.Equal(["pve1", "pve2"], Ends(await fleet.RunNow("s")));
+        Assert.Equal(["d", "w", $"{cluster}/pve1"], fleet.Done.Take(3).Select(one => one.Name));
+    }
+
+    [Fact]
+    public async Task Hosts_install_their_approved_plans()
+    {
+        var more = """ "approval_hours":1,"options":{"reboot":"never","limits":{"settle_seconds":0}} """;
+        await Schedule(await fleet.AddCluster(2), more, "campaign");
+        var run = (await fleet.RunNow("s", RunStatus.AwaitingApproval)).Run;
+        await fleet.Add($"schedules/s/runs/{run.Id}/approve", "");
+        Assert.Equal(["pve1", "pve2"], Ends(await fleet.Run("s", run.Start)));
+        Assert.Equal(2, fleet.Done.Count(one => one.Job is PatchHost { Plan: not null }));
+    }
+
+    [Fact]
+    public async Task Only_what_needs_a_restart_is_restarted()
+    {
+        var cluster = await fleet.AddCluster(1, Guest("a"), Guest("b"));
+        fleet.Publish("kernel");
+        await Schedule(cluster, """ "filter":"name=='a'" """, name: "t");
+        await Schedule(cluster, action: "reboot");
+        await fleet.RunNow("t");
+        await fleet.Until(() => fleet.View("s"), one => one.Next!.Targets is 1, "the cluster to know");
+        Assert.Equal("1 restarted", (await fleet.RunNow("s")).Run.Text);
+        Assert.Equal("a", Assert.Single(fleet.Done, one => one.Job is RebootGuest).Name);
+    }
+
+    [Fact]
+    public async Task A_schedule_has_its_owners_reach_and_is_suspended_without_the_owner()
+    {
+        var (mine, other) = (await fleet.AddCluster(1, Guest("a")), await fleet.AddCluster(1, Guest("b")));
+        await Schedule(other, name: "t");
+        var made = await fleet.Add("people", $$"""{"user_name":"owner","roles":[{"role":"operator","cluster":"{{mine}}"}]}""");
+        var owner = await Admin.With(null).SignIn("owner", made.Text("password"));
+        (await owner.PostLikeCurl("/api/schedules", """{"name":"s","action":"check","when":"daily 3:00"}""")).Is(201);
+        (await owner.Send("POST", "/api/schedules/t/runs")).Is(404);
+        (await owner.PostLikeCurl("/api/freezes", """{"name":"f","url":"http://127.0.0.1:1/"}""")).IsProblem(403, "forbidden");
+        Assert.Equal(["pve1", "a"], Ends(await fleet.RunNow("s")));
+        var feed = (await owner.Send("POST", "/api/calendar/subscription")).Is(200).Text("path");
+        var events = Ical.Net.Calendar.Load((await Admin.With(null).Get(feed)).Is(200).Body)!.Events;
+        Assert.Equal(["NannyOrleans: s"], events.Select(one => one.Summary).Distinct());
+
+        (await Admin.Send("DELETE", "/api/people/owner")).Is(204);
+        (await Admin.With(null).Get(feed)).Is(404);
+        Assert.Equal("suspended", (await fleet.View("s")).Notice?.Code);
+        var window = await fleet.NextWindow("s");
+        await fleet.SetClockTo(window);
+        Assert.Equal("suspended", (await fleet.Run("s", window)).Run.Reason?.Code);
+        Assert.StartsWith("s is saved. Next: ", await Ctl("schedule", "set", "s"));
+    }
+
+    [Fact]
+    public async Task The_preview_names_conflicts_and_freezes()
+    {
+        var cluster = await fleet.AddCluster(1, Guest("a"));
+        await Schedule(cluster);
+        var spec = (await fleet.View("s")).Spec;
+        await Ctl("schedule", "set", "t", "--action", "patch-guests", "--when", spec.When!, "--time-zone", "UTC", "--cluster", $"{cluster}");
+        var second = (await fleet.NextWindow("s")).AddDays(1);
+        await Ctl("freeze", "set", "f", "--from", $"{second:u}", "--until", $"{second.AddHours(5):u}", "--schedule", "t");
+
+        var coming = Read<ComingRun[]>((await Admin.Get("/api/calendar")).Is(200));
+        Assert.Equal(60, coming.Length);
+        Assert.Equal(["Two schedules want a: s and t."], coming[0].Conflicts);
+        Assert.Empty(coming[2].Conflicts);
+        Assert.StartsWith("Skips a: Freeze f holds", Assert.Single(coming[3].Notes));
+        Assert.Contains("Two schedules want a", await Ctl("schedule", "preview"));
+    }
+
+    [Fact]
+    public async Task A_circle_is_refused_with_its_names_and_a_group_in_use_stays()
+    {
+        Assert.Contains("dns after web after dns", await Ctl("group", "set", "dns", "--after", "web"));
+        (await Admin.Send("DELETE", "/api/groups/dns")).IsProblem(409, "in-use");
+        (await Admin.PostLikeCurl("/api/groups", """{"name":"dns","tags":["x"]}""")).IsProblem(409, "name-taken");
+    }
+
+    [Theory]
+    [InlineData("schedules", """{"name":"../x"}""", "name")]
+    [InlineData("schedules", """{"when":"0 0 30 2 *"}""", "when")]
+    [InlineData("schedules", """{"time_zone":"../../etc/passwd"}""", "time_zone")]
+    [InlineData("schedules", """{"groups":["nope"]}""", "groups")]
+    [InlineData("schedules", """{"clusters":["nope"]}""", "clusters")]
+    [InlineData("schedules", """{"follows":{"days":1}}""", "follows.schedule")]
+    [InlineData("schedules", """{"action":"check","options":{"Mode":"apply"}}""", "options.Mode")]
+    [InlineData("schedules", """{"action":"check","options":{"drain":"leave"}}""", "options.drain")]
+    [InlineData("schedules", """{"action":"campaign","options":{"drain":"away"}}""", "options.drain")]
+    [InlineData("groups", """{"name":"g"}""", "tags")]
+    [InlineData("groups", """{"name":"g","tags":["x"],"max_unavailable":0}""", "max_unavailable")]
+    [InlineData("freezes", """{"name":"f","until":"2020-01-01"}""", "until")]
+    [InlineData("freezes", """{"name":"f","calendar":"<html>"}""", "calendar")]
+    [InlineData("freezes", """{"name":"f","url":"file:///etc/passwd"}""", "url")]
+    public async Task A_wrong_field_is_named(string kind, string body, string field) =>
+        Assert.True((await Admin.PostLikeCurl($"/api/{kind}", body)).Is(400).Json.GetProperty("errors").TryGetProperty(field, out _));
+
+    // Daily, half a day from now.
+    private Task<Answer> Schedule(ClusterId cluster, string more = "\"enabled\":true", string action = "patch-guests", string name = "s") =>
+        fleet.Add("schedules", $$"""
+            {"name":"{{name}}","action":"{{action}}","clusters":["{{cluster}}"],"when":"daily {{fleet.Now.AddHours(12):HH}}:00",
+             "time_zone":"UTC",{{more}}}
+            """);
+
+    // Two members of db, of which a is at work until it is released.
+    private async Task<DateTimeOffset> Underway(string more = "\"enabled\":true")
+    {
+        await Schedule(await fleet.AddCluster(1, Guest("a", "db"), Guest("b", "db")), more);
+        fleet.AtWork = work =>
+        {
+            begun.TrySetResult(work);
+            return release.Task;
+        };
+        var run = await fleet.RunNow("s", RunStatus.Running);
+        var job = (await begun.Task.Within("the first patch")).Job.Id;
+        await fleet.Until(() => Admin.Get($"/api/patches/{job}"), one => one.Status is 200 && one.Text("status") is "running", "its report");
+        return run.Run.Start;
+    }
+
+    private static string[] Ends(RunView run) => [.. run.Targets.Select(one => $"{one.Name} {one.Reason?.Code}".TrimEnd())];
+
+    private async Task<string> Ctl(params string[] arguments)
+    {
+        await using var program = new RunningProgram(
+            [BuiltProgram.Of("Ctl"), .. arguments], new Dictionary<string, string> { ["NANNY_URL"] = $"{fleet.Url}", ["NANNY_TOKEN"] = Admin.Token! });
+        await program.Exit();
+        return program.Log;
+    }
+}

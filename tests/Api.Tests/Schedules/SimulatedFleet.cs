@@ -1,0 +1,160 @@
+using System.Collections.Concurrent;
+using System.Globalization;
+using System.Text;
+using NannyOrleans.Api.Dashboard.Calls;
+using NannyOrleans.Api.Schedules;
+using NannyOrleans.Api.Tests.Support;
+using NannyOrleans.Domain.Schedules;
+using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Protocol.Inventories;
+using NannyOrleans.Protocol.Jobs;
+using NannyOrleans.Tests.Postgres;
+
+[assembly: AssemblyFixture(typeof(SharedPostgres))]
+
+namespace NannyOrleans.Api.Tests.Schedules;
+
+/// <summary>A real server of a test's own, whose clock can be set forward, with hosts that play their packages.</summary>
+internal sealed class SimulatedFleet : IAsyncDisposable
+{
+    private readonly DataDirectory data = new();
+    private readonly List<(string, string)> settings = [];
+    private SetClock? clock;
+    private ServerProcess server = null!;
+    private ServerProcess? second;
+    private long secondsAhead;
+
+    public Caller Admin { get; private set; } = null!;
+
+    public Uri Url => server.Url;
+
+    public List<SimulatedHost> Hosts { get; } = [];
+
+    /// <summary>The repository: each update is a security update, and versions count up from 1.</summary>
+    public ConcurrentQueue<(string Package, int Version, DateTimeOffset At)> Published { get; } = [];
+
+    public ConcurrentQueue<Work> Done { get; } = [];
+
+    /// <summary>Runs in the middle of each installation or restart; false makes it fail.</summary>
+    public Func<Work, Task<bool>> AtWork { get; set; } = _ => Task.FromResult(true);
+
+    public DateTimeOffset Now => DateTimeOffset.UtcNow.AddSeconds(secondsAhead);
+
+    /// <summary>Starts the server; with PostgreSQL two of them, both with a silo.</summary>
+    public static async Task<SimulatedFleet> Start(bool setsClock = true, string? postgres = null)
+    {
+        var fleet = new SimulatedFleet();
+        if (setsClock)
+        {
+            // Read once a second: at each look at the clock it would cost more than all the server's work.
+            fleet.clock = await SetClock.Begin(fleet.data.PathOf("clock"));
+            fleet.settings.AddRange(fleet.clock.Environment.Where(one => one.Name is not "FAKETIME_NO_CACHE"));
+            fleet.settings.Add(("FAKETIME_CACHE_DURATION", "0"));
+        }
+
+        fleet.settings.AddRange(postgres is null ? [] : [("NANNY_Silo__Postgres", postgres)]);
+        fleet.server = await fleet.StartServer();
+        fleet.second = postgres is null ? null : await fleet.StartServer();
+        await fleet.Connect();
+        return fleet;
+    }
+
+    public static GuestSeen Guest(string name, params string[] tags) => Some.Container(name) with { Tags = tags, HaManaged = false };
+
+    /// <summary>Adds a cluster, with its guests dealt out to its hosts.</summary>
+    public async Task<ClusterId> AddCluster(int hosts, params GuestSeen[] guests)
+    {
+        var cluster = Some.Cluster();
+        foreach (var number in Enumerable.Range(0, hosts))
+        {
+            var peer = await HostPeer.Register(Admin, cluster, $"pve{number + 1}");
+            Hosts.Add(new(this, peer, hosts, [.. guests.Where((_, at) => at % hosts == number)]));
+            await Hosts[^1].Connect();
+        }
+
+        return cluster;
+    }
+
+    public void Publish(string package, DateTimeOffset? at = null) =>
+        Published.Enqueue((package, Published.Count(one => one.Package == package) + 1, at ?? Now));
+
+    public async Task<Answer> Add(string kind, string json)
+    {
+        var answer = await Admin.PostLikeCurl($"/api/{kind}", json);
+        Assert.True(answer.Status < 300, $"{answer}");
+        return answer;
+    }
+
+    public async Task<DateTimeOffset> NextWindow(string schedule) => (await View(schedule)).Next!.Start;
+
+    public async Task<ScheduleView> View(string schedule) => Read<ScheduleView>((await Admin.Get($"/api/schedules/{schedule}")).Is(200));
+
+    public async Task<RunView> RunNow(string schedule, RunStatus? until = null) =>
+        await Run(schedule, Read<RunSummary>(await Add($"schedules/{schedule}/runs", string.Empty)).Start, until);
+
+    /// <summary>Waits until the run of a window has a status, or else has ended.</summary>
+    public async Task<RunView> Run(string schedule, DateTimeOffset window, RunStatus? until = null)
+    {
+        var path = $"/api/schedules/{schedule}/runs";
+        var runs = await Until(() => Admin.Get(path), answer => answer.Status is 200 && Wanted(answer) is not null, $"{schedule} at {window:u}");
+        return Read<RunView>((await Admin.Get($"{path}/{Wanted(runs)!.Id}")).Is(200));
+
+        RunSummary? Wanted(Answer answer) =>
+            Read<RunSummary[]>(answer).FirstOrDefault(run => run.Start == window && (until is null ? run.EndedAt is not null : run.Status == until));
+    }
+
+    public Task<T> Until<T>(Func<Task<T>> ask, Func<T, bool> isThere, string waitedFor) =>
+        server.Program.WithLog(Waiting.Until(ask, isThere, waitedFor));
+
+    public async Task SetClockTo(DateTimeOffset time)
+    {
+        await Set(time);
+        foreach (var one in new[] { server, second }.OfType<ServerProcess>())
+        {
+            await Until(
+                () => new Caller(one.Url).Get("/healthz"),
+                answer => DateTimeOffset.Parse(answer.Header("Date")!, CultureInfo.InvariantCulture) >= time.AddSeconds(-1), "the new time");
+        }
+
+        await Connect();
+    }
+
+    public async Task KillAndRestart(DateTimeOffset? offUntil = null)
+    {
+        await server.Kill();
+        await server.DisposeAsync();
+        await (offUntil is { } time ? Set(time) : Task.CompletedTask);
+        server = await StartServer();
+        await Connect();
+    }
+
+    public static T Read<T>(Answer answer) => new ApiAnswer(answer.Status, Encoding.UTF8.GetBytes(answer.Body)).Read<T>();
+
+    public async ValueTask DisposeAsync()
+    {
+        await Task.WhenAll(Hosts.Select(host => host.DisposeAsync().AsTask()));
+        await server.DisposeAsync();
+        await (second?.DisposeAsync() ?? ValueTask.CompletedTask);
+        data.Dispose();
+    }
+
+    private Task<ServerProcess> StartServer() => ServerProcess.Start(data.PathOf("data"), SharedServer.Password, more: [.. settings]);
+
+    private Task Set(DateTimeOffset time) =>
+        clock!.Set($"+{secondsAhead = Math.Max(secondsAhead, (long)(time - DateTimeOffset.UtcNow).TotalSeconds + 1)}");
+
+    private async Task Connect()
+    {
+        var token = await Until(() => new Caller(Url).AskForToken("admin", SharedServer.Password), answer => answer.Status is 200, "a sign-in");
+        Admin = new(Url, token.Text("access_token"));
+        await Task.WhenAll(Hosts.Select(host => host.Connect()));
+    }
+}
+
+/// <summary>An installation or restart as its host saw it.</summary>
+internal sealed record Work(string Name, IReadOnlyList<string> Tags, Job Job, DateTimeOffset Began)
+{
+    public DateTimeOffset Ended { get; init; }
+
+    public IReadOnlyDictionary<string, int> Installed { get; init; } = new Dictionary<string, int>();
+}
