@@ -10,7 +10,8 @@ public sealed class SchedulePageTests(Installation installation)
     /// <summary>A frozen homelab, so that no window opens on the machines of the other tests.</summary>
     internal static async Task<string> Homelab(Installation place, string page)
     {
-        await place.Server.Send(HttpMethod.Post, "/api/freezes", new JsonObject { ["name"] = "Release", ["until"] = $"{DateTime.UtcNow.AddDays(1):yyyy-MM-dd}" });
+        await place.Server.Send(HttpMethod.Post, "/api/freezes",
+            new JsonObject { ["name"] = "Release", ["until"] = $"{DateTime.UtcNow.AddDays(1):yyyy-MM-dd}" });
         await place.Server.Send(HttpMethod.Post, "/api/groups", JsonNode.Parse("""{"name":"web","filter":"name~'web'"}"""));
         await place.Server.Send(HttpMethod.Post, "/api/presets/homelab", new JsonObject());
         return page;
@@ -37,7 +38,8 @@ public sealed class SchedulePageTests(Installation installation)
         await Expect(page.GetByText("It must be a time like")).ToBeVisibleAsync();
         await page.GetByLabel("When").FillAsync("0 2 29 2 *");
         await Click("Save schedule");
-        await Expect(page.GetByRole(AriaRole.Region, new() { Name = "Schedule Leap night" })).ToContainTextAsync("29 Feb 02:00, 1 guest, about");
+        await Expect(page.GetByRole(AriaRole.Region, new() { Name = "Schedule Leap night" }))
+            .ToContainTextAsync("29 Feb 02:00, 1 guest, about");
         Assert.True((bool?)(await installation.Server.Get("/api/schedules/Leap night"))["spec"]!["options"]!["security_only"]);
 
         await page.GetByRole(AriaRole.Link, new() { Name = "Leap night" }).ClickAsync();

@@ -39,7 +39,8 @@ public sealed class ScheduleTests(GuestLab lab)
         Assert.Equal(new(tested) { ["lab-db"] = LabCluster.Old["lab-db"] }, await lab.Lab.Versions(GuestLab.RingWeb));
         var patches = await Task.WhenAll(targets.Select(one => lab.Server.Get($"/api/patches/{one!["operation_id"]}")));
         Assert.Equal(["lab-web=1.24.0"], PatchingTests.Texts(patches[0]["versions"]));
-        Assert.True((DateTimeOffset)patches[1]["completed_at"]! <= (DateTimeOffset)patches[0]["started_at"]!, "web began before dns had ended");
+        Assert.True(
+            (DateTimeOffset)patches[1]["completed_at"]! <= (DateTimeOffset)patches[0]["started_at"]!, "web began before dns had ended");
     }
 
     // A second repository with a version that the test ring has never seen.
@@ -59,7 +60,8 @@ public sealed class ScheduleTests(GuestLab lab)
     private async Task<JsonNode> Run(string schedule)
     {
         var path = $"/api/schedules/{schedule}/runs/{(await Post($"schedules/{schedule}/runs"))["id"]}";
-        await lab.Server.Until(() => lab.Server.Get(path), one => (string?)one["run"]!["status"] is not ("starting" or "planning"), "a plan");
+        await lab.Server.Until(() => lab.Server.Get(path), one =>
+            (string?)one["run"]!["status"] is not ("starting" or "planning"), "a plan");
         return await lab.Server.Until(() => lab.Server.Get(path), one => one["run"]!["ended_at"] is not null, $"{schedule} to end");
     }
 }

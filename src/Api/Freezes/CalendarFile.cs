@@ -44,7 +44,8 @@ internal static class CalendarFile
         try
         {
             var calendars = CalendarCollection.Load(text.Replace("\r\n", "\n", StringComparison.Ordinal).Replace('\r', '\n'));
-            if (calendars.SelectMany(one => one.Events).Any(one => one.Start is null || (one.End is null && one.Properties.ContainsKey("DTEND"))))
+            if (calendars.SelectMany(one => one.Events)
+                .Any(one => one.Start is null || (one.End is null && one.Properties.ContainsKey("DTEND"))))
             {
                 return Unreadable("An event has no readable DTSTART or DTEND. Export the calendar again.");
             }
@@ -72,7 +73,8 @@ internal static class CalendarFile
             calendar.Events.AddRange(series);
             var times = calendar.GetOccurrences(new CalDateTime(now.UtcDateTime.AddDays(-2)), new() { MaxUnmatchedIncrementsLimit = 1500 })
                 .TakeWhile(one => one.Period.StartTime.AsUtc < horizon).Take(MostPeriods + 1);
-            periods.UnionWith(times.Where(one => one.Source is not CalendarEvent { Status: "CANCELLED" }).Select(one => PeriodOf(one, zone)));
+            periods.UnionWith(
+                times.Where(one => one.Source is not CalendarEvent { Status: "CANCELLED" }).Select(one => PeriodOf(one, zone)));
             if (periods.Count > MostPeriods || clock.GetElapsedTime(began) > Patience)
             {
                 return Unreadable($"The calendar has more than {MostPeriods} events in {years} years. Keep one for freezes alone.");

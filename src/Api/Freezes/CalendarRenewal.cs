@@ -32,7 +32,8 @@ internal sealed partial class CalendarRenewal(IGrainFactory grains, TimeProvider
     private async Task Renew(Freeze freeze)
     {
         var read = await CalendarFile.Fetch(freeze, clock);
-        if ((read.Refusal ?? await grains.Book().RenewFreeze(read.Value!, freeze.ReadAt)) is { } refusal && refusal.Message != freeze.Problem)
+        if ((read.Refusal ?? await grains.Book().RenewFreeze(read.Value!, freeze.ReadAt)) is { } refusal
+            && refusal.Message != freeze.Problem)
         {
             LogNotRenewed($"{freeze.Name}: {refusal.Message}");
             await grains.Book().RenewFreeze(freeze with { Problem = refusal.Message }, freeze.ReadAt);

@@ -58,7 +58,8 @@ internal static class FreezeEndpoints
         }
 
         var before = await Find(name, grains) ?? freeze;
-        if ((who.Refused(before.Clusters) ?? who.Refused(freeze.Clusters) ?? (await grains.Book().PutFreeze(freeze)).ToResult()) is { } problem)
+        if ((who.Refused(before.Clusters) ?? who.Refused(freeze.Clusters)
+            ?? (await grains.Book().PutFreeze(freeze)).ToResult()) is { } problem)
         {
             return problem;
         }

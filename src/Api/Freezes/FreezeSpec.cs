@@ -60,7 +60,8 @@ internal sealed record FreezeSpec : IAudited
         && url is { Scheme: "http" or "https", OriginalString.Length: <= 2000 } ? url : null;
 
     /// <summary>The freeze that this is. It is of no use if there are errors.</summary>
-    public async Task<Freeze> Read(Dictionary<string, string[]> errors, string name, Requester who, IGrainFactory grains, TimeProvider clock)
+    public async Task<Freeze> Read(
+        Dictionary<string, string[]> errors, string name, Requester who, IGrainFactory grains, TimeProvider clock)
     {
         var (book, rules, zone) = (await grains.Book().Get(), await grains.ReadGroups(), errors.ReadZone(TimeZone, clock));
         var clusters = await errors.ReadClusters(Clusters, before: null, who.Sight, grains);

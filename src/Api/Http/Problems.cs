@@ -165,7 +165,8 @@ internal static class Problems
         var message when message.Contains("could not be mapped to any", StringComparison.Ordinal) => "There is no such field.",
         var message when message.Contains("could not be converted to", StringComparison.Ordinal) => "It has the wrong type.",
         var message when message.StartsWith("Duplicate property", StringComparison.Ordinal) => "It is there more than once.",
-        var message when message.Contains("does not contain any JSON", StringComparison.Ordinal) => "It is empty; a JSON object is expected.",
+        var message when message.Contains("does not contain any JSON", StringComparison.Ordinal) =>
+            "It is empty; a JSON object is expected.",
         var message => message.Split(" Path: ")[0].Split(" LineNumber: ")[0],
     };
 

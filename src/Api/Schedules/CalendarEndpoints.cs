@@ -58,7 +58,8 @@ internal static class CalendarEndpoints
     internal static async Task<IResult> Feed(string? key, IGrainFactory grains, PersonAccess people, Previews previews, TimeProvider clock)
     {
         var (book, hash) = (await grains.Book().Get(), Hash(key ?? string.Empty));
-        if (book.Subscriptions.FirstOrDefault(one => one.Hash == hash) is not { } known || await people.Of(known.PersonId) is not { } person)
+        if (book.Subscriptions.FirstOrDefault(one => one.Hash == hash) is not { } known
+            || await people.Of(known.PersonId) is not { } person)
         {
             return TypedResults.NotFound();
         }

@@ -38,7 +38,8 @@ internal sealed class Previews(IGrainFactory grains, ScheduleTicks ticks, IConfi
         lock (gate)
         {
             var isGood = last is { IsCompleted: false }
-                || (last is { IsCompletedSuccessfully: true } && last.Result.Revision == book.Revision && clock.GetUtcNow() < last.Result.Until);
+                || (last is { IsCompletedSuccessfully: true } && last.Result.Revision == book.Revision
+                    && clock.GetUtcNow() < last.Result.Until);
             return isGood ? last! : last = Select(book);
         }
     }

@@ -67,7 +67,8 @@ internal static class RunEndpoints
         var (run, problem) = await Find(name, id, who, grains);
         if (access.SeparationOfDuties && run?.Schedule.OwnerId == who.Id)
         {
-            return TypedResults.Problem(Problems.Forbidden("A schedule's owner can't approve its plans on this server; somebody else has to."));
+            return TypedResults.Problem(
+                Problems.Forbidden("A schedule's owner can't approve its plans on this server; somebody else has to."));
         }
 
         return run is null ? problem! : Accepted(name, await grains.RunsOf(run.Schedule).Answer(run.Id, isApproved: true, who.Name));
@@ -97,7 +98,8 @@ internal static class RunEndpoints
     }
 
     // The schedule may have had other clusters when it ran.
-    private static async Task<(ScheduleRun? Run, ProblemHttpResult? Problem)> Find(string name, string id, Requester who, IGrainFactory grains)
+    private static async Task<(ScheduleRun? Run, ProblemHttpResult? Problem)> Find(
+        string name, string id, Requester who, IGrainFactory grains)
     {
         var (schedule, problem) = await ScheduleEndpoints.Find(name, who, grains);
         if (schedule is null || !JobId.TryParse(id, null, out var wanted) || await grains.RunsOf(schedule).Find(wanted) is not { } run)

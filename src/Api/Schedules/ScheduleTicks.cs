@@ -33,7 +33,9 @@ internal sealed partial class ScheduleTicks(IGrainFactory grains, PersonAccess p
                 book = await grains.Book().Changed(book.Revision) ?? book;
                 ticking = book.Schedules.ToDictionary(
                     one => one.Id,
-                    one => ticking.GetValueOrDefault(one.Id) is { IsCompleted: false } busy ? busy : Try($"Schedule {one.Name}", () => Tick(one)));
+                    one => ticking.GetValueOrDefault(one.Id) is { IsCompleted: false } busy
+                        ? busy
+                        : Try($"Schedule {one.Name}", () => Tick(one)));
             });
         }
 

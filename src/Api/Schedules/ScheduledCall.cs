@@ -70,7 +70,8 @@ internal static class ScheduledCall
     private static (Schedule, IReadOnlyDictionary<string, string[]>) Campaign(Schedule schedule, CampaignRequest request)
     {
         var (order, errors) = request.Read(schedule.Patch.RequestedBy, schedule.ChangedAt);
-        var patch = schedule.Patch with { Mode = PatchMode.Apply, Exclusions = order?.Exclusions ?? [], SecurityOnly = request.SecurityOnly };
+        var patch =
+            schedule.Patch with { Mode = PatchMode.Apply, Exclusions = order?.Exclusions ?? [], SecurityOnly = request.SecurityOnly };
         return (schedule with { Campaign = order, Patch = patch }, errors);
     }
 }

@@ -52,7 +52,8 @@ internal static partial class SpecFields
 
     public static string? ReadFilter(this Dictionary<string, string[]> errors, string? filter)
     {
-        if (filter is not null && (string.IsNullOrWhiteSpace(filter) ? "It is empty; leave it out." : AgentFilter.Parse(filter).Problem) is { } wrong)
+        if (filter is not null
+            && (string.IsNullOrWhiteSpace(filter) ? "It is empty; leave it out." : AgentFilter.Parse(filter).Problem) is { } wrong)
         {
             errors["filter"] = [wrong];
         }

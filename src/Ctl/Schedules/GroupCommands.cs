@@ -21,7 +21,8 @@ internal static class GroupCommands
             groups.List(
                 Column.Of("name"), Column.Of("members"), Column.Of("names", 1), Rule("max_unavailable"), Rule("after"),
                 Rule("stop_after_failures") with { Rank = 2 }, Rule("held_packages") with { Rank = 2 }, Column.Of("filter", 3)),
-            groups.Set(fields, async (call, name, path, spec, _) => $"{name} is saved. Members: {(await call.Put(path, spec))["members"]}."),
+            groups.Set(fields, async (call, name, path, spec, _) =>
+                $"{name} is saved. Members: {(await call.Put(path, spec))["members"]}."),
             groups.Delete());
     }
 

@@ -54,7 +54,8 @@ internal sealed class NamedThings(string kind)
             var spec = known?["spec"]!.DeepClone().AsObject() ?? [];
             if (call.Parsed.GetValue(unset)?.FirstOrDefault(field => !spec.Remove(field.Replace('-', '_'))) is { } unknown)
             {
-                throw CtlFailure.Usage($"--unset: {name} has no field '{unknown}'. It has {string.Join(", ", spec.Select(one => one.Key))}.");
+                throw CtlFailure.Usage(
+                    $"--unset: {name} has no field '{unknown}'. It has {string.Join(", ", spec.Select(one => one.Key))}.");
             }
 
             return await save(call, name, path, fields.Read(call.Parsed, spec), known is not null);

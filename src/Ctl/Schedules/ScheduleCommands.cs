@@ -21,7 +21,8 @@ internal static class ScheduleCommands
         Schedules.List(
             Column.Of("name"), new("action", row => row["spec"]!["action"]) { Rank = 2 }, new("when", row => row["spec"]!["when"]),
             new("time_zone", row => row["spec"]!["time_zone"]) { Rank = 3 },
-            new("next", row => row["next"]?["start"]) { Time = TimeForm.Minute }, new("machines", row => row["next"]?["targets"]) { Rank = 1 },
+            new("next", row => row["next"]?["start"]) { Time = TimeForm.Minute },
+                new("machines", row => row["next"]?["targets"]) { Rank = 1 },
             new("state", row => row["notice"]?["code"] ?? row["current"]?["status"]), new("last", row => row["last"]?["text"])),
         Set(), Schedules.Delete(), Preset(), Preview(), Show(), Answer("approve", "approved"), Answer("reject", "rejected"),
         Schedules.About(
@@ -91,7 +92,8 @@ internal static class ScheduleCommands
     private static Command Preview()
     {
         var days = new Option<int>("--days") { Description = "The days to look ahead.", HelpName = "N", DefaultValueFactory = _ => 30 };
-        Column[] columns = [Start, Column.Of("schedule"), Column.Of("targets"), Column.Of("minutes", 1), Column.Of("notes"), Column.Of("conflicts")];
+        Column[] columns =
+            [Start, Column.Of("schedule"), Column.Of("targets"), Column.Of("minutes", 1), Column.Of("notes"), Column.Of("conflicts")];
         var command = NamedThings.Plain("preview", "List the coming windows with forecast, freezes and conflicts.", call =>
             call.List($"api/calendar?days={call.Parsed.GetValue(days)}", columns, "Nothing is scheduled."));
         return NamedThings.With(command, days, Listing.Option);
@@ -113,7 +115,8 @@ internal static class ScheduleCommands
         }, id, Listing.Option);
     }
 
-    private static Command Answer(string verb, string done) => Schedules.About(verb, $"Show the waiting plan and {verb} it.", async (call, name, path) =>
+    private static Command Answer(string verb, string done) =>
+        Schedules.About(verb, $"Show the waiting plan and {verb} it.", async (call, name, path) =>
     {
         var run = await Run(call, name, path, id: null);
         foreach (var target in run["targets"]!.AsArray().Where(one => Listing.Plain(one!["status"]) is "waiting"))

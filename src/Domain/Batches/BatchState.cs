@@ -62,7 +62,8 @@ public sealed record PlannedBatch(JobId Id, PatchMode Mode, DateTimeOffset Start
 /// <param name="Node">The node; null when it is a guest, which may move.</param>
 /// <param name="Step">How far it is.</param>
 /// <param name="Refusal">Why it was not started; null otherwise.</param>
-public sealed record BatchTarget(JobId Operation, string AgentId, ClusterId? Cluster, Vmid? Vmid, NodeName? Node, BatchStep Step, Refusal? Refusal)
+public sealed record BatchTarget(
+    JobId Operation, string AgentId, ClusterId? Cluster, Vmid? Vmid, NodeName? Node, BatchStep Step, Refusal? Refusal)
 {
     /// <summary>Its groups; null until the batch has looked.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]

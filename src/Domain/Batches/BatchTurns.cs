@@ -9,9 +9,6 @@ namespace NannyOrleans.Domain.Batches;
 /// <summary>The decisions of a batch that obeys groups or a schedule, and so follows its operations to their end.</summary>
 public static class BatchTurns
 {
-    /// <summary>The refusal of a target whose group, or an earlier group, was stopped.</summary>
-    public const string GroupStopped = "group-stopped";
-
     /// <summary>Refuses the waiting targets that are too late, or whose groups are stopped.</summary>
     /// <param name="batch">The batch.</param>
     /// <param name="statuses">Its operations by id.</param>
@@ -22,36 +19,25 @@ public static class BatchTurns
         BatchState batch, IReadOnlyDictionary<string, OperationStatus> statuses, GroupRules rules, IReadOnlyDictionary<JobId, string> waits,
         DateTimeOffset now)
     {
-        batch = Refuse(batch, statuses, target => now > (target.StartBy ?? batch.Order!.StartBy) ? TooLate(target) : null);
+        batch = Refuse(batch, statuses, target => now > StartBy(batch, target) ? TooLate(target) : null);
         if (!batch.Disturbs)
         {
             return batch;
         }
 
-        var stopped = batch.Targets.Where(target => StatusOf(target, statuses) is OperationStatus.Failed or OperationStatus.Interrupted)
-            .SelectMany(GroupsOf).CountBy(name => name).Where(one => one.Value >= rules.Find(one.Key)?.StopAfterFailures).ToDictionary();
-        var late = batch.Targets.Where(target => target.Refusal?.Code is JobCode.TooLate).SelectMany(GroupsOf).ToHashSet();
-        return stopped.Count + late.Count is 0 ? batch : Refuse(batch, statuses, Stopped);
+        var failed = batch.Targets.Where(target => StatusOf(target, statuses) is OperationStatus.Failed or OperationStatus.Interrupted);
+        var late = batch.Targets.Where(target => target.Refusal?.Code is JobCode.TooLate);
+        var stops = rules.Stops(failed.SelectMany(GroupsOf), late.SelectMany(GroupsOf));
+        return Refuse(batch, statuses, target => stops(GroupsOf(target)));
 
         Refusal TooLate(BatchTarget target) => new(JobCode.TooLate, waits.TryGetValue(target.Operation, out var reason)
             ? $"No time was left after waiting for {reason}."
-            : $"To be over in time, the work had to begin by {target.StartBy ?? batch.Order!.StartBy:u}.");
-
-        Refusal? Stopped(BatchTarget target)
-        {
-            var earlier = rules.Before(GroupsOf(target)).ToArray();
-            if (GroupsOf(target).Concat(earlier).FirstOrDefault(stopped.ContainsKey) is { } failed)
-            {
-                return new(GroupStopped, $"Group {failed} was stopped: {stopped[failed]} of its members failed.");
-            }
-
-            return earlier.FirstOrDefault(late.Contains) is { } unfinished
-                ? new(JobCode.TooLate, $"Group {unfinished} goes first, and no time was left for all its members.")
-                : null;
-        }
+            : $"To be over in time, the work had to begin by {StartBy(batch, target):u}.");
     }
 
-    /// <summary>Refuses the waiting targets that have a reason. One whose operation exists was started, though the answer was lost.</summary>
+    /// <summary>
+    /// Refuses the waiting targets that have a reason. One whose operation exists was started, though the answer was lost.
+    /// </summary>
     public static BatchState Refuse(
         BatchState batch, IReadOnlyDictionary<string, OperationStatus> statuses, Func<BatchTarget, Refusal?> reason)
     {
@@ -76,7 +62,11 @@ public static class BatchTurns
     [
         .. from target in batch.Targets
            where batch.Disturbs && target.Groups is { Count: > 0 } && (target.Step is BatchStep.Waiting || IsAlive(target, statuses))
-           select new Ticket(target.Operation, target.Machine ?? target.AgentId, target.Groups!) { IsStarted = IsAlive(target, statuses) },
+           select new Ticket(target.Operation, target.Machine ?? target.AgentId, target.Groups!)
+           {
+               IsStarted = IsAlive(target, statuses),
+               StartBy = StartBy(batch, target),
+           },
     ];
 
     /// <summary>
@@ -96,6 +86,9 @@ public static class BatchTurns
             }
         }
     }
+
+    private static DateTimeOffset StartBy(BatchState batch, BatchTarget target) =>
+        target.StartBy ?? batch.Order!.StartBy ?? batch.CreatedAt + GroupLine.Patience;
 
     private static IReadOnlyList<string> GroupsOf(BatchTarget target) => target.Groups ?? [];
 

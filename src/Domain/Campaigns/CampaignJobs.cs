@@ -25,9 +25,10 @@ public static class CampaignJobs
         var guest = work.Vmid is { } vmid ? picture.Nodes.SelectMany(one => one.Guests ?? []).FirstOrDefault(one => one.Vmid == vmid) : null;
         var move = node.Guests?.FirstOrDefault(one => one.Vmid == work.Vmid);
         var seconds = (int)CampaignMachine.Limit(order, work.Kind is WorkKind.StopGuest ? NodeStep.Drain : node.Step).TotalSeconds;
+        var startBy = StartBy(campaign);
         var (job, says) = Job(work, node.Node, seconds, throughHa: move?.ThroughHa is true);
         return new(
-            job with { StartBy = work.Kind is WorkKind.Reboot && now + RebootWithin < node.Deadline ? now + RebootWithin : node.Deadline },
+            job with { StartBy = work.Kind is WorkKind.Reboot && now + RebootWithin < startBy ? now + RebootWithin : startBy },
             new()
             {
                 Id = work.Job,
@@ -49,16 +50,15 @@ public static class CampaignJobs
 
     /// <summary>What a campaign asks of a patch of its node, or of the node's guests.</summary>
     /// <param name="campaign">The campaign.</param>
-    public static PatchOrder Patch(CampaignState campaign) => new(campaign.Order!.Mode, campaign.Order.Exclusions, campaign.Order.RequestedBy)
-    {
-        TimeoutSeconds = campaign.Order.Limits.PatchSeconds,
-        WaitSeconds = Math.Min(PatchOrder.UsualWaitSeconds, campaign.Order.Limits.PatchSeconds),
-        Campaign = campaign.Id,
-        StartBy = campaign.Order is { Scheduled: not null, WindowEnd: { } end } && end < campaign.Current!.Deadline
-            ? end
-            : campaign.Current!.Deadline,
-        SecurityOnly = campaign.Order.SecurityOnly,
-    };
+    public static PatchOrder Patch(CampaignState campaign) =>
+        new(campaign.Order!.Mode, campaign.Order.Exclusions, campaign.Order.RequestedBy)
+        {
+            TimeoutSeconds = campaign.Order.Limits.PatchSeconds,
+            WaitSeconds = Math.Min(PatchOrder.UsualWaitSeconds, campaign.Order.Limits.PatchSeconds),
+            Campaign = campaign.Id,
+            StartBy = StartBy(campaign),
+            SecurityOnly = campaign.Order.SecurityOnly,
+        };
 
     /// <summary>How work ended, as its operation says; null while it has not.</summary>
     public static WorkEnd? End(OperationRecord operation) => operation.Status switch
@@ -77,6 +77,23 @@ public static class CampaignJobs
             TooLate = operation.Failure?.Code is JobCode.TooLate,
         },
     };
+
+    // A schedule puts back at any time, and begins no patch in the last minutes of its window.
+    private static DateTimeOffset StartBy(CampaignState campaign)
+    {
+        var node = campaign.Current!;
+        if (campaign.Order is not { Scheduled: { } slots, WindowEnd: { } end } || CampaignMachine.IsPuttingBack(node.Step))
+        {
+            return node.Deadline;
+        }
+
+        if (node.Step is NodeStep.PatchGuests or NodeStep.Patch)
+        {
+            end = new[] { end.AddMinutes(-5), slots.First(slot => slot.Node == node.Node).StartBy }.Max();
+        }
+
+        return end < node.Deadline ? end : node.Deadline;
+    }
 
     private static string What(OperationRecord operation) => operation.Kind switch
     {

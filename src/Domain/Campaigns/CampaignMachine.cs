@@ -224,7 +224,7 @@ public static class CampaignMachine
             .WithLast(news => news with { Votes = votes });
     }
 
-    private static bool IsPuttingBack(NodeStep step) => step is NodeStep.MaintenanceOff or NodeStep.CephFlagsOff or NodeStep.GuestsHome;
+    internal static bool IsPuttingBack(NodeStep step) => step is NodeStep.MaintenanceOff or NodeStep.CephFlagsOff or NodeStep.GuestsHome;
 
     internal static TimeSpan SettleTime(CampaignState campaign, NodeProgress node) =>
         TimeSpan.FromSeconds(campaign.Order!.Canary == node.Node ? campaign.Order.SoakSeconds : campaign.Order.Limits.SettleSeconds);

@@ -85,8 +85,11 @@ internal static partial class CampaignSteps
         {
             NodeStep.Pending or NodeStep.Preflight when now >= slots.First(slot => slot.Node == node.Node).StartBy =>
                 $"{node.Node} would not be done by the end of the window.",
-            NodeStep.PatchGuests when now >= end && !IsBusy(node) && Undone(node) is null =>
-                $"The window ended after the guests of {node.Node} were updated.",
+            NodeStep.Pending when campaign.Nodes.Any(one => one.Node == order.Canary && one.Step is NodeStep.Skipped) =>
+                $"The canary {order.Canary} was not done.",
+            NodeStep.Ready when now >= node.Deadline
+                && node.WaitsFor?.FirstOrDefault(gate => gate.Name is GroupedGuests.Gate) is { } room =>
+                $"{node.Node} is updated, but not restarted. {room.Reason}",
             NodeStep.Approval or NodeStep.Ready or NodeStep.LastLook when node.BootId is null && now + needed >= end =>
                 $"{node.Node} is updated, but the window has no time left for its restart.",
             _ => null,

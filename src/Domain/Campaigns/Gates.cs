@@ -87,7 +87,7 @@ public static class Gates
             takesDown ? CephWithout(campaign, seen, picture, now) : Ceph(campaign, picture, now),
             Tasks(seen, node),
             Agent(seen, node),
-            Window(order, now, takesDown && !IsScheduledAndBegun(campaign)),
+            Window(campaign, now, takesDown),
         ];
         if (takesDown)
         {
@@ -316,8 +316,14 @@ public static class Gates
             ? gates.Append(groups.Condition(campaign, node, GuestMoves.Of(campaign.Order!, node, picture, now)))
             : gates;
 
-    // A node whose guests are leaving is restarted for as long as the window is open: nobody is there to resume a halt.
-    private static bool IsScheduledAndBegun(CampaignState campaign) => campaign is { Order.Scheduled: not null, Current.Guests: not null };
+    // Nobody is there to resume a schedule's halt. Its jobs carry the window's end themselves, and a node whose guests are leaving is
+    // restarted for as long as the window is open.
+    private static GateResult Window(CampaignState campaign, DateTimeOffset now, bool takesDown) => campaign switch
+    {
+        { Order.Scheduled: not null, Current.Work: not [] } => Pass("window", "Each job has its last moment to begin."),
+        { Order.Scheduled: not null, Current.Guests: not null } => Window(campaign.Order, now, takesDown: false),
+        _ => Window(campaign.Order!, now, takesDown),
+    };
 
     private static GateResult Window(CampaignOrder order, DateTimeOffset now, bool takesDown)
     {

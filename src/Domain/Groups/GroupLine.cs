@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using NannyOrleans.Protocol.Ids;
 
 namespace NannyOrleans.Domain.Groups;
@@ -10,6 +11,10 @@ public sealed record Ticket(JobId Id, string Machine, IReadOnlyList<string> Grou
 {
     /// <summary>True once the work is with its host: it counts, whatever the rules say by now.</summary>
     public bool IsStarted { get; init; }
+
+    /// <summary>The last moment to begin. Work that is long overdue, as on a dead host, holds up no later group.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DateTimeOffset? StartBy { get; init; }
 
     /// <summary>True for a node's take-down, which obeys limits but not <see cref="Group.After"/>.</summary>
     public bool IsUnordered { get; init; }
@@ -35,6 +40,9 @@ public sealed record GroupLine
     /// <summary>The pause before ordered work begins, so that requests sent together are ordered together.</summary>
     public static readonly TimeSpan Gathering = TimeSpan.FromSeconds(3);
 
+    /// <summary>The longest wait for groups of work without a deadline of its own.</summary>
+    public static readonly TimeSpan Patience = TimeSpan.FromDays(1);
+
     /// <summary>The askers that have work.</summary>
     public IReadOnlyList<Claim> Claims { get; init; } = [];
 
@@ -47,20 +55,35 @@ public sealed record GroupLine
         var others = Claims.Where(claim => claim.Owner != owner).ToArray();
         var known = before.Admitted.Select(Key).ToHashSet();
         var isIn = tickets.ToLookup(ticket => ticket.IsStarted || known.Contains(Key(ticket)));
-        var unended = tickets.Where(ticket => !ticket.IsUnordered).Select(ticket => ticket.Groups).DistinctBy(Key).ToArray();
+        var unended = tickets.Where(ticket => !ticket.IsUnordered && !(now - ticket.StartBy > Patience))
+            .Select(ticket => ticket.Groups).DistinctBy(Key).ToArray();
         var earlier = Awaited([.. others.SelectMany(claim => claim.Unended).Concat(unended).DistinctBy(Key)], rules);
         var isGathering = tickets.Any(ticket => (now - ticket.Id.Time).Duration() < Gathering);
         var room = new Room(others.SelectMany(claim => claim.Admitted).Concat(isIn[true]), down);
         var waits = new Dictionary<JobId, string>();
         foreach (var ticket in isIn[false])
         {
-            if ((Order(ticket) ?? room.Take(ticket, rules)) is { } reason)
+            if ((Order(ticket) ?? room.Lacks(ticket, rules, hasRoom: false)) is { } reason)
+            {
+                waits[ticket.Id] = reason;
+            }
+            else
+            {
+                room.Add(ticket);
+            }
+        }
+
+        var admitted = tickets.Where(ticket => !waits.ContainsKey(ticket.Id) && rules.Limited(ticket.Groups).Any()).ToArray();
+
+        // A ticket keeps its room, since its start may be under way, but waits again if a member has gone down meanwhile.
+        foreach (var ticket in isIn[true].Where(ticket => !ticket.IsStarted))
+        {
+            if (room.Lacks(ticket, rules, hasRoom: true) is { } reason)
             {
                 waits[ticket.Id] = reason;
             }
         }
 
-        var admitted = tickets.Where(ticket => !waits.ContainsKey(ticket.Id) && rules.Limited(ticket.Groups).Any()).ToArray();
         if (known.SetEquals(admitted.Select(Key)) && before.Unended.Select(Key).SequenceEqual(unended.Select(Key)))
         {
             return (this, waits);
@@ -98,9 +121,11 @@ public sealed record GroupLine
     {
         private readonly Dictionary<string, int> busy = [];
         private readonly Dictionary<string, HashSet<string>> idleAndDown;
+        private readonly HashSet<string> allDown;
 
         public Room(IEnumerable<Ticket> admitted, IReadOnlyList<DownMember> down)
         {
+            allDown = [.. down.Select(member => member.Machine)];
             idleAndDown = down.SelectMany(member => member.Groups.Select(name => (name, member.Machine)))
                 .GroupBy(one => one.name, one => one.Machine).ToDictionary(one => one.Key, one => one.ToHashSet());
             foreach (var ticket in admitted)
@@ -109,25 +134,25 @@ public sealed record GroupLine
             }
         }
 
-        /// <summary>Takes room for a ticket, or says which group has none.</summary>
-        public string? Take(Ticket ticket, GroupRules rules)
+        /// <summary>Says which group has no room for a ticket; null when all have.</summary>
+        public string? Lacks(Ticket ticket, GroupRules rules, bool hasRoom)
         {
             foreach (var group in rules.Limited(ticket.Groups))
             {
                 // Work on a member that is down already takes nothing more away from its group.
-                var down = idleAndDown.TryGetValue(group.Name, out var members) && !members.Contains(ticket.Machine) ? members.Count : 0;
-                var working = busy.GetValueOrDefault(group.Name);
-                if (working + down + ticket.Groups.Count(name => name == group.Name) > group.MaxUnavailable)
+                var down = idleAndDown.TryGetValue(group.Name, out var members) && !allDown.Contains(ticket.Machine) ? members.Count : 0;
+                var own = ticket.Groups.Count(name => name == group.Name);
+                var working = busy.GetValueOrDefault(group.Name) - (hasRoom ? own : 0);
+                if (working + down + own > group.MaxUnavailable && (down > 0 || !hasRoom))
                 {
                     return $"room in group {group.Name}: {working} busy and {down} not running, max_unavailable is {group.MaxUnavailable}";
                 }
             }
 
-            Add(ticket);
             return null;
         }
 
-        private void Add(Ticket ticket)
+        public void Add(Ticket ticket)
         {
             foreach (var name in ticket.Groups)
             {

@@ -1,5 +1,6 @@
 using NannyOrleans.Domain.Agents;
 using NannyOrleans.Domain.Operations;
+using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Domain.Groups;
 
@@ -66,6 +67,28 @@ public sealed class GroupRules(IReadOnlyList<Group> all)
     /// <summary>True when a member of these groups has to ask for its turn.</summary>
     public bool TakesTurns(IEnumerable<string> names) => names.Select(Find).OfType<Group>().Any(group =>
         group is not { MaxUnavailable: null, StopAfterFailures: null, After: [] } || all.Any(other => other.After.Contains(group.Name)));
+
+    /// <summary>Gives, for a machine's groups, the reason why a batch or run must not start it any more; null when there is none.</summary>
+    /// <param name="failed">The groups of each target that has failed.</param>
+    /// <param name="late">The groups of each target that no time was left for.</param>
+    public Func<IReadOnlyList<string>, Refusal?> Stops(IEnumerable<string> failed, IEnumerable<string> late)
+    {
+        var stopped = failed.CountBy(name => name).Where(one => one.Value >= Find(one.Key)?.StopAfterFailures).ToDictionary();
+        var unfinished = late.ToHashSet();
+        return stopped.Count + unfinished.Count is 0 ? _ => null : Reason;
+
+        Refusal? Reason(IReadOnlyList<string> groups)
+        {
+            if (groups.Concat(Before(groups)).FirstOrDefault(stopped.ContainsKey) is { } name)
+            {
+                return new("group-stopped", $"Group {name} was stopped: {stopped[name]} of its members failed or refused the work.");
+            }
+
+            return Before(groups).FirstOrDefault(unfinished.Contains) is { } first
+                ? new(JobCode.TooLate, $"Group {first} goes first, and no time was left for all its members.")
+                : null;
+        }
+    }
 
     /// <summary>Lists the packages that these groups hold, as an operation records them.</summary>
     public IEnumerable<PackageExceptionApplied> Holds(IEnumerable<string> names) =>

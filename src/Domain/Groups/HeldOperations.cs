@@ -31,5 +31,6 @@ public sealed record HeldOperations
         ],
     };
 
-    private static Ticket TicketOf(OutboxEntry entry) => new(entry.Job.Id, entry.Operation.Target, entry.Groups!);
+    private static Ticket TicketOf(OutboxEntry entry) =>
+        new(entry.Job.Id, entry.Operation.Target, entry.Groups!) { StartBy = entry.Operation.CreatedAt + GroupLine.Patience };
 }

@@ -89,7 +89,8 @@ public sealed class Preview(Situation world, IReadOnlyList<RunTarget> targets, G
     {
         var isOpen = TargetsOf(window).ToLookup(one => one.IsOpen);
         var takes = Durations.Forecast(world.Schedule.Action, isOpen[true], rules, perHost);
-        var notes = isOpen[false].GroupBy(one => one.Reason!.Code).Select(some => $"Skips {Named([.. some])}: {some.First().Reason!.Message}");
+        var notes = isOpen[false].GroupBy(one => one.Reason!.Code)
+            .Select(some => $"Skips {Named([.. some])}: {some.First().Reason!.Message}");
         return new(world.Schedule.Name, world.Schedule.Action, window.Start, window.End)
         {
             Targets = isOpen[true].Count(),
@@ -106,7 +107,8 @@ public sealed class Preview(Situation world, IReadOnlyList<RunTarget> targets, G
         var byCluster = (world.Schedule.Campaign ?? other.World.Schedule.Campaign) is not null;
         var theirs = other.Disturbed.Select(Key).ToHashSet();
         return Disturbed.Where(one => theirs.Contains(Key(one))).ToArray() is { Length: > 0 } both
-            ? $"Two schedules want {(byCluster ? "the cluster of " : null)}{Named(both)}: {world.Schedule.Name} and {other.World.Schedule.Name}."
+            ? $"Two schedules want {(byCluster ? "the cluster of " : null)}{Named(both)}: "
+                + $"{world.Schedule.Name} and {other.World.Schedule.Name}."
             : null;
 
         string Key(RunTarget one) => byCluster ? (one.Around ?? one.Via.Cluster).Value : one.Id;

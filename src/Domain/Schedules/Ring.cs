@@ -17,16 +17,15 @@ public sealed record Ring(string Schedule, int Days = 3, int MaxFailures = 0)
     public IReadOnlyList<PackageVersion> Tested(IReadOnlyList<Trial> trials, DateTimeOffset now)
     {
         var tested = new List<PackageVersion>();
-        var running = new Dictionary<(string, string), (PackageVersion Version, DateTimeOffset Since)>();
+        var running = new Dictionary<PackageVersion, DateTimeOffset>();
         DateTimeOffset? wellSince = null;
         foreach (var trial in trials)
         {
             Pass(trial.At);
             wellSince = trial.Failed.Count > MaxFailures ? null : wellSince ?? trial.At;
-            foreach (var version in trial.Installed.Where(one => running.GetValueOrDefault((one.System, one.Name)).Version != one))
-            {
-                running[(version.System, version.Name)] = (version, trial.At);
-            }
+            var replaced = trial.Installed.Select(one => (one.System, one.Name)).ToHashSet();
+            running = running.Keys.Where(one => !replaced.Contains((one.System, one.Name))).Union(trial.Installed)
+                .ToDictionary(one => one, one => running.GetValueOrDefault(one, trial.At));
         }
 
         Pass(now);
@@ -35,38 +34,34 @@ public sealed record Ring(string Schedule, int Days = 3, int MaxFailures = 0)
         void Pass(DateTimeOffset until)
         {
             var latest = until.AddDays(-Days);
-            foreach (var (key, (version, _)) in running.Where(one => wellSince <= latest && one.Value.Since <= latest).ToArray())
+            foreach (var (version, _) in running.Where(one => wellSince <= latest && one.Value <= latest).ToArray())
             {
                 tested.Add(version);
-                running.Remove(key);
+                running.Remove(version);
             }
         }
     }
 
-    /// <summary>Says why the next ring may not run; null when it may.</summary>
+    /// <summary>Says why the next ring may not run, without names: its readers may not see the earlier one. Null when it may.</summary>
     /// <param name="earlier">The earlier ring.</param>
     /// <param name="unwell">The fleet's machines that do not run, or whose last check or update has failed.</param>
     public Refusal? Stops(ScheduleState earlier, IReadOnlyList<AgentRow> unwell)
     {
         var last = earlier.Past.FirstOrDefault(Trial.IsOne);
-        var patched = (last?.Targets ?? []).Where(one => one.Status is TargetStatus.Succeeded).Select(one => one.Id).ToHashSet();
+        var patched = Trial.Patched(last);
         var since = unwell.Where(row => patched.Contains(row.Id)).ToArray();
         var failed = (earlier.Trials is [.., var trial] ? trial.Failed : [])
             .Union((earlier.Run?.Targets ?? []).Where(one => one.Status is TargetStatus.Failed).Select(one => one.Id))
             .Union(since.Where(HasFailed).Select(row => row.Id)).ToArray();
         if (failed.Length > MaxFailures)
         {
-            return new("ring-stopped", $"In ring {Schedule}, {Named(failed)} failed or stopped running; max_failures is {MaxFailures}.");
+            return new("ring-stopped", $"In ring {Schedule}, {failed.Length} failed or stopped running; max_failures is {MaxFailures}.");
         }
 
         var silent = since.Where(row => row.Status is "unknown" or "offline").Select(row => row.Id).Except(failed).ToArray();
-        return failed.Length + silent.Length > MaxFailures ? new(Unknown, $"In ring {Schedule}, {Named(silent)} did not report.") : null;
+        return failed.Length + silent.Length > MaxFailures ? new(Unknown, $"In ring {Schedule}, {silent.Length} did not report.") : null;
 
         bool HasFailed(AgentRow row) => row.UpdateFailure is not null || (row.Status is "stopped" && !last!.Schedule.Patch.StartStopped);
-
-        string Named(string[] ids) =>
-            string.Join(", ", ids.Take(5).Select(id => (earlier.Run ?? last)?.Targets.FirstOrDefault(one => one.Id == id)?.Name ?? id))
-            + (ids.Length > 5 ? $" and {ids.Length - 5} more" : string.Empty);
     }
 }
 
@@ -89,20 +84,25 @@ public sealed record Trial(DateTimeOffset At, IReadOnlyList<string> Failed, IRea
         && run.Targets.Any(target => target.Status is not TargetStatus.Skipped);
 
     /// <summary>Adds an ended run, if it is news. The oldest trials go when there are too many versions.</summary>
-    public static IReadOnlyList<Trial> Add(IReadOnlyList<Trial> trials, ScheduleRun run, IReadOnlyList<OperationRecord> operations)
+    public static IReadOnlyList<Trial> Add(ScheduleState state, ScheduleRun run, IReadOnlyList<OperationRecord> operations)
     {
+        var (trials, patched) = (state.Trials, Patched(state.Past.FirstOrDefault(IsOne)));
         var before = (trials is [.., var last] ? last.Failed : []).ToHashSet();
-        var failed = run.Targets
-            .Where(one => one.Status is TargetStatus.Failed || (one.Status is TargetStatus.Skipped && before.Contains(one.Id)));
-        var installed =
+        var installed = (
             from target in run.Targets
             join operation in operations on target.Id equals operation.Target
-            where target.Status is TargetStatus.Succeeded
+            where operation is { Mode: PatchMode.Apply, Status: OperationStatus.Succeeded }
             from package in operation.Findings?.Packages ?? []
             where PackagePattern.IsName(package.Name) && package.To.Length <= PackagePattern.MaxLength
-            select new PackageVersion(target.System, package.Name, package.To);
-        var trial = new Trial(run.EndedAt!.Value, [.. failed.Select(one => one.Id)], [.. installed.Distinct().Take(MostKept)]);
-        if (!IsOne(run) || (trial.Installed is [] && before.SetEquals(trial.Failed)))
+            select (target.Id, Version: new PackageVersion(target.System, package.Name, package.To)))
+                .ToLookup(one => one.Id, one => one.Version);
+
+        // Also in doubt: a machine that has gone down since its last update, and a host that is updated and not restarted.
+        var failed = run.Targets.Where(one => one.Status is TargetStatus.Failed || (one.Status is TargetStatus.Skipped
+            && (before.Contains(one.Id) || installed.Contains(one.Id) || (patched.Contains(one.Id) && IsDown(one)))));
+        var versions = installed.SelectMany(some => some).Distinct().Take(MostKept);
+        var trial = new Trial(run.EndedAt!.Value, [.. failed.Select(one => one.Id)], [.. versions]);
+        if (trial.Installed is [] && (!IsOne(run) || before.SetEquals(trial.Failed)))
         {
             return trials;
         }
@@ -110,4 +110,9 @@ public sealed record Trial(DateTimeOffset At, IReadOnlyList<string> Failed, IRea
         var size = 0;
         return [.. trials.Reverse().TakeWhile(one => (size += one.Installed.Count + one.Failed.Count + 1) <= MostKept).Reverse(), trial];
     }
+
+    internal static HashSet<string> Patched(ScheduleRun? run) =>
+        [.. (run?.Targets ?? []).Where(one => one.Status is TargetStatus.Succeeded).Select(one => one.Id)];
+
+    private static bool IsDown(RunTarget target) => target.Reason?.Code is "not-running" or "agent-offline";
 }

@@ -55,7 +55,8 @@ public static class RunPlans
             var untested = listed.Packages.Where(one => versions?[(target.System, one.Name)].Contains(one.To) is false).ToArray();
             if (untested is not [])
             {
-                return Narrowed(target, untested.Select(one => (one.Name, versions![(target.System, one.Name)].LastOrDefault())), run.Round);
+                return Narrowed(
+                    target, untested.Select(one => (one.Name, versions![(target.System, one.Name)].LastOrDefault())), run.Round);
             }
 
             // A host without updates may still need its restart.
@@ -82,7 +83,8 @@ public static class RunPlans
             }
         }
 
-        return round < MostRounds && Math.Max(pinned.Count, excluded.Count) <= PackagePattern.MaxCount && excluded.All(PackagePattern.IsName)
+        return round < MostRounds && Math.Max(pinned.Count, excluded.Count) <= PackagePattern.MaxCount
+            && excluded.All(PackagePattern.IsName)
             ? target with { Pins = new(pinned, excluded) }
             : target.Skip(new("untested", "Too many of its updates are not tested by the earlier ring. Update it by hand once."));
     }

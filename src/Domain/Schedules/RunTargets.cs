@@ -35,6 +35,11 @@ public static class RunTargets
                    Groups = isCampaign ? inCluster[one.Home] : one.Groups,
                    Takes = durations.For(isCampaign ? via.ToString() : one.Target.Id),
                }.Skip(Unfit(schedule, one.Target) ?? (schedule.Action is ScheduleAction.Reboot ? null : route.Refusal)),
+            .. from one in fleet
+               where schedule.Action is ScheduleAction.PatchGuests && one.IsIn(schedule.Clusters)
+               where one.Target is { IsHost: true, Node.Guests: null }
+               select new RunTarget(one.Target.Id, one.Name, new(one.Home, one.Target.Node.Name))
+                   .Skip(new("node-unread", $"The guests of {one.Name} are not known, so none of them was selected.")),
         ];
     }
 
@@ -51,8 +56,12 @@ public static class RunTargets
             : target.Skip(frost?.Reason ?? new(JobCode.TooLate, $"The work may take {minutes} min, more than the window has left."));
     }
 
-    // Point releases are what an update brings: 9.4 and 9.5 are one system.
-    private static string SystemOf(PatchRoute? route) => $"{route?.OsId} {route?.OsVersion?.Split('.')[0]}";
+    // Without what an update itself changes: Rocky 9.4 is Rocky 9, Alpine 3.21.2 is 3.21, and a rolling release's date is nothing.
+    private static string SystemOf(PatchRoute? route)
+    {
+        var release = (route?.OsVersion?.Split('.') ?? []).TakeWhile(part => part.Length <= 4);
+        return $"{route?.OsId} {string.Join('.', release.Take(route?.Family is PlatformFamily.Rhel ? 1 : 2))}";
+    }
 
     private static bool IsMeant(ScheduleAction action, FleetMember one) => action switch
     {

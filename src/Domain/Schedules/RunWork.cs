@@ -59,13 +59,17 @@ public static class RunWork
     /// <summary>Gives the end of each target of an ended batch.</summary>
     public static Func<RunTarget, RunTarget> Results(BatchState batch, IReadOnlyList<OperationRecord> operations)
     {
-        var (ended, refused) = (operations.ToDictionary(one => one.Id), batch.Targets.ToDictionary(one => one.Operation, one => one.Refusal));
+        var (ended, refused) =
+            (operations.ToDictionary(one => one.Id), batch.Targets.ToDictionary(one => one.Operation, one => one.Refusal));
         return target => ended.GetValueOrDefault(target.Work!.Value) switch
         {
-            null => target.Skip(refused[target.Work.Value] ?? new("result-lost", "Its operation is not kept any more.")) with { Work = null },
+            null => target.Skip(refused[target.Work.Value]
+                ?? new("result-lost", "Its operation is not kept any more.")) with
+            { Work = null },
             { Status: OperationStatus.Succeeded } done =>
                 target with { Status = TargetStatus.Succeeded, Reason = null, Packages = done.Findings?.Packages.Count },
-            { CompletedAt: null } => target with { Status = TargetStatus.Failed, Reason = new("interrupted", "Its host has not reported the end.") },
+            { CompletedAt: null } =>
+                target with { Status = TargetStatus.Failed, Reason = new("interrupted", "Its host has not reported the end.") },
             var operation when IsUntried(operation) => target.Skip(target.Reason ?? operation.Failure),
             var operation => target with { Status = TargetStatus.Failed, Reason = operation.Failure },
         };
@@ -82,8 +86,9 @@ public static class RunWork
             null => host.Skip(new("left-out", "The option nodes does not name this host.")),
             { Step: NodeStep.Done } => host with { Status = TargetStatus.Succeeded, Reason = null },
             { Step: NodeStep.Skipped, Note: { } note } => host.Skip(new(JobCode.TooLate, note)),
-            _ when campaign.Status is CampaignStatus.Aborted => host.Skip(host.Reason ?? stopped),
-            { Step: NodeStep.Failed } node => host with { Status = TargetStatus.Failed, Reason = new("node-failed", $"{node.Note}") },
+            { Step: NodeStep.Failed, Note: { } note } when !stopped.Message.StartsWith(note, StringComparison.Ordinal) =>
+                host with { Status = TargetStatus.Failed, Reason = new("node-failed", note) },
+            _ when campaign.Status is CampaignStatus.Aborted => host.Skip(host.Reason ?? stopped), // an abort notes its own reason
             { Step: NodeStep.Pending } => isLeft ? host.Skip(stopped) : host,
             _ when isLeft => host with { Status = TargetStatus.Failed, Reason = stopped },
             _ => host with { Status = TargetStatus.Running },
@@ -91,7 +96,8 @@ public static class RunWork
     }
 
     private static bool IsUntried(OperationRecord operation) => operation.Status is OperationStatus.Cancelled
-        || operation.Failure?.Code is JobCode.TooLate or JobCode.Locked or JobCode.HaMoving or JobCode.NeverRan or OperationMachine.PlanChanged;
+        || operation.Failure?.Code is JobCode.TooLate or JobCode.Locked or JobCode.HaMoving or JobCode.NeverRan
+            or OperationMachine.PlanChanged;
 
     private static BatchTarget InBatch(RunTarget target) => new(
         target.Work!.Value, target.Id, target.Via.Cluster, target.Vmid, target.Vmid is null ? target.Via.Node : null,

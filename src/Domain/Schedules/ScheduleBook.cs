@@ -72,7 +72,9 @@ public sealed record ScheduleBook
             Freezes = [.. Freezes.Select(one => one with { Clusters = Extended(one.Clusters) })],
         };
 
-        IReadOnlyList<ClusterId> Extended(IReadOnlyList<ClusterId> clusters) => clusters.Contains(from) ? [.. clusters.Union([to])] : clusters;
+        IReadOnlyList<ClusterId> Extended(IReadOnlyList<ClusterId> clusters) => clusters.Contains(from)
+            ? [.. clusters.Union([to])]
+            : clusters;
     }
 
     /// <summary>Lists the freezes that reach into the rest of a schedule's window, the earliest first.</summary>

@@ -1,6 +1,8 @@
 using NannyOrleans.Domain.Batches;
+using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Domain.Schedules;
 
@@ -58,7 +60,8 @@ public static class ScheduleMachine
         var run = state.Run!;
         if (targets.Count > BatchState.MaxTargets)
         {
-            var tooMany = new Refusal("too-many-targets", $"It selects {targets.Count} machines; {BatchState.MaxTargets} is the most. Split it.");
+            var tooMany =
+                new Refusal("too-many-targets", $"It selects {targets.Count} machines; {BatchState.MaxTargets} is the most. Split it.");
             return world.Now < run.Window.Start ? state : End(state, run with { Reason = tooMany }, [], world.Now);
         }
 
@@ -92,8 +95,9 @@ public static class ScheduleMachine
         {
             Run = null,
             Past = [.. recent.Prepend(ended).UnionBy(lastTrial, one => one.Id)],
-            First = ended.Targets is [] ? state.First : [.. ended.Targets.Where(one => one.Status is TargetStatus.Skipped).Select(one => one.Id)],
-            Trials = Trial.Add(state.Trials, ended, operations),
+            First = ended.Targets is []
+                ? state.First : [.. ended.Targets.Where(one => one.Status is TargetStatus.Skipped).Select(one => one.Id)],
+            Trials = Trial.Add(state, ended, operations),
         };
     }
 
@@ -110,8 +114,12 @@ public static class ScheduleMachine
         var opened = windows.TakeWhile(window => window.Start <= now).ToArray();
         if (opened.SkipLast(opened is [.., var newest] && now < newest.End ? 1 : 0).ToArray() is [var first, ..] missed)
         {
-            var cause = state.Past is [var last, ..] && last.EndedAt > missed[^1].Start ? "The run before had not ended" : "The server was off";
-            var reason = missed.Length is 1 ? $"{cause} during this window." : $"{cause} during {missed.Length} windows from {first.Start:u} on.";
+            var cause = state.Past is [var last, ..] && last.EndedAt > missed[^1].Start
+                ? "The run before had not ended"
+                : "The server was off";
+            var reason = missed.Length is 1
+                ? $"{cause} during this window."
+                : $"{cause} during {missed.Length} windows from {first.Start:u} on.";
             return End(state, new(next(), schedule, missed[^1], now) { Reason = new("missed", reason) }, [], now);
         }
 
@@ -121,7 +129,7 @@ public static class ScheduleMachine
 
     private static ScheduleState Launch(ScheduleState state, ScheduleRun run, Situation world, Func<JobId> next)
     {
-        run = Fitted(run, world);
+        run = WithoutDependants(Fitted(run, world), world.Groups);
         if (!run.Open.Any())
         {
             var isFrozen = run.Targets.All(one => one.Status is TargetStatus.Skipped);
@@ -136,11 +144,28 @@ public static class ScheduleMachine
             .With(run with { Status = RunStatus.Running, StartedAt = world.Now, Batch = isCampaign ? null : next() });
     }
 
+    // Targets that dropped out before the start hold back those that were to come after them.
+    private static ScheduleRun WithoutDependants(ScheduleRun run, GroupRules rules)
+    {
+        if (run.Schedule.Campaign is { Canary: var canary })
+        {
+            var without = run.Targets.Where(host => host.Via.Node == canary && !host.IsOpen).ToLookup(host => host.Via.Cluster);
+            return run.WithOpen(host =>
+                host.Skip(without.Contains(host.Via.Cluster) ? new("canary", $"The canary {canary} can't go first.") : null));
+        }
+
+        var stops = rules.Stops(
+            run.Targets.Where(one => one.Status is TargetStatus.Failed).SelectMany(one => one.Groups),
+            run.Targets.Where(one => one.Reason?.Code is JobCode.TooLate).SelectMany(one => one.Groups));
+        return run.Schedule.Action is ScheduleAction.Check ? run : run.WithOpen(one => one.Skip(stops(one.Groups)));
+    }
+
     private static ScheduleRun Fitted(ScheduleRun run, Situation world)
     {
         var frosts = world.Book.Frosts(run.Schedule, run.Window, world.Now);
         var start = world.Now > run.Window.Start ? world.Now : run.Window.Start;
-        return run.WithOpen(one => world.Forbids(one) is { } forbidden ? one.Skip(forbidden) : RunTargets.Fit(one, run.Window, frosts, start));
+        return run.WithOpen(one =>
+            world.Forbids(one) is { } forbidden ? one.Skip(forbidden) : RunTargets.Fit(one, run.Window, frosts, start));
     }
 
     // A freeze that was known at the start is in each target's last moment to begin. A newer one withdraws its targets at once, even if
@@ -155,7 +180,9 @@ public static class ScheduleMachine
                 ? target with { Reason = reason }
                 : target);
 
-        Refusal? Frozen(RunTarget target) => frosts.FirstOrDefault(frost => frost.From <= target.StartBy && frost.Covers(target))?.Reason;
+        Refusal? Frozen(RunTarget target) =>
+            frosts.FirstOrDefault(frost =>
+                frost.From < target.StartBy?.AddSeconds(target.Takes.LongSeconds) && frost.Covers(target))?.Reason;
     }
 
     private static ScheduleState UseUp(ScheduleState state, ScheduleRun run, DateTimeOffset now) =>

@@ -1,4 +1,5 @@
 using NannyOrleans.Domain.Access;
+using NannyOrleans.Domain.Groups;
 using NannyOrleans.Protocol.Ids;
 
 namespace NannyOrleans.Domain.Schedules;
@@ -12,6 +13,9 @@ public sealed record Situation(ScheduleBook Book, Schedule Schedule, Rights? Own
 {
     /// <summary>The reason why the earlier ring stops this one; null when it does not.</summary>
     public Refusal? Ring { get; init; }
+
+    /// <summary>The groups.</summary>
+    public GroupRules Groups { get; init; } = new([]);
 
     /// <summary>The reason why the schedule starts nothing; null when it may.</summary>
     public Refusal? Halt => this switch

@@ -102,7 +102,8 @@ internal sealed partial class BatchGrain(
 
         // A row is there before its target counts as started: one that is missing has been dropped for its age.
         var statuses = await history.StatusesOf(id);
-        return new(batch, [.. batch.Targets.Select(target => statuses.TryGetValue(target.Operation.Value, out var status) && target.Step is BatchStep.Started ? status : (OperationStatus?)null)])
+        return new(batch, [.. batch.Targets.Select(target => statuses.TryGetValue(target.Operation.Value, out var status)
+            && target.Step is BatchStep.Started ? status : (OperationStatus?)null)])
         {
             Waits = waits,
         };
@@ -180,10 +181,11 @@ internal sealed partial class BatchGrain(
         {
             next = IndexAfter(some[^1]);
 
-            // Started before, and the answer was lost, perhaps a moment ago: an ended one must not be queued again. One question for all of these.
+            // Started before, and the answer was lost, perhaps a moment ago: an ended one must not be queued again.
             var started = await history.StatusesOf(stored.State.Id!.Value);
             var tried = await Task.WhenAll(some.Select(target => TryStart(target, started)));
-            await Store(BatchMachine.Tried(stored.State, tried.Where(one => one.Known).ToDictionary(one => one.Operation, one => one.Refusal)));
+            await Store(
+                BatchMachine.Tried(stored.State, tried.Where(one => one.Known).ToDictionary(one => one.Operation, one => one.Refusal)));
         }
     }
 

@@ -54,7 +54,8 @@ internal sealed class CampaignGroups(ClusterId cluster, IGrainFactory grains)
         }
 
         var others = campaign.Nodes.Where(node => node.Step is NodeStep.Pending or NodeStep.Failed or NodeStep.Skipped)
-            .Select(node => GuestPatches.Of(campaign.Order, view.Nodes.FirstOrDefault(one => one.Name == node.Node))).ToArray();
+            .Select(node => GuestPatches.Of(campaign.Order, view.Nodes.FirstOrDefault(one => one.Name == node.Node))
+                ?? (node.Step is NodeStep.Pending ? null : [])).ToArray();
         return others.Contains(null)
             ? null
             : [.. others.SelectMany(some => some!).Where(guest => earlier.Overlaps(groups[guest.Vmid])), .. guests];

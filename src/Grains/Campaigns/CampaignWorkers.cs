@@ -12,6 +12,7 @@ using NannyOrleans.Grains.Operations;
 using NannyOrleans.Grains.Scripts;
 using NannyOrleans.Grains.Upgrades;
 using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Grains.Campaigns;
 
@@ -173,9 +174,17 @@ internal sealed class CampaignWorkers(ClusterId cluster, IGrainFactory grains, S
             return new(true, GuestPatches.LeftOut(leftOut.Select(target => target.Refusal!.Message)));
         }
 
+        var isLate = (await Task.WhenAll(failed.Select(FailureOf))).All(failure => failure?.Code is JobCode.TooLate);
         var causes = await Task.WhenAll(failed.Take(5).Select(CauseOf));
-        return new(false, $"{failed.Length} of {batch.Batch.Targets.Count - leftOut.Length} guests failed. {string.Join(' ', causes)}");
+        return new(false, $"{failed.Length} of {batch.Batch.Targets.Count - leftOut.Length} guests failed. {string.Join(' ', causes)}")
+        {
+            NeverRan = isLate,
+            TooLate = isLate,
+        };
     }
+
+    private async Task<Refusal?> FailureOf(BatchTarget target) =>
+        target.Refusal ?? (await grains.GetGrain<IOperationGrain>(target.Operation.Value).Get())?.Failure;
 
     private async Task<string> CauseOf(BatchTarget target) =>
         await grains.GetGrain<IOperationGrain>(target.Operation.Value).Get() is { Failure: { } failure } operation

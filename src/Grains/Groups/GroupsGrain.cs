@@ -27,7 +27,9 @@ public interface IGroupsGrain : IGrainWithIntegerKey
     [Alias("Remove")]
     Task<Refusal?> Remove(string name);
 
-    /// <summary>Replaces an asker's tickets, and says what each waits for. The others may begin; that is stored when this returns.</summary>
+    /// <summary>
+    /// Replaces an asker's tickets, and says what each waits for. The others may begin; that is stored when this returns.
+    /// </summary>
     [Alias("Ask")]
     Task<Dictionary<JobId, string>> Ask(string owner, Ticket[] tickets);
 }

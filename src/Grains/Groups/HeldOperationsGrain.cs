@@ -29,7 +29,8 @@ public interface IHeldOperationsGrain : IGrainWithIntegerKey
 
 [GrainType("held-operations")]
 internal sealed partial class HeldOperationsGrain(
-    [PersistentState("held")] IPersistentState<HeldOperations> stored, ILogger<HeldOperationsGrain> logger) : Grain, IHeldOperationsGrain
+    [PersistentState("held")] IPersistentState<HeldOperations> stored, TimeProvider clock, ILogger<HeldOperationsGrain> logger)
+    : Grain, IHeldOperationsGrain
 {
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(1);
     private IGrainTimer? timer;
@@ -91,6 +92,13 @@ internal sealed partial class HeldOperationsGrain(
         foreach (var entry in held.Waiting)
         {
             var id = entry.Job.Id;
+            if (clock.GetUtcNow() - entry.Operation.CreatedAt > GroupLine.Patience && await Node(entry).Unended(id) is null)
+            {
+                await Operation(id)
+                    .Report(new(id, JobOutcome.Failed, "Its groups had no turn for it in a day.") { Code = JobCode.TooLate });
+                continue;
+            }
+
             await Operation(id).Report(new(id, JobOutcome.Accepted, waits.GetValueOrDefault(id)));
             if (waits.ContainsKey(id))
             {

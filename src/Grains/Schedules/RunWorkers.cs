@@ -27,7 +27,8 @@ internal sealed class RunWorkers(IGrainFactory grains, IOperationHistory history
             return (await batch.Get())!;
         }
 
-        var reasons = run.Open.Where(one => one is { Reason: not null, Work: not null }).ToDictionary(one => one.Work!.Value, one => one.Reason!);
+        var reasons = run.Open.Where(one => one is { Reason: not null, Work: not null })
+            .ToDictionary(one => one.Work!.Value, one => one.Reason!);
         if (reasons.Count > 0 && !known.IsDone)
         {
             await batch.Withdraw(reasons, alsoRunning: run.Schedule.CancelsAtEnd && now >= run.Window.End);

@@ -97,7 +97,9 @@ internal sealed class ScheduleGrain(
         }
 
         var world = new Situation(book, schedule, owner, clock.GetUtcNow());
-        return world.Now >= State.Run?.Window.Start ? await GrainFactory.WithRing(world) : world;
+        return world.Now >= State.Run?.Window.Start
+            ? await GrainFactory.WithRing(world with { Groups = await GrainFactory.ReadGroups() })
+            : world;
     }
 
     private async Task<ScheduleState> Work(Situation world) => State.Run switch
@@ -112,8 +114,7 @@ internal sealed class ScheduleGrain(
     {
         var sight = run.Schedule.Clusters is [] ? Sight.All : new(run.Schedule.Clusters.ToHashSet());
         var silent = new AgentQuery("status=='offline'||status=='unknown'", Sort: null, Take: 0, Deleted: false);
-        return await GrainFactory.HasUnreadNode(sight)
-            || (now - run.BegunAt < ScheduleMachine.HostsAwaited && (await GrainFactory.List(silent, sight)).Total > 0);
+        return now - run.BegunAt < ScheduleMachine.HostsAwaited && (await GrainFactory.List(silent, sight)).Total > 0;
     }
 
     private async Task<ScheduleState> Select(Situation world)

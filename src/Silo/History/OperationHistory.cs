@@ -187,7 +187,8 @@ internal sealed class OperationHistory(IDbContextFactory<HistoryDb> databases, H
     // By a statement and not by a tracked row: this is what the server does most. An end that is there stands; one alive is written over, or stands too.
     private static Task<int> Insert(HistoryDb database, OperationRecord operation, bool overAlive) => database.Database.ExecuteSqlAsync(
         $"""
-        INSERT INTO "operations" ("Id", "Kind", "Cluster", "Node", "Target", "Name", "Mode", "Batch", "RequestedBy", "Status", "Created", "Completed", "Record",
+        INSERT INTO "operations" ("Id", "Kind", "Cluster", "Node", "Target", "Name", "Mode", "Batch", "RequestedBy", "Status", "Created",
+            "Completed", "Record",
             "Seconds")
         VALUES ({operation.Id.Value}, {(operation.IsCheck ? Check : $"{operation.Kind}")}, {operation.Cluster.Value}, {operation.Node.Value}, {operation.Target}, {SqlText.Storable(operation.Name)}, {operation.Mode?.ToString()},
             {operation.Batch?.Value}, {operation.RequestedBy}, {Shown(operation)}, {operation.CreatedAt.ToUnixTimeMilliseconds()}, {operation.CompletedAt?.ToUnixTimeMilliseconds()},

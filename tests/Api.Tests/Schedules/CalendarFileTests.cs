@@ -26,7 +26,8 @@ public sealed class CalendarFileTests
     [InlineData(Christmas + "\nSTATUS:CANCELLED", "")]
     public void Events_become_periods_however_the_file_was_saved(string lines, string periods)
     {
-        foreach (var text in (string[])[File(lines), $"\uFEFF{File(lines).ReplaceLineEndings("\r\n")}\r\n\r\n", File(lines).Replace('\n', '\r')])
+        foreach (var text in (string[])[File(lines), $"\uFEFF{File(lines).ReplaceLineEndings("\r\n")}\r\n\r\n", File(lines)
+            .Replace('\n', '\r')])
         {
             var read = CalendarFile.Read(Berlin, text, 2, clock);
             Assert.Null(read.Refusal);

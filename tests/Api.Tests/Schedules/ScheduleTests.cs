@@ -217,7 +217,8 @@ public sealed class ScheduleTests(OwnFleet own) : IClassFixture<OwnFleet>, IAsyn
         var cluster = await fleet.AddCluster(1, Guest("a"));
         await Schedule(cluster);
         var spec = (await fleet.View("s")).Spec;
-        await Ctl("schedule", "set", "t", "--action", "patch-guests", "--when", spec.When!, "--time-zone", "UTC", "--cluster", $"{cluster}");
+        await Ctl(
+            "schedule", "set", "t", "--action", "patch-guests", "--when", spec.When!, "--time-zone", "UTC", "--cluster", $"{cluster}");
         var second = (await fleet.NextWindow("s")).AddDays(1);
         await Ctl("freeze", "set", "f", "--from", $"{second:u}", "--until", $"{second.AddHours(5):u}", "--schedule", "t");
 
@@ -273,7 +274,8 @@ public sealed class ScheduleTests(OwnFleet own) : IClassFixture<OwnFleet>, IAsyn
         };
         var run = await fleet.RunNow("s", RunStatus.Running);
         var job = (await begun.Task.Within("the first patch")).Job.Id;
-        await fleet.Until(() => Admin.Get($"/api/patches/{job}"), one => one.Status is 200 && one.Text("status") is "running", "its report");
+        await fleet.Until(() => Admin.Get($"/api/patches/{job}"), one =>
+            one.Status is 200 && one.Text("status") is "running", "its report");
         return run.Run.Start;
     }
 
@@ -282,7 +284,9 @@ public sealed class ScheduleTests(OwnFleet own) : IClassFixture<OwnFleet>, IAsyn
     private async Task<string> Ctl(params string[] arguments)
     {
         await using var program = new RunningProgram(
-            [BuiltProgram.Of("Ctl"), .. arguments], new Dictionary<string, string> { ["NANNY_URL"] = $"{fleet.Url}", ["NANNY_TOKEN"] = Admin.Token! });
+            [BuiltProgram.Of("Ctl"), .. arguments], new Dictionary<string,
+                string>
+            { ["NANNY_URL"] = $"{fleet.Url}", ["NANNY_TOKEN"] = Admin.Token! });
         await program.Exit();
         return program.Log;
     }

@@ -96,11 +96,13 @@ internal sealed class SimulatedFleet : IAsyncDisposable
     public async Task<RunView> Run(string schedule, DateTimeOffset window, RunStatus? until = null)
     {
         var path = $"/api/schedules/{schedule}/runs";
-        var runs = await Until(() => Admin.Get(path), answer => answer.Status is 200 && Wanted(answer) is not null, $"{schedule} at {window:u}");
+        var runs =
+            await Until(() => Admin.Get(path), answer => answer.Status is 200 && Wanted(answer) is not null, $"{schedule} at {window:u}");
         return Read<RunView>((await Admin.Get($"{path}/{Wanted(runs)!.Id}")).Is(200));
 
         RunSummary? Wanted(Answer answer) =>
-            Read<RunSummary[]>(answer).FirstOrDefault(run => run.Start == window && (until is null ? run.EndedAt is not null : run.Status == until));
+            Read<RunSummary[]>(answer)
+                .FirstOrDefault(run => run.Start == window && (until is null ? run.EndedAt is not null : run.Status == until));
     }
 
     public Task<T> Until<T>(Func<Task<T>> ask, Func<T, bool> isThere, string waitedFor) =>
@@ -113,7 +115,8 @@ internal sealed class SimulatedFleet : IAsyncDisposable
         {
             await Until(
                 () => new Caller(one.Url).Get("/healthz"),
-                answer => DateTimeOffset.Parse(answer.Header("Date")!, CultureInfo.InvariantCulture) >= time.AddSeconds(-1), "the new time");
+                answer =>
+                    DateTimeOffset.Parse(answer.Header("Date")!, CultureInfo.InvariantCulture) >= time.AddSeconds(-1), "the new time");
         }
 
         await Connect();
@@ -145,7 +148,8 @@ internal sealed class SimulatedFleet : IAsyncDisposable
 
     private async Task Connect()
     {
-        var token = await Until(() => new Caller(Url).AskForToken("admin", SharedServer.Password), answer => answer.Status is 200, "a sign-in");
+        var token =
+            await Until(() => new Caller(Url).AskForToken("admin", SharedServer.Password), answer => answer.Status is 200, "a sign-in");
         Admin = new(Url, token.Text("access_token"));
         await Task.WhenAll(Hosts.Select(host => host.Connect()));
     }

@@ -80,7 +80,12 @@ internal sealed class SimulatedHost(SimulatedFleet fleet, HostPeer peer, int mem
 
         if (!await await Task.WhenAny(fleet.AtWork(work), CancelOf(job.Id).Task))
         {
-            return report with { Outcome = CancelOf(job.Id).Task.IsCompleted ? JobOutcome.Cancelled : JobOutcome.Failed, Code = "no-space" };
+            return report with
+            {
+                Outcome = CancelOf(job.Id).Task.IsCompleted
+                ? JobOutcome.Cancelled : JobOutcome.Failed,
+                Code = "no-space"
+            };
         }
 
         foreach (var (package, version) in pending)
@@ -99,7 +104,8 @@ internal sealed class SimulatedHost(SimulatedFleet fleet, HostPeer peer, int mem
     private Dictionary<string, int> Pending(PatchJob job) => fleet.Published
         .Where(one => one.At <= fleet.Now && !job.Exclusions.Contains(one.Package)).GroupBy(one => one.Package)
         .Select(all => all.LastOrDefault(one => job.Versions?.Contains($"{one.Package}={one.Version}") is true, all.Last()))
-        .Where(one => one.Version > versions.GetValueOrDefault((job.Target, one.Package))).ToDictionary(one => one.Package, one => one.Version);
+        .Where(one => one.Version > versions.GetValueOrDefault((job.Target, one.Package)))
+        .ToDictionary(one => one.Package, one => one.Version);
 
     private static string Document(Job job, Dictionary<string, int> pending) => JsonSerializer.Serialize(new
     {

@@ -11,7 +11,9 @@ public sealed class YearTests(SharedPostgres postgres)
     private static readonly bool IsWhole = Environment.GetEnvironmentVariable("NANNY_SCHEDULE_FIGURES") is not null;
 
     [Fact]
-    public Task Each_security_update_is_installed_within_its_days_in_one_process() => IsWhole ? Live(365, 200, 12, null) : Live(12, 27, 1, null);
+    public Task Each_security_update_is_installed_within_its_days_in_one_process() => IsWhole
+        ? Live(365, 200, 12, null)
+        : Live(12, 27, 1, null);
 
     [Fact]
     public async Task And_with_two_servers_on_PostgreSQL() => await Live(12, 27, 1, await postgres.NewDatabase());
@@ -23,7 +25,8 @@ public sealed class YearTests(SharedPostgres postgres)
         await using var fleet = await SimulatedFleet.Start(setsClock: false);
         for (var cluster = 0; cluster < clusters; cluster++)
         {
-            await fleet.AddCluster(3, [.. Enumerable.Range(0, 100).Select(at => SimulatedFleet.Guest($"g{cluster}-{at}", at < 90 ? "web" : "dns"))]);
+            await fleet.AddCluster(
+                3, [.. Enumerable.Range(0, 100).Select(at => SimulatedFleet.Guest($"g{cluster}-{at}", at < 90 ? "web" : "dns"))]);
         }
 
         fleet.Publish("openssl");
@@ -71,14 +74,16 @@ public sealed class YearTests(SharedPostgres postgres)
         }
 
         var (runs, killed) = (0, 0);
-        while (SimulatedFleet.Read<ComingRun[]>((await fleet.Admin.Get("/api/calendar")).Is(200))[0] is var next && next.Start < began.AddDays(days))
+        while (SimulatedFleet.Read<ComingRun[]>((await fleet.Admin.Get("/api/calendar")).Is(200))[0] is var next
+            && next.Start < began.AddDays(days))
         {
             var before = fleet.Done.Count;
             await fleet.SetClockTo(next.Start);
             if (killed < kills && next.Start >= began.AddDays(5 + (killed * 29)) && next.Targets > 0)
             {
                 var enough = before + dice.Next(1, next.Targets);
-                await fleet.Until(() => fleet.View(next.Schedule), one => fleet.Done.Count >= enough || one.Last?.Start == next.Start, "some work");
+                await fleet.Until(() => fleet.View(next.Schedule), one =>
+                    fleet.Done.Count >= enough || one.Last?.Start == next.Start, "some work");
                 await fleet.KillAndRestart();
                 killed++;
             }
@@ -87,7 +92,8 @@ public sealed class YearTests(SharedPostgres postgres)
             Work[] work = [.. fleet.Done.Skip(before)];
             var isFrozen = frozen.Overlaps(new(next.Start, next.End));
             Assert.All(run.Targets, one => Assert.Equal(isFrozen ? "frozen" : null, one.Reason?.Code));
-            Assert.All(work, one => Assert.True(!isFrozen && one.Began >= next.Start && one.Ended < next.End, $"{one} is outside of {next}"));
+            Assert.All(work, one =>
+                Assert.True(!isFrozen && one.Began >= next.Start && one.Ended < next.End, $"{one} is outside of {next}"));
             Assert.Distinct(work.Select(one => (one.Name, one.Job.GetType())));
             AssertGroups(work);
             runs++;
@@ -95,7 +101,8 @@ public sealed class YearTests(SharedPostgres postgres)
 
         Assert.Equal(kills, killed);
         Say($"{days} days, {guests} guests, {runs} runs, {killed} kills, {fleet.Published.Count} security updates, "
-            + $"{fleet.Done.Count(one => one.Job is PatchJob)} patches, {fleet.Done.Count(one => one.Job is RebootHost)} restarts of hosts");
+            + $"{fleet.Done.Count(one => one.Job is PatchJob)} patches, "
+            + $"{fleet.Done.Count(one => one.Job is RebootHost)} restarts of hosts");
         Assert.Equal(9, fleet.Done.Where(one => one.Job is RebootHost).DistinctBy(one => one.Name).Count());
         AssertDays(fleet, guests, frozen, began.AddDays(days));
     }
@@ -151,7 +158,9 @@ public sealed class YearTests(SharedPostgres postgres)
             let ring = RingOf(machine.First().Tags)
             let installed = machine.FirstOrDefault(one => one.Installed.GetValueOrDefault(update.Package) >= update.Version)?.Ended ?? end
             let isDelayed = frozen.Overlaps(new(update.At, installed))
-            group (installed - update.At).TotalDays by isDelayed ? (Name: $"{ring.Name}-frozen", Days: ring.Days + ring.Turn) : (ring.Name, ring.Days);
+            group (installed - update.At).TotalDays by isDelayed
+                ? (Name: $"{ring.Name}-frozen", Days: ring.Days + ring.Turn)
+                : (ring.Name, ring.Days);
         foreach (var ring in waits)
         {
             Assert.InRange(ring.Max(), 0, ring.Key.Days + 0.1); // a clock change, and the run itself

@@ -38,7 +38,8 @@ public sealed class RecurrenceTests
         {
             var due = Recurrence.Parse($"daily {time:HH:mm}", zone)!.After(TimeZoneInfo.ConvertTimeToUtc(first, zone).AddSeconds(-1));
             var wanted = Enumerable.Range(0, 365).Select(day => time.AddDays(day))
-                .Select(local => Enumerable.Range(0, 61).Select(minutes => local.AddMinutes(minutes)).First(one => !zone.IsInvalidTime(one)));
+                .Select(local =>
+                    Enumerable.Range(0, 61).Select(minutes => local.AddMinutes(minutes)).First(one => !zone.IsInvalidTime(one)));
             Assert.Equal(wanted, due.Take(365).Select(at => TimeZoneInfo.ConvertTime(at, zone).DateTime));
         }
     }

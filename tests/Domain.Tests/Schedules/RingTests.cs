@@ -19,7 +19,8 @@ public sealed class RingTests
     public void A_version_is_tested_after_its_days_without_a_failure(string days, string tested)
     {
         var trials = days.Index().Where(day => day.Item is not '.').Select(day => new Trial(
-            Some.Noon.AddDays(day.Index), day.Item is 'f' ? ["g"] : [], char.IsDigit(day.Item) ? [new("debian 13", "tls", $"{day.Item}")] : []));
+            Some.Noon.AddDays(day.Index), day.Item is 'f' ? ["g"] : [], char.IsDigit(day.Item)
+                ? [new("debian 13", "tls", $"{day.Item}")] : []));
         Assert.Equal(tested, string.Concat(ThreeDays.Tested([.. trials], Some.Noon.AddDays(days.Length)).Select(one => one.Version)));
     }
 
@@ -27,7 +28,7 @@ public sealed class RingTests
     public void A_failure_stands_until_that_machine_succeeds_and_a_machine_that_stops_is_one()
     {
         var state = After(After(new(), TargetStatus.Failed), TargetStatus.Skipped);
-        Assert.Equal("In ring test, a failed or stopped running; max_failures is 0.", ThreeDays.Stops(state, [])?.Message);
+        Assert.Equal("In ring test, 1 failed or stopped running; max_failures is 0.", ThreeDays.Stops(state, [])?.Message);
         Assert.Null((ThreeDays with { MaxFailures = 1 }).Stops(state, []));
         state = After(state, TargetStatus.Succeeded);
         Assert.Null(ThreeDays.Stops(state, []));
@@ -35,9 +36,13 @@ public sealed class RingTests
         var row = AgentRow.Of(Some.View(Some.Lab())).First() with { Id = "a" };
         Assert.Equal("ring-stopped", ThreeDays.Stops(state, [row with { Status = "stopped" }])?.Code);
         Assert.Equal(Ring.Unknown, ThreeDays.Stops(state, [row with { Status = "unknown" }])?.Code);
+        Assert.NotNull(ThreeDays.Stops(After(state, TargetStatus.Skipped), [])); // the next run has passed over it as stopped
 
-        static ScheduleState After(ScheduleState state, TargetStatus status) => ScheduleMachine.End(
-            state, Scheduled.Run(new("a", "a", Some.Key) { Status = status }, new("b", "b", Some.Key) { Status = TargetStatus.Succeeded }), [], Some.Noon);
+        static ScheduleState After(ScheduleState state, TargetStatus status)
+        {
+            var a = new RunTarget("a", "a", Some.Key) { Status = status, Reason = new("not-running", "") };
+            return ScheduleMachine.End(state, Scheduled.Run(a, a with { Id = "b", Status = TargetStatus.Succeeded }), [], Some.Noon);
+        }
     }
 
     [Fact]
@@ -61,7 +66,8 @@ public sealed class RingTests
     [Fact]
     public void An_estimate_is_the_targets_own_else_that_of_its_kind()
     {
-        var past = Durations.Of(ScheduleAction.PatchGuests, [.. Enumerable.Range(1, 100).Select(seconds => ("c-lxc-1", seconds)), ("c-lxc-2", 7)]);
+        var past =
+            Durations.Of(ScheduleAction.PatchGuests, [.. Enumerable.Range(1, 100).Select(seconds => ("c-lxc-1", seconds)), ("c-lxc-2", 7)]);
         Assert.Equal([95, 7, 95, 300], ((string[])["c-lxc-1", "c-lxc-2", "c-lxc-3", "c-qemu-4"]).Select(id => past.For(id).LongSeconds));
     }
 }

@@ -32,7 +32,8 @@ public sealed class ScheduleLawsTests
     {
         private static readonly Rights Owner = new([new(Role.Operator)]);
         private static readonly string[][] Kinds = [["db"], ["db"], ["db", "web"], ["dns"], ["web"], []];
-        private readonly GroupRules rules = new([new("db") { MaxUnavailable = dice.Next(1, 3) }, new("dns"), new("web") { After = ["dns"] }]);
+        private readonly GroupRules rules =
+            new([new("db") { MaxUnavailable = dice.Next(1, 3) }, new("dns"), new("web") { After = ["dns"] }]);
         private readonly ScheduleState[] states = [new(), new()];
         private readonly Dictionary<JobId, (BatchState State, ScheduleRun Run)> batches = [];
         private readonly Dictionary<string, OperationStatus> statuses = [];
@@ -51,7 +52,8 @@ public sealed class ScheduleLawsTests
             now = began;
             book = new() { Schedules = [Schedule("a"), Schedule("b")] };
             var frozen = book.Schedules[0].WindowsAfter(began).ElementAt(dice.Next(4)).Start.AddMinutes(dice.Next(-30, 60));
-            book = book.With(new Freeze("f", [new(frozen, frozen.AddMinutes(dice.Next(10, 200)))]) { Groups = Kinds[dice.Next(4, 6)] }).Value!;
+            book = book.With(new Freeze("f", [new(frozen, frozen.AddMinutes(dice.Next(10, 200)))]) { Groups = Kinds[dice.Next(4, 6)] })
+                .Value!;
             targets = [.. Enumerable.Range(0, 8).Select(at => new RunTarget($"g{at}", $"g{at}", Some.Key)
             {
                 Groups = Kinds[dice.Next(Kinds.Length)],
@@ -80,7 +82,8 @@ public sealed class ScheduleLawsTests
         {
             0 => now.AddMinutes(-dice.Next(90)),
             1 => now.AddMinutes(dice.Next(200)),
-            < 10 when states.All(state => state.Run is null) => book.Schedules.Min(one => one.WindowsAfter(now).First().Start).AddMinutes(-1),
+            < 10 when states.All(state => state.Run is null) =>
+                book.Schedules.Min(one => one.WindowsAfter(now).First().Start).AddMinutes(-1),
             _ => now.AddSeconds(dice.Next(240)),
         };
 

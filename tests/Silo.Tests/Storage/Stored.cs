@@ -208,7 +208,8 @@ internal static class Stored
             Restart = "Kernel",
             Targets =
             [
-                new(JobId.Parse("01M83HW1FS84TGPXTCYJ45S8GD"), "c0123456789abcdef-lxc-100", Cluster, new(100), null, BatchStep.Started, null)
+                new(JobId.Parse("01M83HW1FS84TGPXTCYJ45S8GD"), "c0123456789abcdef-lxc-100", Cluster, new(100), null, BatchStep.Started,
+                    null)
                 {
                     Groups = ["db"], Machine = "web", Via = new(Cluster, Node), StartBy = Noon, Plan = Running.Id, Pins = new(["mc=1"], []),
                 },
@@ -378,7 +379,7 @@ internal static class Stored
         },
     };
 
-    private static Ticket Turn => new(Running.Id, "web", ["db"]) { IsStarted = true, IsUnordered = true };
+    private static Ticket Turn => new(Running.Id, "web", ["db"]) { IsStarted = true, IsUnordered = true, StartBy = Noon };
 
     private static Schedule Weekly => new()
     {

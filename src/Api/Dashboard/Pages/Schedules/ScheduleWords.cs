@@ -24,7 +24,9 @@ internal static class ScheduleWords
     public static string Size(ComingRun run)
     {
         var noun = run.Action switch { ScheduleAction.PatchGuests => "guest", ScheduleAction.Campaign => "host", _ => "machine" };
-        var size = run.Targets is 0 ? $"no {noun}s" : $"{Show.Count(run.Targets, noun)}, about {Show.Count(Math.Max(1, run.Minutes), "minute")}";
+        var size = run.Targets is 0
+            ? $"no {noun}s"
+            : $"{Show.Count(run.Targets, noun)}, about {Show.Count(Math.Max(1, run.Minutes), "minute")}";
         return run.Skipped is 0 ? size : $"{size}, {Show.Number(run.Skipped)} skipped";
     }
 
