@@ -1,5 +1,4 @@
 using System.Data.Common;
-using System.Globalization;
 using System.Text;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Storage;
@@ -72,14 +71,7 @@ internal sealed partial class AuditAppending(AuditKey key, ILogger<AuditAppendin
             : $"; UPDATE \"audit_head\" SET \"Sequence\" = {Value(head.Sequence)}, \"Hash\" = {Value(head.Hash)}, \"Seal\" = {Value(head.Seal)}");
         command.CommandText = text.ToString();
 
-        string Value(object? value)
-        {
-            var parameter = command.CreateParameter();
-            parameter.ParameterName = string.Create(CultureInfo.InvariantCulture, $"@p{command.Parameters.Count}");
-            parameter.Value = value ?? DBNull.Value;
-            command.Parameters.Add(parameter);
-            return parameter.ParameterName;
-        }
+        string Value(object? value) => command.Parameter(value);
     }
 
     private static partial class Log

@@ -43,7 +43,7 @@ internal sealed class OperationHistory(IDbContextFactory<HistoryDb> databases, H
                 }
 
                 await PendingUpdates.Take(database, operation, clock.GetUtcNow());
-                await database.Database.ExecuteSqlAsync(
+                await database.Execute(
                     $"""
                     INSERT INTO "operation_outputs" ("Id", "StandardOutput", "StandardError")
                     VALUES ({operation.Id.Value}, {SqlText.Storable(output.StandardOutput)}, {SqlText.Storable(output.StandardError)})
@@ -185,7 +185,7 @@ internal sealed class OperationHistory(IDbContextFactory<HistoryDb> databases, H
     private static OperationRecord Read(string record) => JsonSerializer.Deserialize<OperationRecord>(record, Json) ?? throw new JsonException("A stored operation is null.");
 
     // By a statement and not by a tracked row: this is what the server does most. An end that is there stands; one alive is written over, or stands too.
-    private static Task<int> Insert(HistoryDb database, OperationRecord operation, bool overAlive) => database.Database.ExecuteSqlAsync(
+    private static Task<int> Insert(HistoryDb database, OperationRecord operation, bool overAlive) => database.Execute(
         $"""
         INSERT INTO "operations" ("Id", "Kind", "Cluster", "Node", "Target", "Name", "Mode", "Batch", "RequestedBy", "Status", "Created",
             "Completed", "Record",

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Text.Json;
 using Microsoft.EntityFrameworkCore;
 using NannyOrleans.Domain.Operations;
@@ -66,7 +67,7 @@ internal sealed class PendingUpdates(IDbContextFactory<HistoryDb> databases) : I
             AND NOT EXISTS (
                 SELECT 1 FROM "operations" WHERE "Target" = {0} AND "Created" > {1} AND "Status" = 'Succeeded' AND "Mode" IS NOT NULL)
             """;
-        return database.Database.ExecuteSqlRawAsync(statement, target, created, JsonSerializer.Serialize(installed));
+        return database.Execute(FormattableStringFactory.Create(statement, target, created, JsonSerializer.Serialize(installed)));
     }
 
     private static IReadOnlyList<PendingUpdateRow> Listed(

@@ -1,0 +1,31 @@
+using System.Data.Common;
+using System.Globalization;
+using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Storage;
+
+namespace NannyOrleans.Silo.History;
+
+/// <summary>Runs the statements that each operation makes, without the command builder and type mappings of EF Core.</summary>
+internal static class Statements
+{
+    /// <summary>Runs a statement in the open transaction; each interpolated value is a parameter.</summary>
+    /// <returns>The number of rows that it changed.</returns>
+    public static async Task<int> Execute(this HistoryDb database, FormattableString statement)
+    {
+        await using var command = database.Database.GetDbConnection().CreateCommand();
+        command.Transaction = database.Database.CurrentTransaction!.GetDbTransaction();
+        object[] names = [.. statement.GetArguments().Select(command.Parameter)];
+        command.CommandText = string.Format(CultureInfo.InvariantCulture, statement.Format, names);
+        return await command.ExecuteNonQueryAsync();
+    }
+
+    /// <summary>Adds a parameter, and gives its name.</summary>
+    public static string Parameter(this DbCommand command, object? value)
+    {
+        var parameter = command.CreateParameter();
+        parameter.ParameterName = string.Create(CultureInfo.InvariantCulture, $"@p{command.Parameters.Count}");
+        parameter.Value = value ?? DBNull.Value;
+        command.Parameters.Add(parameter);
+        return parameter.ParameterName;
+    }
+}
