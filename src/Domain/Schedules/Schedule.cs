@@ -10,16 +10,16 @@ namespace NannyOrleans.Domain.Schedules;
 public sealed record Schedule
 {
     /// <summary>Tells it from an earlier schedule of the same name.</summary>
-    public required JobId Id { get; init; }
+    public JobId Id { get; init; }
 
     /// <summary>Its name, which is its id in the API.</summary>
-    public required string Name { get; init; }
+    public string Name { get; init; } = string.Empty;
 
     /// <summary>The work.</summary>
-    public required ScheduleAction Action { get; init; }
+    public ScheduleAction Action { get; init; }
 
     /// <summary>The options of patches, of the dry runs of a plan, and the time limits of restarts.</summary>
-    public required PatchOrder Patch { get; init; }
+    public PatchOrder Patch { get; init; } = new(PatchMode.DryRun, [], string.Empty);
 
     /// <summary>The options of a rolling update; null for other work.</summary>
     public CampaignOrder? Campaign { get; init; }
@@ -40,13 +40,13 @@ public sealed record Schedule
     public IReadOnlyList<ClusterId> Clusters { get; init; } = [];
 
     /// <summary>A <see cref="Recurrence"/>.</summary>
-    public required string When { get; init; }
+    public string When { get; init; } = string.Empty;
 
     /// <summary>The IANA time zone of <see cref="When"/>.</summary>
-    public required string TimeZone { get; init; }
+    public string TimeZone { get; init; } = string.Empty;
 
     /// <summary>The length of a window: time that passes, whatever clocks do.</summary>
-    public required TimeSpan Length { get; init; }
+    public TimeSpan Length { get; init; }
 
     /// <summary>True when work that still runs at the window's end is cancelled.</summary>
     public bool CancelsAtEnd { get; init; }
@@ -61,10 +61,10 @@ public sealed record Schedule
     public bool Enabled { get; init; } = true;
 
     /// <summary>The account that saved it last, with whose rights it acts.</summary>
-    public required string OwnerId { get; init; }
+    public string OwnerId { get; init; } = string.Empty;
 
     /// <summary>The time of the last save. Earlier windows are not caught up.</summary>
-    public required DateTimeOffset ChangedAt { get; init; }
+    public DateTimeOffset ChangedAt { get; init; }
 
     /// <summary>True when dry runs come first and the installation is held to them.</summary>
     [JsonIgnore]
