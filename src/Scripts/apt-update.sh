@@ -119,12 +119,11 @@ widen_kernels() {
     warn 'An excluded kernel holds all kernels of Proxmox VE, of both namings, with their metapackages.'
 }
 
-# NANNY_VERSIONS is NAME=VERSION[,...]: what an earlier ring has tested. A priority below 1000 never downgrades, and a version that no
-# repository has any more changes nothing. Exclusions are written afterwards, and so stand before these.
+# A priority below 1000 never downgrades, and a version that no repository has any more changes nothing. Exclusions are written afterwards,
+# and so stand before these.
 pin_versions() {
-    case $NANNY_VERSIONS in *[!A-Za-z0-9.+:~_@=,-]*) fail apt-failed 'NANNY_VERSIONS is not a list of NAME=VERSION.' ;; esac
-    printf '%s\n' "$NANNY_VERSIONS" | tr , '\n' \
-        | awk -F = '{ printf "Package: %s\nPin: version %s\nPin-Priority: 999\n\n", $1, $2 }' >"$work/pins" \
+    read_versions
+    awk '{ printf "Package: %s\nPin: version %s\nPin-Priority: 999\n\n", $1, $2 }' "$work/wanted" >"$work/pins" \
         || fail no-space 'The versions cannot be written.'
     put_pins_first
 }

@@ -195,6 +195,12 @@ is_read_only() {
     case ,$options, in *,ro,*) return 0 ;; *) return 1 ;; esac
 }
 
+# NANNY_VERSIONS is NAME=VERSION[,...]: what an earlier ring has tested. Writes wanted, with a name and its version on each line.
+read_versions() {
+    case $NANNY_VERSIONS in *[!A-Za-z0-9.+:~_@=,-]*) fail "$family-failed" 'NANNY_VERSIONS is not a list of NAME=VERSION.' ;; esac
+    printf '%s\n' "$NANNY_VERSIONS" | tr ',=' '\n ' >"$work/wanted" || fail no-space 'The versions cannot be written.'
+}
+
 # What was approved is what is done, or nothing is. The text hashed is the one of PlanFingerprint: what goes has the version "-".
 hold_to_plan() {
     [ -n "$wanted_plan" ] || return 0

@@ -24,6 +24,8 @@ main() {
     look_before
     warn_of_idle_exclusions
     refresh_lists
+    unwanted=
+    [ -z "${NANNY_VERSIONS:-}" ] || [ "$kind" = yum ] || pin_versions
     [ -z "$security_only" ] || need_advisories
     make_plan
     find_held
@@ -77,7 +79,20 @@ need_lock() {
 planned_upgrade() {
     [ -z "$exclusions" ] || set -- "--exclude=$exclusions" "$@"
     [ -z "$security_only" ] || set -- "$@" --security
-    planned_manager "$@"
+    # shellcheck disable=SC2086 # options without blanks
+    planned_manager $unwanted "$@"
+}
+
+# Excludes the other updates of each package whose wanted version a repository still has. yum 3 has no repoquery.
+pin_versions() {
+    read_versions
+    with_lock end planned_manager -q repoquery --upgrades --queryformat '%{name} %{evr}\n' || fail_because dnf-failed
+    unwanted=$(awk '
+        FNR == 1 { pass++ }
+        pass == 1 { wanted[$1] = $2 ""; next }
+        !($1 in wanted) { next }
+        pass == 2 { if ($2 == wanted[$1]) offered[$1] = 1; next }
+        $1 in offered && $2 != wanted[$1] { print "--exclude=" $1 "-" $2 }' "$work/wanted" "$work/log" "$work/log")
 }
 
 lock_is_taken() { grep -qi 'is locked by\|Another app is currently holding\|another copy is running\|Failed to obtain .*lock\|lock .*held by' "$work/log"; }

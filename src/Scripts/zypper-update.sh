@@ -30,6 +30,7 @@ main() {
     warn_of_idle_exclusions
     choose_command
     write_locks
+    [ -z "${NANNY_VERSIONS:-}" ] || pin_versions
     refresh_lists
     [ -z "$security_only" ] || need_advisories
     make_plan
@@ -75,6 +76,12 @@ write_locks() {
         { cat "$work/zypp.conf" && printf '\n[main]\nlocksfile.path = %s\nlocksfile.apply = true\n' "$work/$list"; } >"$work/$list.conf" \
             || fail no-space 'The exclusions cannot be written.'
     done
+}
+
+pin_versions() {
+    read_versions
+    awk '{ printf "\ntype: package\nmatch_type: exact\ncase_sensitive: on\nsolvable_name: %s\nversion: > %s\n", $1, $2 }' \
+        "$work/wanted" >>"$work/locks" || fail no-space 'The versions cannot be written.'
 }
 
 # All settings as zypper itself puts them together where ZYPP_CONF names no file: the first zypp.conf of /etc, /run and /usr/etc, and

@@ -64,6 +64,18 @@ public sealed class RpmTests(FamilyLab lab)
         Assert.StartsWith("rpm's database could not be read and was rebuilt first.", warning, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("dnf")]
+    [InlineData("zypper")]
+    public async Task A_rings_version_is_installed_though_there_is_a_newer_one(string family)
+    {
+        var container = await lab.Container(family);
+        await container.Run($"{Pack}\npack /srv/repo lab-web 2.0 '' /usr/share/web; rm -r /srv/repo/repodata; createrepo_c -q /srv/repo");
+        var applied = (await container.PatchAfter("export NANNY_VERSIONS=lab-web=1.24.0-1")).Succeeded();
+        Assert.Contains("lab-web 1.18.0-1 1.24.0-1", applied.Changes);
+        Assert.Equal(["lab-web 1.24.0-1 2.0-1"], (await container.Patch("--dry-run")).Succeeded().Changes);
+    }
+
     [Fact]
     public async Task A_database_that_lost_packages_is_not_replaced_by_a_smaller_one()
     {

@@ -31,7 +31,7 @@ public static class RunTargets
                    Vmid = one.Target.Guest?.Vmid,
                    Around = one.Target.Machine?.Vm?.Cluster,
                    System = SystemOf(route.Value),
-                   CanPin = route.Value?.Family is PlatformFamily.Debian,
+                   CanPin = route.Value?.Family is PlatformFamily.Debian or PlatformFamily.Rhel or PlatformFamily.Suse,
                    Groups = isCampaign ? inCluster[one.Home] : one.Groups,
                    Takes = durations.For(isCampaign ? via.ToString() : one.Target.Id),
                }.Skip(Unfit(schedule, one.Target) ?? (schedule.Action is ScheduleAction.Reboot ? null : route.Refusal)),
