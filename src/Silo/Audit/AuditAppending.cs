@@ -14,10 +14,9 @@ internal sealed partial class AuditAppending(AuditKey key, ILogger<AuditAppendin
     private long last;
 
     /// <summary>Where the log ends; null when nothing has been written yet.</summary>
-    public static async Task<AuditHead?> Head(HistoryDb database, bool forUpdate = false, CancellationToken cancellationToken = default)
+    public static async Task<AuditHead?> Head(HistoryDb database, CancellationToken cancellationToken = default)
     {
-        var rows = forUpdate ? database.AuditHeads.FromSqlRaw(database.HeadForUpdate) : database.AuditHeads;
-        var heads = await rows.AsNoTracking().ToListAsync(cancellationToken);
+        var heads = await database.AuditHeads.AsNoTracking().ToListAsync(cancellationToken);
         return heads is [var one] ? new(one.Sequence, one.Hash, one.Seal) : null;
     }
 
@@ -26,7 +25,9 @@ internal sealed partial class AuditAppending(AuditKey key, ILogger<AuditAppendin
     /// <exception cref="NotStoredException">The head is not one that this installation has sealed: whatever was hung to it would vouch for it.</exception>
     public async Task<AuditHead> Append(HistoryDb database, IReadOnlyList<AuditEntry> entries)
     {
-        var head = await Head(database, forUpdate: true);
+        await using var command = database.Database.GetDbConnection().CreateCommand();
+        command.Transaction = database.Database.CurrentTransaction!.GetDbTransaction();
+        var head = await LockHead(database, command);
         if (head is not null && !AuditChain.IsSealed(key, head))
         {
             throw new NotStoredException($"The head of the audit log, {head}, was not sealed with {AuditKey.File} of this installation. Nothing is added to it; see `audit verify`.");
@@ -39,8 +40,6 @@ internal sealed partial class AuditAppending(AuditKey key, ILogger<AuditAppendin
         }
 
         var (chained, next) = AuditChain.Append(key, head, entries);
-        await using var command = database.Database.GetDbConnection().CreateCommand();
-        command.Transaction = database.Database.CurrentTransaction!.GetDbTransaction();
         Write(command, chained, isFirst: head is null, next);
         await command.ExecuteNonQueryAsync();
         return next;
@@ -53,6 +52,14 @@ internal sealed partial class AuditAppending(AuditKey key, ILogger<AuditAppendin
         {
             Volatile.Write(ref last, head.Sequence);
         }
+    }
+
+    // Without LINQ, whose query costs more than the entry itself.
+    private static async Task<AuditHead?> LockHead(HistoryDb database, DbCommand command)
+    {
+        command.CommandText = database.HeadForUpdate;
+        await using var row = await command.ExecuteReaderAsync();
+        return await row.ReadAsync() ? new((long)row["Sequence"], (byte[])row["Hash"], (byte[])row["Seal"]) : null;
     }
 
     // By hand, in one go: tracking rows that are never looked at again costs more than to write them.
