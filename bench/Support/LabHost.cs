@@ -88,5 +88,5 @@ internal sealed class LabHost : IAsyncDisposable
         File.SetUnixFileMode(path, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
     }
 
-    private Task<string> RunLab(params string[] arguments) => LabProgram.Run(Lab, arguments);
+    public Task<string> RunLab(params string[] arguments) => LabProgram.Run(Lab, arguments);
 }

@@ -24,6 +24,7 @@ using NannyOrleans.Api.PackageHolds;
 using NannyOrleans.Api.Packages;
 using NannyOrleans.Api.Patches;
 using NannyOrleans.Api.People;
+using NannyOrleans.Api.Protections;
 using NannyOrleans.Api.Reboots;
 using NannyOrleans.Api.Schedules;
 using NannyOrleans.Api.Scripts;
@@ -161,6 +162,8 @@ static WebApplication Build(string[] args)
     audited.MapCalendar();
     audited.MapFreezes();
     audited.MapGroups();
+    audited.MapProtections();
+    audited.MapRollbacks();
     audited.MapPackageExceptions();
     audited.MapReboots();
     audited.MapDiagnoses();

@@ -9,6 +9,7 @@ using NannyOrleans.Ctl.Completion;
 using NannyOrleans.Ctl.HeldPackages;
 using NannyOrleans.Ctl.Logins;
 using NannyOrleans.Ctl.Machines;
+using NannyOrleans.Ctl.Protections;
 using NannyOrleans.Ctl.Schedules;
 using NannyOrleans.Ctl.Tasks;
 using NannyOrleans.Ctl.Updates;
@@ -58,6 +59,7 @@ internal static class CommandLine
             TaskCommands.Build(), RestartCommand.Build(),
             DiagnoseCommand.Build(), CampaignCommands.Build(), HostCommands.Build(), PeopleCommands.Build(), TokenCommands.Build(),
             AuditCommand.Build(), .. LoginCommands.Build(),
+            ProtectionCommands.Build(), RollbackCommand.Build(),
             ScheduleCommands.Build(), GroupCommands.Build(), FreezeCommands.Build(), LeavingCommands.Forget(), CompletionCommand.Build(),
         ])
         {

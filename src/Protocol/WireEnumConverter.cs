@@ -36,7 +36,6 @@ public sealed class WireEnumConverter<[DynamicallyAccessedMembers(DynamicallyAcc
     public override void WriteAsPropertyName(Utf8JsonWriter writer, [DisallowNull] T value, JsonSerializerOptions options) =>
         writer.WritePropertyName(NameOf(value));
 
-    // Without a message of its own: the serializer then says the type and the place.
     private static T Named(ref Utf8JsonReader reader)
     {
         foreach (var (value, name) in Members)
@@ -47,7 +46,7 @@ public sealed class WireEnumConverter<[DynamicallyAccessedMembers(DynamicallyAcc
             }
         }
 
-        throw new JsonException();
+        throw new JsonException($"It must be one of {string.Join(", ", Members.Select(member => member.Name))}.");
     }
 
     private static string NameOf(T value)

@@ -45,6 +45,7 @@ internal static class DashboardPages
         new("schedule", place => SchedulePageTests.Homelab(place, "/schedules/guests")) { IsForPhones = true },
         new("calendar", place => SchedulePageTests.Homelab(place, "/calendar")) { IsForPhones = true },
         new("groups", place => SchedulePageTests.Homelab(place, "/groups")),
+        new("protection", place => SchedulePageTests.Homelab(place, "/protection")),
         new("freezes", place => SchedulePageTests.Homelab(place, "/freezes")),
         new("agents", _ => Task.FromResult("/agents")) { IsForPhones = true },
         new("exceptions", _ => Task.FromResult("/exceptions")) { IsForPhones = true },

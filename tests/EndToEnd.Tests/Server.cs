@@ -22,14 +22,16 @@ internal sealed class Server : IAsyncDisposable
 
     public HttpClient Client { get; }
 
+    private (string, string)[] Settings { get; init; } = [];
+
     public string Url => Client.BaseAddress!.ToString().TrimEnd('/');
 
     /// <summary>All it has said so far.</summary>
     public IReadOnlyList<string> Said => process.Program.Lines;
 
-    public static async Task<Server> Start(string data)
+    public static async Task<Server> Start(string data, params (string, string)[] settings)
     {
-        var server = new Server(data, await ServerProcess.Start(data, Password));
+        var server = new Server(data, await ServerProcess.Start(data, Password, more: settings)) { Settings = settings };
         await server.SignIn();
         return server;
     }
@@ -43,7 +45,7 @@ internal sealed class Server : IAsyncDisposable
             await whileDown();
         }
 
-        process = await ServerProcess.Start(data, Password, Url);
+        process = await ServerProcess.Start(data, Password, Url, more: Settings);
     }
 
     public async Task<JsonNode> Get(string path) => (await Client.GetFromJsonAsync<JsonNode>(path))!;

@@ -5,6 +5,7 @@ using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Protocol.Metrics;
+using NannyOrleans.Protocol.Protections;
 
 namespace NannyOrleans.Protocol.Tests;
 
@@ -52,6 +53,12 @@ public sealed class GoldenTests
         ["job.migrate-guest.json"] = (typeof(Job), new MigrateGuest(Id, 1800, new(100), NodeName.Parse("pve2")) { StartBy = Noon }),
         ["job.power-guest.json"] = (typeof(Job), new PowerGuest(Id, 1800, new(201), On: true)),
         ["job.power-guest.through-ha.json"] = (typeof(Job), new PowerGuest(Id, 1800, new(101), On: false) { ThroughHa = true }),
+        ["job.protect-guest.json"] = (typeof(Job), new ProtectGuest(Id, 900, new(100), Id)
+        {
+            Protection = new(new() { Method = ProtectionMethod.SnapshotOrBackup, Probes = [new() { Port = 22 }] }, "admin"),
+        }),
+        ["job.prune-snapshots.json"] = (typeof(Job), new PruneSnapshots(Id, 900, new(100), Id, Changed: true)),
+        ["job.roll-back-guest.json"] = (typeof(Job), new RollBackGuest(Id, 900, new(100), RestorePoint.NameFor(Id))),
         ["job.upgrade-agent.json"] = (typeof(Job), new UpgradeAgent(Id, 900, "0.2.0-1")),
         ["cancel-job.json"] = (typeof(CancelJob), new CancelJob(Id)),
         ["job-output.json"] = (typeof(JobOutput), new JobOutput(Id, OutputChannel.StandardError, 4096, 12, "Setting up\n")),

@@ -9,6 +9,7 @@ using NannyOrleans.Agent.Journal;
 using NannyOrleans.Agent.Linux;
 using NannyOrleans.Agent.Machines;
 using NannyOrleans.Agent.Metrics;
+using NannyOrleans.Agent.Protections;
 using NannyOrleans.Agent.Proxmox;
 using NannyOrleans.Protocol.Ids;
 
@@ -130,9 +131,13 @@ internal static partial class RunCommand
         using var scripts = new ScriptCache(servers, tokens, host, new ScriptTrust(host, config.CustomScripts));
         NodeName? node = whyMachine is null ? credentials.Node : null;
         var patches = new PatchHandler(host, node, terminal.Reads, scripts, clock, loggers.CreateLogger<PatchHandler>());
+        var vms = new PatchVmHandler(host, patches, clock, loggers.CreateLogger<PatchVmHandler>());
+        var pve = node is { } name ? new PveNode(host, name, terminal.Reads, clock, stopping) : null;
+        using var protections = new ProtectionHandler(host, pve, patches, vms, clock) { RunsCommands = config.CustomScripts };
         var jobs = new JobRuntime(journal, patches, clock, loggers.CreateLogger<JobRuntime>())
         {
-            Vms = new PatchVmHandler(host, patches, clock, loggers.CreateLogger<PatchVmHandler>()),
+            Vms = vms,
+            Protections = protections,
             GuestReboots = new RebootGuestHandler(host, node, terminal.Reads, clock, loggers.CreateLogger<RebootGuestHandler>()),
             HostReboots = new RebootHostHandler(host, node is not null, clock, loggers.CreateLogger<RebootHostHandler>()),
             HostCommands = new HostCommandHandler(host, node, terminal.Reads, clock, loggers.CreateLogger<HostCommandHandler>()),
@@ -163,7 +168,9 @@ internal static partial class RunCommand
         }
 
         jobs.Resume(stopping);
-        await Task.WhenAll(session.Run(stopping), Prune(journal, clock, logger, stopping), new ClockWatch(clock, logger).Run(stopping));
+        await Task.WhenAll(
+            session.Run(stopping), Prune(journal, clock, logger, stopping), new ClockWatch(clock, logger).Run(stopping),
+            pve is null ? Task.CompletedTask : new SnapshotSweep(pve, jobs, logger).Run(config.GuestDiscoveryInterval));
         await jobs.Stopped();
         Log.Ended(logger);
     }

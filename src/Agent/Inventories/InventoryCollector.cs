@@ -1,6 +1,7 @@
 using NannyOrleans.Agent.Configuration;
 using NannyOrleans.Agent.Linux;
 using NannyOrleans.Agent.Moves;
+using NannyOrleans.Agent.Protections;
 using NannyOrleans.Agent.Proxmox;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
@@ -220,6 +221,8 @@ internal sealed class InventoryCollector(Host host, NodeName node, BoundedReads 
             SmbiosUuid = conf.SmbiosUuid,
             QemuAgent = conf.QemuAgent,
             Pinned = conf.Pins.Reason(storages, movable),
+            Snapshots = new GuestSnapshots(type, file.Text!).Ours(storages) is [_, ..] ours ? ours : null,
+            NoSnapshot = GuestSnapshots.Obstacle(conf, storages),
             Problem = Joined(
                 file.Problem, problem, conf.Problems.Count > 0 ? $"its configuration cannot be understood: {string.Join(", ", conf.Problems)}" : null,
                 type is GuestType.Lxc ? Containers.Problem(vmid) : null),

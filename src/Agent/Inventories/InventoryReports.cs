@@ -49,7 +49,8 @@ internal sealed class InventoryReports(IInventories inventories)
         outline = await inventories.Outline(cancellationToken);
         var began = Stopwatch.GetTimestamp();
         var (whole, places) = await inventories.Collect(cancellationToken);
-        (underWay, underWayGuests) = Report(whole with { AnswersTakeDown = true, TakeDown = Completed(takeDown, whole.Guests) }, places);
+        (underWay, underWayGuests) =
+            Report(whole with { AnswersTakeDown = true, Protects = true, TakeDown = Completed(takeDown, whole.Guests) }, places);
         underWay = underWay with { AgeSeconds = (int)Math.Ceiling(Stopwatch.GetElapsedTime(began).TotalSeconds), AskedAt = askedAt };
         return underWay;
     }

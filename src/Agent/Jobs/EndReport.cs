@@ -22,6 +22,7 @@ internal static class EndReport
             CompletedAt = end.CompletedAt,
             Warning = end.Warning,
             Code = end.Code,
+            Evidence = end.Evidence,
         };
     }
 

@@ -39,6 +39,9 @@ internal sealed partial class JobRuntime(JobJournal journal, PatchHandler patche
     /// <summary>Carries out what is one command of Proxmox VE's or Ceph's.</summary>
     public IJobHandler<Job>? HostCommands { get; init; }
 
+    /// <summary>Carries out jobs with snapshots, backups and probes.</summary>
+    public IJobHandler<Job>? Protections { get; init; }
+
     /// <summary>Examines guests and this machine.</summary>
     public IJobHandler<Diagnose>? Diagnoses { get; init; }
 
@@ -207,6 +210,19 @@ internal sealed partial class JobRuntime(JobJournal journal, PatchHandler patche
         }
     }
 
+    /// <summary>
+    /// Does the agent's own work on a guest, unless a job is at the guest or the host. Jobs that come meanwhile wait for it.
+    /// </summary>
+    public Task WhenIdle(Vmid guest, Func<Task> work)
+    {
+        lock (gate)
+        {
+            return alone.IsCompleted && queues.GetValueOrDefault(guest) is not { IsCompleted: false }
+                ? queues[guest] = Task.Run(work, CancellationToken.None)
+                : Task.CompletedTask;
+        }
+    }
+
     /// <summary>Waits until no job is watched any more; after the runtime was told to stop.</summary>
     public async Task Stopped()
     {
@@ -350,7 +366,7 @@ internal sealed partial class JobRuntime(JobJournal journal, PatchHandler patche
             return false; // its handler asks, too
         }
 
-        if (entry.Started is not null || entry.WasStopped)
+        if (entry.Started is not null || entry.WasStopped || entry.HasSteps)
         {
             await earlier;
             return false; // of an earlier agent: it runs, and is ended by who watches it; or its container does, which is to be stopped again
@@ -398,6 +414,7 @@ internal sealed partial class JobRuntime(JobJournal journal, PatchHandler patche
     private Task Handled(JournalEntry entry, Job job, CancellationToken cancelled) => job switch
     {
         _ when entry.End is not null => Task.CompletedTask,
+        { Protection: not null } => Protections?.Run(job, entry, Progress(entry, cancelled), stopping) ?? Refuse(entry, job),
         PatchGuest or PatchHost => patches.Run((PatchJob)job, entry, Progress(entry, cancelled), stopping),
         PatchVm vm when Vms is not null => Vms.Run(vm, entry, Progress(entry, cancelled), stopping),
         RebootGuest reboot when GuestReboots is not null => GuestReboots.Run(reboot, entry, Progress(entry, cancelled), stopping),

@@ -13,10 +13,11 @@ namespace NannyOrleans.Agent.Jobs;
 internal sealed partial class PatchHandler(Host host, NodeName? node, BoundedReads reads, ScriptCache scripts, TimeProvider clock, ILogger logger)
     : IJobHandler<PatchJob>
 {
-    private readonly StoppedContainers stopped = new(host, clock, logger);
+    /// <summary>Starts and stops containers that run for their patch alone.</summary>
+    public StoppedContainers Stopped { get; } = new(host, clock, logger);
 
     /// <summary>What comes before the job begins.</summary>
-    public PatchPreparation Preparation => field ??= new(host, node, reads, scripts, stopped, clock, logger);
+    public PatchPreparation Preparation => field ??= new(host, node, reads, scripts, Stopped, clock, logger);
 
     /// <summary>How long a job that was asked to end may take to do so before it is killed: a package manager in the middle of a package needs a while.</summary>
     public TimeSpan Grace { get; init; } = TimeSpan.FromSeconds(60);
@@ -31,7 +32,7 @@ internal sealed partial class PatchHandler(Host host, NodeName? node, BoundedRea
 
         progress.Running();
         var (end, exitCode, at) = await new PatchWatch(host, Grace, clock, logger).UntilEnd(job, entry, started, progress, stopping);
-        var warning = await stopped.StopAgain(job, entry, stopping);
+        var warning = await Stopped.StopAgain(job, entry, stopping);
         entry.Finish(end.Outcome, end.Detail, exitCode, at, warning, end.Code);
     }
 
@@ -43,7 +44,7 @@ internal sealed partial class PatchHandler(Host host, NodeName? node, BoundedRea
             var (refusal, script) = await Preparation.Run(job, entry, progress, stopping);
             if (script is null)
             {
-                var left = await stopped.StopAgain(job, entry, stopping);
+                var left = await Stopped.StopAgain(job, entry, stopping);
                 entry.Finish(refusal is null ? JobOutcome.Cancelled : JobOutcome.Failed, refusal?.Text ?? "cancelled before it was started", warning: left, code: refusal?.Code);
                 return null;
             }
@@ -53,7 +54,7 @@ internal sealed partial class PatchHandler(Host host, NodeName? node, BoundedRea
             Log.Starting(logger, entry.Id, job.Target?.ToString() ?? "this machine");
             if (await entry.Run.Start(host, script, PatchChecks.Command(job, node is not null), job.Script.Sha256) is { } problem)
             {
-                var left = await stopped.StopAgain(job, entry, stopping);
+                var left = await Stopped.StopAgain(job, entry, stopping);
                 entry.Fail(new(JobCode.NotStarted, $"could not be started: {problem}"), warning: left);
                 return null;
             }
@@ -62,7 +63,7 @@ internal sealed partial class PatchHandler(Host host, NodeName? node, BoundedRea
         }
         catch (TooLateException)
         {
-            await stopped.StopAgain(job, entry, stopping);
+            await Stopped.StopAgain(job, entry, stopping);
             throw;
         }
     }

@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using NannyOrleans.Agent.Inventories;
 using NannyOrleans.Agent.Journal;
 using NannyOrleans.Agent.Linux;
+using NannyOrleans.Agent.Protections;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
 
@@ -74,7 +75,7 @@ internal sealed partial class RebootHostHandler(Host host, bool isProxmox, TimeP
             if (boot is not null && IsAnother(boot, started))
             {
                 // However late: a machine that was restarted is no timeout.
-                var verdict = HostRebootVerdict.Of(new BootKernel(host, isProxmox).Look(), started.Kernel);
+                var verdict = await Judge(entry, started, stopping);
                 entry.Finish(verdict.Outcome, verdict.Detail, code: verdict.Code);
                 return;
             }
@@ -90,6 +91,26 @@ internal sealed partial class RebootHostHandler(Host host, bool isProxmox, TimeP
             await Task.Delay(poll, clock, stopping);
             poll = poll < LastPoll ? poll * 1.5 : LastPoll;
         }
+    }
+
+    // Where the new kernel did not come up, the next boot gets the one that did. The failure is journalled first: with the pin, the host
+    // looks as if it ran the right kernel.
+    private async Task<SeenEnd> Judge(JournalEntry entry, JobStart started, CancellationToken stopping)
+    {
+        var (seen, steps, programs) =
+            (new BootKernel(host, isProxmox).Look(), new JobSteps(host, entry, clock, stopping), new Programs(host));
+        var verdict = HostRebootVerdict.Of(seen, started.Kernel);
+        if (!steps.Has("verdict") && (verdict.Code is null || seen.Pinned || programs.Find(BootTool) is null))
+        {
+            return verdict;
+        }
+
+        var failure = await steps.Once("verdict", verdict.Detail!);
+        var problem = await Boot("kernel", "pin", seen.Running ?? string.Empty, "--next-boot") ?? await Boot("refresh");
+        return SeenEnd.Of(new(JobCode.WrongKernel, failure)).And(problem ?? $"{seen.Running} is pinned for the next boot");
+
+        async Task<string?> Boot(params string[] arguments) =>
+            (await programs.RunApart(BootTool, arguments, 5 * CommandLimit, OutputLimit, stopping)).Problem;
     }
 
     private bool IsAnother(string boot, JobStart started) => boot != started.BootId || (started.Process is { } before && FirstOfAll() is { } now && now != before);
@@ -111,6 +132,7 @@ internal sealed partial class RebootHostHandler(Host host, bool isProxmox, TimeP
     // The run's claim is made by the very process that becomes systemctl: an agent that finds it missing can make it, and then knows that
     // nothing was or will be begun.
     private const string ClaimAndRestart = """mkdir "$1" && exec systemctl reboot""";
+    private const string BootTool = "proxmox-boot-tool";
     private const int SignalCodes = 129; // and more: ended by a signal
     private const int OutputLimit = 4096;
     private static readonly TimeSpan CommandLimit = TimeSpan.FromSeconds(60);

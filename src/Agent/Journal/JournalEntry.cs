@@ -5,6 +5,7 @@ using System.Text.Json.Serialization.Metadata;
 using NannyOrleans.Agent.Linux;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
+using NannyOrleans.Protocol.Protections;
 
 namespace NannyOrleans.Agent.Journal;
 
@@ -32,13 +33,18 @@ internal sealed record JobEnd(JobOutcome Outcome, string? Detail, int? ExitCode,
 
     /// <summary>Why it did not succeed, one of <see cref="JobCode"/>; null when there is nothing to say.</summary>
     public string? Code { get; init; }
+
+    /// <summary>What its protection did and found; null without one.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public Evidence? Evidence { get; init; }
+
 }
 
 /// <summary><c>reported</c>: the server has stored the end.</summary>
 internal sealed record JobReported(DateTimeOffset At);
 
 /// <summary>One job's directory. Files appear in the order job, started, end, reported, each durable before the next; none changes.</summary>
-internal sealed class JournalEntry(JobId id, string directory, TimeProvider clock)
+internal sealed class JournalEntry(JobId id, string directory, TimeProvider clock, bool isStep = false)
 {
     /// <summary>The job's id, the directory's name.</summary>
     public JobId Id => id;
@@ -53,7 +59,7 @@ internal sealed class JournalEntry(JobId id, string directory, TimeProvider cloc
     public JobStart? Started => Read("started", AgentJson.Default.JobStart);
 
     /// <summary>Its end; null while it has none.</summary>
-    public JobEnd? End => Read("end.json", AgentJson.Default.JobEnd);
+    public JobEnd? End => Read(EndFile, AgentJson.Default.JobEnd);
 
     /// <summary>When the server took the end; null while it has not. A damaged file says so all the same, and its own time says when.</summary>
     public JobReported? Reported
@@ -132,8 +138,18 @@ internal sealed class JournalEntry(JobId id, string directory, TimeProvider cloc
     }
 
     /// <summary>Puts the end on disk.</summary>
-    public void Finish(JobOutcome outcome, string? detail, int? exitCode = null, DateTimeOffset? completedAt = null, string? warning = null, string? code = null) =>
-        Write("end.json", new(outcome, detail, exitCode, Started?.At, completedAt ?? clock.GetUtcNow()) { Warning = warning, Code = code }, AgentJson.Default.JobEnd);
+    public void Finish(
+        JobOutcome outcome, string? detail, int? exitCode = null, DateTimeOffset? completedAt = null, string? warning = null,
+        string? code = null, Evidence? evidence = null) =>
+        Write(
+            EndFile,
+            new(outcome, detail, exitCode, Started?.At, completedAt ?? clock.GetUtcNow())
+            {
+                Warning = warning,
+                Code = code,
+                Evidence = evidence,
+            },
+            AgentJson.Default.JobEnd);
 
     /// <summary>Puts on disk that it has failed, and why.</summary>
     public void Fail(Cause cause, int? exitCode = null, string? warning = null) => Finish(JobOutcome.Failed, cause.Text, exitCode, warning: warning, code: cause.Code);
@@ -146,7 +162,21 @@ internal sealed class JournalEntry(JobId id, string directory, TimeProvider cloc
         {
             File.Delete(path);
         }
+
+        if (HasSteps)
+        {
+            Directory.Delete(Steps, recursive: true);
+        }
     }
+
+    /// <summary>The directory of the steps of its protection.</summary>
+    public string Steps => At("steps");
+
+    /// <summary>Whether its protection has begun.</summary>
+    public bool HasSteps => Directory.Exists(Steps);
+
+    /// <summary>The entry for the update within a protected job: its end is not the job's, and its container stays running.</summary>
+    public JournalEntry AsStep() => new(id, directory, clock, isStep: true);
 
     /// <summary>Whether a person wants the job ended.</summary>
     public bool IsCancelled => File.Exists(At("cancel"));
@@ -155,7 +185,7 @@ internal sealed class JournalEntry(JobId id, string directory, TimeProvider cloc
     public void Cancel() => DurableFile.Write(At("cancel"), []);
 
     /// <summary>Whether the guest was stopped before the job, and so is to be stopped after it.</summary>
-    public bool WasStopped => File.Exists(At("was-stopped"));
+    public bool WasStopped => !isStep && File.Exists(At("was-stopped"));
 
     /// <summary>Puts on disk that the guest was stopped; only then is it started.</summary>
     public void NoteStopped() => DurableFile.Write(At("was-stopped"), []);
@@ -189,6 +219,8 @@ internal sealed class JournalEntry(JobId id, string directory, TimeProvider cloc
 
     /// <summary>Ends the name of a directory that is being deleted: no job's id, so whatever is left of it is no job.</summary>
     public const string GoneSuffix = ".gone";
+
+    private string EndFile => isStep ? "patch-end.json" : "end.json";
 
     private string At(string name) => Path.Combine(directory, name);
 

@@ -65,14 +65,16 @@ internal sealed class Programs(Host host)
     /// Runs a program that changes the host: where systemd runs, in a unit of its own, since what the agent's unit is kept from would reach
     /// it otherwise. A storage that it mounts would be seen by the agent alone.
     /// </summary>
-    public Task<ProgramEnd> RunApart(string name, IReadOnlyList<string> arguments, TimeSpan limit, int outputLimit, CancellationToken cancellationToken)
+    public Task<ProgramEnd> RunApart(
+        string name, IReadOnlyList<string> arguments, TimeSpan limit, int outputLimit, CancellationToken cancellationToken,
+        string? shown = null)
     {
         if (!TransientUnit.Possible(host))
         {
-            return Run(name, arguments, limit, outputLimit, cancellationToken);
+            return Run(name, arguments, limit, outputLimit, cancellationToken, shown);
         }
 
-        var shown = $"{name} {string.Join(' ', arguments)}";
+        shown ??= $"{name} {string.Join(' ', arguments)}";
         var unit = new TransientUnit($"nannyagent-{name}-{Guid.NewGuid():N}", $"{shown} of nannyagent");
         return Run("systemd-run", unit.Awaited(host, limit, [name, .. arguments]), limit + UnitLimit, outputLimit, cancellationToken, shown);
     }

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text.Json;
 using NannyOrleans.Agent.Linux;
 using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Protocol.Inventories;
 
 namespace NannyOrleans.Agent.Proxmox;
 
@@ -61,6 +62,13 @@ internal static class RunningTasks
 
         return (found, unclear);
     }
+
+    /// <summary>All tasks on guests that the list has, newest first: it keeps the last 25 that have ended.</summary>
+    public static IEnumerable<GuestTask> Recent(string active) => active.Split('\n').Select(line =>
+        line.Split(':', 9) is ["UPID", _, _, _, var time, var type, var id, var user, _] && Vmid.TryParse(id, null, out var vmid)
+        && uint.TryParse(time, NumberStyles.HexNumber, CultureInfo.InvariantCulture, out var seconds)
+            ? new GuestTask(vmid, PlainText.Of(type, 40), PlainText.Of(user, 100), DateTimeOffset.FromUnixTimeSeconds(seconds))
+            : null).OfType<GuestTask>();
 
     /// <summary>
     /// The guests that are being replicated, by pvesr's own state (<c>/var/lib/pve-manager/pve-replication-state.json</c>): vmid, target, and in it

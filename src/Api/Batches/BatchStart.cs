@@ -50,6 +50,16 @@ internal static class BatchStart
             targets = [.. targets.DistinctBy(target => (target.AgentId, target.Step))];
         }
 
+        if (order.Protection is not null && who.Reach.Clusters is not null)
+        {
+            var foreign = (await grains.ReadTopology(Sight.All)).Standalone.Where(one => one.Vm is { } vm && !who.Reach.Sees(vm.Cluster));
+            if (foreign.Any(machine => targets.Exists(target => target.Cluster == machine.Id)))
+            {
+                return (null,
+                    TypedResults.Problem(Problems.Forbidden("protection: it needs the permission to operate on each VM's cluster.")));
+            }
+        }
+
         var batch = new BatchState { Id = id, Order = order, CreatedAt = now, Targets = targets };
         try
         {

@@ -1,5 +1,6 @@
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Operations;
+using NannyOrleans.Protocol.Protections;
 
 namespace NannyOrleans.Api.Operations;
 
@@ -31,6 +32,9 @@ internal sealed record OperationView(
     /// <summary>Whether a person wants it ended.</summary>
     public bool CancelRequested { get; init; }
 
+    /// <summary>What its protection did and found; null without one.</summary>
+    public Evidence? Evidence { get; init; }
+
     /// <summary>Its exit code; null when it has none.</summary>
     public int? ExitCode { get; init; }
 
@@ -61,6 +65,7 @@ internal sealed record OperationView(
         WaitingFor = operation.WaitingFor,
         CancelRequested = operation.CancelRequested,
         ExitCode = operation.ExitCode,
+        Evidence = operation.Evidence,
         Stdout = output?.StandardOutput,
         Stderr = output?.StandardError,
     };

@@ -60,7 +60,8 @@ internal static class PatchEndpoints
 
         // The agent inside a VM is a machine of its own.
         target = await grains.Inside(target);
-        if (who.Refused(target.Cluster) is { } refused)
+        var around = body.Value.Protection is null ? null : target.Machine?.Vm?.Cluster;
+        if (who.Refused([target.Cluster, around ?? target.Cluster]) is { } refused)
         {
             return refused;
         }

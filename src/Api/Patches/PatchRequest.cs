@@ -6,6 +6,7 @@ using NannyOrleans.Domain.Batches;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
+using NannyOrleans.Protocol.Protections;
 
 namespace NannyOrleans.Api.Patches;
 
@@ -64,6 +65,9 @@ internal sealed record PatchRequest(string? AgentId = null, [property: Required]
     /// <summary>Whether a stopped container is started for it and stopped again. Without it a stopped one is left alone.</summary>
     public bool StartStopped { get; init; }
 
+    /// <summary>Fields that go before those of the guest's protection, for this update. Probes are set for a guest or group.</summary>
+    public Protection? Protection { get; init; }
+
     /// <summary>The dry run this apply is approved from: if anything else would be installed now, nothing is.</summary>
     public string? Plan { get; init; }
 
@@ -86,6 +90,7 @@ internal sealed record PatchRequest(string? AgentId = null, [property: Required]
             SecurityOnly = SecurityOnly ?? run?.SecurityOnly ?? false,
             Autoremove = Autoremove ?? run?.Autoremove ?? false,
             StartStopped = StartStopped,
+            Protection = Protection ?? run?.Protection,
             TimeoutSeconds = TimeoutSeconds ?? PatchOrder.UsualTimeoutSeconds,
             WaitSeconds = WaitSeconds ?? PatchOrder.UsualWaitSeconds,
             Plan = plan,
@@ -138,6 +143,15 @@ internal sealed record PatchRequest(string? AgentId = null, [property: Required]
         if (Packages is { Count: 0 or > PackagePattern.MaxCount } || Packages?.All(PackagePattern.IsName) is false)
         {
             errors["packages"] = [$"It must be 1 to {PackagePattern.MaxCount} package names, without globs."];
+        }
+
+        if (Protection is { Probes: [_, ..] })
+        {
+            errors["protection.probes"] = ["Probes are set for a guest or group: PUT /api/protections/{scope}."];
+        }
+        else if (Protection?.Problem() is var (field, cure))
+        {
+            errors[$"protection.{field}"] = [cure];
         }
 
         CheckSeconds(errors, "timeout_seconds", TimeoutSeconds, 1);

@@ -1,6 +1,7 @@
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Protocol.Jobs;
+using NannyOrleans.Protocol.Protections;
 
 namespace NannyOrleans.Api.Patches;
 
@@ -128,6 +129,12 @@ public sealed record PatchView : PatchOptions
     /// <summary>Services that still run code which has been replaced; null when not known.</summary>
     public IReadOnlyList<string>? ServicesToRestart { get; init; }
 
+    /// <summary>What its protection did and found; null without one.</summary>
+    public Evidence? Evidence { get; init; }
+
+    /// <summary>Of an apply on a host or machine: <c>name=version</c> of what it replaced, to go back to by hand.</summary>
+    public IReadOnlyList<string>? PreviousVersions { get; init; }
+
     /// <summary>The view of an operation, with the difference to the plan where that is why it failed.</summary>
     public static PatchView Of(OperationRecord operation, OperationOutput? output, OperationRecord? plan) =>
         operation is { Failure.Code: OperationMachine.PlanChanged, Findings: { } now } && plan is { Findings: { } planned }
@@ -138,7 +145,9 @@ public sealed record PatchView : PatchOptions
     public static PatchView Of(OperationRecord operation, OperationOutput? output)
     {
         var found = operation.Findings is { Error: null } whole ? whole : null;
-        var dryRun = operation.Mode is PatchMode.DryRun;
+        var (dryRun, isUndone) = (operation.Mode is PatchMode.DryRun, operation.Evidence is { RolledBack: true });
+        var changed = dryRun ? null : operation.Findings?.Packages.OfType<PackageChange>().ToArray();
+        string[] more = [.. new[] { operation.Warning, Unprotected(operation) }.OfType<string>()];
         return new(operation)
         {
             OperationId = operation.Id.Value,
@@ -157,13 +166,16 @@ public sealed record PatchView : PatchOptions
             ExitCode = operation.ExitCode,
             PackagesToUpgrade = dryRun && found is not null ? [.. found.Packages.Select(package => package.ToString())] : null,
             TotalCount = dryRun ? found?.Packages.Count : null,
-            PackagesUpgraded = !dryRun && found is not null ? [.. found.Packages.Select(package => package.Name)] : null,
+            PackagesUpgraded = dryRun ? null : found?.Packages.Where(_ => !isUndone).Select(package => package.Name).ToArray(),
             PackagesHeld = found is null ? null : [.. found.Held.Select(held => held.Name)],
-            Packages = found?.Packages,
+            Packages = isUndone ? changed : found?.Packages,
+            Evidence = operation.Evidence,
+            PreviousVersions = operation.Vmid is null ? changed?.Select(one => $"{one.Name}={one.From}").Where(PackagePattern.IsPin)
+                .ToArray() : null,
             PackagesKeptBack = found?.KeptBack,
             PackagesFailed = found?.Failed,
             RebootRequired = found?.RebootRequired,
-            Warnings = operation.Warning is { } left ? [.. operation.Findings?.Warnings ?? [], left] : operation.Findings?.Warnings,
+            Warnings = more is not [] ? [.. operation.Findings?.Warnings ?? [], .. more] : operation.Findings?.Warnings,
             Stdout = output?.StandardOutput,
             Stderr = output?.StandardError,
             Plan = operation.Plan?.Value,
@@ -178,4 +190,13 @@ public sealed record PatchView : PatchOptions
             Diagnosis = OperationTarget.ChecksAfter(operation)?.Value,
         };
     }
+
+    private static string? Unprotected(OperationRecord operation) => operation switch
+    {
+        { Mode: PatchMode.DryRun } or { ExitCode: null } => null,
+        { Evidence.Unprotected: { } reason } => $"Installed without a snapshot or backup: {reason}.",
+        { Evidence: null, Protection: { } asked } when asked.Saves() || asked.Probes is [_, ..] =>
+            "Installed without a snapshot, backup or probes: the agent is too old for them.",
+        _ => null,
+    };
 }

@@ -54,6 +54,11 @@ internal static class ScheduledCall
     private static (Schedule, IReadOnlyDictionary<string, string[]>) Patch(Schedule schedule, PatchRequest request)
     {
         var errors = request.Errors(schedule.ChangedAt);
+        if (request.Protection is not null && schedule.Clusters.Any(one => one.IsMachine))
+        {
+            errors["protection"] = ["Name the clusters that the VMs run in, not the machines inside them."];
+        }
+
         return (errors.Count > 0 ? schedule : schedule with { Patch = request.Order(schedule.Patch.RequestedBy, null, null) }, errors);
     }
 

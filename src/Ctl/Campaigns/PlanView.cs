@@ -16,6 +16,9 @@ internal static class PlanView
                 + $"{Known(node.VotesWithout)} votes without it{(node.CanBeRebooted ? "" : ", cannot be rebooted")}",
                 new Style(decoration: Decoration.Bold)));
             rows.AddRange(node.Gates.Where(gate => gate.Verdict is not "pass").Select(gate => new Text($"  {Safe.Line(gate.Name)}: {Safe.Line(gate.Reason)}", new Style(Color.Yellow))));
+            rows.AddRange(node.FallbackKernel is { } kernel
+                ? [new Text($"  if a new kernel does not come up and it returns with {Safe.Line(kernel)}, that is pinned for one boot")]
+                : []);
             rows.AddRange(node.PatchedFirst is null
                 ? [new Text("  which of its guests would be patched first is not known", new Style(Color.Yellow))]
                 : node.PatchedFirst.Select(guest => new Text(

@@ -11,6 +11,9 @@ internal sealed class NamedThings(string kind)
 {
     public string Path => $"api/{kind}s";
 
+    /// <summary>True where the server answers for each name, and knows several names for one thing.</summary>
+    public bool AllExist { get; init; }
+
     /// <summary>A command that does something and says so.</summary>
     public static Command Plain(string verb, string description, Func<Invocation, Task<string?>> act)
     {
@@ -50,7 +53,9 @@ internal sealed class NamedThings(string kind)
         var unset = new Option<string[]>("--unset") { Description = "A field to remove, as list -o json names it.", HelpName = "FIELD" };
         return fields.AddTo(About("set", $"Create a {kind}, or change what is given of it.", async (call, name, path) =>
         {
-            var known = (await call.Get<JsonObject[]>(Path)).FirstOrDefault(row => Listing.Plain(row["name"]) == name);
+            var known = AllExist
+                ? await call.Get<JsonObject>(path)
+                : (await call.Get<JsonObject[]>(Path)).FirstOrDefault(row => Listing.Plain(row["name"]) == name);
             var spec = known?["spec"]!.DeepClone().AsObject() ?? [];
             if (call.Parsed.GetValue(unset)?.FirstOrDefault(field => !spec.Remove(field.Replace('-', '_'))) is { } unknown)
             {

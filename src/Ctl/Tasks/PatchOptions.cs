@@ -27,6 +27,12 @@ internal sealed class PatchOptions
         Arity = ArgumentArity.Zero,
     };
 
+    private readonly Option<string?> protect = new("--protect")
+    {
+        Description = "Before the update, whatever is set for the guest: none, snapshot, backup or snapshot-or-backup.",
+        HelpName = "METHOD",
+    };
+
     public PatchOptions() => exclusions.CompletionSources.Add(ServerNames.Packages);
 
     public Command AddTo(Command command)
@@ -35,6 +41,7 @@ internal sealed class PatchOptions
         command.Options.Add(exclusions);
         command.Options.Add(autoremove);
         command.Options.Add(startStopped);
+        command.Options.Add(protect);
         return command;
     }
 
@@ -47,6 +54,7 @@ internal sealed class PatchOptions
         ["exclusions"] = new JsonArray([.. (parsed.GetValue(exclusions) ?? []).Select(name => JsonValue.Create(name))]),
         ["autoremove"] = parsed.GetValue(autoremove),
         ["start_stopped"] = areContainers && parsed.GetValue(startStopped),
+        ["protection"] = parsed.GetValue(protect) is { } method ? new JsonObject { ["method"] = method } : null,
     };
 
     /// <summary>The request to install exactly what a check of one machine has listed, or nothing.</summary>

@@ -114,6 +114,9 @@ public sealed record NodePlan(
     /// <summary>The nodes its guests may go to and what would be left of their memory; empty when none migrates.</summary>
     public IReadOnlyList<MoveTarget> Targets { get; init; } = [];
 
+    /// <summary>The kernel that runs, and is pinned for the next boot if a new one does not come up; null without a restart.</summary>
+    public string? FallbackKernel { get; init; }
+
     internal static NodePlan Of(CampaignOrder order, NodeName node, ClusterPicture picture, Outcome<QuorumCount> count, DateTimeOffset now)
     {
         var seen = picture.Find(node);
@@ -130,6 +133,7 @@ public sealed record NodePlan(
             moves)
         {
             Targets = GuestMoves.Targets(node, moves ?? [], picture, now),
+            FallbackKernel = takeDown ? seen?.KernelRunning : null,
         };
     }
 }

@@ -328,11 +328,19 @@ internal static partial class CampaignSteps
     }
 
     // Another kernel than the reboot was to bring needs a person, and not the guests: they come home first. One that was pinned for a
-    // single boot is no more the one that the next boot would bring.
+    // single boot is no more the one that the next boot would bring. An older one is that only because the agent has pinned it.
     private static NodeProgress WithKernel(NodeProgress node, NodePicture seen) =>
-        !node.Rebooted || seen.KernelRunning == node.Kernel || seen.KernelRunning == seen.KernelNewest
+        !node.Rebooted || seen.KernelRunning == node.Kernel
+            || (seen.KernelRunning == seen.KernelNewest && string.CompareOrdinal(Sortable(seen.KernelRunning), Sortable(node.Kernel)) > 0)
         ? node
-        : node with { Halts = true, Note = $"{node.Node} runs kernel {seen.KernelRunning} and not {node.Kernel ?? seen.KernelNewest}." };
+        : node with
+        {
+            Halts = true,
+            Kernel = null,
+            Note = $"{node.Node} runs kernel {seen.KernelRunning} and not {node.Kernel ?? seen.KernelNewest}.",
+        };
+
+    private static string Sortable(string? kernel) => string.Concat($"{kernel}".Split('.', '-').Select(part => part.PadLeft(8, '0')));
 
     // HA and Ceph can be told by any node that has quorum: when this one is down, another does it.
     private static NodeName Via(NodeProgress node, ClusterPicture picture, DateTimeOffset now) =>

@@ -20,6 +20,10 @@ public sealed record ExceptionRecord
     /// <summary>Valid <see cref="PackagePattern"/>s, at least one.</summary>
     public required IReadOnlyList<string> PackageNames { get; init; }
 
+    /// <summary>The versions that were rolled back, by package; null for a person's exception.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyDictionary<string, string>? Versions { get; init; }
+
     /// <summary>Why, as a person said; null when nobody did.</summary>
     public string? Reason { get; init; }
 

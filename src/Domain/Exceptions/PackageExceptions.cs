@@ -53,13 +53,15 @@ public static class PackageExceptions
         OutboxEntry entry, IReadOnlyList<ExceptionRecord> own, params IEnumerable<PackageExceptionApplied> ofGroups)
     {
         List<PackageExceptionApplied> holding =
-            [.. own.Select(one => new PackageExceptionApplied(one.Id.Value, one.PackageNames, one.Reason)), .. ofGroups];
+            [.. own.Select(one => new PackageExceptionApplied(one.Id.Value, one.PackageNames, one.Reason) { Versions = one.Versions }),
+                .. ofGroups];
         if (holding.Count is 0 || entry.Job is not PatchJob job)
         {
             return entry;
         }
 
-        string[] exclusions = [.. job.Exclusions.Concat(holding.SelectMany(one => one.PackageNames)).Distinct(StringComparer.Ordinal)];
+        var excluded = holding.Where(one => one.Versions is null || !entry.Operation.IsCheck).SelectMany(one => one.PackageNames);
+        string[] exclusions = [.. job.Exclusions.Concat(excluded).Distinct(StringComparer.Ordinal)];
         return exclusions.Length > PackagePattern.MaxCount
             ? new Refusal("too-many-exclusions", $"With the package exceptions that hold for it {exclusions.Length} packages would be excluded; {PackagePattern.MaxCount} is the most. Join some of them by a glob.")
             : entry with
@@ -79,6 +81,7 @@ public static class PackageExceptions
     private static ExceptionRecord Apply(ExceptionRecord before, PackageExceptionChange change) => before with
     {
         PackageNames = change.PackageNames ?? before.PackageNames,
+        Versions = change.PackageNames is null ? before.Versions : null,
         Reason = change.Reason is { } reason ? reason.To : before.Reason,
         ExpiresAt = change.ExpiresAt is { } end ? end.To : before.ExpiresAt,
     };

@@ -57,6 +57,12 @@ public static class GuestMachine
     /// <summary>What a patch found of its guest's updates; null while it has not ended.</summary>
     public static PatchState? Found(OperationRecord operation, PatchState? known = null)
     {
+        // Updates are pending again, and nobody has listed which.
+        if (operation is { Kind: OperationKind.Rollback, Status: OperationStatus.Succeeded, CompletedAt: { } back })
+        {
+            return new(operation.Id, back, null, null, null) { Applied = true };
+        }
+
         // One that was cancelled before it started has looked at nothing, so what was known stands.
         // Nor has a look that nobody asked for, and that found its guest busy.
         if (operation is not { Kind: OperationKind.Patch, CompletedAt: { } at }

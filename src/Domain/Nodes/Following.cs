@@ -31,7 +31,10 @@ public static class Following
         entry.Job,
         entry.Operation with { Node = entry.MovedTo!.Value, LeftNodes = [.. entry.Operation.LeftNodes ?? [], entry.Operation.Node] },
         LastOutcome: null,
-        Agent: null);
+        Agent: null)
+    {
+        Hold = entry.Hold,
+    };
 
     /// <summary>Takes note of where an operation is carried out now. One that has ended, or is known to be further, stays as it is.</summary>
     public static OperationRecord Follow(OperationRecord known, OperationRecord moved) => known.Status.IsFinal() || (moved.LeftNodes?.Count ?? 0) <= (known.LeftNodes?.Count ?? 0)

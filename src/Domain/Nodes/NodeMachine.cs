@@ -132,6 +132,10 @@ public static class NodeMachine
     /// <param name="job">The job.</param>
     public static bool LetsOthersIn(NodeState before, NodeState after, JobId job) => !ReferenceEquals(before, after) && Find(before, job)?.Waits != Find(after, job)?.Waits;
 
+    /// <summary>Puts an entry in the place of the one with its job's id.</summary>
+    public static NodeState Replace(NodeState node, OutboxEntry entry) =>
+        node with { Outbox = [.. node.Outbox.Select(known => known.Job.Id == entry.Job.Id ? entry : known)] };
+
     /// <summary>Drops a job whose operation is stored as ended. Dropping it twice changes nothing.</summary>
     public static NodeState Close(NodeState node, JobId job) => Find(node, job) is not null
         ? node with { Outbox = [.. node.Outbox.Where(known => known.Job.Id != job)] }
@@ -178,6 +182,12 @@ public static class NodeMachine
                 continue;
             }
 
+            if (entry.Vm is { HoldsJob: true })
+            {
+                anyBefore = true;
+                continue;
+            }
+
             if (IsWithAgent(node, entry))
             {
                 due.Add(entry);
@@ -196,7 +206,7 @@ public static class NodeMachine
                     due.Add(entry);
                 }
             }
-            else if (!hostHeld && free > 0 && !busy.Contains(vmid))
+            else if ((entry.Job is RollBackGuest || (!hostHeld && free > 0)) && !busy.Contains(vmid))
             {
                 due.Add(entry);
                 free--;

@@ -1,5 +1,7 @@
 using System.Text.Json.Serialization;
+using NannyOrleans.Domain.Exceptions;
 using NannyOrleans.Domain.Operations;
+using NannyOrleans.Domain.Protections;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
 
@@ -46,6 +48,14 @@ public sealed record OutboxEntry(Job Job, OperationRecord Operation, JobOutcome?
     /// <summary>The groups in which a single operation waits for its turn; null for none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? Groups { get; init; }
+
+    /// <summary>The host's part in the update of a VM by its own agent; null where there is none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public VmProtection? Vm { get; init; }
+
+    /// <summary>The hold that a rollback by hand leaves when it succeeds.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ExceptionRecord? Hold { get; init; }
 
     /// <summary>Whether it is not sent before somebody has looked at the cluster: a restart of one of its hosts.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]

@@ -120,6 +120,13 @@ public sealed record FailureAdvice(string Cause, string Cure, FailureHelp Help =
         ["not-started"] = Cut,
         ["host-restarted"] = Cut,
         ["interrupted"] = Cut,
+        ["no-protection"] = new("was not updated: its protection could not be had",
+            "Mend what stands in the way and try again, or change its protection and install from its page."),
+        ["rolled-back"] = new("was worse after its update, and is rolled back",
+            "The packages are held until newer versions come, or until you release them.", FailureHelp.CheckAgain),
+        ["probe-failed"] = new("is worse after its update, and is not rolled back",
+            "Mend what the probes name, or go back on its page.", FailureHelp.CheckAgain),
+        ["rollback-failed"] = new("could not go back", "Read the reason. Its page offers a backup, if there is one."),
         ["wrong-kernel"] = new(
             "runs another kernel than the newest or pinned one", "Look at its boot loader's configuration: proxmox-boot-tool status."),
         ["start-stopped-unsupported"] = new("is no container, and only those are started for an update", "Leave the option out."),

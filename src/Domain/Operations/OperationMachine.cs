@@ -1,3 +1,4 @@
+using NannyOrleans.Domain.Protections;
 using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Domain.Operations;
@@ -54,15 +55,21 @@ public static class OperationMachine
             return next == operation ? operation : next;
         }
 
-        var findings = operation.Kind is OperationKind.Patch ? PatchFindings.Read(report.StandardOutput) : null;
+        var findings = operation.Kind is OperationKind.Patch
+            ? RollbackHolds.Sift(operation, PatchFindings.Read(report.StandardOutput))
+            : null;
         var diagnosis = operation.Kind is OperationKind.Diagnosis && report.Outcome is JobOutcome.Succeeded ? DiagnosisText.Read(report.StandardOutput) : null;
-        var (status, failure) = Judge(operation, report, findings, diagnosis);
+        var evidence = report.Evidence?.IsSound() is true ? report.Evidence : null;
+        var (status, failure) = evidence?.Verdict() is var (code, message)
+            ? (OperationStatus.Failed, new Refusal(code, message))
+            : Judge(operation, report, findings, diagnosis);
         return operation with
         {
             Status = status,
             Failure = failure,
             Findings = findings,
             Diagnosis = diagnosis,
+            Evidence = evidence,
             WaitingFor = null,
             Warning = Bounded(report.Warning),
             ExitCode = report.ExitCode,
@@ -99,7 +106,7 @@ public static class OperationMachine
         // The script only knows that it was told to stop; the agent knows why.
         JobOutcome.Failed when findings?.Error is { Code: Stopped } told && CodeOf(report) == Timeout => (OperationStatus.Failed, new(Timeout, $"{report.Detail}: {told.Message}")),
         JobOutcome.Failed => (OperationStatus.Failed, findings?.Error ?? new(CodeOf(report), report.Detail ?? $"Exit code {report.ExitCode}.")),
-        _ when operation.Kind is OperationKind.Reboot or OperationKind.CampaignStep or OperationKind.AgentUpgrade =>
+        _ when operation.Kind is not (OperationKind.Patch or OperationKind.Diagnosis) =>
             (OperationStatus.Succeeded, null),
         _ when operation.Kind is OperationKind.Diagnosis => diagnosis is not null
             ? (OperationStatus.Succeeded, null)

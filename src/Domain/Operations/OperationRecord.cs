@@ -5,6 +5,7 @@ using NannyOrleans.Domain.Updates;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
+using NannyOrleans.Protocol.Protections;
 
 namespace NannyOrleans.Domain.Operations;
 
@@ -134,6 +135,10 @@ public sealed record OperationRecord : PatchOptions
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Warning { get; init; }
 
+    /// <summary>What its protection did and found; null without one.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public Evidence? Evidence { get; init; }
+
     /// <summary>What a diagnosis found; null when it is none, or has not ended.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public Diagnosis? Diagnosis { get; init; }
@@ -176,13 +181,26 @@ public enum OperationKind
     /// <summary>Upgrades its agent.</summary>
     [JsonStringEnumMemberName("agent-upgrade")]
     AgentUpgrade,
+
+    /// <summary>Makes or removes a snapshot, or probes, for the update of a VM with its own agent.</summary>
+    [JsonStringEnumMemberName("protection-step")]
+    ProtectionStep,
+
+    /// <summary>Takes it back to a snapshot or backup.</summary>
+    [JsonStringEnumMemberName("rollback")]
+    Rollback,
 }
 
 /// <summary>A persistent package exception as it stood when an operation was asked for.</summary>
 /// <param name="Id">The exception.</param>
 /// <param name="PackageNames">Names and globs.</param>
 /// <param name="Reason">Why, as a person said; null when nobody did.</param>
-public sealed record PackageExceptionApplied(string Id, IReadOnlyList<string> PackageNames, string? Reason);
+public sealed record PackageExceptionApplied(string Id, IReadOnlyList<string> PackageNames, string? Reason)
+{
+    /// <summary>The versions that were rolled back; null for a person's exception.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyDictionary<string, string>? Versions { get; init; }
+}
 
 /// <summary>How far an operation is.</summary>
 [JsonConverter(typeof(JsonStringEnumConverter<OperationStatus>))]

@@ -49,6 +49,22 @@ public sealed partial record OperationTarget(
         LastOutcome: null,
         Agent: null);
 
+    /// <summary>The operation of a rollback, or of another job around a protected update.</summary>
+    public OutboxEntry Protect(Job job, DateTimeOffset now) => new(
+        job,
+        Record(job.Id, job is RollBackGuest ? OperationKind.Rollback : OperationKind.ProtectionStep, job.Protection!.Owner, now) with
+        {
+            Reason = job switch
+            {
+                RollBackGuest back => $"Back to {back.To}",
+                ProtectGuest => "Snapshot or backup",
+                PruneSnapshots => "Removal of snapshots",
+                _ => "Probes",
+            },
+        },
+        LastOutcome: null,
+        Agent: null);
+
     /// <summary>The operation and job of a diagnosis, ready to be queued.</summary>
     /// <param name="id">The id it gets.</param>
     /// <param name="requestedBy">Who asks.</param>

@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using NannyOrleans.Protocol.Jobs;
+using NannyOrleans.Protocol.Protections;
 
 namespace NannyOrleans.Domain.Operations;
 
@@ -28,6 +29,10 @@ public record PatchOptions
     /// <summary>Versions to install instead of the newest, as <c>name=version</c>; null for none. Rings set them.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? Versions { get; init; }
+
+    /// <summary>The protection that a request asks for; of an operation, with the fields of its guest's scopes.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public Protection? Protection { get; init; }
 
     /// <summary>The job with these options.</summary>
     protected PatchJob For(PatchJob job) => (job is PatchGuest guest ? guest with { StartStopped = StartStopped } : job) with

@@ -1,5 +1,7 @@
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Exceptions;
+using NannyOrleans.Domain.Operations;
+using NannyOrleans.Domain.Protections;
 using NannyOrleans.Protocol.Ids;
 
 namespace NannyOrleans.Grains.Exceptions;
@@ -21,6 +23,10 @@ public interface IPackageExceptionsGrain : IGrainWithIntegerKey
     /// <returns>The exception as it was; null when there is none of this id.</returns>
     [Alias("Remove")]
     Task<ExceptionRecord?> Remove(ExceptionId id);
+
+    /// <inheritdoc cref="RollbackHolds.Release"/>
+    [Alias("Release")]
+    Task Release(OperationRecord check);
 
     /// <summary>All there are, the oldest first; also those that expired lately.</summary>
     [Alias("All")]

@@ -1,5 +1,7 @@
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Exceptions;
+using NannyOrleans.Domain.Operations;
+using NannyOrleans.Domain.Protections;
 using NannyOrleans.Grains.Changes;
 using NannyOrleans.Protocol.Ids;
 
@@ -21,6 +23,8 @@ internal sealed class PackageExceptionsGrain([PersistentState("exceptions")] IPe
         await Store(PackageExceptions.Remove(stored.State.Exceptions, id));
         return before;
     }
+
+    public Task Release(OperationRecord check) => Store(RollbackHolds.Release(stored.State.Exceptions, check));
 
     public Task<IReadOnlyList<ExceptionRecord>> All() => Task.FromResult(PackageExceptions.Prune(stored.State.Exceptions, clock.GetUtcNow()));
 

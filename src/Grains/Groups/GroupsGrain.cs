@@ -3,9 +3,11 @@ using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Agents;
 using NannyOrleans.Domain.Groups;
+using NannyOrleans.Domain.Protections;
 using NannyOrleans.Grains.Changes;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Protocol.Protections;
 using Orleans.Concurrency;
 
 namespace NannyOrleans.Grains.Groups;
@@ -28,6 +30,12 @@ public interface IGroupsGrain : IGrainWithIntegerKey
     Task<Refusal?> Remove(string name);
 
     /// <summary>
+    /// Sets a scope's protection, or with null removes it. It is kept with the groups, so that an update reads both in one call.
+    /// </summary>
+    [Alias("Protect")]
+    Task<Refusal?> Protect(string scope, Protection? protection);
+
+    /// <summary>
     /// Replaces an asker's tickets, and says what each waits for. The others may begin; that is stored when this returns.
     /// </summary>
     [Alias("Ask")]
@@ -39,6 +47,9 @@ public sealed record GroupsState
 {
     /// <summary>The groups by name.</summary>
     public IReadOnlyList<Group> Groups { get; init; } = [];
+
+    /// <summary>The protections by scope.</summary>
+    public IReadOnlyDictionary<string, Protection> Protections { get; init; } = new Dictionary<string, Protection>();
 
     /// <summary>The groups with their filters parsed, once for all callers in a process.</summary>
     [JsonIgnore]
@@ -61,7 +72,7 @@ internal sealed class GroupsGrain(
         var next = stored.State.Rules.With(group);
         if (!next.IsRefused)
         {
-            await Store(next.Value);
+            await Store(next.Value, stored.State.Protections);
         }
 
         return next.Refusal;
@@ -74,7 +85,19 @@ internal sealed class GroupsGrain(
             return new("in-use", $"Group {later.Name} comes after {name}. Change that group first.");
         }
 
-        await Store([.. stored.State.Groups.Where(group => group.Name != name)]);
+        await Store([.. stored.State.Groups.Where(group => group.Name != name)], Without(ProtectionScopes.Group + name));
+        return null;
+    }
+
+    public async Task<Refusal?> Protect(string scope, Protection? protection)
+    {
+        var next = Without(scope);
+        if (protection is not null && next.TryAdd(scope, protection) && next.Count > ProtectionScopes.MaxCount)
+        {
+            return new("too-many-protections", $"There may be {ProtectionScopes.MaxCount} at most. Set one for a group instead.");
+        }
+
+        await Store(stored.State.Groups, next);
         return null;
     }
 
@@ -93,5 +116,8 @@ internal sealed class GroupsGrain(
             .Select(row => new DownMember((row as GuestRow)?.VmAgent ?? row.Id, rules.Of(row))),
     ];
 
-    private Task Store(IReadOnlyList<Group> groups) => stored.Replace(new() { Groups = groups }, this, changes, new(ChangeKind.Schedules));
+    private Dictionary<string, Protection> Without(string scope) => stored.State.Protections.Where(one => one.Key != scope).ToDictionary();
+
+    private Task Store(IReadOnlyList<Group> groups, IReadOnlyDictionary<string, Protection> protections) =>
+        stored.Replace(new() { Groups = groups, Protections = protections }, this, changes, new(ChangeKind.Schedules));
 }

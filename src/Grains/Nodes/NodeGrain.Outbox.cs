@@ -2,6 +2,7 @@ using NannyOrleans.Domain;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Operations;
+using NannyOrleans.Domain.Protections;
 using NannyOrleans.Grains.Campaigns;
 using NannyOrleans.Grains.Operations;
 using NannyOrleans.Grains.Telemetry;
@@ -17,6 +18,11 @@ internal sealed partial class NodeGrain
 
     public async Task<Outcome<OperationRecord>> Enqueue(OutboxEntry entry)
     {
+        if (ProtectionScopes.TooOld(entry.Job, Key.Node, Latest.Report) is { } tooOld)
+        {
+            return tooOld;
+        }
+
         entry = entry with { Trace = Traces.Here };
         var outcome = NodeMachine.Enqueue(stored.State, entry);
         if (outcome.IsRefused)
@@ -81,7 +87,12 @@ internal sealed partial class NodeGrain
             return new TakenReport(null);
         }
 
-        var taken = NodeMachine.IsNews(before, report) ? await Take(entry, report, agent) : new TakenReport(null);
+        var taken = entry.Vm switch
+        {
+            _ when !NodeMachine.IsNews(before, report) => new TakenReport(null),
+            { } vm => await TakeFromVm(entry, vm, report, agent),
+            _ => await Take(entry, report, agent),
+        };
         if (NodeMachine.LetsOthersIn(before, stored.State, report.Id))
         {
             await SendDue();
@@ -110,6 +121,7 @@ internal sealed partial class NodeGrain
         }
 
         SendAfterGuests();
+        await ProtectVm();
         if (Online is not { } open)
         {
             return;
@@ -241,6 +253,7 @@ internal sealed partial class NodeGrain
             await RecordPatch(operation);
         }
 
+        await AfterProtection(entry, operation);
         if (OperationTarget.ChecksAfter(operation, clock.GetUtcNow()) is { } checks)
         {
             await Enqueue(checks); // first: once this one is closed, its end is no news any more

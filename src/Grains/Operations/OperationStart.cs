@@ -4,6 +4,7 @@ using NannyOrleans.Domain.Exceptions;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Operations;
+using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Targets;
 using NannyOrleans.Grains.Exceptions;
 using NannyOrleans.Grains.Fleet;
@@ -14,6 +15,7 @@ using NannyOrleans.Grains.Telemetry;
 using NannyOrleans.Grains.Updates;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
+using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Grains.Operations;
 
@@ -56,17 +58,25 @@ public static class OperationStart
         // All are asked at once: whoever starts it waits for them.
         var excepting = grains.ExceptionsFor(ExceptionTarget.Of(target.Cluster, route.Value.Vmid, route.Value.Node));
         var selecting = grains.SelectScript(keys, route.Value);
-        var grouping = grains.ReadGroups();
+        var grouping = grains.GetGrain<IGroupsGrain>(0).All();
         await Task.WhenAll(excepting, selecting, grouping);
-        var (script, rules) = (await selecting, await grouping);
+        var (script, rules) = (await selecting, (await grouping).Rules);
         if (script.IsRefused)
         {
             return script.Refusal;
         }
 
+        // The VM around a machine is hidden from who does not see its cluster. Its protection holds all the same, and as it is set.
+        if (target.Machine is { Vm: null } && order.Mode is PatchMode.Apply && (await grouping).Protections.Count > 0
+            && await grains.Find(target.Id, Sight.All) is [{ Machine.Vm: not null } whole])
+        {
+            (target, order) = (whole, order with { Protection = null });
+        }
+
         var groups = await grains.GroupsOf(rules, target);
         var entry = order.At(id, target.Cluster, route.Value, script.Value, now).InGroups(rules, target, groups);
-        return PackageExceptions.Merge(entry, await excepting, rules.Holds(groups));
+        var guarded = ProtectionScopes.Apply(entry, target, (await grouping).Protections, groups);
+        return guarded.IsRefused ? guarded : PackageExceptions.Merge(guarded.Value, await excepting, rules.Holds(groups));
     }
 
     /// <summary>The machine that a VM is when its own agent is inside, which does there what is asked; anything else is what it is.</summary>

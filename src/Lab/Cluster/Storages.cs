@@ -85,6 +85,7 @@ public static class Storages
             if (storage["nodes"] is { } nodes && !nodes.Split(',').Contains(node)) { continue; }
             (long Total, long Used)? figures = storage.Type switch
             {
+                _ when storage["lab-used"] is { } used => (100 * Gib, Bytes(used)),
                 "dir" => disk,
                 "lvmthin" => (100 * Gib, 37 * Gib),
                 "zfspool" => (200 * Gib, 25 * Gib),

@@ -39,6 +39,8 @@ internal sealed class Pct(LabHost host)
         WithVmid("shutdown", CommandOption.Integer("timeout", 0), CommandOption.Boolean("forceStop")),
         WithVmid("reboot", CommandOption.Integer("timeout", 0)),
         MigrateCommand.PctSpec,
+        Backups.RestoreSpec,
+        .. Snapshots.Specs("pct"),
         WithVmid("set", SetOptions),
         new("unlock", TakesVmid: true, TakesRest: false, [], "pct unlock <vmid>"),
     ];
@@ -204,7 +206,8 @@ internal sealed class Pct(LabHost host)
         }
     }
 
-    private Answer Set(Arguments arguments)
+    /// <summary>`pct set`, and for what both have `qm set`.</summary>
+    public Answer Set(Arguments arguments, string folder = Folder)
     {
         if (arguments.Options.Count is 0) { return Answer.Dies(255, "no options specified"); }
         var vmid = arguments.Vmid;
@@ -213,9 +216,13 @@ internal sealed class Pct(LabHost host)
         using (held)
         {
             var warnings = "";
-            var conf = host.Conf(Folder, vmid, ref warnings);
-            if (conf is null) { return host.Missing(Folder, vmid, 2); }
-            if (conf["lock"] is { } why) { return new Answer.Ends(255, "", $"{warnings}CT is locked ({why})\n"); }
+            var conf = host.Conf(folder, vmid, ref warnings);
+            if (conf is null) { return host.Missing(folder, vmid, 2); }
+            if (conf["lock"] is { } why)
+            {
+                return new Answer.Ends(
+                255, "", $"{warnings}{(folder is Folder ? "CT" : "VM")} is locked ({why})\n");
+            }
             foreach (var (name, value) in arguments.Options)
             {
                 conf = name switch
@@ -227,7 +234,7 @@ internal sealed class Pct(LabHost host)
                 };
             }
 
-            return host.Save(Folder, vmid, conf, warnings);
+            return host.Save(folder, vmid, conf, warnings);
         }
     }
 

@@ -92,6 +92,7 @@ internal static class PveCommand
             return new Answer.Ends(0);
         }
 
+        if (program is "proxmox-boot-tool") { return BootTool(host.Directory.Host(host.Name), words); }
         if (program is "ceph") { return new Ceph(host).Run(words); }
         if (program is "systemctl") { return new Systemctl(host).Run(words); }
         if (program is "@background") { return Background.Run(host, words); }
@@ -107,10 +108,25 @@ internal static class PveCommand
         return program switch
         {
             "pvecm" => new Corosync(host).Pvecm(words),
+            "pvesm" => new Pvesm(host).Run(words),
+            "vzdump" => new Backups(host).Dump(words),
+            "qmrestore" => new Backups(host).Restore(isContainer: false, [.. words.Take(2).Reverse(), .. words.Skip(2)]),
             "pvesh" => new Pvesh(host).Run(words),
             "ha-manager" => new HaManager(host).Run(words),
             _ => OfGuests(host, program, words),
         };
+    }
+
+    private static Answer BootTool(string root, string[] words)
+    {
+        if (words is ["refresh"]) { return Commands.Answer.Says("No /etc/kernel/proxmox-boot-uuids found, skipping ESP sync.\n"); }
+        if (words is not ["kernel", "pin", var kernel, "--next-boot"] || !File.Exists($"{root}/boot/vmlinuz-{kernel}"))
+        {
+            return Commands.Answer.Dies(1, "nanny-lab: this lab pins an installed kernel for the next boot, and nothing else");
+        }
+
+        LabDirectory.Replace($"{Directory.CreateDirectory($"{root}/etc/kernel").FullName}/next-boot-pin", kernel + "\n");
+        return Commands.Answer.Says("Pinned for next boot only.\n");
     }
 
     private static Answer OfGuests(LabHost host, string program, string[] words)
@@ -125,6 +141,14 @@ internal static class PveCommand
         if (program is "qm" && name is "guest" && words is [_, "exec" or "exec-status", ..]) { return new Qm(host).Exec(words[1..]); }
         var arguments = Arguments.Parse(command, words[1..]);
         if (arguments.Wrong is { } wrong) { return wrong; }
+        PausePoint.Pass(host, arguments.Vmid, name);
+        if (name is "restore") { return new Backups(host).Restore(isContainer: true, words[1..]); }
+        if (Snapshots.Specs(program).Any(s => s.Name == name))
+        {
+            return new Snapshots(host, program is "pct", arguments.Vmid)
+                .Run(command, arguments, [.. arguments.Rest.Select(i => words[1 + i])]);
+        }
+
         return program is "pct"
             ? new Pct(host).Run(command, arguments, Rest(arguments, words.Length - 1))
             : new Qm(host).Run(command, arguments, arguments.Rest.Select(i => words[1 + i]).ToList());

@@ -25,6 +25,12 @@ internal sealed class Pvesh(LabHost host)
         var options = Get.Options.ToList();
         if (words.Contains("/cluster/resources")) { options.Add(CommandOption.Text("type")); }
         if (words.Any(w => w.EndsWith("/migrate", StringComparison.Ordinal))) { options.Add(CommandOption.Text("target")); }
+        if (words.Any(w => w.EndsWith("/feature", StringComparison.Ordinal))) { options.Add(CommandOption.Text("feature")); }
+        if (words.Any(w => w.EndsWith("/content", StringComparison.Ordinal)))
+        {
+            options.AddRange(CommandOption.Text("content"), CommandOption.Text("vmid"));
+        }
+
         var spec = Get with { Options = options };
         var arguments = Arguments.Parse(spec, [.. words.Skip(1)]);
         if (arguments.Wrong is { } wrong) { return wrong; }
@@ -34,6 +40,7 @@ internal sealed class Pvesh(LabHost host)
         if (format is not ("json" or "json-pretty")) { return Answer.Dies(255, $"nanny-lab: `pvesh --output-format {format}` is not in this lab, json and json-pretty are"); }
         var result = Ask(path, arguments.Options.GetValueOrDefault("type"));
         if (result.Failure is { } failure) { return failure; }
+        if (arguments.Options.TryGetValue("vmid", out var only)) { result.Value!.AsArray().RemoveAll(row => $"{row!["vmid"]}" != only); }
         return Answer.Says(format is "json" ? PerlJson.Line(result.Value) : PerlJson.Pretty(result.Value));
     }
 
@@ -46,6 +53,8 @@ internal sealed class Pvesh(LabHost host)
                 ("release", host.Release.Name), ("repoid", host.Release.RepoId), ("version", host.Release.Manager))),
             ["nodes"] => Say(Rows(host.Members.Select(h => With(Node(h.Name), "ssl_fingerprint", ApiRows.Fingerprint(h.Name))))),
             ["nodes", var node, .. var rest] => OnNode(path, node, [.. rest]),
+            ["cluster", "nextid"] =>
+                Say($"{Enumerable.Range(100, 100_000).Except(ClusterFiles.GuestFiles(host.EtcPve).Select(g => g.Vmid)).First()}"),
             ["cluster", "status"] => Say(ClusterStatus()),
             ["cluster", "resources"] => type is null or "vm" or "storage" or "node" or "sdn" ? Say(Resources(type)) : Dies(255,
                 $"400 Parameter verification failed.\ntype: value '{type}' does not have a value in the enumeration 'vm, storage, node, sdn'\npvesh get /cluster/resources [OPTIONS] [FORMAT_OPTIONS]"),
@@ -83,6 +92,12 @@ internal sealed class Pvesh(LabHost host)
         ["qemu"] => Say(Rows(Guests(at, "qemu").Select(g => ApiRows.Machine(at.Release, g)))),
         ["lxc" or "qemu", var vmid, .. var what] when int.TryParse(vmid, CultureInfo.InvariantCulture, out var id) => Guest(at, path, rest[0], id, [.. what]),
         ["storage"] => Say(Rows(at.Status.StoragesOf(at.EtcPve, at.Name).Select(ApiRows.Storage))),
+        ["storage", var id, _] when new Backups(at).Storage(id)?.Total is null => Dies(255, $"storage '{id}' is not online"),
+        ["storage", var id, "status"] => Say(ApiRows.Storage(new Backups(at).Storage(id)!)),
+        ["storage", var id, "content"] => Say(Rows(new Backups(at).Content(id, null))),
+        ["disks", "lvmthin"] => Say(Rows(Storages.ReadFile(at.EtcPve).Where(s => s.Type is "lvmthin").Select(s => PerlJson.Object(
+            ("lv", s["thinpool"]), ("vg", s["vgname"]), ("metadata_size", 100 << 20),
+            ("metadata_used", Storages.Bytes(s["lab-metadata"] ?? "2M")))))),
         ["apt", "update"] => Say(new HostUpdates(at.Directory, at.Plan, at.Name).Read()),
         ["subscription"] => Say(PerlJson.Object(
             ("message", "There is no subscription key"), ("serverid", null), ("status", "notfound"),
@@ -93,7 +108,7 @@ internal sealed class Pvesh(LabHost host)
     private static Result Guest(LabHost at, string path, string kind, int vmid, string[] what)
     {
         var folder = kind is "lxc" ? "lxc" : "qemu-server";
-        var known = what is ["config"] or ["status", "current"] or ["snapshot"]
+        var known = what is ["config"] or ["status", "current"] or ["snapshot"] or ["feature"]
             || (what is ["migrate"] && (kind is "qemu" || at.Release.Major >= 9))
             || (kind is "lxc" && what is ["interfaces"] && at.Release.Has("8.1"));
         if (!known) { return Unknown(path); }
@@ -101,6 +116,7 @@ internal sealed class Pvesh(LabHost host)
         if (!File.Exists(file)) { return new(null, at.Missing(folder, vmid, 2)); }
         if (what is ["config"]) { return Say(ApiRows.Config(File.ReadAllText(file), kind)); }
         var conf = GuestConf.Parse(File.ReadAllText(file));
+        if (what is ["feature"]) { return Say(PerlJson.Object(("hasFeature", Snapshots.ArePossible(at, conf) ? 1 : 0))); }
         if (what is ["migrate"])
         {
             if (!at.IsQuorate) { return Dies(255, "cluster not ready - no quorum?"); }

@@ -20,6 +20,8 @@ internal sealed class Qm(LabHost host)
         WithVmid("shutdown", CommandOption.Boolean("skiplock"), CommandOption.Integer("timeout", 0), CommandOption.Boolean("forceStop"), CommandOption.Boolean("keepActive")),
         WithVmid("reboot", CommandOption.Integer("timeout", 0)),
         MigrateCommand.QmSpec,
+        .. Snapshots.Specs("qm"),
+        WithVmid("set", [.. "delete onboot smbios1 tags".Split(' ').Select(CommandOption.Text)]),
         WithVmid("unlock"),
         new("agent", TakesVmid: true, TakesRest: true, [], "qm guest cmd <vmid> <command>"),
         new("guest", TakesVmid: false, TakesRest: true, [], "qm guest cmd <vmid> <command>"),
@@ -40,6 +42,7 @@ internal sealed class Qm(LabHost host)
     {
         "start" or "stop" or "shutdown" or "reboot" or "unlock" => Power(command.Name, arguments),
         "migrate" => MigrateCommand.Run(host, isContainer: false, arguments, rest),
+        "set" => new Pct(host).Set(arguments, Folder),
         "list" => List(arguments.Is("full")),
         "status" => Status(arguments),
         "config" => Config(arguments),

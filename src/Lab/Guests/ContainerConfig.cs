@@ -35,7 +35,7 @@ internal static class ContainerConfig
             lxc.cgroup.dir.monitor = {directory.Tag}/lxc.monitor/{vmid}
             lxc.pty.max = 1024
             lxc.environment = TERM=linux
-            lxc.init.cmd = /usr/bin/tini -- /bin/sleep infinity
+            lxc.init.cmd = /usr/bin/tini -- {(File.Exists($"{container}/upper/lab-init") ? "/bin/sh /lab-init" : "/bin/sleep infinity")}
 
             """));
         if (isUnprivileged && directory.ClosedAbove is { } closed)

@@ -111,6 +111,18 @@ public sealed record GuestConf(
         return this with { Keys = keys };
     }
 
+    /// <summary>The present as a snapshot's section has it.</summary>
+    public GuestConf Taken() =>
+        (this with { Sections = [] }).With("lock", null).With("snaptime", $"{DateTimeOffset.UtcNow.ToUnixTimeSeconds()}");
+
+    /// <summary>The conf with a snapshot's section set, or removed when <paramref name="snapshot"/> is null.</summary>
+    public GuestConf WithSnapshot(string name, GuestConf? snapshot)
+    {
+        var sections = Sections.Where(s => s.Name != name).ToList();
+        if (snapshot is not null) { sections.Add((name, snapshot.Format().Split('\n', StringSplitOptions.RemoveEmptyEntries))); }
+        return this with { Sections = [.. sections.OrderBy(s => !IsPending(s.Name)).ThenBy(s => s.Name, StringComparer.Ordinal)] };
+    }
+
     /// <summary>The file Proxmox VE writes: description first, keys sorted, raw LXC lines, then the sections as they were.</summary>
     public string Format()
     {

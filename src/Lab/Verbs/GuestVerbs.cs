@@ -75,9 +75,7 @@ internal sealed class GuestVerbs(LabDirectory directory, Action<string> say)
     public void Snapshot(int vmid, string name) => Save(vmid, conf =>
     {
         if (conf.Snapshots.Contains(name)) { throw new LabFailure($"snapshot name '{name}' already used"); }
-        var taken = (conf with { Sections = [] }).With("lock", null).With("snaptime", $"{DateTimeOffset.UtcNow.ToUnixTimeSeconds()}");
-        var lines = taken.Format().Split('\n', StringSplitOptions.RemoveEmptyEntries);
-        return conf.With("parent", name) with { Sections = [.. conf.Sections, (name, lines)] };
+        return conf.With("parent", name).WithSnapshot(name, conf.Taken());
     });
 
     private void Save(int vmid, Func<GuestConf, GuestConf> change) => With(vmid, (plan, _, guest) =>

@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Protocol.Protections;
 
 namespace NannyOrleans.Protocol.Inventories;
 
@@ -99,6 +100,14 @@ public sealed record GuestSeen(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Pinned { get; init; }
 
+    /// <summary>Our snapshots of it; null when there are none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<RestorePoint>? Snapshots { get; init; }
+
+    /// <summary>Why it can't be snapshotted; null when nothing in its configuration is against that.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? NoSnapshot { get; init; }
+
     /// <summary>Whether the other says the same. (Record equality compares lists by reference.)</summary>
     public bool SameAs(GuestSeen other) => this with { Os = null } == other with { Os = null }
         && (Os, other.Os) switch
@@ -109,7 +118,9 @@ public sealed record GuestSeen(
         };
 
     internal bool HasGaps() => (Os?.IdLike.Any(id => id is null) ?? false) || (Disks?.Any(one => one is null) ?? false)
-        || (Networks?.Any(one => one is null) ?? false) || (Addresses?.Any(one => one is null) ?? false) || (Tags?.Any(one => one is null) ?? false);
+        || (Networks?.Any(one => one is null) ?? false) || (Addresses?.Any(one => one is null) ?? false)
+            || (Tags?.Any(one => one is null) ?? false)
+        || Snapshots?.All(RestorePoint.IsSound) is false;
 }
 
 /// <summary>A disk or mount point.</summary>

@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using NannyOrleans.Protocol.Ids;
 
 namespace NannyOrleans.Protocol.Inventories;
 
@@ -95,3 +96,10 @@ public sealed record HostSeen
     internal bool HasGaps() => (Addresses?.Any(one => one is null) ?? false) || (Macs?.Any(one => one is null) ?? false)
         || (RepositoryProblems?.Any(one => one is null) ?? false) || (Os?.IdLike.Any(one => one is null) ?? false) || (RunningTasks?.Any(one => one is null) ?? false);
 }
+
+/// <summary>A task of Proxmox VE on a guest.</summary>
+/// <param name="Vmid">The guest.</param>
+/// <param name="Type">Such as <c>vzcreate</c> or <c>qmdestroy</c>.</param>
+/// <param name="User">Who began it.</param>
+/// <param name="At">When.</param>
+public sealed record GuestTask(Vmid Vmid, string Type, string User, DateTimeOffset At);

@@ -83,6 +83,10 @@ public sealed record Inventory(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool AnswersTakeDown { get; init; }
 
+    /// <summary>Whether this agent knows snapshots, backups and probes. An older one would install an update without them.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Protects { get; init; }
+
     /// <summary>What Proxmox VE and Ceph say of taking this host down; null when nobody asked, and in a report that was made without asking them.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public TakeDownSeen? TakeDown { get; init; }

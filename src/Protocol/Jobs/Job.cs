@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Protocol.Protections;
 
 namespace NannyOrleans.Protocol.Jobs;
 
@@ -18,6 +19,9 @@ namespace NannyOrleans.Protocol.Jobs;
 [JsonDerivedType(typeof(MigrateGuest), "migrate-guest")]
 [JsonDerivedType(typeof(PowerGuest), "power-guest")]
 [JsonDerivedType(typeof(UpgradeAgent), "upgrade-agent")]
+[JsonDerivedType(typeof(ProtectGuest), "protect-guest")]
+[JsonDerivedType(typeof(PruneSnapshots), "prune-snapshots")]
+[JsonDerivedType(typeof(RollBackGuest), "roll-back-guest")]
 public abstract record Job(JobId Id, int TimeoutSeconds)
 {
     /// <summary>
@@ -31,6 +35,10 @@ public abstract record Job(JobId Id, int TimeoutSeconds)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public JobId? Campaign { get; init; }
 
+    /// <summary>The protection of an update, or of a job around one. With it a diagnosis runs the probes instead of its checks.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ProtectionOrder? Protection { get; init; }
+
     /// <summary>The guest it is for; null when it is for the machine the agent runs on.</summary>
     [JsonIgnore]
     public Vmid? Target => this switch
@@ -41,6 +49,7 @@ public abstract record Job(JobId Id, int TimeoutSeconds)
         Diagnose job => job.Vmid,
         MigrateGuest job => job.Vmid,
         PowerGuest job => job.Vmid,
+        ProtectionJob job => job.Vmid,
         _ => null,
     };
 }

@@ -84,6 +84,18 @@ public static class JobCode
     /// <summary>The machine was restarted and runs another kernel than the one it should.</summary>
     public const string WrongKernel = "wrong-kernel";
 
+    /// <summary>The required snapshot, backup or probes could not be had, so nothing was installed.</summary>
+    public const string NoProtection = "no-protection";
+
+    /// <summary>The update made the guest worse, and the guest is as before again.</summary>
+    public const string RolledBack = "rolled-back";
+
+    /// <summary>The update made the guest worse, and the guest was not rolled back.</summary>
+    public const string ProbeFailed = "probe-failed";
+
+    /// <summary>A rollback or restore that was asked for could not be done.</summary>
+    public const string RollbackFailed = "rollback-failed";
+
     /// <summary>The job itself is not acceptable.</summary>
     public const string InvalidJob = "invalid-job";
 

@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Protocol.Protections;
 
 namespace NannyOrleans.Protocol.Jobs;
 
@@ -21,6 +22,10 @@ public sealed record JobReport(JobId Id, JobOutcome Outcome, string? Detail)
     /// <summary>The node that has the job's guest now, where <see cref="Code"/> says that this one has not; null when no other node has it, or that is not known.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public NodeName? MovedTo { get; init; }
+
+    /// <summary>What its protection did and found; null without one.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public Evidence? Evidence { get; init; }
 
     /// <summary>The script's exit code; null when it did not run to its end.</summary>
     public int? ExitCode { get; init; }

@@ -23,7 +23,7 @@ internal sealed class PendingUpdates(IDbContextFactory<HistoryDb> databases) : I
     public static async Task Take(HistoryDb database, OperationRecord operation, DateTimeOffset now)
     {
         // One that lists only security updates says nothing of the others.
-        if (operation is not { Kind: OperationKind.Patch, Findings: { Error: null } found }
+        if (operation is not { Kind: OperationKind.Patch, Findings: { Error: null } found, Evidence: not { RolledBack: true } }
             || operation is { Mode: PatchMode.DryRun, SecurityOnly: true }
                 or { Mode: PatchMode.DryRun, Status: not OperationStatus.Succeeded })
         {

@@ -99,6 +99,13 @@ public sealed class AccessTests(SharedServer shared)
         ["GET /api/groups/{name}"] = "view",
         ["PUT /api/groups/{name}"] = "operate everywhere",
         ["DELETE /api/groups/{name}"] = "operate everywhere",
+        ["GET /api/protections"] = "view",
+        ["GET /api/protections/{scope}"] = "view",
+        ["PUT /api/protections/{scope}"] = "operate",
+        ["DELETE /api/protections/{scope}"] = "operate",
+        ["GET /api/agents/{id}/restore-points"] = "view",
+        ["GET /api/rollbacks"] = "view",
+        ["POST /api/rollbacks"] = "operate",
         ["GET /api/scripts"] = "view",
         ["POST /api/scripts"] = "administer everywhere",
         ["GET /api/scripts/{id}"] = "view",
@@ -355,7 +362,8 @@ public sealed class AccessTests(SharedServer shared)
         Assert.Equal(["mode"], request.GetProperty("required").EnumerateArray().Select(field => field.GetString()));
         var fields = request.GetProperty("properties");
         Assert.Equal(
-            ["agent_id", "agent_ids", "autoremove", "exclusions", "filter", "mode", "packages", "plan", "security_only", "start_at",
+            ["agent_id", "agent_ids", "autoremove", "exclusions", "filter", "mode", "packages", "plan", "protection", "security_only",
+                "start_at",
                 "start_stopped", "timeout_seconds", "wait_seconds"],
                 fields.EnumerateObject().Select(field => field.Name).Order(StringComparer.Ordinal));
     }

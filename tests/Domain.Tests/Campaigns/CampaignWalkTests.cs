@@ -170,7 +170,8 @@ public sealed class CampaignWalkTests
     [InlineData("6.14.11-2-pve", null)] // it was pinned for that one boot, and a newer one is installed
     [InlineData("6.17.4-1-pve", null)]
     [InlineData("6.8.12-1-pve", "pve1 runs kernel 6.8.12-1-pve and not 6.14.11-2-pve.")]
-    public void A_reboot_is_to_bring_the_kernel_that_was_due_when_it_was_asked_for(string runs, string? note)
+    [InlineData("6.8.12-1-pve", "pve1 runs kernel 6.8.12-1-pve and not 6.14.11-2-pve.", "6.8.12-1-pve")]
+    public void A_reboot_is_to_bring_the_kernel_that_was_due_when_it_was_asked_for(string runs, string? note, string? pin = null)
     {
         var campaign = new CampaignState
         {
@@ -183,7 +184,7 @@ public sealed class CampaignWalkTests
         Assert.Equal("6.14.11-2-pve", campaign.Current!.Kernel);
         campaign = CampaignMachine.Ended(campaign, campaign.Current.Work.Single().Job, new(true, null));
         campaign = Looked(2, one => one with { BootId = "another", KernelRunning = runs });
-        campaign = Looked(3, one => one with { BootId = "another", KernelRunning = runs });
+        campaign = Looked(3, one => one with { BootId = "another", KernelRunning = runs, KernelNewest = pin ?? one.KernelNewest });
         Assert.Equal(note is null ? CampaignStatus.Running : CampaignStatus.Halted, campaign.Status);
         Assert.Equal(note is null ? null : $"pve1: {note} What was changed for pve1 is put back.", campaign.Reason);
 

@@ -17,6 +17,7 @@ using NannyOrleans.Grains.Scripts;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
+using NannyOrleans.Protocol.Protections;
 
 namespace NannyOrleans.Silo.Tests.Storage;
 
@@ -197,7 +198,12 @@ internal static class Stored
         },
         ["fleet-state"] = new FleetState { Clusters = [Cluster] },
         ["operation-state"] = new OperationState { Operation = Running },
-        ["operation-record"] = Whole with { Versions = ["mc=1"] },
+        ["operation-record"] = Whole with
+        {
+            Versions = ["mc=1"],
+            Protection = new() { Method = ProtectionMethod.Snapshot, Probes = [new() { Url = "http://localhost/", Text = "ok" }] },
+            Evidence = new() { Snapshot = new("nanny-1", Whole.CreatedAt), Failed = [new("tcp port 80", "gone")], RolledBack = true },
+        },
         ["batch-state"] = new BatchState
         {
             Id = JobId.Parse("01M83HW1FS84TGPXTCYJ45S8GC"),

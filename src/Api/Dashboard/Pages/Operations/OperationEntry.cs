@@ -1,6 +1,7 @@
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Protocol.Jobs;
+using NannyOrleans.Protocol.Protections;
 
 namespace NannyOrleans.Api.Dashboard.Pages.Operations;
 
@@ -77,6 +78,12 @@ public sealed record OperationEntry
 
     /// <summary>What a diagnosis found.</summary>
     public IReadOnlyList<Check>? Checks { get; init; }
+
+    /// <summary>What its protection did and found.</summary>
+    public Evidence? Evidence { get; init; }
+
+    /// <summary>Its kind, where its view says one.</summary>
+    public string? Kind { get; init; }
 
     /// <summary>Its exit code.</summary>
     public int? ExitCode { get; init; }

@@ -38,12 +38,15 @@ internal static class OperationWords
             ("patch", _) => ("Updating", "Updated", "Could not update"),
             ("reboot", _) => ("Restarting", "Restarted", "Could not restart"),
             ("diagnosis", _) => ("Running checks on", "Ran checks on", "Could not run checks on"),
+            _ when operation.Kind is "rollback" => ("Rolling back", "Rolled back", "Could not roll back"),
             _ => (Step(operation), Step(operation), Step(operation)),
         };
         return !operation.IsOver ? now : operation switch
         {
             { Status: "succeeded" or "completed" } => done,
             { Failure.Code: "packages-failed" } => "Updated a part of",
+            { Failure.Code: "rolled-back" } => "Rolled back",
+            { Failure.Code: "probe-failed" } => "Probes failed on",
             { Status: "cancelled" } => "Cancelled:",
             _ => failed,
         };

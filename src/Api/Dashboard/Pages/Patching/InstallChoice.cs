@@ -1,5 +1,6 @@
 using NannyOrleans.Api.Patches;
 using NannyOrleans.Domain.Operations;
+using NannyOrleans.Protocol.Protections;
 
 namespace NannyOrleans.Api.Dashboard.Pages.Patching;
 
@@ -17,6 +18,9 @@ public sealed record InstallChoice(IReadOnlyList<string> Exclusions, bool Securi
     /// <summary>The start, as the API takes times; null for now.</summary>
     public string? StartAt { get; init; }
 
+    /// <summary>The method of an earlier try, which another one keeps.</summary>
+    public Protection? Protection { get; init; }
+
     /// <summary>Whether it is all there is, without any option.</summary>
     public bool IsPlain => this is { Exclusions.Count: 0, SecurityOnly: false, Switches.Count: 0, Packages: null, StartAt: null };
 
@@ -25,6 +29,7 @@ public sealed record InstallChoice(IReadOnlyList<string> Exclusions, bool Securi
         new([.. patch.Exclusions.Except(patch.Exceptions.SelectMany(one => one.PackageNames))], patch.SecurityOnly)
         {
             Switches = [.. PatchOptions.Switches.Where(one => one.IsOn(patch)).Select(one => one.Field)],
+            Protection = patch.Protection?.Saves() is true ? new() { Method = patch.Protection.Method } : null,
         };
 
     /// <summary>The request's body.</summary>
@@ -40,5 +45,6 @@ public sealed record InstallChoice(IReadOnlyList<string> Exclusions, bool Securi
             ["security_only"] = SecurityOnly,
             ["packages"] = Packages,
             ["start_at"] = StartAt,
+            ["protection"] = Protection,
         };
 }

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using NannyOrleans.Api.Dashboard.Calls;
@@ -20,14 +21,15 @@ public sealed class SpecDraft(object start)
     /// <summary>The fields that the form shows, and that so show their own problems.</summary>
     public HashSet<string> Shown { get; } = [];
 
-    /// <summary>A field, such as <c>when</c> or <c>follows.days</c>; null removes it.</summary>
+    /// <summary>A field, such as <c>when</c>, <c>follows.days</c> or <c>probes.0.url</c>; null removes it.</summary>
     public JsonNode? this[string path]
     {
-        get => path.Split('.').Aggregate<string, JsonNode?>(Body, (node, name) => node?[name]);
+        get => path.Split('.').Aggregate<string, JsonNode?>(Body, Child);
         set
         {
             var names = path.Split('.');
-            var parent = names is [var outer, _] ? (Body[outer] ??= new JsonObject()).AsObject() : Body;
+            var parent = names[..^1].Aggregate<string, JsonNode>(Body, (node, name) => Child(node, name) ?? (node[name] = new JsonObject()))
+                .AsObject();
             parent.Remove(names[^1]);
             if (value is not null)
             {
@@ -38,4 +40,7 @@ public sealed class SpecDraft(object start)
 
     /// <summary>A field as text; a list with commas.</summary>
     public string Text(string path) => this[path] is JsonArray list ? string.Join(", ", list) : $"{this[path]}";
+
+    private static JsonNode? Child(JsonNode? node, string name) =>
+        node is JsonArray list ? list.ElementAtOrDefault(int.Parse(name, CultureInfo.InvariantCulture)) : node?[name];
 }

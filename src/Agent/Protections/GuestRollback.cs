@@ -1,0 +1,137 @@
+using NannyOrleans.Protocol.Inventories;
+using NannyOrleans.Protocol.Protections;
+
+namespace NannyOrleans.Agent.Protections;
+
+/// <summary>Rolls a guest back to a snapshot of ours, once, and leaves the guest running and with HA if it was so.</summary>
+internal sealed class GuestRollback(PveGuest guest, JobSteps steps)
+{
+    // A rollback ends by writing the snapshot's configuration, which lacks this tag. After a power cut the tag alone tells a rollback that
+    // is done from one that never began.
+    private const string Tag = "nanny-rolling-back";
+
+    private readonly PveNode node = guest.Node;
+
+    /// <summary>Does it, and says how it went.</summary>
+    /// <param name="snapshot">The snapshot's name.</param>
+    /// <param name="by">When it is too late to begin.</param>
+    /// <param name="probe">Probes the started guest; null when the guest is to stay stopped.</param>
+    public async Task<Evidence> Run(string snapshot, DateTimeOffset? by, Func<Task<ProbeResult[]>>? probe)
+    {
+        var place = await guest.Placement();
+        var resource = $"{(place.Type is GuestType.Lxc ? "ct" : "vm")}:{guest.Vmid}";
+        var asked = await steps.Once("ha", place is { HaManaged: true, HaAsked: { } state } ? state : string.Empty);
+        var outcome = await steps.Once("rollback", async Task<Evidence> () =>
+        {
+            try
+            {
+                var problem = await steps.Command("rollback", wasCutOff => Command(snapshot, by, wasCutOff, asked is "" ? null : resource));
+                return new() { RolledBack = problem is null, NoRollback = problem };
+            }
+            catch (StepException failure)
+            {
+                return new() { NoRollback = failure.Message };
+            }
+        });
+        if ((await guest.Placement()).Conf is { Lock: "rollback" } || (steps.Has("half") && !outcome.RolledBack))
+        {
+            var cure = $"its volumes may be of different ages, so it stays stopped: unlock it, and roll back to {snapshot} again";
+            return outcome with
+            {
+                NoRollback =
+                $"{outcome.NoRollback}; {cure}{(asked is "" ? null : $", then set its HA state to {asked}")}"
+            };
+        }
+
+        await guest.UntilQuorate();
+        var left = new List<ProbeResult>();
+        await PutBack("tags", () => SetTag(on: false));
+        await PutBack(ProbeResult.Guest, () => probe is not null && steps.Has("tagged") ? guest.Start() : Task.CompletedTask);
+        if (asked is not "" && (await guest.Placement()).HaAsked is "ignored")
+        {
+            await PutBack("HA", () => node.Run("ha-manager", "set", resource, "--state", asked));
+        }
+
+        if (!outcome.RolledBack)
+        {
+            await PutBack("backups", async () => outcome = outcome with { Backup = await BackupBefore(snapshot) });
+        }
+        else if (probe is not null && left is [])
+        {
+            left.AddRange(await probe());
+        }
+
+        return outcome with { StillFailing = left };
+
+        async Task PutBack(string what, Func<Task> work)
+        {
+            try
+            {
+                await work();
+            }
+            catch (StepException failure)
+            {
+                left.Add(new(what, failure.Message));
+            }
+        }
+    }
+
+    // The command stops the guest itself, after asking the storages: a rollback that is refused leaves the guest running.
+    private async Task<string[]?> Command(string snapshot, DateTimeOffset? by, bool wasCutOff, string? resource)
+    {
+        var file = await guest.Read();
+        if (wasCutOff && !file.Conf.Tags.Contains(Tag))
+        {
+            return null;
+        }
+
+        if (steps.Has("half") || (wasCutOff && file.Conf.Lock is "rollback"))
+        {
+            await steps.Once("half", "the volumes are of different ages");
+            await guest.Unlock("rollback");
+            return await guest.Command("rollback", snapshot);
+        }
+
+        var point = Array.Find(file.Ours(await node.Storages()), one => one.Name == snapshot);
+        var now = node.Clock.GetUtcNow();
+        var obstacle = point switch
+        {
+            null => $"snapshot {snapshot} is gone",
+            _ when now > by || now < point.At => "the time for that is over, and the guest would lose its work since the snapshot",
+            _ when file.Conf.Lock is { } held => $"the guest is locked ({held})",
+            _ => point.Obstacle,
+        };
+        if (obstacle is not null)
+        {
+            throw new StepException(obstacle);
+        }
+
+        if (resource is not null)
+        {
+            // HA would start the guest in the middle, fail, and move it away.
+            await node.Run("ha-manager", "set", resource, "--state", "ignored");
+            await node.Until(async () => (await guest.Placement()).HaState is null or "ignored", TimeSpan.FromSeconds(30));
+        }
+
+        await steps.Once("tagged", Tag);
+        await SetTag(on: true);
+        return await guest.Command("rollback", snapshot);
+    }
+
+    // What a person is offered instead.
+    private async Task<RestorePoint?> BackupBefore(string snapshot)
+    {
+        var made = Array.Find((await guest.Read()).Ours(), one => one.Name == snapshot)?.At;
+        return (await new GuestBackups(guest).List()).Find(one => one.Point.At <= made)?.Point;
+    }
+
+    private async Task SetTag(bool on)
+    {
+        var tags = (await guest.Read()).Conf.Tags;
+        if (tags.Contains(Tag) != on)
+        {
+            var wanted = string.Join(';', on ? tags.Append(Tag) : tags.Except([Tag]));
+            await guest.Run("set", wanted is "" ? ["--delete", "tags"] : ["--tags", wanted]);
+        }
+    }
+}

@@ -1,0 +1,128 @@
+using System.Text;
+using System.Text.Json;
+using NannyOrleans.Agent.Jobs;
+using NannyOrleans.Agent.Journal;
+using NannyOrleans.Agent.Linux;
+using NannyOrleans.Protocol;
+using NannyOrleans.Protocol.Protections;
+
+namespace NannyOrleans.Agent.Protections;
+
+/// <summary>A step of protection can't be done. The message says why, for people.</summary>
+internal sealed class StepException(string message) : Exception(message);
+
+/// <summary>
+/// The journal of a job of several steps. A restarted agent runs the job's code again from the top: a step that has ended gives what it
+/// gave, and a command that was begun is found again.
+/// </summary>
+internal sealed class JobSteps(Host host, JournalEntry entry, TimeProvider clock, CancellationToken stopping)
+{
+    private const int MostAttempts = 3;
+    private const int CommandSeconds = 86400;
+    private static readonly TimeSpan Grace = TimeSpan.FromMinutes(1);
+
+    /// <summary>Whether an earlier agent had begun with the steps.</summary>
+    public bool IsResumed { get; } = entry.HasSteps;
+
+    public bool Has(string step) => File.Exists(At(step));
+
+    public async Task<string> Once(string step, Func<Task<string>> work)
+    {
+        if (!Has(step))
+        {
+            Write(At(step), await work());
+        }
+
+        return await File.ReadAllTextAsync(At(step), stopping);
+    }
+
+    public Task<string> Once(string step, string value) => Once(step, () => Task.FromResult(value));
+
+    public async Task<Evidence> Once(string step, Func<Task<Evidence>> work) => JsonSerializer.Deserialize(
+        await Once(step, async () => JsonSerializer.Serialize(await work(), ProtocolJson.Default.Evidence)),
+            ProtocolJson.Default.Evidence)!;
+
+    /// <summary>
+    /// Runs a command that outlives the agent. After a power cut has taken its end, <paramref name="next"/> is asked again.
+    /// </summary>
+    /// <param name="step">Its name in the journal.</param>
+    /// <param name="next">Asks the world, and gives the command, or null when none is needed. Its argument is true after a lost attempt.</param>
+    /// <param name="cancelled">Ends the command.</param>
+    /// <returns>What a failed command said; null otherwise.</returns>
+    public async Task<string?> Command(string step, Func<bool, Task<string[]?>> next, CancellationToken cancelled = default)
+    {
+        for (var attempt = 1; ; attempt++)
+        {
+            if (File.Exists(StartOf(step, attempt + 1)))
+            {
+                continue;
+            }
+
+            var start = StartOf(step, attempt);
+            var (run, resumed) = (new DetachedRun(Path.GetDirectoryName(start)!), File.Exists(start));
+            if (!resumed)
+            {
+                if (await next(attempt > 1) is not { } command)
+                {
+                    return null;
+                }
+
+                if (attempt > MostAttempts)
+                {
+                    return $"{command[0]} was cut off {MostAttempts} times";
+                }
+
+                Write(start, JsonSerializer.Serialize(new(clock.GetUtcNow(), host.BootId()), AgentJson.Default.JobStart));
+                if (await run.Start(host, "/dev/null", command) is { } problem)
+                {
+                    return problem;
+                }
+            }
+
+            var started = JsonSerializer.Deserialize(await File.ReadAllTextAsync(start, stopping), AgentJson.Default.JobStart)!;
+            var seen = await Watch(new(host, run, started, resumed, CommandSeconds, clock), cancelled);
+
+            // A host that shuts down ends its commands with an error, which says nothing about the guest.
+            if (seen is { ExitCode: 0 } or { ExitCode: not null, AnotherBoot: false })
+            {
+                return seen.ExitCode is 0 ? null : CommandWords.Of(seen.Output, seen.Error);
+            }
+        }
+    }
+
+    private async Task<CommandSeen> Watch(CommandWatch watch, CancellationToken cancelled)
+    {
+        var (began, ending) = (clock.GetTimestamp(), (long?)null);
+        while (true)
+        {
+            var seen = watch.Look();
+            if (seen.NeverRan || !seen.Runs)
+            {
+                return seen;
+            }
+
+            var isDue = ending is { } since ? clock.GetElapsedTime(since) > Grace : seen.IsLate || cancelled.IsCancellationRequested;
+            if (isDue && seen.Runner is { } runner)
+            {
+                DetachedRun.End(runner, force: ending is not null);
+                ending = clock.GetTimestamp();
+            }
+
+            var pause = Math.Clamp(clock.GetElapsedTime(began).TotalMilliseconds / 50, 25, 2000);
+            await Task.Delay(TimeSpan.FromMilliseconds(pause), clock, stopping);
+        }
+    }
+
+    private string At(string step) => Path.Combine(entry.Steps, step);
+
+    // The directory names the command's systemd unit.
+    private string StartOf(string step, int attempt) => At($"{entry.Id}-{step}-{attempt}/started");
+
+    private void Write(string path, string text)
+    {
+        DurableFile.MakeDirectory(Path.GetDirectoryName(path)!);
+        DurableFile.Write(path, Encoding.UTF8.GetBytes(text));
+        DurableFile.SyncDirectory(entry.Steps);
+        DurableFile.SyncDirectory(Path.GetDirectoryName(entry.Steps)!);
+    }
+}

@@ -1,0 +1,121 @@
+using System.Net;
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Runtime.InteropServices;
+using System.Security.Cryptography.X509Certificates;
+using System.Text;
+using NannyOrleans.Protocol.Protections;
+
+namespace NannyOrleans.Agent.Protections;
+
+/// <summary>
+/// HTTP and TCP probes. They connect to the guest alone: a URL's host is only the name that is asked for, and no redirect is followed.
+/// </summary>
+/// <param name="addresses">The guest's addresses, tried in this order.</param>
+/// <param name="process">A process of the container, whose network namespace connects; null for this machine's own.</param>
+internal sealed partial class NetworkProbes(IReadOnlyList<IPAddress> addresses, int? process)
+{
+    private const int LongestAnswer = 1 << 20;
+
+    public async Task<ProbeResult[]> Run(Probe probe, CancellationToken stopping)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(stopping);
+        limit.CancelAfter(TimeSpan.FromSeconds(10));
+        try
+        {
+            if (probe.Port is not { } port)
+            {
+                return await Get(probe, limit.Token);
+            }
+
+            await using var connection = await Connect(port, limit.Token);
+            return [new($"{probe}")];
+        }
+        catch (Exception e) when (e is HttpRequestException or IOException or UnauthorizedAccessException or OperationCanceledException)
+        {
+            stopping.ThrowIfCancellationRequested();
+            return [new($"{probe}", limit.IsCancellationRequested ? "no answer in 10 s" : PlainText.Of(e.GetBaseException().Message, 200))];
+        }
+    }
+
+    // The certificate is judged apart from the page, so that a self-signed one does not hide what the page does.
+    private async Task<ProbeResult[]> Get(Probe probe, CancellationToken limit)
+    {
+        ProbeResult[] certificate = [];
+        using var handler = new SocketsHttpHandler { AllowAutoRedirect = false, UseProxy = false, UseCookies = false };
+        handler.ConnectCallback = async (to, cancelled) => await Connect(to.DnsEndPoint.Port, cancelled);
+        handler.SslOptions.CertificateChainPolicy =
+            new() { DisableCertificateDownloads = true, RevocationMode = X509RevocationMode.NoCheck };
+        handler.SslOptions.RemoteCertificateValidationCallback = (_, shown, _, errors) =>
+        {
+            certificate =
+            [
+                new($"certificate's name at {probe.Url}", errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch) ? "wrong" : null),
+                new($"certificate at {probe.Url}", errors.HasFlag(SslPolicyErrors.RemoteCertificateChainErrors)
+                    ? "expired or untrusted" : null),
+            ];
+            return shown is not null;
+        };
+        using var client = new HttpClient(handler);
+        using var answer = await client.GetAsync(new Uri(probe.Url!), HttpCompletionOption.ResponseHeadersRead, limit);
+        var status = (int)answer.StatusCode;
+        var problem = status == probe.Status || (probe.Status is null && status < 400) ? null : $"status {status}";
+        if (problem is null && probe.Text is { } text)
+        {
+            var body = new byte[LongestAnswer];
+            var length = await (await answer.Content.ReadAsStreamAsync(limit)).ReadAtLeastAsync(body, body.Length, false, limit);
+            problem = body.AsSpan(0, length).IndexOf(Encoding.UTF8.GetBytes(text)) < 0 ? "the text is missing" : null;
+        }
+
+        return [new($"{probe}", problem), .. certificate];
+    }
+
+    private async Task<Stream> Connect(int port, CancellationToken limit)
+    {
+        string? problem = null;
+        foreach (var address in addresses)
+        {
+            Socket? socket = null;
+            try
+            {
+                socket = await Open(address.AddressFamily);
+                await socket.ConnectAsync(address, port, limit);
+                (var stream, socket) = (new NetworkStream(socket, ownsSocket: true), null);
+                return stream;
+            }
+            catch (SocketException e)
+            {
+                problem ??= e.Message;
+            }
+            finally
+            {
+                socket?.Dispose();
+            }
+        }
+
+        throw new IOException(problem ?? "the guest's address is unknown");
+    }
+
+    // A socket stays in the namespace that it was made in. The thread that enters the container's ends at once.
+    private async Task<Socket> Open(AddressFamily family)
+    {
+        const int NetworkNamespace = 0x40000000, Inet = 2, Inet6 = 10, StreamCloseOnExec = 0x80001;
+        if (process is null)
+        {
+            return new(family, SocketType.Stream, ProtocolType.Tcp);
+        }
+
+        using var network = File.OpenHandle($"/proc/{process}/ns/net");
+        var (descriptor, domain) = (-1, family is AddressFamily.InterNetwork ? Inet : Inet6);
+        var thread = new Thread(() => descriptor = Enter(network, NetworkNamespace) is 0 ? MakeSocket(domain, StreamCloseOnExec, 0) : -1);
+        thread.Start();
+        await Task.Run(thread.Join);
+        return descriptor < 0 ? throw new SocketException((int)SocketError.AccessDenied) : new(new SafeSocketHandle(descriptor, true));
+    }
+
+    [LibraryImport("libc", EntryPoint = "setns")]
+    private static partial int Enter(SafeHandle space, int kind);
+
+    [LibraryImport("libc", EntryPoint = "socket")]
+    private static partial int MakeSocket(int domain, int type, int protocol);
+}

@@ -1,0 +1,48 @@
+using System.Text.Json;
+using NannyOrleans.Agent.Proxmox;
+using NannyOrleans.Protocol.Jobs;
+
+namespace NannyOrleans.Agent.Protections;
+
+/// <summary>What an update did to its guest's packages.</summary>
+internal enum PatchEffect
+{
+    /// <summary>It changed none for sure.</summary>
+    Nothing,
+
+    /// <summary>It failed, and names no package that it installed.</summary>
+    Tried,
+
+    /// <summary>It changed some, or may have.</summary>
+    Changed,
+
+    /// <summary>It ended in the middle of changing them.</summary>
+    Broken,
+}
+
+/// <summary>Reads from a script's result what protection needs to know.</summary>
+internal static class PatchResult
+{
+    public static PatchEffect Of(JobReport report) => report switch
+    {
+        { StartedAt: null } or { Code: JobCode.NotStarted or JobCode.NeverRan or JobCode.ContainerNotRunning } => PatchEffect.Nothing,
+        { Outcome: JobOutcome.Interrupted } => PatchEffect.Broken,
+        { Outcome: JobOutcome.Succeeded } when Count(report, "packages") + Count(report, "removed") is 0 => PatchEffect.Nothing,
+        { Outcome: JobOutcome.Failed } when Count(report, "packages") > 0 && Count(report, "failed") > 0 => PatchEffect.Broken,
+        { Outcome: JobOutcome.Failed } when Count(report, "packages") is null or 0 => PatchEffect.Tried,
+        _ => PatchEffect.Changed,
+    };
+
+    private static int? Count(JobReport report, string list)
+    {
+        try
+        {
+            using var document = JsonDocument.Parse(report.StandardOutput);
+            return LenientJson.Property(document.RootElement, list) is { ValueKind: JsonValueKind.Array } all ? all.GetArrayLength() : null;
+        }
+        catch (Exception e) when (e is JsonException or ArgumentException or InvalidOperationException)
+        {
+            return null;
+        }
+    }
+}

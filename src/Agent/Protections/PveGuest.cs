@@ -1,0 +1,113 @@
+using NannyOrleans.Agent.Proxmox;
+using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Protocol.Inventories;
+using NannyOrleans.Protocol.Protections;
+
+namespace NannyOrleans.Agent.Protections;
+
+/// <summary>A container or VM of this node. Each command asks the guest's state first, and so may be repeated.</summary>
+internal sealed record PveGuest(PveNode Node, Vmid Vmid)
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
+
+    public Task<GuestPlacement> Placement() => Node.Read(() => GuestPlacement.Read(Node.Host, Node.Name, Vmid));
+
+    public async Task<GuestSnapshots> Read() => await Node.Read(() => GuestConfFile.Read(Node.Host, Node.Name, Vmid)) is { } file
+        ? new(file.Type, file.Text)
+        : throw new StepException($"guest {Vmid} is not on this node any more");
+
+    public async Task<GuestProcess> Process() => await new GuestProcesses(Node.Host).Find((await Read()).Type, Vmid, Node.Stopping);
+
+    public async Task<bool> IsStopped() => (await Process()).Status is GuestStatus.Stopped;
+
+    public async Task<string[]> Command(string verb, params string[] arguments) =>
+        [(await Read()).Type is GuestType.Lxc ? "pct" : "qm", verb, Vmid.ToString(), .. arguments];
+
+    public async Task Run(string verb, params string[] arguments)
+    {
+        var command = await Command(verb, arguments);
+        await Node.Run(command[0], command[1..]);
+    }
+
+    /// <summary>Who has stopped the guest through Proxmox VE since a time; null when nobody has.</summary>
+    public string? StoppedBy(DateTimeOffset? since) => RunningTasks.Recent(Tasks()).FirstOrDefault(task =>
+        task.Vmid == Vmid && task.Type is "vzstop" or "vzshutdown" or "qmstop" or "qmshutdown" or "qmpause" or "qmsuspend"
+        && task.At.AddSeconds(1) >= since)?.User;
+
+    /// <summary>After a boot nothing can be changed until the node has quorum.</summary>
+    public Task UntilQuorate() => Node.Until(async () => (await Placement()).Cluster.Quorate, TimeSpan.MaxValue);
+
+    /// <summary>Starts the guest, unless it runs. HA or the host's own start may be at it too, so only its state counts.</summary>
+    public async Task Start()
+    {
+        await UntilIdle();
+        try
+        {
+            await (await IsStopped() ? Run("start") : Task.CompletedTask);
+        }
+        catch (StepException)
+        {
+            if (await IsStopped())
+            {
+                throw;
+            }
+        }
+
+        if (!await Node.Until(async () => !await IsStopped(), Patience))
+        {
+            throw new StepException($"guest {Vmid} does not start");
+        }
+    }
+
+    /// <summary>Removes a lock that a command of ours has left, but never while a task works on the guest.</summary>
+    public async Task Unlock(params string[] ours)
+    {
+        if (await UntilIdle() && (await Read()).Conf.Lock is { } held && ours.Contains(held))
+        {
+            await Run("unlock");
+        }
+    }
+
+    /// <summary>Removes a snapshot of ours that was left half done, with its lock; true when there was one.</summary>
+    public async Task<bool> Mend()
+    {
+        if ((await Read()).HalfDone is null || !await UntilIdle() || (await Read()).HalfDone is not { } half)
+        {
+            return false;
+        }
+
+        await Unlock("snapshot", "snapshot-delete");
+        await Run("delsnapshot", half, "--force", "1");
+        return true;
+    }
+
+    /// <summary>Removes some of our snapshots.</summary>
+    public async Task Remove(Func<RestorePoint, bool> isUnwanted)
+    {
+        await Mend();
+        try
+        {
+            foreach (var snapshot in (await Read()).Ours().Where(isUnwanted))
+            {
+                await Run("delsnapshot", snapshot.Name);
+            }
+        }
+        catch (StepException)
+        {
+            await Mend();
+            throw;
+        }
+    }
+
+    private string Tasks() => HaFiles.Text(Node.Host, "/var/log/pve/tasks/active") ?? string.Empty;
+
+    private Task<bool> UntilIdle() => Node.Until(
+        async () =>
+        {
+            var isLocked = (await Read()).Conf.Lock is not null;
+            return !RunningTasks.Read(Tasks(), process => process.IsAlive()).Tasks.Any(task =>
+                (task.Id == Vmid.ToString() && (task.WorksOnGuests || task.Type is "vzstart" or "qmstart"))
+                || (isLocked && task is { Id: "", Type: "vzdump" }));
+        },
+        Patience);
+}

@@ -1,0 +1,59 @@
+using System.Text.Json;
+using NannyOrleans.Agent.Linux;
+using NannyOrleans.Agent.Proxmox;
+using NannyOrleans.Protocol.Ids;
+
+namespace NannyOrleans.Agent.Protections;
+
+/// <summary>
+/// This node as protection asks and commands it. Whatever fails throws a <see cref="StepException"/> with Proxmox VE's message.
+/// </summary>
+internal sealed record PveNode(Host Host, NodeName Name, BoundedReads Reads, TimeProvider Clock, CancellationToken Stopping)
+{
+    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(30);
+
+    public Task<T> Read<T>(Func<T> read) => Reads.Read(Host.At("/etc/pve"), read, Stopping);
+
+    public async Task<IReadOnlyList<StorageCfg>> Storages() =>
+        StorageCfg.Parse(await Text("/etc/pve/storage.cfg"), Name);
+
+    /// <summary>A file of the cluster; empty when it is not there.</summary>
+    public async Task<string> Text(string path) => await Read(() => HaFiles.Text(Host, path)) ?? string.Empty;
+
+    /// <summary>Runs a command that may be repeated. An agent that ends leaves it running.</summary>
+    public async Task<string> Run(string program, params string[] arguments)
+    {
+        var end = await new Programs(Host).RunApart(program, arguments, Limit, 4 << 20, CancellationToken.None).WaitAsync(Stopping);
+        return end.Problem is { } problem ? throw new StepException(PlainText.Of(problem, 600)) : end.Output;
+    }
+
+    /// <summary>Asks the API, below this node unless the path begins with a slash.</summary>
+    public async Task<JsonElement> Ask(string path, params string[] options)
+    {
+        try
+        {
+            path = path is ['/', ..] ? path : $"/nodes/{Name}/{path}";
+
+            // Storage plugins print their warnings before the answer.
+            return JsonElement.Parse((await Run("pvesh", ["get", path, .. options, "--output-format", "json"])).TrimEnd().Split('\n')[^1]);
+        }
+        catch (JsonException)
+        {
+            throw new StepException($"the answer of pvesh get {path} cannot be read");
+        }
+    }
+
+    /// <summary>Waits until something holds; false when it does not in time.</summary>
+    public async Task<bool> Until(Func<Task<bool>> holds, TimeSpan limit)
+    {
+        for (var began = Clock.GetTimestamp(); !await holds(); await Task.Delay(TimeSpan.FromSeconds(1), Clock, Stopping))
+        {
+            if (Clock.GetElapsedTime(began) > limit)
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
+}

@@ -1,0 +1,97 @@
+using System.Collections.Concurrent;
+using System.Globalization;
+using NannyOrleans.Agent.Proxmox;
+using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Protocol.Inventories;
+using static NannyOrleans.Agent.Proxmox.LenientJson;
+
+namespace NannyOrleans.Agent.Protections;
+
+/// <summary>
+/// Keeps this host's snapshots and backups from filling a storage: one of each is made at a time, and room is set aside for each update
+/// under way, since a snapshot grows with what its update writes.
+/// </summary>
+internal sealed class StorageRoom : IDisposable
+{
+    public const long GiB = 1L << 30;
+    public const long Reserve = 5 * GiB;
+    private const long Growth = 2 * GiB;
+
+    private readonly ConcurrentDictionary<string, string[]> growing = [];
+
+    public SemaphoreSlim Snapshots { get; } = new(1);
+
+    public SemaphoreSlim Backups { get; } = new(1);
+
+    /// <summary>True when our snapshots have to go before their time.</summary>
+    public static bool IsShort(StorageSeen storage) => storage.TotalBytes - storage.UsedBytes < storage.TotalBytes / 20;
+
+    public static string Size(long bytes) => string.Create(CultureInfo.InvariantCulture, $"{(double)bytes / GiB:0.#} GiB");
+
+    public static async Task<(long Free, long Total)> Of(PveNode node, string storage)
+    {
+        var status = await node.Ask($"storage/{storage}/status");
+        return IsSet(status, "active") && Number(status, "avail") is { } free && Number(status, "total") is > 0 and var total
+            ? (free, total)
+            : throw new StepException($"storage {storage} does not answer");
+    }
+
+    /// <summary>Waits until the storages have room beside the other updates; throws when they have none even without those.</summary>
+    public async Task UntilEnough(PveNode node, string[] storages, long extra, CancellationToken wanted)
+    {
+        foreach (var storage in storages)
+        {
+            await CheckMetadata(node, storage);
+            while (true)
+            {
+                var others = Growing(storage);
+                var (free, total) = await Of(node, storage);
+                var needed = Math.Max(Reserve, total / 10) + Growth + extra;
+                if (free >= needed + (others * Growth))
+                {
+                    break;
+                }
+
+                if (others is 0)
+                {
+                    throw new StepException($"storage {storage} has {Size(free)} free, and a snapshot needs {Size(needed)}");
+                }
+
+                await (node with { Stopping = wanted }).Until(() => Task.FromResult(Growing(storage) < others), TimeSpan.MaxValue);
+            }
+        }
+    }
+
+    public void SetAside(JobId job, string[] storages) => growing[job.Value] = storages;
+
+    public void Release(JobId job) => growing.TryRemove(job.Value, out _);
+
+    public void Dispose()
+    {
+        Snapshots.Dispose();
+        Backups.Dispose();
+    }
+
+    private int Growing(string storage) => growing.Values.Count(storages => storages.Contains(storage));
+
+    // Full metadata stops a thin pool as full data does.
+    private static async Task CheckMetadata(PveNode node, string storage)
+    {
+        var sections = ConfigSection.Parse(await node.Text("/etc/pve/storage.cfg"));
+        if (sections.FirstOrDefault(one => one.Id == storage) is not { Type: "lvmthin" } thin)
+        {
+            return;
+        }
+
+        foreach (var pool in Items(await node.Ask("disks/lvmthin")))
+        {
+            if (Text(pool, "lv") == thin["thinpool"] && Text(pool, "vg") == thin["vgname"]
+                && Number(pool, "metadata_used") < Number(pool, "metadata_size") * 0.8)
+            {
+                return;
+            }
+        }
+
+        throw new StepException($"the metadata of thin pool {storage} is over 80 % full, or its size is unknown");
+    }
+}

@@ -1,0 +1,32 @@
+using NannyOrleans.Domain.Clusters;
+using NannyOrleans.Domain.Protections;
+using NannyOrleans.Protocol.Protections;
+
+namespace NannyOrleans.Api.Protections;
+
+/// <summary>A snapshot or backup that a guest can go back to.</summary>
+/// <param name="Name">What <c>POST /api/rollbacks</c> takes as <c>to</c>.</param>
+/// <param name="Kind"><c>snapshot</c> or <c>backup</c>.</param>
+/// <param name="At">When it was made.</param>
+/// <param name="Until">When a snapshot is removed at the latest.</param>
+/// <param name="Owner">Who asked for the update that a snapshot is for.</param>
+/// <param name="Obstacle">Why the guest can't go back to it; null when nothing is known against that.</param>
+/// <param name="Undoes">The packages that were updated since.</param>
+/// <param name="Warning">What going back costs, for the person who decides.</param>
+public sealed record RestorePointView(
+    string Name, string Kind, DateTimeOffset At, DateTimeOffset? Until, string? Owner, string? Obstacle, IReadOnlyList<string> Undoes,
+    string Warning)
+{
+    internal static RestorePointView Of(WayBack way, GuestView guest, DateTimeOffset now)
+    {
+        var (point, age) = (way.Point, Dashboard.Shell.Show.Span(now - way.Point.At));
+        var volumes = string.Join(", ", (guest.Seen.Disks ?? []).Select(disk => disk.Path ?? disk.Key));
+        var (kind, warning) = RestorePoint.UpdateOf(point.Name) is null
+            ? ("backup", $"The backup is {age} old. A new guest is restored from it, and takes over if its probes pass. "
+                + $"{guest.Name} is shut down and kept: its work since the backup is not in the new guest.")
+            : ("snapshot", $"The snapshot is {age} old. {guest.Name} is stopped at once, and loses all that it has written since to "
+                + $"{volumes}. Its Proxmox settings go back too.");
+        string[] undoes = [.. way.Undone.SelectMany(one => one.Findings?.Packages ?? []).Select(package => $"{package}")];
+        return new(point.Name, kind, point.At, point.Until, point.Owner, point.Obstacle, undoes, warning);
+    }
+}

@@ -1,0 +1,57 @@
+using System.CommandLine;
+using System.Globalization;
+using System.Text.Json.Nodes;
+using NannyOrleans.Ctl.Listings;
+using NannyOrleans.Ctl.Schedules;
+
+namespace NannyOrleans.Ctl.Protections;
+
+/// <summary><c>nannyctl protection</c>.</summary>
+internal static class ProtectionCommands
+{
+    public static Command Build()
+    {
+        var (scopes, fields) = (new NamedThings("protection") { AllExist = true }, new BodyOptions());
+        fields.Text("--method", "Before an update: none, snapshot, backup or snapshot-or-backup.", "METHOD", "method");
+        fields.Text("--need", "required, or if-possible to update also without it.", "NEED", "need");
+        fields.Text("--rollback", "Which guests go back by themselves: without-data, with-data or never.", "RULE", "rollback");
+        fields.Number("--rollback-minutes", "The most minutes of work that a guest loses by itself.", "N", "rollback_minutes");
+        fields.Number("--keep-days", "Days until a snapshot is removed.", "N", "keep_days");
+        fields.Flag("--memory", "Include a VM's memory in its snapshot.", true, "memory");
+        fields.Text("--storage", "The storage for backups.", "STORAGE", "storage");
+        fields.Number("--backup-hours", "Use a verified backup that is younger than this.", "N", "backup_hours");
+        fields.Seconds("--settle", "The time between an update and its probes.", "settle_seconds");
+        fields.Number("--tries", "How often failing probes are tried.", "N", "tries");
+        fields.List("--ignore", "A probe that never counts, such as 'tcp port 8080'; may be repeated.", "PROBE", "ignore");
+        var probes = new Option<string[]>("--probe")
+        {
+            Description = "A port, 'URL [TEXT]', or 'run COMMAND'; may be repeated, and replaces the scope's probes.",
+            HelpName = "PROBE",
+        };
+        return CommandLine.Group(
+            "protection", "Snapshots, backups and probes around updates. NAME is default, group:GROUP or a guest.",
+            scopes.List(Column.Of("name"), Rule("method"), Rule("need"), Rule("rollback"), Rule("keep_days"), Column.Of("scope", 2)),
+            scopes.Set(fields, Save, probes),
+            scopes.Delete());
+
+        async Task<string?> Save(Invocation call, string name, string path, JsonObject spec, bool _)
+        {
+            if (call.Parsed.GetValue(probes) is [_, ..] given)
+            {
+                spec["probes"] = new JsonArray([.. given.Select(Probe)]);
+            }
+
+            var obstacle = (await call.Put(path, spec))["no_snapshot"];
+            return $"{name} is saved.{(obstacle is null ? null : $" It can't be snapshotted: {obstacle}.")}";
+        }
+    }
+
+    private static JsonObject Probe(string text) => text.Trim().Split(' ', 2) switch
+    {
+        ["run", var command] => new() { ["command"] = command },
+        [var number] when int.TryParse(number, CultureInfo.InvariantCulture, out var port) => new() { ["port"] = port },
+        var parts => new() { ["url"] = parts[0], ["text"] = parts.ElementAtOrDefault(1) },
+    };
+
+    private static Column Rule(string field) => new(field, row => row["spec"]![field]);
+}

@@ -1,0 +1,79 @@
+using NannyOrleans.Domain.Nodes;
+using NannyOrleans.Domain.Targets;
+using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Protocol.Inventories;
+using NannyOrleans.Protocol.Jobs;
+using NannyOrleans.Protocol.Protections;
+
+namespace NannyOrleans.Domain.Protections;
+
+/// <summary>Which protection holds for a guest: the request's, over the guest's own, over its groups', over the default.</summary>
+public static class ProtectionScopes
+{
+    /// <summary>The scope of all guests.</summary>
+    public const string Default = "default";
+
+    /// <summary>What the scope of a group begins with. A guest's scope is its id.</summary>
+    public const string Group = "group:";
+
+    /// <summary>The most scopes.</summary>
+    public const int MaxCount = 1000;
+
+    /// <summary>Merges the scopes of a guest. Where its groups differ, the more cautious one counts.</summary>
+    public static Protection Of(IReadOnlyDictionary<string, Protection> scopes, string guest, IEnumerable<string> groups)
+    {
+        var ofGroups = groups.Select(name => scopes.GetValueOrDefault(Group + name)).OfType<Protection>().ToArray();
+        var usual = (scopes.GetValueOrDefault(Default) ?? new())
+            .Over(new() { Need = ProtectionNeed.Required, Rollback = RollbackRule.WithoutData });
+        var meant = ofGroups.Select(one => one.Saves() ? one.Over(usual) : one).ToArray();
+        var cautious = new Protection
+        {
+            Method = ofGroups.Max(one => one.Method),
+            Need = meant.Min(one => one.Need),
+            Rollback = meant.Min(one => one.Rollback),
+            RollbackMinutes = ofGroups.Min(one => one.RollbackMinutes),
+            KeepDays = ofGroups.Max(one => one.KeepDays),
+            BackupHours = ofGroups.Min(one => one.BackupHours),
+            SettleSeconds = ofGroups.Max(one => one.SettleSeconds),
+            Tries = ofGroups.Max(one => one.Tries),
+        };
+        Protection?[] layers = [scopes.GetValueOrDefault(guest), cautious, .. ofGroups, scopes.GetValueOrDefault(Default)];
+        return layers.OfType<Protection>().Aggregate((narrower, wider) => narrower.Over(wider));
+    }
+
+    /// <summary>Gives an update the protection that holds for its target, or refuses it where a required one can't be had.</summary>
+    public static Outcome<OutboxEntry> Apply(
+        OutboxEntry entry, Target target, IReadOnlyDictionary<string, Protection> scopes, IEnumerable<string> groups)
+    {
+        var (operation, guest) = (entry.Operation, target.Guest?.Id ?? target.Machine?.Vm?.Guest);
+        var policy = guest is null || scopes.Count is 0
+            ? operation.Protection
+            : (operation.Protection ?? new()).Over(Of(scopes, guest, groups));
+        if (operation.Mode is not PatchMode.Apply || policy is null || (!policy.Saves() && policy.Probes is null or []))
+        {
+            return entry;
+        }
+
+        if (guest is null && policy.IsRequired())
+        {
+            return new Refusal(
+                JobCode.NoProtection, $"{operation.Name} is no guest, so it has no snapshots. With if-possible it is probed.");
+        }
+
+        // A campaign moves its guests next, and most local disks don't move with a snapshot.
+        policy = operation.Campaign is null ? policy : policy with { KeepDays = 0 };
+        var address = target.Guest is null ? target.Node.Host?.PrimaryAddress : target.Guest.IpAddress;
+        return entry with
+        {
+            Job = entry.Job with { Protection = new(policy, operation.RequestedBy) { Address = address } },
+            Operation = operation with { Protection = policy },
+            Vm = target.Machine?.Vm is { } vm && policy.Saves() ? new(vm.Cluster, vm.Node, vm.Vmid) : null,
+        };
+    }
+
+    /// <summary>Refuses what an agent that knows no protection would fail at, or would install without its snapshot.</summary>
+    public static Refusal? TooOld(Job job, NodeName node, Inventory? inventory) =>
+        inventory is not { Protects: true } && (job is ProtectionJob || job.Protection?.Policy.IsRequired() is true)
+            ? new(JobCode.NoProtection, $"The agent of {node} knows no snapshots, backups or probes. Upgrade it first.")
+            : null;
+}

@@ -1,0 +1,165 @@
+using Microsoft.Extensions.Logging;
+using NannyOrleans.Domain.Exceptions;
+using NannyOrleans.Domain.Nodes;
+using NannyOrleans.Domain.Operations;
+using NannyOrleans.Domain.Protections;
+using NannyOrleans.Grains.Exceptions;
+using NannyOrleans.Grains.Groups;
+using NannyOrleans.Grains.Operations;
+using NannyOrleans.Grains.Updates;
+using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Protocol.Jobs;
+
+namespace NannyOrleans.Grains.Nodes;
+
+// What follows from protection on the server: holds, and the host's part for a VM whose own agent this node is.
+internal sealed partial class NodeGrain
+{
+    // A VM's node calls its host's in its turn. No host calls a VM's node, so the two can't wait for one another.
+    private async Task ProtectVm()
+    {
+        if (stored.State.Outbox.FirstOrDefault(one => one.Job is not Diagnose) is not { Vm: { HoldsJob: true } vm } entry
+            || (vm.Failed is null && Online is null))
+        {
+            return;
+        }
+
+        SendSoon();
+        var now = clock.GetUtcNow();
+        if (vm.Failed is not null)
+        {
+            var back = await Step(vm.RollBack(entry, now));
+            if (entry.CancelRequested && !back.Status.IsFinal())
+            {
+                await NodeOf(back).Cancel(back.Id);
+                back = back with
+                {
+                    Status = OperationStatus.Cancelled,
+                    Failure =
+                    new("cancelled", $"see whether rollback {back.Id} began")
+                };
+            }
+
+            var probed = back.Status is OperationStatus.Succeeded ? await Step(vm.Probe(entry, now)) : null;
+            if (vm.End(back, probed, now) is { } end)
+            {
+                await Take(entry, end, entry.Agent);
+                await Discover(new(null)); // its next inventory tells the cluster
+            }
+
+            return;
+        }
+
+        var save = await Step(vm.Save(entry, now));
+        var released = vm.After(entry, save, now);
+        if (!save.Status.IsFinal())
+        {
+            await Take(entry, new(entry.Job.Id, JobOutcome.Accepted, $"its snapshot or backup on {save.Node}"), reporter: null);
+        }
+        else if (released.Vm!.Saved!.Unprotected is { } reason && entry.Job.Protection!.Policy.IsRequired())
+        {
+            await Take(entry, new(entry.Job.Id, JobOutcome.Failed, reason) { Code = JobCode.NoProtection }, reporter: null);
+        }
+        else
+        {
+            await stored.Replace(NodeMachine.Replace(stored.State, released), this);
+        }
+    }
+
+    // The end of such an update waits here while the host rolls the VM back.
+    private async Task<TakenReport> TakeFromVm(OutboxEntry entry, VmProtection vm, JobReport report, AgentId agent)
+    {
+        if (vm.HoldsJob)
+        {
+            return new(null);
+        }
+
+        if (!report.Outcome.IsFinal() || vm.Keep(vm.Whole(report)) is not { } kept)
+        {
+            return await Take(entry, vm.Whole(report), agent);
+        }
+
+        await stored.Replace(NodeMachine.Replace(stored.State, entry with { Vm = kept }), this);
+        await ProtectVm();
+        return new(null);
+    }
+
+    // Queues an operation unless it is known, and says how far it is.
+    private async Task<OperationRecord> Step(OutboxEntry step)
+    {
+        var known = await Operation(step.Job.Id).Get();
+        if (known is not null && !known.Status.IsFinal() && step.Job.StartBy < clock.GetUtcNow())
+        {
+            await NodeOf(known).EndOverdue();
+        }
+
+        if (known is null && step.Job is Diagnose)
+        {
+            await stored.Replace(NodeMachine.Enqueue(stored.State, step).Value ?? stored.State, this);
+            await Operation(step.Job.Id).Open(step.Operation);
+        }
+        else if (known is null && (await GrainFactory.Queue(step)).Refusal is { } refusal)
+        {
+            return step.Operation with { Status = OperationStatus.Failed, Failure = refusal };
+        }
+
+        return known ?? step.Operation;
+    }
+
+    // Before the job is closed, so that a crash repeats it.
+    private async Task AfterProtection(OutboxEntry entry, OperationRecord ended)
+    {
+        if (RollbackHolds.Watches(ended))
+        {
+            await GrainFactory.GetGrain<IPackageExceptionsGrain>(0).Release(ended);
+        }
+
+        if (ended.Evidence is { RolledBack: true } evidence)
+        {
+            await Hold(entry.Hold, ended, evidence.RestoredAs);
+        }
+
+        if (entry is { CancelRequested: true, Vm: { Saved: null } vm } && vm.Save(entry, ended.CreatedAt).Operation is var save)
+        {
+            await NodeOf(save).Cancel(save.Id);
+        }
+
+        if (entry.Vm?.Prune(entry, ended, clock.GetUtcNow()) is { } prune)
+        {
+            await Step(prune);
+        }
+
+        if (entry.Job is { Protection: not null, Target: { } guest })
+        {
+            await Discover(new(guest));
+        }
+    }
+
+    private async Task Hold(ExceptionRecord? hold, OperationRecord ended, Vmid? restoredAs)
+    {
+        if (ended.Kind is OperationKind.Patch)
+        {
+            var pending = await GrainFactory.GetGrain<IUpdatesGrain>(0).List(new(0, int.MaxValue) { AgentId = ended.Target });
+            hold = RollbackHolds.Of(ended, [ended], pending.Items, clock.GetUtcNow());
+        }
+
+        if (restoredAs is not null)
+        {
+            var (successor, groups) = (ended with { Vmid = restoredAs }, GrainFactory.GetGrain<IGroupsGrain>(0));
+            await groups.Protect(successor.Target, (await groups.All()).Protections.GetValueOrDefault(ended.Target));
+            hold = hold is { Target.Vmid: not null }
+                ? hold with { Target = ExceptionTarget.Of(successor), AgentId = successor.Target }
+                : hold;
+        }
+
+        if (hold is not null && (await GrainFactory.GetGrain<IPackageExceptionsGrain>(0).Add(hold)).Refusal is { } refusal)
+        {
+            LogNotHeld(logger, ended.Name, refusal.Message);
+        }
+    }
+
+    private INodeGrain NodeOf(OperationRecord step) => GrainFactory.GetGrain<INodeGrain>(new NodeKey(step.Cluster, step.Node).ToString());
+
+    [LoggerMessage(2801, LogLevel.Error, "The packages that were rolled back on {Guest} are not held: {Reason}", EventName = "NotHeld")]
+    private static partial void LogNotHeld(ILogger logger, string guest, string reason);
+}

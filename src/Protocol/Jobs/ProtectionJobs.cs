@@ -1,0 +1,32 @@
+using NannyOrleans.Protocol.Ids;
+
+namespace NannyOrleans.Protocol.Jobs;
+
+/// <summary>Work on a guest's snapshots and backups. Only for agents whose inventory says that they protect.</summary>
+/// <param name="Id">The job.</param>
+/// <param name="TimeoutSeconds">How long one of its commands may take.</param>
+/// <param name="Vmid">The guest; it must be on the agent's own node.</param>
+public abstract record ProtectionJob(JobId Id, int TimeoutSeconds, Vmid Vmid) : Job(Id, TimeoutSeconds);
+
+/// <summary>Makes the snapshot or backup for an update that a VM's own agent installs.</summary>
+/// <param name="Id">The job.</param>
+/// <param name="TimeoutSeconds">How long one of its commands may take.</param>
+/// <param name="Vmid">The VM.</param>
+/// <param name="Update">The update.</param>
+public sealed record ProtectGuest(JobId Id, int TimeoutSeconds, Vmid Vmid, JobId Update) : ProtectionJob(Id, TimeoutSeconds, Vmid);
+
+/// <summary>Removes the snapshots that are not needed after a good update by a VM's own agent.</summary>
+/// <param name="Id">The job.</param>
+/// <param name="TimeoutSeconds">How long one of its commands may take.</param>
+/// <param name="Vmid">The VM.</param>
+/// <param name="Update">The update.</param>
+/// <param name="Changed">Whether the update changed a package.</param>
+public sealed record PruneSnapshots(JobId Id, int TimeoutSeconds, Vmid Vmid, JobId Update, bool Changed)
+    : ProtectionJob(Id, TimeoutSeconds, Vmid);
+
+/// <summary>Rolls a guest back to a snapshot of ours, or restores a backup as a new guest that takes its place.</summary>
+/// <param name="Id">The job.</param>
+/// <param name="TimeoutSeconds">How long one of its commands may take.</param>
+/// <param name="Vmid">The guest.</param>
+/// <param name="To">The snapshot's name, or the backup's volume.</param>
+public sealed record RollBackGuest(JobId Id, int TimeoutSeconds, Vmid Vmid, string To) : ProtectionJob(Id, TimeoutSeconds, Vmid);

@@ -1,0 +1,85 @@
+using System.Text.Json.Serialization;
+
+namespace NannyOrleans.Protocol.Protections;
+
+/// <summary>
+/// A configured probe: one of <c>url</c>, <c>port</c> and <c>command</c>. Connections go to the guest itself, whatever the URL's host.
+/// </summary>
+public sealed record Probe
+{
+    /// <summary>An http or https address to get. Its certificate is a probe of its own.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Url { get; init; }
+
+    /// <summary>The status that the address must answer with; else any below 400.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public int? Status { get; init; }
+
+    /// <summary>Text that the first MiB of the answer must contain.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Text { get; init; }
+
+    /// <summary>A TCP port that must take a connection.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public int? Port { get; init; }
+
+    /// <summary>A shell command that must exit with 0 within ten seconds, run as root in the guest.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Command { get; init; }
+
+    /// <summary>Its name in the evidence.</summary>
+    public override string ToString() => this switch
+    {
+        { Command: not null } => $"command {Command}",
+        { Port: not null } => $"connection to port {Port}",
+        _ => string.Concat(Url, Status is null ? null : $" with status {Status}", Text is null ? null : $" with '{Text}'"),
+    };
+
+    internal static string? Problem(Probe? probe) => probe switch
+    {
+        { Url: { } url, Port: null, Command: null } when !IsAddress(url) =>
+            "A url is like http://localhost:8080/health, without a password.",
+        { Status: < 100 or > 599 } => "A status must be from 100 to 599.",
+        { Port: < 1 or > 65535 } => "A port must be from 1 to 65535.",
+        { Text.Length: 0 or > 200 } => "A text must have 1 to 200 characters.",
+        { Command: { } line } when line.Length is 0 or > 500 || line.Any(char.IsControl) =>
+            "A command is one line of up to 500 characters.",
+        { Url: not null, Port: null, Command: null } => null,
+        { Url: null, Status: null, Text: null } when (probe.Port is null) != (probe.Command is null) => null,
+        _ => "Each probe has one of url, port and command; status and text go with a url.",
+    };
+
+    private static bool IsAddress(string url) =>
+        url.Length <= 500 && Uri.TryCreate(url, UriKind.Absolute, out var address)
+            && address is { Scheme: "http" or "https", UserInfo: "" };
+}
+
+/// <summary>What one probe found.</summary>
+/// <param name="Name">Such as <c>unit nginx.service</c> or <c>tcp port 443</c>.</param>
+/// <param name="Problem">What is wrong; null when it passed.</param>
+public sealed record ProbeResult(string Name, string? Problem = null)
+{
+    /// <summary>The probe that the guest runs and takes commands. When it fails, the others say nothing.</summary>
+    public const string Guest = "guest";
+
+    /// <summary>Lists what fails now and did not before: a probe that is gone has failed, and so has a new one with a problem.</summary>
+    public static ProbeResult[] Worse(IReadOnlyList<ProbeResult> before, IReadOnlyList<ProbeResult> now)
+    {
+        if (now is [{ Name: Guest, Problem: not null } silent])
+        {
+            return [silent];
+        }
+
+        return
+        [
+            .. now.Where(one => one.Problem is not null && !before.Any(old => old.Name == one.Name && old.Problem is not null)),
+            .. before.Where(old => old.Problem is null && now.All(one => one.Name != old.Name))
+            .Select(old => old with { Problem = "gone" }),
+        ];
+    }
+
+    /// <summary>Says the first of some failures in one line.</summary>
+    public static string Summary(IReadOnlyList<ProbeResult> failed) =>
+        string.Join(
+            "; ", failed.Take(3).Select(one => $"{one.Name}: {one.Problem}")) + (failed.Count > 3 ? $"; {failed.Count - 3} more" : "");
+}

@@ -1,0 +1,144 @@
+using System.Text.Json.Serialization;
+
+namespace NannyOrleans.Protocol.Protections;
+
+/// <summary>What keeps an update of a guest from breaking it for good. A field that is left out comes from the next wider scope.</summary>
+public sealed record Protection
+{
+    /// <summary>The most configured probes of one update.</summary>
+    public const int MaxProbes = 50;
+
+    /// <summary>What is made before the update; <c>none</c> where no scope says.</summary>
+    public ProtectionMethod? Method { get; init; }
+
+    /// <summary>Whether the update may run when that can't be made; <c>required</c> where no scope says.</summary>
+    public ProtectionNeed? Need { get; init; }
+
+    /// <summary>Which guests go back by themselves; <c>without-data</c> where no scope says.</summary>
+    public RollbackRule? Rollback { get; init; }
+
+    /// <summary>The most minutes of the guest's work, beside update and probes, that it loses by itself: 1 to 1440, else 15.</summary>
+    public int? RollbackMinutes { get; init; }
+
+    /// <summary>Days until the snapshot is removed: 0 (once the probes pass) to 365, else 3.</summary>
+    public int? KeepDays { get; init; }
+
+    /// <summary>Whether a VM's snapshot includes its memory.</summary>
+    public bool? Memory { get; init; }
+
+    /// <summary>The storage for backups; else the one with the most room.</summary>
+    public string? Storage { get; init; }
+
+    /// <summary>A verified backup younger than this is used instead of a new one: 0 to 720, else 24.</summary>
+    public int? BackupHours { get; init; }
+
+    /// <summary>Seconds between the update and the probes: 0 to 3600, else 2.</summary>
+    public int? SettleSeconds { get; init; }
+
+    /// <summary>How often failing probes are tried, three seconds apart: 1 to 200, else 20.</summary>
+    public int? Tries { get; init; }
+
+    /// <summary>Probes beside the automatic ones. Those of all scopes run.</summary>
+    public IReadOnlyList<Probe>? Probes { get; init; }
+
+    /// <summary>Probes that never count, by name, such as <c>unit fwupd.service</c>.</summary>
+    public IReadOnlyList<string>? Ignore { get; init; }
+
+    /// <summary>True when a snapshot or backup is wanted.</summary>
+    public bool Saves() => Method is not (null or ProtectionMethod.None);
+
+    /// <summary>True when the update must not run without its snapshot or backup.</summary>
+    public bool IsRequired() => Saves() && Need is not ProtectionNeed.IfPossible;
+
+    /// <summary>The time after which no further try of the probes begins.</summary>
+    public TimeSpan ProbeTime() => TimeSpan.FromSeconds((SettleSeconds ?? 2) + (10 * (Tries ?? 20)));
+
+    /// <summary>The time after which a guest no longer goes back by itself.</summary>
+    public DateTimeOffset RollbackBy(RestorePoint snapshot, TimeSpan? update) =>
+        snapshot.At + update.GetValueOrDefault() + ProbeTime() + TimeSpan.FromMinutes(RollbackMinutes ?? 15);
+
+    /// <summary>Fills what is left out from a wider scope.</summary>
+    public Protection Over(Protection wider) => new()
+    {
+        Method = Method ?? wider.Method,
+        Need = Need ?? wider.Need,
+        Rollback = Rollback ?? wider.Rollback,
+        RollbackMinutes = RollbackMinutes ?? wider.RollbackMinutes,
+        KeepDays = KeepDays ?? wider.KeepDays,
+        Memory = Memory ?? wider.Memory,
+        Storage = Storage ?? wider.Storage,
+        BackupHours = BackupHours ?? wider.BackupHours,
+        SettleSeconds = SettleSeconds ?? wider.SettleSeconds,
+        Tries = Tries ?? wider.Tries,
+        Probes = [.. (Probes ?? []).Union(wider.Probes ?? [])],
+        Ignore = [.. (Ignore ?? []).Union(wider.Ignore ?? [])],
+    };
+
+    /// <summary>Names the first wrong field and its cure; null when all are right.</summary>
+    public (string Field, string Cure)? Problem() => this switch
+    {
+        { RollbackMinutes: < 1 or > 1440 } => ("rollback_minutes", "It must be from 1 to 1440."),
+        { KeepDays: < 0 or > 365 } => ("keep_days", "It must be from 0 to 365."),
+        { BackupHours: < 0 or > 720 } => ("backup_hours", "It must be from 0 to 720."),
+        { SettleSeconds: < 0 or > 3600 } => ("settle_seconds", "It must be from 0 to 3600."),
+        { Tries: < 1 or > 200 } => ("tries", "It must be from 1 to 200."),
+        { Storage: { } name } when !RestorePoint.IsStorage(name) => ("storage", "It must be a storage's name, such as local or pbs."),
+        { Ignore: { } names } when names.Count > MaxProbes || names.Any(name => name is not { Length: > 0 and <= 300 }) =>
+            ("ignore", $"It must be up to {MaxProbes} names of probes, such as 'tcp port 8080'."),
+        { Probes.Count: > MaxProbes } => ("probes", $"There may be {MaxProbes} at most, in all scopes of a guest together."),
+        _ when Probes?.Select(Probe.Problem).OfType<string>().FirstOrDefault() is { } cure => ("probes", cure),
+        _ => null,
+    };
+}
+
+/// <summary>What is made before an update.</summary>
+[JsonConverter(typeof(WireEnumConverter<ProtectionMethod>))]
+public enum ProtectionMethod
+{
+    /// <summary>Nothing.</summary>
+    [JsonStringEnumMemberName("none")]
+    None,
+
+    /// <summary>A backup by vzdump, or a young verified one.</summary>
+    [JsonStringEnumMemberName("backup")]
+    Backup,
+
+    /// <summary>A snapshot.</summary>
+    [JsonStringEnumMemberName("snapshot")]
+    Snapshot,
+
+    /// <summary>A snapshot, or a backup where there can be none.</summary>
+    [JsonStringEnumMemberName("snapshot-or-backup")]
+    SnapshotOrBackup,
+}
+
+/// <summary>What happens when no snapshot or backup can be made.</summary>
+[JsonConverter(typeof(WireEnumConverter<ProtectionNeed>))]
+public enum ProtectionNeed
+{
+    /// <summary>The update does not run.</summary>
+    [JsonStringEnumMemberName("required")]
+    Required,
+
+    /// <summary>The update runs, with a warning.</summary>
+    [JsonStringEnumMemberName("if-possible")]
+    IfPossible,
+}
+
+/// <summary>Which guests are rolled back without a person, from the most cautious rule on.</summary>
+[JsonConverter(typeof(WireEnumConverter<RollbackRule>))]
+public enum RollbackRule
+{
+    /// <summary>None.</summary>
+    [JsonStringEnumMemberName("never")]
+    Never,
+
+    /// <summary>Those with one volume.</summary>
+    [JsonStringEnumMemberName("without-data")]
+    WithoutData,
+
+    /// <summary>Also those with data volumes, which go back too.</summary>
+    [JsonStringEnumMemberName("with-data")]
+    WithData,
+}
+

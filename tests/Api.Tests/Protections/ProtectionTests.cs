@@ -1,0 +1,51 @@
+using System.Text;
+using NannyOrleans.Api.Tests.Support;
+
+namespace NannyOrleans.Api.Tests.Protections;
+
+public sealed class ProtectionTests(SharedServer shared)
+{
+    [Fact]
+    public async Task An_agent_that_knows_no_protection_gets_no_update_that_requires_one()
+    {
+        var guest = Some.Container();
+        await using var host = await HostPeer.Register(shared.Admin, Some.Cluster());
+        await host.ConnectWith(shared.Server.Url, guest);
+        var id = Some.GuestId(host, guest);
+        (await Put(shared.Admin, id, """{"method":"snapshot"}""")).Is(200);
+        (await shared.Admin.PostLikeCurl("/api/patches", Some.Order(id, "apply"))).IsProblem(409, "no-protection");
+
+        var started =
+            await shared.Admin.PostJson("/api/patches", new { agent_id = id, mode = "apply", protection = new { need = "if-possible" } });
+        await host.Report(Some.Success(await host.NextJob()));
+        Assert.Contains("the agent is too old", (await shared.Admin.Get(started.Header("Location")!)).Body);
+        (await shared.Admin.PostJson("/api/rollbacks", new { agent_id = id, to = "mine" })).IsProblem(409, "no-restore-point");
+    }
+
+    [Fact]
+    public async Task An_operator_of_one_cluster_protects_its_guests_and_adds_no_command()
+    {
+        var guest = Some.Container();
+        await using var host = await HostPeer.Register(shared.Admin, Some.Cluster());
+        await host.ConnectWith(shared.Server.Url, guest);
+        var person = await shared.SignIn(("operator", host.Cluster.Value));
+        const string WithCommand = """{"probes":[{"command":"pg_isready"}]}""";
+        (await Put(person, "default", "{}")).Is(403);
+        (await Put(person, guest.Name, WithCommand)).Is(403);
+        (await Put(shared.Admin, guest.Name, WithCommand)).Is(200);
+        (await Put(person, guest.Name, WithCommand)).Is(200);
+        Assert.Contains("pg_isready", (await shared.Admin.Get("/api/audit?action=put-protection")).Body);
+    }
+
+    [Theory]
+    [InlineData("""{"method":"snap"}""", "method", "none, backup, snapshot, snapshot-or-backup")]
+    [InlineData("""{"storage":"--all"}""", "storage", "a storage's name")]
+    [InlineData("""{"probes":[{"url":"file:///etc/passwd"}]}""", "probes", "like http://")]
+    [InlineData("""{"probes":[{"port":80,"command":"true"}]}""", "probes", "one of url, port and command")]
+    [InlineData("""{"probes":[null]}""", "probes", "one of url, port and command")]
+    public async Task A_wrong_field_is_named_with_its_cure(string body, string field, string cure) =>
+        Assert.Contains(cure, (await Put(shared.Admin, "default", body)).NamesField(field));
+
+    private static Task<Answer> Put(Caller who, string scope, string json) =>
+        who.Send("PUT", $"/api/protections/{scope}", Encoding.UTF8.GetBytes(json));
+}

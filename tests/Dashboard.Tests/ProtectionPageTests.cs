@@ -1,0 +1,39 @@
+using Microsoft.Playwright;
+using NannyOrleans.Browsing;
+using NannyOrleans.EndToEnd.Tests.Protections;
+using static Microsoft.Playwright.Assertions;
+
+namespace NannyOrleans.Dashboard.Tests;
+
+public sealed class ProtectionPageTests(Installation installation, ProtectionLab lab) : IClassFixture<ProtectionLab>
+{
+    [Fact]
+    public async Task A_guest_gets_a_probe_shows_why_it_failed_and_is_rolled_back_by_hand()
+    {
+        Installation.Need();
+        var vmid = await lab.Guest();
+        await using var tab = await installation.Open(Look.Light, new(lab.Server.Url));
+        var page = tab.Page;
+        await Chromium.SignIn(page.Context, new(lab.Server.Url), "admin", Server.Password);
+        await tab.Visit($"/agents/{vmid}");
+        await Click("Change…");
+        await page.GetByLabel("Roll back by itself").SelectOptionAsync("never");
+        await Click("Add probe");
+        await page.GetByLabel("TCP port").FillAsync("8080");
+        await DashboardPageTests.Inspect(tab, "protection-form", Look.Light);
+        await Click("Save protection");
+        await Expect(page.GetByText("Only a person rolls back. Probes: connection to port 8080.")).ToBeVisibleAsync();
+
+        await tab.Visit($"/operations/{await lab.Start(vmid)}");
+        await Expect(page.GetByText("connection to port 8080: Connection refused", new() { Exact = true })).ToBeVisibleAsync();
+        await DashboardPageTests.Inspect(tab, "probe-failed", Look.Light);
+        await tab.Visit($"/agents/{vmid}");
+        await Click("Roll back…");
+        await Expect(page.GetByText("loses all that it has written")).ToBeVisibleAsync();
+        await Click("Roll back");
+        await Expect(page.GetByRole(AriaRole.Heading, new() { Name = "Rolled back" })).ToBeVisibleAsync();
+        Assert.Equal(LabCluster.Old, await lab.Lab.Versions(vmid));
+
+        Task Click(string name) => page.GetByRole(AriaRole.Button, new() { Name = name, Exact = true }).ClickAsync();
+    }
+}

@@ -1,0 +1,53 @@
+using NannyOrleans.Domain.Exceptions;
+using NannyOrleans.Domain.Nodes;
+using NannyOrleans.Domain.Operations;
+using NannyOrleans.Domain.Protections;
+using NannyOrleans.Domain.Updates;
+using NannyOrleans.Protocol.Jobs;
+using NannyOrleans.Protocol.Protections;
+
+namespace NannyOrleans.Domain.Tests.Protections;
+
+public sealed class ProtectionTests
+{
+    [Fact]
+    public void A_guest_goes_before_its_most_cautious_group_and_that_before_the_default_and_all_probes_run()
+    {
+        var scopes = new Dictionary<string, Protection>
+        {
+            ["default"] = new() { Method = ProtectionMethod.Backup, Tries = 5, KeepDays = 9, Probes = [new() { Port = 22 }] },
+            ["group:a"] = new() { Method = ProtectionMethod.None, Rollback = RollbackRule.WithData, Need = ProtectionNeed.IfPossible },
+            ["group:b"] = new() { Method = ProtectionMethod.Snapshot, Rollback = RollbackRule.Never },
+            ["guest"] = new() { KeepDays = 1, Probes = [new() { Port = 80 }] },
+        };
+        var all = ProtectionScopes.Of(scopes, "guest", ["a", "b"]);
+        Assert.True(all is { Method: ProtectionMethod.Snapshot, Rollback: RollbackRule.Never, Tries: 5, KeepDays: 1 } && all.IsRequired());
+        Assert.Equal([80, 22], all.Probes!.Select(probe => probe.Port));
+        Assert.False(ProtectionScopes.Of(scopes, "other", ["a"]).Saves());
+    }
+
+    [Fact]
+    public void A_package_that_was_rolled_back_is_held_until_a_check_finds_a_newer_version()
+    {
+        var hold = RollbackHolds.Of(Some.Operation(), [End(Some.Entry(1, PatchMode.Apply), "apply", web: "2")], [], Some.Noon)!;
+        Assert.Equal(["web", "tls"], PackageExceptions.Merge(Some.Entry(2, PatchMode.Apply), [hold]).Value!.Operation.Exclusions);
+
+        var asked = Some.Entry(3);
+        var check = PackageExceptions.Merge(asked with { Operation = asked.Operation with { RequestedBy = UpdateChecks.Asker } }, [hold])
+            .Value!;
+        Assert.Empty(((PatchJob)check.Job).Exclusions);
+        var (same, newer) = (End(check, "dry-run", web: "2"), End(check, "dry-run", web: "3"));
+        Assert.Equal(["web", "tls"], same.Findings!.Held.Select(one => one.Name));
+        Assert.Same(hold, Assert.Single(RollbackHolds.Release([hold], same)));
+        Assert.Equal(["tls"], Assert.Single(RollbackHolds.Release([hold], newer)).PackageNames);
+        Assert.Equal(["web", "tls"], Assert.Single(RollbackHolds.Release([hold with { Versions = null }], newer)).PackageNames);
+    }
+
+    private static OperationRecord End(OutboxEntry entry, string mode, string web) => OperationMachine.Report(
+        entry.Operation,
+        new(entry.Job.Id, JobOutcome.Succeeded, null)
+        {
+            StandardOutput = Some.Findings(mode, $$"""[{"name":"web","from":"1","to":"{{web}}"},{"name":"tls","from":"1","to":"2"}]"""),
+        },
+        Some.Noon);
+}

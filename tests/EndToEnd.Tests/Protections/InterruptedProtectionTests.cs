@@ -1,0 +1,94 @@
+namespace NannyOrleans.EndToEnd.Tests.Protections;
+
+[Collection(nameof(ProtectionLab))]
+public sealed class InterruptedProtectionTests(ProtectionLab lab)
+{
+    // One guest is held at each step. The snapshot is last: a host makes one at a time.
+    private static readonly Row[] Table =
+    [
+        new("backup-locked", """{"method":"backup"}""", Failure: null, Snapshots: 0),
+        new("update", "{}", "rolled-back", Snapshots: 1),
+        new("exec", "{}", "rolled-back", Snapshots: 1),
+        new("rollback", "{}", "rolled-back", Snapshots: 1),
+        new("rollback-locked", "{}", "rolled-back", Snapshots: 1),
+        new("rollback-done", "{}", "rolled-back", Snapshots: 1),
+        new("start", "{}", "rolled-back", Snapshots: 1),
+        new("delsnapshot-locked", """{"keep_days":0}""", Failure: null, Snapshots: 0),
+        new("snapshot-locked", "{}", Failure: null, Snapshots: 1),
+    ];
+
+    [Theory]
+    [InlineData("agent")]
+    [InlineData("server")]
+    [InlineData("power")]
+    public async Task Whatever_dies_at_whichever_step_the_guest_runs_unlocked_and_was_rolled_back_once_at_most(string victim)
+    {
+        var held = new List<Task<(Row Row, int Vmid, Task<string> Id)>>();
+        foreach (var row in Table)
+        {
+            await (row == Table[^1] ? Task.WhenAll(held) : Task.CompletedTask);
+            held.Add(Hold(row, await (row.Failure is null ? lab.Guest(breaks: null) : lab.Guest())));
+        }
+
+        var all = await Task.WhenAll(held);
+        await Kill(victim, async () =>
+        {
+            Array.ForEach(Directory.GetFiles(lab.State(""), "pause-*"), File.Delete);
+            await (victim is "power" ? Task.CompletedTask : lab.Lab.Inside(all[1].Vmid, "rm", "/hold"));
+        });
+        foreach (var (row, vmid, id) in all)
+        {
+            await lab.Ends(id, row.Failure);
+
+            // Only a rollback that the power cut left half done is begun again.
+            var rollbacks = (row.Failure is null ? 0 : 1) + ((victim, row.Step) is ("power", "rollback-locked") ? 1 : 0);
+            Assert.Equal(
+                (row, "status: running\n", row.Snapshots, rollbacks),
+                (row, await lab.Pct("status", $"{vmid}"), lab.Snapshots(vmid).Length, lab.Tasks("vzrollback", vmid)));
+            Assert.DoesNotMatch("lock:|snapstate|rolling-back", lab.Conf(vmid));
+            Assert.Equal(row.Failure is null ? LabCluster.New : LabCluster.Old, await lab.Lab.Versions(vmid));
+        }
+    }
+
+    private async Task<(Row, int, Task<string>)> Hold(Row row, int vmid)
+    {
+        var (pause, isInside) = (lab.State($"pause-{vmid}-{row.Step}"), row.Step is "update" or "exec");
+        await (isInside ? lab.Lab.Inside(vmid, "touch", "/hold") : File.WriteAllTextAsync(pause, ""));
+        var id = lab.Start(vmid, row.Protection);
+        await lab.Server.Until(async () => !isInside || (await lab.Lab.Inside(vmid, "ls", "/")).Contains("reached"), yes => yes, "dpkg");
+        if (row.Step is "exec")
+        {
+            await File.WriteAllTextAsync(pause, "");
+            await lab.Lab.Inside(vmid, "rm", "/hold");
+        }
+
+        await lab.Server.Until(() => Task.FromResult(row.Step is "update" || File.Exists($"{pause}.reached")), yes => yes, row.Step);
+        return (row, vmid, id);
+    }
+
+    private async Task Kill(string victim, Func<Task> release)
+    {
+        if (victim is "server")
+        {
+            await lab.Server.Restart(release);
+            return;
+        }
+
+        await lab.Lab.KillAgent("pve1");
+        if (victim is "power")
+        {
+            var runners = Directory.GetFiles($"{lab.Lab.RootOf("pve1")}/var/lib/nannyagent/jobs", "runner", SearchOption.AllDirectories)
+                .Where(file => !File.Exists($"{Path.GetDirectoryName(file)}/exit"))
+                .Select(file => $"-{File.ReadAllText(file).Split(' ')[0]}");
+            var paused = Directory.GetFiles(lab.State(""), "pause-*.reached").Where(file => File.Exists(Path.ChangeExtension(file, null)));
+            await Scripts.Tests.Command.Run("kill", ["-KILL", "--", .. runners, .. paused.Select(File.ReadAllText)]);
+            await lab.Lab.Verb("host", "pve1", "off");
+            await lab.Lab.Verb("host", "pve1", "on");
+        }
+
+        lab.Lab.StartAgent("pve1");
+        await release();
+    }
+
+    private sealed record Row(string Step, string Protection, string? Failure, int Snapshots);
+}

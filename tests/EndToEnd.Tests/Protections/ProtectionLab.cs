@@ -1,0 +1,181 @@
+using System.Globalization;
+using System.Text.Json.Nodes;
+
+namespace NannyOrleans.EndToEnd.Tests.Protections;
+
+/// <summary>
+/// A cluster whose containers each run a small web service, with an update pending that breaks it. Each test takes containers of its own.
+/// </summary>
+public sealed class ProtectionLab : IAsyncLifetime
+{
+    /// <summary>How many guests are protected side by side; <c>NANNY_PROTECTED_GUESTS</c> makes it a measurement.</summary>
+    internal static readonly int Many =
+        int.Parse(Environment.GetEnvironmentVariable("NANNY_PROTECTED_GUESTS") ?? "6", CultureInfo.InvariantCulture);
+
+    private const int First = 300;
+
+    private const string Storages = """
+        dir: local
+        	content rootdir,images
+        	lab-used 10G
+
+        lvmthin: thin
+        	thinpool data
+        	vgname pve
+
+        lvmthin: full
+        	thinpool full
+        	vgname pve
+        	lab-used 91G
+
+        lvmthin: tight
+        	thinpool tight
+        	vgname pve
+        	lab-used 85G
+
+        lvmthin: worn
+        	thinpool worn
+        	vgname pve
+        	lab-metadata 90M
+
+        zfspool: zfs
+        	pool tank
+
+        zfspool: bursting
+        	pool small
+        	lab-used 97G
+
+        nfs: nas
+        	content backup
+
+        pbs: pbs
+        	content backup
+        	lab-used 50G
+        	lab-verification ok
+
+        """;
+
+    // The service starts with the container, unless its package is broken.
+    private const string Service = """
+        cat >/lab-init <<'END'
+        [ -e /usr/share/lab-web/broken ] || perl -MIO::Socket::INET -e '$SIG{PIPE} = "IGNORE";
+            $s = IO::Socket::INET->new(Listen => 9, LocalPort => 8080, ReuseAddr => 1); open P, ">/run/web.pid"; print P $$; close P;
+            while ($c = $s->accept) { 1 while <$c> =~ /\S/; print $c "HTTP/1.0 200 OK\r\n\r\n", `cat /etc/lab-web.conf`; close $c }' &
+        exec sleep infinity
+        END
+        setsid sh /lab-init </dev/null >/dev/null 2>&1 &
+        until [ -s /run/web.pid ]; do sleep 0.05; done
+        """;
+
+    // Publishes version $1 of lab-web, whose postinst ends with $2.
+    private const string Package = """
+        mkdir -p /tmp/p/DEBIAN /tmp/p/usr/share/lab-web /srv/bad; cd /srv/bad; : >/tmp/p/usr/share/lab-web/broken
+        printf 'Package: lab-web\nVersion: %s\nArchitecture: all\nMaintainer: x\nDescription: x\n' "$1" >/tmp/p/DEBIAN/control
+        printf '#!/bin/sh\n: >/reached; while [ -e /hold ]; do sleep 0.1; done\n%s\n' "$2" >/tmp/p/DEBIAN/postinst
+        chmod -R 755 /tmp/p; dpkg-deb -Zgzip --build /tmp/p web.deb >/dev/null
+        { cat /tmp/p/DEBIAN/control; printf 'Filename: ./web.deb\nSize: %s\nSHA256: %.64s\n' $(stat -c %s web.deb) "$(sha256sum web.deb)"
+        } >Packages
+        echo 'deb [trusted=yes] file:/srv/bad ./' >/etc/apt/sources.list.d/bad.list
+        """;
+
+    private readonly DataDirectory directory = new();
+    private int taken;
+
+    internal Server Server { get; private set; } = null!;
+
+    internal LabCluster Lab { get; private set; } = null!;
+
+    public async ValueTask InitializeAsync()
+    {
+        if (Cluster.Missing() is not null)
+        {
+            return;
+        }
+
+        Lab = new(directory.PathOf("lab"));
+        await File.WriteAllLinesAsync(directory.PathOf("plan"),
+        [
+            .. Enumerable.Range(1, 3).Select(at => $"host {at} pve{at} 10.97.0.1{at}"),
+            .. Enumerable.Range(First, 55 + Many).Select(vmid => $"guest {vmid} lxc pve1 off web-{vmid}"),
+            "guest 201 qemu pve1 off by-guest-agent", "guest 202 qemu pve1 off by-own-agent",
+        ]);
+        await Lab.Verb("up", "--plan", directory.PathOf("plan"));
+        await CliWrap.Cli.Wrap(BuiltProgram.Of("Lab")).WithArguments(["write", "storage.cfg", "--dir", directory.PathOf("lab")])
+            .WithStandardInputPipe(CliWrap.PipeSource.FromString(Storages)).ExecuteAsync();
+        Server = await Server.Start(directory.PathOf("data"), ("NANNY_Silo__GuestJobsAtOnce", "16"));
+        await Lab.Register("pve1", Server, more: "custom_scripts: true");
+        Lab.StartAgent("pve1");
+        await Server.Knows(hosts: 1, containers: 0);
+        await Put("default", """{"method":"snapshot","tries":2,"settle_seconds":0}""");
+    }
+
+    internal async Task<int> Guest(string storage = "thin", string? breaks = "kill $(cat /run/web.pid)")
+    {
+        Cluster.NeedContainers();
+        var vmid = First + taken++;
+        await Lab.Verb("conf", $"{vmid}", "rootfs", $"{storage}:vm-{vmid}-disk-0,size=4G");
+        await Pct("start", $"{vmid}");
+        await Lab.Inside(vmid, "sh", "-ec", Service);
+        await (breaks is null ? Task.CompletedTask : Lab.Inside(vmid, "sh", "-ec", Package, "sh", "2.0", breaks));
+        return vmid;
+    }
+
+    internal Task BreakVm(int vmid) =>
+        Lab.OnHost("pve1", "qm", "guest", "exec", $"{vmid}", "--", "sh", "-ec", Package, "sh", "2.0", "false");
+
+    internal Task<string> Pct(params string[] arguments) => Lab.OnHost("pve1", "pct", arguments);
+
+    internal string Conf(int vmid) =>
+        File.ReadAllText($"{Lab.RootOf("pve1")}/etc/pve/{(vmid / 100 is 2 ? "qemu-server" : "lxc")}/{vmid}.conf");
+
+    internal string[] Snapshots(int vmid) => [.. Conf(vmid).Split('\n').Where(line => line is ['[', ..]).Select(line => line[1..^1])];
+
+    /// <summary>How many tasks of a type Proxmox VE has begun for a guest.</summary>
+    internal int Tasks(string type, int vmid) =>
+        Directory.GetFiles($"{Lab.RootOf("pve1")}/var/log/pve/tasks", $"UPID:*:{type}:{vmid}:*", SearchOption.AllDirectories).Length;
+
+    internal string State(string file) => directory.PathOf($"lab/state/{file}");
+
+    internal Task Put(string scope, string json) => Send(HttpMethod.Put, $"protections/{scope}", json);
+
+    internal async Task<JsonNode> Send(HttpMethod method, string path, string json)
+    {
+        var (status, body) = await Server.Send(method, $"/api/{path}", JsonNode.Parse(json));
+        Assert.True(status < 300, $"{status}: {body}");
+        return body!;
+    }
+
+    internal Task<string> Start(int vmid, string protection = "{}") =>
+        Server.StartPatch(new() { ["agent_id"] = $"{vmid}", ["mode"] = "apply", ["protection"] = JsonNode.Parse(protection) });
+
+    /// <summary>Waits for an update's end, which must have this failure, or none.</summary>
+    internal async Task<JsonNode> Ends(Task<string> id, string? code)
+    {
+        var ended = await Server.Operation(await id, "succeeded", "failed", "interrupted", "cancelled");
+        Assert.True(
+            (string?)ended["failure"]?["code"] == code, $"{ended["name"]}: {ended["failure"]} {ended["evidence"]} {ended["warnings"]}");
+        return ended;
+    }
+
+    internal Task<JsonNode> Points(int vmid, Func<JsonArray, bool> areThere) =>
+        Server.Until(() => Server.Get($"/api/agents/{vmid}/restore-points"), all => areThere(all.AsArray()), "the restore points");
+
+    internal async Task<string> Ctl(params string[] arguments)
+    {
+        var token = Server.Client.DefaultRequestHeaders.Authorization!.Parameter!;
+        await using var program = new RunningProgram(
+            [BuiltProgram.Of("Ctl"), .. arguments], new Dictionary<string, string> { ["NANNY_URL"] = Server.Url, ["NANNY_TOKEN"] = token });
+        await program.Exit();
+        return program.Log;
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await (Lab?.DisposeAsync() ?? ValueTask.CompletedTask);
+        await (Server?.DisposeAsync() ?? ValueTask.CompletedTask);
+        directory.Dispose();
+    }
+}
+
+[CollectionDefinition(nameof(ProtectionLab))]
+public sealed class ProtectionLabUsers : ICollectionFixture<ProtectionLab>;

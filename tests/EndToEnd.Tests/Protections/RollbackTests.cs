@@ -1,0 +1,192 @@
+using System.Text;
+using System.Text.RegularExpressions;
+
+namespace NannyOrleans.EndToEnd.Tests.Protections;
+
+[Collection(nameof(ProtectionLab))]
+public sealed class RollbackTests(ProtectionLab lab)
+{
+    [Fact]
+    public async Task An_update_that_breaks_a_service_is_rolled_back_and_held_and_stops_its_group_alone()
+    {
+        var (broken, next, other) = (await lab.Guest(), await lab.Guest(), await lab.Guest(breaks: null));
+        await lab.Send(HttpMethod.Post, "groups", $$"""
+            {"name":"web","filter":"name=='web-{{broken}}'||name=='web-{{next}}'","max_unavailable":1,"stop_after_failures":1}
+            """);
+        await lab.Server.Until(() => lab.Server.Get($"/api/agents/{other}"), row => $"{row["status"]}" is "running", "the guests to run");
+        var files = await Files(broken);
+        var started = await lab.Send(HttpMethod.Post, "patches", $$"""{"agent_ids":["{{broken}}","{{next}}","{{other}}"],"mode":"apply"}""");
+        var batch = await lab.Server.Until(
+            () => lab.Server.Get($"/api/patches/batches/{started["id"]}"), one => $"{one}".Contains("group-stopped"), "the group to stop");
+        var ids = batch["targets"]!.AsArray().Select(one => Task.FromResult($"{one!["operation_id"]}")).ToArray();
+        var patch = await lab.Ends(ids[0], "rolled-back");
+        await lab.Ends(ids[2], null);
+
+        Assert.Equal("""[{"name":"tcp port 8080","problem":"gone"}]""", patch["evidence"]!["failed"]!.ToJsonString());
+        Assert.Empty(patch["evidence"]!["still_failing"]!.AsArray());
+        Assert.Contains(patch["packages"]!.AsArray(), one => $"{one!["name"]} {one["from"]} {one["to"]}" is "lab-web 1.18.0 2.0");
+        Assert.Equal(files, await Files(broken));
+        Assert.Equal(
+            [LabCluster.Old, LabCluster.Old, LabCluster.New], await Task.WhenAll(new[] { broken, next, other }.Select(lab.Lab.Versions)));
+
+        Assert.Equal(4, (await lab.Ends(lab.Start(broken), null))["packages_held"]!.AsArray().Count);
+        Assert.Equal([$"nanny-{await ids[0]}"], lab.Snapshots(broken));
+    }
+
+    [Fact]
+    public async Task Broken_packages_are_rolled_back_while_HA_keeps_away()
+    {
+        var vmid = await lab.Guest(breaks: "false");
+        await lab.Lab.Verb("ha", "add", $"{vmid}");
+        var (pause, resources) = (lab.State($"pause-{vmid}-rollback-locked"), $"{lab.Lab.RootOf("pve1")}/etc/pve/ha/resources.cfg");
+        await File.WriteAllTextAsync(pause, "");
+        var id = lab.Start(vmid);
+        await lab.Server.Until(() => Task.FromResult(File.Exists($"{pause}.reached")), there => there, "the rollback");
+        Assert.Contains("state ignored", await File.ReadAllTextAsync(resources));
+        File.Delete(pause);
+        Assert.Contains("lab-web is half-configured", $"{(await lab.Ends(id, "rolled-back"))["failure"]}");
+        Assert.Contains("state started", await File.ReadAllTextAsync(resources));
+        Assert.Equal(LabCluster.Old, await lab.Lab.Versions(vmid));
+        await lab.Lab.Verb("ha", "remove", $"{vmid}");
+    }
+
+    [Fact]
+    public async Task Configured_probes_blame_only_what_was_well_and_data_volumes_go_back_only_by_hand()
+    {
+        var vmid = await lab.Guest(breaks: null);
+        await lab.Lab.Verb("conf", $"{vmid}", "mp0", $"thin:vm-{vmid}-disk-1,mp=/data,backup=0");
+        Assert.Contains("is saved", await lab.Ctl(
+            "protection", "set", $"web-{vmid}", "--probe", "http://shop.invalid:8080/ workers 2", "--probe", "8080", "--probe", "9",
+            "--probe", "run grep 8.0.32 /usr/share/lab-db/version"));
+        var evidence = (await lab.Ends(lab.Start(vmid), "probe-failed"))["evidence"]!;
+        Assert.Equal(["exit code 1", "the text is missing"], evidence["failed"]!.AsArray().Select(one => $"{one!["problem"]}"));
+        Assert.Equal("the data on mp0 would go back too", $"{evidence["no_rollback"]}");
+        Assert.Equal(LabCluster.New, await lab.Lab.Versions(vmid));
+
+        await lab.Points(vmid, all => all.Count is 1);
+        Assert.Matches(@"(?s)snapshot is .* old.*/data.*lab-db \(8.0.32.*is rolled back\.", await lab.Ctl("rollback", $"{vmid}", "--yes"));
+        Assert.Equal(LabCluster.Old, await lab.Lab.Versions(vmid));
+        Assert.Equal(4, (await lab.Server.PatchToEnd($"{vmid}", "dry-run"))["packages_held"]!.AsArray().Count);
+    }
+
+    [Fact]
+    public async Task A_stopped_container_is_rolled_back_and_stopped_again()
+    {
+        var vmid = await lab.Guest(breaks: "false");
+        await lab.Pct("stop", $"{vmid}");
+        await lab.Ends(lab.Start(vmid), "container-not-running");
+        await lab.Ends(
+            lab.Server.StartPatch(new() { ["agent_id"] = $"{vmid}", ["mode"] = "apply", ["start_stopped"] = true }), "rolled-back");
+        Assert.Equal("status: stopped\n", await lab.Pct("status", $"{vmid}"));
+    }
+
+    [Fact]
+    public async Task Behind_a_newer_ZFS_snapshot_a_backup_is_offered_and_restored_beside_the_guest()
+    {
+        var vmid = await lab.Guest("zfs");
+        await lab.Lab.OnHost("pve1", "../bin/vzdump", $"{vmid}", "--storage", "nas");
+        await lab.Pct("set", $"{vmid}", "--onboot", "1");
+        await lab.Lab.Inside(vmid, "touch", "/hold");
+        var id = lab.Start(vmid);
+        await lab.Server.Operation(await id, "running");
+        await lab.Pct("snapshot", $"{vmid}", "mine");
+        await lab.Lab.Inside(vmid, "rm", "/hold");
+        var evidence = (await lab.Ends(id, "probe-failed"))["evidence"]!;
+        Assert.Equal("ZFS rolls back to the newest snapshot only, which is mine", $"{evidence["no_rollback"]}");
+
+        string[] restore = ["rollback", $"{vmid}", "--to", $"{evidence["backup"]!["name"]}", "--yes"];
+        var (archive, process) = (lab.State($"dump/shared/nas/{Path.GetFileName(restore[3])}"), await lab.Lab.Start(vmid));
+        var whole = await File.ReadAllBytesAsync(archive);
+        await File.WriteAllTextAsync(archive, "damaged");
+        Assert.Contains($"guest {vmid} is untouched", await lab.Ctl(restore));
+        Assert.Equal(process, await lab.Lab.Start(vmid));
+
+        await File.WriteAllTextAsync(archive, Encoding.Latin1.GetString(whole).Replace("=> 8080", "=> 8081"), Encoding.Latin1);
+        Assert.Contains("guest 100 fails its probes (tcp port 8080: gone)", await lab.Ctl(restore));
+        Assert.Equal("2.0", (await lab.Lab.Versions(vmid))["lab-web"]);
+
+        await File.WriteAllBytesAsync(archive, whole);
+        Assert.Contains("Guest 101 has taken over", await lab.Ctl(restore));
+        Assert.Equal(LabCluster.Old, await lab.Lab.Versions(101));
+        Assert.Equal("status: stopped\n", await lab.Pct("status", $"{vmid}"));
+        Assert.Equal([false, false, true], new[] { vmid, 100, 101 }.Select(one => lab.Conf(one).Split('[')[0].Contains("onboot: 1")));
+        Assert.Contains("mine", lab.Snapshots(vmid));
+    }
+
+    [Fact]
+    public async Task A_VM_is_rolled_back_through_its_guest_agent()
+    {
+        await Vm(201, """{"agentless_vm":true,"platform_family":"debian"}""");
+        await lab.BreakVm(201);
+        await lab.Ends(lab.Start(201, """{"memory":true}"""), "rolled-back");
+        Assert.Equal(LabCluster.Old, await lab.Lab.VmVersions(201));
+        Assert.Contains("vmstate: ", lab.Conf(201));
+
+        await lab.Ends(lab.Start(201, """{"method":"backup","storage":"nas"}"""), null);
+        var backup = (await lab.Points(201, all => all.Count is 2)).AsArray().Single(one => $"{one!["kind"]}" is "backup")!;
+        var number = Regex.Match(await lab.Ctl("rollback", "201", "--to", $"{backup["name"]}", "--yes"), @"Guest (\d+) has taken")
+            .Groups[1].Value;
+        Assert.Contains("uuid=5f0f2b1e", await lab.Lab.OnHost("pve1", "qm", "config", number));
+        Assert.DoesNotContain("uuid=5f0f2b1e", await lab.Lab.OnHost("pve1", "qm", "config", "201"));
+        await lab.Lab.Verb("destroy", number);
+    }
+
+    // The machine only stands for the VM's inside: the rollback does not reach its files, so the unit still fails afterwards.
+    [Fact]
+    public async Task A_VMs_own_agent_finds_a_failed_unit_and_its_host_rolls_it_back_though_the_server_is_killed()
+    {
+        Cluster.NeedContainers();
+        await using var machine = await SystemdMachine.Boot(lab.Server.Url);
+        await machine.Write(
+            "/etc/systemd/system/shop.service", "[Service]\nExecStart=sleep infinity\n[Install]\nWantedBy=default.target\n");
+        await machine.Install(new("shop", "1.0"));
+        await machine.Publish(new("shop", "2.0") { PostInstall = "systemctl kill -s KILL shop" });
+        await machine.Register(lab.Server);
+        await machine.Succeed("systemctl enable --now shop nannyagent");
+        var row = await lab.Server.Until(() => lab.Server.Get("/api/agents/systemd-01"), one => one["os"] is not null, "its report");
+        await Vm(202, $$"""{"vm_agent":"{{row["id"]}}"}""");
+
+        var pause = lab.State("pause-202-rollback-locked");
+        await File.WriteAllTextAsync(pause, "");
+        var id = lab.Start(202);
+        await lab.Server.Until(() => Task.FromResult(File.Exists($"{pause}.reached")), there => there, "the rollback");
+        await lab.Server.Restart(() => Task.Run(() => File.Delete(pause)));
+        var evidence = (await lab.Ends(id, "rolled-back"))["evidence"]!;
+        Assert.Contains("""{"name":"unit shop.service","problem":"failed: signal"}""", evidence["failed"]!.ToJsonString());
+        Assert.Contains("unit shop.service", $"{evidence["still_failing"]}");
+        Assert.Equal((1, 1), (lab.Tasks("qmsnapshot", 202), lab.Tasks("qmrollback", 202)));
+
+        Assert.Equal(["shop"], PatchingTests.Texts((await lab.Ends(lab.Start(202), null))["exclusions"]));
+        await lab.Server.Until(() => Task.FromResult(lab.Snapshots(202)), all => all.Length is 1, "the needless snapshot to go");
+    }
+
+    [Fact]
+    public async Task A_host_lists_its_old_versions_and_pins_its_last_good_kernel_when_the_new_one_does_not_come_up()
+    {
+        Cluster.NeedContainers();
+        await lab.Lab.Register("pve2", lab.Server);
+        lab.Lab.StartAgent("pve2");
+        var host = await lab.Server.Until(() => lab.Server.Get("/api/agents/pve2"), one => one["kernel"] is not null, "its report");
+        var plan = await lab.Send(HttpMethod.Post, "clusters/lab/campaigns/plan", """{"mode":"apply","nodes":["pve2"]}""");
+        Assert.Equal($"{host["kernel"]}", $"{plan["nodes"]![0]!["fallback_kernel"]}");
+        Assert.Contains("proxmox-ve=9.2.0", PatchingTests.Texts((await lab.Server.PatchToEnd("pve2", "apply"))["previous_versions"]));
+
+        await lab.Lab.Verb("reboot-as", "pve2", "old-kernel");
+        var id = (await lab.Send(HttpMethod.Post, "reboots", """{"agent_id":"pve2","force":true}"""))["id"];
+        var ended =
+            await lab.Server.Until(() => lab.Server.Get($"/api/reboots/{id}"), one => one["completed_at"] is not null, "its return");
+        Assert.Equal("wrong-kernel", $"{ended["failure"]?["code"]}");
+        Assert.Equal($"{host["kernel"]}\n", await File.ReadAllTextAsync($"{lab.Lab.RootOf("pve2")}/etc/kernel/next-boot-pin"));
+    }
+
+    private async Task Vm(int vmid, string settings)
+    {
+        Cluster.NeedContainers();
+        await lab.Lab.Verb("conf", $"{vmid}", "scsi0", $"local:{vmid}/vm-{vmid}-disk-0.qcow2,size=8G");
+        await lab.Lab.Verb("vm", $"{vmid}", "on");
+        await lab.Server.PatchAgent($"{vmid}", settings);
+    }
+
+    private Task<string> Files(int vmid) =>
+        lab.Lab.Inside(vmid, "sh", "-c", "find /etc/lab-* /usr/share/lab-* /var/lib/dpkg/status -type f | sort | xargs sha256sum");
+}

@@ -1,0 +1,91 @@
+namespace NannyOrleans.EndToEnd.Tests.Protections;
+
+[Collection(nameof(ProtectionLab))]
+public sealed class SnapshotTests(ProtectionLab lab)
+{
+    [Theory]
+    [InlineData("thin", "/srv,mp=/srv", "mp0 is a bind mount")]
+    [InlineData("local", null, "rootfs is on local, a storage of type dir without snapshots for it")]
+    [InlineData("full", null, "storage full has 9 GiB free, and a snapshot needs 12 GiB")]
+    [InlineData("worn", null, "the metadata of thin pool worn is over 80 % full, or its size is unknown")]
+    public async Task Without_its_snapshot_an_update_runs_only_if_that_is_allowed(string storage, string? mount, string reason)
+    {
+        var vmid = await lab.Guest(storage, breaks: null);
+        await (mount is null ? Task.CompletedTask : lab.Lab.Verb("conf", $"{vmid}", "mp0", mount));
+        Assert.Equal(reason, $"{(await lab.Ends(lab.Start(vmid), "no-protection"))["failure"]!["message"]}");
+        Assert.Equal(LabCluster.Old, await lab.Lab.Versions(vmid));
+        var allowed = await lab.Ends(lab.Start(vmid, """{"need":"if-possible"}"""), null);
+        Assert.Contains($"Installed without a snapshot or backup: {reason}.", PatchingTests.Texts(allowed["warnings"]));
+    }
+
+    [Fact]
+    public async Task A_backup_stands_in_for_a_snapshot_and_only_a_verified_one_is_used_again()
+    {
+        var vmid = await lab.Guest("local", breaks: null);
+        Assert.Contains("type dir", $"{(await lab.Server.Get($"/api/protections/{vmid}"))["no_snapshot"]}");
+        Assert.StartsWith("nas:backup/", await Backup("""{"method":"snapshot-or-backup"}"""));
+        Assert.Equal(await Backup("""{"method":"backup","storage":"pbs"}"""), await Backup("""{"method":"backup"}"""));
+        Assert.Equal(2, lab.Tasks("vzdump", vmid));
+        Assert.Contains(await Backup("""{"method":"backup","storage":"nas"}"""), await lab.Lab.OnHost("pve1", "pvesm", "list", "nas"));
+        Assert.Equal(3, lab.Tasks("vzdump", vmid));
+        await lab.Ends(lab.Start(vmid, """{"method":"backup","storage":"local"}"""), "no-protection");
+
+        async Task<string> Backup(string protection) =>
+            $"{(await lab.Ends(lab.Start(vmid, protection), null))["evidence"]!["backup"]!["name"]}";
+    }
+
+    [Fact]
+    public async Task Our_snapshots_go_at_their_end_for_space_and_after_a_good_update_and_a_persons_stay()
+    {
+        var (vmid, crowded) = (await lab.Guest(breaks: null), await lab.Guest("bursting", breaks: null));
+        string[] names = [.. "123".Select(last => $"nanny-01JDMT2Q4N000000000000000{last}")];
+        await lab.Pct("snapshot", $"{vmid}", "mine", "--description", Until(2020));
+        await lab.Pct("snapshot", $"{vmid}", names[0], "--description", "keep this one");
+        await lab.Pct("snapshot", $"{vmid}", names[1], "--description", Until(2999));
+        await lab.Pct("snapshot", $"{vmid}", names[2], "--description", Until(2020));
+        await lab.Pct("snapshot", $"{crowded}", names[1], "--description", Until(2999));
+        await lab.Server.Until(() => Task.FromResult(lab.Snapshots(vmid).Length + lab.Snapshots(crowded).Length), left =>
+            left < 4, "a sweep");
+        Assert.Equal(["mine", names[0], names[1]], lab.Snapshots(vmid));
+
+        var patch = await lab.Ends(lab.Start(vmid), null);
+        Assert.Equal(["mine", names[0], $"nanny-{patch["operation_id"]}"], lab.Snapshots(vmid));
+        Assert.Matches(
+            @"^`-> mine .*\n `-> nanny.*\n  `-> nanny.* by admin\n   `-> current +You", await lab.Pct("listsnapshot", $"{vmid}"));
+
+        static string Until(int year) => $"NannyOrleans removes this snapshot after {year}-01-01 00:00 UTC. Made before an update by admin";
+    }
+
+    // The storage has 15 GiB free: 10 stay so, and an update may take 2.
+    [Fact]
+    public async Task Guests_side_by_side_take_no_more_room_than_their_storage_has()
+    {
+        var guests = new List<int>();
+        while (guests.Count < ProtectionLab.Many)
+        {
+            guests.Add(await lab.Guest("tight", breaks: null));
+        }
+
+        var (ids, most) = (new List<string>(), 0);
+        foreach (var vmid in guests)
+        {
+            ids.Add(await lab.Start(vmid, """{"keep_days":0,"settle_seconds":2}"""));
+        }
+
+        foreach (var id in ids)
+        {
+            var ending = lab.Ends(Task.FromResult(id), null);
+            while (await Task.WhenAny(ending, Task.Delay(100)) != ending)
+            {
+                most = Math.Max(most, guests.Where(HasSnapshot).ToArray().Count(HasSnapshot));
+            }
+
+            await ending;
+        }
+
+        Assert.InRange(most, 1, 2);
+        Assert.All(guests, vmid => Assert.Equal((1, false), (lab.Tasks("vzsnapshot", vmid), HasSnapshot(vmid))));
+
+        bool HasSnapshot(int vmid) => lab.Snapshots(vmid) is not [];
+    }
+}
