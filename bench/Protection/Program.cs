@@ -3,8 +3,8 @@ using System.Net.Http.Json;
 using System.Text.Json;
 using NannyOrleans.Bench;
 
-// What a snapshot, the probes with their usual two seconds to settle, and the snapshot's removal add to an update: real containers, with and
-// without in turns. The lab's stand-ins for Proxmox VE's commands are in the difference too.
+// What a snapshot, the probes with their usual two seconds to settle, and the snapshot's removal add to an update: real containers, with
+// and without in turns. The lab's stand-ins for Proxmox VE's commands are in the difference too.
 const int Pairs = 7;
 using var server = await BenchServer.Start();
 await using var host = await LabHost.Up(2 * Pairs);

@@ -5,6 +5,7 @@ using Microsoft.AspNetCore.SignalR;
 using Microsoft.Extensions.Hosting.Systemd;
 using NannyOrleans.Api.Accounts;
 using NannyOrleans.Api.Agents;
+using NannyOrleans.Api.Alerts;
 using NannyOrleans.Api.Audit;
 using NannyOrleans.Api.Batches;
 using NannyOrleans.Api.Campaigns;
@@ -19,6 +20,7 @@ using NannyOrleans.Api.HostRegistration;
 using NannyOrleans.Api.Http;
 using NannyOrleans.Api.Leaving;
 using NannyOrleans.Api.Metrics;
+using NannyOrleans.Api.Notifications;
 using NannyOrleans.Api.Operations;
 using NannyOrleans.Api.PackageHolds;
 using NannyOrleans.Api.Packages;
@@ -26,6 +28,7 @@ using NannyOrleans.Api.Patches;
 using NannyOrleans.Api.People;
 using NannyOrleans.Api.Protections;
 using NannyOrleans.Api.Reboots;
+using NannyOrleans.Api.Reports;
 using NannyOrleans.Api.Schedules;
 using NannyOrleans.Api.Scripts;
 using NannyOrleans.Api.Settings;
@@ -96,6 +99,7 @@ static WebApplication Build(string[] args)
     builder.Services.AddHostedService(services => services.GetRequiredService<AgentConnections>());
     builder.Services.AddSingleton<OperationLog>();
     builder.Services.AddSchedules();
+    builder.Services.AddHostedService(services => ActivatorUtilities.CreateInstance<AlertTicks>(services, silo));
     builder.Services.AddSingleton<HubMessages>();
     builder.Services.AddSignalR()
         .AddHubOptions<NannyOrleans.Api.Agents.AgentHub>(hub =>
@@ -164,6 +168,9 @@ static WebApplication Build(string[] args)
     audited.MapGroups();
     audited.MapProtections();
     audited.MapRollbacks();
+    audited.MapAlerts();
+    audited.MapNotifications();
+    audited.MapCompliance();
     audited.MapPackageExceptions();
     audited.MapReboots();
     audited.MapDiagnoses();

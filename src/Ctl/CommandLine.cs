@@ -4,6 +4,7 @@ using System.CommandLine.Invocation;
 using System.CommandLine.Parsing;
 using System.Text.Json;
 using NannyOrleans.Ctl.Access;
+using NannyOrleans.Ctl.Alerts;
 using NannyOrleans.Ctl.Campaigns;
 using NannyOrleans.Ctl.Completion;
 using NannyOrleans.Ctl.HeldPackages;
@@ -59,7 +60,7 @@ internal static class CommandLine
             TaskCommands.Build(), RestartCommand.Build(),
             DiagnoseCommand.Build(), CampaignCommands.Build(), HostCommands.Build(), PeopleCommands.Build(), TokenCommands.Build(),
             AuditCommand.Build(), .. LoginCommands.Build(),
-            ProtectionCommands.Build(), RollbackCommand.Build(),
+            ProtectionCommands.Build(), RollbackCommand.Build(), AlertCommands.Alerts(), AlertCommands.Mutes(), AlertCommands.Limits(),
             ScheduleCommands.Build(), GroupCommands.Build(), FreezeCommands.Build(), LeavingCommands.Forget(), CompletionCommand.Build(),
         ])
         {

@@ -26,6 +26,7 @@ namespace NannyOrleans.Protocol;
 [JsonSerializable(typeof(MigrateGuest))]
 [JsonSerializable(typeof(PowerGuest))]
 [JsonSerializable(typeof(UpgradeAgent))]
+[JsonSerializable(typeof(MailRoot))]
 [JsonSerializable(typeof(ProtectGuest))]
 [JsonSerializable(typeof(PruneSnapshots))]
 [JsonSerializable(typeof(RollBackGuest))]

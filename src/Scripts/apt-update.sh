@@ -39,6 +39,7 @@ main() {
     need_lists
     [ -z "$security_only" ] || keep_to_security
     find_held
+    note_cves
     # In one simulation with the upgrade, as that leaves more over. An apply without a plan finds it out afterwards.
     # shellcheck disable=SC2086 # the command is one or two words of our own
     [ -z "$autoremove" ] || [ "$mode$wanted_plan" = apply ] || find_autoremovals $command --auto-remove
@@ -117,6 +118,21 @@ widen_kernels() {
     grep -q '^\(pve\|proxmox\)-\(default-\)\{0,1\}kernel' "$work/patterns" || return 0
     printf '%s\n' 'pve-kernel-*' 'proxmox-kernel-*' proxmox-default-kernel >>"$work/patterns"
     warn 'An excluded kernel holds all kernels of Proxmox VE, of both namings, with their metapackages.'
+}
+
+# Offline, a changelog is only in a package that was downloaded already. Its entries count down to the installed version.
+find_cves() {
+    while read -r name old new _; do
+        deb=$(find /var/cache/apt/archives -maxdepth 1 -size -100M -name "${name%:*}_$(echo "$new" | sed 's/:/%3a/')_*.deb" | head -n 1)
+        [ -n "$deb" ] || continue
+        dpkg-deb --fsys-tarfile "$deb" | tar -xO "./usr/share/doc/${name%:*}/changelog.Debian.gz" | gzip -d \
+            | grep -oE '^[a-z0-9][^ ]* \([^)]*|CVE-[0-9]{4}-[0-9]+' | while read -r found; do
+                case $found in
+                    CVE-*) printf '%s\t%s\n' "$name" "$found" ;;
+                    *) dpkg --compare-versions "${found#*\(}" gt "$old" || break ;;
+                esac
+            done
+    done <"$work/holes"
 }
 
 # A priority below 1000 never downgrades, and a version that no repository has any more changes nothing. Exclusions are written afterwards,

@@ -46,7 +46,7 @@ begin() {
     case ${NANNY_LOCK_TIMEOUT:-} in '' | *[!0-9]*) lock_timeout=300 ;; *) lock_timeout=$NANNY_LOCK_TIMEOUT ;; esac
     make_work_directory
     require_space
-    for list in warnings plan held kept removals autoremovals begun; do : >"$work/$list"; done
+    for list in warnings plan held kept removals autoremovals begun cves; do : >"$work/$list"; done
     : >"$work/patterns"
     [ -z "$exclusions" ] || printf '%s\n' "$exclusions" | tr , '\n' >"$work/patterns"
 }
@@ -193,6 +193,13 @@ is_read_only() {
     options=
     while read -r _ mounted _ those _; do [ "$mounted" != "$1" ] || options=$those; done </proc/self/mounts
     case ,$options, in *,ro,*) return 0 ;; *) return 1 ;; esac
+}
+
+# Has the family's find_cves name a package and one of its CVE numbers on each line. That is extra knowledge: its failure fails nothing.
+note_cves() {
+    [ "$mode" = dry-run ] || return 0
+    awk -F '\t' '$4 == 1' "$work/plan" >"$work/holes"
+    [ ! -s "$work/holes" ] || find_cves >"$work/cves" 2>/dev/null || :
 }
 
 # NANNY_VERSIONS is NAME=VERSION[,...]: what an earlier ring has tested. Writes wanted, with a name and its version on each line.
@@ -464,9 +471,11 @@ finish() {
         function present(state) { return state != "" && state != "not-installed" && state != "config-files" }
         function package(name, from, to, security, origin) {
             packages = packages (packages == "" ? "" : ",") "{\"name\":" quote(name) ",\"from\":" (from == "" ? "null" : quote(from)) \
-                ",\"to\":" quote(to) ",\"security\":" (security ? "true" : "false") ",\"origin\":" quote(origin) "}"
+                ",\"to\":" quote(to) ",\"security\":" (security ? "true" : "false") ",\"origin\":" quote(origin) \
+                (name in cves ? ",\"cves\":[" cves[name] "]" : "") "}"
         }
         function add(list, name) { return list (list == "" ? "" : ",") quote(name) }
+        FILENAME ~ /\/cves$/ { if (!named[$0]++ && ++holes[$1] <= 50 && ++all <= 5000) cves[$1] = add(cves[$1], $2); next }
         FILENAME ~ /\/plan$/ {
             planned[++plans] = $1; from[$1] = $2; to[$1] = $3; security[$1] = $4; origin[$1] = $5
             if (listing == "dry-run") package($1, $2, $3, $4, $5)
@@ -499,8 +508,8 @@ finish() {
             printf ",\"reboot_required\":%s,\"services_to_restart\":%s,\"warnings\":[%s]", reboot, services, warnings
             if (status == 0 && failures) status = 100
             print status > result
-        }' "$work/plan" "$work/held" "$work/kept" "$work/warnings" "$work/autoremovals" "$work/before" "$work/after" >"$work/document" \
-        || fail no-space 'The result cannot be written to the temporary directory.'
+        }' "$work/cves" "$work/plan" "$work/held" "$work/kept" "$work/warnings" "$work/autoremovals" "$work/before" "$work/after" \
+        >"$work/document" || fail no-space 'The result cannot be written to the temporary directory.'
     read -r status <"$work/result" || fail no-space 'The result cannot be written to the temporary directory.'
     [ "$status" -eq 0 ] || status=100 # a package manager's own codes are its own
     if [ -n "$stopping" ]; then

@@ -29,6 +29,7 @@ main() {
     [ -z "$security_only" ] || need_advisories
     make_plan
     find_held
+    note_cves
     mv "$work/replaced" "$work/autoremovals"
     [ -z "$autoremove" ] || [ "$mode$wanted_plan" = apply ] || find_autoremovals
     hold_to_plan
@@ -203,6 +204,11 @@ mark_security() {
             }
             print $1, $2, $3, hit, $5
         }' "$work/log" "$work/plan" >"$work/marked" && mv "$work/marked" "$work/plan"
+}
+
+find_cves() {
+    [ "$kind" = dnf ] && logged end planned_manager -q --cacheonly updateinfo list --with-cve \
+        && awk '$1 ~ /^CVE-/ && sub(/-[^-]*-[^-]*$/, "", $NF) { print $NF "\t" $1 }' "$work/log"
 }
 
 # Writes held and kept: what could be upgraded and is not. All that is pending is asked for without our exclusions, and

@@ -35,6 +35,7 @@ main() {
     [ -z "$security_only" ] || need_advisories
     make_plan
     find_held
+    note_cves
     hold_to_plan
 
     status=0
@@ -206,6 +207,22 @@ make_plan() {
         FILENAME ~ /\/secure$/ { secure[$2] = 1; next }
         FILENAME ~ /\/before$/ { version[$1] = $3; next }
         { print $2, ($3 != "" ? $3 : version[$2]), $4, ($2 in secure) ? 1 : 0, $5 }' "$work/secure" "$work/before" "$work/summary" >"$work/plan"
+}
+
+# Patches name the CVE numbers, and conflict with the old versions of their packages.
+find_cves() {
+    logged end planned_zypper "$work/locks" --no-refresh list-patches --cve || return
+    awk -F ' *[|] *' '$2 ~ /^CVE-/ { print $3, $2 }' "$work/log" >"$work/issues"
+    # shellcheck disable=SC2046 # names without blanks
+    [ -s "$work/issues" ] \
+        && logged end planned_zypper "$work/locks" --no-refresh info --type patch $(cut -d ' ' -f 1 "$work/issues" | sort -u) \
+        && awk '
+            FILENAME ~ /\/issues$/ { issues[$1] = issues[$1] " " $2; next }
+            /^Name +:/ { count = split(issues[$3], cves, " ") }
+            NF > 2 && $(NF - 1) == "<" {
+                name = $(NF - 2); sub(/[.](noarch|x86_64|aarch64|i[56]86)$/, "", name)
+                for (i = 1; i <= count; i++) print name "\t" cves[i]
+            }' "$work/issues" "$work/log"
 }
 
 # Writes held and kept: what would be upgraded without our locks, and what without a person's either.

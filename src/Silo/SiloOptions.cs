@@ -59,6 +59,10 @@ public sealed class SiloOptions
         CheckRhythm.Pattern, ErrorMessage = "Silo:UpdateChecks must be off, daily or weekly, also with hours: daily 22:00-06:00.")]
     public string UpdateChecks { get; set; } = "daily";
 
+    /// <summary>Seconds between looks for alerts, and between tries to send; a large fleet is looked at less often.</summary>
+    [Range(1, 3600)]
+    public int AlertSeconds { get; set; } = 15;
+
     /// <summary>Days that an ended operation, what it printed, and an ended campaign are kept. Default 400, so that last year's can be looked at; 1 to 36500.</summary>
     [Range(1, 36500)]
     public int OperationDays { get; set; } = 400;

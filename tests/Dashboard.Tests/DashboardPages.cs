@@ -46,6 +46,11 @@ internal static class DashboardPages
         new("calendar", place => SchedulePageTests.Homelab(place, "/calendar")) { IsForPhones = true },
         new("groups", place => SchedulePageTests.Homelab(place, "/groups")),
         new("protection", place => SchedulePageTests.Homelab(place, "/protection")),
+        new("compliance", async place =>
+        {
+            await place.Server.PatchToEnd("lxc-104", "dry-run");
+            return "/compliance";
+        }),
         new("freezes", place => SchedulePageTests.Homelab(place, "/freezes")),
         new("agents", _ => Task.FromResult("/agents")) { IsForPhones = true },
         new("exceptions", _ => Task.FromResult("/exceptions")) { IsForPhones = true },

@@ -59,6 +59,7 @@ public sealed class GoldenTests
         }),
         ["job.prune-snapshots.json"] = (typeof(Job), new PruneSnapshots(Id, 900, new(100), Id, Changed: true)),
         ["job.roll-back-guest.json"] = (typeof(Job), new RollBackGuest(Id, 900, new(100), RestorePoint.NameFor(Id))),
+        ["job.mail-root.json"] = (typeof(Job), new MailRoot(Id, 60, "Subject", "Text")),
         ["job.upgrade-agent.json"] = (typeof(Job), new UpgradeAgent(Id, 900, "0.2.0-1")),
         ["cancel-job.json"] = (typeof(CancelJob), new CancelJob(Id)),
         ["job-output.json"] = (typeof(JobOutput), new JobOutput(Id, OutputChannel.StandardError, 4096, 12, "Setting up\n")),

@@ -6,6 +6,24 @@ public sealed class AptPinTests
     private const string OlderWanted = "Package: libdrm2\nPin: version 2.4.110\nPin-Priority: 1001\n";
 
     [Fact]
+    public async Task A_downloaded_update_names_the_CVE_numbers_since_the_installed_version()
+    {
+        await using var machine = await DebianMachine.Start();
+        await machine.Install(new Package("lab-web", "1.0"));
+        await machine.PublishAt("/srv/repo", "Debian-Security", new Package("lab-web", "2.0"));
+        await machine.Succeed("""
+            dpkg-deb -R /srv/repo/lab-web*.deb /tmp/p; mkdir -p /tmp/p/usr/share/doc/lab-web
+            printf 'web (%s) stable\n  * Closes CVE-2026-%s.\n' 2.0 2000 1.5 1500 1.0 1000 |
+                gzip >/tmp/p/usr/share/doc/lab-web/changelog.Debian.gz
+            dpkg-deb -b /tmp/p /var/cache/apt/archives/
+            cd /srv/repo # apt drops a download of another size than its index says
+            sed -i "s/^Size:.*/Size: $(cat /var/cache/apt/archives/lab-web*.deb | wc -c)/" Packages
+            sed -i "s/^ .* Packages/ $(sha256sum <Packages | cut -c1-64) $(wc -c <Packages) Packages/" Release
+            """);
+        Assert.Equal(["CVE-2026-2000", "CVE-2026-1500"], Assert.Single((await machine.Patch("--dry-run")).Succeeded().Packages).Cves!);
+    }
+
+    [Fact]
     public async Task A_downgrade_that_a_pin_asks_for_stops_only_what_needs_it()
     {
         await using var machine = await Pinned();

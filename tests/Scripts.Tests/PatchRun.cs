@@ -64,7 +64,7 @@ internal sealed record PatchDocument(string Family, string Mode)
         string.Concat(Packages.Select(package => $"{package.Name}\t{package.To}\n").Concat(Removed.Select(name => $"{name}\t-\n")).Order(StringComparer.Ordinal)))));
 }
 
-internal sealed record PatchedPackage(string Name, string? From, string To, bool Security, string Origin);
+internal sealed record PatchedPackage(string Name, string? From, string To, bool Security, string Origin, string[]? Cves = null);
 
 internal sealed record HeldPackage(string Name, string Reason);
 

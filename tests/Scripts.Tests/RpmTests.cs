@@ -76,6 +76,18 @@ public sealed class RpmTests(FamilyLab lab)
         Assert.Equal(["lab-web 1.24.0-1 2.0-1"], (await container.Patch("--dry-run")).Succeeded().Changes);
     }
 
+    [Theory]
+    [InlineData("dnf")]
+    [InlineData("zypper")]
+    public async Task A_pending_update_names_the_CVE_numbers_of_its_advisory(string family)
+    {
+        var container = await lab.Container(family);
+        const string Reference = """<references><reference href="x" id="CVE-2026-12345" type="cve" title="t"/></references><pkglist>""";
+        await Advise(container, Patch("SEC-1", "security", "lab-tls-3.0.13").Replace("<pkglist>", Reference, StringComparison.Ordinal));
+        var named = Assert.Single((await container.Patch("--dry-run")).Succeeded().Packages, one => one.Cves is not null);
+        Assert.Equal(("lab-tls", "CVE-2026-12345"), (named.Name, Assert.Single(named.Cves!)));
+    }
+
     [Fact]
     public async Task A_database_that_lost_packages_is_not_replaced_by_a_smaller_one()
     {

@@ -31,6 +31,7 @@ internal sealed class RunningProgram : IAsyncDisposable
 
         // The runtime that runs this, .../shared/Microsoft.NETCore.App/10.0.0/, need not be the one that is installed.
         start.Environment["DOTNET_ROOT"] = Path.GetFullPath(Path.Combine(RuntimeEnvironment.GetRuntimeDirectory(), "../../.."));
+        start.Environment["NANNY_Silo__AlertSeconds"] = "3600";
         start.Environment["NANNY_Silo__UpdateChecks"] = "off"; // jobs that a test has not asked for
         foreach (var (key, value) in environment)
         {

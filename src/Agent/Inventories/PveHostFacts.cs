@@ -33,6 +33,9 @@ internal sealed class PveHostFacts(Host host, PveCalls calls, TimeProvider clock
         return seen with
         {
             RunningTasks = Tasks(problems),
+            GuestTasks = RunningTasks.Recent(texts.Read(ActiveTasks, []) ?? string.Empty)
+                .Where(task => task.Type is "vzcreate" or "qmcreate" or "vzrestore" or "qmrestore" or "vzdestroy" or "qmdestroy")
+                .Take(MostTasks).ToArray() is [_, ..] recent ? recent : null,
             RootFreeBytes = Free(space[0]),
             BootFreeBytes = Free(space[1]),
             KernelNewest = next,

@@ -130,6 +130,7 @@ internal sealed partial class HostCommandHandler(Host host, NodeName? node, Boun
         SetMaintenance maintenance => new MaintenanceCommand(host, reads, clock, maintenance),
         SetCephFlag flag => new CephFlagCommand(host, flag),
         MigrateGuest move => new MigrateCommand(host, node!.Value, reads, move),
+        MailRoot mail => new MailCommand(mail),
         UpgradeAgent upgrade => new UpgradeCommand(upgrade),
         PowerGuest power => new PowerCommand(host, node!.Value, reads, power),
         _ => throw new InvalidOperationException($"{job.GetType().Name} is no job of this handler"),

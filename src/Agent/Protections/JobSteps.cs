@@ -46,7 +46,7 @@ internal sealed class JobSteps(Host host, JournalEntry entry, TimeProvider clock
     /// Runs a command that outlives the agent. After a power cut has taken its end, <paramref name="next"/> is asked again.
     /// </summary>
     /// <param name="step">Its name in the journal.</param>
-    /// <param name="next">Asks the world, and gives the command, or null when none is needed. Its argument is true after a lost attempt.</param>
+    /// <param name="next">Asks the world, and gives the command if one is needed. Its argument is true after a lost attempt.</param>
     /// <param name="cancelled">Ends the command.</param>
     /// <returns>What a failed command said; null otherwise.</returns>
     public async Task<string?> Command(string step, Func<bool, Task<string[]?>> next, CancellationToken cancelled = default)

@@ -63,7 +63,7 @@ internal static class AuditExport
     }
 
     // Spreadsheets run what begins like this, quoted or not: an entry's text is often a stranger's.
-    private static string Field(string? text) => text switch
+    public static string Field(string? text) => text switch
     {
         null or "" => string.Empty,
         _ when "=+-@\t\r\n".Contains(text[0], StringComparison.Ordinal) || text[0] is '＝' or '＋' or '－' or '＠' => Quoted($"'{text}"),

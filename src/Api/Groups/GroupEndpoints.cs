@@ -6,6 +6,7 @@ using NannyOrleans.Api.Http;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Groups;
+using NannyOrleans.Grains.Alerts;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.Schedules;
@@ -72,7 +73,8 @@ internal static class GroupEndpoints
 
         var book = await grains.Book().Get();
         var users = book.Schedules.Where(one => one.Groups.Contains(name)).Select(one => $"Schedule {one.Name}")
-            .Concat(book.Freezes.Where(one => one.Groups.Contains(name)).Select(one => $"Freeze {one.Name}"));
+            .Concat(book.Freezes.Where(one => one.Groups.Contains(name)).Select(one => $"Freeze {one.Name}"))
+            .Concat((await grains.Alerting().Get()).UsersOf(name));
         var refusal = users.FirstOrDefault() is { } user
             ? new("in-use", $"{user} names group {name}. Change that first.")
             : await grains.GetGrain<IGroupsGrain>(0).Remove(name);

@@ -20,6 +20,11 @@ internal static class Listening
         }
 
         TlsFiles.Check(tls, addresses, kestrelHasOne: configuration.GetSection("Kestrel").Exists());
+        if (tls is not null)
+        {
+            host.ConfigureServices(services => services.AddSingleton(tls));
+        }
+
         var proxies = TrustedProxies.Read(configuration[TrustedProxies.Setting]);
         host.ConfigureKestrel(kestrel =>
         {

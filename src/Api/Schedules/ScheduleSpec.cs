@@ -102,25 +102,18 @@ public sealed record ScheduleSpec : IAudited
         errors.ReadNumber("follows.days", Follows?.Days, 0, 90);
         errors.ReadNumber("follows.max_failures", Follows?.MaxFailures, 0, BatchState.MaxTargets);
         var earlier = Follows is null ? null : (await grains.Book().Get()).Find(Follows.Schedule);
-        Check("when", Recurrence.Parse(schedule.When, zone)?.After(now).Any() is true, $"It must be a time like {Recurrence.Examples}.");
-        Check("at_end", AtEnd is null or "finish" or "cancel", "It must be finish or cancel.");
-        Check(
+        errors.Check(
+            "when", Recurrence.Parse(schedule.When, zone)?.After(now).Any() is true, $"It must be a time like {Recurrence.Examples}.");
+        errors.Check("at_end", AtEnd is null or "finish" or "cancel", "It must be finish or cancel.");
+        errors.Check(
             "follows.schedule", Follows is null || (earlier is not null && who.Rights.OnAll(earlier.Clusters).HasFlag(Powers.View)),
             "It must be the name of another schedule.");
-        Check(
+        errors.Check(
             "follows", Follows is null || schedule.Action is not (ScheduleAction.Check or ScheduleAction.Reboot),
             "Only a schedule that installs updates can follow another.");
-        Check(
+        errors.Check(
             "options.guests", schedule is not { NeedsPlan: true, Campaign.Guests: not GuestsFirst.None },
             "The plan of a rolling update covers its hosts alone. Give the guests a schedule of their own.");
         return schedule;
-
-        void Check(string field, bool holds, string otherwise)
-        {
-            if (!holds)
-            {
-                errors[field] = [otherwise];
-            }
-        }
     }
 }

@@ -27,6 +27,14 @@ internal static partial class SpecFields
         return name;
     }
 
+    public static void Check(this Dictionary<string, string[]> errors, string field, bool isRight, string cure)
+    {
+        if (!isRight)
+        {
+            errors[field] = [cure];
+        }
+    }
+
     public static string[] ReadTexts(this Dictionary<string, string[]> errors, string field, IReadOnlyList<string?>? texts)
     {
         if (texts?.Count > MostListed || texts?.Any(text => string.IsNullOrWhiteSpace(text) || text.Length > 128) is true)

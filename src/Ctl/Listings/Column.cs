@@ -25,6 +25,9 @@ internal sealed record Column(string Name, Func<JsonObject, JsonNode?> Value)
     /// <summary>Whether its words are states, which have colours.</summary>
     public bool IsState { get; init; }
 
+    /// <summary>A column of a field of a named thing's settings.</summary>
+    public static Column OfSpec(string field) => new(field, row => row["spec"]![field]);
+
     /// <summary>A field of the API under its own name.</summary>
     public static Column Of(string field, int rank = 0) => new(field, row => row[field]) { Rank = rank };
 }

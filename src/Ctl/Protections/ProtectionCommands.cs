@@ -30,7 +30,8 @@ internal static class ProtectionCommands
         };
         return CommandLine.Group(
             "protection", "Snapshots, backups and probes around updates. NAME is default, group:GROUP or a guest.",
-            scopes.List(Column.Of("name"), Rule("method"), Rule("need"), Rule("rollback"), Rule("keep_days"), Column.Of("scope", 2)),
+            scopes.List(Column.Of("name"), Column.OfSpec("method"), Column.OfSpec("need"), Column.OfSpec("rollback"),
+                Column.OfSpec("keep_days"), Column.Of("scope", 2)),
             scopes.Set(fields, Save, probes),
             scopes.Delete());
 
@@ -52,6 +53,4 @@ internal static class ProtectionCommands
         [var number] when int.TryParse(number, CultureInfo.InvariantCulture, out var port) => new() { ["port"] = port },
         var parts => new() { ["url"] = parts[0], ["text"] = parts.ElementAtOrDefault(1) },
     };
-
-    private static Column Rule(string field) => new(field, row => row["spec"]![field]);
 }

@@ -19,12 +19,11 @@ internal static class GroupCommands
         return CommandLine.Group(
             "group", "Groups: order, limits and held packages for machines that belong together.",
             groups.List(
-                Column.Of("name"), Column.Of("members"), Column.Of("names", 1), Rule("max_unavailable"), Rule("after"),
-                Rule("stop_after_failures") with { Rank = 2 }, Rule("held_packages") with { Rank = 2 }, Column.Of("filter", 3)),
+                Column.Of("name"), Column.Of("members"), Column.Of("names", 1), Column.OfSpec("max_unavailable"), Column.OfSpec("after"),
+                Column.OfSpec("stop_after_failures") with { Rank = 2 }, Column.OfSpec("held_packages") with { Rank = 2 },
+                    Column.Of("filter", 3)),
             groups.Set(fields, async (call, name, path, spec, _) =>
                 $"{name} is saved. Members: {(await call.Put(path, spec))["members"]}."),
             groups.Delete());
     }
-
-    private static Column Rule(string field) => new(field, row => row["spec"]![field]);
 }

@@ -7,9 +7,10 @@ namespace NannyOrleans.Ctl.Schedules;
 
 /// <summary>Makes the commands for things that people name: schedules, groups and freezes.</summary>
 /// <param name="kind">The word for one of them.</param>
-internal sealed class NamedThings(string kind)
+/// <param name="under">What the route has before the kind.</param>
+internal sealed class NamedThings(string kind, string under = "")
 {
-    public string Path => $"api/{kind}s";
+    public string Path => $"api/{under}{kind}s";
 
     /// <summary>True where the server answers for each name, and knows several names for one thing.</summary>
     public bool AllExist { get; init; }

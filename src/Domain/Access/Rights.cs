@@ -39,6 +39,9 @@ public sealed record Sight(IReadOnlySet<ClusterId>? Clusters)
     /// <summary>Everything.</summary>
     public static Sight All { get; } = new((IReadOnlySet<ClusterId>?)null);
 
+    /// <summary>The clusters as queries take them; null for all.</summary>
+    public string[]? Ids() => Clusters?.Select(cluster => cluster.Value).ToArray();
+
     /// <summary>Whether one is there.</summary>
     public bool Sees(ClusterId cluster) => Clusters is null || Clusters.Contains(cluster);
 }

@@ -58,6 +58,7 @@ public static class CampaignJobs
             Campaign = campaign.Id,
             StartBy = StartBy(campaign),
             SecurityOnly = campaign.Order.SecurityOnly,
+            ApprovedBy = campaign.Order.ApprovedBy,
         };
 
     /// <summary>How work ended, as its operation says; null while it has not.</summary>

@@ -60,6 +60,10 @@ public sealed record CampaignOrder(PatchMode Mode, string RequestedBy)
     /// <summary>The dry run of each node that this was approved from: a node where something else would be installed now fails. Null without.</summary>
     public IReadOnlyDictionary<NodeName, JobId>? Plans { get; init; }
 
+    /// <summary>Who has approved the plan of its schedule; null where nobody was asked.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? ApprovedBy { get; init; }
+
     /// <summary>The nodes of a schedule's campaign, which skips a node that does not fit the window; null for a person's.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<ScheduledNode>? Scheduled { get; init; }

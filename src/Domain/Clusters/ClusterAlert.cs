@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using NannyOrleans.Protocol.Ids;
 
 namespace NannyOrleans.Domain.Clusters;
 
@@ -9,6 +10,11 @@ namespace NannyOrleans.Domain.Clusters;
 public sealed record ClusterAlert(AlertLevel Level, string Code, string Text)
 {
     private const double AlmostFull = 0.9;
+
+    internal NodeName? Node { get; init; }
+
+    // What tells it from others of its code and node.
+    internal string? About { get; init; }
 
     /// <summary>A cluster's alerts, the worst first.</summary>
     public static IReadOnlyList<ClusterAlert> Of(ClusterOverview cluster, IReadOnlyList<NodeView> nodes) => [.. All(cluster, nodes).OrderByDescending(alert => alert.Level)];
@@ -28,7 +34,7 @@ public sealed record ClusterAlert(AlertLevel Level, string Code, string Text)
         {
             if (node.Status is NodeStatus.Offline)
             {
-                yield return new(AlertLevel.Error, "node-offline", $"{node.Name} does not report");
+                yield return new(AlertLevel.Error, "node-offline", $"{node.Name} does not report") { Node = node.Name };
             }
             else if (node.Status is NodeStatus.Maintenance)
             {
@@ -41,7 +47,7 @@ public sealed record ClusterAlert(AlertLevel Level, string Code, string Text)
 
             foreach (var problem in node.Problems)
             {
-                yield return new(AlertLevel.Warning, "node-problem", $"{node.Name}: {problem}");
+                yield return new(AlertLevel.Warning, "node-problem", $"{node.Name}: {problem}") { Node = node.Name };
             }
         }
 
@@ -60,7 +66,7 @@ public sealed record ClusterAlert(AlertLevel Level, string Code, string Text)
 
             foreach (var service in ha.ServicesInError)
             {
-                yield return new(AlertLevel.Error, "ha-service", $"HA has given up {service}");
+                yield return new(AlertLevel.Error, "ha-service", $"HA has given up {service}") { About = service };
             }
         }
 
@@ -74,13 +80,17 @@ public sealed record ClusterAlert(AlertLevel Level, string Code, string Text)
             var where = storage.Node is { } node ? $" on {node}" : string.Empty;
             if (storage.Health is not (null or "ONLINE" or "HEALTH_OK"))
             {
-                yield return new(AlertLevel.Error, "storage-health", $"Storage {storage.Name}{where} is {storage.Health}");
+                yield return new(AlertLevel.Error, "storage-health",
+                    $"Storage {storage.Name}{where} is {storage.Health}")
+                { Node = storage.Node, About = storage.Name };
             }
 
             // Of a node that is silent nothing is known, which is said once.
             if (storage.Status is "unknown" && nodes.Any(node => node.Status is NodeStatus.Online or NodeStatus.Maintenance && (storage.Node is null || storage.Node == node.Name)))
             {
-                yield return new(AlertLevel.Warning, "storage-unknown", $"Storage {storage.Name}{where} does not answer");
+                yield return new(AlertLevel.Warning, "storage-unknown",
+                    $"Storage {storage.Name}{where} does not answer")
+                { Node = storage.Node, About = storage.Name };
             }
 
             if (storage is { UsedBytes: { } used, TotalBytes: > 0 and var total } && used >= AlmostFull * total)

@@ -80,7 +80,8 @@ public static class NodeMachine
         var entry = Find(node, report.Id);
         // That one waits for a lock, and that it does not any more, decides about the next one's turn.
         var begins = (entry?.Job is RebootHost or RebootGuest || entry?.Waits is true) && report.Outcome is JobOutcome.Running;
-        if (entry is { Waits: false, LastOutcome: null or JobOutcome.Accepted, Job: not Diagnose } && report is { Outcome: JobOutcome.Accepted, Detail: not (null or "") })
+        if (entry is { Waits: false, LastOutcome: null or JobOutcome.Accepted, Job: not SideJob }
+            && report is { Outcome: JobOutcome.Accepted, Detail: not (null or "") })
         {
             return node with { Outbox = [.. node.Outbox.Select(known => known == entry ? entry with { LastOutcome = report.Outcome, Agent = agent, HeardAt = now, Waits = true } : known)] };
         }
@@ -166,9 +167,9 @@ public static class NodeMachine
                 continue;
             }
 
-            diagnoses += entry.Job is Diagnose ? 1 : 0;
-            guests += entry.Job is not Diagnose && entry.Job.Target is not null ? 1 : 0;
-            waiting += entry.Waits && entry.Job is not Diagnose && entry.Job.Target is not null ? 1 : 0;
+            diagnoses += entry.Job is SideJob ? 1 : 0;
+            guests += entry.Job is not SideJob && entry.Job.Target is not null ? 1 : 0;
+            waiting += entry.Waits && entry.Job is not SideJob && entry.Job.Target is not null ? 1 : 0;
         }
 
         // A job that waits for a lock, perhaps for hours, holds none of the host's places; but no more of them than there are places, as they
@@ -192,7 +193,7 @@ public static class NodeMachine
             {
                 due.Add(entry);
             }
-            else if (entry.Job is Diagnose)
+            else if (entry.Job is SideJob)
             {
                 if (freeDiagnoses-- > 0)
                 {
@@ -212,7 +213,7 @@ public static class NodeMachine
                 free--;
             }
 
-            if (entry.Job is not Diagnose)
+            if (entry.Job is not SideJob)
             {
                 anyBefore = true;
                 _ = entry.Job.Target is { } target ? busy.Add(target) : hostHeld = true;

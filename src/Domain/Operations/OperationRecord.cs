@@ -189,6 +189,10 @@ public enum OperationKind
     /// <summary>Takes it back to a snapshot or backup.</summary>
     [JsonStringEnumMemberName("rollback")]
     Rollback,
+
+    /// <summary>Mails a notification to its root.</summary>
+    [JsonStringEnumMemberName("notification")]
+    Notification,
 }
 
 /// <summary>A persistent package exception as it stood when an operation was asked for.</summary>

@@ -49,6 +49,10 @@ public sealed partial record OperationTarget(
         LastOutcome: null,
         Agent: null);
 
+    /// <summary>The operation of a notification through Proxmox VE.</summary>
+    public OutboxEntry Mail(MailRoot job, DateTimeOffset now) =>
+        new(job, Record(job.Id, OperationKind.Notification, "(notifications)", now), LastOutcome: null, Agent: null);
+
     /// <summary>The operation of a rollback, or of another job around a protected update.</summary>
     public OutboxEntry Protect(Job job, DateTimeOffset now) => new(
         job,

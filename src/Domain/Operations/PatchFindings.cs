@@ -92,6 +92,14 @@ public sealed record PatchFindings(
 /// <param name="Origin">The archive, as the package manager names it; null when it does not say.</param>
 public sealed record PackageChange(string Name, string? From, string To, bool Security, string? Origin)
 {
+    /// <summary>The CVE numbers that a pending security update closes; null where the distribution names none offline.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? Cves { get; init; }
+
+    /// <summary>True for a CVE number. A guest may say anything.</summary>
+    public static bool IsCve(string? text) =>
+        text?.Split('-') is ["CVE", { Length: 4 } year, { Length: >= 4 and <= 12 } number] && (year + number).All(char.IsAsciiDigit);
+
     /// <summary>As in the guide: <c>nginx (1.18.0 → 1.24.0)</c>.</summary>
     public override string ToString() => From is null ? $"{Name} (new {To})" : $"{Name} ({From} → {To})";
 }

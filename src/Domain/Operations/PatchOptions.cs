@@ -34,6 +34,10 @@ public record PatchOptions
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public Protection? Protection { get; init; }
 
+    /// <summary>Who has approved the plan of its schedule; null where nobody was asked.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? ApprovedBy { get; init; }
+
     /// <summary>The job with these options.</summary>
     protected PatchJob For(PatchJob job) => (job is PatchGuest guest ? guest with { StartStopped = StartStopped } : job) with
     {

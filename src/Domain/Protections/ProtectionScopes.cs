@@ -73,7 +73,7 @@ public static class ProtectionScopes
 
     /// <summary>Refuses what an agent that knows no protection would fail at, or would install without its snapshot.</summary>
     public static Refusal? TooOld(Job job, NodeName node, Inventory? inventory) =>
-        inventory is not { Protects: true } && (job is ProtectionJob || job.Protection?.Policy.IsRequired() is true)
-            ? new(JobCode.NoProtection, $"The agent of {node} knows no snapshots, backups or probes. Upgrade it first.")
+        inventory is not { Protects: true } && (job is ProtectionJob or MailRoot || job.Protection?.Policy.IsRequired() is true)
+            ? new(JobCode.NoProtection, $"The agent of {node} is too old for snapshots, backups, probes and mail. Upgrade it first.")
             : null;
 }

@@ -1,5 +1,3 @@
-using System.Security.Cryptography;
-using System.Text;
 using System.Text.Json.Serialization;
 using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Operations;
@@ -38,7 +36,9 @@ public sealed record VmProtection(ClusterId Cluster, NodeName Node, Vmid Vmid)
     /// <summary>The host's operation before the update.</summary>
     public OutboxEntry Save(OutboxEntry update, DateTimeOffset now) =>
         OnHost(update,
-            new ProtectGuest(IdOf(update, "save"), Seconds, Vmid, update.Job.Id) { StartBy = update.Job.StartBy ?? now.AddDays(1) }, now);
+            new ProtectGuest(
+                update.Job.Id.Derive("save"), Seconds, Vmid, update.Job.Id)
+            { StartBy = update.Job.StartBy ?? now.AddDays(1) }, now);
 
     /// <summary>Lets the update go, with what the host has made.</summary>
     public OutboxEntry After(OutboxEntry update, OperationRecord save, DateTimeOffset now) => update with
@@ -73,7 +73,7 @@ public sealed record VmProtection(ClusterId Cluster, NodeName Node, Vmid Vmid)
     {
         var took = Math.Clamp((Failed!.CompletedAt - Failed.StartedAt)?.TotalSeconds ?? 0, 0, update.Job.TimeoutSeconds);
         var by = update.Job.Protection!.Policy.RollbackBy(Saved!.Snapshot!, Failed.ExitCode is null ? null : TimeSpan.FromSeconds(took));
-        return OnHost(update, new RollBackGuest(IdOf(update, "back"), Seconds, Vmid, Saved.Snapshot!.Name) { StartBy = by }, now);
+        return OnHost(update, new RollBackGuest(update.Job.Id.Derive("back"), Seconds, Vmid, Saved.Snapshot!.Name) { StartBy = by }, now);
     }
 
     /// <summary>The probes in the VM after the rollback.</summary>
@@ -81,7 +81,7 @@ public sealed record VmProtection(ClusterId Cluster, NodeName Node, Vmid Vmid)
         new OperationTarget(update.Operation.Cluster, update.Operation.Node, update.Operation.Name, null, null, update.Agent, default)
             .Protect(
             new Diagnose(
-                IdOf(update, "probe"), Seconds, null)
+                update.Job.Id.Derive("probe"), Seconds, null)
             { Protection = update.Job.Protection! with { Before = Failed!.Evidence!.Before } },
             now);
 
@@ -107,7 +107,7 @@ public sealed record VmProtection(ClusterId Cluster, NodeName Node, Vmid Vmid)
     {
         var changed = ended.Findings is not (null or { Packages: [], Removed: [] });
         return Saved?.Snapshot is not null && ended is { Status: OperationStatus.Succeeded } or { StartedAt: null, CancelRequested: true }
-            ? OnHost(update, new PruneSnapshots(IdOf(update, "prune"), Seconds, Vmid, update.Job.Id, changed), now)
+            ? OnHost(update, new PruneSnapshots(update.Job.Id.Derive("prune"), Seconds, Vmid, update.Job.Id, changed), now)
             : null;
     }
 
@@ -117,7 +117,4 @@ public sealed record VmProtection(ClusterId Cluster, NodeName Node, Vmid Vmid)
         return new OperationTarget(Cluster, Node, update.Operation.Name, Vmid, GuestType.Qemu, null, default)
             .Protect(job with { Protection = new(policy with { Probes = null }, owner) { FromOutside = true } }, now);
     }
-
-    private static JobId IdOf(OutboxEntry update, string step) =>
-        JobId.Parse(update.Job.Id.Value[..10] + Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(update.Job.Id + step)), 0, 8));
 }

@@ -18,6 +18,7 @@ public static class RunWork
             Mode = run.Status is RunStatus.Planning ? PatchMode.DryRun : run.Schedule.Patch.Mode,
             StartAt = run.StartedAt,
             StartBy = run.Window.End,
+            ApprovedBy = run.AnsweredBy,
         },
         Restart = run.Schedule.RestartReason,
         CreatedAt = now,
@@ -31,6 +32,7 @@ public static class RunWork
         var (order, nodes) = (run.Schedule.Campaign!, hosts.Select(host => host.Via.Node).ToHashSet());
         return order with
         {
+            ApprovedBy = run.AnsweredBy,
             Nodes = order.Nodes?.Where(nodes.Contains).ToArray(),
             WindowEnd = hosts.Min(host => host.StartBy!.Value.AddSeconds(host.Takes.LongSeconds)), // earlier where a freeze begins
             Scheduled = [.. hosts.Select(host => new ScheduledNode(host.Via.Node, host.StartBy!.Value, host.IsFirst))],

@@ -63,6 +63,9 @@ public enum ChangeKind
 
     /// <summary>Schedules and their runs, freezes and groups.</summary>
     Schedules = 13,
+
+    /// <summary>Alerts, and the settings of alerts and notifications.</summary>
+    Alerts = 14,
 }
 
 /// <summary>How far the feed is.</summary>

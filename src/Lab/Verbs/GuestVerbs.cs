@@ -56,6 +56,7 @@ internal sealed class GuestVerbs(LabDirectory directory, Action<string> say)
         if (guest.Conf["protection"] is "1") { throw new LabFailure($"can't remove {(guest.Kind is "lxc" ? "CT" : "VM")} {vmid} - protection mode enabled"); }
         guests.Kill(vmid);
         SetHa(plan, vmid, managed: false);
+        Commands.HostTask.Begin(directory, guest.Host, guest.Kind is "lxc" ? "vzdestroy" : "qmdestroy", vmid).End(null);
         directory.ForgetGuest(vmid);
         if (!new ClusterFiles(directory, plan).Delete(guest.Host, guest.File)) { throw new LabFailure("cluster not ready - no quorum?"); }
         guests.Containers.Remove(vmid);

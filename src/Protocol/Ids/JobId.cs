@@ -1,4 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Security.Cryptography;
+using System.Text;
 using System.Text.Json.Serialization;
 
 namespace NannyOrleans.Protocol.Ids;
@@ -33,6 +35,10 @@ public readonly record struct JobId : ITextId<JobId>
     public DateTimeOffset Time =>
         DateTimeOffset.FromUnixTimeMilliseconds(
             Value[..10].Aggregate(0L, (sum, digit) => (sum * 32) + "0123456789ABCDEFGHJKMNPQRSTVWXYZ".IndexOf(digit)));
+
+    /// <summary>The id of a step that belongs to this job: always the same one, and of the same time.</summary>
+    public JobId Derive(string step) =>
+        Parse(Value[..10] + Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(Value + step)), 0, 8));
 
     /// <inheritdoc/>
     public override string ToString() => Value;

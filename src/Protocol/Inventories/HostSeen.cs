@@ -85,6 +85,10 @@ public sealed record HostSeen
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? RunningTasks { get; init; }
 
+    /// <summary>The recent tasks that made or deleted a guest, newest first; null when there are none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<GuestTask>? GuestTasks { get; init; }
+
     /// <summary>Bytes free on <c>/</c>; null when it could not be asked.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public long? RootFreeBytes { get; init; }
@@ -93,7 +97,8 @@ public sealed record HostSeen
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public long? BootFreeBytes { get; init; }
 
-    internal bool HasGaps() => (Addresses?.Any(one => one is null) ?? false) || (Macs?.Any(one => one is null) ?? false)
+    internal bool HasGaps() => (GuestTasks?.Any(one => one is null) ?? false)
+        || (Addresses?.Any(one => one is null) ?? false) || (Macs?.Any(one => one is null) ?? false)
         || (RepositoryProblems?.Any(one => one is null) ?? false) || (Os?.IdLike.Any(one => one is null) ?? false) || (RunningTasks?.Any(one => one is null) ?? false);
 }
 

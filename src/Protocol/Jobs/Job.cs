@@ -19,6 +19,7 @@ namespace NannyOrleans.Protocol.Jobs;
 [JsonDerivedType(typeof(MigrateGuest), "migrate-guest")]
 [JsonDerivedType(typeof(PowerGuest), "power-guest")]
 [JsonDerivedType(typeof(UpgradeAgent), "upgrade-agent")]
+[JsonDerivedType(typeof(MailRoot), "mail-root")]
 [JsonDerivedType(typeof(ProtectGuest), "protect-guest")]
 [JsonDerivedType(typeof(PruneSnapshots), "prune-snapshots")]
 [JsonDerivedType(typeof(RollBackGuest), "roll-back-guest")]
@@ -155,7 +156,7 @@ public sealed record RebootHost(JobId Id, int TimeoutSeconds) : Job(Id, TimeoutS
 /// <param name="Id">The job.</param>
 /// <param name="TimeoutSeconds">How long it may run, 1 to 86400.</param>
 /// <param name="Vmid">The guest; null for the machine the agent runs on.</param>
-public sealed record Diagnose(JobId Id, int TimeoutSeconds, Vmid? Vmid) : Job(Id, TimeoutSeconds)
+public sealed record Diagnose(JobId Id, int TimeoutSeconds, Vmid? Vmid) : SideJob(Id, TimeoutSeconds)
 {
     /// <summary>The family a person or discovery takes it for, as the API spells it; null when none is known. The checks compare it with what they find.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]

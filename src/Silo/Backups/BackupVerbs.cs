@@ -5,6 +5,12 @@ public static class BackupVerbs
 {
     private const string Backup = "backup";
     private const string Restore = "restore";
+    private const string Mark = "last-backup";
+
+    /// <summary>When the last backup was made or restored on this machine, else when the installation's first file was written.</summary>
+    public static DateTimeOffset Last(SiloOptions options) => File.Exists(options.PathOf(Mark))
+        ? File.GetLastWriteTimeUtc(options.PathOf(Mark))
+        : Directory.EnumerateFiles(options.DataDirectory).Select(File.GetLastWriteTimeUtc).DefaultIfEmpty(DateTime.UnixEpoch).Min();
 
     /// <summary>Whether the arguments are one of them.</summary>
     public static bool Is(string[] args) => args is [Backup or Restore, ..];
@@ -28,6 +34,7 @@ public static class BackupVerbs
             directory = Path.GetFullPath(directory);
             var done = verb is Backup ? await BackupWriting.Write(options, directory) : await BackupReading.Restore(options, directory);
             await Console.Out.WriteLineAsync(done);
+            NoteBackup(options);
             return 0;
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
@@ -39,6 +46,24 @@ public static class BackupVerbs
         {
             await Console.Error.WriteLineAsync($"{AppDomain.CurrentDomain.FriendlyName}: {reason}");
             return 1;
+        }
+    }
+
+    private static void NoteBackup(SiloOptions options)
+    {
+        try
+        {
+            File.Delete(options.PathOf(Mark));
+            File.Open(options.PathOf(Mark), new FileStreamOptions
+            {
+                Mode = FileMode.Create,
+                Access = FileAccess.Write,
+                UnixCreateMode = UnixFileMode.UserRead,
+            }).Dispose();
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            Console.Error.WriteLine($"The backup is good, and the server can't learn of it: {failure.Message}");
         }
     }
 }

@@ -29,6 +29,14 @@ internal class HistoryDb : DbContext
     /// <summary>Updates that machines have not installed.</summary>
     public DbSet<PendingUpdateRow> PendingUpdates => Set<PendingUpdateRow>();
 
+    public DbSet<AlertRow> Alerts => Set<AlertRow>();
+
+    public DbSet<NoticeRow> Notices => Set<NoticeRow>();
+
+    public DbSet<ExposureRow> Exposures => Set<ExposureRow>();
+
+    public DbSet<RosterRow> Rosters => Set<RosterRow>();
+
     /// <summary>Campaigns, from their start on.</summary>
     public DbSet<CampaignRow> Campaigns => Set<CampaignRow>();
 

@@ -7,6 +7,7 @@ namespace NannyOrleans.Silo.History;
 /// for a long transaction.
 /// </summary>
 internal sealed partial class OperationPruning(OperationHistory history, CampaignHistory campaigns, PendingUpdates updates,
+    ComplianceHistory compliance,
     IGrainFactory grains, SiloOptions options, TimeProvider clock, ILogger<OperationPruning> logger) : BackgroundService
 {
     /// <summary>Operations or campaigns of one transaction.</summary>
@@ -22,6 +23,7 @@ internal sealed partial class OperationPruning(OperationHistory history, Campaig
     {
         var now = clock.GetUtcNow();
         var before = now - TimeSpan.FromDays(options.OperationDays);
+        await compliance.Prune(before);
         return await All(() => history.Prune(before, AtOnce, batch => grains.GetGrain<IBatchGrain>(batch.Value).Forget(), cancellationToken))
             + await All(() => history.Prune(now - ChecksKept, AtOnce, _ => Task.CompletedTask, cancellationToken, checks: true))
             + await updates.Prune(now - UpdatesKept, cancellationToken)

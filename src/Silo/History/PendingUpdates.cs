@@ -33,7 +33,7 @@ internal sealed class PendingUpdates(IDbContextFactory<HistoryDb> databases) : I
         var (target, created) = (operation.Target, operation.CreatedAt.ToUnixTimeMilliseconds());
         if (operation.Mode is PatchMode.Apply)
         {
-            await RemoveInstalled(database, target, created, found);
+            await RemoveInstalled(database, operation, now);
             return;
         }
 
@@ -55,11 +55,13 @@ internal sealed class PendingUpdates(IDbContextFactory<HistoryDb> databases) : I
         await rows.Where(row => old.Contains(row.Package)).ExecuteDeleteAsync();
         await rows.ExecuteUpdateAsync(row => row.SetProperty(one => one.Checked, now.ToUnixTimeMilliseconds()));
         database.PendingUpdates.AddRange(changed);
+        await Exposures.Take(database, target, pending, found, now.ToUnixTimeMilliseconds());
     }
 
-    // One statement, which costs a fraction of LINQ's queries: each installation comes here.
-    private static Task<int> RemoveInstalled(HistoryDb database, string target, long created, PatchFindings found)
+    // Statements, which cost a fraction of LINQ's queries: each installation comes here.
+    private static async Task RemoveInstalled(HistoryDb database, OperationRecord update, DateTimeOffset now)
     {
+        var found = update.Findings!;
         var installed = found.Packages.Select(package => package.Name).Except(found.Failed).Select(SqlText.Storable);
         var names = database is PostgresHistoryDb ? "json_array_elements_text({2}::json)" : "json_each({2})";
         var statement = $$"""
@@ -67,7 +69,14 @@ internal sealed class PendingUpdates(IDbContextFactory<HistoryDb> databases) : I
             AND NOT EXISTS (
                 SELECT 1 FROM "operations" WHERE "Target" = {0} AND "Created" > {1} AND "Status" = 'Succeeded' AND "Mode" IS NOT NULL)
             """;
-        return database.Execute(FormattableStringFactory.Create(statement, target, created, JsonSerializer.Serialize(installed)));
+        var closing = $$"""
+            UPDATE "exposures" SET "Until" = {1}, "Operation" = {3}
+            WHERE "Until" IS NULL AND "Target" = {0} AND "Package" IN (SELECT value FROM {{names}})
+            """;
+        var list = JsonSerializer.Serialize(installed);
+        await database.Execute(FormattableStringFactory.Create(statement, update.Target, update.CreatedAt.ToUnixTimeMilliseconds(), list));
+        await database.Execute(
+            FormattableStringFactory.Create(closing, update.Target, now.ToUnixTimeMilliseconds(), list, update.Id.Value));
     }
 
     private static IReadOnlyList<PendingUpdateRow> Listed(

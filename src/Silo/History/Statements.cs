@@ -19,6 +19,13 @@ internal static class Statements
         return await command.ExecuteNonQueryAsync();
     }
 
+    /// <summary>Runs one query on a context of its own.</summary>
+    public static async Task<List<T>> Read<T>(this IDbContextFactory<HistoryDb> databases, Func<HistoryDb, IQueryable<T>> query)
+    {
+        await using var database = await databases.CreateDbContextAsync();
+        return await query(database).ToListAsync();
+    }
+
     /// <summary>Adds a parameter, and gives its name.</summary>
     public static string Parameter(this DbCommand command, object? value)
     {

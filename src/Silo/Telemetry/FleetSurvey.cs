@@ -1,10 +1,12 @@
 using System.Diagnostics.Metrics;
 using System.Text.Json;
 using Microsoft.EntityFrameworkCore;
+using NannyOrleans.Domain.Alerts;
 using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Grains.Clusters;
+using NannyOrleans.Grains.Compliance;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Telemetry;
 using NannyOrleans.Protocol.Ids;
@@ -38,6 +40,11 @@ internal sealed partial class FleetSurvey : BackgroundService
         Add("nanny.outbox.jobs", "{job}", "Operations that have not ended: pending are waited for, running are at their agents.", () => work, Instruments.OperationKind, Instruments.OperationStatus);
         Add("nanny.outbox.oldest.age", "s", "How long the operation that is pending the longest has waited; 0 when none is.", () => work);
         Add("nanny.campaigns", "{campaign}", "Campaigns that have not ended, by state.", () => work, Instruments.CampaignState);
+
+        Add("nanny.alerts", "{alert}", "Open alerts that are not muted.", () => work, "nanny.alert.kind", "nanny.alert.severity");
+        Add("nanny.updates.open", "{update}", "Pending updates of all machines.", () => work, "nanny.update.kind");
+        Add("nanny.machines", "{machine}", "Machines with overdue updates, and those that could not be checked.", () =>
+            work, "nanny.compliance");
 
         void Add(string name, string unit, string what, Func<Figures?> figures, params string[] attributes) =>
             instruments.Meter.CreateObservableGauge(name, () => Fresh(figures()).Where(figure => figure.Name == name).Select(figure =>
@@ -121,12 +128,25 @@ internal sealed partial class FleetSurvey : BackgroundService
             .Select(group => new { group.Key.Kind, group.Key.Status, Count = group.Count(), Oldest = group.Min(row => row.Created) }).ToListAsync(cancellationToken);
         var campaigns = (await database.Campaigns.Where(row => row.Completed == null).Select(row => row.Record).ToListAsync(cancellationToken))
             .Select(record => JsonElement.Parse(record).GetProperty("status").GetString()).ToLookup(status => status);
+        var alerts = await database.Alerts.Where(row => !row.Settled && row.Ended == null && !row.Muted)
+            .GroupBy(row => new { row.Kind, row.Severity }).Select(rows => new { rows.Key, Count = rows.Count() })
+            .ToDictionaryAsync(one => (one.Key.Kind, (AlertLevel)one.Key.Severity), one => one.Count, cancellationToken);
+        var today = await grains.GetGrain<IComplianceGrain>(0)
+            .Trend(DateOnly.FromDateTime(clock.GetUtcNow().AddHours(-1).UtcDateTime), null);
         var oldest = alive.Where(row => row.Status == $"{OperationStatus.Pending}").Min(row => (long?)row.Oldest);
         return
         [
             .. from kind in Enum.GetValues<OperationKind>()
                from status in (OperationStatus[])[OperationStatus.Pending, OperationStatus.Running]
                select new Figure("nanny.outbox.jobs", alive.Find(row => row.Kind == $"{kind}" && row.Status == $"{status}")?.Count ?? 0, Instruments.Word(kind), Instruments.Word(status)),
+            .. from kind in AlertKind.All.Keys
+               from level in Enum.GetValues<AlertLevel>()
+               select new Figure("nanny.alerts", alerts.GetValueOrDefault((kind, level)), kind, Instruments.Word(level)),
+            .. today.TakeLast(1).SelectMany(day => new Figure[]
+            {
+                new("nanny.updates.open", day.Security, "security"), new("nanny.updates.open", day.Open - day.Security, "other"),
+                new("nanny.machines", day.Overdue, "overdue"), new("nanny.machines", day.Unchecked, "unchecked"),
+            }),
             new Figure("nanny.outbox.oldest.age", oldest is null ? 0 : Math.Max(0, (clock.GetUtcNow().ToUnixTimeMilliseconds() - oldest.Value) / 1000.0)),
             .. from status in (CampaignStatus[])[CampaignStatus.Running, CampaignStatus.Paused, CampaignStatus.Halted, CampaignStatus.Aborting]
                select new Figure("nanny.campaigns", campaigns[Instruments.Word(status)].Count(), Instruments.Word(status)),

@@ -106,6 +106,23 @@ public sealed class AccessTests(SharedServer shared)
         ["GET /api/agents/{id}/restore-points"] = "view",
         ["GET /api/rollbacks"] = "view",
         ["POST /api/rollbacks"] = "operate",
+        ["GET /api/alerts"] = "view",
+        ["POST /api/alerts/{id}/seen"] = "operate",
+        ["GET /api/alerts/mutes"] = "view everywhere",
+        ["GET /api/alerts/limits"] = "view",
+        ["GET /api/compliance"] = "view",
+        ["GET /api/compliance/trend"] = "view",
+        ["PUT /api/alerts/mutes/{name}"] = "operate everywhere",
+        ["DELETE /api/alerts/mutes/{name}"] = "operate everywhere",
+        ["PUT /api/alerts/limits/{scope}"] = "operate everywhere",
+        ["DELETE /api/alerts/limits/{scope}"] = "operate everywhere",
+        ["GET /api/notifications/targets"] = "administer everywhere",
+        ["PUT /api/notifications/targets/{name}"] = "administer everywhere",
+        ["DELETE /api/notifications/targets/{name}"] = "administer everywhere",
+        ["GET /api/notifications/rules"] = "administer everywhere",
+        ["PUT /api/notifications/rules/{name}"] = "administer everywhere",
+        ["DELETE /api/notifications/rules/{name}"] = "administer everywhere",
+        ["POST /api/notifications/targets/{name}/test"] = "administer everywhere",
         ["GET /api/scripts"] = "view",
         ["POST /api/scripts"] = "administer everywhere",
         ["GET /api/scripts/{id}"] = "view",
@@ -147,11 +164,12 @@ public sealed class AccessTests(SharedServer shared)
     private static readonly Dictionary<string, string[]> Opens = new()
     {
         [""] = ["nothing"],
-        ["viewer"] = ["nothing", "view"],
-        ["operator"] = ["nothing", "view", "operate", "operate everywhere"],
-        ["approver"] = ["nothing", "view", "approve"],
-        ["supervisor"] = ["nothing", "view", "operate", "operate everywhere"],
-        ["administrator"] = ["nothing", "view", "operate", "operate everywhere", "approve", "administer", "administer everywhere"],
+        ["viewer"] = ["nothing", "view", "view everywhere"],
+        ["operator"] = ["nothing", "view", "view everywhere", "operate", "operate everywhere"],
+        ["approver"] = ["nothing", "view", "view everywhere", "approve"],
+        ["supervisor"] = ["nothing", "view", "view everywhere", "operate", "operate everywhere"],
+        ["administrator"] =
+            ["nothing", "view", "view everywhere", "operate", "operate everywhere", "approve", "administer", "administer everywhere"],
     };
 
     [Fact]

@@ -70,7 +70,7 @@ public sealed class ScheduleTests(OwnFleet own) : IClassFixture<OwnFleet>, IAsyn
             return fleet.Add($"{run}/approve", "");
         }));
         Assert.Empty(fleet.Done);
-        Assert.Equal(["a"], await After(async _ => Assert.Contains("a: openssl ", await Ctl("schedule", "approve", "s", "--yes"))));
+        Assert.Equal(["a"], await After(async _ => Assert.Contains("a: openssl ", await fleet.Ctl("schedule", "approve", "s", "--yes"))));
         Assert.NotNull(Assert.IsType<PatchGuest>(Assert.Single(fleet.Done).Job).Plan);
 
         async Task<string[]> After(Func<string, Task> answer, int hours = 0)
@@ -208,7 +208,7 @@ public sealed class ScheduleTests(OwnFleet own) : IClassFixture<OwnFleet>, IAsyn
         var window = await fleet.NextWindow("s");
         await fleet.SetClockTo(window);
         Assert.Equal("suspended", (await fleet.Run("s", window)).Run.Reason?.Code);
-        Assert.StartsWith("s is saved. Next: ", await Ctl("schedule", "set", "s"));
+        Assert.StartsWith("s is saved. Next: ", await fleet.Ctl("schedule", "set", "s"));
     }
 
     [Fact]
@@ -217,23 +217,23 @@ public sealed class ScheduleTests(OwnFleet own) : IClassFixture<OwnFleet>, IAsyn
         var cluster = await fleet.AddCluster(1, Guest("a"));
         await Schedule(cluster);
         var spec = (await fleet.View("s")).Spec;
-        await Ctl(
+        await fleet.Ctl(
             "schedule", "set", "t", "--action", "patch-guests", "--when", spec.When!, "--time-zone", "UTC", "--cluster", $"{cluster}");
         var second = (await fleet.NextWindow("s")).AddDays(1);
-        await Ctl("freeze", "set", "f", "--from", $"{second:u}", "--until", $"{second.AddHours(5):u}", "--schedule", "t");
+        await fleet.Ctl("freeze", "set", "f", "--from", $"{second:u}", "--until", $"{second.AddHours(5):u}", "--schedule", "t");
 
         var coming = Read<ComingRun[]>((await Admin.Get("/api/calendar")).Is(200));
         Assert.Equal(60, coming.Length);
         Assert.Equal(["Two schedules want a: s and t."], coming[0].Conflicts);
         Assert.Empty(coming[2].Conflicts);
         Assert.StartsWith("Skips a: Freeze f holds", Assert.Single(coming[3].Notes));
-        Assert.Contains("Two schedules want a", await Ctl("schedule", "preview"));
+        Assert.Contains("Two schedules want a", await fleet.Ctl("schedule", "preview"));
     }
 
     [Fact]
     public async Task A_circle_is_refused_with_its_names_and_a_group_in_use_stays()
     {
-        Assert.Contains("dns after web after dns", await Ctl("group", "set", "dns", "--after", "web"));
+        Assert.Contains("dns after web after dns", await fleet.Ctl("group", "set", "dns", "--after", "web"));
         (await Admin.Send("DELETE", "/api/groups/dns")).IsProblem(409, "in-use");
         (await Admin.PostLikeCurl("/api/groups", """{"name":"dns","tags":["x"]}""")).IsProblem(409, "name-taken");
     }
@@ -280,14 +280,4 @@ public sealed class ScheduleTests(OwnFleet own) : IClassFixture<OwnFleet>, IAsyn
     }
 
     private static string[] Ends(RunView run) => [.. run.Targets.Select(one => $"{one.Name} {one.Reason?.Code}".TrimEnd())];
-
-    private async Task<string> Ctl(params string[] arguments)
-    {
-        await using var program = new RunningProgram(
-            [BuiltProgram.Of("Ctl"), .. arguments], new Dictionary<string,
-                string>
-            { ["NANNY_URL"] = $"{fleet.Url}", ["NANNY_TOKEN"] = Admin.Token! });
-        await program.Exit();
-        return program.Log;
-    }
 }

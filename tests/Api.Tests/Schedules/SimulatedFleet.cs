@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using System.Text;
+using System.Text.Json;
 using NannyOrleans.Api.Dashboard.Calls;
 using NannyOrleans.Api.Schedules;
 using NannyOrleans.Api.Tests.Support;
@@ -28,6 +29,11 @@ internal sealed class SimulatedFleet : IAsyncDisposable
 
     public Uri Url => server.Url;
 
+    /// <summary>The setting with which the server looks for alerts.</summary>
+    public static (string, string) Looking => ("NANNY_Silo__AlertSeconds", "1");
+
+    public string Data => data.PathOf("data");
+
     public List<SimulatedHost> Hosts { get; } = [];
 
     /// <summary>The repository: each update is a security update, and versions count up from 1.</summary>
@@ -41,15 +47,16 @@ internal sealed class SimulatedFleet : IAsyncDisposable
     public DateTimeOffset Now => DateTimeOffset.UtcNow.AddSeconds(secondsAhead);
 
     /// <summary>Starts the server; with PostgreSQL two of them, both with a silo.</summary>
-    public static async Task<SimulatedFleet> Start(bool setsClock = true, string? postgres = null)
+    public static async Task<SimulatedFleet> Start(bool setsClock = true, string? postgres = null, params (string, string)[] more)
     {
         var fleet = new SimulatedFleet();
+        fleet.settings.AddRange(more);
         if (setsClock)
         {
             // Read once a second: at each look at the clock it would cost more than all the server's work.
             fleet.clock = await SetClock.Begin(fleet.data.PathOf("clock"));
             fleet.settings.AddRange(fleet.clock.Environment.Where(one => one.Name is not "FAKETIME_NO_CACHE"));
-            fleet.settings.Add(("FAKETIME_CACHE_DURATION", "0"));
+            fleet.settings.AddRange(("FAKETIME_CACHE_DURATION", "0"), ("NO_FAKE_STAT", "1"));
         }
 
         fleet.settings.AddRange(postgres is null ? [] : [("NANNY_Silo__Postgres", postgres)]);
@@ -83,6 +90,24 @@ internal sealed class SimulatedFleet : IAsyncDisposable
         var answer = await Admin.PostLikeCurl($"/api/{kind}", json);
         Assert.True(answer.Status < 300, $"{answer}");
         return answer;
+    }
+
+    public async Task Put(string path, object body) =>
+        (await Admin.Send("PUT", $"/api/{path}", JsonSerializer.SerializeToUtf8Bytes(body))).Is(200);
+
+    public async Task Batch(string mode, string filter = "proxmox_type=='lxc'")
+    {
+        var batch = (await Admin.PostJson("/api/patches", new { filter, mode })).Is(202).Header("Location")!;
+        await Until(() => Admin.Get(batch), answer => answer.Json.GetProperty("done").GetBoolean(), "a batch to end");
+    }
+
+    public async Task<string> Ctl(params string[] arguments)
+    {
+        await using var program = new RunningProgram(
+            [BuiltProgram.Of("Ctl"), .. arguments],
+            new Dictionary<string, string> { ["NANNY_URL"] = $"{Url}", ["NANNY_TOKEN"] = Admin.Token! });
+        await program.Exit();
+        return program.Log;
     }
 
     public async Task<DateTimeOffset> NextWindow(string schedule) => (await View(schedule)).Next!.Start;
@@ -141,7 +166,7 @@ internal sealed class SimulatedFleet : IAsyncDisposable
         data.Dispose();
     }
 
-    private Task<ServerProcess> StartServer() => ServerProcess.Start(data.PathOf("data"), SharedServer.Password, more: [.. settings]);
+    private Task<ServerProcess> StartServer() => ServerProcess.Start(Data, SharedServer.Password, more: [.. settings]);
 
     private Task Set(DateTimeOffset time) =>
         clock!.Set($"+{secondsAhead = Math.Max(secondsAhead, (long)(time - DateTimeOffset.UtcNow).TotalSeconds + 1)}");

@@ -82,9 +82,9 @@ internal sealed class SimulatedHost(SimulatedFleet fleet, HostPeer peer, int mem
         {
             return report with
             {
-                Outcome = CancelOf(job.Id).Task.IsCompleted
-                ? JobOutcome.Cancelled : JobOutcome.Failed,
-                Code = "no-space"
+                Outcome = CancelOf(job.Id).Task.IsCompleted ? JobOutcome.Cancelled : JobOutcome.Failed,
+                Code = "no-space",
+                StandardOutput = Document(job, []),
             };
         }
 

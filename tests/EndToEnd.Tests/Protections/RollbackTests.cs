@@ -15,7 +15,8 @@ public sealed class RollbackTests(ProtectionLab lab)
             """);
         await lab.Server.Until(() => lab.Server.Get($"/api/agents/{other}"), row => $"{row["status"]}" is "running", "the guests to run");
         var files = await Files(broken);
-        var started = await lab.Send(HttpMethod.Post, "patches", $$"""{"agent_ids":["{{broken}}","{{next}}","{{other}}"],"mode":"apply"}""");
+        var started = await lab.Send(HttpMethod.Post, "patches",
+            $$"""{"agent_ids":["{{broken}}","{{next}}","{{other}}"],"mode":"apply"}""");
         var batch = await lab.Server.Until(
             () => lab.Server.Get($"/api/patches/batches/{started["id"]}"), one => $"{one}".Contains("group-stopped"), "the group to stop");
         var ids = batch["targets"]!.AsArray().Select(one => Task.FromResult($"{one!["operation_id"]}")).ToArray();

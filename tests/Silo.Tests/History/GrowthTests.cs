@@ -27,7 +27,8 @@ public sealed class GrowthTests(SharedPostgres postgres, ITestOutputHelper outpu
         var (clock, before) = (new FakeTimeProvider(), "");
         using var writes = tables.Writes();
         var pruning = new OperationPruning(
-            new(tables, writes, clock), new(tables, writes), new(tables), null!, new(), clock, NullLogger<OperationPruning>.Instance);
+            new(tables, writes, clock), new(tables, writes), new(tables), new(tables, writes), null!, new(), clock,
+            NullLogger<OperationPruning>.Instance);
         var metrics = new MetricsHistory(tables, clock, NullLogger<MetricsHistory>.Instance);
         for (var day = 0; day < Days; day++)
         {

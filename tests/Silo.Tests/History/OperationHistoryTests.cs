@@ -278,7 +278,8 @@ public abstract class OperationHistoryTests(TestSilo shared)
         await history.Keep(ended with { Id = JobId.Parse("01M83HW1FS84TK000000000001"), Status = OperationStatus.Running, CompletedAt = null });
         await history.Add(ended with { Id = JobId.Parse("01M83HW1FS84TK000000000002"), CreatedAt = now, CompletedAt = DateTimeOffset.UnixEpoch }, new("out", "err"), Reporter); // a host without a clock
         var pruning = new OperationPruning(
-            history, new(tables, tables.Writes()), new(tables), shared.Silo.Grains, new() { OperationDays = 9 }, new FakeTimeProvider(now),
+            history, new(tables, tables.Writes()), new(tables), new(tables, tables.Writes()), shared.Silo.Grains,
+            new() { OperationDays = 9 }, new FakeTimeProvider(now),
             Microsoft.Extensions.Logging.Abstractions.NullLogger<OperationPruning>.Instance);
         Assert.Equal(OperationPruning.AtOnce + 50, await pruning.Prune(CancellationToken.None));
         Assert.Equal((2L, 1L), (await tables.Count("operations"), await tables.Count("operation_outputs")));

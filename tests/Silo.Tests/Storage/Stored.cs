@@ -1,13 +1,16 @@
 using System.Text.Json;
+using NannyOrleans.Domain.Alerts;
 using NannyOrleans.Domain.Batches;
 using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Nodes;
+using NannyOrleans.Domain.Notifications;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Domain.Upgrades;
+using NannyOrleans.Grains.Alerts;
 using NannyOrleans.Grains.Batches;
 using NannyOrleans.Grains.Exceptions;
 using NannyOrleans.Grains.Fleet;
@@ -201,6 +204,7 @@ internal static class Stored
         ["operation-record"] = Whole with
         {
             Versions = ["mc=1"],
+            ApprovedBy = "boss",
             Protection = new() { Method = ProtectionMethod.Snapshot, Probes = [new() { Url = "http://localhost/", Text = "ok" }] },
             Evidence = new() { Snapshot = new("nanny-1", Whole.CreatedAt), Failed = [new("tcp port 80", "gone")], RolledBack = true },
         },
@@ -300,6 +304,21 @@ internal static class Stored
         {
             Waiting = [new(new UpgradeAgent(Running.Id, 900, "0.2.0-1"), Running with { Kind = OperationKind.AgentUpgrade }, null, null)],
             IsCleared = true,
+        },
+        ["watch-state"] = new WatchState { Cursor = 7 },
+        ["alert-settings"] = new AlertSettings
+        {
+            Targets = new Dictionary<string, StoredTarget> { ["mail"] = new("1", new() { Kind = "mail", To = "root" }, "smtp", "AAAA", 3) },
+            Mutes = new Dictionary<string, Mute> { ["m"] = new() { Kinds = ["load"], Until = Whole.CreatedAt, Reason = "known" } },
+            Limits = new Dictionary<string, AlertLimits> { ["default"] = AlertLimits.Usual },
+        },
+        ["delivery"] = new Delivery
+        {
+            Cursor = 4,
+            Gathered = [new(Whole.CreatedAt, Whole.CreatedAt, [new("load", AlertLevel.Warning, "key", "text", "/") { Cluster = Cluster }])],
+            Outbox = [new("1", AlertLevel.Info, "title", ["line"], "/", [])],
+            Digests = new Dictionary<string, DateTimeOffset> { ["weekly"] = Whole.CreatedAt },
+            Status = new(Whole.CreatedAt, "503", Whole.CreatedAt, Whole.CreatedAt),
         },
         ["groups-state"] = new GroupsState
         {

@@ -1,0 +1,67 @@
+using System.ComponentModel;
+using System.Globalization;
+using Microsoft.AspNetCore.Http.HttpResults;
+using NannyOrleans.Api.Accounts;
+using NannyOrleans.Api.Http;
+using NannyOrleans.Domain.Access;
+using NannyOrleans.Domain.Alerts;
+using NannyOrleans.Grains.Alerts;
+using NannyOrleans.Protocol.Ids;
+
+namespace NannyOrleans.Api.Alerts;
+
+/// <summary>The list of alerts.</summary>
+internal static class AlertEndpoints
+{
+    public static void MapAlerts(this IEndpointRouteBuilder routes)
+    {
+        var alerts = routes.MapGroup("/api/alerts").WithTags("Alerts");
+        alerts.MapGet("/", List).Needs(Powers.View).WithName("ListAlerts")
+            .WithSummary("List open alerts, the worst first, or ended ones, 100 a page. The total is in X-Total-Count.");
+        alerts.MapPost("/{id}/seen", See).Needs(Powers.Operate).WithName("SeeAlert")
+            .WithSummary("Mark an alert as seen, so that others know who looks after it.");
+        alerts.MapAlertSettings();
+    }
+
+    internal static async Task<Results<Ok<IReadOnlyList<Alert>>, ValidationProblem>> List(
+        [Description("open (the usual), ended or all.")] string? state,
+        [Description("The page, from 1.")] string? page,
+        [Description("Alerts on a page, up to 1000."), Microsoft.AspNetCore.Mvc.FromQuery(Name = "per_page")] string? size,
+        HttpContext http, Requester who, IGrainFactory grains)
+    {
+        var errors = QueryFields.Odd(http.Request.Query.Keys, ["state", "page", "per_page"]);
+        var (number, take) = (errors.Number("page", page, 1, 1_000_000) ?? 1, errors.Number("per_page", size, 1, 1000) ?? 100);
+        if (state is not (null or "open" or "ended" or "all"))
+        {
+            errors["state"] = ["It must be open, ended or all."];
+        }
+
+        if (errors.Count > 0)
+        {
+            return Problems.Invalid(errors);
+        }
+
+        var found = await grains.GetGrain<IAlertsGrain>(0)
+            .List(new(who.Sight.Ids(), (number - 1) * take, take) { IsOpen = state is "all" ? null : state is not "ended" });
+        http.Response.Headers["X-Total-Count"] = found.Total.ToString(CultureInfo.InvariantCulture);
+        return TypedResults.Ok(found.Items);
+    }
+
+    internal static async Task<Results<NoContent, ProblemHttpResult>> See(
+        [Description("The alert's id.")] string id, Requester who, IGrainFactory grains)
+    {
+        var alerts = grains.GetGrain<IAlertsGrain>(0);
+        if (!Ulid.TryParse(id, out _) || (await alerts.List(new(who.Sight.Ids(), 0, 1) { Id = id })).Items is not [var alert])
+        {
+            return TypedResults.Problem(Problems.NotFound("alert", id));
+        }
+
+        if (who.Refused(alert.Cluster is { } cluster ? [cluster] : Array.Empty<ClusterId>()) is { } refused)
+        {
+            return refused;
+        }
+
+        await alerts.See(id, who.Name);
+        return TypedResults.NoContent();
+    }
+}

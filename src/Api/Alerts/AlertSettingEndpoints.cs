@@ -1,0 +1,128 @@
+using System.ComponentModel;
+using Microsoft.AspNetCore.Http.HttpResults;
+using NannyOrleans.Api.Accounts;
+using NannyOrleans.Api.Audit;
+using NannyOrleans.Api.Http;
+using NannyOrleans.Api.Schedules;
+using NannyOrleans.Domain;
+using NannyOrleans.Domain.Access;
+using NannyOrleans.Domain.Alerts;
+using NannyOrleans.Domain.Protections;
+using NannyOrleans.Grains.Alerts;
+using NannyOrleans.Grains.Fleet;
+using NannyOrleans.Grains.Groups;
+
+namespace NannyOrleans.Api.Alerts;
+
+/// <summary>Mutes and limits. They bind everybody, so changing them takes the permission to operate everywhere.</summary>
+internal static class AlertSettingEndpoints
+{
+    private const string Scoped = "default, or group:NAME.";
+    private const string Called = "The mute's name.";
+
+    public static void MapAlertSettings(this IEndpointRouteBuilder alerts)
+    {
+        alerts.MapGet("/mutes", Mutes).NeedsEverywhere(Powers.View).WithName("ListMutes")
+            .WithSummary("List the mutes that hold.");
+        alerts.MapPut("/mutes/{name}", PutMute).NeedsEverywhere(Powers.Operate).WithName("PutMute")
+            .WithSummary("Keep some alerts from being sent until a day, with a reason.");
+        alerts.MapDelete("/mutes/{name}", DeleteMute).NeedsEverywhere(Powers.Operate).WithName("DeleteMute")
+            .WithSummary("End a mute before its day.");
+        alerts.MapGet("/limits", Limits).Needs(Powers.View).WithName("ListLimits")
+            .WithSummary("List the limits of alerts and the days allowed for updates, for all and for groups.");
+        alerts.MapPut("/limits/{scope}", PutLimits).NeedsEverywhere(Powers.Operate).WithName("PutLimits")
+            .WithSummary("Set the limits for all, or for a group.");
+        alerts.MapDelete("/limits/{scope}", DeleteLimits).NeedsEverywhere(Powers.Operate).WithName("DeleteLimits")
+            .WithSummary("Remove a scope's limits, so that the wider ones hold.");
+    }
+
+    internal static async Task<Ok<MuteView[]>> Mutes(IGrainFactory grains, TimeProvider clock) => TypedResults.Ok(
+        (await grains.Alerting().Get()).Mutes.Where(one => one.Value.Until > clock.GetUtcNow())
+            .Select(one => new MuteView(one.Key, one.Value)).ToArray());
+
+    internal static async Task<Results<Ok<MuteView>, ValidationProblem, ProblemHttpResult>> PutMute(
+        [Description(Called)] string name, JsonBody<Mute> body, Requester who, IGrainFactory grains, AuditNote note, TimeProvider clock)
+    {
+        var (errors, now) = (new Dictionary<string, string[]>(), clock.GetUtcNow());
+        var mute = await errors.ReadSelector(name, body.Value, grains) with { By = who.Name };
+        errors.Check("until", mute.Until > now && mute.Until <= now.AddYears(1), "It must be a day or time within the next year.");
+        errors.Check("reason", mute.Reason?.Trim() is { Length: > 0 and <= 500 }, "Say why, in up to 500 characters.");
+        errors.Check("key", mute.Key is not { Length: > 20_000 }, "It must be the key of an alert.");
+        return await errors.Save(new MuteView(name, mute), note, () => grains.Alerting().PutMute(name, mute));
+    }
+
+    internal static async Task<Results<NoContent, ProblemHttpResult>> DeleteMute([Description(Called)] string name, IGrainFactory grains) =>
+        await Delete((await grains.Alerting().Get()).Mutes.Keys, "mute", name, () => grains.Alerting().PutMute(name, null));
+
+    internal static async Task<Ok<LimitsView[]>> Limits(IGrainFactory grains) => TypedResults.Ok(
+        (await grains.Alerting().Get()).Limits.Select(one => new LimitsView(one.Key, one.Value))
+            .UnionBy([new(ProtectionScopes.Default, AlertLimits.Usual)], one => one.Name).OrderBy(one => one.Name, StringComparer.Ordinal)
+            .ToArray());
+
+    internal static async Task<Results<Ok<LimitsView>, ValidationProblem, ProblemHttpResult>> PutLimits(
+        [Description(Scoped)] string scope, JsonBody<AlertLimits> body, IGrainFactory grains, AuditNote note)
+    {
+        var (errors, limits, isDefault) = (new Dictionary<string, string[]>(), body.Value, scope is ProtectionScopes.Default);
+        var isGroup = (await grains.ReadGroups()).All.Any(group => ProtectionScopes.Group + group.Name == scope);
+        errors.Check("scope", isDefault || isGroup, "It must be default, or group: and the name of a group.");
+        errors.ReadNumber("load_percent", limits.LoadPercent, 1, 10_000);
+        errors.ReadNumber("memory_percent", limits.MemoryPercent, 1, 100);
+        errors.ReadNumber("disk_percent", limits.DiskPercent, 1, 100);
+        errors.ReadNumber("minutes", limits.Minutes, 0, 1440);
+        errors.ReadNumber("security_days", limits.SecurityDays, 0, 3650);
+        errors.ReadNumber("other_days", limits.OtherDays, 0, 3650);
+        errors.ReadNumber("backup_days", limits.BackupDays, 0, 365);
+        errors.Check("backup_days", isDefault || limits.BackupDays is null, "It is about this server: set it for default.");
+        return await errors.Save(new LimitsView(scope, limits), note, () => grains.Alerting().PutLimits(scope, limits));
+    }
+
+    internal static async Task<Results<NoContent, ProblemHttpResult>> DeleteLimits(
+        [Description(Scoped)] string scope, IGrainFactory grains) =>
+        await Delete((await grains.Alerting().Get()).Limits.Keys, "limit", scope, () => grains.Alerting().PutLimits(scope, null));
+
+    /// <summary>Checks the name and the fields that rules and mutes share, and gives their clusters by id.</summary>
+    internal static async Task<T> ReadSelector<T>(this Dictionary<string, string[]> errors, string name, T selector, IGrainFactory grains)
+        where T : AlertSelector
+    {
+        var (groups, kinds) = (await grains.ReadGroups(), errors.ReadTexts("kinds", selector.Kinds));
+        errors.ReadName(null, name);
+        errors.Check("kinds", kinds.All(AlertKind.All.ContainsKey), $"Each must be one of {string.Join(", ", AlertKind.All.Keys)}.");
+        return selector with
+        {
+            Kinds = kinds,
+            Groups = errors.ReadKnown("groups", selector.Groups, group => groups.Find(group) is not null),
+            Clusters = [.. (await errors.ReadClusters(selector.Clusters, null, Sight.All, grains)).Select(id => id.Value)],
+        };
+    }
+
+    /// <summary>Stores a setting whose fields are right, and writes its view into the audit log.</summary>
+    internal static async Task<Results<Ok<T>, ValidationProblem, ProblemHttpResult>> Save<T>(
+        this Dictionary<string, string[]> errors, T view, AuditNote note, Func<Task<Refusal?>> store)
+        where T : IAudited
+    {
+        if (errors.Count > 0)
+        {
+            return Problems.Invalid(errors);
+        }
+
+        note.Detail = view.AuditDetail;
+        return (await store()).ToResult() is { } problem ? problem : TypedResults.Ok(view);
+    }
+
+    internal static async Task<Results<NoContent, ProblemHttpResult>> Delete(
+        IEnumerable<string> known, string what, string name, Func<Task<Refusal?>> delete)
+    {
+        var problem = known.Contains(name) ? (await delete()).ToResult() : TypedResults.Problem(Problems.NotFound(what, name));
+        return problem is null ? TypedResults.NoContent() : problem;
+    }
+}
+
+/// <summary>A mute as shown.</summary>
+/// <param name="Name">Its name.</param>
+/// <param name="Spec">Its fields, as <c>PUT</c> takes them.</param>
+internal sealed record MuteView(string Name, Mute Spec) : IAudited;
+
+/// <summary>A scope's limits as shown.</summary>
+/// <param name="Name"><c>default</c> or <c>group:NAME</c>.</param>
+/// <param name="Spec">Its fields, as <c>PUT</c> takes them.</param>
+internal sealed record LimitsView(string Name, AlertLimits Spec) : IAudited;

@@ -1,0 +1,45 @@
+using NannyOrleans.Domain.Alerts;
+using NannyOrleans.Domain.Notifications;
+
+namespace NannyOrleans.Api.Dashboard.Pages.Alerts;
+
+/// <summary>Rules in a line, and the form of each kind of target.</summary>
+internal static class AlertWords
+{
+    public static readonly (string Kind, string Title, (string Path, string Label, string? Hint)[] Fields)[] Targets =
+    [
+        ("mail", "Mail", [To, ("server", "SMTP server", "Such as smtp.example.org or mail.lan:25"), ("user", "User", "If it needs one"),
+            ("secret", "Password", null), ("from", "From", "Empty: the user, else the recipient")]),
+        ("ntfy", "ntfy",
+            [("url", "Topic address", "Such as https://ntfy.sh/a-name-nobody-guesses"), ("secret", "Token", "If it needs one")]),
+        ("proxmox", "Through Proxmox", [("to", "Cluster", "Empty if there is one. Messages arrive there as system-mail.")]),
+        ("gotify", "Gotify", [("url", "Server address", null), ("secret", "Application token", null)]),
+        ("slack", "Slack", [Hook]),
+        ("discord", "Discord", [Hook]),
+        ("teams", "Teams", [Hook]),
+        ("matrix", "Matrix",
+            [("url", "Homeserver address", null), ("secret", "Access token", null), ("to", "Room id", "Such as !abc:example.org")]),
+        ("telegram", "Telegram", [("secret", "Bot token", null), ("to", "Chat id", null)]),
+        ("webhook", "Webhook",
+            [Hook, ("secret", "Signing key", "For an HMAC"), ("template", "Own JSON", """Such as {"text": "{{title}}"}""")]),
+        ("sendmail", "sendmail (not for the packaged service: use mail with localhost)", [To]),
+    ];
+
+    private static (string, string, string?) To => ("to", "To", "Addresses, with commas");
+
+    private static (string, string, string?) Hook => ("url", "Webhook address", null);
+
+    public static string Of(AlertSelector some) =>
+        (List(string.Empty, some.Kinds) ?? "All alerts") + List(" of ", some.Clusters) + List(" in ", some.Groups);
+
+    public static string OfRule(NotificationRule rule) => string.Concat(
+        Of(rule), rule.Severity is { } least ? $" from {least} up".ToLowerInvariant() : null, List(" to ", rule.Targets)
+            ?? " to every target",
+        rule.Digest is null ? ", at once." : $", in a digest with updates and compliance: {rule.Digest}.");
+
+    /// <summary>A name that is not taken, so that nobody has to think of one.</summary>
+    public static string Free(string name, IEnumerable<string> taken) =>
+        Enumerable.Range(2, AlertSettings.MaxCount).Select(number => $"{name}-{number}").Prepend(name).Except(taken).First();
+
+    private static string? List(string lead, IReadOnlyList<string>? names) => names is [_, ..] ? lead + string.Join(", ", names) : null;
+}

@@ -1,0 +1,122 @@
+using System.ComponentModel;
+using Microsoft.AspNetCore.Http.HttpResults;
+using NannyOrleans.Api.Accounts;
+using NannyOrleans.Api.Alerts;
+using NannyOrleans.Api.Audit;
+using NannyOrleans.Api.Http;
+using NannyOrleans.Api.Schedules;
+using NannyOrleans.Domain.Access;
+using NannyOrleans.Domain.Notifications;
+using NannyOrleans.Domain.Schedules;
+using NannyOrleans.Grains.Alerts;
+using NannyOrleans.Grains.Fleet;
+using NannyOrleans.Grains.Notifications;
+
+namespace NannyOrleans.Api.Notifications;
+
+/// <summary>
+/// Targets and rules. A target makes the server connect somewhere and hears of every cluster, so both are an administrator's.
+/// </summary>
+internal static class NotificationEndpoints
+{
+    private const string Called = "The name of the target or rule.";
+
+    public static void MapNotifications(this IEndpointRouteBuilder routes)
+    {
+        var all = routes.MapGroup("/api/notifications").NeedsEverywhere(Powers.Administer).WithTags("Notifications");
+        all.MapGet("/targets", Targets).WithName("ListTargets")
+            .WithSummary("List the targets, without their secrets, and how sending goes.");
+        all.MapPut("/targets/{name}", PutTarget).WithName("PutTarget").WithSummary("Create or replace a target.");
+        all.MapDelete("/targets/{name}", DeleteTarget).WithName("DeleteTarget")
+            .WithSummary("Delete a target, with the messages that wait for it.");
+        all.MapPost("/targets/{name}/test", Test).WithName("TestTarget")
+            .WithSummary("Send a test message, and get the target's own answer.");
+        all.MapGet("/rules", Rules).WithName("ListRules").WithSummary("List the rules that say which alerts go where.");
+        all.MapPut("/rules/{name}", PutRule).WithName("PutRule").WithSummary("Create or replace a rule.");
+        all.MapDelete("/rules/{name}", DeleteRule).WithName("DeleteRule").WithSummary("Delete a notification rule.");
+    }
+
+    internal static async Task<Ok<TargetView[]>> Targets(IGrainFactory grains) =>
+        TypedResults.Ok(await Task.WhenAll((await grains.Alerting().Get()).Targets.Select(one => View(one.Key, one.Value, grains))));
+
+    internal static async Task<Results<Ok<TargetView>, ValidationProblem, ProblemHttpResult>> PutTarget(
+        [Description(Called)] string name, JsonBody<NotificationTarget> body, HttpRequest request, IGrainFactory grains, AuditNote note)
+    {
+        var (errors, target) = (new Dictionary<string, string[]>(), body.Value);
+        errors.ReadName(null, name);
+        target = target with
+        {
+            Url = target.Url?.Trim() is { } url && !url.Contains("://", StringComparison.Ordinal)
+                && url.Contains('.') ? $"https://{url}" : target.Url?.Trim(),
+            Dashboard = (target.Dashboard ?? $"{request.Scheme}://{request.Host}").TrimEnd('/'),
+        };
+        if (target.Kind is "proxmox")
+        {
+            var meant = (await grains.ReadClusters(Sight.All))
+                .Where(one => target.To is null || one.Name == target.To || one.Id.Value == target.To).ToArray();
+            errors.Check("to", meant is [_], "Name the one cluster whose notifications are to be used.");
+            target = target with { To = meant.FirstOrDefault()?.Id.Value };
+        }
+
+        if (errors.Count is 0 && await grains.Alerting().PutTarget(name, target) is { } wrong)
+        {
+            errors[wrong.Code] = [wrong.Message];
+        }
+
+        if (errors.Count > 0 || (await grains.Alerting().Get()).Targets.GetValueOrDefault(name) is not { } stored)
+        {
+            return Problems.Invalid(errors);
+        }
+
+        note.Detail = $"{stored.Shown.Kind} {stored.Host} {stored.Shown.To}";
+        return TypedResults.Ok(await View(name, stored, grains));
+    }
+
+    internal static async Task<Results<NoContent, ProblemHttpResult>> DeleteTarget(
+        [Description(Called)] string name, IGrainFactory grains) =>
+        await AlertSettingEndpoints.Delete((await grains.Alerting().Get()).Targets.Keys, "target", name, () =>
+            grains.Alerting().PutTarget(name, null));
+
+    internal static async Task<Results<Ok<SendResult>, ProblemHttpResult>> Test(
+        [Description(Called)] string name, Requester who, IGrainFactory grains) =>
+        (await grains.Alerting().Get()).Targets.GetValueOrDefault(name) is { } target
+            ? TypedResults.Ok(await grains.GetGrain<IDeliveryGrain>(target.Id).Test(target, who.Name))
+            : TypedResults.Problem(Problems.NotFound("target", name));
+
+    internal static async Task<Ok<RuleView[]>> Rules(IGrainFactory grains) =>
+        TypedResults.Ok((await grains.Alerting().Get()).Rules.Select(one => new RuleView(one.Key, one.Value)).ToArray());
+
+    internal static async Task<Results<Ok<RuleView>, ValidationProblem, ProblemHttpResult>> PutRule(
+        [Description(Called)] string name, JsonBody<NotificationRule> body, IGrainFactory grains, AuditNote note, TimeProvider clock)
+    {
+        var (errors, known) = (new Dictionary<string, string[]>(), (await grains.Alerting().Get()).Targets);
+        var rule = await errors.ReadSelector(name, body.Value, grains);
+        rule = rule with { Targets = errors.ReadKnown("targets", body.Value.Targets, known.ContainsKey) };
+        var zone = errors.ReadZone(rule.TimeZone, clock);
+        errors.Check(
+            "digest", rule.Digest is null || Recurrence.Parse(rule.Digest, zone)?.After(clock.GetUtcNow()).Any() is true,
+            "It must be a time like 'daily 08:00' or 'Monday 08:00'.");
+        errors.Check("severity", Enum.IsDefined(rule.Severity.GetValueOrDefault()), "It must be info, warning or error.");
+        errors.ReadNumber("wait_seconds", rule.WaitSeconds, 0, 1800);
+        return await errors.Save(new RuleView(name, rule), note, () => grains.Alerting().PutRule(name, rule));
+    }
+
+    internal static async Task<Results<NoContent, ProblemHttpResult>> DeleteRule([Description(Called)] string name, IGrainFactory grains) =>
+        await AlertSettingEndpoints.Delete((await grains.Alerting().Get()).Rules.Keys, "rule", name, () =>
+            grains.Alerting().PutRule(name, null));
+
+    private static async Task<TargetView> View(string name, StoredTarget target, IGrainFactory grains) =>
+        new(name, target.Shown, target.Host, await grains.GetGrain<IDeliveryGrain>(target.Id).Status());
+}
+
+/// <summary>A target as shown.</summary>
+/// <param name="Name">Its name.</param>
+/// <param name="Spec">Its fields, as <c>PUT</c> takes them, without <c>url</c> and <c>secret</c>.</param>
+/// <param name="Host">The host of its address.</param>
+/// <param name="Status">How sending goes.</param>
+internal sealed record TargetView(string Name, NotificationTarget Spec, string? Host, DeliveryStatus Status);
+
+/// <summary>A rule as shown.</summary>
+/// <param name="Name">Its name.</param>
+/// <param name="Spec">Its fields, as <c>PUT</c> takes them.</param>
+internal sealed record RuleView(string Name, NotificationRule Spec) : IAudited;

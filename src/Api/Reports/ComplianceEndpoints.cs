@@ -1,0 +1,82 @@
+using System.ComponentModel;
+using System.Globalization;
+using Microsoft.AspNetCore.Http.HttpResults;
+using NannyOrleans.Api.Accounts;
+using NannyOrleans.Api.Http;
+using NannyOrleans.Api.Schedules;
+using NannyOrleans.Domain.Access;
+using NannyOrleans.Domain.Compliance;
+using NannyOrleans.Grains.Compliance;
+using NannyOrleans.Grains.Operations;
+
+namespace NannyOrleans.Api.Reports;
+
+/// <summary>What an auditor asks.</summary>
+internal static class ComplianceEndpoints
+{
+    public const int TrendDays = 90;
+
+    public static void MapCompliance(this IEndpointRouteBuilder routes)
+    {
+        var compliance = routes.MapGroup("/api/compliance").Needs(Powers.View).WithTags("Compliance");
+        compliance.MapGet("/", Report).WithName("GetCompliance")
+            .WithSummary("Get what was open at the end of a day and for how long, and what was installed in the period before.")
+            .Produces<ComplianceReport>().ProducesValidationProblem();
+        compliance.MapGet("/trend", Trend).WithName("GetComplianceTrend")
+            .WithSummary("Get the pending updates of each of the last 90 days. A day on which the server did not look is missing.");
+    }
+
+    internal static async Task<IResult> Report(
+        [Description("The day in UTC, such as 2027-03-31; without it, now.")] string? day,
+        [Description("The first day of the period; without it, the period has 30 days.")] string? from,
+        [Description("Only this cluster, by id or name.")] string? cluster,
+        [Description("Only this host, guest or machine, by its id or any short form of it.")] string? machine,
+        [Description("json (the usual), csv, or html to print.")] string? format,
+        [Description("The most rows of each list; without it, all.")] string? rows,
+        HttpContext http, Requester who, IGrainFactory grains, TimeProvider clock)
+    {
+        var errors = QueryFields.Odd(http.Request.Query.Keys, ["day", "from", "cluster", "machine", "format", "rows"]);
+        var last = Day("day", day, clock.GetUtcNow(), "today") ?? new(clock.GetUtcNow().UtcDateTime.Date, TimeSpan.Zero);
+        var first = Day("from", from, last, "the report's day") ?? last.AddDays(-29);
+        var take = errors.Number("rows", rows, 0, int.MaxValue) ?? int.MaxValue;
+        errors.Check("format", format is null or "json" or "csv" or "html", "It must be json, csv or html.");
+        var sight = string.IsNullOrEmpty(cluster)
+            ? who.Sight
+            : new((await errors.ReadClusters([cluster], null, who.Sight, grains)).ToHashSet());
+        if (errors.Count > 0)
+        {
+            return Problems.Invalid(errors.ToDictionary(one => one.Key is "clusters" ? "cluster" : one.Key, one => one.Value));
+        }
+
+        var (target, problem) = machine is null ? default : await grains.Resolve(machine, who);
+        if (problem is not null)
+        {
+            return problem;
+        }
+
+        var only = target is null ? null : (await grains.Inside(target)).Id;
+        var report = await grains.GetGrain<IComplianceGrain>(0)
+            .Report(new(first, last.AddDays(1).AddMilliseconds(-1), sight.Ids(), only, take));
+        return format switch
+        {
+            _ when report.IsRefused => report.Refusal.ToResult()!,
+            "csv" => TypedResults.File(ReportTable.Csv(report.Value), "text/csv; charset=utf-8", $"compliance-{last:yyyy-MM-dd}.csv"),
+            "html" => Accounts.Pages.Html("Patch compliance", ReportTable.Html(report.Value), System.Net.HttpStatusCode.OK),
+            _ => TypedResults.Ok(report.Value),
+        };
+
+        DateTimeOffset? Day(string field, string? text, DateTimeOffset latest, string called)
+        {
+            var isDay =
+                DateTimeOffset.TryParseExact(text, "yyyy-M-d", CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var start)
+                && start > DateTimeOffset.UnixEpoch && start <= latest;
+            errors.Check(field, isDay || string.IsNullOrEmpty(text), $"It must be a day in UTC like 2026-03-31, and not after {called}.");
+            return isDay ? start : null;
+        }
+    }
+
+    internal static async Task<Ok<IReadOnlyList<TrendDay>>> Trend(Requester who, IGrainFactory grains, TimeProvider clock) =>
+        TypedResults.Ok(
+        await grains.GetGrain<IComplianceGrain>(0)
+            .Trend(DateOnly.FromDateTime(clock.GetUtcNow().UtcDateTime).AddDays(-TrendDays), who.Sight.Ids()));
+}

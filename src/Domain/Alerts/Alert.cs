@@ -1,0 +1,84 @@
+using NannyOrleans.Domain.Clusters;
+using NannyOrleans.Domain.Operations;
+using NannyOrleans.Protocol.Ids;
+
+namespace NannyOrleans.Domain.Alerts;
+
+/// <summary>Something that a person should know, from its beginning to its end.</summary>
+/// <param name="Kind">One of <see cref="AlertKind.All"/>.</param>
+/// <param name="Severity">How bad it is.</param>
+/// <param name="Key">The same for as long as it is about the same thing.</param>
+/// <param name="Text">What is the matter.</param>
+/// <param name="Page">The dashboard's page for it.</param>
+public sealed record Alert(string Kind, AlertLevel Severity, string Key, string Text, string Page)
+{
+    /// <summary>Its id.</summary>
+    public string Id { get; init; } = string.Empty;
+
+    /// <summary>Its cluster, or machine outside Proxmox VE; null when it is about the server.</summary>
+    public ClusterId? Cluster { get; init; }
+
+    /// <summary>The node whose reports show it; null for none.</summary>
+    public NodeName? Node { get; init; }
+
+    /// <summary>The id of the host, guest or machine that it is about; null for none.</summary>
+    public string? Machine { get; init; }
+
+    /// <summary>That machine's groups.</summary>
+    public IReadOnlyList<string> Groups { get; init; } = [];
+
+    /// <summary>The code of a failure. Alerts of one kind and code make one message.</summary>
+    public string? Code { get; init; }
+
+    /// <summary>How long it has to last to be an alert.</summary>
+    public int AfterMinutes { get; init; }
+
+    /// <summary>When it began.</summary>
+    public DateTimeOffset BeganAt { get; init; }
+
+    /// <summary>When it ended; null while it lasts.</summary>
+    public DateTimeOffset? EndedAt { get; init; }
+
+    /// <summary>How often it came back soon after an end.</summary>
+    public int Returns { get; init; }
+
+    /// <summary>For <c>overdue</c>: how many machines. One more is news.</summary>
+    public int? Count { get; init; }
+
+    /// <summary>The reason of the mute that holds for it; null for none.</summary>
+    public string? Muted { get; init; }
+
+    /// <summary>The severity that targets were given; null when none yet.</summary>
+    public AlertLevel? Announced { get; init; }
+
+    /// <summary>True once it has stayed away, so that it would be a new alert next time.</summary>
+    public bool IsSettled { get; init; }
+
+    /// <summary>Who has marked it as seen; null for nobody.</summary>
+    public string? SeenBy { get; init; }
+
+    /// <summary>When.</summary>
+    public DateTimeOffset? SeenAt { get; init; }
+
+    /// <summary>What to do about it.</summary>
+    public string Cure => Code is null ? AlertKind.Of(Kind).Cure : FailureAdvice.Of(Code).Cure;
+}
+
+/// <summary>An entry of the log that notifications are read from: an alert has begun, become worse or ended.</summary>
+/// <param name="Number">Its place in the log.</param>
+/// <param name="At">When it was written.</param>
+/// <param name="Alert">The alert as it was then.</param>
+public sealed record Notice(long Number, DateTimeOffset At, Alert Alert);
+
+/// <summary>Which alerts to list, newest first.</summary>
+/// <param name="Clusters">The clusters that the caller sees; null for all, and the server.</param>
+/// <param name="Skip">How many to leave out.</param>
+/// <param name="Take">How many to list.</param>
+public sealed record AlertQuery(IReadOnlyList<string>? Clusters, int Skip, int Take)
+{
+    /// <summary>Those that last, or those that have ended; null for both.</summary>
+    public bool? IsOpen { get; init; }
+
+    /// <summary>Only this one.</summary>
+    public string? Id { get; init; }
+}

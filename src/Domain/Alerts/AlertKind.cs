@@ -1,0 +1,45 @@
+namespace NannyOrleans.Domain.Alerts;
+
+/// <summary>What all alerts of a kind have in common.</summary>
+/// <param name="Title">The heading of a message with several of them.</param>
+/// <param name="Cure">What to do.</param>
+/// <param name="IsEvent">True for what happens and does not last: it is listed for a day, and its end is no news.</param>
+public sealed record AlertKind(string Title, string Cure, bool IsEvent = false)
+{
+    /// <summary>The kind of a failed update, which lasts until its machine has had a good one.</summary>
+    public const string PatchFailed = "patch-failed";
+
+    /// <summary>All kinds, by the names that rules and mutes use.</summary>
+    public static readonly IReadOnlyDictionary<string, AlertKind> All = new Dictionary<string, AlertKind>
+    {
+        ["quorum"] = new("Quorum lost or unknown", "Run pvecm status on a node, and bring the missing nodes or links back."),
+        ["last-vote"] = new("One vote from losing quorum", "Restart no host until the missing vote is back."),
+        ["node-offline"] = new("Hosts or agents are silent", "See whether the machine runs, then: systemctl status nannyagent."),
+        ["node-problem"] = new("Hosts can't read their state", "Run the checks on the host's page."),
+        ["load"] = new("High load", "The machine's page shows its guests' share. Move or limit the busiest."),
+        ["memory"] = new("Memory is short", "Move a guest away, or give guests or the ZFS cache less."),
+        ["disk"] = new("Disks are filling up", "Make room. A full thin pool damages every guest on it."),
+        ["storage-unknown"] = new("Storages are away", "Run pvesm status on the node."),
+        ["storage-health"] = new("Storages are damaged", "Run zpool status on the node."),
+        ["ha-disarmed"] = new("HA is disarmed", "Arm it again when the maintenance is over."),
+        ["ha-manager"] = new("HA has no manager", "Look at ha-manager status, and at systemctl status pve-ha-crm."),
+        ["ha-service"] = new("HA has given up guests", "Mend the guest, set its HA state to disabled, then to started."),
+        ["ceph"] = new("Ceph is not healthy", "Run ceph health detail."),
+        ["guest-appeared"] = new("New guests", "See that it is expected, and that a schedule covers it.", IsEvent: true),
+        ["guest-deleted"] = new("Guests were deleted", "If that was not meant, restore it from a backup.", IsEvent: true),
+        [PatchFailed] = new("Updates failed", "Read what the update printed."),
+        ["task-failed"] = new("Tasks failed", "Read what the task printed.", IsEvent: true),
+        ["campaign-halted"] = new("Rolling updates halted", "Mend the cause, then resume or abort the campaign."),
+        ["approval"] = new("Waiting for approval", "Approve it on its page."),
+        ["schedule-missed"] = new("Schedules did not run", "Mend the cause, and run it by hand if it can't wait.", IsEvent: true),
+        ["schedule-ran"] = new("Schedules ran", "Its page has the result of each machine.", IsEvent: true),
+        ["unchecked"] = new("Updates could not be checked", "The page of each machine says why."),
+        ["overdue"] = new("Updates are overdue", "Install them, or allow their group more days."),
+        ["expiry"] = new("Certificates or keys end soon", "Renew it before that day."),
+        ["server-backup"] = new("This server has no backup", "Run: systemctl enable --now nanny-backup.timer."),
+        ["target-failing"] = new("Notifications do not arrive", "Mend the target and test it. Its messages wait meanwhile."),
+    };
+
+    /// <summary>A kind by its name, also one of a later release.</summary>
+    public static AlertKind Of(string name) => All.GetValueOrDefault(name) ?? new(name, "See its page.");
+}

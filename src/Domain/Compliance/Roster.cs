@@ -1,0 +1,114 @@
+using NannyOrleans.Domain.Alerts;
+using NannyOrleans.Domain.Clusters;
+using NannyOrleans.Domain.Exceptions;
+using NannyOrleans.Domain.Groups;
+using NannyOrleans.Domain.Guests;
+using NannyOrleans.Domain.Operations;
+using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Protocol.Inventories;
+
+namespace NannyOrleans.Domain.Compliance;
+
+/// <summary>The machines of one cluster, with the policy and holds that apply to them. One is kept for each day.</summary>
+/// <param name="Cluster">The cluster, or machine outside Proxmox VE.</param>
+/// <param name="Machines">All that take updates. A VM with an agent inside is in that agent's roster.</param>
+/// <param name="Holds">The packages that are held back.</param>
+/// <param name="Guests">All guests, to tell new ones by.</param>
+/// <param name="Listed">The nodes that have listed their guests.</param>
+public sealed record Roster(
+    ClusterId Cluster, IReadOnlyList<RosterMachine> Machines, IReadOnlyList<RosterHold> Holds, IReadOnlyList<Vmid> Guests,
+    IReadOnlyList<NodeName> Listed)
+{
+    /// <summary>Why a stopped guest is not checked.</summary>
+    public const string NotRunning = "it does not run";
+
+    /// <summary>Why a VM or node is not checked.</summary>
+    public const string NoAgent = "it has no agent";
+
+    // A host counts its updates itself, and only a check lists them.
+    private static readonly TimeSpan ListStands = TimeSpan.FromDays(8);
+
+    /// <summary>Makes the roster of a cluster as it is now.</summary>
+    /// <param name="cluster">The cluster.</param>
+    /// <param name="groupsOf">Names the groups of a machine by its id.</param>
+    /// <param name="rules">The groups.</param>
+    /// <param name="exceptions">The cluster's package exceptions.</param>
+    /// <param name="settings">The policy.</param>
+    /// <param name="now">When.</param>
+    public static Roster Of(
+        ClusterView cluster, Func<string, IReadOnlyList<string>> groupsOf, GroupRules rules, IEnumerable<ExceptionRecord> exceptions,
+        AlertSettings settings, DateTimeOffset now)
+    {
+        var guests = cluster.Nodes.SelectMany(node => node.Guests ?? []).Where(guest => guest.DeletedAt is null).ToArray();
+        RosterMachine[] machines =
+        [
+            .. cluster.Nodes.Select(node =>
+                Machine(IdOf(node), node.Hostname ?? node.Name.Value, groupsOf(IdOf(node)), WhyUnchecked(node, now))),
+            .. guests.Where(one => one is { Template: false, Agent: null })
+                .Select(one => Machine(one.Id, one.Name, groupsOf(one.Id), WhyUnchecked(one))),
+        ];
+        RosterHold[] holds =
+        [
+            .. exceptions.Where(one => !one.IsExpired(now)).Select(one => new RosterHold(
+                cluster.Nodes.FirstOrDefault(node => node.Name == one.Target.Node) is { } host ? IdOf(host) : one.AgentId,
+                one.PackageNames, one.CreatedBy, one.Reason, one.ExpiresAt)),
+            .. machines.SelectMany(machine => rules.Holds(machine.Groups), (machine, one) =>
+                new RosterHold(machine.Id, one.PackageNames, one.Id, one.Reason, null)),
+        ];
+        NodeName[] listed = [.. cluster.Nodes.Where(node => node.GuestsAt is not null).Select(node => node.Name)];
+        return new(cluster.Id, machines, holds, [.. guests.Select(one => one.Vmid)], listed);
+
+        string IdOf(NodeView node) => node.Agent?.Value ?? $"{cluster.Id}/{node.Name}";
+
+        RosterMachine Machine(string id, string name, IReadOnlyList<string> groups, string? why) =>
+            new(id, name, groups, settings.Limit(groups, one => one.SecurityDays), settings.Limit(groups, one => one.OtherDays), why);
+    }
+
+    /// <summary>This roster for a later day on which the server did not look.</summary>
+    public Roster Stale() =>
+        this with { Machines = [.. Machines.Select(one => one with { Unchecked = "the server did not look that day" })] };
+
+    private static string? WhyUnchecked(NodeView node, DateTimeOffset now) => node switch
+    {
+        { Agent: null } => NoAgent,
+        { Status: NodeStatus.Offline } => "its agent does not report",
+        { Patches: { Pending: not null } known } when now - known.At < ListStands && node.UpdateStatus is not UpdateStatus.Unknown => null,
+        _ => WhyUnknown(node.Patches),
+    };
+
+    private static string? WhyUnchecked(GuestView guest) => guest switch
+    {
+        { UpdateStatus: null } => NoAgent,
+        { UpdateStatus: not UpdateStatus.Unknown } => null,
+        { Status: GuestStatus.Stopped } => NotRunning,
+        _ => WhyUnknown(guest.Patches),
+    };
+
+    private static string WhyUnknown(PatchState? known) => known switch
+    {
+        null => "it was never checked",
+        { Failure: { } failure } => $"it {FailureAdvice.Of(failure.Code).Cause}",
+        _ => "it was not checked lately",
+    };
+}
+
+/// <summary>A host, guest or machine on one day.</summary>
+/// <param name="Id">Its id.</param>
+/// <param name="Name">Its name.</param>
+/// <param name="Groups">Its groups.</param>
+/// <param name="SecurityDays">Days that a security update may be pending.</param>
+/// <param name="OtherDays">Days that another update may be pending.</param>
+/// <param name="Unchecked">Why its pending updates are not known; null when they are.</param>
+public sealed record RosterMachine(string Id, string Name, IReadOnlyList<string> Groups, int SecurityDays, int OtherDays, string? Unchecked)
+{
+    /// <summary>True when an update has been pending for longer than it may.</summary>
+    public bool IsOverdue(bool security, TimeSpan pending) => pending.TotalDays > (security ? SecurityDays : OtherDays);
+}
+
+/// <summary>Packages that are held back on a machine.</summary>
+/// <param name="Machine">The machine's id.</param>
+/// <param name="Packages">Names and globs.</param>
+/// <param name="Owner">The person, or <c>group:NAME</c>.</param>
+/// <param name="Reason">Why; null when nobody said.</param>
+/// <param name="Until">Its end; null for none.</param>
+public sealed record RosterHold(string Machine, IReadOnlyList<string> Packages, string Owner, string? Reason, DateTimeOffset? Until);

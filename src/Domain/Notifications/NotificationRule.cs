@@ -1,0 +1,32 @@
+using NannyOrleans.Domain.Alerts;
+using NannyOrleans.Domain.Clusters;
+using NannyOrleans.Domain.Schedules;
+
+namespace NannyOrleans.Domain.Notifications;
+
+/// <summary>Which alerts go to which targets, at once or as a digest.</summary>
+public sealed record NotificationRule : AlertSelector
+{
+    /// <summary>The least severity; any without it.</summary>
+    public AlertLevel? Severity { get; init; }
+
+    /// <summary>The targets; all without it.</summary>
+    public IReadOnlyList<string>? Targets { get; init; }
+
+    /// <summary>When a digest is sent, such as <c>daily 08:00</c> or <c>Monday 08:00</c>; without it alerts go at once.</summary>
+    public string? Digest { get; init; }
+
+    /// <summary>The digest's IANA time zone; the server's without it.</summary>
+    public string? TimeZone { get; init; }
+
+    /// <summary>How long a message waits for more alerts of its kind, ten times that for failed updates; 30 without it.</summary>
+    public int? WaitSeconds { get; init; }
+
+    /// <inheritdoc/>
+    public override bool Matches(Alert alert) => base.Matches(alert) && (alert.Announced ?? alert.Severity) >= Severity.GetValueOrDefault();
+
+    /// <summary>True when a digest is due that follows one of an earlier time.</summary>
+    public bool IsDue(DateTimeOffset last, DateTimeOffset now, TimeZoneInfo server) =>
+        Recurrence.Parse(Digest!, TimeZone is not null && TimeZoneInfo.TryFindSystemTimeZoneById(TimeZone, out var own) ? own : server)
+            ?.After(last).Take(1).Any(next => next <= now) is true;
+}

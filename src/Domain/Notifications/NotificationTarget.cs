@@ -1,0 +1,68 @@
+namespace NannyOrleans.Domain.Notifications;
+
+/// <summary>Where messages go. Its <c>url</c> and <c>secret</c> are never shown again, and stay when they are left out.</summary>
+public sealed record NotificationTarget
+{
+    /// <summary>The kinds, each with the fields that it needs.</summary>
+    public static readonly IReadOnlyDictionary<string, string[]> Kinds = new Dictionary<string, string[]>
+    {
+        ["mail"] = ["to", "server"],
+        ["ntfy"] = ["url"],
+        ["proxmox"] = [],
+        ["gotify"] = ["url", "secret"],
+        ["slack"] = ["url"],
+        ["discord"] = ["url"],
+        ["teams"] = ["url"],
+        ["matrix"] = ["url", "secret", "to"],
+        ["telegram"] = ["secret", "to"],
+        ["webhook"] = ["url"],
+        ["sendmail"] = ["to"],
+    };
+
+    /// <summary>
+    /// <c>mail</c>, <c>sendmail</c>, <c>proxmox</c>, <c>webhook</c>, <c>ntfy</c>, <c>gotify</c>, or a chat service by its name.
+    /// </summary>
+    public string? Kind { get; init; }
+
+    /// <summary>The topic, server or webhook.</summary>
+    public string? Url { get; init; }
+
+    /// <summary>The password, token, or key for a webhook's signature.</summary>
+    public string? Secret { get; init; }
+
+    /// <summary>Mail addresses with commas, a Matrix room's id, a Telegram chat's id, or the cluster for <c>proxmox</c>.</summary>
+    public string? To { get; init; }
+
+    /// <summary>A mail's sender; else the user, else the first recipient.</summary>
+    public string? From { get; init; }
+
+    /// <summary>The SMTP server as <c>host</c> or <c>host:port</c>; port 587 without one.</summary>
+    public string? Server { get; init; }
+
+    /// <summary><c>starttls</c>, <c>tls</c> or <c>none</c>; without it TLS on port 465, none on loopback, else STARTTLS.</summary>
+    public string? Security { get; init; }
+
+    /// <summary>The user at the SMTP or ntfy server.</summary>
+    public string? User { get; init; }
+
+    /// <summary>
+    /// A webhook's own JSON, with <c>{{title}}</c>, <c>{{text}}</c>, <c>{{severity}}</c>, <c>{{link}}</c>, <c>{{id}}</c>.
+    /// </summary>
+    public string? Template { get; init; }
+
+    /// <summary>This server's address for links; else the one that the target was saved through.</summary>
+    public string? Dashboard { get; init; }
+}
+
+/// <summary>A target as it is stored.</summary>
+/// <param name="Id">Names its deliveries, which a later target of the same name does not inherit.</param>
+/// <param name="Shown">Its fields without the secrets.</param>
+/// <param name="Host">The host of its address, to know it by.</param>
+/// <param name="Sealed">All its fields, encrypted with the installation's key.</param>
+/// <param name="From">The last notice before it was made.</param>
+public sealed record StoredTarget(string Id, NotificationTarget Shown, string? Host, string Sealed, long From);
+
+/// <summary>What a target has answered.</summary>
+/// <param name="Delivered">Whether it has taken the message.</param>
+/// <param name="Answer">Its own answer, or why there is none.</param>
+public sealed record SendResult(bool Delivered, string Answer);

@@ -1,0 +1,89 @@
+using NannyOrleans.Domain;
+using NannyOrleans.Domain.Alerts;
+using NannyOrleans.Domain.Notifications;
+using NannyOrleans.Grains.Changes;
+using NannyOrleans.Grains.Notifications;
+using Orleans.Concurrency;
+
+namespace NannyOrleans.Grains.Alerts;
+
+/// <summary>
+/// The targets, rules, mutes and limits. There is one, key 0. Each <c>Put</c> sets one by its name, or with null removes it.
+/// </summary>
+[GrainInterfaceType("alert-settings")]
+public interface IAlertSettingsGrain : IGrainWithIntegerKey
+{
+    /// <summary>Reads all.</summary>
+    [AlwaysInterleave]
+    [Alias("Get")]
+    Task<AlertSettings> Get();
+
+    /// <summary>Sets a target. A refusal for a wrong field has that field as its code.</summary>
+    [Alias("PutTarget")]
+    Task<Refusal?> PutTarget(string name, NotificationTarget? target);
+
+    /// <summary>Sets a rule.</summary>
+    [Alias("PutRule")]
+    Task<Refusal?> PutRule(string name, NotificationRule? rule);
+
+    /// <summary>Sets a mute, and drops those that have ended.</summary>
+    [Alias("PutMute")]
+    Task<Refusal?> PutMute(string name, Mute? mute);
+
+    /// <summary>Sets the limits of a scope.</summary>
+    [Alias("PutLimits")]
+    Task<Refusal?> PutLimits(string scope, AlertLimits? limits);
+}
+
+/// <summary>The way to the settings.</summary>
+public static class AlertSettingsReading
+{
+    /// <summary>Their grain.</summary>
+    public static IAlertSettingsGrain Alerting(this IGrainFactory grains) => grains.GetGrain<IAlertSettingsGrain>(0);
+}
+
+[GrainType("alert-settings")]
+internal sealed class AlertSettingsGrain(
+    [PersistentState("settings")] IPersistentState<AlertSettings> stored, IMessageSender sender, IAlertLog log, Announcer changes,
+    TimeProvider clock) : Grain, IAlertSettingsGrain
+{
+    private AlertSettings State => stored.State;
+
+    public Task<AlertSettings> Get() => Task.FromResult(State);
+
+    public async Task<Refusal?> PutTarget(string name, NotificationTarget? target)
+    {
+        var known = State.Targets.GetValueOrDefault(name);
+        if (target is null)
+        {
+            return State.Rules.FirstOrDefault(one => one.Value.Targets?.Contains(name) is true).Key is { } rule
+                ? new("in-use", $"Rule {rule} names target {name}. Change that rule first.")
+                : await Store(State with { Targets = With(State.Targets, name, null) });
+        }
+
+        var made = sender.Seal(target, known ?? new(Ulid.NewUlid().ToString(), new(), null, string.Empty, await log.Last()));
+        return made.Refusal ?? await Store(State with { Targets = With(State.Targets, name, made.Value) });
+    }
+
+    public Task<Refusal?> PutRule(string name, NotificationRule? rule) => Store(State with { Rules = With(State.Rules, name, rule) });
+
+    public Task<Refusal?> PutMute(string name, Mute? mute) =>
+        Store(State with { Mutes = With(State.Mutes.Where(one => one.Value.Until > clock.GetUtcNow()), name, mute) });
+
+    public Task<Refusal?> PutLimits(string scope, AlertLimits? limits) => Store(State with { Limits = With(State.Limits, scope, limits) });
+
+    private static Dictionary<string, T> With<T>(IEnumerable<KeyValuePair<string, T>> all, string name, T? value)
+        where T : class => all.Where(one => one.Key != name).Concat(value is null ? [] : [new(name, value)])
+            .OrderBy(one => one.Key, StringComparer.Ordinal).ToDictionary();
+
+    private async Task<Refusal?> Store(AlertSettings next)
+    {
+        if (new[] { next.Targets.Count, next.Rules.Count, next.Mutes.Count }.Max() > AlertSettings.MaxCount)
+        {
+            return new("too-many", $"There may be {AlertSettings.MaxCount} at most. Delete one first.");
+        }
+
+        await stored.Replace(next, this, changes, new(ChangeKind.Alerts));
+        return null;
+    }
+}

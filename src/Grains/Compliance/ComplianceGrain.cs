@@ -1,0 +1,78 @@
+using NannyOrleans.Domain;
+using NannyOrleans.Domain.Access;
+using NannyOrleans.Domain.Compliance;
+using NannyOrleans.Grains.History;
+using NannyOrleans.Protocol.Ids;
+using Orleans.Concurrency;
+
+namespace NannyOrleans.Grains.Compliance;
+
+/// <summary>Where the days' rosters and the times of pending updates are kept.</summary>
+public interface IComplianceHistory
+{
+    /// <summary>True when this process has stored just this for the day.</summary>
+    bool Has(Roster roster, TrendDay day);
+
+    /// <summary>Stores rosters for today, and an empty one for each cluster that is not in the fleet any more.</summary>
+    Task Keep(IReadOnlyList<(Roster Roster, TrendDay Day)> days, IReadOnlyList<ClusterId> fleet, DateTimeOffset now);
+
+    /// <summary>The rosters of a day; for a cluster without one, its last as stale.</summary>
+    Task<IReadOnlyList<Roster>> Rosters(DateOnly day, IReadOnlyList<string>? clusters);
+
+    /// <summary>What is pending now, by cluster.</summary>
+    Task<ILookup<ClusterId, OpenUpdates>> Open();
+
+    /// <summary>The exposures that touch a period; null when there are more than a report reads.</summary>
+    Task<IReadOnlyList<Exposure>?> Exposures(ComplianceQuery query);
+
+    /// <summary>The installations that ended in a period, newest first, up to the query's number.</summary>
+    Task<IReadOnlyList<InstallRecord>> Installs(ComplianceQuery query, bool withPackages);
+
+    /// <summary>The sums of each day since one.</summary>
+    Task<IReadOnlyList<TrendDay>> Trend(DateOnly from, IReadOnlyList<string>? clusters);
+}
+
+/// <summary>Makes compliance reports. Key 0.</summary>
+[GrainInterfaceType("compliance")]
+public interface IComplianceGrain : IGrainWithIntegerKey
+{
+    /// <summary>Makes a report; for a time that has not come, of now.</summary>
+    [Alias("Report")]
+    Task<Outcome<ComplianceReport>> Report(ComplianceQuery query);
+
+    /// <inheritdoc cref="IComplianceHistory.Trend"/>
+    [AlwaysInterleave]
+    [Alias("Trend")]
+    Task<IReadOnlyList<TrendDay>> Trend(DateOnly from, IReadOnlyList<string>? clusters);
+}
+
+[StatelessWorker]
+[GrainType("compliance")]
+internal sealed class ComplianceGrain(IComplianceHistory history, IAuditLog audit, TimeProvider clock) : Grain, IComplianceGrain
+{
+    public async Task<Outcome<ComplianceReport>> Report(ComplianceQuery query)
+    {
+        var now = clock.GetUtcNow();
+        var sight = new Sight(query.Clusters?.Select(id => ClusterId.Parse(id)).ToHashSet());
+        var (rosters, at) = query.At < now
+            ? (await history.Rosters(DateOnly.FromDateTime(query.At.UtcDateTime), query.Clusters), query.At)
+            : ([.. (await GrainFactory.ReadRosters(sight, now)).Select(one => one.Roster)], now);
+        if (rosters is [] && at < now)
+        {
+            return new Refusal("not-recorded", "day: nothing was recorded up to that day. Choose a later one.");
+        }
+
+        query = query with { At = at };
+        if (await history.Exposures(query) is not { } exposures
+            || await history.Installs(query with { Take = ComplianceReport.MaxInstalls + 1 }, withPackages: true)
+                is not { Count: <= ComplianceReport.MaxInstalls } installs)
+        {
+            return new Refusal("report-too-large", "That is too much for one report. Choose one cluster, or a shorter period.");
+        }
+
+        var seal = await audit.Find(new(1)) is [var head] ? $"{head.Sequence}:{head.Hash}" : null;
+        return ComplianceReport.Of(query, rosters, exposures, installs, seal);
+    }
+
+    public Task<IReadOnlyList<TrendDay>> Trend(DateOnly from, IReadOnlyList<string>? clusters) => history.Trend(from, clusters);
+}

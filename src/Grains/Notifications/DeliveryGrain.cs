@@ -1,0 +1,146 @@
+using Microsoft.Extensions.Logging;
+using NannyOrleans.Domain;
+using NannyOrleans.Domain.Access;
+using NannyOrleans.Domain.Clusters;
+using NannyOrleans.Domain.Notifications;
+using NannyOrleans.Grains.Alerts;
+using NannyOrleans.Grains.Changes;
+using NannyOrleans.Grains.Compliance;
+using Orleans.Concurrency;
+
+namespace NannyOrleans.Grains.Notifications;
+
+/// <summary>Knows the targets' protocols and keeps their secrets.</summary>
+public interface IMessageSender
+{
+    /// <summary>Checks a target's fields, and encrypts them into what is stored. Secrets that are left out are taken from there.</summary>
+    Outcome<StoredTarget> Seal(NotificationTarget target, StoredTarget known);
+
+    /// <summary>Tries once, for 20 seconds at most.</summary>
+    Task<SendResult> Send(StoredTarget target, Message message);
+}
+
+/// <summary>Sends to one target; key: the target's id.</summary>
+[GrainInterfaceType("delivery")]
+public interface IDeliveryGrain : IGrainWithStringKey
+{
+    /// <summary>Reads new notices and sends what is due, unless it is at that already.</summary>
+    [OneWay]
+    [AlwaysInterleave]
+    [Alias("Tick")]
+    Task Tick();
+
+    /// <summary>Says how sending goes.</summary>
+    [AlwaysInterleave]
+    [Alias("Status")]
+    Task<DeliveryStatus> Status();
+
+    /// <summary>Sends a test message. When that arrives, messages that wait are tried at once.</summary>
+    [AlwaysInterleave]
+    [Alias("Test")]
+    Task<SendResult> Test(StoredTarget target, string person);
+}
+
+[GrainType("delivery")]
+internal sealed partial class DeliveryGrain(
+    [PersistentState("delivery")] IPersistentState<Delivery> stored, IAlertLog log, IComplianceHistory history, IMessageSender sender,
+    Announcer changes, TimeProvider clock, ILogger<DeliveryGrain> logger) : Grain, IDeliveryGrain
+{
+    private const int MostAtOnce = 5;
+    private bool isBusy;
+    private bool isMended;
+
+    private Delivery State => stored.State;
+
+    public async Task Tick()
+    {
+        if (isBusy)
+        {
+            return;
+        }
+
+        isBusy = true;
+        try
+        {
+            var settings = await GrainFactory.Alerting().Get();
+            foreach (var (name, target) in settings.Targets.Where(one => one.Value.Id == this.GetPrimaryKeyString()))
+            {
+                await Gather(target, settings.Rules.Where(one => one.Value.Targets is null or [] || one.Value.Targets.Contains(name))
+                    .ToDictionary());
+                await Send(target);
+            }
+        }
+        catch (Exception failure)
+        {
+            LogNotSent(failure);
+        }
+
+        isBusy = false;
+    }
+
+    public Task<DeliveryStatus> Status() => Task.FromResult(State.Status);
+
+    public async Task<SendResult> Test(StoredTarget target, string person)
+    {
+        var result = await Send(target, new(NewId(), AlertLevel.Info, "Test", [$"{person} has tested this target."], "/notifications", []));
+        isMended |= result.Delivered;
+        return result;
+    }
+
+    // While messages wait, the log keeps the rest.
+    private async Task Gather(StoredTarget target, Dictionary<string, NotificationRule> rules)
+    {
+        if (State.Outbox is not [])
+        {
+            return;
+        }
+
+        var (now, notices) = (clock.GetUtcNow(), await log.After(Math.Max(State.Cursor, target.From), Delivery.MostTogether));
+        await stored.Replace(State.Read(notices, [.. rules.Values]).Flush(now, NewId), this);
+        await Send(target);
+        foreach (var (name, rule) in rules.Where(one => one.Value.Digest is not null))
+        {
+            var isNew = !State.Digests.TryGetValue(name, out var last);
+            if (isNew || rule.IsDue(last, now, clock.LocalTimeZone))
+            {
+                var digests = State.Digests.Where(one => rules.ContainsKey(one.Key)).ToDictionary();
+                digests[name] = now;
+                Message[] digest = isNew ? [] : [await DigestOf(rule, last, now)];
+                await stored.Replace(State with { Digests = digests, Outbox = [.. State.Outbox, .. digest] }, this);
+            }
+        }
+    }
+
+    private async Task Send(StoredTarget target)
+    {
+        for (var left = MostAtOnce; left > 0 && State.Outbox is [var next, ..]
+            && (isMended || !(clock.GetUtcNow() < State.Status.RetryAt)); left--)
+        {
+            // Written first, so that a server that can't store the answer does not send the message again and again.
+            isMended = false;
+            await stored.Replace(State with { }, this);
+            var result = await Send(target, next);
+            await stored.Replace(State.Sent(result, clock.GetUtcNow()), this, changes, new(ChangeKind.Alerts));
+        }
+    }
+
+    private Task<SendResult> Send(StoredTarget target, Message message) =>
+        target.Shown.Kind is "proxmox" ? new ThroughProxmox(GrainFactory, clock).Send(target.Shown, message) : sender.Send(target, message);
+
+    private async Task<Message> DigestOf(NotificationRule rule, DateTimeOffset from, DateTimeOffset now)
+    {
+        var machines = (await GrainFactory.ReadRosters(Sight.All, now))
+            .SelectMany(one => one.Roster.Machines.Where(machine => rule.Covers(one.Cluster.Id, machine.Groups)));
+        var alerts = (await log.List(new(null, 0, 10_000)))
+            .Items.Where(one => rule.Matches(one) && (one.BeganAt > from || one.EndedAt is null));
+        return Digest.Of(
+            NewId(), machines.DistinctBy(one => one.Id).ToDictionary(one => one.Id),
+            await history.Installs(new(from, now, null, null, int.MaxValue), withPackages: false),
+            (await history.Open()).SelectMany(some => some), alerts, now);
+    }
+
+    private string NewId() => Ulid.NewUlid(clock.GetUtcNow()).ToString();
+
+    [LoggerMessage(2902, LogLevel.Warning, "Notifications could not go on, retrying", EventName = "NotificationsNotSent")]
+    private partial void LogNotSent(Exception failure);
+}

@@ -1,0 +1,153 @@
+using System.Collections.Concurrent;
+using System.IO.Compression;
+using System.Security.Cryptography;
+using System.Text.Json;
+using Microsoft.EntityFrameworkCore;
+using NannyOrleans.Domain.Compliance;
+using NannyOrleans.Domain.Operations;
+using NannyOrleans.Grains.Compliance;
+using NannyOrleans.Protocol.Ids;
+
+namespace NannyOrleans.Silo.History;
+
+/// <summary>Rosters, exposures and installations in SQL.</summary>
+internal sealed class ComplianceHistory(IDbContextFactory<HistoryDb> databases, HistoryWrites writes) : IComplianceHistory
+{
+    private static readonly JsonSerializerOptions Json = new() { PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower };
+
+    private readonly ConcurrentDictionary<ClusterId, (TrendDay Day, string Hash)> written = [];
+
+    public bool Has(Roster roster, TrendDay day) => written.TryGetValue(roster.Cluster, out var last) && last == (day, HashOf(roster));
+
+    public async Task Keep(IReadOnlyList<(Roster Roster, TrendDay Day)> days, IReadOnlyList<ClusterId> fleet, DateTimeOffset now)
+    {
+        var empty = new TrendDay(DateOnly.FromDateTime(now.UtcDateTime), 0, 0, 0, 0);
+        var recorded = written.IsEmpty
+            ? (await databases.Read(all => Newest(all, int.MaxValue).Where(row => row.Machines > 0).Select(row => row.Cluster)))
+                .Select(id => ClusterId.Parse(id))
+            : written.Keys;
+        ClusterId[] gone = [.. recorded.Except(fleet)];
+        foreach (var some in days.Concat(gone.Select(id => (new Roster(id, [], [], [], []), empty))).Chunk(20))
+        {
+            await Task.WhenAll(some.Select(one => Keep(one.Item1, one.Item2, now.ToUnixTimeMilliseconds())));
+        }
+
+        Array.ForEach(gone, id => written.TryRemove(id, out _));
+    }
+
+    public async Task<IReadOnlyList<Roster>> Rosters(DateOnly day, IReadOnlyList<string>? clusters) =>
+    [
+        .. (await databases.Read(all => Newest(all, day.DayNumber).Where(row => clusters == null || clusters.Contains(row.Cluster))))
+            .Select(row => row.Day == day.DayNumber ? Unpack(row.Record) : Unpack(row.Record).Stale()),
+    ];
+
+    public async Task<ILookup<ClusterId, OpenUpdates>> Open() =>
+        (await databases.Read(all => all.Exposures.Where(row => row.Until == null)
+            .GroupBy(row => new { row.Target, row.Cluster, row.Security, row.Since })
+            .Select(rows => new { rows.Key, Count = rows.Count() })))
+        .ToLookup(one => ClusterId.Parse(one.Key.Cluster), one =>
+            new OpenUpdates(one.Key.Target, one.Key.Security, Time(one.Key.Since), one.Count));
+
+    public async Task<IReadOnlyList<Exposure>?> Exposures(ComplianceQuery query)
+    {
+        await using var database = await databases.CreateDbContextAsync();
+        var (from, at) = (query.From.ToUnixTimeMilliseconds(), query.At.ToUnixTimeMilliseconds());
+        var rows = database.Exposures.AsNoTracking().Where(row => row.Since <= at && (row.Until == null || row.Until >= from)
+            && (query.Clusters == null || query.Clusters.Contains(row.Cluster)) && (query.Machine == null || row.Target == query.Machine));
+        return await rows.CountAsync() > ComplianceReport.MaxUpdates ? null : await rows.AsAsyncEnumerable().Select(row =>
+            new Exposure(row.Target, row.Package, row.Security, Time(row.Since))
+            {
+                Installed = row.Installed,
+                Available = row.Available,
+                Cves = row.Cves?.Split(' ') ?? [],
+                Operation = row.Operation,
+                Until = row.Until is { } end ? Time(end) : null,
+            }).ToListAsync();
+    }
+
+    public async Task<IReadOnlyList<InstallRecord>> Installs(ComplianceQuery query, bool withPackages)
+    {
+        await using var database = await databases.CreateDbContextAsync();
+        var (from, at) = (query.From.ToUnixTimeMilliseconds(), query.At.ToUnixTimeMilliseconds());
+        return await database.Operations
+            .Where(row => row.Mode == "Apply" && row.Completed >= from && row.Completed <= at
+                && (query.Clusters == null || query.Clusters.Contains(row.Cluster))
+                    && (query.Machine == null || row.Target == query.Machine))
+            .OrderByDescending(row => row.Completed).Take(query.Take).Select(row => row.Record).AsAsyncEnumerable()
+            .Select(record => JsonSerializer.Deserialize<OperationRecord>(record, Json)!)
+            .Select(one => new InstallRecord(
+                one.Id.Value, one.Target, one.Name, one.CompletedAt!.Value, one.RequestedBy, one.ApprovedBy, one.Failure?.Code,
+                withPackages && one is { Findings: { } found, Failure: not { Code: OperationMachine.PlanChanged } }
+                && one.Evidence is not { RolledBack: true }
+                    ? [.. found.Packages.Where(package => !found.Failed.Contains(package.Name)).Select(package => $"{package}")]
+                    : []))
+            .ToListAsync();
+    }
+
+    public async Task<IReadOnlyList<TrendDay>> Trend(DateOnly from, IReadOnlyList<string>? clusters) =>
+        await databases.Read(all => all.Rosters
+        .Where(row => row.Day >= from.DayNumber && (clusters == null || clusters.Contains(row.Cluster)))
+        .GroupBy(row => row.Day).OrderBy(rows => rows.Key).Select(rows => new TrendDay(
+            DateOnly.FromDayNumber(rows.Key), rows.Sum(row => row.Open), rows.Sum(row => row.Security), rows.Sum(row => row.Overdue),
+            rows.Sum(row => row.Unchecked))));
+
+    /// <summary>
+    /// Drops rosters, exposures, alerts and notices that ended before a time. The newest notice stays, since the next one's number follows
+    /// it.
+    /// </summary>
+    public Task Prune(DateTimeOffset before) => writes.Write(async database =>
+    {
+        var (limit, day) = (before.ToUnixTimeMilliseconds(), DateOnly.FromDateTime(before.UtcDateTime).DayNumber);
+        await database.Execute($"""DELETE FROM "exposures" WHERE "Until" < {limit}""");
+        await database.Execute($"""DELETE FROM "rosters" WHERE "Day" < {day}""");
+        await database.Execute($"""DELETE FROM "alerts" WHERE "Settled" AND "Ended" < {limit}""");
+        await database.Execute($"""DELETE FROM "notices" WHERE "At" < {limit} AND "Number" < (SELECT MAX("Number") FROM "notices")""");
+    });
+
+    private static IQueryable<RosterRow> Newest(HistoryDb all, int day) => all.Rosters.AsNoTracking()
+        .Where(row => row.Day == all.Rosters.Where(other => other.Cluster == row.Cluster && other.Day <= day).Max(other => other.Day));
+
+    // What was pending on a machine that has left ends with it: the next guest of its number does not inherit the days.
+    private async Task Keep(Roster roster, TrendDay day, long at)
+    {
+        var before = (await Rosters(DateOnly.MaxValue, [roster.Cluster.Value])).SelectMany(one => one.Machines);
+        var left = before.Select(one => one.Id).Except(roster.Machines.Select(one => one.Id));
+        using var packed = new MemoryStream();
+        await using (var packing = new BrotliStream(packed, CompressionLevel.Fastest))
+        {
+            await JsonSerializer.SerializeAsync(packing, roster, Json);
+        }
+
+        await writes.Write(async database =>
+        {
+            var (cluster, number) = (roster.Cluster.Value, day.Day.DayNumber);
+            await database.Execute($"""DELETE FROM "rosters" WHERE "Cluster" = {cluster} AND "Day" = {number}""");
+            foreach (var machine in left)
+            {
+                await database.Execute($"""UPDATE "exposures" SET "Until" = {at} WHERE "Until" IS NULL AND "Target" = {machine}""");
+            }
+
+            database.Rosters.Add(
+                new(cluster, number, roster.Machines.Count, day.Open, day.Security, day.Overdue, day.Unchecked, packed.ToArray()));
+        });
+        written[roster.Cluster] = (day, HashOf(roster));
+    }
+
+    private static Roster Unpack(byte[] packed)
+    {
+        using var unpacking = new BrotliStream(new MemoryStream(packed), CompressionMode.Decompress);
+        return JsonSerializer.Deserialize<Roster>(unpacking, Json)!;
+    }
+
+    // Through a stream: a large cluster's JSON would be garbage on the large object heap at each look.
+    private static string HashOf(Roster roster)
+    {
+        using var hash = SHA256.Create();
+        using var stream = new CryptoStream(Stream.Null, hash, CryptoStreamMode.Write);
+        JsonSerializer.Serialize(stream, roster, Json);
+        stream.FlushFinalBlock();
+        return Convert.ToHexString(hash.Hash!);
+    }
+
+    private static DateTimeOffset Time(long milliseconds) => DateTimeOffset.FromUnixTimeMilliseconds(milliseconds);
+}

@@ -1,0 +1,72 @@
+using System.Text.Json.Nodes;
+using Microsoft.Playwright;
+using NannyOrleans.Api.Tests.Alerts;
+using NannyOrleans.Browsing;
+using static Microsoft.Playwright.Assertions;
+
+namespace NannyOrleans.Dashboard.Tests;
+
+public sealed class AlertPageTests(Installation installation)
+{
+    [Fact]
+    public async Task Ntfy_and_mail_are_connected_from_the_first_page_and_an_alert_is_seen_and_muted()
+    {
+        Installation.Need();
+        using var directory = new DataDirectory();
+        await using var world = await Receivers.Start();
+        await using var server =
+            await Server.Start(directory.PathOf("data"), ("NANNY_Silo__AlertSeconds", "1"), ("SSL_CERT_FILE", world.Certificate));
+        await using var tab = await installation.Open(Look.Light, new(server.Url));
+        var page = tab.Page;
+        await Chromium.SignIn(page.Context, new(server.Url), "admin", Server.Password);
+        await tab.Visit("/");
+        await Follow("Alerts");
+        await Follow("Notifications");
+        await Click("ntfy");
+        await Fill("Topic address", $"{world.Web}/homelab");
+        await SaveAndTest("ntfy", "Delivered: 200 OK thanks");
+        await Click("Mail");
+        await Fill("To", "me@example.org");
+        await Fill("SMTP server", $"localhost:{world.MailPort}");
+        await Fill("User", "me");
+        await Fill("Password", Receivers.Password);
+        await page.GetByLabel("Encryption").SelectOptionAsync("starttls");
+        await DashboardPageTests.Inspect(tab, "target-form", Look.Light);
+        await SaveAndTest("mail", "Delivered: 250 OK");
+        Assert.Equal($"{server.Url}/notifications", $"{Assert.Single(world.Posts()).Json["click"]}");
+        Assert.Single(world.Mails);
+
+        await server.Send(HttpMethod.Post, "/api/schedules",
+            JsonNode.Parse("""{"name":"s","action":"patch-guests","when":"0 0 29 2 *"}"""));
+        await server.Send(HttpMethod.Post, "/api/schedules/s/runs");
+        await Follow("Open");
+        await Click("Mark as seen");
+        await Click("Mute…");
+        await Fill("Until", $"{DateTime.UtcNow.AddDays(3):yyyy-MM-dd}");
+        await Fill("Reason", "expected");
+        await Click("Save mute");
+        await Expect(page.GetByRole(AriaRole.Article)).ToContainTextAsync("Seen by admin. Muted: expected");
+        await DashboardPageTests.Inspect(tab, "alerts", Look.Light, Look.DarkPhone);
+
+        await Follow("Limits and mutes");
+        await Click("Edit");
+        await Fill("Days for security updates", "123");
+        await Click("Save limit");
+        await Expect(page.GetByRole(AriaRole.Definition).First).ToHaveTextAsync("123");
+        await DashboardPageTests.Inspect(tab, "limits", Look.Light);
+
+        Task Follow(string name) => page.GetByRole(AriaRole.Link, new() { Name = name, Exact = true }).ClickAsync();
+
+        Task Click(string name) => page.GetByRole(AriaRole.Button, new() { Name = name, Exact = true }).ClickAsync();
+
+        Task Fill(string label, string text) => page.GetByLabel(label, new() { Exact = true }).FillAsync(text);
+
+        async Task SaveAndTest(string name, string answer)
+        {
+            await Click("Save target");
+            var card = page.GetByRole(AriaRole.Region, new() { Name = $"Target {name}" });
+            await card.GetByRole(AriaRole.Button, new() { Name = "Send a test" }).ClickAsync();
+            await Expect(card).ToContainTextAsync(answer);
+        }
+    }
+}

@@ -1,0 +1,91 @@
+using NannyOrleans.Domain.Alerts;
+using NannyOrleans.Domain.Clusters;
+using NannyOrleans.Domain.Compliance;
+using NannyOrleans.Domain.Notifications;
+
+namespace NannyOrleans.Domain.Tests.Alerts;
+
+public sealed class AlertTests
+{
+    private static readonly Alert Load = new("load", AlertLevel.Warning, "load/pve1", "load is high", "/") { AfterMinutes = 2 };
+
+    // A look each minute: w is a warning, e an error, a dot nothing, and with ? nobody can see.
+    [Theory]
+    [InlineData("ww.ww.ww.", "")]
+    [InlineData("www.www..www.www................", "2 began, 31 ended")]
+    [InlineData("wwwewew", "2 began, 3 began")]
+    [InlineData("www????????????????????w", "2 began")]
+    [InlineData("www................www", "2 began, 18 ended, 21 began")]
+    public void An_alert_needs_its_minutes_and_is_one_while_it_flaps(string looks, string expected)
+    {
+        var (known, news) = (Array.Empty<Alert>(), new List<string>());
+        var step = new AlertChanges([], [], new Dictionary<string, DateTimeOffset>());
+        foreach (var (minute, seen) in looks.Index())
+        {
+            var alert = seen is 'e' ? Load with { Severity = AlertLevel.Error } : Load;
+            var look = new AlertLook(char.IsLetter(seen) ? [alert] : [], _ => seen is '?');
+            step = AlertMachine.Step(known, step.Waiting, look, [], Some.Noon.AddMinutes(minute), () => $"{minute}");
+            known = [.. step.Changed.UnionBy(known, one => one.Id).Where(one => !one.IsSettled)];
+            news.AddRange(step.News.Select(one => $"{minute} {(one.EndedAt is null ? "began" : "ended")}"));
+        }
+
+        Assert.Equal(expected, string.Join(", ", news));
+    }
+
+    [Fact]
+    public void Figures_are_held_against_the_limits_of_their_hosts_group_and_a_silent_host_ends_no_alert()
+    {
+        var index = Some.Lab((Some.Pve1, Some.Taken(Some.Pve1, Some.Inventory().WithQuorum(false))));
+        var view = Some.View(index);
+        var sample =
+            Some.Sample() with { Cores = 2, Load = new(4, 0, 0), Memory = new(60, 100), Mounts = [new("/", "ext4", new(89, 100))] };
+        var thin = new StorageView("thin", Some.Pve1, "lvmthin", [], false, "available", null, 91, 100);
+        var alerts = Of(new(view.Overview with { Storages = [thin] }, [view.Nodes[0] with { Metrics = sample }])).OfState(false).ToArray();
+        Assert.Equal(
+            ["no quorum", "load on pve1 is above 150 %", "memory on pve1 is above 50 %", "storage thin on pve1 is above 90 %"],
+            alerts.Select(one => one.Text.Split(": ")[1]));
+        Assert.Equal([0, 10, 10, 10], alerts.Select(one => one.AfterMinutes));
+
+        var silent = Of(Some.View(index, Some.Noon.AddHours(1)));
+        Assert.Contains(silent.OfState(false), one => one is { Kind: "node-offline", Severity: AlertLevel.Error, Groups: ["small"] });
+        Assert.True(silent.Lasts(alerts[1], new Dictionary<string, string>()));
+    }
+
+    [Fact]
+    public void A_rule_selects_by_kind_severity_cluster_and_group_and_two_rules_make_one_message()
+    {
+        var rule =
+            new NotificationRule { Kinds = ["load"], Severity = AlertLevel.Warning, Clusters = [Some.Cluster.Value], Groups = ["db"] };
+        var wanted = Load with { Cluster = Some.Cluster, Groups = ["web", "db"] };
+        Alert[] all = [wanted, wanted with { Kind = "disk" }, wanted with { Severity = AlertLevel.Info }, wanted with { Cluster = null },
+            wanted with { Groups = [] }];
+        var read = new Delivery().Read([.. all.Select((one, at) => new Notice(at + 1, Some.Noon, one))], [rule, rule]);
+        Assert.Empty(read.Flush(Some.Noon.AddSeconds(29), () => "1").Outbox);
+        Assert.Equal([wanted], Assert.Single(read.Flush(Some.Noon.AddSeconds(30), () => "1").Outbox).Alerts);
+    }
+
+    [Fact]
+    public void An_end_is_not_sent_before_its_beginning()
+    {
+        var failed = Load with { Kind = AlertKind.PatchFailed };
+        var read = new Delivery().Read([new(1, Some.Noon, failed), new(2, Some.Noon, failed with { EndedAt = Some.Noon })], [new()]);
+        Assert.Equal(["load is high", "Over: load is high"], read.Flush(Some.Noon.AddMinutes(1), () => "1").Outbox.Select(m => m.Title));
+    }
+
+    [Theory]
+    [InlineData(1, 0)]
+    [InlineData(3, 1)]
+    public void One_more_overdue_machine_is_news(int machines, int news)
+    {
+        var known = Load with { Kind = "overdue", Count = 2, Announced = AlertLevel.Warning };
+        var look = new AlertLook([known with { Count = machines }], _ => false);
+        Assert.Equal(news, AlertMachine.Step([known], new Dictionary<string, DateTimeOffset>(), look, [], Some.Noon, () => "1").News.Count);
+    }
+
+    private static FleetAlerts Of(ClusterView view)
+    {
+        var settings =
+            new AlertSettings { Limits = new Dictionary<string, AlertLimits> { ["group:small"] = new() { MemoryPercent = 50 } } };
+        return new(view, Roster.Of(view, _ => ["small"], new([]), [], settings, Some.Noon), settings);
+    }
+}
