@@ -228,6 +228,7 @@ internal sealed partial class NodeGrain
         Reporter.Is(reporter);
         using var scope = OperationScope.Begin(logger, entry.Operation);
         using var reported = Traces.Reported(entry, report);
+        await HoldRolledBack(entry, report);
         var operation = await Operation(report.Id).Report(report);
         if (operation is null)
         {

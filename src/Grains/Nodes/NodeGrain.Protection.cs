@@ -35,8 +35,7 @@ internal sealed partial class NodeGrain
                 back = back with
                 {
                     Status = OperationStatus.Cancelled,
-                    Failure =
-                    new("cancelled", $"see whether rollback {back.Id} began")
+                    Failure = new("cancelled", $"see whether rollback {back.Id} began")
                 };
             }
 
@@ -106,17 +105,27 @@ internal sealed partial class NodeGrain
         return known ?? step.Operation;
     }
 
+    // Before the operation shows its end: whoever tries again at once must not get the same versions.
+    private async Task HoldRolledBack(OutboxEntry entry, JobReport report)
+    {
+        if (report.Evidence is not { RolledBack: true } || !report.Outcome.IsFinal())
+        {
+            return;
+        }
+
+        var ended = OperationMachine.Report(await Operation(report.Id).Get() ?? entry.Operation, report, clock.GetUtcNow());
+        if (ended.Evidence is { RolledBack: true } evidence)
+        {
+            await Hold(entry.Hold, ended, evidence.RestoredAs);
+        }
+    }
+
     // Before the job is closed, so that a crash repeats it.
     private async Task AfterProtection(OutboxEntry entry, OperationRecord ended)
     {
         if (RollbackHolds.Watches(ended))
         {
             await GrainFactory.GetGrain<IPackageExceptionsGrain>(0).Release(ended);
-        }
-
-        if (ended.Evidence is { RolledBack: true } evidence)
-        {
-            await Hold(entry.Hold, ended, evidence.RestoredAs);
         }
 
         if (entry is { CancelRequested: true, Vm: { Saved: null } vm } && vm.Save(entry, ended.CreatedAt).Operation is var save)
