@@ -1,12 +1,13 @@
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using NannyOrleans.Grains.History;
 
 namespace NannyOrleans.Api.Audit;
 
 /// <summary>The audit log as a file: written as it is read, some entries at a time.</summary>
-internal static class AuditExport
+internal static partial class AuditExport
 {
     public const string NdJson = "application/x-ndjson";
     public const string Csv = "text/csv";
@@ -63,12 +64,11 @@ internal static class AuditExport
     }
 
     // Spreadsheets run what begins like this, quoted or not: an entry's text is often a stranger's.
-    public static string Field(string? text) => text switch
-    {
-        null or "" => string.Empty,
-        _ when "=+-@\t\r\n".Contains(text[0], StringComparison.Ordinal) || text[0] is '＝' or '＋' or '－' or '＠' => Quoted($"'{text}"),
-        _ => Quoted(text),
-    };
+    // Where the comma is the decimal sign, they begin a cell after each semicolon too.
+    [GeneratedRegex("""^(?=[\t\r\n])|(?<=^|;"?)(?=[-=+@＝＋－＠])""")]
+    private static partial Regex FormulaStart();
+
+    public static string Field(string? text) => Quoted(FormulaStart().Replace(text ?? string.Empty, "'"));
 
     private static string Quoted(string text) => text.AsSpan().ContainsAny(",\"\r\n'") || text != text.Trim() ? $"\"{text.Replace("\"", "\"\"", StringComparison.Ordinal)}\"" : text;
 }

@@ -28,8 +28,9 @@ public sealed record AlertSettings
     public IReadOnlyDictionary<string, AlertLimits> Limits { get; init; } = new Dictionary<string, AlertLimits>();
 
     /// <summary>A limit of a machine: the lowest that its groups set, else the default's, else the usual one.</summary>
-    public int Limit(IEnumerable<string> groups, Func<AlertLimits, int?> which) =>
-        groups.Select(name => Limits.GetValueOrDefault(ProtectionScopes.Group + name)).OfType<AlertLimits>().Min(which)
+    public int Limit(IReadOnlyList<string> groups, Func<AlertLimits, int?> which) =>
+        (groups is [] ? null
+            : groups.Select(name => Limits.GetValueOrDefault(ProtectionScopes.Group + name)).OfType<AlertLimits>().Min(which))
         ?? which(Limits.GetValueOrDefault(ProtectionScopes.Default, AlertLimits.Usual)) ?? which(AlertLimits.Usual)!.Value;
 
     /// <summary>Names the rules, mutes and limits that need a group.</summary>

@@ -11,6 +11,7 @@ using NannyOrleans.Grains.Compliance;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Notifications;
 using NannyOrleans.Grains.Schedules;
+using NannyOrleans.Protocol.Ids;
 using Orleans.Concurrency;
 
 namespace NannyOrleans.Grains.Alerts;
@@ -44,18 +45,19 @@ internal sealed partial class WatchGrain(
 
     private readonly Dictionary<string, (ServerFacts Facts, DateTimeOffset At)> servers = [];
     private IReadOnlyDictionary<string, DateTimeOffset> waiting = new Dictionary<string, DateTimeOffset>();
-    private DateTimeOffset due;
+    private (DateTimeOffset From, DateTimeOffset Until) rest;
+    private DateTimeOffset? unnamedSince;
 
     public async Task Tick(ServerFacts facts, TimeSpan period)
     {
         var (now, began) = (clock.GetUtcNow(), clock.GetTimestamp());
         servers[facts.Machine] = (facts, now);
-        if (now < due)
+        if (rest.From <= now && now < rest.Until) // a clock that is set back ends the rest
         {
             return;
         }
 
-        due = DateTimeOffset.MaxValue;
+        rest = (DateTimeOffset.MinValue, DateTimeOffset.MaxValue);
         try
         {
             await Look(now);
@@ -66,7 +68,7 @@ internal sealed partial class WatchGrain(
         }
 
         // A large fleet is looked at less often.
-        due = now + (period * Math.Clamp(4 * clock.GetElapsedTime(began).TotalSeconds, 0.5, 20));
+        rest = (now, now + (period * Math.Clamp(4 * clock.GetElapsedTime(began).TotalSeconds, 0.5, 20)));
     }
 
     private async Task Look(DateTimeOffset now)
@@ -79,15 +81,20 @@ internal sealed partial class WatchGrain(
         var (present, lasting, days) = (await OfServer(settings, now), new HashSet<string>(), new List<(Roster, TrendDay)>());
         var alive = known.Where(one => one.EndedAt is null).ToLookup(one => one.Cluster);
         var good = await log.LastGood([.. known.Where(one => one.Kind is AlertKind.PatchFailed).Select(one => one.Machine!)]);
-        foreach (var (cluster, roster) in await GrainFactory.ReadRosters(Sight.All, now))
+        var (partial, hasUnnamed) = (await PartialClusters(), false);
+        var rosters = await GrainFactory.ReadRosters(Sight.All, now);
+        partial.UnionWith(await PartialClusters());
+        foreach (var (cluster, roster) in rosters)
         {
-            var fleet = new FleetAlerts(cluster, roster, settings);
+            var fleet = new FleetAlerts(cluster, roster, settings) { IsPartial = partial.Contains(cluster.Id) };
+            var waits = failed[cluster.Id].ToLookup(task => fleet.WaitsForName(task, now - (unnamedSince ?? now)));
+            hasUnnamed |= waits.Contains(true);
             present.AddRange(fleet.OfState(running[cluster.Id].Any(one => one.Status is CampaignStatus.Running)));
             present.AddRange(running[cluster.Id].Select(fleet.OfCampaign).OfType<Alert>());
-            present.AddRange([.. failed[cluster.Id].Select(fleet.OfFailure), .. fleet.OfUpdates(open[cluster.Id], now)]);
+            present.AddRange([.. waits[false].Select(fleet.OfFailure), .. fleet.OfUpdates(open[cluster.Id], now)]);
             lasting.UnionWith(alive[cluster.Id].Where(one => fleet.Lasts(one, good)).Select(one => one.Id));
             var day = TrendDay.Of(fleet.Machines, open[cluster.Id], now);
-            if (!history.Has(roster, day) && !await GrainFactory.GetGrain<IClusterGrain>(cluster.Id.Value).HasUnreadNode())
+            if (!fleet.IsPartial && !history.Has(roster, day))
             {
                 present.AddRange((await history.Rosters(DateOnly.MaxValue, [cluster.Id.Value])).SelectMany(fleet.OfGuests));
                 days.Add((roster, day));
@@ -105,7 +112,16 @@ internal sealed partial class WatchGrain(
 
         waiting = next.Waiting;
         await history.Keep(days, await GrainFactory.GetGrain<IFleetGrain>(0).Clusters(), now);
-        await stored.Replace(cursor == stored.State.Cursor ? stored.State : new() { Cursor = cursor }, this);
+        unnamedSince = hasUnnamed ? unnamedSince ?? now : null;
+        await stored.Replace(hasUnnamed || cursor == stored.State.Cursor ? stored.State : new() { Cursor = cursor }, this);
+    }
+
+    // Asked before and after the rosters: in between a node may be read at last, or its cluster may move to another silo.
+    private async Task<HashSet<ClusterId>> PartialClusters()
+    {
+        var clusters = await GrainFactory.GetGrain<IFleetGrain>(0).Clusters();
+        var unread = await Task.WhenAll(clusters.Select(id => GrainFactory.GetGrain<IClusterGrain>(id.Value).HasUnreadNode()));
+        return [.. clusters.Where((_, at) => unread[at])];
     }
 
     private async Task<List<Alert>> OfServer(AlertSettings settings, DateTimeOffset now)

@@ -63,7 +63,7 @@ public sealed class ComplianceTests(SharedPostgres postgres)
         await using var fleet = await Start(true, null, Looking);
         await fleet.AddCluster(1, Guest("=1+<b>"), Guest("off") with { Status = GuestStatus.Stopped });
         fleet.Publish("openssl");
-        await fleet.Add("packages/exceptions", """{"agent_id":"off","package_names":["mc"],"reason":"@old"}""");
+        await fleet.Add("packages/exceptions", """{"agent_id":"off","package_names":["mc"],"reason":"@old;=2"}""");
         await fleet.Add("schedules", """{"name":"s","action":"patch-guests","when":"0 0 29 2 *","approval_hours":1}""");
         var run = (await fleet.RunNow("s", RunStatus.AwaitingApproval)).Run;
         await fleet.Add($"schedules/s/runs/{run.Id}/approve", "");
@@ -79,10 +79,14 @@ public sealed class ComplianceTests(SharedPostgres postgres)
         Assert.True(report.Installs is [{ RequestedBy: "admin", ApprovedBy: "admin", Packages: ["openssl (0 → 1)"] }]);
         Assert.Contains(report.Seal!.Split(':')[1], (await fleet.Admin.Get("/api/audit")).Body);
         var csv = (await fleet.Admin.Get($"{path}&format=csv")).Body;
-        Assert.Matches("(?s)off,unknown,unknown,.*it does not run.*\"'=1\\+<b>\",compliant.*Held packages.*admin,\"'@old\"", csv);
+        Assert.Matches("(?s)off,unknown,unknown,.*it does not run.*\"'=1\\+<b>\",compliant.*Held packages.*admin,\"'@old;'=2\"", csv);
         Assert.DoesNotMatch(",\"?[=+@-]", csv);
         Assert.Contains("&lt;b&gt;</td>", (await fleet.Admin.Get($"{path}&format=html")).Body);
         Assert.Equal(3, Read<ComplianceReport>(await fleet.Admin.Get($"/api/compliance?day={day.AddDays(9):yyyy-MM-dd}")).Totals.Unknown);
         (await fleet.Admin.Get("/api/compliance?day=2020-01-01")).IsProblem(409, "not-recorded");
+
+        Assert.Single(fleet.Hosts).RollBack();
+        await fleet.Batch("dry-run", "proxmox_type=='lxc'&&name!='off'");
+        Assert.Equal(364, Assert.Single(Read<ComplianceReport>(await fleet.Admin.Get("/api/compliance")).Open).Days);
     }
 }

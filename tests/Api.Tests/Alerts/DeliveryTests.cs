@@ -20,7 +20,7 @@ public sealed class DeliveryTests(SharedPostgres postgres)
         await fleet.Put("notifications/targets/mail", new
         {
             kind = "mail",
-            to = "ops@example.org",
+            to = "gone@example.org, ops@example.org",
             server = $"localhost:{world.MailPort}",
             security = "starttls",
             user = "nanny",
@@ -32,26 +32,37 @@ public sealed class DeliveryTests(SharedPostgres postgres)
         fleet.AtWork = _ => Task.Delay(100).ContinueWith(_ => false, TaskScheduler.Default);
         for (var wave = 0; wave < kills; wave++)
         {
-            var had = world.Mails.Length;
             await fleet.Add("patches", $$"""{"filter":"tags=='wave{{wave}}'","mode":"apply"}""");
-            await fleet.Until(() => Task.FromResult(world.Mails.Length), mails => mails > had, "a mail");
+            await Received(Mails, (wave * count / kills) + 1);
             world.Break();
             await fleet.KillAndRestart();
             world.Mend();
         }
 
-        Func<(string Id, string Text)[]>[] receivers =
-        [
-            () => [.. world.Mails.Select(file => MimeMessage.Load(file)).Select(mail => (mail.MessageId!, mail.TextBody!))],
-            () => [.. world.Posts().Select(post => (post.Id, $"{post.Json["text"]}"))],
-        ];
-        foreach (var read in receivers)
+        foreach (var all in new[] { await Received(Mails, count), await Received(Posts, count) })
         {
-            var all = await fleet.Until(() => Task.FromResult(read()), some => Named(some).Distinct().Count() == count, "all failures");
             var repeats = all.Length - all.Distinct().Count();
             Assert.Equal(names, Named(all).Order(StringComparer.Ordinal));
             Assert.InRange(repeats, 0, kills);
             TestContext.Current.TestOutputHelper!.WriteLine($"{count} failures, {kills} kills: {all.Length} messages, {repeats} repeated");
+        }
+
+        (string, string)[] Mails() =>
+            [.. world.Mails.Select(file => MimeMessage.Load(file)).Select(one => (one.MessageId!, one.TextBody!))];
+
+        (string, string)[] Posts() => [.. world.Posts().Select(post => (post.Id, $"{post.Json["text"]}"))];
+
+        // Waits for as long as more arrive, and reads seldom: the server needs the processor.
+        async Task<(string, string)[]> Received(Func<(string, string)[]> read, int least)
+        {
+            for (var had = 0; had < least;)
+            {
+                had = await fleet.Until(
+                    () => Task.Delay(500).ContinueWith(_ => Named(read()).Distinct().Count(), TaskScheduler.Default),
+                    has => has > had, $"{least} failures");
+            }
+
+            return read();
         }
 
         static IEnumerable<string> Named((string Id, string Text)[] messages) =>

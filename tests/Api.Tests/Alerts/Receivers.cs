@@ -16,6 +16,12 @@ internal sealed class Receivers : IAsyncDisposable
         import ssl, sys, threading
         from aiosmtpd.controller import Controller
         from aiosmtpd.handlers import Mailbox
+        async def refuse_gone(self, server, session, envelope, address, options):
+            if address.startswith("gone@"):
+                return "550 no such person"
+            envelope.rcpt_tos.append(address)
+            return "250 OK"
+        Mailbox.handle_RCPT = refuse_gone
         place, port, password = sys.argv[1:]
         tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         tls.load_cert_chain(f"{place}/mail.pem", f"{place}/mail.key")

@@ -22,6 +22,8 @@ internal sealed class SimulatedHost(SimulatedFleet fleet, HostPeer peer, int mem
 
     public Task Connect() => fleet.Until(TryToConnect, failure => failure is null, $"{peer.Node} to connect");
 
+    public void RollBack() => versions.Clear();
+
     public ValueTask DisposeAsync() => connection?.DisposeAsync() ?? ValueTask.CompletedTask;
 
     private async Task<Exception?> TryToConnect() => await Record.ExceptionAsync(async () =>

@@ -49,6 +49,21 @@ public sealed class AlertTests
         var silent = Of(Some.View(index, Some.Noon.AddHours(1)));
         Assert.Contains(silent.OfState(false), one => one is { Kind: "node-offline", Severity: AlertLevel.Error, Groups: ["small"] });
         Assert.True(silent.Lasts(alerts[1], new Dictionary<string, string>()));
+        Assert.Equal([true, false], new[] { silent, Of(view) }.Select(one =>
+            one.Lasts(Load with { Kind = "ceph" }, new Dictionary<string, string>())));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void While_a_node_is_unread_failures_of_its_guests_wait_for_their_names_and_their_alerts_last(bool isPartial)
+    {
+        var fleet = Of(Some.View(Some.Lab((Some.Pve1, Some.Taken(Some.Pve1, Some.Inventory())))), isPartial);
+        var task = new FailedTask("1", Some.Cluster, $"{Some.Cluster}-lxc-999", IsUpdate: true, "no-space", "full");
+        Assert.Equal(isPartial, fleet.WaitsForName(task, TimeSpan.FromMinutes(4)));
+        Assert.Equal(isPartial, fleet.Lasts(fleet.OfFailure(task), new Dictionary<string, string>()));
+        Assert.False(fleet.WaitsForName(task, TimeSpan.FromMinutes(5)));
+        Assert.False(fleet.WaitsForName(task with { Machine = fleet.Machines.Keys.First() }, TimeSpan.Zero));
     }
 
     [Fact]
@@ -82,10 +97,10 @@ public sealed class AlertTests
         Assert.Equal(news, AlertMachine.Step([known], new Dictionary<string, DateTimeOffset>(), look, [], Some.Noon, () => "1").News.Count);
     }
 
-    private static FleetAlerts Of(ClusterView view)
+    private static FleetAlerts Of(ClusterView view, bool isPartial = false)
     {
         var settings =
             new AlertSettings { Limits = new Dictionary<string, AlertLimits> { ["group:small"] = new() { MemoryPercent = 50 } } };
-        return new(view, Roster.Of(view, _ => ["small"], new([]), [], settings, Some.Noon), settings);
+        return new(view, Roster.Of(view, _ => ["small"], new([]), [], settings, Some.Noon), settings) { IsPartial = isPartial };
     }
 }

@@ -22,7 +22,7 @@ internal static class AlertWords
         ("telegram", "Telegram", [("secret", "Bot token", null), ("to", "Chat id", null)]),
         ("webhook", "Webhook",
             [Hook, ("secret", "Signing key", "For an HMAC"), ("template", "Own JSON", """Such as {"text": "{{title}}"}""")]),
-        ("sendmail", "sendmail (not for the packaged service: use mail with localhost)", [To]),
+        ("sendmail", "sendmail", [("to", "To", "The packaged service can't run sendmail: there, use Mail with the server localhost")]),
     ];
 
     private static (string, string, string?) To => ("to", "To", "Addresses, with commas");
