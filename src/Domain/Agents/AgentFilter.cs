@@ -64,8 +64,8 @@ public static class AgentFilter
             });
         var group = Between(Terms.Char('('), expression, Terms.Char(')').ElseError("Expected )."));
         var term = group.Or(comparison).ElseError("Expected a field's name.");
-        var all = Separated(Terms.Text("&&"), term).Then<Func<AgentRow, bool>>(tests => row => tests.All(test => test(row)));
-        expression.Parser = Separated(Terms.Text("||"), all).Then<Func<AgentRow, bool>>(tests => row => tests.Any(test => test(row)));
+        var all = Separated(Terms.Text("&&"), term).Then(tests => tests.Aggregate((one, next) => row => one(row) && next(row)));
+        expression.Parser = Separated(Terms.Text("||"), all).Then(tests => tests.Aggregate((one, next) => row => one(row) || next(row)));
         return expression.AndSkip(Terms.WhiteSpace().Optional()).AndSkip(Always().Eof().ElseError("Expected && or || or the end."));
     }
 
@@ -109,6 +109,7 @@ public static class AgentFilter
     private static bool IsEqual(object? value, object wanted) => value switch
     {
         null => false,
+        string text => text.Equals(wanted),
         IReadOnlyList<string> list => list.Contains((string)wanted, StringComparer.Ordinal),
         _ => value.Equals(wanted),
     };
@@ -116,9 +117,12 @@ public static class AgentFilter
     private static bool Contains(object? value, string part) => value switch
     {
         string text => text.Contains(part, StringComparison.OrdinalIgnoreCase),
-        IReadOnlyList<string> list => list.Any(text => text.Contains(part, StringComparison.OrdinalIgnoreCase)),
+        IReadOnlyList<string> list => AnyContains(list, part),
         _ => false,
     };
+
+    // Apart, or its closure would be made for each row.
+    private static bool AnyContains(IReadOnlyList<string> list, string part) => list.Any(text => Contains(text, part));
 
     private static string Expected(FieldKind kind) => kind switch
     {

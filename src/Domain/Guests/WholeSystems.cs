@@ -1,3 +1,4 @@
+using System.Buffers;
 using NannyOrleans.Protocol.Inventories;
 
 namespace NannyOrleans.Domain.Guests;
@@ -13,8 +14,8 @@ public static class WholeSystems
 
     /// <summary>What such a system is updated with; null when it is none.</summary>
     public static string? UpdateOf(OsRelease os) =>
-        ((IEnumerable<string>)[os.Id, .. os.IdLike]).Select(OfId).FirstOrDefault(update => update is not null)
-        ?? (os.Ostree || OstreeNames.Any(name => os.PrettyName?.Contains(name, StringComparison.Ordinal) is true) ? "bootc upgrade, or rpm-ostree upgrade" : null);
+        OfId(os.Id) ?? os.IdLike.Select(OfId).FirstOrDefault(update => update is not null)
+        ?? (os.Ostree || os.PrettyName.AsSpan().ContainsAny(OstreeNames) ? "bootc upgrade, or rpm-ostree upgrade" : null);
 
     private static string? OfId(string id) => id.ToLowerInvariant() switch
     {
@@ -32,5 +33,6 @@ public static class WholeSystems
     };
 
     // As Fedora calls its own, for agents that do not say more.
-    private static readonly string[] OstreeNames = ["Silverblue", "Kinoite", "CoreOS", " Atomic)", "IoT Edition"];
+    private static readonly SearchValues<string> OstreeNames =
+        SearchValues.Create(["Silverblue", "Kinoite", "CoreOS", " Atomic)", "IoT Edition"], StringComparison.Ordinal);
 }
