@@ -1,7 +1,6 @@
 using System.Data.Common;
 using System.Text;
 using Microsoft.EntityFrameworkCore;
-using Microsoft.EntityFrameworkCore.Storage;
 using NannyOrleans.Grains;
 using NannyOrleans.Grains.History;
 using NannyOrleans.Silo.History;
@@ -25,9 +24,7 @@ internal sealed partial class AuditAppending(AuditKey key, ILogger<AuditAppendin
     /// <exception cref="NotStoredException">The head is not one that this installation has sealed: whatever was hung to it would vouch for it.</exception>
     public async Task<AuditHead> Append(HistoryDb database, IReadOnlyList<AuditEntry> entries)
     {
-        await using var command = database.Database.GetDbConnection().CreateCommand();
-        command.Transaction = database.Database.CurrentTransaction!.GetDbTransaction();
-        var head = await LockHead(database, command);
+        var head = await LockHead(database);
         if (head is not null && !AuditChain.IsSealed(key, head))
         {
             throw new NotStoredException($"The head of the audit log, {head}, was not sealed with {AuditKey.File} of this installation. Nothing is added to it; see `audit verify`.");
@@ -40,6 +37,7 @@ internal sealed partial class AuditAppending(AuditKey key, ILogger<AuditAppendin
         }
 
         var (chained, next) = AuditChain.Append(key, head, entries);
+        var command = database.Command($"audit {Math.Min(chained.Count, 16)}");
         Write(command, chained, isFirst: head is null, next);
         await command.ExecuteNonQueryAsync();
         return next;
@@ -55,8 +53,9 @@ internal sealed partial class AuditAppending(AuditKey key, ILogger<AuditAppendin
     }
 
     // Without LINQ, whose query costs more than the entry itself.
-    private static async Task<AuditHead?> LockHead(HistoryDb database, DbCommand command)
+    private static async Task<AuditHead?> LockHead(HistoryDb database)
     {
+        var command = database.Command(database.HeadForUpdate);
         command.CommandText = database.HeadForUpdate;
         await using var row = await command.ExecuteReaderAsync();
         return await row.ReadAsync() ? new((long)row["Sequence"], (byte[])row["Hash"], (byte[])row["Seal"]) : null;

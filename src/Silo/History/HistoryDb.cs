@@ -1,3 +1,4 @@
+using System.Data.Common;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Design;
 using NannyOrleans.Protocol.Ids;
@@ -54,6 +55,22 @@ internal class HistoryDb : DbContext
 
     /// <summary>Reads <see cref="AuditHeads"/> and keeps others from changing it until the transaction's end. On SQLite nobody else writes meanwhile.</summary>
     public virtual string HeadForUpdate => "SELECT * FROM \"audit_head\"";
+
+    /// <summary>The commands of <see cref="Statements"/>, by their names.</summary>
+    public Dictionary<string, DbCommand> Commands { get; } = [];
+
+    /// <inheritdoc/>
+    public override ValueTask DisposeAsync()
+    {
+        // The pool uses this context again, with another connection.
+        foreach (var command in Commands.Values)
+        {
+            command.Dispose();
+        }
+
+        Commands.Clear();
+        return base.DisposeAsync();
+    }
 
     /// <inheritdoc/>
     protected override void OnModelCreating(ModelBuilder modelBuilder)

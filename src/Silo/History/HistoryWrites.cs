@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Data;
 using Microsoft.EntityFrameworkCore;
 using NannyOrleans.Grains.History;
 using NannyOrleans.Grains.Telemetry;
@@ -16,6 +17,7 @@ internal sealed class HistoryWrites(IDbContextFactory<HistoryDb> databases, Audi
     private const int MostTogether = 64;
     private readonly ConcurrentQueue<Waiting> queue = [];
     private readonly SemaphoreSlim turn = new(1, 1);
+    private HistoryDb? kept;
 
     /// <summary>Stores what <paramref name="change"/> makes of the rows; it is on disk when this returns.</summary>
     /// <param name="change">Reads and changes tracked rows, and does not save; or executes statements. Made again when it was not stored.</param>
@@ -45,7 +47,11 @@ internal sealed class HistoryWrites(IDbContextFactory<HistoryDb> databases, Audi
     }
 
     /// <inheritdoc/>
-    public void Dispose() => turn.Dispose();
+    public void Dispose()
+    {
+        Interlocked.Exchange(ref kept, null)?.DisposeAsync().AsTask().Wait(); // SQLite has nothing to wait for
+        turn.Dispose();
+    }
 
     private async Task WriteWaiting()
     {
@@ -88,9 +94,29 @@ internal sealed class HistoryWrites(IDbContextFactory<HistoryDb> databases, Audi
         }
     }
 
+    // SQLite's connection stays open until a write fails: its statements live as long as it does.
     private async Task Store(IEnumerable<Waiting> some)
     {
-        await using var database = await databases.CreateDbContextAsync();
+        var database = Interlocked.Exchange(ref kept, null) ?? await databases.CreateDbContextAsync();
+        try
+        {
+            if (database.Database.GetDbConnection().State is not ConnectionState.Open)
+            {
+                await database.Database.OpenConnectionAsync();
+            }
+
+            await Commit(database, some);
+            database.ChangeTracker.Clear();
+            kept = database is PostgresHistoryDb ? null : database;
+        }
+        finally
+        {
+            await (kept is null ? database.DisposeAsync() : ValueTask.CompletedTask);
+        }
+    }
+
+    private async Task Commit(HistoryDb database, IEnumerable<Waiting> some)
+    {
         await using var transaction = await database.Database.BeginTransactionAsync();
         var entries = new List<AuditEntry>();
         foreach (var one in some)

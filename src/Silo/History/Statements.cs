@@ -12,11 +12,23 @@ internal static class Statements
     /// <returns>The number of rows that it changed.</returns>
     public static async Task<int> Execute(this HistoryDb database, FormattableString statement)
     {
-        await using var command = database.Database.GetDbConnection().CreateCommand();
-        command.Transaction = database.Database.CurrentTransaction!.GetDbTransaction();
+        var command = database.Command(statement.Format);
         object[] names = [.. statement.GetArguments().Select(command.Parameter)];
         command.CommandText = string.Format(CultureInfo.InvariantCulture, statement.Format, names);
         return await command.ExecuteNonQueryAsync();
+    }
+
+    /// <summary>A command in the open transaction, without parameters. SQLite parses its text again only when the text changes.</summary>
+    public static DbCommand Command(this HistoryDb database, string name)
+    {
+        if (!database.Commands.TryGetValue(name, out var command))
+        {
+            database.Commands[name] = command = database.Database.GetDbConnection().CreateCommand();
+        }
+
+        command.Transaction = database.Database.CurrentTransaction!.GetDbTransaction();
+        command.Parameters.Clear();
+        return command;
     }
 
     /// <summary>Runs one query on a context of its own.</summary>

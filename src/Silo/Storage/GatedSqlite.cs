@@ -143,8 +143,9 @@ internal sealed class GatedSqlite : DbDataSource
         var tables = new List<DataTable>();
         do
         {
-            var table = new DataTable();
-            for (var column = 0; column < reader.FieldCount; column++)
+            // No more than is read: a table's columns cost more than its statement.
+            var table = new DataTable { MinimumCapacity = 1 };
+            for (var column = 0; reader.HasRows && column < reader.FieldCount; column++)
             {
                 table.Columns.Add(reader.GetName(column), typeof(object));
             }
