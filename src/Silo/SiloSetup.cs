@@ -101,7 +101,7 @@ public static class SiloSetup
             builder.Services.AddHostedService<DepartureWatch>(); // for the Api that this process is as well
         }
 
-        builder.Services.AddAnnouncer();
+        builder.Services.AddAnnouncer().AddPatchSettings(isOnlySilo: database is null);
         builder.Services.AddHostedService<UnfinishedWork>(); // after the silo, which it asks
         builder.Services.AddHostedService<RebootWatch>();
         builder.Services.AddHostedService<FleetSurvey>();
@@ -118,6 +118,7 @@ public static class SiloSetup
         builder.Services.AddClock();
         builder.Services.AddSingleton<IGrainInterfaceTypeProvider, Wire.InterfaceNames>();
         var database = options.OnPostgres ? builder.Services.AddPostgres(options) : null;
+        builder.Services.AddPatchSettings(isOnlySilo: false);
         builder.UseOrleansClient(client =>
         {
             if (database is null)

@@ -56,7 +56,7 @@ public sealed class SiloCluster : IAsyncLifetime
             silo.Services.AddSingleton<TimeProvider>(Clock);
             silo.Services.AddSingleton<IGrainStorage>(Storage);
             silo.Services.AddSingleton<Instruments>();
-            silo.Services.AddAnnouncer();
+            silo.Services.AddAnnouncer().AddPatchSettings(isOnlySilo: false);
             silo.Services.AddSingleton(new ScriptKeys(ECDsa.Create(ECCurve.NamedCurves.nistP256), ECDsa.Create(ECCurve.NamedCurves.nistP256), release: null));
         });
         builder.ConfigureClient(client => client.Services.AddSerializer(AddWire));

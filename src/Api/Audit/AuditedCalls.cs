@@ -9,7 +9,8 @@ namespace NannyOrleans.Api.Audit;
 /// Writes down each call that may change something: before it does, that it is asked for, and what can't be written down is not done; afterwards only
 /// where there is more to say: it was refused, it failed, or something was made. Of work that goes on the operations and campaigns speak themselves.
 /// </summary>
-internal sealed partial class AuditedCalls(IGrainFactory grains, TimeProvider clock, ILogger<AuditedCalls> logger) : IEndpointFilter
+internal sealed partial class AuditedCalls(
+    IGrainFactory grains, TimeProvider clock, ILogger<AuditedCalls> logger, IAuditLog? ownLog = null) : IEndpointFilter
 {
     /// <inheritdoc/>
     public async ValueTask<object?> InvokeAsync(EndpointFilterInvocationContext context, EndpointFilterDelegate next)
@@ -74,7 +75,9 @@ internal sealed partial class AuditedCalls(IGrainFactory grains, TimeProvider cl
         };
     }
 
-    private Task Add(AuditEntry entry) => grains.GetGrain<IHistoryGrain>(0).AddAudit(entry);
+    // A process with a silo spares the grain call, and waits as long as it would for one.
+    private Task Add(AuditEntry entry) =>
+        ownLog?.Add(entry).WaitAsync(TimeSpan.FromSeconds(30), clock) ?? grains.GetGrain<IHistoryGrain>(0).AddAudit(entry);
 
     // It is done, or not done, and that it was asked for is written: who asked gets the answer all the same.
     private async Task AddAfterwards(AuditEntry entry)

@@ -6,7 +6,6 @@ using NannyOrleans.Api.Operations;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Grains.Operations;
-using NannyOrleans.Grains.Scripts;
 
 namespace NannyOrleans.Api.Patches;
 
@@ -33,7 +32,7 @@ internal static class PatchEndpoints
     }
 
     internal static async Task<Results<Accepted<PatchView>, Accepted<BatchView>, ValidationProblem, ProblemHttpResult>> Start(
-        JsonBody<PatchRequest> body, Requester who, IGrainFactory grains, ScriptKeys keys, OperationLog log, TimeProvider clock)
+        JsonBody<PatchRequest> body, Requester who, IGrainFactory grains, PatchSettings settings, OperationLog log, TimeProvider clock)
     {
         var errors = body.Value.Errors(clock.GetUtcNow());
         if (errors.Count > 0)
@@ -68,7 +67,7 @@ internal static class PatchEndpoints
 
         try
         {
-            var queued = await grains.Start(keys, log, id, body.Value, target, who.Name, clock.GetUtcNow());
+            var queued = await grains.Start(settings, log, id, body.Value, target, who.Name, clock.GetUtcNow());
             return queued.IsRefused
                 ? TypedResults.Problem(queued.Refusal.ToProblem())
                 : TypedResults.Accepted($"/api/patches/{queued.Value.Id}", PatchView.Of(queued.Value, output: null));

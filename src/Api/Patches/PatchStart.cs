@@ -3,7 +3,6 @@ using NannyOrleans.Domain;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Targets;
 using NannyOrleans.Grains.Operations;
-using NannyOrleans.Grains.Scripts;
 using NannyOrleans.Protocol.Ids;
 
 namespace NannyOrleans.Api.Patches;
@@ -17,8 +16,8 @@ internal static class PatchStart
     /// </summary>
     /// <returns>The operation, or why there is none.</returns>
     internal static async Task<Outcome<OperationRecord>> Start(
-        this IGrainFactory grains, ScriptKeys keys, OperationLog log, JobId id, PatchRequest request, Target target, string requestedBy,
-        DateTimeOffset now)
+        this IGrainFactory grains, PatchSettings settings, OperationLog log, JobId id, PatchRequest request, Target target,
+        string requestedBy, DateTimeOffset now)
     {
         var run = request.DryRun is { } asked ? await grains.GetGrain<IOperationGrain>(asked.Value).Get() : null;
         var plan = request.DryRun is { } named ? PinnedPlan.Of(named, run, target.Id) : null;
@@ -27,7 +26,7 @@ internal static class PatchStart
             return plan.Refusal;
         }
 
-        var entry = await grains.PreparePatch(keys, id, target, request.Order(requestedBy, run, plan?.Value), now);
+        var entry = await grains.PreparePatch(settings, id, target, request.Order(requestedBy, run, plan?.Value), now);
         if (entry.IsRefused)
         {
             return entry.Refusal;

@@ -13,7 +13,6 @@ using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.Nodes;
 using NannyOrleans.Grains.Operations;
-using NannyOrleans.Grains.Scripts;
 using NannyOrleans.Protocol.Ids;
 
 namespace NannyOrleans.Grains.Batches;
@@ -22,7 +21,7 @@ namespace NannyOrleans.Grains.Batches;
 internal sealed partial class BatchGrain(
     [PersistentState("batch")] IPersistentState<BatchState> stored,
     IOperationHistory history,
-    ScriptKeys keys,
+    PatchSettings settings,
     IOptions<NodeOptions> nodes,
     Announcer changes,
     TimeProvider clock,
@@ -254,7 +253,7 @@ internal sealed partial class BatchGrain(
         var held = target.Plan is { } plan
             ? order.HeldTo(plan, await GrainFactory.GetGrain<IOperationGrain>(plan.Value).Get(), found.Id)
             : order;
-        return held.IsRefused ? held.Refusal : await GrainFactory.PreparePatch(keys, target.Operation, found, held.Value, now);
+        return held.IsRefused ? held.Refusal : await GrainFactory.PreparePatch(settings, target.Operation, found, held.Value, now);
     }
 
     [LoggerMessage(2301, LogLevel.Warning, "Batch {Batch} could not go on, trying again", EventName = "BatchNotAdvanced")]

@@ -9,7 +9,6 @@ using NannyOrleans.Grains.Batches;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Nodes;
 using NannyOrleans.Grains.Operations;
-using NannyOrleans.Grains.Scripts;
 using NannyOrleans.Grains.Upgrades;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
@@ -17,7 +16,7 @@ using NannyOrleans.Protocol.Jobs;
 namespace NannyOrleans.Grains.Campaigns;
 
 /// <summary>Has a campaign's work done by operations and batches, each under the id the campaign gave it, so that asking twice is asking once.</summary>
-internal sealed class CampaignWorkers(ClusterId cluster, IGrainFactory grains, ScriptKeys keys, TimeProvider clock)
+internal sealed class CampaignWorkers(ClusterId cluster, IGrainFactory grains, PatchSettings settings, TimeProvider clock)
 {
     private const string LeftOut = "left-out";
     private readonly Dictionary<JobId, WorkEnd> refused = [];
@@ -111,7 +110,7 @@ internal sealed class CampaignWorkers(ClusterId cluster, IGrainFactory grains, S
             order = pinned.Value;
         }
 
-        var entry = await grains.PreparePatch(keys, work.Job, target, order, now);
+        var entry = await grains.PreparePatch(settings, work.Job, target, order, now);
         Take(work, entry.IsRefused ? entry.Refusal : (await grains.Queue(entry.Value)).Refusal);
     }
 

@@ -6,7 +6,7 @@ using NannyOrleans.Grains.Changes;
 using NannyOrleans.Grains.Clusters;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Nodes;
-using NannyOrleans.Grains.Scripts;
+using NannyOrleans.Grains.Operations;
 using NannyOrleans.Grains.Telemetry;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
@@ -22,7 +22,7 @@ namespace NannyOrleans.Grains.Campaigns;
 internal sealed partial class ClusterPatchOrchestrator(
     [PersistentState("campaign")] IPersistentState<CampaignState> stored,
     ICampaignHistory history,
-    ScriptKeys keys,
+    PatchSettings settings,
     Instruments instruments,
     Announcer changes,
     TimeProvider clock,
@@ -38,7 +38,7 @@ internal sealed partial class ClusterPatchOrchestrator(
 
     private ClusterId Id => ClusterId.Parse(this.GetPrimaryKeyString());
 
-    private CampaignWorkers Workers => workers ??= new(Id, GrainFactory, keys, clock);
+    private CampaignWorkers Workers => workers ??= new(Id, GrainFactory, settings, clock);
 
     private CampaignGroups Groups => field ??= new(Id, GrainFactory);
 

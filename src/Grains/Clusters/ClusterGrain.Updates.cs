@@ -58,7 +58,7 @@ internal sealed partial class ClusterGrain
         try
         {
             var entry = await GrainFactory.PreparePatch(
-                keys, JobId.Parse(Ulid.NewUlid(now).ToString()), target, UpdateChecks.Order(now), now);
+                settings, JobId.Parse(Ulid.NewUlid(now).ToString()), target, UpdateChecks.Order(now), now);
             if (entry.IsRefused)
             {
                 againAt[which] = now + UpdateChecks.AfterRefusal;

@@ -13,7 +13,7 @@ using NannyOrleans.Domain.Upgrades;
 using NannyOrleans.Grains.Campaigns;
 using NannyOrleans.Grains.Changes;
 using NannyOrleans.Grains.Nodes;
-using NannyOrleans.Grains.Scripts;
+using NannyOrleans.Grains.Operations;
 using NannyOrleans.Grains.Updates;
 using NannyOrleans.Grains.Upgrades;
 using NannyOrleans.Protocol.Ids;
@@ -25,7 +25,7 @@ namespace NannyOrleans.Grains.Clusters;
 internal sealed partial class ClusterGrain(
     [PersistentState("cluster")] IPersistentState<ClusterState> stored,
     IOptions<CheckOptions> checks,
-    ScriptKeys keys,
+    PatchSettings settings,
     Announcer changes,
     TimeProvider clock,
     ILogger<ClusterGrain> logger) : Grain, IClusterGrain

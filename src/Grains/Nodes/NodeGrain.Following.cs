@@ -30,10 +30,10 @@ internal sealed partial class NodeGrain
     // Two nodes that each have a job for the other must not wait for one another: nothing here is done in this grain's turn.
     private void SendAfterGuests()
     {
-        var self = this.AsReference<INodeGrain>();
         foreach (var entry in Following.Leaving(stored.State).Where(entry => leaving.TryAdd(entry.Job.Id, entry.MovedTo!.Value)))
         {
             Log.Following(logger, this.GetPrimaryKeyString(), entry.Job.Id, entry.MovedTo!.Value);
+            var self = this.AsReference<INodeGrain>();
             var next = GrainFactory.GetGrain<INodeGrain>(new NodeKey(Key.Cluster, entry.MovedTo.Value).ToString());
             _ = Task.Run(() => SendAfter(self, next, entry));
         }

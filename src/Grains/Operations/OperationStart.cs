@@ -6,7 +6,6 @@ using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Targets;
-using NannyOrleans.Grains.Exceptions;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.Nodes;
@@ -24,12 +23,13 @@ public static class OperationStart
 {
     /// <summary>A patch and its job, ready to be queued, or why it can't be. Nothing is changed by it.</summary>
     /// <param name="grains">The control plane.</param>
-    /// <param name="keys">Sign the catalogue.</param>
+    /// <param name="settings">Holds, scripts and groups.</param>
     /// <param name="id">The id it gets.</param>
     /// <param name="target">What is patched.</param>
     /// <param name="order">What is asked for.</param>
     /// <param name="now">When.</param>
-    public static async Task<Outcome<OutboxEntry>> PreparePatch(this IGrainFactory grains, ScriptKeys keys, JobId id, Target target, PatchOrder order, DateTimeOffset now)
+    public static async Task<Outcome<OutboxEntry>> PreparePatch(
+        this IGrainFactory grains, PatchSettings settings, JobId id, Target target, PatchOrder order, DateTimeOffset now)
     {
         target = await grains.Inside(target);
         var route = PatchRoutes.Of(target);
@@ -55,19 +55,15 @@ public static class OperationStart
             order = narrowed.Value;
         }
 
-        // All are asked at once: whoever starts it waits for them.
-        var excepting = grains.ExceptionsFor(ExceptionTarget.Of(target.Cluster, route.Value.Vmid, route.Value.Node));
-        var selecting = grains.SelectScript(keys, route.Value);
-        var grouping = grains.GetGrain<IGroupsGrain>(0).All();
-        await Task.WhenAll(excepting, selecting, grouping);
-        var (script, rules) = (await selecting, (await grouping).Rules);
+        var (holds, scripts, grouping) = await settings.For(ExceptionTarget.Of(target.Cluster, route.Value.Vmid, route.Value.Node));
+        var (script, rules) = (scripts.SelectScript(settings.Keys, route.Value), grouping.Rules);
         if (script.IsRefused)
         {
             return script.Refusal;
         }
 
         // The VM around a machine is hidden from who does not see its cluster. Its protection holds all the same, and as it is set.
-        if (target.Machine is { Vm: null } && order.Mode is PatchMode.Apply && (await grouping).Protections.Count > 0
+        if (target.Machine is { Vm: null } && order.Mode is PatchMode.Apply && grouping.Protections.Count > 0
             && await grains.Find(target.Id, Sight.All) is [{ Machine.Vm: not null } whole])
         {
             (target, order) = (whole, order with { Protection = null });
@@ -75,8 +71,8 @@ public static class OperationStart
 
         var groups = await grains.GroupsOf(rules, target);
         var entry = order.At(id, target.Cluster, route.Value, script.Value, now).InGroups(rules, target, groups);
-        var guarded = ProtectionScopes.Apply(entry, target, (await grouping).Protections, groups);
-        return guarded.IsRefused ? guarded : PackageExceptions.Merge(guarded.Value, await excepting, rules.Holds(groups));
+        var guarded = ProtectionScopes.Apply(entry, target, grouping.Protections, groups);
+        return guarded.IsRefused ? guarded : PackageExceptions.Merge(guarded.Value, holds, rules.Holds(groups));
     }
 
     /// <summary>The machine that a VM is when its own agent is inside, which does there what is asked; anything else is what it is.</summary>

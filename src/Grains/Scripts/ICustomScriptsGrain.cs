@@ -44,12 +44,11 @@ public interface IScriptContentGrain : IGrainWithStringKey
 public static class ScriptSelection
 {
     /// <summary>The signed script for a target: a custom one of exactly its version, else of its family or distribution, else the catalogue's; or why there is none.</summary>
-    /// <param name="grains">The control plane.</param>
+    /// <param name="known">The custom scripts.</param>
     /// <param name="keys">Sign the catalogue.</param>
     /// <param name="route">The target.</param>
-    public static async Task<Outcome<ScriptReference>> SelectScript(this IGrainFactory grains, ScriptKeys keys, PatchRoute route)
+    public static Outcome<ScriptReference> SelectScript(this IReadOnlyList<CustomScript> known, ScriptKeys keys, PatchRoute route)
     {
-        var known = await grains.GetGrain<ICustomScriptsGrain>(0).All();
         if (CustomScripts.Unclear(known, route.Family, route.OsId, route.Name) is { } unclear)
         {
             return unclear;
