@@ -36,6 +36,16 @@ Figures.Say($"and {writes.History.PerOperation:F1} of history ({writes.History.B
 
 var (ofMemory, ofDurable, ofLimit, ofDriver) = (new Rounds(), new Rounds(), new Rounds(), new List<double>());
 var loads = new (Load Load, int Pid, Rounds Rounds)[] { (limit, limitServer.Pid, ofLimit), (memory, memoryServer.Pid, ofMemory), (durable, durableServer.Pid, ofDurable) };
+
+// Another version in the same rounds: DISPATCH_AGAINST is a clone in which this benchmark has run.
+var other = Environment.GetEnvironmentVariable("DISPATCH_AGAINST");
+using var otherMemory = other is null ? null : await BenchServer.Start([other + self[BenchServer.Repository.Length..], MemoryServer.Verb]);
+using var otherDurable = other is null ? null : await BenchServer.Start([$"{other}/artifacts/api/nanny-api"]);
+foreach (var server in new[] { otherMemory, otherDurable }.OfType<BenchServer>())
+{
+    loads = [.. loads, (await Load.Of(server), server.Pid, new())];
+}
+
 foreach (var (load, _, _) in loads)
 {
     // Until the code is compiled for good, and that takes calls and not seconds: on a busy machine the seconds measured the compiler.
@@ -63,7 +73,8 @@ for (var round = 0; round < rounds; round++)
 }
 
 Figures.Say($"{rounds} rounds of {Sequential} one by one and {length.TotalSeconds:F0} s at {AtOnce} at once, medians:");
-foreach (var (name, results) in new[] { ("limit", ofLimit), ("without durable writes", ofMemory), ("with them", ofDurable) })
+string[] names = ["limit", "without durable writes", "with them", "other version, without", "other version, with"];
+foreach (var (name, (_, _, results)) in names.Zip(loads))
 {
     Figures.Say($"{name,-22}  p50 {Figures.Median(results.P50),6:F2} ms ({results.P50.Min():F2} to {results.P50.Max():F2})  {Figures.Median(results.PerSecond),7:F0} operations a second ({results.PerSecond.Min():F0} to {results.PerSecond.Max():F0})  {Figures.Median(results.Microseconds),4:F0} us of the server's processor each");
 }

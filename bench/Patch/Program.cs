@@ -27,6 +27,10 @@ Figures.Say($"pct is a shell script before lxc-attach here, {await all.PctSecond
 Figures.Say($"CPU: what all cores of this machine were busy with, by /proc/stat, from the start of a run to its end.");
 
 Contender[] contenders = [new("ours", ours.Patch), new("bare", all.Bare), new("ansible", all.AnsibleApt), new("raw", all.AnsibleRaw), new("sequential", all.Sequential)];
+var first = new Ours(server, host);
+await first.Ready(sizes[^1]);
+await Round([new("ours", first.Patch)], guests, sizes[0], waits: false, []);
+Figures.Say($"Just started, the server takes {first.Server / first.Patched * 1000:F0} ms of CPU for each guest of its first batch.");
 Figures.Say($"The server has done this before, as one that runs for days has: {await Warm(server):F0} operations of generated agents, so that its code is compiled.");
 await Round(contenders[..4], guests, sizes[0], waits: false, []); // warm: code compiled, scripts fetched, files in memory
 for (var warm = 0; warm < 10; warm++)
