@@ -64,8 +64,8 @@ internal static partial class AuditExport
     }
 
     // Spreadsheets run what begins like this, quoted or not: an entry's text is often a stranger's.
-    // Where the comma is the decimal sign, they begin a cell after each semicolon too.
-    [GeneratedRegex("""^(?=[\t\r\n])|(?<=^|;"?)(?=[-=+@＝＋－＠])""")]
+    // Where the comma is the decimal sign, they begin a cell after each semicolon and line break too.
+    [GeneratedRegex("""^(?=[\t\r\n])|(?<=^|[;\r\n]["\t]?)(?=[-=+@＝＋－＠])""")]
     private static partial Regex FormulaStart();
 
     public static string Field(string? text) => Quoted(FormulaStart().Replace(text ?? string.Empty, "'"));

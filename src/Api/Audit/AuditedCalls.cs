@@ -75,9 +75,10 @@ internal sealed partial class AuditedCalls(
         };
     }
 
-    // A process with a silo spares the grain call, and waits as long as it would for one.
-    private Task Add(AuditEntry entry) =>
-        ownLog?.Add(entry).WaitAsync(TimeSpan.FromSeconds(30), clock) ?? grains.GetGrain<IHistoryGrain>(0).AddAudit(entry);
+    // A process with a silo spares the grain call, and waits as long as it would for one. SQLite blocks the thread that calls it.
+    private Task Add(AuditEntry entry) => ownLog is null
+        ? grains.GetGrain<IHistoryGrain>(0).AddAudit(entry)
+        : Task.Run(() => ownLog.Add(entry)).WaitAsync(TimeSpan.FromSeconds(30), clock);
 
     // It is done, or not done, and that it was asked for is written: who asked gets the answer all the same.
     private async Task AddAfterwards(AuditEntry entry)

@@ -17,6 +17,9 @@ public sealed class FleetAlerts(ClusterView cluster, Roster roster, AlertSetting
     private const int SilentMinutes = 5;
     private const int UncheckedMinutes = 6 * 60;
 
+    /// <summary>How long alerts and digests wait for an unread node: without its guests' groups, rules and mutes miss them.</summary>
+    public static readonly TimeSpan WaitForUnread = TimeSpan.FromMinutes(2);
+
     /// <summary>Whether a node's stored report is not read yet, as after a start of the server. Its guests are missing then.</summary>
     public bool IsPartial { get; init; }
 
@@ -52,8 +55,9 @@ public sealed class FleetAlerts(ClusterView cluster, Roster roster, AlertSetting
     /// <param name="lastGood">The id of each machine's last good update.</param>
     public bool Lasts(Alert alert, IReadOnlyDictionary<string, string> lastGood) => alert.Kind switch
     {
-        _ when IsPartial && alert.Node is null => true,
-        AlertKind.PatchFailed => Machines.ContainsKey(alert.Machine!) && !UpToDate.Contains(alert.Machine)
+        AlertKind.PatchFailed when !Machines.ContainsKey(alert.Machine!) => IsPartial,
+        "overdue" or "unchecked" when IsPartial => true,
+        AlertKind.PatchFailed => !UpToDate.Contains(alert.Machine)
             && string.CompareOrdinal(lastGood.GetValueOrDefault(alert.Machine!), alert.Page.Split('/')[^1]) < 0,
         "node-offline" or "quorum" or "approval" or "campaign-halted" or "overdue" => false,
         "ceph" or "ha-disarmed" or "ha-manager" or "ha-service" => cluster.Overview.ReportedBy is null,
@@ -103,10 +107,6 @@ public sealed class FleetAlerts(ClusterView cluster, Roster roster, AlertSetting
             Code = task.Code,
         };
     }
-
-    /// <summary>Whether a failure is left for a later look: without its machine's groups no rule or mute for them would match.</summary>
-    public bool WaitsForName(FailedTask task, TimeSpan waited) =>
-        IsPartial && !Machines.ContainsKey(task.Machine) && waited.TotalMinutes < SilentMinutes;
 
     /// <summary>A campaign that needs a person; null for another.</summary>
     public Alert? OfCampaign(CampaignState campaign) => campaign switch

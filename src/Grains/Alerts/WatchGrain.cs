@@ -46,7 +46,7 @@ internal sealed partial class WatchGrain(
     private readonly Dictionary<string, (ServerFacts Facts, DateTimeOffset At)> servers = [];
     private IReadOnlyDictionary<string, DateTimeOffset> waiting = new Dictionary<string, DateTimeOffset>();
     private (DateTimeOffset From, DateTimeOffset Until) rest;
-    private DateTimeOffset? unnamedSince;
+    private DateTimeOffset? partialSince;
 
     public async Task Tick(ServerFacts facts, TimeSpan period)
     {
@@ -81,17 +81,21 @@ internal sealed partial class WatchGrain(
         var (present, lasting, days) = (await OfServer(settings, now), new HashSet<string>(), new List<(Roster, TrendDay)>());
         var alive = known.Where(one => one.EndedAt is null).ToLookup(one => one.Cluster);
         var good = await log.LastGood([.. known.Where(one => one.Kind is AlertKind.PatchFailed).Select(one => one.Machine!)]);
-        var (partial, hasUnnamed) = (await PartialClusters(), false);
+        var partial = await PartialClusters();
         var rosters = await GrainFactory.ReadRosters(Sight.All, now);
         partial.UnionWith(await PartialClusters());
+        partialSince = partial.Count is 0 ? null : partialSince ?? now;
+        if (now - partialSince < FleetAlerts.WaitForUnread)
+        {
+            return;
+        }
+
         foreach (var (cluster, roster) in rosters)
         {
             var fleet = new FleetAlerts(cluster, roster, settings) { IsPartial = partial.Contains(cluster.Id) };
-            var waits = failed[cluster.Id].ToLookup(task => fleet.WaitsForName(task, now - (unnamedSince ?? now)));
-            hasUnnamed |= waits.Contains(true);
             present.AddRange(fleet.OfState(running[cluster.Id].Any(one => one.Status is CampaignStatus.Running)));
             present.AddRange(running[cluster.Id].Select(fleet.OfCampaign).OfType<Alert>());
-            present.AddRange([.. waits[false].Select(fleet.OfFailure), .. fleet.OfUpdates(open[cluster.Id], now)]);
+            present.AddRange([.. failed[cluster.Id].Select(fleet.OfFailure), .. fleet.OfUpdates(open[cluster.Id], now)]);
             lasting.UnionWith(alive[cluster.Id].Where(one => fleet.Lasts(one, good)).Select(one => one.Id));
             var day = TrendDay.Of(fleet.Machines, open[cluster.Id], now);
             if (!fleet.IsPartial && !history.Has(roster, day))
@@ -112,8 +116,7 @@ internal sealed partial class WatchGrain(
 
         waiting = next.Waiting;
         await history.Keep(days, await GrainFactory.GetGrain<IFleetGrain>(0).Clusters(), now);
-        unnamedSince = hasUnnamed ? unnamedSince ?? now : null;
-        await stored.Replace(hasUnnamed || cursor == stored.State.Cursor ? stored.State : new() { Cursor = cursor }, this);
+        await stored.Replace(cursor == stored.State.Cursor ? stored.State : new() { Cursor = cursor }, this);
     }
 
     // Asked before and after the rosters: in between a node may be read at last, or its cluster may move to another silo.

@@ -1,11 +1,13 @@
 using Microsoft.Extensions.Logging;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
+using NannyOrleans.Domain.Alerts;
 using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Notifications;
 using NannyOrleans.Grains.Alerts;
 using NannyOrleans.Grains.Changes;
 using NannyOrleans.Grains.Compliance;
+using NannyOrleans.Grains.Fleet;
 using Orleans.Concurrency;
 
 namespace NannyOrleans.Grains.Notifications;
@@ -47,6 +49,7 @@ internal sealed partial class DeliveryGrain(
     Announcer changes, TimeProvider clock, ILogger<DeliveryGrain> logger) : Grain, IDeliveryGrain
 {
     private const int MostAtOnce = 5;
+    private readonly long activated = clock.GetTimestamp();
     private bool isBusy;
     private bool isMended;
 
@@ -101,7 +104,7 @@ internal sealed partial class DeliveryGrain(
         foreach (var (name, rule) in rules.Where(one => one.Value.Digest is not null))
         {
             var isNew = !State.Digests.TryGetValue(name, out var last);
-            if (isNew || rule.IsDue(last, now, clock.LocalTimeZone))
+            if (isNew || (rule.IsDue(last, now, clock.LocalTimeZone) && await IsFleetRead()))
             {
                 var digests = State.Digests.Where(one => rules.ContainsKey(one.Key)).ToDictionary();
                 digests[name] = now;
@@ -110,6 +113,9 @@ internal sealed partial class DeliveryGrain(
             }
         }
     }
+
+    private async Task<bool> IsFleetRead() =>
+        clock.GetElapsedTime(activated) > FleetAlerts.WaitForUnread || !await GrainFactory.HasUnreadNode(Sight.All);
 
     private async Task Send(StoredTarget target)
     {

@@ -100,7 +100,7 @@ internal sealed class HistoryWrites(IDbContextFactory<HistoryDb> databases, Audi
         var database = Interlocked.Exchange(ref kept, null) ?? await databases.CreateDbContextAsync();
         try
         {
-            if (database.Database.GetDbConnection().State is not ConnectionState.Open)
+            if (database is not PostgresHistoryDb && database.Database.GetDbConnection().State is not ConnectionState.Open)
             {
                 await database.Database.OpenConnectionAsync();
             }

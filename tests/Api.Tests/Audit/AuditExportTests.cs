@@ -21,7 +21,8 @@ public sealed class AuditExportTests
     [InlineData("-1", "\"'-1\"")]
     [InlineData("@SUM(1)", "\"'@SUM(1)\"")]
     [InlineData("\t=1", "\"'\t=1\"")]
-    [InlineData("\r=1", "\"'\r=1\"")]
+    [InlineData("\r=1", "\"'\r'=1\"")]
+    [InlineData("a;=1", "\"a;'=1\"")]
     [InlineData("\uff1d1", "\"'\uff1d1\"")] // wide, which some take for the same
     [InlineData("a=1", "a=1")]
     public void A_text_is_a_text_in_a_spreadsheet(string target, string field)

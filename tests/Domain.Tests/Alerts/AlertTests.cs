@@ -56,14 +56,13 @@ public sealed class AlertTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void While_a_node_is_unread_failures_of_its_guests_wait_for_their_names_and_their_alerts_last(bool isPartial)
+    public void While_a_node_is_unread_the_alerts_of_its_guests_last_and_others_end(bool isPartial)
     {
         var fleet = Of(Some.View(Some.Lab((Some.Pve1, Some.Taken(Some.Pve1, Some.Inventory())))), isPartial);
         var task = new FailedTask("1", Some.Cluster, $"{Some.Cluster}-lxc-999", IsUpdate: true, "no-space", "full");
-        Assert.Equal(isPartial, fleet.WaitsForName(task, TimeSpan.FromMinutes(4)));
         Assert.Equal(isPartial, fleet.Lasts(fleet.OfFailure(task), new Dictionary<string, string>()));
-        Assert.False(fleet.WaitsForName(task, TimeSpan.FromMinutes(5)));
-        Assert.False(fleet.WaitsForName(task with { Machine = fleet.Machines.Keys.First() }, TimeSpan.Zero));
+        Assert.Equal(isPartial, fleet.Lasts(Load with { Kind = "overdue" }, new Dictionary<string, string>()));
+        Assert.False(fleet.Lasts(Load with { Kind = "campaign-halted" }, new Dictionary<string, string>()));
     }
 
     [Fact]
