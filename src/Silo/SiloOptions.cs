@@ -46,6 +46,13 @@ public sealed class SiloOptions
     [Range(1, 65535)]
     public int GatewayPort { get; set; } = 30000;
 
+    /// <summary>
+    /// With PostgreSQL, the seconds that a silo has to answer another's probe. Default 1; 1 to 4, so that a frozen silo is found
+    /// before a call to it times out.
+    /// </summary>
+    [Range(1, 4)]
+    public int ProbeSeconds { get; set; } = 1;
+
     /// <summary>Guest jobs side by side on one host. Default 4; 1 to 64.</summary>
     [Range(1, 64)]
     public int GuestJobsAtOnce { get; set; } = 4;

@@ -72,9 +72,9 @@ public static class SiloSetup
                 silo.ConfigureEndpoints(AddressOf(options), PortOf(options.Port), gateway);
                 silo.UseAdoNetClustering(clustering => (clustering.Invariant, clustering.DataSource) = (Npgsql, database));
                 silo.UseAdoNetReminderService(reminders => (reminders.Invariant, reminders.DataSource) = (Npgsql, database));
-                silo.Configure<ClusterMembershipOptions>(Failover.Configure);
+                silo.Configure<ClusterMembershipOptions>(new Failover(options).Configure);
                 silo.AddIncomingGrainCallFilter<PlainFailures>();
-                silo.Configure<ConnectionOptions>(Failover.Configure);
+                silo.Configure<ConnectionOptions>(new Failover(options).Configure);
             }
 
             silo.UseTls(tls => SiloCertificate.Configure(tls, certificate));
@@ -130,7 +130,7 @@ public static class SiloSetup
                 client.Configure<ClusterOptions>(NameCluster);
                 client.UseAdoNetClustering(clustering => (clustering.Invariant, clustering.DataSource) = (Npgsql, database));
                 client.Configure<GatewayOptions>(Failover.Configure);
-                client.Configure<ConnectionOptions>(Failover.Configure);
+                client.Configure<ConnectionOptions>(new Failover(options).Configure);
                 client.AddOutgoingGrainCallFilter<LostCalls>();
             }
 

@@ -90,6 +90,7 @@ public sealed class FrozenSiloTests(SharedPostgres postgres) : IDisposable
         ["NANNY_Silo__DataDirectory"] = keys.Path,
         ["NANNY_Silo__Postgres"] = database,
         ["NANNY_Silo__Port"] = $"{port}",
+        ["NANNY_Silo__ProbeSeconds"] = "2", // also on a busy machine it is found long before a call's 30 s are over
         ["NANNY_Silo__GatewayPort"] = $"{Port.Free()}",
         ["ASPNETCORE_URLS"] = $"http://127.0.0.1:{Port.Free()}",
     });

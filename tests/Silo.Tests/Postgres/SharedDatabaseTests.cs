@@ -3,7 +3,10 @@ using System.Net;
 using System.Net.Http.Json;
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
 using NannyOrleans.Tests.Postgres;
+using Orleans.Configuration;
 
 namespace NannyOrleans.Silo.Tests.Postgres;
 
@@ -128,6 +131,16 @@ public sealed class SharedDatabaseTests(SharedPostgres postgres) : IDisposable
         Assert.Contains("is not the key that this installation began with", Assert.Single(former.Lines), StringComparison.Ordinal);
         await using var rotated = Start("Silo", database, others);
         await rotated.Line(Up);
+    }
+
+    [Fact]
+    public async Task The_time_for_a_probe_is_also_that_for_silence_and_for_a_new_connection()
+    {
+        var options = new SiloOptions { DataDirectory = keys.Path, Port = 0, Postgres = await postgres.NewDatabase(), ProbeSeconds = 3 };
+        await using var silo = await RunningSilo.Start(options);
+        var membership = silo.Services.GetRequiredService<IOptions<ClusterMembershipOptions>>().Value;
+        var connecting = silo.Services.GetRequiredService<IOptions<ConnectionOptions>>().Value.OpenConnectionTimeout;
+        Assert.Equal((3, 6, 6), (membership.ProbeTimeout.Seconds, membership.MaxProbeTimeout.Seconds, connecting.Seconds));
     }
 
     [Theory]
