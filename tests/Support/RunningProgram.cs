@@ -17,7 +17,10 @@ internal sealed class RunningProgram : IAsyncDisposable
     public RunningProgram(IEnumerable<string> command, IReadOnlyDictionary<string, string> environment)
     {
         name = string.Join(' ', command);
-        var start = new ProcessStartInfo("setpriv", ["--pdeathsig", "KILL", .. command])
+
+        // Linux shares the processor among sessions first. In the tests' session all programs together would get as much as one busy
+        // container, and a silo that gets no turn for seconds is voted dead.
+        var start = new ProcessStartInfo("setsid", ["setpriv", "--pdeathsig", "KILL", .. command])
         {
             WorkingDirectory = "/",
             RedirectStandardInput = true,
@@ -33,6 +36,7 @@ internal sealed class RunningProgram : IAsyncDisposable
         start.Environment["DOTNET_ROOT"] = Path.GetFullPath(Path.Combine(RuntimeEnvironment.GetRuntimeDirectory(), "../../.."));
         start.Environment["NANNY_Silo__AlertSeconds"] = "3600";
         start.Environment["NANNY_Silo__UpdateChecks"] = "off"; // jobs that a test has not asked for
+        start.Environment["NANNY_Silo__ProbeSeconds"] = Environment.GetEnvironmentVariable("NANNY_TEST_PROBE_SECONDS") ?? "1";
         foreach (var (key, value) in environment)
         {
             start.Environment[key] = value;
