@@ -40,16 +40,20 @@ public sealed class FleetTests(Installation installation) : IAsyncDisposable
             await Report(number);
         }
 
-        await using var opened = tab = await installation.Open(Look.Light, server.Url);
-        await Chromium.SignIn(tab.Page.Context, server.Url, "admin", Person.Password);
+        await installation.Browse(Look.Light, opened => Walk(opened, server.Url), server.Url);
+    }
+
+    private async Task Walk(Tab opened, Uri server)
+    {
+        tab = opened;
+        await Chromium.SignIn(tab.Page.Context, server, "admin", Person.Password);
         await Missing_packages_are_one_click_away_security_first();
         await Security_updates_are_planned_for_the_night();
         await A_lost_quorum_comes_first_whatever_is_searched();
         await A_plan_names_packages_minutes_and_what_is_left_out();
         await All_clusters_are_updated_by_three_clicks();
         await A_failure_is_named_with_its_cause_and_a_button();
-        await A_host_waits_in_a_list_replaces_a_silent_one_and_is_forgotten(server.Url);
-        Assert.Empty(tab.Complaints);
+        await A_host_waits_in_a_list_replaces_a_silent_one_and_is_forgotten(server);
     }
 
     private async Task Missing_packages_are_one_click_away_security_first()
@@ -160,7 +164,7 @@ public sealed class FleetTests(Installation installation) : IAsyncDisposable
         await tab.Visit($"/clusters/{successor.Cluster}");
         await Click(AriaRole.Button, "Forget cluster rebuilt");
         await Click(AriaRole.Button, "Forget");
-        await tab.Page.WaitForURLAsync("**/");
+        await Expect(tab.Page).ToHaveURLAsync("/");
         (await admin.Get($"/api/clusters/{successor.Cluster}")).Is(404);
     }
 

@@ -53,10 +53,10 @@ public sealed class Installation : IAsyncLifetime
     /// Does something in a new browser, and then looks whether anything went wrong behind the page: errors, blocked or failed requests, requests of
     /// other servers. What it saw is kept in <c>artifacts/tests/browser</c> if it fails.
     /// </summary>
-    internal async Task Browse(Look look, Func<Tab, Task> work)
+    internal async Task Browse(Look look, Func<Tab, Task> work, Uri? server = null)
     {
         Need();
-        await using var tab = await Open(look);
+        await using var tab = await Open(look, server);
         try
         {
             await work(tab);

@@ -246,7 +246,7 @@ public sealed class JourneyTests(Installation installation)
         await Expect(tab.Page.GetByRole(AriaRole.Heading, new() { Level = 1 })).ToHaveTextAsync("Page not found");
         await Expect(tab.Page.GetByRole(AriaRole.Navigation, new() { Name = "Pages" })).ToBeVisibleAsync();
         await tab.Page.GetByRole(AriaRole.Main).GetByRole(AriaRole.Link, new() { Name = "Overview" }).ClickAsync();
-        await tab.Page.WaitForURLAsync("**/");
+        await Expect(tab.Page).ToHaveURLAsync("/");
     });
 
     [Fact]
