@@ -262,9 +262,10 @@ internal sealed partial class ClusterGrain(
 
     private async Task<NodeInventory?> Read(NodeName node)
     {
+        var limit = readAgainAt == default ? FirstReadLimit : ReadLimit;
         try
         {
-            return await GrainFactory.GetGrain<INodeGrain>(new NodeKey(Id, node).ToString()).Inventory().WaitAsync(ReadLimit, clock);
+            return await GrainFactory.GetGrain<INodeGrain>(new NodeKey(Id, node).ToString()).Inventory().WaitAsync(limit, clock);
         }
         catch (Exception failure)
         {
@@ -363,6 +364,8 @@ internal sealed partial class ClusterGrain(
         .Select(one => one.GetPhysicalAddress().GetAddressBytes()).Where(bytes => bytes.Length is 6)
         .Select(bytes => string.Join(':', bytes.Select(one => one.ToString("x2", CultureInfo.InvariantCulture)))).ToHashSet(StringComparer.Ordinal));
 
+    // A server that has just started compiles the code that reads a node, which takes seconds on a busy machine.
+    private static readonly TimeSpan FirstReadLimit = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan ReadLimit = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan ReadAgainAfter = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(10); // the last moment at which a word stands for the present is not over yet

@@ -64,6 +64,19 @@ public sealed class ClusterGrainTests(SiloCluster silo)
     }
 
     [Fact]
+    public async Task The_first_look_after_a_restart_waits_for_a_slow_node()
+    {
+        await TwoNodes();
+        await silo.ForgetActivations();
+        var gate = silo.Storage.HoldNextRead($"node/{id}/pve2");
+        var view = Cluster.View([]);
+        await gate.Reached;
+        await Task.Delay(TimeSpan.FromSeconds(4), TestContext.Current.CancellationToken); // longer than a later look waits
+        gate.Open();
+        Assert.Equal(Db, Assert.Single((await view).Nodes[1].Guests!).Vmid);
+    }
+
+    [Fact]
     public async Task A_guest_of_a_node_that_cannot_be_read_is_not_said_to_be_nowhere()
     {
         await TwoNodes();
