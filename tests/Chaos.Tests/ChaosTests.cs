@@ -90,7 +90,9 @@ public sealed class ChaosTests
             .. real.Agents.Select(one => Victim("agent", one)), .. generated.Agents.Take(6).Select(one => Victim("agent", one)),
         ];
         var watch = Stopwatch.StartNew();
-        while (watch.Elapsed < TimeSpan.FromMinutes(Minutes))
+
+        // On a slow machine little gets through between the kills: there it goes on until there is something to judge.
+        while (watch.Elapsed < TimeSpan.FromMinutes(work.IsEnough ? Minutes : Minutes + 5))
         {
             await Task.Delay(random.Next(1000, 6000), CancellationToken.None);
             var (kind, kill, start) = victims[random.Next(victims.Length)];
@@ -168,7 +170,7 @@ public sealed class ChaosTests
         await File.WriteAllTextAsync($"{Artifacts}/chaos.txt", figures);
         TestContext.Current.SendDiagnosticMessage(figures);
 
-        Assert.True(operations.Count > 0 && work.Promised.Count > 10, figures);
+        Assert.True(operations.Count > 0 && work.IsEnough, figures);
         Assert.Empty(work.Answers.Keys.Except([0, 202, 502, 503, 504])); // "there is no such guest" would be a lie
         Assert.All(work.Promised, promised => Assert.True(operations.ContainsKey(promised.Key), $"{promised.Key} was promised and is not there.\n{figures}"));
         Assert.All(operations.Values, operation => Assert.Contains($"operation {operation["id"]}", audited));

@@ -8,6 +8,7 @@ namespace NannyOrleans.Chaos.Tests;
 internal sealed class Workload(ControlPlane plane, string[] guests, string cluster, Random random)
 {
     private readonly string path = $"/api/clusters/{cluster}/campaigns";
+    private volatile bool hasWalked;
 
     /// <summary>Operations that were promised, by id, and the marker that their script leaves in its guest.</summary>
     public ConcurrentDictionary<string, string> Promised { get; } = [];
@@ -19,6 +20,9 @@ internal sealed class Workload(ControlPlane plane, string[] guests, string clust
     public ConcurrentBag<TimeSpan> Outages { get; } = [];
 
     public int Resumed { get; private set; }
+
+    /// <summary>True once more than ten operations were promised and a campaign has begun.</summary>
+    public bool IsEnough => Promised.Count > 10 && hasWalked;
 
     /// <summary>Patches guests until it is enough.</summary>
     public async Task Patch(CancellationToken enough)
@@ -52,7 +56,13 @@ internal sealed class Workload(ControlPlane plane, string[] guests, string clust
             if (id is null)
             {
                 var (status, body) = await plane.Send(HttpMethod.Post, path, Order());
-                id = status is 202 ? (string?)body!["id"] : status is 409 ? (string?)await Newest() : null;
+                id = status switch
+                {
+                    202 => (string?)body!["id"],
+                    409 => UnderWay((await plane.Send(HttpMethod.Get, path)).Body),
+                    _ => null,
+                };
+                hasWalked |= id is not null;
             }
             else if (await plane.Send(HttpMethod.Get, $"{path}/{id}") is { Status: 200, Body: { } campaign })
             {
@@ -66,7 +76,7 @@ internal sealed class Workload(ControlPlane plane, string[] guests, string clust
     /// <summary>The campaign under way, if there is one, is brought to its end.</summary>
     public async Task Finish(TimeSpan limit)
     {
-        var (id, watch) = ((string?)await Newest(), Stopwatch.StartNew());
+        var (id, watch) = (UnderWay(await plane.Get(path)), Stopwatch.StartNew());
         while (id is not null)
         {
             var campaign = await plane.Get($"{path}/{id}");
@@ -118,8 +128,8 @@ internal sealed class Workload(ControlPlane plane, string[] guests, string clust
         }
     }
 
-    private async Task<JsonNode?> Newest() => (await plane.Send(HttpMethod.Get, path)).Body is JsonArray { Count: > 0 } all
-        && (string?)all[0]!["status"] is "running" or "halted" or "paused" ? all[0]!["id"] : null;
+    private static string? UnderWay(JsonNode? campaigns) => campaigns is JsonArray { Count: > 0 } all
+        && (string?)all[0]!["status"] is "running" or "halted" or "paused" ? (string?)all[0]!["id"] : null;
 
     private static JsonObject Order() => new()
     {
