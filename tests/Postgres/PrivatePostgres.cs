@@ -1,8 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Globalization;
-using System.Net;
-using System.Net.Sockets;
 using System.Security.Cryptography;
 
 namespace NannyOrleans.Tests.Postgres;
@@ -109,7 +107,7 @@ internal sealed class PrivatePostgres : IAsyncDisposable
         var tries = Port is 0 ? 10 : 1;
         while (true)
         {
-            Port = Port is 0 ? FreePort() : Port;
+            Port = Port is 0 ? Support.Port.Free() : Port;
             var (ended, ready) = Launch();
             if (await Task.WhenAny(ended, ready).WaitAsync(Limit) == ready)
             {
@@ -184,25 +182,6 @@ internal sealed class PrivatePostgres : IAsyncDisposable
         var name = $"db{Interlocked.Increment(ref databases)}";
         await Psql("postgres", $"CREATE DATABASE {name} TEMPLATE \"{template}\" OWNER {Role}");
         return ConnectionString(name);
-    }
-
-    /// <summary>Below the ports that outgoing connections get: one of those could have it when this is started again.</summary>
-    private static int FreePort()
-    {
-        while (true)
-        {
-            var port = RandomNumberGenerator.GetInt32(15000, 32000);
-            using var probe = new TcpListener(IPAddress.Loopback, port);
-            try
-            {
-                probe.Start();
-                return port;
-            }
-            catch (SocketException)
-            {
-                // taken; the next
-            }
-        }
     }
 
     private (Task Ended, Task Ready) Launch()

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using System.Security.Cryptography;
@@ -7,6 +8,9 @@ namespace NannyOrleans.Tests.Support;
 /// <summary>Ports for processes that are told theirs.</summary>
 internal static class Port
 {
+    // A program binds its port seconds later, and again after a restart. The UDP port of the same number keeps other tests from it.
+    private static readonly ConcurrentBag<UdpClient> Claims = [];
+
     /// <summary>One that nobody listens at, below those that outgoing connections get: one of those could have it when a process is started again.</summary>
     public static int Free()
     {
@@ -16,7 +20,9 @@ internal static class Port
             try
             {
                 probe.Start();
-                return ((IPEndPoint)probe.LocalEndpoint).Port;
+                var address = (IPEndPoint)probe.LocalEndpoint;
+                Claims.Add(new(address));
+                return address.Port;
             }
             catch (SocketException)
             {
