@@ -7,6 +7,12 @@ using NannyOrleans.Bench.Patch;
 // How long it takes to patch 10 and 20 real containers: by us, with the real server, the native agent and a lab; by a loop of `pct exec`; by
 // Ansible; and by lxc-attach side by side, which is the least there can be. All refresh the lists and upgrade the same four small packages from
 // the container's own repository. Once that is processor time alone, once the configuration of one of them waits three seconds.
+if (Environment.GetEnvironmentVariable("PATCH_AGAINST") is { } other)
+{
+    await Comparison.Run(other);
+    return;
+}
+
 const int AtOnce = 10;
 int[] sizes = [.. (Environment.GetEnvironmentVariable("PATCH_CONTAINERS") ?? "10,20").Split(',').Select(size => int.Parse(size, CultureInfo.InvariantCulture))];
 var rounds = int.Parse(Environment.GetEnvironmentVariable("PATCH_ROUNDS") ?? "3", CultureInfo.InvariantCulture);

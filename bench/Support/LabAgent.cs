@@ -20,12 +20,15 @@ internal sealed partial class LabAgent : IAsyncDisposable
     /// <param name="searchPath">Where it finds the host's commands.</param>
     /// <param name="discoverySeconds">Its <c>guest_discovery_interval</c>.</param>
     /// <param name="metricsSeconds">Its <c>metrics_interval</c>.</param>
-    public static async Task<LabAgent> Start(BenchServer server, string root, string searchPath, int discoverySeconds, int metricsSeconds)
+    /// <param name="clone">The repository whose agent it is; null: this one.</param>
+    public static async Task<LabAgent> Start(
+        BenchServer server, string root, string searchPath, int discoverySeconds, int metricsSeconds, string? clone = null)
     {
+        string[] command = [$"{clone ?? BenchServer.Repository}/artifacts/agent/nannyagent", "--root", root];
         Directory.CreateDirectory($"{root}/etc/nannyagent");
         await File.WriteAllTextAsync($"{root}/etc/nannyagent/config.yml", string.Create(CultureInfo.InvariantCulture,
             $"api_url: {server.Url}\nproxmox_mode: true\nguest_discovery_interval: {discoverySeconds}\nmetrics_interval: {metricsSeconds}\n"));
-        using (var register = Run(root, searchPath, ["register", "--api-url", server.Url.ToString()], quiet: false))
+        using (var register = Run(searchPath, [.. command, "register", "--api-url", server.Url.ToString()], quiet: false))
         {
             while (await register.StandardOutput.ReadLineAsync() is { } line)
             {
@@ -42,7 +45,7 @@ internal sealed partial class LabAgent : IAsyncDisposable
             }
         }
 
-        var agent = Run(root, searchPath, ["run"], quiet: true);
+        var agent = Run(searchPath, [.. command, "run"], quiet: true);
         _ = agent.StandardOutput.BaseStream.CopyToAsync(Stream.Null);
         _ = agent.StandardError.BaseStream.CopyToAsync(Stream.Null);
         return new(agent);
@@ -55,8 +58,8 @@ internal sealed partial class LabAgent : IAsyncDisposable
         process.Dispose();
     }
 
-    private static Process Run(string root, string searchPath, IEnumerable<string> arguments, bool quiet) => Launcher.Start(new ProcessStartInfo(
-        "setpriv", ["--pdeathsig", "KILL", $"{BenchServer.Repository}/artifacts/agent/nannyagent", "--root", root, .. arguments])
+    private static Process Run(string searchPath, string[] command, bool quiet) => Launcher.Start(new ProcessStartInfo(
+        "setpriv", ["--pdeathsig", "KILL", .. command])
     {
         WorkingDirectory = "/",
         RedirectStandardOutput = true,

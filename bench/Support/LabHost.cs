@@ -45,8 +45,9 @@ internal sealed class LabHost : IAsyncDisposable
     /// <param name="server">Its server.</param>
     /// <param name="discoverySeconds">Its <c>guest_discovery_interval</c>.</param>
     /// <param name="metricsSeconds">Its <c>metrics_interval</c>.</param>
-    public async Task StartAgent(BenchServer server, int discoverySeconds, int metricsSeconds) =>
-        agent = await LabAgent.Start(server, Root, SearchPath, discoverySeconds, metricsSeconds);
+    /// <param name="clone">The repository whose agent it is; null: this one.</param>
+    public async Task StartAgent(BenchServer server, int discoverySeconds, int metricsSeconds, string? clone = null) =>
+        agent = await LabAgent.Start(server, Root, SearchPath, discoverySeconds, metricsSeconds, clone);
 
     /// <summary>How often each of Proxmox VE's commands has been called so far.</summary>
     public IReadOnlyList<string> CallsSoFar() => File.Exists(Calls) ? File.ReadAllLines(Calls) : [];
