@@ -3,7 +3,7 @@
 # lab's own base is left as it is. What is there already is used again.
 set -eu
 lab=$1 cache=$2
-plain=$(dotnet "$lab" bases lab) # made first if it never was
+plain=$("$lab" bases lab) # made first if it never was
 root=$cache/${plain##*/}
 [ ! -e "$root.done" ] || exit 0
 scratch=$(mktemp -d)
