@@ -47,10 +47,10 @@ public sealed class SiloOptions
     public int GatewayPort { get; set; } = 30000;
 
     /// <summary>
-    /// With PostgreSQL, the seconds that a silo has to answer another's probe. Default 1; 1 to 4, so that a frozen silo is found
+    /// With PostgreSQL, the seconds that a silo has to answer another's probe. Default 1; 1 to 3, so that a frozen silo is found
     /// before a call to it times out.
     /// </summary>
-    [Range(1, 4)]
+    [Range(1, 3)]
     public int ProbeSeconds { get; set; } = 1;
 
     /// <summary>Guest jobs side by side on one host. Default 4; 1 to 64.</summary>
