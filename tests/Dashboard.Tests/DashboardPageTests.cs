@@ -3,53 +3,54 @@ using NannyOrleans.Browsing;
 namespace NannyOrleans.Dashboard.Tests;
 
 /// <summary>What holds of every page, in light and dark, on a screen and on a phone.</summary>
-public sealed class DashboardPageTests(Installation installation)
+public sealed class DashboardPageTests(Installation installation, KeptTabs tabs) : IClassFixture<KeptTabs>
 {
-    /// <summary>Where <c>./nanny screenshots</c> wants the pictures; null: nobody does.</summary>
-    internal static readonly string? Pictures = Environment.GetEnvironmentVariable("NANNY_SCREENSHOTS");
-
     public static TheoryData<string> Pages => [.. DashboardPages.All.Select(page => page.Name)];
 
     // One visit for all looks: to come anew each time is what takes long.
     [Theory]
     [MemberData(nameof(Pages))]
-    public Task Everybody_can_use_it_and_it_asks_nobody_but_the_server(string name) => installation.Browse(Look.Light, async tab =>
+    public async Task Everybody_can_use_it_and_it_asks_nobody_but_the_server(string name)
     {
+        Installation.Need();
         var page = DashboardPages.All.Single(one => one.Name == name);
-        if (page.Who is { } who)
+        await Installation.Browse(await tabs.Of(page.Who, installation), async tab =>
         {
-            await installation.SignIn(tab, who);
-        }
+            var path = await page.Path(installation);
+            await (page.IsLive ? tab.Visit(path) : tab.VisitStill(path));
+            await Inspect(tab, name, LooksOf(page));
+        });
+    }
 
-        var path = await page.Path(installation);
-        await (page.IsLive ? tab.Visit(path) : tab.VisitStill(path));
-        await Inspect(tab, name, LooksOf(page));
-    });
-
-    /// <summary>Checks the page that is open, and takes its pictures where they are wanted.</summary>
+    /// <summary>
+    /// Checks the page that is open in the last of these looks. A long run checks each, and keeps its picture for whoever works on the pages.
+    /// </summary>
     internal static async Task Inspect(Tab tab, string name, params Look[] looks)
     {
-        foreach (var look in looks)
+        foreach (var look in TestSize.Of(usual: looks[^1..], whenLong: looks))
         {
             await tab.Become(look);
             await tab.Page.HasNoViolation();
             Assert.False(await tab.IsTooWide(), $"It is wider than the window ({look.Name}).");
-            if (Pictures is not null)
+            if (TestSize.IsLong)
             {
-                await tab.Page.ScreenshotAsync(new() { Path = Path.Combine(Pictures, $"{name}-{look.Name}.png") });
+                await tab.Page.ScreenshotAsync(new() { Path = Path.Combine(Installation.Evidence, $"pages/{name}-{look.Name}.png") });
             }
         }
 
-        foreach (var size in (Look[])[Look.NarrowPhone, Look.Huge])
+        foreach (var size in TestSize.Of<Look[]>(usual: [Look.NarrowPhone], whenLong: [Look.NarrowPhone, Look.Huge]))
         {
             await tab.Become(size);
             Assert.False(await tab.IsTooWide(), $"It is wider than the window ({size.Name}).");
-            await (Pictures is null ? Task.CompletedTask : tab.Page.HasNoViolation()); // as long again as all the rest
+            if (TestSize.IsLong) // it takes as long as all the rest
+            {
+                await tab.Page.HasNoViolation();
+            }
         }
     }
 
-    // What axe finds is in the colours or in the width: one is looked at with the other. Pictures are of both.
+    // What axe finds is in the colours or in the width. Without --long, half of the pages stand for each theme and width.
     private static Look[] LooksOf(DashboardPage page) => page.IsForPhones
-        ? Pictures is null ? [Look.Light, Look.DarkPhone] : [Look.Light, Look.Dark, Look.DarkPhone, Look.Phone]
-        : [Look.Light, Look.Dark];
+        ? [Look.Light, Look.Dark, Look.Phone, Look.DarkPhone]
+        : [Look.Dark, Look.Light];
 }

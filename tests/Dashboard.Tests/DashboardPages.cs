@@ -1,7 +1,7 @@
 namespace NannyOrleans.Dashboard.Tests;
 
 /// <summary>A page as it is looked at, checked and shown.</summary>
-/// <param name="Name">Its name in pictures.</param>
+/// <param name="Name">Its name in the list of tests.</param>
 /// <param name="Path">Of the server, with its query; made when it is asked for, since it may take something to show.</param>
 internal sealed record DashboardPage(string Name, Func<Installation, Task<string>> Path)
 {
@@ -15,7 +15,7 @@ internal sealed record DashboardPage(string Name, Func<Installation, Task<string
     public bool IsForPhones { get; init; }
 }
 
-/// <summary>All pages there are. Each is checked in light and dark, and <c>./nanny screenshots</c> takes its picture.</summary>
+/// <summary>All pages there are. Each is checked in light and dark.</summary>
 internal static class DashboardPages
 {
     public static readonly IReadOnlyList<DashboardPage> All =
@@ -64,15 +64,13 @@ internal static class DashboardPages
         new("settings", _ => Task.FromResult("/settings")) { IsForPhones = true },
     ];
 
-    private static Task? checks;
+    private static Task? check;
 
-    // As the daily checks leave it, for pictures. Among the other tests some of these machines are somebody else's.
+    // With pending updates to show. The other machines are those of other tests.
     private static async Task<string> Checked(Installation place, string path)
     {
-        string[] machines = DashboardPageTests.Pictures is null
-            ? ["lxc-100"]
-            : ["pve1", "pve2", "pve3", .. Enumerable.Range(100, 6).Select(vmid => $"lxc-{vmid}")];
-        await (checks ??= Task.WhenAll(machines.Select(machine => place.Server.PatchToEnd(machine, "dry-run"))));
+        check ??= place.Server.PatchToEnd("lxc-100", "dry-run");
+        await check;
         return path;
     }
 }

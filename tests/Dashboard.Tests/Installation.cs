@@ -57,6 +57,12 @@ public sealed class Installation : IAsyncLifetime
     {
         Need();
         await using var tab = await Open(look, server);
+        await Browse(tab, work);
+    }
+
+    /// <summary>The same in a tab that is open.</summary>
+    internal static async Task Browse(Tab tab, Func<Tab, Task> work)
+    {
         try
         {
             await work(tab);
@@ -145,7 +151,7 @@ public sealed class Installation : IAsyncLifetime
 
     private static string Repository => AppContext.BaseDirectory[..AppContext.BaseDirectory.LastIndexOf("/tests/", StringComparison.Ordinal)];
 
-    private static string? Missing() => Cluster.Missing() ?? (File.Exists(Chromium.Path) ? null : "A browser needs the Debian package chromium.");
+    private static string? Missing() => Cluster.Missing() ?? (File.Exists(Chromium.Path) ? null : "A browser needs the Debian package chromium-headless-shell.");
 
     /// <summary>The test that runs, as a file's name.</summary>
     internal static string NameOfTest() =>

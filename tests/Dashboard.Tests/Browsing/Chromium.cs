@@ -6,7 +6,7 @@ namespace NannyOrleans.Browsing;
 internal sealed class Chromium : IAsyncDisposable
 {
     /// <summary>Where Debian's package puts it.</summary>
-    public const string Path = "/usr/bin/chromium";
+    public const string Path = "/usr/bin/chromium-headless-shell";
 
     /// <summary>Matches once a page shows what is, and answers: the dashboard's layout sets it when its circuit is up.</summary>
     public const string Live = "#live[data-state='live']";

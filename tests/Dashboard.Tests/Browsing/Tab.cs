@@ -42,6 +42,9 @@ internal sealed class Tab : IAsyncDisposable
     /// <summary>Something wrong that belongs to this test: a complaint with these words has to come.</summary>
     public void Expects(string words) => expected.Add(words);
 
+    /// <summary>Begins again with nothing wrong.</summary>
+    public void ForgetComplaints() => wrong.Clear();
+
     /// <summary>Opens a page of the dashboard and waits until it is live.</summary>
     /// <param name="path">Of the server, with its query.</param>
     public async Task Visit(string path)
@@ -71,6 +74,15 @@ internal sealed class Tab : IAsyncDisposable
         {
             await Page.WaitForSelectorAsync($"[data-look='{look.Scheme.ToString().ToLowerInvariant()}']", new() { State = WaitForSelectorState.Attached });
         }
+
+        // A colour that is inherited changes frame by frame, level by level: meanwhile a page has the wrong contrast.
+        await Page.EvaluateAsync("""
+            async () => {
+                do {
+                    await new Promise(requestAnimationFrame);
+                } while (document.getAnimations().some(animation => animation instanceof CSSTransition));
+            }
+            """);
     }
 
     /// <summary>Whether one has to move the page sideways to read it: nothing on a phone is worse.</summary>
