@@ -1,7 +1,6 @@
 namespace NannyOrleans.EndToEnd.Tests;
 
 /// <summary>The same story where no container can run: guests are simulated, all the rest is real.</summary>
-[Collection("one lab")] // one after the other: the other tests' jobs take seconds that this must not stretch
 public sealed class SimulatedLabTests
 {
     [Fact]
@@ -13,8 +12,7 @@ public sealed class SimulatedLabTests
         await using var lab = new LabCluster(directory.PathOf("lab"));
         Assert.Contains("SIMULATED", await lab.Verb("up", "--simulated", "--hosts", "1", "--containers", "1"), StringComparison.Ordinal);
         await using var server = await Server.Start(directory.PathOf("data"));
-        await lab.Register("pve1", server);
-        lab.StartAgent("pve1");
+        await lab.Connect(server, "pve1");
         await server.Knows(hosts: 1, containers: 1);
 
         var dryRun = await server.PatchToEnd("lxc-100", "dry-run");
@@ -27,6 +25,12 @@ public sealed class SimulatedLabTests
         Assert.Equal(["lab-db", "lab-slow", "lab-tls"], PatchingTests.Texts(apply["packages_upgraded"]));
         Assert.Equal(["lab-web"], PatchingTests.Texts(apply["packages_held"]));
         Assert.Equal(new(LabCluster.New) { ["lab-web"] = LabCluster.Old["lab-web"] }, await lab.SimulatedVersions("pve1", 100));
+
+        // The host too, as the demo does without root.
+        var host = await server.PatchToEnd("pve1", "apply");
+        Assert.True((string?)host["status"] is "succeeded", host.ToJsonString());
+        Assert.Contains("pve-manager", PatchingTests.Texts(host["packages_upgraded"]));
+        await server.Until(() => server.Get("/api/agents/pve1"), row => (bool?)row["reboot_required"] is true, "the new kernel");
 
         // One word finds all that happened to it: who asked, the grain, the hub, the agent. What a program says is read a moment later.
         var id = (string)apply["operation_id"]!;

@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 namespace NannyOrleans.Lab.Tests;
 
 /// <summary>Ceph's health follows from what is set, from flags, and from the hosts.</summary>
+[NotQuick]
 public sealed class CephTests
 {
     [Fact]

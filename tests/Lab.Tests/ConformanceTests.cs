@@ -3,6 +3,7 @@ using System.Text.RegularExpressions;
 namespace NannyOrleans.Lab.Tests;
 
 /// <summary>The lab against what Proxmox VE's own tools print in the same situation, byte for byte.</summary>
+[NotQuick]
 public sealed partial class ConformanceTests
 {
     private static readonly string Fixtures = $"{AppContext.BaseDirectory}/Fixtures";

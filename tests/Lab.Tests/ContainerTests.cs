@@ -24,6 +24,7 @@ public sealed class ContainerLab : IAsyncLifetime
     }
 }
 
+[NotQuick]
 public sealed class ContainerTests : IClassFixture<ContainerLab>
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);

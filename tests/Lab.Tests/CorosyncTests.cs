@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 namespace NannyOrleans.Lab.Tests;
 
 /// <summary>A host without corosync: stopped alone, and not reached yet in a boot.</summary>
+[NotQuick]
 public sealed class CorosyncTests
 {
     [Fact]

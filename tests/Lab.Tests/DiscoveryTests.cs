@@ -3,6 +3,7 @@ using System.Globalization;
 namespace NannyOrleans.Lab.Tests;
 
 /// <summary>The files and programs from which an agent finds out what runs, against real containers.</summary>
+[NotQuick]
 public sealed class DiscoveryTests : IClassFixture<ContainerLab>
 {
     private readonly ContainerLab shared;

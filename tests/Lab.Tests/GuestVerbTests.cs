@@ -6,6 +6,7 @@ using NannyOrleans.Lab.Linux;
 namespace NannyOrleans.Lab.Tests;
 
 /// <summary>VMs that are on, guests that move and go, and HA. Simulated: none of it needs a container.</summary>
+[NotQuick]
 public sealed class GuestVerbTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);

@@ -4,6 +4,7 @@ using CliWrap.Buffered;
 namespace NannyOrleans.Lab.Tests;
 
 /// <summary>HA in a lab: real containers move in rounds that are faster than a cluster's.</summary>
+[NotQuick]
 public sealed class HaTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(120);

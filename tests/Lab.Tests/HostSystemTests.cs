@@ -5,6 +5,7 @@ using CliWrap.Buffered;
 namespace NannyOrleans.Lab.Tests;
 
 /// <summary>A host's own jobs, its kernels and its reboot; guests of other families; what runs inside a VM.</summary>
+[NotQuick]
 public sealed class HostSystemTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
@@ -109,11 +110,33 @@ public sealed class HostSystemTests
     }
 
     [Fact]
-    public async Task A_simulated_host_refuses_its_own_jobs()
+    public async Task A_simulated_host_installs_its_updates_and_a_reset_makes_them_pending_again()
     {
         await using var lab = await LabUnderTest.Up("--simulated", "--hosts", "1", "--containers", "0");
-        var refused = await Job(lab, "true");
-        Assert.Equal((125, "nanny-lab: host patching is not simulated: it needs root and LXC\n"), (refused.ExitCode, refused.StandardError));
+        const string Updates = "pvesh get /nodes/pve1/apt/update --output-format json";
+        var kernel = $"{lab.Root("pve1")}/boot/vmlinuz-6.17.4-2-pve";
+        Assert.Contains("Inst pve-manager ", (await Job(lab, "apt-get -s dist-upgrade")).StandardOutput, StringComparison.Ordinal);
+        Assert.False(File.Exists(kernel));
+
+        Assert.Equal(0, (await Job(lab, "apt-get -y dist-upgrade")).ExitCode);
+        Assert.True(File.Exists(kernel));
+        Assert.Equal("[]", (await lab.Must("pve1", Updates)).Trim());
+
+        Assert.Equal(0, (await lab.Verb("reset")).ExitCode);
+        Assert.False(File.Exists(kernel));
+        Assert.Contains("pve-manager", await lab.Must("pve1", Updates), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_lab_answers_the_names_of_its_package_sources_itself()
+    {
+        await using var lab = await LabUnderTest.Up("--simulated", "--hosts", "1", "--containers", "1");
+        const string Answer = "192.0.2.34      download.proxmox.com\n";
+        Assert.Equal(Answer, await lab.Must("pve1", "getent hosts download.proxmox.com"));
+        Assert.Equal(Answer, await lab.Must("pve1", "pct exec 100 -- /usr/bin/getent hosts download.proxmox.com"));
+        Assert.Equal(2, (await lab.Run("pve1", "getent hosts example.org")).ExitCode);
+        await lab.Verb("repository", "pve1", "unreachable");
+        Assert.Equal(2, (await lab.Run("pve1", "getent hosts download.proxmox.com")).ExitCode);
     }
 
     [Theory]

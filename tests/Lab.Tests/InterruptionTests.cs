@@ -3,6 +3,7 @@ using NannyOrleans.Lab.Linux;
 namespace NannyOrleans.Lab.Tests;
 
 /// <summary>What <c>./nanny</c> leaves on a machine when somebody stops it: nothing.</summary>
+[NotQuick]
 public sealed class InterruptionTests : IDisposable
 {
     /// <summary>A mount, a lab with a container, and a service that left its session; then work without an end.</summary>

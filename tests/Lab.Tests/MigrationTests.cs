@@ -3,6 +3,7 @@ using CliWrap.Buffered;
 namespace NannyOrleans.Lab.Tests;
 
 /// <summary>`pct migrate` and `qm migrate` between lab hosts, with what a failure says and leaves.</summary>
+[NotQuick]
 public sealed class MigrationTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);

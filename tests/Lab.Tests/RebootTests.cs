@@ -4,6 +4,7 @@ using NannyOrleans.Lab.Verbs;
 namespace NannyOrleans.Lab.Tests;
 
 /// <summary>Reboots that go wrong as they were told to beforehand, and power that goes and comes.</summary>
+[NotQuick]
 public sealed class RebootTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);

@@ -3,6 +3,7 @@ using NannyOrleans.Lab.Cluster;
 namespace NannyOrleans.Lab.Tests;
 
 /// <summary>The referee counts votes from what the hosts are, and its verdict is an exit code.</summary>
+[NotQuick]
 public sealed class RefereeTests
 {
     [Fact]

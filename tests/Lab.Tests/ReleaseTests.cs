@@ -32,6 +32,7 @@ public sealed class MixedLab : IAsyncLifetime
     public async ValueTask DisposeAsync() => await Lab.DisposeAsync();
 }
 
+[NotQuick]
 public sealed class ReleaseTests(MixedLab shared) : IClassFixture<MixedLab>
 {
     private LabUnderTest Lab => shared.Lab;

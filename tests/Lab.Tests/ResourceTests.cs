@@ -5,6 +5,7 @@ using CliWrap.Buffered;
 namespace NannyOrleans.Lab.Tests;
 
 /// <summary>Rows of Proxmox VE's API that readers stumble over: without a status, without an old version, without a value.</summary>
+[NotQuick]
 public sealed class ResourceTests
 {
     [Fact]

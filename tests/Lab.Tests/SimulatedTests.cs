@@ -4,6 +4,7 @@ using CliWrap.Buffered;
 namespace NannyOrleans.Lab.Tests;
 
 /// <summary>Labs where no container can run: these tests need nothing but a shell.</summary>
+[NotQuick]
 public sealed class SimulatedTests
 {
     [Fact]

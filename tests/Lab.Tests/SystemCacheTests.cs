@@ -5,6 +5,7 @@ using NannyOrleans.Lab.Linux;
 
 namespace NannyOrleans.Lab.Tests;
 
+[NotQuick]
 public sealed class SystemCacheTests : IDisposable
 {
     private readonly string directory = Directory.CreateTempSubdirectory("nanny-cache-").FullName;

@@ -4,6 +4,7 @@ using System.Text.Json.Nodes;
 namespace NannyOrleans.Lab.Tests;
 
 /// <summary>Where a guest could go, as Proxmox VE says it beforehand, and what `qm migrate` and `pct migrate` then refuse.</summary>
+[NotQuick]
 public sealed class TakeDownTests
 {
     private const string Tied = """

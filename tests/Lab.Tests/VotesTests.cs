@@ -4,6 +4,7 @@ using NannyOrleans.Lab.Cluster;
 namespace NannyOrleans.Lab.Tests;
 
 /// <summary>Who is quorate, by votes that differ, a QDevice, and networks that are cut.</summary>
+[NotQuick]
 public sealed class VotesTests
 {
     [Theory]

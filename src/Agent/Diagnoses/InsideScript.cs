@@ -64,10 +64,13 @@ internal static class InsideScript
         fi
         """;
 
-    /// <summary>Looks a name up: 0 when it has an address, 2 when not, 99 when nothing here can tell.</summary>
+    /// <summary>
+    /// Looks a name up: 0 when it has an address, 2 when not, 99 when nothing here can tell. The second parameter is as that of
+    /// <see cref="Text"/>: a machine below a root answers with its own programs.
+    /// </summary>
     public const string LookUp =
         """
-        PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
+        PATH=${2:+$2/usr/bin:}/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
         export PATH
         if command -v getent >/dev/null 2>&1; then timeout 10 getent hosts "$1" >/dev/null 2>&1
         elif command -v nslookup >/dev/null 2>&1; then timeout 10 nslookup "$1" >/dev/null 2>&1

@@ -28,7 +28,7 @@ internal sealed class SystemLook(Programs programs, IReadOnlyList<string> entry,
             return new() { Seen = seen, Problem = problem };
         }
 
-        var lookup = await Run(["timeout", "-k", "5", "20", "sh", "-c", InsideScript.LookUp, "sh", name], LookUpLimit, cancellationToken);
+        var lookup = await LookUp(name, cancellationToken);
         return new() { Seen = seen, Problem = problem, LookedUp = name, Resolves = lookup.ExitCode switch { 0 => true, 2 or 124 => false, _ => null } };
     }
 
@@ -56,7 +56,7 @@ internal sealed class SystemLook(Programs programs, IReadOnlyList<string> entry,
             return Verdicts.Unknown("repository", "the address of the repository that failed names no host");
         }
 
-        var lookup = await Run(["timeout", "-k", "5", "20", "sh", "-c", InsideScript.LookUp, "sh", name], LookUpLimit, cancellationToken);
+        var lookup = await LookUp(name, cancellationToken);
         return lookup.ExitCode switch
         {
             0 => Verdicts.Warning("repository", $"{name} has an address, but has not given what was asked for",
@@ -83,6 +83,9 @@ internal sealed class SystemLook(Programs programs, IReadOnlyList<string> entry,
             ? new("changelog", CheckResult.Ok, PlainText.Lines(text), null)
             : Verdicts.Unknown("changelog", $"No changelog of {package} could be read. {PlainText.Of(end.Error.Trim(), 300)}");
     }
+
+    private Task<ProgramEnd> LookUp(string name, CancellationToken cancellationToken) =>
+        Run(["timeout", "-k", "5", "20", "sh", "-c", InsideScript.LookUp, "sh", name, root], LookUpLimit, cancellationToken);
 
     // Without the command, of which the script would be a part.
     private static string Unrun(ProgramEnd end) =>

@@ -86,6 +86,12 @@ internal static class PveCommand
             return host.State.IsOn ? new Corosync(host).QuorumTool(words) : host.Unusable()!;
         }
 
+        if (program is "system" && host.Plan.IsSimulated)
+        {
+            new Hosts.SimulatedHostSystem(host.Directory, host.Plan.Hosts.Single(planned => planned.Name == host.Name)).Publish();
+            return new Answer.Ends(0);
+        }
+
         if (program is "system")
         {
             new Hosts.HostSystems(host.Directory, host.Plan).Enter(host.Name);

@@ -83,9 +83,14 @@ internal sealed class SimulatedGuests(LabDirectory directory) : IGuests
         return new Answer.Becomes(AttachProgram, [.. words.Select(Encoding.UTF8.GetBytes), .. command], [], WorkingDirectory: null);
     }
 
-    public void Make(PlannedGuest guest, string baseDirectory)
+    public void Make(PlannedGuest guest, string baseDirectory) => MakeSystem(
+        directory.SimulatedGuest(guest.Vmid),
+        guest.Name,
+        Base.LocalRepository.Packages.Select(package => (package.Name, package.Installed, package.Candidate)));
+
+    /// <summary>Makes the directory that stands for a system. Packages that it has already stay as they are.</summary>
+    public static void MakeSystem(string root, string hostname, IEnumerable<(string Name, string Installed, string Candidate)> packages)
     {
-        var root = directory.SimulatedGuest(guest.Vmid);
         Directory.CreateDirectory($"{root}/bin");
         Directory.CreateDirectory($"{root}/etc");
         foreach (var name in Resource.Names("shim/"))
@@ -95,18 +100,19 @@ internal sealed class SimulatedGuests(LabDirectory directory) : IGuests
             LabDirectory.Replace($"{root}/bin/{name["shim/".Length..]}", shim, Executable);
         }
 
-        File.WriteAllText($"{root}/etc/hostname", guest.Name + "\n");
+        LabDirectory.Replace($"{root}/bin/getent", Hosts.HostRoot.NameService(root), Executable);
+        File.WriteAllText($"{root}/etc/hostname", hostname + "\n");
         File.WriteAllText($"{root}/etc/os-release",
             "PRETTY_NAME=\"Debian GNU/Linux 13 (trixie)\"\nNAME=\"Debian GNU/Linux\"\n"
             + "VERSION_ID=\"13\"\nVERSION=\"13 (trixie)\"\nVERSION_CODENAME=trixie\nID=debian\n");
         if (!File.Exists($"{root}/packages"))
         {
-            var lines = Base.LocalRepository.Packages.Select(p => $"{p.Name} {p.Installed} {p.Candidate} install\n");
+            var lines = packages.Select(p => $"{p.Name} {p.Installed} {p.Candidate} install\n");
             LabDirectory.Replace($"{root}/packages", string.Concat(lines));
         }
 
         Directory.CreateDirectory($"{root}/info"); // dpkg has a list of files of each package
-        foreach (var package in Base.LocalRepository.Packages) { File.WriteAllText($"{root}/info/{package.Name}.list", ""); }
+        foreach (var package in packages) { File.WriteAllText($"{root}/info/{package.Name}.list", ""); }
 
         if (!Native.IsRoot) { return; }
         _ = Cli.Wrap("/bin/chown").WithArguments(["-R", $"{Nobody}:{Nobody}", root]).ExecuteAsync().Task.GetAwaiter().GetResult();

@@ -37,6 +37,18 @@ internal static class HostFiles
         Place(root, "var/lib/pve-manager/pkgupdates", HostPackages.Updates(release));
     }
 
+    /// <summary>Throws away what updates have changed, and lays it as it was at first.</summary>
+    public static void LayAgain(string root, PlannedHost host)
+    {
+        foreach (var part in new[] { "boot", "var/lib/dpkg", "var/lib/apt", "var/cache/apt", "var/log/apt", "var/lib/pve-manager", "etc/apt", "etc/kernel" })
+        {
+            if (Directory.Exists($"{root}/{part}")) { Directory.Delete($"{root}/{part}", recursive: true); }
+        }
+
+        File.Delete($"{root}/proc/sys/kernel/osrelease");
+        Lay(root, host);
+    }
+
     /// <summary>os-release as that Debian has it.</summary>
     public static string OsRelease(PveRelease release) => $"""
         PRETTY_NAME="Debian GNU/Linux {release.Debian} ({release.CodeName})"

@@ -18,10 +18,13 @@ public sealed record HostPackage(string Name, string Version, bool IsInstalled, 
 internal static class HostPackages
 {
     /// <summary>/var/lib/dpkg/status: the Proxmox VE stack, two kernels, and one kernel of which only the configuration is left.</summary>
-    public static string DpkgStatus(PveRelease release)
+    public static string DpkgStatus(PveRelease release) => DpkgStatus(release, Proxmox(release).Where(package => package.IsInstalled));
+
+    /// <summary>The same with these packages of Proxmox VE.</summary>
+    public static string DpkgStatus(PveRelease release, IEnumerable<HostPackage> packages)
     {
         var text = new StringBuilder();
-        foreach (var (name, version, title) in Installed(release)) { Entry(text, name, version, "install ok installed", title); }
+        foreach (var (name, version, title) in Installed(release, packages)) { Entry(text, name, version, "install ok installed", title); }
         return text.Append(Removed(release)).ToString();
     }
 
@@ -56,11 +59,11 @@ internal static class HostPackages
         return row;
     }
 
-    private static IEnumerable<(string Name, string Version, string Title)> Installed(PveRelease release)
+    private static IEnumerable<(string Name, string Version, string Title)> Installed(PveRelease release, IEnumerable<HostPackage> packages)
     {
         yield return ("base-files", release.DebianPoint, "Debian base system miscellaneous files");
         yield return ("libc6", "2.36-9", "GNU C Library: Shared libraries");
-        foreach (var package in Proxmox(release).Where(p => p.IsInstalled)) { yield return (package.Name, package.Version, package.Title); }
+        foreach (var package in packages) { yield return (package.Name, package.Version, package.Title); }
     }
 
     /// <summary>Proxmox VE's packages: those installed, and what its repository has newer, a kernel of a new name among it.</summary>

@@ -40,11 +40,15 @@ internal static class HostRoot
             .Replace("LAB", Quote(directory.Path), StringComparison.Ordinal)
             .Replace("HOST", host.Name, StringComparison.Ordinal);
         LabDirectory.Replace($"{root}/usr/bin/env", env, Guests.SimulatedGuests.Executable);
+        LabDirectory.Replace($"{root}/usr/bin/getent", NameService(root), Guests.SimulatedGuests.Executable);
         foreach (var tool in new[] { "lxc-attach", "lxc-info" })
         {
             LabDirectory.Replace($"{root}/usr/bin/{tool}", LxcTool(directory, plan, host.Name, tool), Guests.SimulatedGuests.Executable);
         }
     }
+
+    /// <summary>The <c>getent</c> of a system that shares this machine's network.</summary>
+    public static string NameService(string root) => Resource.Text("host/getent.sh").Replace("ROOT", Quote(root), StringComparison.Ordinal);
 
     /// <summary>
     /// A host's command. It names the runtime's own program, so no variable has to be set that a container would inherit; the

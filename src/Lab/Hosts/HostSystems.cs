@@ -45,14 +45,7 @@ internal sealed class HostSystems(LabDirectory directory, LabPlan plan)
         Kill(host);
         if (!Directory.Exists(Folder(host))) { return; }
         Directory.Delete(Folder(host), recursive: true);
-        var root = directory.Host(host);
-        foreach (var part in new[] { "boot", "var/lib/dpkg", "var/lib/apt", "var/cache/apt", "var/log/apt", "var/lib/pve-manager", "etc/apt", "etc/kernel" })
-        {
-            if (Directory.Exists($"{root}/{part}")) { Directory.Delete($"{root}/{part}", recursive: true); }
-        }
-
-        File.Delete($"{root}/proc/sys/kernel/osrelease");
-        HostFiles.Lay(root, plan.Hosts.Single(h => h.Name == host));
+        HostFiles.LayAgain(directory.Host(host), plan.Hosts.Single(h => h.Name == host));
     }
 
     /// <summary>Whether jobs have a system of the host to run in. Until then its files are those that were laid.</summary>

@@ -62,7 +62,7 @@ internal sealed class LabVerbs(LabDirectory directory, Action<string> say)
         LabDirectory.Replace(directory.PlanFile, plan.Format(), LabDirectory.Readable);
         plan = directory.WithoutForgotten(plan);
         Directory.CreateDirectory($"{directory.Path}/state");
-        if (reason is not null) { say($"SIMULATED guests: {reason}\nHost patching is not simulated: a host's own jobs are refused"); }
+        if (reason is not null) { say($"SIMULATED guests: {reason}"); }
         var files = EtcPve(plan);
         foreach (var host in plan.Hosts)
         {
@@ -82,6 +82,11 @@ internal sealed class LabVerbs(LabDirectory directory, Action<string> say)
         if (guests is SimulatedGuests simulated && !simulated.Prepare())
         {
             say("this machine gives users no name spaces: a guest's script that sets PATH itself gets this machine's programs");
+        }
+
+        if (plan.IsSimulated)
+        {
+            foreach (var host in plan.Hosts) { new SimulatedHostSystem(directory, host).Make(); }
         }
 
         foreach (var guest in plan.Guests.Where(g => g.Kind is "lxc")) { guests.Make(guest, plan.Base); }
@@ -128,7 +133,11 @@ internal sealed class LabVerbs(LabDirectory directory, Action<string> say)
             if (guests.Running().Contains(guest.Vmid)) { guests.Kill(guest.Vmid); }
             guests.Reset(guest, plan.Base);
         });
-        if (!plan.IsSimulated) { Parallel.ForEach(plan.Hosts, AFewAtOnce, host => new HostSystems(directory, plan).Reset(host.Name)); }
+        Parallel.ForEach(plan.Hosts, AFewAtOnce, host =>
+        {
+            if (plan.IsSimulated) { new SimulatedHostSystem(directory, host).Reset(); }
+            else { new HostSystems(directory, plan).Reset(host.Name); }
+        });
         Change(plan, host => On(host) with { OnbootDone = true, Island = "" }, "reset");
         var machines = new VirtualMachines(directory, plan);
         foreach (var vmid in machines.Running().Except(Wanted(plan))) { machines.Kill(vmid); }
