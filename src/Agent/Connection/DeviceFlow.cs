@@ -76,9 +76,11 @@ internal sealed class DeviceFlow(TokenEndpoint endpoint, IReadOnlyList<Uri> serv
     {
         string? lastProblem = null;
         var isFirst = false;
-        while (clock.GetUtcNow() + interval < expires)
+        var pause = interval;
+        while (clock.GetUtcNow() + pause < expires)
         {
-            await Task.Delay(interval, clock, cancellationToken);
+            await Task.Delay(pause, clock, cancellationToken);
+            pause = interval;
             TokenAnswer answer;
             try
             {
@@ -110,11 +112,13 @@ internal sealed class DeviceFlow(TokenEndpoint endpoint, IReadOnlyList<Uri> serv
                     break;
                 case "slow_down":
                     interval += SlowDown;
+                    pause = interval;
                     break;
                 case "access_denied":
                     return "The registration was refused by the person who looked at it.";
                 case Membership.KeyRequired when membership is not null && !isFirst:
                     isFirst = true;
+                    pause = TimeSpan.Zero; // it is approved, and the server waits for the key
                     break;
                 case "expired_token":
                     return Expired;

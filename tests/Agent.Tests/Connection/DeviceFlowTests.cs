@@ -75,6 +75,7 @@ public sealed class DeviceFlowTests : IAsyncLifetime
         Assert.All(asked, request => Assert.Equal(proof, request[Membership.ProofParameter]));
         Assert.Equal([false, false, true], asked.Select(request => request.ContainsKey(Membership.KeyParameter)));
         Assert.Equal(Convert.ToBase64String(key), asked[2][Membership.KeyParameter]);
+        Assert.Equal(2, clock.Waits.Count); // none before the key
         Assert.DoesNotContain(proof, output.ToString(), StringComparison.Ordinal);
     }
 
