@@ -3,49 +3,15 @@ using System.Text.RegularExpressions;
 using NannyOrleans.Api.Tests.Schedules;
 using NannyOrleans.Domain.Alerts;
 using NannyOrleans.Domain.Compliance;
-using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Protocol.Jobs;
 using static NannyOrleans.Api.Tests.Schedules.SimulatedFleet;
 
 namespace NannyOrleans.Api.Tests.Alerts;
 
+/// <summary>Alerts through a real server, its API and a real target. Their rules are in <c>Scenarios.Tests</c>.</summary>
+[NotQuick]
 public sealed class AlertTests
 {
-    [Fact]
-    public async Task Fifty_failures_are_one_message_which_waits_for_a_broken_target_and_a_digest_sums_up_the_week()
-    {
-        await using var world = await Receivers.Start();
-        await using var fleet = await Start(true, null, Looking);
-        await fleet.SetClockTo(Recurrence.Parse("Tuesday 12:00", TimeZoneInfo.Utc)!.After(fleet.Now).First());
-        await fleet.Put("notifications/targets/hook", new { kind = "webhook", url = world.Web });
-        await fleet.Put("alerts/limits/default", new { security_days = 3 });
-        await fleet.AddCluster(1, [Guest("well"), .. Enumerable.Range(0, 50).Select(number => Guest($"full{number}"))]);
-        fleet.Publish("openssl");
-        fleet.AtWork = work => Task.FromResult(work.Name is "well");
-        await fleet.Batch("dry-run");
-        await fleet.Batch("apply");
-        await Open(fleet, "patch-failed", 50);
-
-        world.Break();
-        await fleet.SetClockTo(fleet.Now.AddMinutes(10));
-        await fleet.Until(() => fleet.Admin.Get("/api/notifications/targets"), answer =>
-            answer.Body.Contains("out of order"), "a failed try");
-        await fleet.SetClockTo(fleet.Now.AddDays(4));
-        await Open(fleet, "target-failing");
-        world.Mend();
-        await fleet.SetClockTo(fleet.Now.AddDays(3));
-        var digest = await Message(fleet, world, "Digest: 1 of 51 patched");
-        Assert.Matches(@"50 failed: full\d+ has no space left.*\nSecurity updates older than 3 days: 50, on ", $"{digest["text"]}");
-        Assert.Equal(50, (await Message(fleet, world, "Updates failed"))["alerts"]!.AsArray().Count);
-        await Open(fleet, "server-backup");
-        await Open(fleet, "unchecked");
-
-        fleet.AtWork = _ => Task.FromResult(true);
-        await fleet.Batch("apply");
-        await Open(fleet, "patch-failed", 0);
-        await Open(fleet, "overdue", 0);
-    }
-
     [Fact]
     public async Task A_restart_that_waits_links_to_its_approval_and_alerts_are_seen_muted_and_measured()
     {
@@ -76,20 +42,16 @@ public sealed class AlertTests
         Assert.True((await Open(fleet, "campaign-halted"))[0] is { Muted: "known", Announced: null });
         await fleet.Ctl("mute", "delete", "m", "--yes");
         await Message(fleet, world, "has halted");
+
+        await A_token_near_its_end_is_an_alert(fleet);
     }
 
-    [Fact]
-    public async Task A_missed_window_and_a_token_near_its_end_are_alerts()
+    private static async Task A_token_near_its_end_is_an_alert(SimulatedFleet fleet)
     {
-        await using var fleet = await Start(true, null, Looking);
         var token = await fleet.Add("tokens",
             $$"""{"name":"ci","scopes":["view"],"expires_at":"{{fleet.Now.AddDays(31):yyyy-MM-dd}}T23:00:00Z"}""");
         (await fleet.Admin.With(token.Text("token")).Get("/api/alerts")).Is(200);
-        await fleet.Add("schedules",
-            $$"""{"name":"s","action":"check","when":"daily {{fleet.Now.AddHours(12):HH}}:00","time_zone":"UTC"}""");
-        await fleet.KillAndRestart(offUntil: fleet.Now.AddDays(1));
-        Assert.StartsWith("Schedule s did not run: ", (await Open(fleet, "schedule-missed"))[0].Text);
-        await fleet.SetClockTo(fleet.Now.AddDays(20));
+        await fleet.SetClockTo(fleet.Now.AddDays(21));
         Assert.StartsWith("Token 'ci'", (await Open(fleet, "expiry"))[0].Text);
     }
 

@@ -5,12 +5,14 @@ using static NannyOrleans.Api.Tests.Schedules.SimulatedFleet;
 
 namespace NannyOrleans.Api.Tests.Alerts;
 
+/// <summary>Real servers, killed while they send to real targets. The large counts are in <c>Scenarios.Tests</c>.</summary>
+[NotQuick]
 public sealed class DeliveryTests(SharedPostgres postgres)
 {
     // Neither SMTP nor HTTP can confirm to a process that is being killed: then the one message under way comes again, with its id.
     [Theory]
-    [InlineData(false, 1200, 4)]
-    [InlineData(true, 120, 1)]
+    [InlineData(true, 24, 1)]
+    [InlineData(false, 120, 2, Traits = [TestSize.Trait, TestSize.Long])]
     public async Task Each_failure_is_in_one_mail_and_one_webhook_though_the_server_is_killed(bool onPostgres, int count, int kills)
     {
         await using var world = await Receivers.Start();
@@ -32,7 +34,10 @@ public sealed class DeliveryTests(SharedPostgres postgres)
         fleet.AtWork = _ => Task.Delay(100).ContinueWith(_ => false, TaskScheduler.Default);
         for (var wave = 0; wave < kills; wave++)
         {
-            await fleet.Add("patches", $$"""{"filter":"tags=='wave{{wave}}'","mode":"apply"}""");
+            // By a schedule, which both servers on PostgreSQL tick: no guest may be updated twice.
+            await fleet.Add(
+                "schedules", $$"""{"name":"s{{wave}}","action":"patch-guests","filter":"tags=='wave{{wave}}'","when":"0 0 29 2 *"}""");
+            await fleet.Add($"schedules/s{wave}/runs", string.Empty);
             await Received(Mails, (wave * count / kills) + 1);
             world.Break();
             await fleet.KillAndRestart();

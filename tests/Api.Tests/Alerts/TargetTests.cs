@@ -6,6 +6,7 @@ using static NannyOrleans.Api.Tests.Schedules.SimulatedFleet;
 
 namespace NannyOrleans.Api.Tests.Alerts;
 
+[NotQuick]
 public sealed class TargetTests(SharedServer shared)
 {
     private const string Hostile = "<!channel> @everyone ``` [a](b) \"}\r\nBcc: x";

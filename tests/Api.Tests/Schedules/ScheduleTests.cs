@@ -3,7 +3,6 @@ using NannyOrleans.Api.Schedules;
 using NannyOrleans.Api.Tests.Support;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Protocol.Ids;
-using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
 using static NannyOrleans.Api.Tests.Schedules.SimulatedFleet;
 
@@ -26,6 +25,8 @@ public sealed class OwnFleet : IAsyncLifetime
     public ValueTask DisposeAsync() => Fleet.DisposeAsync();
 }
 
+/// <summary>Schedules through the API of a real server. Their rules are in <c>Scenarios.Tests</c> and <c>Domain.Tests</c>.</summary>
+[NotQuick]
 public sealed class ScheduleTests(OwnFleet own) : IClassFixture<OwnFleet>, IAsyncDisposable
 {
     private readonly SimulatedFleet fleet = own.Fleet;
@@ -47,79 +48,40 @@ public sealed class ScheduleTests(OwnFleet own) : IClassFixture<OwnFleet>, IAsyn
     }
 
     [Fact]
-    public async Task A_missed_window_is_caught_up_while_it_is_open_and_else_skipped_and_said()
-    {
-        await Schedule(await fleet.AddCluster(1, Guest("a"), Guest("off") with { Status = GuestStatus.Stopped }));
-        var window = await fleet.NextWindow("s");
-        await fleet.KillAndRestart(offUntil: window.AddDays(1).AddHours(1));
-
-        Assert.Equal("missed", (await fleet.Run("s", window)).Run.Reason?.Code);
-        Assert.Equal(["a", "off not-running"], Ends(await fleet.Run("s", window.AddDays(1))));
-        Assert.Contains("The server was off", (await Admin.Get("/api/audit?action=end-run")).Body);
-    }
-
-    [Fact]
-    public async Task Only_an_approved_plan_is_installed_and_no_answer_means_no()
+    public async Task A_plan_is_shown_and_approved_from_a_terminal_and_another_is_rejected()
     {
         await Schedule(await fleet.AddCluster(1, Guest("a")), """ "approval_hours":2 """);
-        Assert.Equal(["a not-approved"], await After(_ => Task.CompletedTask, hours: 5));
-        Assert.Equal(["a rejected"], await After(run => fleet.Add($"{run}/reject", "")));
-        Assert.Equal(["a plan-changed"], await After(run =>
-        {
-            fleet.Publish("openssl");
-            return fleet.Add($"{run}/approve", "");
-        }));
-        Assert.Empty(fleet.Done);
-        Assert.Equal(["a"], await After(async _ => Assert.Contains("a: openssl ", await fleet.Ctl("schedule", "approve", "s", "--yes"))));
+        var run = (await fleet.RunNow("s", RunStatus.AwaitingApproval)).Run;
+        Assert.Contains("a: openssl ", await fleet.Ctl("schedule", "approve", "s", "--yes"));
+        Assert.Equal(["a"], Ends(await fleet.Run("s", run.Start)));
         Assert.NotNull(Assert.IsType<PatchGuest>(Assert.Single(fleet.Done).Job).Plan);
 
-        async Task<string[]> After(Func<string, Task> answer, int hours = 0)
-        {
-            var window = await fleet.NextWindow("s");
-            await fleet.SetClockTo(window.AddHours(-2));
-            await answer($"schedules/s/runs/{(await fleet.Run("s", window, RunStatus.AwaitingApproval)).Run.Id}");
-            await fleet.SetClockTo(window.AddHours(hours));
-            return Ends(await fleet.Run("s", window));
-        }
+        fleet.Publish("openssl");
+        run = (await fleet.RunNow("s", RunStatus.AwaitingApproval)).Run;
+        await fleet.Add($"schedules/s/runs/{run.Id}/reject", "");
+        Assert.Equal(RunStatus.Rejected, (await fleet.View("s")).Current?.Status);
     }
 
     [Theory]
     [InlineData("pause", null, "paused")]
     [InlineData("freezes/f", """{"until":"2999-01-01","groups":["db"]}""", "frozen")]
-    public async Task A_pause_or_freeze_withdraws_what_has_not_begun_which_is_first_next_time(string path, string? body, string code)
+    public async Task A_pause_or_freeze_holds_as_soon_as_it_is_answered(string path, string? body, string code)
     {
         var window = await Underway();
         (await Admin.Send("POST", "/api/schedules/s/runs")).IsProblem(409, "run-under-way");
         await Admin.Send("PUT", $"/api/{path}", body is null ? null : Encoding.UTF8.GetBytes(body));
         release.SetResult(true);
         Assert.Equal(["a", $"b {code}"], Ends(await fleet.Run("s", window)));
-
         (await Admin.Send("DELETE", $"/api/{path}")).Is(204);
-        await fleet.RunNow("s");
-        Assert.Equal(["a", "b", "a"], fleet.Done.Select(one => one.Name));
     }
 
     [Fact]
-    public async Task Work_at_the_end_of_the_window_is_cancelled_where_the_schedule_says_so()
+    public async Task The_window_and_the_options_are_stored_as_they_were_sent()
     {
-        var window = await Underway(""" "at_end":"cancel","window_minutes":30 """);
-        await fleet.SetClockTo(window.AddMinutes(31));
-        Assert.Equal("a window-ended", Ends(await fleet.Run("s", window))[0]);
-        Assert.Empty(fleet.Done);
-    }
-
-    [Fact]
-    public async Task Work_is_finished_after_the_window_and_not_begun_again_in_one_that_its_history_does_not_fit()
-    {
-        var window = await Underway(""" "window_minutes":30 """);
-        await fleet.SetClockTo(window.AddMinutes(31));
-        release.SetResult(true);
-        Assert.Equal(["a", "b too-late"], Ends(await fleet.Run("s", window)));
-        Assert.Contains("a too-late", Ends(await fleet.RunNow("s")));
-
-        // The other tests' containers are of the same kind.
-        await Admin.Send("DELETE", "/api/schedules/s");
-        await fleet.SetClockTo(window + Durations.Memory + TimeSpan.FromDays(1));
+        var more = """ "at_end":"cancel","window_minutes":30,"options":{"reboot":"never"} """;
+        await Schedule(await fleet.AddCluster(1), more, "campaign");
+        var spec = (await fleet.View("s")).Spec;
+        Assert.Equal(("cancel", 30, "never"), (spec.AtEnd, spec.WindowMinutes, spec.Options!["reboot"].GetString()));
     }
 
     [Fact]
@@ -140,51 +102,28 @@ public sealed class ScheduleTests(OwnFleet own) : IClassFixture<OwnFleet>, IAsyn
         release.SetResult(true);
         await fleet.Run("s", window);
         await fleet.Until(() => Task.FromResult(fleet.Done.Count), count => count is 4, "all patches");
-        YearTests.AssertGroups([.. fleet.Done]);
+        Work.AssertGroups([.. fleet.Done]);
         Assert.All(fleet.Done, one => Assert.Equal(["postgresql-*"], Assert.IsType<PatchGuest>(one.Job).Exclusions));
     }
 
     [Fact]
-    public async Task A_failed_group_stops_those_after_it_and_no_others()
+    public async Task A_hold_counts_for_the_very_next_patch()
     {
-        await Schedule(await fleet.AddCluster(1, Guest("w", "web"), Guest("d", "dns"), Guest("other")));
-        fleet.AtWork = work => Task.FromResult(work.Name is not "d");
-        var run = await fleet.RunNow("s");
-        Assert.Equal(["w group-stopped", "d no-space", "other"], Ends(run));
-        Assert.Equal("1 patched, 1 failed, 1 skipped", run.Run.Text);
-    }
+        await fleet.AddCluster(1, Guest("held"), Guest("free"));
+        for (var turn = 0; turn < 5; turn++)
+        {
+            await fleet.Add("packages/exceptions", $$"""{"agent_id":"held","package_names":["own{{turn}}"]}""");
+            Assert.Contains($"own{turn}", await Exclusions("held"));
+            Assert.DoesNotContain("own", await Exclusions("free"));
+            await fleet.Add("groups", $$"""{"name":"g{{turn}}","filter":"name=='held'","held_packages":["shared{{turn}}"]}""");
+            Assert.Contains($"shared{turn}", await Exclusions("held"));
+        }
 
-    [Fact]
-    public async Task A_campaign_patches_an_earlier_group_first_though_it_is_on_a_later_node()
-    {
-        var cluster = await fleet.AddCluster(2, Guest("w", "web"), Guest("d", "dns"));
-        await Schedule(cluster, """ "options":{"guests":"all","reboot":"never","limits":{"settle_seconds":0}} """, "campaign");
-        Assert.Equal(["pve1", "pve2"], Ends(await fleet.RunNow("s")));
-        Assert.Equal(["d", "w", $"{cluster}/pve1"], fleet.Done.Take(3).Select(one => one.Name));
-    }
-
-    [Fact]
-    public async Task Hosts_install_their_approved_plans()
-    {
-        var more = """ "approval_hours":1,"options":{"reboot":"never","limits":{"settle_seconds":0}} """;
-        await Schedule(await fleet.AddCluster(2), more, "campaign");
-        var run = (await fleet.RunNow("s", RunStatus.AwaitingApproval)).Run;
-        await fleet.Add($"schedules/s/runs/{run.Id}/approve", "");
-        Assert.Equal(["pve1", "pve2"], Ends(await fleet.Run("s", run.Start)));
-        Assert.Equal(2, fleet.Done.Count(one => one.Job is PatchHost { Plan: not null }));
-    }
-
-    [Fact]
-    public async Task Only_what_needs_a_restart_is_restarted()
-    {
-        var cluster = await fleet.AddCluster(1, Guest("a"), Guest("b"));
-        fleet.Publish("kernel");
-        await Schedule(cluster, """ "filter":"name=='a'" """, name: "t");
-        await Schedule(cluster, action: "reboot");
-        await fleet.RunNow("t");
-        await fleet.Until(() => fleet.View("s"), one => one.Next!.Targets is 1, "the cluster to know");
-        Assert.Equal("1 restarted", (await fleet.RunNow("s")).Run.Text);
-        Assert.Equal("a", Assert.Single(fleet.Done, one => one.Job is RebootGuest).Name);
+        async Task<string> Exclusions(string guest)
+        {
+            var started = await fleet.Add("patches", $$"""{"agent_id":"{{guest}}","mode":"dry-run"}""");
+            return $"{(await Admin.Get(started.Header("Location")!)).Json.GetProperty("exclusions")}";
+        }
     }
 
     [Fact]
@@ -264,9 +203,9 @@ public sealed class ScheduleTests(OwnFleet own) : IClassFixture<OwnFleet>, IAsyn
             """);
 
     // Two members of db, of which a is at work until it is released.
-    private async Task<DateTimeOffset> Underway(string more = "\"enabled\":true")
+    private async Task<DateTimeOffset> Underway()
     {
-        await Schedule(await fleet.AddCluster(1, Guest("a", "db"), Guest("b", "db")), more);
+        await Schedule(await fleet.AddCluster(1, Guest("a", "db"), Guest("b", "db")));
         fleet.AtWork = work =>
         {
             begun.TrySetResult(work);

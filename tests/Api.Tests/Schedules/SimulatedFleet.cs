@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
@@ -8,7 +7,6 @@ using NannyOrleans.Api.Tests.Support;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
-using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Tests.Postgres;
 
 [assembly: AssemblyFixture(typeof(SharedPostgres))]
@@ -16,7 +14,7 @@ using NannyOrleans.Tests.Postgres;
 namespace NannyOrleans.Api.Tests.Schedules;
 
 /// <summary>A real server of a test's own, whose clock can be set forward, with hosts that play their packages.</summary>
-internal sealed class SimulatedFleet : IAsyncDisposable
+internal sealed class SimulatedFleet : PlayedFleet, IAsyncDisposable
 {
     private readonly DataDirectory data = new();
     private readonly List<(string, string)> settings = [];
@@ -36,15 +34,7 @@ internal sealed class SimulatedFleet : IAsyncDisposable
 
     public List<SimulatedHost> Hosts { get; } = [];
 
-    /// <summary>The repository: each update is a security update, and versions count up from 1.</summary>
-    public ConcurrentQueue<(string Package, int Version, DateTimeOffset At)> Published { get; } = [];
-
-    public ConcurrentQueue<Work> Done { get; } = [];
-
-    /// <summary>Runs in the middle of each installation or restart; false makes it fail.</summary>
-    public Func<Work, Task<bool>> AtWork { get; set; } = _ => Task.FromResult(true);
-
-    public DateTimeOffset Now => DateTimeOffset.UtcNow.AddSeconds(secondsAhead);
+    public override DateTimeOffset Now => DateTimeOffset.UtcNow.AddSeconds(secondsAhead);
 
     /// <summary>Starts the server; with PostgreSQL two of them, both with a silo.</summary>
     public static async Task<SimulatedFleet> Start(bool setsClock = true, string? postgres = null, params (string, string)[] more)
@@ -66,8 +56,6 @@ internal sealed class SimulatedFleet : IAsyncDisposable
         return fleet;
     }
 
-    public static GuestSeen Guest(string name, params string[] tags) => Some.Container(name) with { Tags = tags, HaManaged = false };
-
     /// <summary>Adds a cluster, with its guests dealt out to its hosts.</summary>
     public async Task<ClusterId> AddCluster(int hosts, params GuestSeen[] guests)
     {
@@ -75,15 +63,13 @@ internal sealed class SimulatedFleet : IAsyncDisposable
         foreach (var number in Enumerable.Range(0, hosts))
         {
             var peer = await HostPeer.Register(Admin, cluster, $"pve{number + 1}");
-            Hosts.Add(new(this, peer, hosts, [.. guests.Where((_, at) => at % hosts == number)]));
+            var played = new PlayedHost(this, new(cluster, peer.Node), hosts, [.. guests.Where((_, at) => at % hosts == number)]);
+            Hosts.Add(new(this, peer, played));
             await Hosts[^1].Connect();
         }
 
         return cluster;
     }
-
-    public void Publish(string package, DateTimeOffset? at = null) =>
-        Published.Enqueue((package, Published.Count(one => one.Package == package) + 1, at ?? Now));
 
     public async Task<Answer> Add(string kind, string json)
     {
@@ -147,11 +133,10 @@ internal sealed class SimulatedFleet : IAsyncDisposable
         await Connect();
     }
 
-    public async Task KillAndRestart(DateTimeOffset? offUntil = null)
+    public async Task KillAndRestart()
     {
         await server.Kill();
         await server.DisposeAsync();
-        await (offUntil is { } time ? Set(time) : Task.CompletedTask);
         server = await StartServer();
         await Connect();
     }
@@ -178,12 +163,4 @@ internal sealed class SimulatedFleet : IAsyncDisposable
         Admin = new(Url, token.Text("access_token"));
         await Task.WhenAll(Hosts.Select(host => host.Connect()));
     }
-}
-
-/// <summary>An installation or restart as its host saw it.</summary>
-internal sealed record Work(string Name, IReadOnlyList<string> Tags, Job Job, DateTimeOffset Began)
-{
-    public DateTimeOffset Ended { get; init; }
-
-    public IReadOnlyDictionary<string, int> Installed { get; init; } = new Dictionary<string, int>();
 }

@@ -5,7 +5,8 @@ using NannyOrleans.Tests.Postgres;
 
 namespace NannyOrleans.Api.Tests.Schedules;
 
-/// <summary>A fleet that nobody touches. Short and small here; <c>./nanny bench schedules</c> runs the year and the 10,000.</summary>
+/// <summary>A fleet that nobody touches. Twelve days here; <c>./nanny bench schedules</c> runs the year and the 10,000.</summary>
+[Long]
 public sealed class YearTests(SharedPostgres postgres)
 {
     private static readonly bool IsWhole = Environment.GetEnvironmentVariable("NANNY_SCHEDULE_FIGURES") is not null;
@@ -43,7 +44,7 @@ public sealed class YearTests(SharedPostgres postgres)
 
         Assert.Equal(clusters * 100, (await fleet.Run("all", window)).Run.Succeeded);
         Assert.Equal(clusters * 100, fleet.Done.Count);
-        AssertGroups([.. fleet.Done]);
+        Work.AssertGroups([.. fleet.Done]);
         times.Sort();
         Say($"{fleet.Done.Count} guests on {fleet.Hosts.Count} hosts in {(fleet.Now - window).TotalSeconds:0} s; {times.Count} reads, "
             + $"p50 {times[times.Count / 2]:0} ms, slowest {times[^1]:0} ms");
@@ -95,7 +96,7 @@ public sealed class YearTests(SharedPostgres postgres)
             Assert.All(work, one =>
                 Assert.True(!isFrozen && one.Began >= next.Start && one.Ended < next.End, $"{one} is outside of {next}"));
             Assert.Distinct(work.Select(one => (one.Name, one.Job.GetType())));
-            AssertGroups(work);
+            Work.AssertGroups(work);
             runs++;
         }
 
@@ -171,14 +172,6 @@ public sealed class YearTests(SharedPostgres postgres)
 
     private static (string Name, int Days, int Turn) RingOf(IReadOnlyList<string> tags) =>
         tags switch { [] => ("hosts", 35, 35), ["test"] => ("test", 7, 7), _ => ("production", 11, 7) };
-
-    internal static void AssertGroups(Work[] work)
-    {
-        var databases = work.Where(one => one.Tags.Contains("db")).OrderBy(one => one.Began).ToArray();
-        Assert.All(databases.Zip(databases.Skip(1)), pair => Assert.True(pair.First.Ended <= pair.Second.Began, $"{pair} overlap"));
-        var dns = work.Where(one => one.Tags.Contains("dns") && one.Installed.Count > 0).Select(one => one.Ended).DefaultIfEmpty().Max();
-        Assert.All(work.Where(one => one.Tags.Contains("web")), web => Assert.True(web.Began >= dns, $"{web} is before dns"));
-    }
 
     private static void Figure(string name, double value, string unit, double most) =>
         Say($"figure {name} {value:0.0} {unit} target <= {most} {(value <= most ? "met" : "missed")}");

@@ -1,0 +1,56 @@
+using NannyOrleans.Domain.Compliance;
+using NannyOrleans.Protocol.Ids;
+
+namespace NannyOrleans.Domain.Tests.Compliance;
+
+public sealed class ComplianceReportTests
+{
+    private static readonly RosterMachine Web = new("web-id", "web", [], SecurityDays: 7, OtherDays: 45, Unchecked: null);
+
+    [Theory]
+    [InlineData(true, 7, "compliant")]
+    [InlineData(true, 7.5, "overdue")]
+    [InlineData(false, 7.5, "compliant")]
+    [InlineData(false, 45.5, "overdue")]
+    public void An_update_is_overdue_after_the_days_of_its_kind(bool isSecurity, double days, string status)
+    {
+        var report = Report(Web, Open(days) with { Security = isSecurity });
+        Assert.Equal(status, Assert.Single(report.Machines).Status);
+        Assert.Equal(days, Assert.Single(report.Open).Days);
+    }
+
+    [Fact]
+    public void A_machine_that_was_not_checked_is_unknown_unless_it_is_known_to_be_overdue()
+    {
+        var silent = Web with { Unchecked = "its agent does not report" };
+        Assert.Equal("unknown", Assert.Single(Report(silent).Machines).Status);
+        Assert.Equal("overdue", Assert.Single(Report(silent, Open(days: 8)).Machines).Status);
+    }
+
+    [Fact]
+    public void A_held_update_of_which_only_the_name_is_known_makes_its_machine_unknown() =>
+        Assert.Equal("unknown", Assert.Single(Report(Web, Open(days: 1) with { Available = null }).Machines).Status);
+
+    [Fact]
+    public void What_was_installed_after_the_reports_day_is_open_in_it()
+    {
+        var before = Open(days: 9) with { Until = Some.Noon.AddDays(-1), Operation = "first" };
+        var after = Open(days: 2) with { Package = "nginx", Until = Some.Noon.AddDays(1), Operation = "second" };
+        var report = Report(Web, before, after);
+        Assert.True(report.Closed is [{ Package: "openssl", Days: 8, Overdue: true, Operation: "first" }]);
+        Assert.True(report.Open is [{ Package: "nginx", Days: 2, Overdue: false, Until: null, Operation: null }]);
+        Assert.Equal(new(Compliant: 1, Overdue: 0, Unknown: 0, Open: 1, Security: 1, Closed: 1, Installs: 0), report.Totals);
+    }
+
+    [Fact]
+    public void Updates_of_a_machine_that_has_left_are_not_open() =>
+        Assert.Empty(Report(Web, Open(days: 30) with { Machine = "gone" }).Open);
+
+    private static Exposure Open(double days) => new(Web.Id, "openssl", Security: true, Some.Noon.AddDays(-days)) { Available = "3.5.4" };
+
+    private static ComplianceReport Report(RosterMachine machine, params Exposure[] exposures)
+    {
+        var roster = new Roster(ClusterId.Parse("c0123456789abcdef"), [machine], [], [], []);
+        return ComplianceReport.Of(new(Some.Noon.AddDays(-30), Some.Noon, null, null, Take: 100), [roster], exposures, [], seal: null);
+    }
+}

@@ -1,0 +1,82 @@
+using NannyOrleans.Domain.Notifications;
+using NannyOrleans.Domain.Schedules;
+using NannyOrleans.Grains.Alerts;
+using NannyOrleans.Grains.Nodes;
+using NannyOrleans.Grains.Notifications;
+using NannyOrleans.Protocol.Jobs;
+
+namespace NannyOrleans.Scenarios.Tests;
+
+public sealed class AlertTests
+{
+    [Fact]
+    public async Task Fifty_failures_are_one_message_which_waits_for_a_broken_target_and_a_digest_sums_up_the_week()
+    {
+        await using var fleet = await InProcessFleet.Start();
+        fleet.Watches = true;
+        var settings = fleet.Grains.Alerting();
+        await settings.PutTarget("hook", new() { Kind = "webhook" });
+        await settings.PutLimits("default", new() { SecurityDays = 3 });
+        await fleet.AddCluster(1, [Guest("well"), .. Enumerable.Range(0, 50).Select(number => Guest($"full{number}"))]);
+        fleet.Publish("openssl");
+        fleet.AtWork = work => Task.FromResult(work.Name is "well");
+        await fleet.Batch(PatchMode.DryRun);
+        await fleet.Batch(PatchMode.Apply);
+        await fleet.OpenAlerts("patch-failed", 50);
+
+        fleet.Inbox.IsBroken = true;
+        await fleet.SetClockTo(fleet.Now.AddMinutes(10));
+        var delivery = fleet.Grains.GetGrain<IDeliveryGrain>((await settings.Get()).Targets["hook"].Id);
+        await fleet.Until(delivery.Status, status => status.Answer is "503 out of order", "a failed try");
+        await fleet.SetClockTo(fleet.Now.AddDays(4));
+        await fleet.OpenAlerts("target-failing");
+        fleet.Inbox.IsBroken = false;
+        await fleet.SetClockTo(fleet.Now.AddDays(3));
+        var digest = await Message(fleet, "Digest: 1 of 51 patched");
+        Assert.Matches(@"50 failed: full\d+ has no space left.*\nSecurity updates older than 3 days: 50, on ", digest.Text());
+        Assert.Equal(50, (await Message(fleet, "Updates failed")).Alerts.Count);
+        await fleet.OpenAlerts("server-backup");
+        await fleet.OpenAlerts("unchecked");
+
+        fleet.AtWork = _ => Task.FromResult(true);
+        await fleet.Batch(PatchMode.Apply);
+        await fleet.OpenAlerts("patch-failed", 0);
+        await fleet.OpenAlerts("overdue", 0);
+    }
+
+    [Fact]
+    public async Task A_missed_window_is_an_alert()
+    {
+        await using var fleet = await InProcessFleet.Start();
+        fleet.Watches = true;
+        await fleet.Add(fleet.Nightly() with { Action = ScheduleAction.Check, Patch = new(PatchMode.DryRun, [], "admin") });
+        await fleet.Restart(offUntil: fleet.Now.AddDays(1));
+        Assert.StartsWith("Schedule nightly did not run: ", (await fleet.OpenAlerts("schedule-missed"))[0].Text);
+    }
+
+    [Fact]
+    public async Task After_a_start_a_failure_waits_for_its_hosts_stored_report_so_that_it_has_a_name()
+    {
+        await using var fleet = await InProcessFleet.Start();
+        await fleet.AddCluster(1, Guest("web"));
+        fleet.AtWork = _ => Task.FromResult(false);
+        await fleet.Batch(PatchMode.Apply);
+
+        fleet.HostsReport = false;
+        fleet.Failing.Method = nameof(INodeGrain.Inventory);
+        await fleet.Restart();
+        fleet.Watches = true;
+        await fleet.Pass(TimeSpan.FromSeconds(30));
+
+        fleet.HostsReport = true;
+        fleet.Failing.Method = null;
+        await fleet.ConnectHosts();
+        Assert.Contains("web has no space left", (await fleet.OpenAlerts("patch-failed"))[0].Text);
+    }
+
+    private static async Task<Message> Message(InProcessFleet fleet, string title)
+    {
+        var messages = fleet.Inbox.Received.Select(received => received.Message).Where(message => message.Title.Contains(title));
+        return Assert.Single(await fleet.Until(() => Task.FromResult(messages.ToArray()), found => found is not [], title));
+    }
+}

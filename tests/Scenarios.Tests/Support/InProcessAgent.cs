@@ -1,0 +1,91 @@
+using NannyOrleans.Domain.Nodes;
+using NannyOrleans.Grains.Clusters;
+using NannyOrleans.Grains.Fleet;
+using NannyOrleans.Grains.Nodes;
+using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Protocol.Inventories;
+using NannyOrleans.Protocol.Jobs;
+
+namespace NannyOrleans.Scenarios.Tests.Support;
+
+/// <summary>The agent of a played host together with its hub: it calls the grains that the hub calls.</summary>
+internal sealed class InProcessAgent(InProcessFleet fleet, NodeKey key, PlayedHost host) : IAgentSession
+{
+    private readonly AgentId id = AgentId.Parse(Ulid.NewUlid().ToString());
+    private SessionTicket ticket = null!;
+    private IAgentSession reference = null!;
+
+    private string ClusterName => $"lab-{key.Cluster.Value[^8..]}";
+
+    private INodeGrain Node => fleet.Grains.GetGrain<INodeGrain>(key.ToString());
+
+    private IClusterGrain Cluster => fleet.Grains.GetGrain<IClusterGrain>(key.Cluster.Value);
+
+    public async Task Enrol()
+    {
+        var enrolment = new Enrolment(id, key.Node.Value, ClusterName);
+        await fleet.Grains.GetGrain<IFleetGrain>(0).Add(key.Cluster);
+        await Cluster.Enrol(key.Node, enrolment);
+        await Node.Enrol(enrolment);
+    }
+
+    public async Task Connect()
+    {
+        reference = fleet.Grains.CreateObjectReference<IAgentSession>(this);
+        ticket = (await Node.Attach(id, reference)).Value!;
+        await ReportInventory();
+    }
+
+    public async Task Renew()
+    {
+        await Node.Renew(ticket, reference);
+        await ReportInventory();
+    }
+
+    public Task Run(Job job)
+    {
+        Answer(job).Ignore();
+        return Task.CompletedTask;
+    }
+
+    public Task Cancel(CancelJob ask)
+    {
+        host.Cancel(ask.Id);
+        return Task.CompletedTask;
+    }
+
+    public Task Discover(Discover ask)
+    {
+        fleet.Start(ReportInventory).Ignore();
+        return Task.CompletedTask;
+    }
+
+    public Task Close(string reason) => Task.CompletedTask;
+
+    // The work itself does not count as activity: it may take hours of the fleet's clock.
+    private async Task Answer(Job job)
+    {
+        await fleet.Start(() => Report(new(job.Id, JobOutcome.Running, null)));
+        var end = await host.Do(job);
+        await fleet.Start(() => Report(end));
+    }
+
+    private async Task ReportInventory()
+    {
+        var taken = await Node.RecordInventory(id, host.Inventory(ClusterName));
+        await Cluster.RecordInventory(key.Node, taken.Value!);
+    }
+
+    private async Task Report(JobReport report)
+    {
+        var taken = (await Node.TakeReport(id, report)).Value;
+        if (taken is { Ended: { Vmid: null, Mode: not null } })
+        {
+            await Cluster.RecordInventory(key.Node, await Node.Inventory());
+        }
+        else if (taken is { Ended.Vmid: { } vmid, Patches: { } patches })
+        {
+            await Cluster.RecordPatch(vmid, patches);
+        }
+    }
+}

@@ -1,0 +1,210 @@
+using System.Collections.Concurrent;
+using System.Security.Cryptography;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Time.Testing;
+using NannyOrleans.Domain.Access;
+using NannyOrleans.Domain.Alerts;
+using NannyOrleans.Domain.Nodes;
+using NannyOrleans.Grains.Alerts;
+using NannyOrleans.Grains.Notifications;
+using NannyOrleans.Grains.Schedules;
+using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Protocol.Inventories;
+using NannyOrleans.Silo;
+
+namespace NannyOrleans.Scenarios.Tests.Support;
+
+/// <summary>
+/// The product's silo in this process, with played hosts and a clock that moves only while a test waits. It ticks schedules,
+/// alerts and deliveries as an API process does.
+/// </summary>
+internal sealed class InProcessFleet : PlayedFleet, IAsyncDisposable
+{
+    /// <summary>A Tuesday.</summary>
+    public static readonly DateTimeOffset Noon = new(2027, 2, 2, 12, 0, 0, TimeSpan.Zero);
+
+    /// <summary>How far the clock moves between two ticks.</summary>
+    public static readonly TimeSpan Step = TimeSpan.FromSeconds(1);
+
+    public static readonly Rights Administrator = new([new(Role.Administrator)]);
+
+    private static readonly TimeSpan LongestWait = TimeSpan.FromMinutes(20);
+    private static readonly TimeSpan RenewEvery = TimeSpan.FromSeconds(20);
+
+    // Orleans' own housekeeping must not see the jumps of the fleet's clock.
+    private static readonly string[] OnTheRealClock =
+    [
+        TimeProviderNames.Messaging, TimeProviderNames.SystemTimers, TimeProviderNames.Membership,
+        TimeProviderNames.ActivationManagement, TimeProviderNames.GrainDirectory,
+    ];
+
+    private readonly DataDirectory data = new();
+    private readonly FakeTimeProvider clock = new(Noon);
+    private readonly Activity activity = new();
+    private readonly List<InProcessAgent> agents = [];
+    private readonly ConcurrentQueue<Exception> failures = [];
+    private string postgres = "";
+    private IHost silo = null!;
+    private Task ticking = Task.CompletedTask;
+    private DateTimeOffset renewedAt = Noon;
+
+    public override DateTimeOffset Now => clock.GetUtcNow();
+
+    public IGrainFactory Grains { get; private set; } = null!;
+
+    public Inbox Inbox { get; } = new();
+
+    public FailingCalls Failing { get; } = new();
+
+    /// <summary>Whether the hosts' agents connect and report.</summary>
+    public bool HostsReport { get; set; } = true;
+
+    /// <summary>Whether alerts are looked for and sent.</summary>
+    public bool Watches { get; set; }
+
+    /// <summary>Starts it on SQLite, or on this PostgreSQL database.</summary>
+    public static async Task<InProcessFleet> Start(string postgres = "")
+    {
+        var fleet = new InProcessFleet { postgres = postgres };
+        await fleet.StartSilo();
+        return fleet;
+    }
+
+    /// <summary>Adds a cluster, with its guests dealt out to its hosts.</summary>
+    public async Task<ClusterId> AddCluster(int hosts, params GuestSeen[] guests)
+    {
+        var cluster = ClusterId.Parse($"c{RandomNumberGenerator.GetHexString(16, lowercase: true)}");
+        for (var index = 0; index < hosts; index++)
+        {
+            var key = new NodeKey(cluster, NodeName.Parse($"pve{index + 1}"));
+            var agent = new InProcessAgent(this, key, new(this, key, hosts, [.. guests.Where((_, at) => at % hosts == index)]));
+            agents.Add(agent);
+            await agent.Enrol();
+            await agent.Connect();
+        }
+
+        return cluster;
+    }
+
+    public JobId NewId() => JobId.Parse(Ulid.NewUlid(Now).ToString());
+
+    /// <summary>Lets time pass, second by second, until the answer is the awaited one.</summary>
+    public async Task<T> Until<T>(Func<Task<T>> ask, Func<T, bool> isThere, string waitedFor)
+    {
+        var deadline = Now + LongestWait;
+        while (true)
+        {
+            var answer = await ask().Within(waitedFor);
+            if (isThere(answer))
+            {
+                return answer;
+            }
+
+            Assert.True(Now < deadline, $"Waited {LongestWait} of the fleet's time for {waitedFor}. {failures.LastOrDefault()}");
+            await TakeStep();
+        }
+    }
+
+    /// <summary>Lets time pass, second by second.</summary>
+    public async Task Pass(TimeSpan time)
+    {
+        var end = Now + time;
+        while (Now < end)
+        {
+            await TakeStep();
+        }
+    }
+
+    /// <summary>Jumps to a later time, at which all hosts report.</summary>
+    public async Task SetClockTo(DateTimeOffset time)
+    {
+        await activity.Idle();
+        clock.AdjustTime(time);
+        await ConnectHosts();
+    }
+
+    /// <summary>Starts another silo over the same files: what was only in memory is gone.</summary>
+    public async Task Restart(DateTimeOffset? offUntil = null)
+    {
+        await StopSilo();
+        clock.AdjustTime(offUntil ?? Now);
+        await StartSilo();
+        await ConnectHosts();
+    }
+
+    public Task ConnectHosts() => Task.WhenAll(agents.Where(_ => HostsReport).Select(agent => agent.Connect()));
+
+    /// <summary>Runs work beside the test; the clock waits for it. A call that a restart cuts off fails, and is made again later.</summary>
+    public async Task Start(Func<Task> work)
+    {
+        if (await Record.ExceptionAsync(() => activity.Count(work)) is { } failure)
+        {
+            failures.Enqueue(failure);
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await StopSilo();
+        data.Dispose();
+    }
+
+    private async Task TakeStep()
+    {
+        clock.Advance(Step);
+        if (ticking.IsCompleted)
+        {
+            ticking = Start(Tick);
+        }
+
+        await activity.Idle();
+    }
+
+    private async Task Tick()
+    {
+        if (HostsReport && Now - renewedAt >= RenewEvery)
+        {
+            renewedAt = Now;
+            await Task.WhenAll(agents.Select(agent => agent.Renew()));
+        }
+
+        var schedules = (await Grains.Book().Get()).Schedules;
+        await Task.WhenAll(schedules.Select(schedule => Grains.RunsOf(schedule).Tick(Administrator)));
+        if (Watches)
+        {
+            var targets = (await Grains.Alerting().Get()).Targets.Values;
+            await Task.WhenAll(targets.Select(target => Grains.GetGrain<IDeliveryGrain>(target.Id).Tick()));
+            var facts = new ServerFacts("server", BackedUpAt: Noon, new Dictionary<string, DateTimeOffset>());
+            await Grains.GetGrain<IWatchGrain>(0).Tick(facts, Step);
+        }
+    }
+
+    private async Task StartSilo()
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(new());
+        builder.Logging.ClearProviders();
+        builder.Services.AddSingleton<TimeProvider>(clock);
+        foreach (var area in OnTheRealClock)
+        {
+            builder.Services.AddKeyedSingleton(area, TimeProvider.System);
+        }
+
+        builder.AddSilo(new() { DataDirectory = data.Path, Postgres = postgres, Port = 0, UpdateChecks = "off" }, withGateway: false);
+        builder.Services.AddSingleton<IMessageSender>(Inbox);
+        builder.Services.AddSingleton<IIncomingGrainCallFilter>(activity);
+        builder.Services.AddSingleton<IIncomingGrainCallFilter>(Failing);
+        builder.Services.AddSingleton<IOutgoingGrainCallFilter>(activity);
+        silo = builder.Build();
+        await silo.StartAsync().Within("the silo's start");
+        Grains = silo.Services.GetRequiredService<IGrainFactory>();
+    }
+
+    private async Task StopSilo()
+    {
+        await ticking.Within("the last tick");
+        await silo.StopAsync().Within("the silo's end");
+        silo.Dispose();
+    }
+}

@@ -1,0 +1,37 @@
+using System.Collections.Concurrent;
+using NannyOrleans.Domain;
+using NannyOrleans.Domain.Notifications;
+using NannyOrleans.Grains.Notifications;
+
+namespace NannyOrleans.Scenarios.Tests.Support;
+
+/// <summary>Stands for all notification targets, and keeps what they got.</summary>
+internal sealed class Inbox : IMessageSender
+{
+    /// <summary>Each message that arrived, with the kind of its target.</summary>
+    public ConcurrentQueue<(string Kind, Message Message)> Received { get; } = [];
+
+    /// <summary>While this is set, targets refuse every message.</summary>
+    public bool IsBroken { get; set; }
+
+    /// <summary>While this is set, messages arrive and their sender never learns of it, as when it dies in that moment.</summary>
+    public bool LosesAnswers { get; set; }
+
+    public Outcome<StoredTarget> Seal(NotificationTarget target, StoredTarget known) => known with { Shown = target };
+
+    public Task<SendResult> Send(StoredTarget target, Message message)
+    {
+        if (IsBroken)
+        {
+            return Task.FromResult(new SendResult(false, "503 out of order"));
+        }
+
+        Received.Enqueue((target.Shown.Kind!, message));
+        if (LosesAnswers)
+        {
+            throw new IOException("The answer is lost.");
+        }
+
+        return Task.FromResult(new SendResult(true, "200 OK"));
+    }
+}

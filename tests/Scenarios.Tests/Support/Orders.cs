@@ -1,0 +1,101 @@
+using NannyOrleans.Domain.Access;
+using NannyOrleans.Domain.Alerts;
+using NannyOrleans.Domain.Batches;
+using NannyOrleans.Domain.Clusters;
+using NannyOrleans.Domain.Groups;
+using NannyOrleans.Domain.Operations;
+using NannyOrleans.Domain.Schedules;
+using NannyOrleans.Grains.Alerts;
+using NannyOrleans.Grains.Batches;
+using NannyOrleans.Grains.Fleet;
+using NannyOrleans.Grains.Groups;
+using NannyOrleans.Grains.Schedules;
+using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Protocol.Jobs;
+
+namespace NannyOrleans.Scenarios.Tests.Support;
+
+/// <summary>What an administrator asks of a fleet, by the grain calls that the API makes for it.</summary>
+internal static class Orders
+{
+    public static async Task Add(this InProcessFleet fleet, Group group) =>
+        Assert.Null(await fleet.Grains.GetGrain<IGroupsGrain>(0).Put(group));
+
+    /// <summary>A schedule that installs updates on all guests each midnight, unless it is changed before it is added.</summary>
+    public static Schedule Nightly(this InProcessFleet fleet, string name = "nightly") => new()
+    {
+        Id = fleet.NewId(),
+        Name = name,
+        Action = ScheduleAction.PatchGuests,
+        Patch = new(PatchMode.Apply, [], "admin"),
+        When = "daily 00:00",
+        TimeZone = "UTC",
+        Length = TimeSpan.FromHours(4),
+        OwnerId = "admin",
+        ChangedAt = fleet.Now,
+    };
+
+    public static async Task<Schedule> Add(this InProcessFleet fleet, Schedule schedule)
+    {
+        Assert.Null(await fleet.Grains.Book().Put(schedule));
+        await fleet.Grains.RunsOf(schedule).Tick(InProcessFleet.Administrator);
+        return schedule;
+    }
+
+    public static DateTimeOffset NextWindow(this InProcessFleet fleet, Schedule schedule) => schedule.WindowsAfter(fleet.Now).First().Start;
+
+    public static async Task<ScheduleRun> RunNow(this InProcessFleet fleet, Schedule schedule, RunStatus? until = null)
+    {
+        await fleet.Pass(InProcessFleet.Step); // runs are told apart by their start
+        var run = await fleet.Grains.RunsOf(schedule).RunNow(InProcessFleet.Administrator);
+        Assert.Null(run.Refusal);
+        return await fleet.Run(schedule, run.Value!.Start, until);
+    }
+
+    /// <summary>Waits until the run of a window has a status, or else has ended.</summary>
+    public static async Task<ScheduleRun> Run(this InProcessFleet fleet, Schedule schedule, DateTimeOffset window, RunStatus? until = null)
+    {
+        var runs = await fleet.Until(() => fleet.Grains.RunsOf(schedule).Runs(20), all => all.Any(IsWanted), $"the run of {window:u}");
+        return (await fleet.Grains.RunsOf(schedule).Find(runs.First(IsWanted).Id))!;
+
+        bool IsWanted(RunSummary run) => run.Start == window && (until is null ? run.EndedAt is not null : run.Status == until);
+    }
+
+    /// <summary>Starts a batch for the guests that are chosen; without a choice, for all.</summary>
+    public static async Task<JobId> StartBatch(this InProcessFleet fleet, PatchMode mode, Func<GuestView, bool>? isChosen = null)
+    {
+        var targets =
+            from cluster in (await fleet.Grains.ReadTopology(Sight.All)).Clusters
+            from node in cluster.Nodes
+            from guest in node.Guests!
+            where isChosen is null || isChosen(guest)
+            select new BatchTarget(fleet.NewId(), guest.Id, cluster.Id, guest.Vmid, null, BatchStep.Waiting, null);
+        var id = fleet.NewId();
+        var batch = new BatchState { Id = id, Order = new PatchOrder(mode, [], "admin"), CreatedAt = fleet.Now, Targets = [.. targets] };
+        Assert.NotEmpty(batch.Targets);
+        await fleet.Grains.GetGrain<IBatchGrain>(id.Value).Start(batch);
+        return id;
+    }
+
+    /// <summary>The same, to its end.</summary>
+    public static async Task Batch(this InProcessFleet fleet, PatchMode mode, Func<GuestView, bool>? isChosen = null)
+    {
+        var batch = fleet.Grains.GetGrain<IBatchGrain>((await fleet.StartBatch(mode, isChosen)).Value);
+        await fleet.Until(batch.Get, progress => progress!.IsDone, "a batch to end");
+    }
+
+    /// <summary>Waits until this many alerts of a kind are open.</summary>
+    public static Task<Alert[]> OpenAlerts(this InProcessFleet fleet, string kind, int count = 1)
+    {
+        return fleet.Until(Open, alerts => alerts.Length == count, $"{count} alerts of kind {kind}");
+
+        async Task<Alert[]> Open()
+        {
+            var page = await fleet.Grains.GetGrain<IAlertsGrain>(0).List(new(null, 0, 10_000) { IsOpen = true });
+            return [.. page.Items.Where(alert => alert.Kind == kind)];
+        }
+    }
+
+    /// <summary>Each target of a run, with the code of what kept it from succeeding.</summary>
+    public static string[] Ends(this ScheduleRun run) => [.. run.Targets.Select(target => $"{target.Name} {target.Reason?.Code}".TrimEnd())];
+}

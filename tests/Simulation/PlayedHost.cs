@@ -1,0 +1,109 @@
+using System.Collections.Concurrent;
+using System.Text.Json;
+using NannyOrleans.Domain.Nodes;
+using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Protocol.Inventories;
+using NannyOrleans.Protocol.Jobs;
+
+namespace NannyOrleans.Tests.Simulation;
+
+/// <summary>A healthy host that does each job once and keeps its machines' packages in memory. It has no connection of its own.</summary>
+/// <param name="fleet">Its repository and clock.</param>
+/// <param name="key">Its cluster and name.</param>
+/// <param name="members">How many hosts its cluster has, from <c>pve1</c> on.</param>
+/// <param name="guests">Its guests.</param>
+internal sealed class PlayedHost(PlayedFleet fleet, NodeKey key, int members, GuestSeen[] guests)
+{
+    private readonly ConcurrentDictionary<JobId, Lazy<Task<JobReport>>> journal = [];
+    private readonly ConcurrentDictionary<JobId, TaskCompletionSource<bool>> cancels = [];
+    private readonly ConcurrentDictionary<(Vmid?, string), int> versions = [];
+    private int boots;
+    private bool needsReboot;
+
+    /// <summary>The final report of a job, however often it is sent.</summary>
+    public Task<JobReport> Do(Job job) => journal.GetOrAdd(job.Id, _ => new(() => Run(job))).Value;
+
+    public void Cancel(JobId job) => CancelOf(job).TrySetResult(false);
+
+    public void RollBack() => versions.Clear();
+
+    public Inventory Inventory(string clusterName)
+    {
+        MemberSeen[] all = [.. Enumerable.Range(1, members).Select(number => new MemberSeen(NodeName.Parse($"pve{number}"), true, 1))];
+        var cluster = new ClusterSeen(clusterName, true, all)
+        {
+            Clustered = members > 1,
+            Ha = new(false, null, false, new Dictionary<string, string>(), []),
+        };
+        return new(fleet.Now, "0.2.0", key.Node.Value, "pve-manager/9.2.11/0", $"boot-{boots}", cluster, guests, [])
+        {
+            Host = new()
+            {
+                KernelRunning = "6.17.4-1-pve",
+                KernelNewest = "6.17.4-1-pve",
+                RebootRequired = needsReboot,
+                PendingUpdates = 3,
+                RepositoryProblems = [],
+                RunningTasks = [],
+                RootFreeBytes = 20L << 30,
+                BootFreeBytes = 1L << 30,
+            },
+        };
+    }
+
+    private async Task<JobReport> Run(Job job)
+    {
+        var guest = guests.FirstOrDefault(one => one.Vmid == job.Target);
+        var pending = job is PatchJob asked ? Pending(asked) : [];
+        var work = new Work(guest?.Name ?? $"{key.Cluster}/{key.Node}", guest?.Tags ?? [], job, fleet.Now) { Installed = pending };
+        var report = new JobReport(job.Id, JobOutcome.Succeeded, null) { StartedAt = work.Began, StandardOutput = Document(job, pending) };
+        if (job is PatchJob { Plan: { } plan } && plan != PlanFingerprint.Of(pending.Select(one => (one.Key, $"{one.Value}")), []))
+        {
+            return report with { Outcome = JobOutcome.Failed, Code = "plan-changed" };
+        }
+
+        if (job is PatchJob { Mode: PatchMode.DryRun } or Diagnose)
+        {
+            return report;
+        }
+
+        if (!await await Task.WhenAny(fleet.AtWork(work), CancelOf(job.Id).Task))
+        {
+            return report with
+            {
+                Outcome = CancelOf(job.Id).Task.IsCompleted ? JobOutcome.Cancelled : JobOutcome.Failed,
+                Code = "no-space",
+                StandardOutput = Document(job, []),
+            };
+        }
+
+        foreach (var (package, version) in pending)
+        {
+            versions[(job.Target, package)] = version;
+        }
+
+        boots += job is RebootHost ? 1 : 0;
+        needsReboot = job is not RebootHost && (needsReboot || (job is PatchHost && pending.ContainsKey("kernel")));
+        fleet.Done.Enqueue(work with { Ended = fleet.Now });
+        return report with { CompletedAt = fleet.Now };
+    }
+
+    private TaskCompletionSource<bool> CancelOf(JobId job) => cancels.GetOrAdd(job, _ => new());
+
+    private Dictionary<string, int> Pending(PatchJob job) => fleet.Published
+        .Where(one => one.At <= fleet.Now && !job.Exclusions.Contains(one.Package)).GroupBy(one => one.Package)
+        .Select(all => all.LastOrDefault(one => job.Versions?.Contains($"{one.Package}={one.Version}") is true, all.Last()))
+        .Where(one => one.Version > versions.GetValueOrDefault((job.Target, one.Package)))
+        .ToDictionary(one => one.Package, one => one.Version);
+
+    private static string Document(Job job, Dictionary<string, int> pending) => JsonSerializer.Serialize(new
+    {
+        mode = (job as PatchJob)?.Mode,
+        packages = pending.Select(one => new { name = one.Key, from = "0", to = $"{one.Value}", security = true }),
+        kept_back = Array.Empty<string>(),
+        held = Array.Empty<string>(),
+        removed = Array.Empty<string>(),
+        failed = Array.Empty<string>(),
+        reboot_required = pending.ContainsKey("kernel"),
+    });
+}
