@@ -6,6 +6,7 @@ var repository = here[..here.LastIndexOf("/bench/", StringComparison.Ordinal)];
 var output = here[(here.LastIndexOf("/bin/", StringComparison.Ordinal) + 1)..];
 var start = new ProcessStartInfo(Path.Combine(repository, "tests", "Chaos.Tests", output, "NannyOrleans.Chaos.Tests"));
 Set("NANNY_CHAOS_MINUTES", "30");
+Set("NANNY_CHAOS_HOSTS", "20");
 Set("NANNY_CHAOS_SEED", $"{Random.Shared.Next(1, 1_000_000)}");
 Set("NANNY_TEST_PROGRAMS", Path.Combine(repository, "artifacts"));
 var figures = Path.Combine(Directory.CreateDirectory(Path.Combine(repository, "artifacts", "tests")).FullName, "chaos.txt");

@@ -10,6 +10,7 @@ using NannyOrleans.Protocol.Jobs;
 namespace NannyOrleans.Api.Tests;
 
 /// <summary>kill -9, and the same data under a new process at a new address.</summary>
+[NotQuick]
 public sealed class RestartTests : IAsyncDisposable
 {
     private const string Password = "a password of its own";
@@ -52,6 +53,7 @@ public sealed class RestartTests : IAsyncDisposable
             "the campaign's next step");
     }
 
+    [Long]
     [Fact]
     public async Task What_waits_and_what_runs_goes_on_where_it_was()
     {
@@ -110,6 +112,7 @@ public sealed class RestartTests : IAsyncDisposable
         Assert.Equal(new[] { running, pending }.Order(StringComparer.Ordinal), Ended());
     }
 
+    [Long]
     [Fact]
     public async Task A_report_that_was_answered_is_never_lost()
     {
@@ -130,6 +133,7 @@ public sealed class RestartTests : IAsyncDisposable
         Assert.Equal([id], Ended());
     }
 
+    [Long]
     [Fact]
     public async Task An_approval_that_was_answered_is_never_lost()
     {
@@ -191,6 +195,7 @@ public sealed class RestartTests : IAsyncDisposable
         }
     }
 
+    [Long]
     [Fact] // Five minutes are long for a test; an orderly end hands over what there is of them.
     public async Task Means_of_hosts_and_guests_outlive_an_orderly_restart()
     {

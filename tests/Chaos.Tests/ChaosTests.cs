@@ -8,14 +8,15 @@ using Npgsql;
 namespace NannyOrleans.Chaos.Tests;
 
 /// <summary>Everything dies at random while patches and campaigns run; then it is looked whether all that was promised came true, once.</summary>
+[Long]
 public sealed class ChaosTests
 {
     private static readonly string[] Three = ["pve1", "pve2", "pve3"];
     private static readonly int[] Containers = [100, 101, 102];
 
-    private static readonly double Minutes = double.Parse(Environment.GetEnvironmentVariable("NANNY_CHAOS_MINUTES") ?? "2", CultureInfo.InvariantCulture);
+    private static readonly double Minutes = double.Parse(Environment.GetEnvironmentVariable("NANNY_CHAOS_MINUTES") ?? "1", CultureInfo.InvariantCulture);
     private static readonly int Seed = int.Parse(Environment.GetEnvironmentVariable("NANNY_CHAOS_SEED") ?? "1", CultureInfo.InvariantCulture);
-    private static readonly int Generated = int.Parse(Environment.GetEnvironmentVariable("NANNY_CHAOS_HOSTS") ?? "20", CultureInfo.InvariantCulture);
+    private static readonly int Generated = int.Parse(Environment.GetEnvironmentVariable("NANNY_CHAOS_HOSTS") ?? "12", CultureInfo.InvariantCulture);
 
     [Fact]
     public async Task Whatever_dies_every_operation_ends_in_its_true_state_no_script_runs_twice_and_quorum_holds()

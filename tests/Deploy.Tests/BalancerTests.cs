@@ -76,11 +76,7 @@ public sealed class BalancerTests : IDisposable
 
     private static async Task WhoeverComesByIPv6IsHimself(Balancer balancer, HttpClient client)
     {
-        if (!Socket.OSSupportsIPv6)
-        {
-            return;
-        }
-
+        Assert.SkipUnless(Socket.OSSupportsIPv6, "This machine has no IPv6. All that comes before this last step has passed.");
         using var other = balancer.Client("[::1]");
         await SignIn(other);
         using var answer = await client.GetAsync("/api/audit?action=sign-in");

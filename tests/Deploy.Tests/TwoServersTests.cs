@@ -28,7 +28,11 @@ public sealed class TwoServersTests : IDisposable
             await Chromium.SignIn(tab.Page.Context, balancer.Url, "admin", ControlPlane.Password);
             try
             {
-                await Use(tab, plane);
+                await Load(tab);
+                if (name is "haproxy" || TestSize.IsLong)
+                {
+                    await RestartEach(tab, plane);
+                }
             }
             catch (Exception failure)
             {
@@ -38,7 +42,7 @@ public sealed class TwoServersTests : IDisposable
         }
     }
 
-    private static async Task Use(Tab tab, ControlPlane plane)
+    private static async Task Load(Tab tab)
     {
         for (var load = 0; load < Loads; load++)
         {
@@ -47,6 +51,10 @@ public sealed class TwoServersTests : IDisposable
         }
 
         Assert.Empty(tab.Complaints);
+    }
+
+    private static async Task RestartEach(Tab tab, ControlPlane plane)
+    {
         foreach (var api in plane.Apis)
         {
             // Whichever of them has the page: it comes back by itself, from the other.

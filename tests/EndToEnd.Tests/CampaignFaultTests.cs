@@ -8,6 +8,9 @@ public sealed class CampaignFaultTests
 {
     private static readonly string[] Five = ["pve1", "pve2", "pve3", "pve4", "pve5"];
 
+    // The first two meet a fault each, and the agents of the others are killed in each step.
+    private static readonly string[] Walked = Five[..TestSize.Of(usual: 3, whenLong: 5)];
+
     private const string Plan =
         """
         host 1 pve1 10.99.0.11
@@ -24,7 +27,7 @@ public sealed class CampaignFaultTests
         """;
 
     [Fact]
-    public async Task Five_hosts_are_walked_with_quorum_all_the_while_whatever_fails_on_the_way_and_nothing_is_done_twice()
+    public async Task Hosts_of_five_are_walked_with_quorum_all_the_while_whatever_fails_on_the_way_and_nothing_is_done_twice()
     {
         Cluster.NeedContainers();
         await using var lab = await CampaignLab.Up(Five, Plan, containers: 4);
@@ -35,7 +38,7 @@ public sealed class CampaignFaultTests
         var id = await lab.Start(new()
         {
             ["mode"] = "apply",
-            ["nodes"] = new JsonArray([.. Five.Select(host => JsonValue.Create(host))]),
+            ["nodes"] = new JsonArray([.. Walked.Select(host => JsonValue.Create(host))]),
             ["limits"] = new JsonObject { ["settle_seconds"] = 1 },
         });
 
@@ -49,14 +52,14 @@ public sealed class CampaignFaultTests
         var referee = await lab.Lab.Verb("referee");
         Assert.Contains("minimum online votes: 3 of 5, 3 needed\nquorum held", referee, StringComparison.Ordinal);
         Assert.Equal(where, await lab.Containers());
-        foreach (var host in Five)
+        foreach (var host in Walked)
         {
             Assert.Equal(1, referee.Split('\n').Count(line => line.Contains($" {host} off (reboot)", StringComparison.Ordinal)));
             Assert.Equal(CampaignTests.Kernel, await lab.Lab.InHost(host, "uname -r"));
             Assert.Equal("1\n", await lab.Lab.InHost(host, "grep -c ' status installed proxmox-kernel-6.17.4-2-pve-signed' /var/log/dpkg.log"));
         }
 
-        Assert.Equal(5, (await lab.Server.Get("/api/reboots")).AsArray().Count);
+        Assert.Equal(Walked.Length, (await lab.Server.Get("/api/reboots")).AsArray().Count);
     }
 
     private static async Task AnUpgradeThatFailsHaltsIt(CampaignLab lab, string id, Dictionary<string, string> boots)
@@ -65,7 +68,7 @@ public sealed class CampaignFaultTests
         Assert.True((string?)halted["status"] is "halted", $"{halted}\n{await lab.Timeline(id)}");
         Assert.StartsWith("pve1: Patch of pve1 failed", (string?)halted["reason"], StringComparison.Ordinal);
         Assert.Contains("lab-tls", (string?)halted["reason"], StringComparison.Ordinal);
-        Assert.Equal(["patch", "pending", "pending", "pending", "pending"], halted["nodes"]!.AsArray().Select(node => (string?)node!["step"]));
+        Assert.Equal(["patch", .. Walked.Skip(1).Select(_ => "pending")], halted["nodes"]!.AsArray().Select(node => (string?)node!["step"]));
         Assert.Equal(boots, await lab.Boots());
         Assert.False(File.Exists($"{lab.Lab.RootOf("pve2")}/boot/vmlinuz-{CampaignTests.Kernel.Trim()}"));
         await lab.Lab.InHost("pve1", "rm /var/lib/dpkg/info/lab-tls.prerm");
@@ -119,8 +122,9 @@ public sealed class CampaignFaultTests
         }
 
         // Some steps may be over before they are seen.
-        Assert.All(["patch", "maintenance-on", "reboot", "settle"], step => Assert.Equal(3, killed.Count(one => one.Step == step)));
-        Assert.True(killed.Count >= 18, $"They were killed in {string.Join(", ", killed)} only.");
+        var hosts = Walked.Length - 2;
+        Assert.All(["patch", "maintenance-on", "reboot", "settle"], step => Assert.Equal(hosts, killed.Count(one => one.Step == step)));
+        Assert.True(killed.Count >= 6 * hosts, $"They were killed in {string.Join(", ", killed)} only.");
     }
 
     /// <summary>The installed package's own script fails when it is to be replaced, which is what a service that does not stop does.</summary>

@@ -1,8 +1,5 @@
 using System.Text.Json.Nodes;
 
-// They wait most of the time: for containers that start, hosts that restart, packages that are slow on purpose.
-[assembly: Xunit.v3.Parallelization(MaxThreads = 3)]
-
 namespace NannyOrleans.EndToEnd.Tests;
 
 /// <summary>Rolling campaigns over a lab of real containers, each with a lab and a server of its own. The lab's referee counts votes by power and network alone.</summary>
@@ -12,6 +9,7 @@ public sealed class CampaignTests
     internal const string Kernel = "6.17.4-2-pve\n";
     private static readonly string[] Three = ["pve1", "pve2", "pve3"];
 
+    [Long] // the demo, which every run tries, does the same
     [Fact]
     public async Task Three_hosts_are_patched_drained_rebooted_and_put_back_with_quorum_all_the_while()
     {
@@ -38,14 +36,19 @@ public sealed class CampaignTests
     }
 
     [Fact]
-    public async Task A_server_killed_again_and_again_finishes_it_and_nothing_is_done_twice()
+    public async Task A_killed_server_finishes_it_with_nothing_done_twice_and_a_lost_host_halts_the_next()
     {
         Cluster.NeedContainers();
         await using var lab = await CampaignLab.Up(Three);
         var (where, boots) = (await lab.Containers(), await lab.Boots());
-        string[] walked = ["pve1", "pve2"];
-        var id = await lab.Start(new() { ["mode"] = "apply", ["nodes"] = new JsonArray("pve1", "pve2"), ["limits"] = new JsonObject { ["settle_seconds"] = 1 } });
-        string[] points = ["patch", "drain", "reboot", "back", "guests-home", "settle"];
+        var walked = TestSize.Of<string[]>(usual: ["pve1"], whenLong: ["pve1", "pve2"]);
+        var points = TestSize.Of<string[]>(usual: ["reboot"], whenLong: ["patch", "drain", "reboot", "back", "guests-home", "settle"]);
+        var id = await lab.Start(new()
+        {
+            ["mode"] = "apply",
+            ["nodes"] = new JsonArray([.. walked.Select(host => JsonValue.Create(host))]),
+            ["limits"] = new JsonObject { ["settle_seconds"] = 1 },
+        });
         HashSet<string> killed = [];
         while (await lab.Get(id) is var campaign && (string?)campaign["status"] is "running")
         {
@@ -61,7 +64,7 @@ public sealed class CampaignTests
 
         var ended = await lab.Ends(id);
         Assert.True((string?)ended["status"] is "completed", $"{ended}\n{await lab.Timeline(id)}");
-        Assert.True(killed.Count >= 4, $"it was killed in {string.Join(", ", killed)} only");
+        Assert.True(killed.Count >= TestSize.Of(usual: 1, whenLong: 4), $"it was killed in {string.Join(", ", killed)} only");
         Assert.Contains("quorum held", await lab.Lab.Verb("referee"), StringComparison.Ordinal);
         Assert.Equal(where, await lab.Containers());
         Assert.Equal(boots["pve3"], await lab.Lab.BootId("pve3"));
@@ -71,25 +74,24 @@ public sealed class CampaignTests
             Assert.Equal("1\n", await lab.Lab.InHost(host, "grep -c ' status installed proxmox-kernel-6.17.4-2-pve-signed' /var/log/dpkg.log"));
         }
 
-        Assert.Equal(2, (await lab.Server.Get("/api/reboots")).AsArray().Count);
+        Assert.Equal(walked.Length, (await lab.Server.Get("/api/reboots")).AsArray().Count);
+
+        await A_host_that_does_not_come_back_halts_it_with_the_reason_and_the_next_is_untouched(lab);
     }
 
-    [Fact]
-    public async Task A_host_that_does_not_come_back_halts_it_with_the_reason_and_the_next_is_untouched()
+    private static async Task A_host_that_does_not_come_back_halts_it_with_the_reason_and_the_next_is_untouched(CampaignLab lab)
     {
-        Cluster.NeedContainers();
-        await using var lab = await CampaignLab.Up(Three);
-        await lab.Lab.Verb("reboot-as", "pve1", "never");
+        await lab.Lab.Verb("reboot-as", "pve3", "never");
         var boots = await lab.Boots();
         var id = await lab.Start(new()
         {
             ["mode"] = "apply",
-            ["nodes"] = new JsonArray("pve1", "pve2"),
+            ["nodes"] = new JsonArray("pve3", "pve2"),
             ["limits"] = new JsonObject { ["settle_seconds"] = 1, ["reboot_seconds"] = 15 },
         });
         var halted = await lab.Ends(id);
         Assert.True((string?)halted["status"] is "halted", $"{halted}\n{await lab.Timeline(id)}");
-        Assert.Contains("pve1", (string?)halted["reason"], StringComparison.Ordinal);
+        Assert.Contains("pve3", (string?)halted["reason"], StringComparison.Ordinal);
         Assert.Equal(["reboot", "pending"], halted["nodes"]!.AsArray().Select(node => (string?)node!["step"]));
         Assert.Equal(boots["pve2"], await lab.Lab.BootId("pve2"));
         Assert.Contains("quorum held", await lab.Lab.Verb("referee"), StringComparison.Ordinal);
@@ -119,12 +121,7 @@ internal sealed class CampaignLab(DataDirectory directory, LabCluster lab, Serve
         var server = await Server.Start(directory.PathOf("data"));
         try
         {
-            foreach (var host in hosts)
-            {
-                await lab.Register(host, server);
-                lab.StartAgent(host);
-            }
-
+            await lab.Connect(server, hosts);
             await server.Knows(hosts.Length, containers);
             return new(directory, lab, server, hosts, (string)(await server.Get("/api/clusters"))[0]!["id"]!);
         }

@@ -3,7 +3,7 @@ using System.Text.Json.Nodes;
 namespace NannyOrleans.EndToEnd.Tests;
 
 /// <summary>An apply in a container that a person ends: asked first.</summary>
-[Collection("guests")]
+[Collection(nameof(GuestLab))]
 public sealed class CancelTests(GuestLab lab)
 {
     private const int Guest = GuestLab.Cancelled;

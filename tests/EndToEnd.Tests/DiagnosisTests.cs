@@ -3,7 +3,7 @@ using System.Text.Json.Nodes;
 namespace NannyOrleans.EndToEnd.Tests;
 
 /// <summary>Why a target can't be patched, asked of the server and of <c>nannyagent doctor</c> on the host: both say the same, in plain words.</summary>
-[Collection("one lab")] // one after the other: they stop and kill what they share
+[Collection(nameof(Cluster))] // one after the other: they stop and kill what they share
 public sealed class DiagnosisTests(Cluster cluster)
 {
     private const string Host = "pve3";
@@ -62,6 +62,7 @@ public sealed class DiagnosisTests(Cluster cluster)
             Assert.True((string?)checks["repositories"]["result"] is "problem", checks["repositories"].ToJsonString());
             Assert.Contains("enables an enterprise repository", (string?)checks["repositories"]["message"]);
             Assert.Contains("Buy a subscription, or disable the enterprise repository", (string?)checks["repositories"]["advice"]);
+            Assert.Contains("debian.example.invalid has an address", (string?)checks["network"]["message"]); // by the lab's own answer
             Assert.Equal("ok", (string?)checks["pmxcfs"]["result"]);
             Assert.Equal("ok", (string?)checks["quorum"]["result"]);
             await AssertDoctorSays(checks, "agent", "repositories", "pmxcfs", "quorum", "package-manager", "kernel");

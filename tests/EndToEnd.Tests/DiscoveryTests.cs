@@ -4,7 +4,6 @@ using System.Text.Json.Nodes;
 namespace NannyOrleans.EndToEnd.Tests;
 
 /// <summary>What is known of a cluster, its guests and a machine inside one of them, and how it follows what happens to them.</summary>
-[Collection("one lab")] // one after the other: containers of two labs at once disturb each other on a small machine
 public sealed class DiscoveryTests
 {
     [Fact]
@@ -15,12 +14,7 @@ public sealed class DiscoveryTests
         await using var lab = new LabCluster(directory.PathOf("lab"));
         await lab.Verb("up", "--hosts", "2", "--containers", "4");
         await using var server = await Server.Start(directory.PathOf("data"));
-        foreach (var host in (string[])["pve1", "pve2"])
-        {
-            await lab.Register(host, server);
-            lab.StartAgent(host);
-        }
-
+        await lab.Connect(server, "pve1", "pve2");
         await server.Knows(hosts: 2, containers: 4);
         await server.PatchAgent("lxc-100", """{"tags": ["billing"], "notes": "Ask Kim."}""");
         await server.PatchToEnd("lxc-100", "dry-run");
@@ -56,15 +50,14 @@ public sealed class DiscoveryTests
     }
 
     [Fact]
-    public async Task Facts_and_figures_are_those_of_the_host_and_its_containers()
+    public async Task Facts_and_figures_are_those_of_the_host_and_its_containers_and_a_vms_agent_is_linked()
     {
         Cluster.NeedContainers();
         using var directory = new DataDirectory();
         await using var lab = new LabCluster(directory.PathOf("lab"));
         await lab.Verb("up", "--hosts", "1", "--containers", "2");
         await using var server = await Server.Start(directory.PathOf("data"));
-        await lab.Register("pve1", server);
-        lab.StartAgent("pve1");
+        await lab.Connect(server, "pve1");
         await server.Knows(hosts: 1, containers: 2);
 
         var guest = await server.Get("/api/agents/lxc-100");
@@ -79,10 +72,11 @@ public sealed class DiscoveryTests
         Assert.True((long?)guest["uptime_seconds"] >= 0);
 
         // A container that works uses more than one that sleeps, as its host measures it.
-        await lab.Inside(100, "sh", "-c", "(while :; do :; done) >/dev/null 2>&1 </dev/null &");
+        await lab.Inside(100, "sh", "-c", "(until [ -e /enough ]; do :; done) >/dev/null 2>&1 </dev/null &");
         var busy = await server.Until(() => server.Get("/api/agents/lxc-100"), row => (double?)row["cpu_percent"] > 10, "lxc-100 to be busy");
         Assert.True((long?)busy["memory_used_bytes"] > 0);
         Assert.True((double?)busy["cpu_percent"] > (double?)(await server.Get("/api/agents/lxc-101"))["cpu_percent"]);
+        await lab.Inside(100, "touch", "/enough");
 
         var host = await server.Until(() => server.Get("/api/agents/pve1"), row => row["cpu_percent"] is not null, "figures of pve1");
         Assert.Equal(Environment.ProcessorCount, (int?)host["cores"]);
@@ -105,23 +99,15 @@ public sealed class DiscoveryTests
         Assert.Equal(202, (int)asked.StatusCode);
         var at = (DateTimeOffset)JsonNode.Parse(await asked.Content.ReadAsStringAsync())!["requested_at"]!;
         await server.Until(() => server.Get("/api/agents/lxc-100"), row => (DateTimeOffset?)row["last_seen"] > at, "lxc-100 to be looked at");
+
+        await An_agent_inside_a_vm_is_linked_to_it_by_its_uuid(server, directory.PathOf("machine"));
     }
 
-    [Fact]
-    public async Task An_agent_inside_a_vm_is_linked_to_it_by_its_uuid()
+    private static async Task An_agent_inside_a_vm_is_linked_to_it_by_its_uuid(Server server, string machine)
     {
-        Cluster.NeedContainers();
-        using var directory = new DataDirectory();
-        await using var lab = new LabCluster(directory.PathOf("lab"));
-        await lab.Verb("up", "--hosts", "1", "--containers", "1");
-        await using var server = await Server.Start(directory.PathOf("data"));
-        await lab.Register("pve1", server);
-        lab.StartAgent("pve1");
-        await server.Knows(hosts: 1, containers: 1);
         var uuid = (string)(await server.Get("/api/agents/qemu-201"))["smbios_uuid"]!;
 
         // A machine is files below a root, as a lab's host is; there is nothing of Proxmox VE on this one.
-        var machine = directory.PathOf("machine");
         foreach (var (file, text) in new Dictionary<string, string>
         {
             ["etc/hostname"] = "k8s-node-01\n",

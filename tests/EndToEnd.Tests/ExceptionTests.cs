@@ -4,7 +4,7 @@ using System.Text.Json.Nodes;
 namespace NannyOrleans.EndToEnd.Tests;
 
 /// <summary>Package exceptions from the request to the packages of a container.</summary>
-[Collection("guests")]
+[Collection(nameof(GuestLab))]
 public sealed class ExceptionTests(GuestLab lab)
 {
     private const int Guest = GuestLab.Excepted;

@@ -3,7 +3,7 @@ using System.Text.Json.Nodes;
 namespace NannyOrleans.EndToEnd.Tests;
 
 /// <summary>Containers of every family in one batch: real package managers, asked beside the agent.</summary>
-[Collection("guests")]
+[Collection(nameof(GuestLab))]
 public sealed class FamilyBatchTests(GuestLab lab)
 {
     private const int AtOnce = 4;

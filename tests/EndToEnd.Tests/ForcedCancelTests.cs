@@ -1,6 +1,7 @@
 namespace NannyOrleans.EndToEnd.Tests;
 
-/// <summary>The same where asking does not help. Each waits for a minute, so all do it at once, and beside the other tests.</summary>
+/// <summary>The same where asking does not help. Each waits for a minute, so all do it at once.</summary>
+[Collection(nameof(GuestLab))]
 public sealed class ForcedCancelTests(GuestLab lab)
 {
     [Fact]

@@ -5,6 +5,7 @@ using CliWrap.Buffered;
 namespace NannyOrleans.EndToEnd.Tests;
 
 /// <summary>A program in another language whose author has nothing but the OpenAPI document.</summary>
+[Collection(nameof(GuestLab))]
 public sealed class GeneratedClientTests(GuestLab lab)
 {
     [Fact]

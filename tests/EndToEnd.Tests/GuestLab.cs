@@ -1,13 +1,8 @@
-using NannyOrleans.EndToEnd.Tests;
-
-[assembly: AssemblyFixture(typeof(Cluster))]
-[assembly: AssemblyFixture(typeof(GuestLab))]
-
 namespace NannyOrleans.EndToEnd.Tests;
 
 /// <summary>
 /// A server and a lab of three hosts whose agents run undisturbed, with a container for each thing that is asked of guests. Nobody but the test that
-/// names a container touches it, so its tests may run beside each other; all places of pve1 are those of one batch.
+/// names a container touches it; all places of pve1 are those of one batch.
 /// </summary>
 public sealed class GuestLab : IAsyncLifetime
 {
@@ -110,12 +105,9 @@ public sealed class GuestLab : IAsyncLifetime
         await Lab.OnHost("pve2", "pct", "set", $"{Unknown}", "--ostype", "unmanaged");
         await Lab.OnHost("pve2", "pct", "set", $"{Template}", "--template", "1");
         Server = await Server.Start(directory.PathOf("data"));
-        foreach (var host in (string[])["pve1", "pve2", "pve3"])
-        {
-            await Lab.Register(host, Server, more: host is "pve2" ? "custom_scripts: true" : "");
-            Lab.StartAgent(host);
-        }
-
+        var withCustomScripts = Lab.Register("pve2", Server, more: "custom_scripts: true");
+        await Task.WhenAll(withCustomScripts, Lab.Connect(Server, "pve1", "pve3"));
+        Lab.StartAgent("pve2");
         await Server.Knows(hosts: 3, containers: Batch.Count + OthersThatRun.Length);
     }
 

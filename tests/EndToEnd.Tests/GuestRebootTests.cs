@@ -3,7 +3,7 @@ using System.Text.Json.Nodes;
 namespace NannyOrleans.EndToEnd.Tests;
 
 /// <summary>Restarts of a container, seen by the start of its first process.</summary>
-[Collection("guests")]
+[Collection(nameof(GuestLab))]
 public sealed class GuestRebootTests(GuestLab lab)
 {
     private const int Guest = GuestLab.Rebooted;

@@ -3,7 +3,7 @@ using System.Text.Json.Nodes;
 namespace NannyOrleans.EndToEnd.Tests;
 
 /// <summary>The right time and the right state: stopped, template, locked.</summary>
-[Collection("guests")]
+[Collection(nameof(GuestLab))]
 public sealed class GuestStateTests(GuestLab lab)
 {
     [Fact]

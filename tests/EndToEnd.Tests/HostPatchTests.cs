@@ -3,7 +3,7 @@ using System.Text.Json.Nodes;
 namespace NannyOrleans.EndToEnd.Tests;
 
 /// <summary>Hosts that patch and restart themselves: real apt and dpkg in each host's own system. Every test has a host of its own.</summary>
-[Collection("one lab")] // one after the other: they stop and kill what they share
+[Collection(nameof(Cluster))] // one after the other: they stop and kill what they share
 public sealed class HostPatchTests(Cluster cluster)
 {
     private const string Kernel = "6.17.4-2-pve";

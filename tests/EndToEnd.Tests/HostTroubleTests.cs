@@ -1,7 +1,7 @@
 namespace NannyOrleans.EndToEnd.Tests;
 
 /// <summary>What is said when a host is in trouble: never less than is known, never more.</summary>
-[Collection("one lab")] // one after the other: they stop and kill what they share
+[Collection(nameof(Cluster))] // one after the other: they stop and kill what they share
 public sealed class HostTroubleTests(Cluster cluster)
 {
     [Fact]

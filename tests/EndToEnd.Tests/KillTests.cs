@@ -1,7 +1,7 @@
 namespace NannyOrleans.EndToEnd.Tests;
 
 /// <summary>An apply, and SIGKILL for the agent or the server at each of its points: it runs once, and its result is never lost.</summary>
-[Collection("one lab")] // one after the other: they stop and kill what they share
+[Collection(nameof(Cluster))] // one after the other: they stop and kill what they share
 public sealed class KillTests(Cluster cluster)
 {
     private const int Guest = 103;
@@ -13,15 +13,15 @@ public sealed class KillTests(Cluster cluster)
 
     [Theory]
     [InlineData("agent", "accepted")] // in the journal, acknowledged, and waiting for the container's lock
-    [InlineData("agent", "download")] // half of the package's bytes have come
     [InlineData("agent", "unpack")]   // dpkg is in the middle of the package
     [InlineData("agent", "ended")]    // the end is in the journal, and there was no connection to say it on
-    [InlineData("agent", "upload")]   // half of the report's bytes have gone
-    [InlineData("server", "accepted")]
-    [InlineData("server", "download")]
-    [InlineData("server", "unpack")]
-    [InlineData("server", "ended")]
-    [InlineData("server", "upload")]
+    [InlineData("server", "download")] // half of the package's bytes have come
+    [InlineData("server", "upload")]  // half of the report's bytes have gone
+    [InlineData("agent", "download", Traits = [TestSize.Trait, TestSize.Long])]
+    [InlineData("agent", "upload", Traits = [TestSize.Trait, TestSize.Long])]
+    [InlineData("server", "accepted", Traits = [TestSize.Trait, TestSize.Long])]
+    [InlineData("server", "unpack", Traits = [TestSize.Trait, TestSize.Long])]
+    [InlineData("server", "ended", Traits = [TestSize.Trait, TestSize.Long])]
     public async Task Killed_at_any_point_of_an_apply_it_ran_once_and_its_result_is_there(string victim, string point)
     {
         Cluster.NeedContainers();

@@ -116,6 +116,16 @@ internal sealed partial class LabCluster(string directory) : IAsyncDisposable
         Assert.True(await register.Exit() is 0, register.Log);
     }
 
+    /// <summary>Registers the agents of these hosts and starts them. Each waits some seconds for its approval, so all do at once.</summary>
+    public async Task Connect(Server server, params string[] hosts)
+    {
+        await Task.WhenAll(hosts.Select(host => Register(host, server)));
+        foreach (var host in hosts)
+        {
+            StartAgent(host);
+        }
+    }
+
     /// <summary>Registers an agent on a machine that is no Proxmox VE host.</summary>
     public static async Task RegisterMachine(string root, Server server)
     {

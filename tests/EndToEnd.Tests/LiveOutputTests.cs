@@ -5,7 +5,7 @@ using System.Text.Json.Nodes;
 namespace NannyOrleans.EndToEnd.Tests;
 
 /// <summary>What an apply prints, followed while it runs.</summary>
-[Collection("one lab")] // one after the other: they stop and kill what they share
+[Collection(nameof(Cluster))] // one after the other: they stop and kill what they share
 public sealed class LiveOutputTests(Cluster cluster)
 {
     private const int Guest = 102;

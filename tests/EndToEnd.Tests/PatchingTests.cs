@@ -3,7 +3,7 @@ using System.Text.Json.Nodes;
 namespace NannyOrleans.EndToEnd.Tests;
 
 /// <summary>Real containers, real apt, real sockets; what happened is read beside the agent.</summary>
-[Collection("one lab")] // one after the other: they stop and kill what they share
+[Collection(nameof(Cluster))] // one after the other: they stop and kill what they share
 public sealed class PatchingTests(Cluster cluster)
 {
     [Fact]
@@ -48,6 +48,7 @@ public sealed class PatchingTests(Cluster cluster)
         Assert.Equal(0, await cluster.Lab.Upgrades(101, "lab-db"));
     }
 
+    [Long]
     [Fact]
     public async Task A_server_killed_in_the_middle_of_a_job_has_everything_again_and_the_jobs_result()
     {
@@ -66,6 +67,7 @@ public sealed class PatchingTests(Cluster cluster)
         Assert.Equal(1, await cluster.Lab.Upgrades(102, "lab-slow"));
     }
 
+    [Long]
     [Fact]
     public async Task A_job_that_ends_while_the_server_is_down_has_its_result_when_the_server_is_back()
     {
@@ -80,6 +82,7 @@ public sealed class PatchingTests(Cluster cluster)
         Assert.Equal(1, await cluster.Lab.Upgrades(105, "lab-slow"));
     }
 
+    [Long]
     [Fact]
     public async Task An_agent_killed_in_the_middle_of_a_job_finds_it_again_and_it_ran_once()
     {

@@ -3,7 +3,7 @@ using System.Text.Json.Nodes;
 namespace NannyOrleans.EndToEnd.Tests;
 
 /// <summary>An apply that is approved from a dry run.</summary>
-[Collection("guests")]
+[Collection(nameof(GuestLab))]
 public sealed class PinnedPlanTests(GuestLab lab)
 {
     [Theory]

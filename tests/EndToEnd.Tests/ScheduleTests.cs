@@ -2,7 +2,7 @@ using System.Text.Json.Nodes;
 
 namespace NannyOrleans.EndToEnd.Tests;
 
-[Collection("guests")]
+[Collection(nameof(GuestLab))]
 public sealed class ScheduleTests(GuestLab lab)
 {
     [Fact]

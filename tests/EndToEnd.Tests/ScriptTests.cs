@@ -4,7 +4,7 @@ using System.Text.Json.Nodes;
 namespace NannyOrleans.EndToEnd.Tests;
 
 /// <summary>Which script runs in a container: the catalogue's, a custom one where the host admits it, and none on a guess.</summary>
-[Collection("guests")]
+[Collection(nameof(GuestLab))]
 public sealed class ScriptTests(GuestLab lab)
 {
     private const string Name = "lab-custom.sh";

@@ -1,7 +1,7 @@
 namespace NannyOrleans.EndToEnd.Tests;
 
 /// <summary>The agent as it is shipped: its unit, under a real systemd.</summary>
-[Collection("one lab")] // its server is restarted by the others
+[Collection(nameof(Cluster))] // its server is restarted by the others
 public sealed class SystemdTests(Cluster cluster)
 {
     // Says that it runs, waits for the test, and then does to the agent what its package will do.

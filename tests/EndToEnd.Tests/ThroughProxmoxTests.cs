@@ -15,8 +15,7 @@ public sealed class ThroughProxmoxTests
         await File.WriteAllTextAsync(sendmail, $"#!/bin/sh\n[ \"$*\" = '-i root' ] && sed '1,/^$/d' | base64 -d >{box}/$$");
         File.SetUnixFileMode(sendmail, UnixFileMode.UserRead | UnixFileMode.UserExecute);
         await using var server = await Server.Start(directory.PathOf("data"), ("NANNY_Silo__AlertSeconds", "1"));
-        await lab.Register("pve1", server);
-        lab.StartAgent("pve1");
+        await lab.Connect(server, "pve1");
         await server.Until(() => server.Get("/api/compliance/trend"), days =>
             days.AsArray().Any(day => (int)day!["unchecked"]! >= 3), "a look");
         await server.Send(HttpMethod.Put, "/api/notifications/targets/pve", new JsonObject { ["kind"] = "proxmox" });

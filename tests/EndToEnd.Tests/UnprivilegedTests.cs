@@ -7,7 +7,7 @@ namespace NannyOrleans.EndToEnd.Tests;
 /// Containers as Proxmox VE makes them, one of each family, and the agent as it is shipped: its unit, under a real systemd. The lab is in
 /// the machine that systemd has booted, and one of its hosts is where the agent looks.
 /// </summary>
-[Collection("one lab")] // its server is restarted by the others
+[Collection(nameof(Cluster))] // its server is restarted by the others
 public sealed class UnprivilegedTests(Cluster cluster)
 {
     private const string Agent = $"PATH={InnerLab.Path} /usr/local/bin/nannyagent --root {InnerLab.Host}";

@@ -4,7 +4,7 @@ namespace NannyOrleans.EndToEnd.Tests;
 /// A VM patched through its QEMU guest agent. The lab's VM is no virtual machine: its inside is a container, <c>qm</c> answers as Proxmox VE's;
 /// apt, dpkg and all that the agent does are real.
 /// </summary>
-[Collection("one lab")] // one after the other: they stop and kill what they share
+[Collection(nameof(Cluster))] // one after the other: they stop and kill what they share
 public sealed class VmPatchTests(Cluster cluster)
 {
     private const int Vm = 201;

@@ -3,7 +3,7 @@ using System.Text.Json.Nodes;
 namespace NannyOrleans.EndToEnd.Tests;
 
 /// <summary>What goes wrong in a container is a clear failed operation, and the container beside it is patched all the same.</summary>
-[Collection("one lab")] // one after the other: they stop and kill what they share
+[Collection(nameof(Cluster))] // one after the other: they stop and kill what they share
 public sealed class WrongInputTests(Cluster cluster)
 {
     private const int Guest = 103;

@@ -5,20 +5,21 @@ using NannyOrleans.Tests.Support;
 
 namespace NannyOrleans.Scripts.Tests;
 
-/// <summary>A lab with a real container of each family beside Debian's, whose own package manager has the lab's packages, each with a newer version.</summary>
+/// <summary>
+/// A lab with one real container for each family beside Debian's, whose own package manager has the lab's packages, each with a newer
+/// version. A test resets its own family's lab alone.
+/// </summary>
 public sealed class FamilyLab : IAsyncLifetime
 {
+    private const int Vmid = 300;
     private static readonly string Lab = BuiltProgram.Of("Lab");
-    private static readonly string[] Families = ["dnf", "zypper", "pacman"];
-    private const int Machine = 310;
-    private readonly string directory = Path.Combine(Path.GetTempPath(), $"nanny-families-{Guid.NewGuid():n}"[..24]);
-    private bool isUp;
+    private readonly Dictionary<(string Family, bool IsMachine), string> directories = [];
 
     public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
     /// <summary>A container of a family, as new: all four packages are pending. Skips where there can be none, which is a failure in CI.</summary>
     /// <param name="family">Its package manager.</param>
-    /// <param name="isMachine">Whether it can pass for a machine (<see cref="FamilyContainer.PatchAsMachine"/>): there is one, of dnf.</param>
+    /// <param name="isMachine">Whether it can pass for a machine (<see cref="FamilyContainer.PatchAsMachine"/>).</param>
     internal async Task<FamilyContainer> Container(string family, bool isMachine = false)
     {
         if (!Environment.IsPrivilegedProcess || !File.Exists("/usr/bin/lxc-start"))
@@ -28,28 +29,27 @@ public sealed class FamilyLab : IAsyncLifetime
             Assert.Fail(reason);
         }
 
-        if (!isUp)
-        {
-            var plan = $"{directory}.plan";
-            await File.WriteAllLinesAsync(plan, [
-                "host 1 pve1 10.99.0.11 9.2",
-                .. Families.Select((one, i) => $"guest {300 + i} lxc pve1 on {one} family={one}"),
-                $"guest {Machine} lxc pve1 on machine family=dnf privileged"]);
-            await Command.Succeed(Lab, "up", "--plan", plan, "--dir", directory);
-            File.Delete(plan);
-            isUp = true;
-        }
-        else
+        if (directories.TryGetValue((family, isMachine), out var directory))
         {
             await Command.Succeed(Lab, "reset", "--dir", directory);
         }
+        else
+        {
+            directory = Path.Combine(Path.GetTempPath(), $"nanny-family-{Guid.NewGuid():n}"[..24]);
+            directories[(family, isMachine)] = directory;
+            var plan = $"{directory}.plan";
+            var guest = $"guest {Vmid} lxc pve1 on {family} family={family}{(isMachine ? " privileged" : "")}";
+            await File.WriteAllLinesAsync(plan, ["host 1 pve1 10.99.0.11 9.2", guest]);
+            await Command.Succeed(Lab, "up", "--plan", plan, "--dir", directory);
+            File.Delete(plan);
+        }
 
-        return new(family, $"{directory}/hosts/pve1/usr/sbin/pct", isMachine ? Machine : 300 + Array.IndexOf(Families, family));
+        return new(family, $"{directory}/hosts/pve1/usr/sbin/pct", Vmid);
     }
 
     public async ValueTask DisposeAsync()
     {
-        if (isUp)
+        foreach (var directory in directories.Values)
         {
             await Command.Succeed(Lab, "down", "--dir", directory);
         }

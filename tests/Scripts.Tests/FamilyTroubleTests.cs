@@ -1,7 +1,7 @@
 namespace NannyOrleans.Scripts.Tests;
 
 /// <summary>Troubles as people meet them, in the package managers' own words: unknown is never zero, and a message has the cause.</summary>
-[Collection(nameof(FamilyLab))] // one lab, and each test begins by resetting it
+[Collection(nameof(FamilyLab))] // they share its containers, and each test begins by resetting its own
 public sealed class FamilyTroubleTests(FamilyLab lab)
 {
     public static TheoryData<string> Families => FamilyTests.Families;

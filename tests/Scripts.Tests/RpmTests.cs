@@ -1,7 +1,7 @@
 namespace NannyOrleans.Scripts.Tests;
 
 /// <summary>More than a newer version, in the families of rpm: kernels side by side, patches that want a restart, damage.</summary>
-[Collection(nameof(FamilyLab))] // one lab, and each test begins by resetting it
+[Collection(nameof(FamilyLab))] // they share its containers, and each test begins by resetting its own
 public sealed class RpmTests(FamilyLab lab)
 {
     [Fact]

@@ -5,7 +5,7 @@ namespace NannyOrleans.Scripts.Tests;
 /// dnf 5 cannot be had where the tests run: they answer in the words of their sources (yum's cli.py, output.py and yumcommands.py at 3.4.3,
 /// dnf5's transaction_table.cpp and check-upgrade.cpp at 5.4), and fail on any call that was not foreseen. No such run is proof for the real one.
 /// </summary>
-[Collection(nameof(FamilyLab))] // one lab, and each test begins by resetting it
+[Collection(nameof(FamilyLab))] // they share its containers, and each test begins by resetting its own
 public sealed class YumTests(FamilyLab lab)
 {
     [Fact]

@@ -36,7 +36,6 @@ internal sealed class RunningProgram : IAsyncDisposable
         start.Environment["DOTNET_ROOT"] = Path.GetFullPath(Path.Combine(RuntimeEnvironment.GetRuntimeDirectory(), "../../.."));
         start.Environment["NANNY_Silo__AlertSeconds"] = "3600";
         start.Environment["NANNY_Silo__UpdateChecks"] = "off"; // jobs that a test has not asked for
-        start.Environment["NANNY_Silo__ProbeSeconds"] = Environment.GetEnvironmentVariable("NANNY_TEST_PROBE_SECONDS") ?? "1";
         foreach (var (key, value) in environment)
         {
             start.Environment[key] = value;

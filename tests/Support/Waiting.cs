@@ -5,6 +5,10 @@ internal static class Waiting
 {
     public static readonly TimeSpan Limit = TimeSpan.FromSeconds(90);
 
+    // Each question takes processor time from what is waited for, and may start a process: a long wait asks less often.
+    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(200);
+
     public static async Task<T> Within<T>(this Task<T> task, string waitedFor)
     {
         await ((Task)task).Within(waitedFor);
@@ -27,7 +31,7 @@ internal static class Waiting
     public static async Task<T> Until<T>(Func<Task<T>> ask, Func<T, bool> isThere, string waitedFor)
     {
         using var limit = new CancellationTokenSource(Limit);
-        using var turn = new PeriodicTimer(TimeSpan.FromMilliseconds(50)); // each question may start a process
+        var pause = FirstPause;
         while (true)
         {
             var answer = await ask();
@@ -41,7 +45,11 @@ internal static class Waiting
                 throw new TimeoutException($"Waited {Limit.TotalSeconds} s for {waitedFor}. The last answer was:\n{answer}");
             }
 
-            await turn.WaitForNextTickAsync(CancellationToken.None);
+            await Task.Delay(pause, CancellationToken.None);
+            if (pause < LongestPause)
+            {
+                pause *= 1.25;
+            }
         }
     }
 }

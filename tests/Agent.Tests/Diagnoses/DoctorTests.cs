@@ -197,6 +197,7 @@ public sealed class DoctorTests : IDisposable
         Assert.Equal(CheckResult.Ok, Of(checks, "pmxcfs").Result);
         Assert.Equal(CheckResult.Ok, Of(checks, "quorum").Result);
         Assert.Equal(CheckResult.Ok, Of(checks, "clock").Result);
+        Assert.Contains("deb.example.org has an address", Of(checks, "network").Message, StringComparison.Ordinal);
         Assert.Equal((CheckResult.Problem, true), (Of(checks, "repositories").Result, Of(checks, "repositories").Message.Contains("enterprise repository", StringComparison.Ordinal)));
         Assert.Equal("6.17.4-1-pve runs, newest is 6.17.9-1-pve", Of(checks, "kernel").Message);
         Assert.Equal("this machine is not registered", Of(checks, "agent").Message);

@@ -10,6 +10,7 @@ using NannyOrleans.Protocol.Jobs;
 namespace NannyOrleans.Agent.Tests.Jobs;
 
 /// <summary>Jobs that are cancelled, that wait, and that run alone, with real processes.</summary>
+[NotQuick]
 public sealed class CancelTests : IAsyncLifetime
 {
     private const string Marker = "echo 'nanny-patch: started' >&2\n";

@@ -215,7 +215,7 @@ public sealed class PatchVmHandlerTests : IAsyncLifetime
     public async Task A_cancelled_one_in_a_VM_that_does_not_answer_any_more_has_an_end_that_nobody_knows()
     {
         var jobs = Runtime(TimeSpan.FromSeconds(1));
-        var job = Job(Marker + $"touch {host.Directory}/up; until [ -e {host.Directory}/go ]; do sleep 0.1; done");
+        var job = Job(Marker + $"touch {host.Directory}/up; {UntilGo}");
         jobs.Receive(job);
         await Up();
         host.Write("fails", "VM 201 is not running");
@@ -229,7 +229,7 @@ public sealed class PatchVmHandlerTests : IAsyncLifetime
     public async Task A_VM_that_was_rolled_back_under_a_run_leaves_an_end_that_nobody_knows()
     {
         var jobs = Runtime();
-        var job = Job(Marker + $"touch {host.Directory}/up; until [ -e {host.Directory}/go ]; do sleep 0.1; done");
+        var job = Job(Marker + $"touch {host.Directory}/up; {UntilGo}");
         jobs.Receive(job);
         await Up();
         await Heard(job);
@@ -243,7 +243,7 @@ public sealed class PatchVmHandlerTests : IAsyncLifetime
     public async Task A_VM_that_was_restarted_under_a_run_leaves_an_end_that_nobody_knows()
     {
         var jobs = Runtime();
-        var job = Job(Marker + $"touch {host.Directory}/up; until [ -e {host.Directory}/go ]; do sleep 0.1; done");
+        var job = Job(Marker + $"touch {host.Directory}/up; {UntilGo}");
         jobs.Receive(job);
         await Up();
         await File.WriteAllTextAsync(Inside(job.Id.Value, "boot"), "another\n", TestContext.Current.CancellationToken);
@@ -263,7 +263,7 @@ public sealed class PatchVmHandlerTests : IAsyncLifetime
     {
         var clock = new HurriedClock { Hurried = false };
         var jobs = Runtime(TimeSpan.FromSeconds(1), clock: clock);
-        var job = Job(Marker + $"touch {host.Directory}/up; until [ -e {host.Directory}/go ]; do sleep 0.1; done");
+        var job = Job(Marker + $"touch {host.Directory}/up; {UntilGo}");
         jobs.Receive(job);
         await Up();
         await Heard(job);
@@ -352,6 +352,9 @@ public sealed class PatchVmHandlerTests : IAsyncLifetime
         () => Journal().Find(job.Id) is { } entry && File.Exists(entry.Run.StandardError) && new FileInfo(entry.Run.StandardError).Length > 0, "the first output");
 
     private Task CleanedUp(PatchVm job) => Eventually.Until(() => !Directory.Exists(Inside(job.Id.Value)) && Journal().Find(job.Id) is { IsInVm: false }, "the removal of its files");
+
+    // Also until the test has ended: a script that is never let go would poll on beside all later tests.
+    private string UntilGo => $"until [ -e {host.Directory}/go ] || [ ! -d {host.Directory} ]; do sleep 0.1; done";
 
     private bool Has(string file) => File.Exists(Path.Combine(host.Directory, file));
 

@@ -6,6 +6,7 @@ using NannyOrleans.Agent.Tests.Support;
 
 namespace NannyOrleans.Agent.Tests.Metrics;
 
+[NotQuick]
 public sealed class ContainerInitTests : IDisposable
 {
     private readonly LabHost host = new();

@@ -9,6 +9,7 @@ using NannyOrleans.Tests.Support;
 namespace NannyOrleans.Agent.Tests.Metrics;
 
 /// <summary>Real containers of a lab, measured the way those of a Proxmox VE host are: chosen by the root directory and by nothing else.</summary>
+[NotQuick]
 public sealed class LabContainerTests : IAsyncLifetime
 {
     private const int Busy = 100;

@@ -8,6 +8,7 @@ using NannyOrleans.Protocol;
 namespace NannyOrleans.Api.Tests.Accounts;
 
 /// <summary>Tools on a person's machine: RFC 8252, authorization code with PKCE.</summary>
+[NotQuick]
 public sealed class AuthorizationCodeTests(SharedServer shared)
 {
     private const string Callback = "http://127.0.0.1:50123/callback";

@@ -3,6 +3,7 @@ using NannyOrleans.Api.Tests.Support;
 namespace NannyOrleans.Api.Tests.Accounts;
 
 /// <summary>What a client that is not ours learns of the server by itself: RFC 8414.</summary>
+[NotQuick]
 public sealed class DiscoveryTests(SharedServer shared)
 {
     [Theory]

@@ -4,6 +4,7 @@ using NannyOrleans.Api.Tests.Support;
 
 namespace NannyOrleans.Api.Tests.Accounts;
 
+[NotQuick]
 public sealed partial class FirstAdministratorTests(SharedServer shared)
 {
     [Fact]
@@ -58,6 +59,7 @@ public sealed partial class FirstAdministratorTests(SharedServer shared)
         (await shared.Anonymous.Refresh("nannyagent", refresh)).IsOAuthError("invalid_grant");
     }
 
+    [Long]
     [Fact]
     public async Task Two_servers_on_one_machine_know_nothing_of_each_other()
     {

@@ -5,6 +5,7 @@ using NannyOrleans.Protocol;
 namespace NannyOrleans.Api.Tests.Accounts;
 
 /// <summary><c>nannyctl login</c> as a process, and what a code of it is good for.</summary>
+[NotQuick]
 public sealed class LoginTests(SharedServer shared) : IDisposable
 {
     private readonly DataDirectory config = new();

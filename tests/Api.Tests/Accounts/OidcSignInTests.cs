@@ -7,6 +7,7 @@ using NannyOrleans.Api.Tests.Support;
 namespace NannyOrleans.Api.Tests.Accounts;
 
 /// <summary>Signing in at another provider, which is a real one on loopback.</summary>
+[NotQuick]
 public sealed class OidcSignInTests(SharedServer shared) : IAsyncLifetime
 {
     private OtherProvider provider = null!;

@@ -5,6 +5,7 @@ using NannyOrleans.Api.Tests.Support;
 
 namespace NannyOrleans.Api.Tests.Accounts;
 
+[NotQuick]
 public sealed class PersonalTokenTests(SharedServer shared)
 {
     [Fact]

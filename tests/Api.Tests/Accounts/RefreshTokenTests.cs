@@ -6,6 +6,7 @@ using NannyOrleans.Protocol;
 namespace NannyOrleans.Api.Tests.Accounts;
 
 /// <summary>What comes of a person's signing in ends together. (Agents' refresh tokens are good more than once: <c>DeviceTests</c>.)</summary>
+[NotQuick]
 public sealed class RefreshTokenTests(SharedServer shared)
 {
     [Fact]

@@ -5,6 +5,7 @@ using OtpNet;
 
 namespace NannyOrleans.Api.Tests.Accounts;
 
+[NotQuick]
 public sealed class SecondFactorTests(SharedServer shared)
 {
     [Fact]

@@ -3,6 +3,7 @@ using NannyOrleans.Api.Tests.Support;
 namespace NannyOrleans.Api.Tests.Accounts;
 
 /// <summary>Signing in with a browser.</summary>
+[NotQuick]
 public sealed class SessionTests(SharedServer shared)
 {
     [Fact]

@@ -5,6 +5,7 @@ using OtpNet;
 namespace NannyOrleans.Api.Tests.Accounts;
 
 /// <summary>The dashboard's door.</summary>
+[NotQuick]
 public sealed class SignInPageTests(SharedServer shared)
 {
     private const string Cookie = "Set-Cookie";

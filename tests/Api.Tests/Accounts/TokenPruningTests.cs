@@ -4,6 +4,7 @@ using NannyOrleans.Api.Tests.Support;
 namespace NannyOrleans.Api.Tests.Accounts;
 
 /// <summary>Tokens that were given out are rows. An agent renews its own each hour for years.</summary>
+[NotQuick]
 public sealed class TokenPruningTests : IDisposable
 {
     private readonly DataDirectory data = new();

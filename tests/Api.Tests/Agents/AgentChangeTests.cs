@@ -5,6 +5,7 @@ using NannyOrleans.Protocol.Inventories;
 namespace NannyOrleans.Api.Tests.Agents;
 
 /// <summary>What a person says of hosts, guests and machines.</summary>
+[NotQuick]
 public sealed class AgentChangeTests(SharedServer shared)
 {
     [Fact] // The guide's troubleshooting section.

@@ -3,6 +3,7 @@ using NannyOrleans.Api.Tests.Support;
 
 namespace NannyOrleans.Api.Tests.Agents;
 
+[NotQuick]
 public sealed class AgentListTests(SharedServer shared)
 {
     [Fact] // The guide's own words and encodings.

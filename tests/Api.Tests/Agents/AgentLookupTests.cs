@@ -5,6 +5,7 @@ using NannyOrleans.Protocol.Inventories;
 namespace NannyOrleans.Api.Tests.Agents;
 
 /// <summary>One thing by whatever a person calls it.</summary>
+[NotQuick]
 public sealed class AgentLookupTests(SharedServer shared)
 {
     [Fact]

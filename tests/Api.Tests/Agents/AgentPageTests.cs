@@ -6,6 +6,7 @@ using NannyOrleans.Protocol.Inventories;
 namespace NannyOrleans.Api.Tests.Agents;
 
 /// <summary>Filters over all kinds of fields, order, and pages.</summary>
+[NotQuick]
 public sealed partial class AgentPageTests(SharedServer shared)
 {
     [Fact]

@@ -7,6 +7,7 @@ using NannyOrleans.Api.Tests.Support;
 namespace NannyOrleans.Api.Tests.Agents;
 
 /// <summary>A server whose file descriptors run out: .NET ends a process that has none left.</summary>
+[NotQuick]
 public sealed class AgentPlaceTests : IDisposable
 {
     private const int Descriptors = 900;

@@ -11,6 +11,7 @@ using NannyOrleans.Protocol.Inventories;
 namespace NannyOrleans.Api.Tests.Agents;
 
 /// <summary>Reports that no honest agent sends: they cost their sender an error and nobody anything else.</summary>
+[NotQuick]
 public sealed class HostileReportTests(SharedServer shared)
 {
     /// <summary>One thing wrong each: where in a good report, and what stands there instead.</summary>

@@ -4,6 +4,7 @@ using NannyOrleans.Api.Tests.Support;
 namespace NannyOrleans.Api.Tests.Agents;
 
 /// <summary>Agents outside Proxmox VE, and inside its VMs.</summary>
+[NotQuick]
 public sealed class MachineTests(SharedServer shared)
 {
     [Fact]

@@ -9,6 +9,7 @@ namespace NannyOrleans.Api.Tests.Agents;
 /// Agents of a release go on working with each later server. What one said while it patched a container is played back byte for byte;
 /// what it was sent and understood is in each job of today.
 /// </summary>
+[NotQuick]
 public sealed partial class ReleasedAgentTests(SharedServer shared)
 {
     private const string FromServer = "< ";

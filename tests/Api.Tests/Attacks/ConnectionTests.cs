@@ -6,6 +6,7 @@ using NannyOrleans.Protocol;
 namespace NannyOrleans.Api.Tests.Attacks;
 
 /// <summary>Connections that are held, and requests beyond all bounds. (Oversized hub messages: <c>HostileReportTests</c>; more connections than descriptors: <c>AgentPlaceTests</c>.)</summary>
+[NotQuick]
 public sealed class ConnectionTests(SharedServer shared)
 {
     [Fact]

@@ -6,6 +6,7 @@ using NannyOrleans.Api.Tests.Support;
 namespace NannyOrleans.Api.Tests.Attacks;
 
 /// <summary>Too much of what is allowed once: it is refused with a word and a time, and costs nobody else anything.</summary>
+[NotQuick]
 public sealed partial class FloodTests(LimitedServer limited) : IClassFixture<LimitedServer>
 {
     private readonly Caller anonymous = limited.Anonymous;
@@ -15,7 +16,10 @@ public sealed partial class FloodTests(LimitedServer limited) : IClassFixture<Li
     public async Task Guessing_shuts_out_the_guesser_and_not_who_knows_the_password()
     {
         await Guess();
-        await FailTenThousandTimes();
+        if (TestSize.IsLong)
+        {
+            await FailTenThousandTimes();
+        }
     }
 
     private async Task Guess()

@@ -9,6 +9,7 @@ using NannyOrleans.Protocol;
 namespace NannyOrleans.Api.Tests.Attacks;
 
 /// <summary>What is secret is neither in logs nor in files that others may read.</summary>
+[NotQuick]
 public sealed class SecretsTests(TalkativeServer talkative) : IClassFixture<TalkativeServer>
 {
     [Fact]

@@ -6,6 +6,7 @@ using NannyOrleans.Protocol;
 
 namespace NannyOrleans.Api.Tests.Audit;
 
+[NotQuick]
 public sealed class AuditTests(SharedServer shared)
 {
     [Fact]

@@ -3,6 +3,7 @@ using NannyOrleans.Api.Tests.Support;
 
 namespace NannyOrleans.Api.Tests.Batches;
 
+[NotQuick]
 public sealed class BatchTests(SharedServer shared)
 {
     private const string Path = "/api/patches/batches";

@@ -3,6 +3,7 @@ using NannyOrleans.Api.Tests.Support;
 namespace NannyOrleans.Api.Tests.Campaigns;
 
 /// <summary>The campaigns of all clusters as one list.</summary>
+[NotQuick]
 public sealed class CampaignListTests(SharedServer shared)
 {
     [Fact]

@@ -3,6 +3,7 @@ using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Api.Tests.Campaigns;
 
+[NotQuick]
 public sealed class CampaignTests(SharedServer shared)
 {
     public static TheoryData<string, string> Wrong => new()

@@ -6,6 +6,7 @@ using Spectre.Console;
 namespace NannyOrleans.Api.Tests.Campaigns;
 
 /// <summary><c>nannyctl</c> as a process, against the real server.</summary>
+[NotQuick]
 public sealed class CtlTests(SharedServer shared)
 {
     [Fact]

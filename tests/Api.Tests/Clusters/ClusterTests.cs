@@ -6,6 +6,7 @@ using NannyOrleans.Protocol.Inventories;
 namespace NannyOrleans.Api.Tests.Clusters;
 
 /// <summary>Clusters, and the sums over what is in them.</summary>
+[NotQuick]
 public sealed class ClusterTests(SharedServer shared)
 {
     private const long GiB = 1L << 30;

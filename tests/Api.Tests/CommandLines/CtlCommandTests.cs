@@ -6,6 +6,7 @@ using NannyOrleans.Protocol.Jobs;
 namespace NannyOrleans.Api.Tests.CommandLines;
 
 /// <summary><c>nannyctl</c> as a process, for what a person does with machines in a day.</summary>
+[NotQuick]
 public sealed class CtlCommandTests(SharedServer shared) : IDisposable
 {
     private readonly DataDirectory config = new();

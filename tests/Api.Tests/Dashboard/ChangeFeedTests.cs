@@ -19,6 +19,7 @@ using Orleans.Configuration;
 namespace NannyOrleans.Api.Tests.Dashboard;
 
 /// <summary>The feed from real grains to those who listen in an Api, with the silo in its process and in one of its own.</summary>
+[NotQuick]
 public sealed class ChangeFeedTests : IAsyncLifetime
 {
     private static readonly NodeName Pve1 = NodeName.Parse("pve1");
@@ -50,7 +51,7 @@ public sealed class ChangeFeedTests : IAsyncLifetime
 
     [Theory]
     [InlineData(true)]
-    [InlineData(false)]
+    [InlineData(false, Traits = [TestSize.Trait, TestSize.Long])]
     public async Task A_page_hears_of_reports_operations_output_and_campaigns(bool embedded)
     {
         await Start(embedded);

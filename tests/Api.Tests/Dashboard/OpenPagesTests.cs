@@ -6,6 +6,7 @@ using NannyOrleans.Api.Tests.Support;
 namespace NannyOrleans.Api.Tests.Dashboard;
 
 /// <summary>Pages' connections: a person's own, from this server's pages, and not without end.</summary>
+[NotQuick]
 public sealed class OpenPagesTests(SharedServer shared)
 {
     [Fact]

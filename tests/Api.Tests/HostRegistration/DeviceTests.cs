@@ -6,6 +6,7 @@ using NannyOrleans.Protocol.Ids;
 
 namespace NannyOrleans.Api.Tests.HostRegistration;
 
+[NotQuick]
 public sealed class DeviceTests(SharedServer shared)
 {
     private readonly string cluster = Some.Cluster().Value;

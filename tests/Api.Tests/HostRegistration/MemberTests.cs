@@ -6,6 +6,7 @@ using NannyOrleans.Protocol.Ids;
 namespace NannyOrleans.Api.Tests.HostRegistration;
 
 /// <summary>One approval for a cluster, and the list of hosts that wait for one.</summary>
+[NotQuick]
 public sealed class MemberTests(SharedServer shared)
 {
     private readonly ClusterId cluster = Some.Cluster();

@@ -6,6 +6,7 @@ using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Api.Tests.HostRegistration;
 
+[NotQuick]
 public sealed class PinnedKeyTests(SharedServer shared)
 {
     [Fact]

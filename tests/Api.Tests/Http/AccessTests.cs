@@ -9,6 +9,7 @@ using NannyOrleans.Protocol.Jobs;
 namespace NannyOrleans.Api.Tests.Http;
 
 /// <summary>Who may call what, for every endpoint there is: one that is in no list here fails a test.</summary>
+[NotQuick]
 public sealed class AccessTests(SharedServer shared)
 {
     private static readonly string[] ForEverybody = ["GET /healthz", "GET /readyz", "POST /api/session"];

@@ -3,6 +3,7 @@ using NannyOrleans.Api.Tests.Support;
 namespace NannyOrleans.Api.Tests.Http;
 
 /// <summary>Whoever is refused is told why and what it takes; whoever has a wrong address, that it is wrong.</summary>
+[NotQuick]
 public sealed class RefusalWordsTests(SharedServer shared)
 {
     [Fact]

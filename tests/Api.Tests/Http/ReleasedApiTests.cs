@@ -5,6 +5,7 @@ using NannyOrleans.Api.Tests.Support;
 namespace NannyOrleans.Api.Tests.Http;
 
 /// <summary>Programs written for a release go on working: the API only grows.</summary>
+[NotQuick]
 public sealed class ReleasedApiTests(SharedServer shared)
 {
     private const string Needed = " must be there";

@@ -3,6 +3,7 @@ using NannyOrleans.Api.Tests.Support;
 namespace NannyOrleans.Api.Tests.Http;
 
 /// <summary>What browsers are told with every answer, whoever wrote it.</summary>
+[NotQuick]
 public sealed class SecurityHeadersTests(SharedServer shared)
 {
     private static readonly (string Name, string Value)[] Headers =

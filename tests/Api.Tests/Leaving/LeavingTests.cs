@@ -3,6 +3,7 @@ using NannyOrleans.Protocol;
 
 namespace NannyOrleans.Api.Tests.Leaving;
 
+[NotQuick]
 public sealed class LeavingTests(SharedServer shared)
 {
     private Caller Admin => shared.Admin;

@@ -4,6 +4,7 @@ using NannyOrleans.Api.Tests.Support;
 
 namespace NannyOrleans.Api.Tests.Metrics;
 
+[NotQuick]
 public sealed class MetricsTests(SharedServer shared)
 {
     [Fact]

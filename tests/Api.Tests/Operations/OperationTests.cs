@@ -5,6 +5,7 @@ using NannyOrleans.Protocol.Jobs;
 namespace NannyOrleans.Api.Tests.Operations;
 
 /// <summary>Whatever a message names by its id can be opened.</summary>
+[NotQuick]
 public sealed class OperationTests(SharedServer shared)
 {
     [Fact]

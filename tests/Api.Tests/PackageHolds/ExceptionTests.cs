@@ -4,6 +4,7 @@ using NannyOrleans.Api.Tests.Support;
 
 namespace NannyOrleans.Api.Tests.PackageHolds;
 
+[NotQuick]
 public sealed class ExceptionTests(SharedServer shared)
 {
     private const string Path = "/api/packages/exceptions";

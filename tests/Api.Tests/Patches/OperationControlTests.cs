@@ -6,6 +6,7 @@ using NannyOrleans.Protocol.Jobs;
 namespace NannyOrleans.Api.Tests.Patches;
 
 /// <summary>Lists, cancelling, watching, restarts and diagnoses.</summary>
+[NotQuick]
 public sealed class OperationControlTests(SharedServer shared)
 {
     [Fact]

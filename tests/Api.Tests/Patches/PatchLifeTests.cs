@@ -8,6 +8,7 @@ using NannyOrleans.Protocol.Jobs;
 namespace NannyOrleans.Api.Tests.Patches;
 
 /// <summary>An operation from the request to its result, through the hub.</summary>
+[NotQuick]
 public sealed class PatchLifeTests(SharedServer shared)
 {
     [Fact]

@@ -5,6 +5,7 @@ using NannyOrleans.Protocol.Inventories;
 
 namespace NannyOrleans.Api.Tests.Patches;
 
+[NotQuick]
 public sealed class PatchRequestTests(SharedServer shared)
 {
     [Fact] // curl -d "{ ... }", as in the guide: a name for an id, and JSON that is called a form.

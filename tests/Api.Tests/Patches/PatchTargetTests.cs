@@ -4,6 +4,7 @@ using NannyOrleans.Protocol.Jobs;
 namespace NannyOrleans.Api.Tests.Patches;
 
 /// <summary>Which agent gets which job for what a person named.</summary>
+[NotQuick]
 public sealed class PatchTargetTests(SharedServer shared)
 {
     [Fact]

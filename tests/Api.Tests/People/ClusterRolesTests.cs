@@ -4,6 +4,7 @@ using NannyOrleans.Api.Tests.Support;
 namespace NannyOrleans.Api.Tests.People;
 
 /// <summary>Roles for one cluster: the others are as if they were not there, in every way to ask.</summary>
+[NotQuick]
 public sealed class ClusterRolesTests(SharedServer shared)
 {
     [Fact]

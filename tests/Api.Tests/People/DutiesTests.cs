@@ -3,6 +3,7 @@ using NannyOrleans.Api.Tests.Support;
 namespace NannyOrleans.Api.Tests.People;
 
 /// <summary>On a server of its own: with one administrator, and with duties separated.</summary>
+[NotQuick]
 public sealed class DutiesTests
 {
     private const string Password = "a password of its own";

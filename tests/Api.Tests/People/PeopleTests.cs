@@ -2,6 +2,7 @@ using NannyOrleans.Api.Tests.Support;
 
 namespace NannyOrleans.Api.Tests.People;
 
+[NotQuick]
 public sealed class PeopleTests(SharedServer shared)
 {
     [Theory]

@@ -3,6 +3,7 @@ using NannyOrleans.Api.Tests.Support;
 
 namespace NannyOrleans.Api.Tests.Protections;
 
+[NotQuick]
 public sealed class ProtectionTests(SharedServer shared)
 {
     [Fact]

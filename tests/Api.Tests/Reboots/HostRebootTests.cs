@@ -5,6 +5,7 @@ using NannyOrleans.Protocol.Jobs;
 namespace NannyOrleans.Api.Tests.Reboots;
 
 /// <summary>A restart of one host of a cluster: no way around the conditions that a campaign obeys.</summary>
+[NotQuick]
 public sealed class HostRebootTests(SharedServer shared) : IAsyncLifetime
 {
     private readonly CancellationTokenSource stop = new();

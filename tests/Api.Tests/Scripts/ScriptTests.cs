@@ -6,6 +6,7 @@ using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Api.Tests.Scripts;
 
+[NotQuick]
 public sealed class ScriptTests(SharedServer shared)
 {
     private const string Text = "#!/bin/sh\nprintf 'nanny-patch: started\\n' >&2\necho '{}'\n";

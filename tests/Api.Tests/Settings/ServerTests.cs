@@ -2,6 +2,7 @@ using NannyOrleans.Api.Tests.Support;
 
 namespace NannyOrleans.Api.Tests.Settings;
 
+[NotQuick]
 public sealed class ServerTests(SharedServer shared)
 {
     [Fact]

@@ -33,6 +33,11 @@ public sealed class SharedServer : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
+        if (TestSize.IsQuick) // its tests are marked [NotQuick]
+        {
+            return;
+        }
+
         Server = await ServerProcess.Start(data.Path, Password, more: OtherProvider.Settings(Provider));
         Anonymous = new(Server.Url);
         Admin = await Anonymous.SignIn("admin", Password);
@@ -74,7 +79,11 @@ public sealed class SharedServer : IAsyncLifetime
 
     public async ValueTask DisposeAsync()
     {
-        await Server.DisposeAsync();
+        if (Server is not null)
+        {
+            await Server.DisposeAsync();
+        }
+
         data.Dispose();
     }
 }

@@ -4,6 +4,7 @@ using System.Text.RegularExpressions;
 namespace NannyOrleans.Api.Tests.Telemetry;
 
 /// <summary>What an operator sees of a server from outside.</summary>
+[NotQuick]
 public sealed class ObservedTests(ObservedServer observed) : IClassFixture<ObservedServer>
 {
     private static readonly string[] DashboardPaths = ["/orleans", "/orleans/", "/orleans/DashboardCounters", "/orleans/ClusterStats", "/orleans/GrainState", "/orleans/index.min.js"];

@@ -5,6 +5,7 @@ using NannyOrleans.Api.Tests.Support;
 namespace NannyOrleans.Api.Tests.Telemetry;
 
 /// <summary>What balancers are told, of a server that loses what it needs.</summary>
+[NotQuick]
 public sealed class ReadinessTests : IDisposable
 {
     private readonly DataDirectory data = new();

@@ -5,6 +5,7 @@ using NannyOrleans.Protocol.Ids;
 
 namespace NannyOrleans.Api.Tests.Topologies;
 
+[NotQuick]
 public sealed class TopologyTests(SharedServer shared)
 {
     [Fact]

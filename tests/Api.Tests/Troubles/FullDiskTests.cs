@@ -5,6 +5,7 @@ using NannyOrleans.Protocol.Jobs;
 namespace NannyOrleans.Api.Tests.Troubles;
 
 /// <summary>A server with its own files, whose disk runs full while it works.</summary>
+[NotQuick]
 public sealed class FullDiskTests
 {
     [Fact]

@@ -5,6 +5,7 @@ using NannyOrleans.Protocol.Jobs;
 namespace NannyOrleans.Api.Tests.Updates;
 
 /// <summary>Updates are looked for without anybody asking, and listed by machine and by package.</summary>
+[NotQuick]
 public sealed class UpdateTests(SharedServer shared) : IDisposable
 {
     private readonly DataDirectory data = new();

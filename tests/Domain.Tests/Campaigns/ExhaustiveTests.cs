@@ -5,6 +5,7 @@ using NannyOrleans.Protocol.Jobs;
 namespace NannyOrleans.Domain.Tests.Campaigns;
 
 /// <summary>Every world that can come of small clusters, with every order of reports, losses, answers and people's words.</summary>
+[NotQuick]
 public sealed class ExhaustiveTests(ITestOutputHelper output)
 {
     private static readonly CampaignOrder Plain = new(PatchMode.Apply, "admin") { Limits = new() { SettleSeconds = 1 } };
@@ -27,16 +28,23 @@ public sealed class ExhaustiveTests(ITestOutputHelper output)
 
     public static TheoryData<string> Names => [.. Clusters.Keys];
 
-    private static Dictionary<string, Model> Clusters => new()
+    public static TheoryData<string> LargeNames => [.. LargeClusters.Keys];
+
+    // These take several seconds each. Without --long, chance campaigns go through clusters of their kinds.
+    private static Dictionary<string, Model> LargeClusters => new()
     {
         ["a host alone, with Ceph and a guest that is shut down"] = new(1) { Faults = 2, Ceph = true, Guest = true, Order = Plain with { Drain = DrainPolicy.ShutDown } },
         ["two nodes that can only be patched"] = new(2) { Faults = 2, Order = Plain with { WithoutQuorum = WithoutQuorum.PatchOnly } },
-        ["three nodes"] = new(3) { Faults = 1 },
         ["two nodes and a quorum device, a failed one is left out"] = new(2) { Faults = 1, Device = 1, Ha = true, Order = Plain with { OnFailure = FailurePolicy.SkipNode } },
         ["three nodes, each reboot approved"] = new(3) { Faults = 1, Order = Plain with { ApproveReboots = true } },
         ["three nodes of uneven votes"] = new(3) { Faults = 1, Votes = [1, 1, 3], Order = Plain with { WithoutQuorum = WithoutQuorum.PatchOnly } },
         ["two nodes and a quorum device, HA and a guest that is shut down"] = new(2) { Faults = 1, Device = 1, Ha = true, Guest = true, Order = Plain with { Drain = DrainPolicy.ShutDown } },
         ["four nodes"] = new(4) { Faults = 1 },
+    };
+
+    private static Dictionary<string, Model> Clusters => new()
+    {
+        ["three nodes"] = new(3) { Faults = 1 },
         ["two nodes of which one is enough"] = new(2) { Faults = 0, TwoNode = true, Guest = true, Answers = true },
         ["kernels are pinned for one boot"] = new(3) { Faults = 0, PinnedOnce = true },
         ["a guest that HA ignores may go to one node, which refuses it"] = Outside with { Ha = true, Barred = 2, Refused = 4 },
@@ -51,9 +59,10 @@ public sealed class ExhaustiveTests(ITestOutputHelper output)
 
     [Theory]
     [MemberData(nameof(Names))]
+    [MemberData(nameof(LargeNames), Traits = [TestSize.Trait, TestSize.Long])]
     public void Keeps_every_law_and_ends(string cluster)
     {
-        var model = Clusters[cluster];
+        var model = Clusters.GetValueOrDefault(cluster) ?? LargeClusters[cluster];
         var all = Exploration.Of(model);
         output.WriteLine($"{cluster}; {model.Faults} fault(s): {all.Count} worlds");
         Assert.True(all.Count > 1000);
@@ -61,6 +70,7 @@ public sealed class ExhaustiveTests(ITestOutputHelper output)
     }
 
     /// <summary>A check of what the others leave out: with all of it the same worlds are come to, each once for each way in which nothing reads it.</summary>
+    [Long]
     [Fact]
     public void Loses_no_world_by_what_is_not_read_again_of_a_node_that_has_ended()
     {

@@ -1,4 +1,3 @@
-using System.Globalization;
 using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Domain.Tests.Campaigns.Exploring;
 using NannyOrleans.Protocol.Jobs;
@@ -6,9 +5,10 @@ using NannyOrleans.Protocol.Jobs;
 namespace NannyOrleans.Domain.Tests.Campaigns;
 
 /// <summary>Clusters too large to see every world of: one chance way through each, by a number that gives the same way again.</summary>
+[NotQuick]
 public sealed class SimulationTests(ITestOutputHelper output)
 {
-    private static readonly int Seeds = int.Parse(Environment.GetEnvironmentVariable("NANNY_SIMULATION_SEEDS") ?? "1000", CultureInfo.InvariantCulture);
+    private static readonly int Seeds = TestSize.Of(usual: 60, whenLong: 1000);
 
     [Fact]
     public void Chance_campaigns_by_the_hundred_keep_every_law_and_end()

@@ -5,6 +5,7 @@ using System.Text.RegularExpressions;
 namespace NannyOrleans.EndToEnd.Tests.Packages;
 
 /// <summary>The packages from installing to purging, on a Debian that systemd has booted, by the commands that people type.</summary>
+[Collection(nameof(PackageTests))]
 public sealed partial class PackageTests(Releases releases) : IClassFixture<Releases>
 {
     private const int Guest = 600;

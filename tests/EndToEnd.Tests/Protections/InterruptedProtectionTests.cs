@@ -18,9 +18,9 @@ public sealed class InterruptedProtectionTests(ProtectionLab lab)
     ];
 
     [Theory]
-    [InlineData("agent")]
-    [InlineData("server")]
-    [InlineData("power")]
+    [InlineData("power")] // the agent dies, and all that it has started
+    [InlineData("agent", Traits = [TestSize.Trait, TestSize.Long])]
+    [InlineData("server", Traits = [TestSize.Trait, TestSize.Long])]
     public async Task Whatever_dies_at_whichever_step_the_guest_runs_unlocked_and_was_rolled_back_once_at_most(string victim)
     {
         var held = new List<Task<(Row Row, int Vmid, Task<string> Id)>>();

@@ -5,6 +5,7 @@ using NannyOrleans.Tests.Postgres;
 namespace NannyOrleans.Silo.Tests.Backups;
 
 /// <summary>A server's data saved while it runs, and brought back: with the programs that a person uses for it.</summary>
+[NotQuick]
 public sealed class BackupTests(SharedPostgres postgres) : IDisposable
 {
     private const string Password = "a password that is saved too";

@@ -6,6 +6,7 @@ using NannyOrleans.Tests.Postgres;
 namespace NannyOrleans.Silo.Tests.Backups;
 
 /// <summary>What a server of a release has stored opens whole: its backup is restored and started, and says what that server said.</summary>
+[NotQuick]
 public sealed class ReleasedDataTests(SharedPostgres postgres) : IDisposable
 {
     /// <summary>What hosts say of the present, and these are not there; and the scripts, which each release has of its own.</summary>

@@ -250,6 +250,7 @@ public sealed class AuditLogOnSqliteTests(SharedSilo silo) : AuditLogTests(silo)
         "DROP TRIGGER audit_log_not_changed; DROP TRIGGER audit_log_not_removed; DROP TRIGGER audit_log_in_order; DROP TRIGGER audit_head_not_removed; DROP TRIGGER audit_head_goes_on";
 }
 
+[NotQuick]
 public sealed class AuditLogOnPostgresTests(SiloOnPostgres silo) : AuditLogTests(silo), IClassFixture<SiloOnPostgres>
 {
     protected override string WithoutTriggers => "ALTER TABLE audit_log DISABLE TRIGGER ALL; ALTER TABLE audit_head DISABLE TRIGGER ALL";

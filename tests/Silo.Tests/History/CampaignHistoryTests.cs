@@ -82,6 +82,7 @@ public abstract class CampaignHistoryTests(TestSilo shared)
     };
 }
 
+[NotQuick]
 public sealed class CampaignHistoryOnPostgresTests(SiloOnPostgres silo) : CampaignHistoryTests(silo), IClassFixture<SiloOnPostgres>;
 
 public sealed class CampaignHistoryOnSqliteTests(SharedSilo silo) : CampaignHistoryTests(silo);

@@ -78,4 +78,5 @@ public abstract class HistoryWritesTests(TestSilo silo) : IAsyncLifetime
 
 public sealed class HistoryWritesOnSqliteTests(SharedSilo silo) : HistoryWritesTests(silo);
 
+[NotQuick]
 public sealed class HistoryWritesOnPostgresTests(SiloOnPostgres silo) : HistoryWritesTests(silo), IClassFixture<SiloOnPostgres>;

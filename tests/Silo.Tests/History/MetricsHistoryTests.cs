@@ -209,4 +209,5 @@ public abstract class MetricsHistoryTests(TestSilo silo) : IAsyncLifetime
 
 public sealed class MetricsHistoryOnSqliteTests(SharedSilo silo) : MetricsHistoryTests(silo);
 
+[NotQuick]
 public sealed class MetricsHistoryOnPostgresTests(SiloOnPostgres silo) : MetricsHistoryTests(silo), IClassFixture<SiloOnPostgres>;

@@ -12,6 +12,7 @@ using NannyOrleans.Tests.Postgres;
 
 namespace NannyOrleans.Silo.Tests.History;
 
+[NotQuick]
 public sealed class MigrationTests(SharedPostgres postgres)
 {
     [Fact]

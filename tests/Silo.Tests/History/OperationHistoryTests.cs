@@ -287,6 +287,7 @@ public abstract class OperationHistoryTests(TestSilo shared)
     }
 }
 
+[NotQuick]
 public sealed class OperationHistoryOnPostgresTests(SiloOnPostgres silo) : OperationHistoryTests(silo), IClassFixture<SiloOnPostgres>;
 
 public sealed class OperationHistoryOnSqliteTests(SharedSilo silo) : OperationHistoryTests(silo)

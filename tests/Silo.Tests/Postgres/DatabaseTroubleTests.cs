@@ -13,6 +13,7 @@ using Npgsql;
 namespace NannyOrleans.Silo.Tests.Postgres;
 
 /// <summary>What is left while the database is away, and that all is there again when it is back.</summary>
+[NotQuick]
 public sealed class DatabaseTroubleTests : IAsyncLifetime
 {
     private const string Password = "correct-horse-battery";
@@ -61,10 +62,11 @@ public sealed class DatabaseTroubleTests : IAsyncLifetime
         Assert.Equal([before, later], await fleet.Clusters());
     }
 
-    public static TheoryData<string> Troubles => ["killed", "frozen", "full", "read-only"];
-
     [Theory]
-    [MemberData(nameof(Troubles))]
+    [InlineData("killed", Traits = [TestSize.Trait, TestSize.Long])] // the tests above and below stop it
+    [InlineData("frozen")]
+    [InlineData("full")]
+    [InlineData("read-only")]
     public async Task While_it_is_away_reads_are_answered_writes_are_refused_and_then_both_go_on(string trouble)
     {
         Assert.SkipWhen(trouble is "full" && !Environment.IsPrivilegedProcess, "Only root can mount a small file system.");

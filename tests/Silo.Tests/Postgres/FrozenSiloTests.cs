@@ -17,6 +17,7 @@ using Orleans.Runtime.Placement;
 namespace NannyOrleans.Silo.Tests.Postgres;
 
 /// <summary>Two that take themselves for the one activation of a grain: what a silo does that wakes up after the others have taken it for dead.</summary>
+[NotQuick]
 public sealed class FrozenSiloTests(SharedPostgres postgres) : IDisposable
 {
     private static readonly ClusterId Cluster = ClusterId.Parse("c0000000000f02e11");
@@ -90,7 +91,6 @@ public sealed class FrozenSiloTests(SharedPostgres postgres) : IDisposable
         ["NANNY_Silo__DataDirectory"] = keys.Path,
         ["NANNY_Silo__Postgres"] = database,
         ["NANNY_Silo__Port"] = $"{port}",
-        ["NANNY_Silo__ProbeSeconds"] = "2", // also on a busy machine it is found long before a call's 30 s are over
         ["NANNY_Silo__GatewayPort"] = $"{Port.Free()}",
         ["ASPNETCORE_URLS"] = $"http://127.0.0.1:{Port.Free()}",
     });

@@ -4,6 +4,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace NannyOrleans.Silo.Tests.Postgres;
 
 /// <summary>Our SQL under Orleans' own membership and reminder tables.</summary>
+[NotQuick]
 public sealed class OrleansTablesTests(SiloOnPostgres shared) : IClassFixture<SiloOnPostgres>
 {
     private static int used = 20000;

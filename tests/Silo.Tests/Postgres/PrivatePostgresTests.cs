@@ -7,6 +7,7 @@ using NannyOrleans.Tests.Postgres;
 namespace NannyOrleans.Silo.Tests.Postgres;
 
 /// <summary>The tests' own PostgreSQL: that it is what the others take it for.</summary>
+[NotQuick]
 public sealed class PrivatePostgresTests(SharedPostgres shared)
 {
     [Fact]

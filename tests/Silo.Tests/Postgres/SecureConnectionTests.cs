@@ -8,6 +8,7 @@ using Npgsql;
 namespace NannyOrleans.Silo.Tests.Postgres;
 
 /// <summary>How the driver and PostgreSQL's own programs secure what goes to the database: alike.</summary>
+[NotQuick]
 public sealed class SecureConnectionTests : IDisposable
 {
     private readonly DataDirectory data = new();

@@ -11,6 +11,7 @@ using Orleans.Configuration;
 namespace NannyOrleans.Silo.Tests.Postgres;
 
 /// <summary>What several processes on one database begin with.</summary>
+[NotQuick]
 public sealed class SharedDatabaseTests(SharedPostgres postgres) : IDisposable
 {
     private const string Up = "Application started";
@@ -146,7 +147,7 @@ public sealed class SharedDatabaseTests(SharedPostgres postgres) : IDisposable
     [Theory]
     [InlineData("Postgres", "Host=127.0.0.1;Color=green", "Silo:Postgres is not a connection string")]
     [InlineData("Postgres", "nonsense", "Silo:Postgres is not a connection string")]
-    [InlineData("Address", "no-such-host.invalid", "Silo:Address 'no-such-host.invalid': the host name cannot be resolved")]
+    [InlineData("Address", "no such host", "Silo:Address 'no such host': the host name cannot be resolved")] // no name server is asked for this
     public async Task A_setting_that_cannot_be_right_is_named(string name, string value, string named)
     {
         var database = name is "Postgres" ? value : await postgres.NewDatabase();

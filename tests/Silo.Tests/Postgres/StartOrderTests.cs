@@ -3,6 +3,7 @@ using NannyOrleans.Tests.Postgres;
 namespace NannyOrleans.Silo.Tests.Postgres;
 
 /// <summary>After a power cut of the whole site everything starts at once, or in whatever order.</summary>
+[NotQuick]
 public sealed class StartOrderTests : IDisposable
 {
     private const string Up = "Application started";

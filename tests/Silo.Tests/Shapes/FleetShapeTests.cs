@@ -14,6 +14,7 @@ using NannyOrleans.Protocol.Inventories;
 namespace NannyOrleans.Silo.Tests.Shapes;
 
 /// <summary>A process without a silo reads the same of the fleet as one that has it.</summary>
+[NotQuick]
 public sealed partial class FleetShapeTests : IDisposable
 {
     private const string Uuid = "0d8a7d2e-8f0e-4f3c-9a94-3b7c5f2b6a10";

@@ -4,6 +4,7 @@ using NannyOrleans.Tests.Postgres;
 namespace NannyOrleans.Silo.Tests.Shapes;
 
 /// <summary>Power fails while a server starts for the first time, again and again, each time after twice as long.</summary>
+[NotQuick]
 public sealed class KilledStartTests(SharedPostgres postgres) : IDisposable
 {
     private static readonly TimeSpan First = TimeSpan.FromMilliseconds(300);
@@ -14,7 +15,7 @@ public sealed class KilledStartTests(SharedPostgres postgres) : IDisposable
 
     [Theory]
     [InlineData(false)]
-    [InlineData(true)]
+    [InlineData(true, Traits = [TestSize.Trait, TestSize.Long])]
     public async Task Whatever_it_has_left_the_next_one_starts(bool onPostgres)
     {
         var database = onPostgres ? await postgres.NewDatabase() : "";

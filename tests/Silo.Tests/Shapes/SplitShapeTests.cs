@@ -10,6 +10,7 @@ using NannyOrleans.Protocol.Ids;
 namespace NannyOrleans.Silo.Tests.Shapes;
 
 /// <summary>A silo and the API in processes of their own.</summary>
+[NotQuick]
 public sealed class SplitShapeTests : IDisposable
 {
     private const string Password = "correct-horse-battery";

@@ -1,6 +1,7 @@
 namespace NannyOrleans.Silo.Tests.Shapes;
 
 /// <summary>What a person gets to see when a server can't start: one line with what to mend, and an exit code that is not 0.</summary>
+[NotQuick]
 public sealed class StartTests : IDisposable
 {
     private readonly DataDirectory data = new();
@@ -81,7 +82,7 @@ public sealed class StartTests : IDisposable
     }
 
     [Theory]
-    [InlineData("Silo")]
+    [InlineData("Silo", Traits = [TestSize.Trait, TestSize.Long])]
     [InlineData("Api")]
     public async Task A_second_server_on_the_same_data_directory_ends_at_once_and_the_first_goes_on(string second)
     {
@@ -102,8 +103,11 @@ public sealed class StartTests : IDisposable
         var all = new TheoryData<string, string, string, string>();
         foreach (var row in rows)
         {
-            all.Add("Silo", row.Name, row.Value, row.Named);
-            all.Add("Api", row.Name, row.Value, row.Named);
+            // Both read this section with the same code.
+            foreach (var program in TestSize.Of<string[]>(usual: ["Api"], whenLong: ["Api", "Silo"]))
+            {
+                all.Add(program, row.Name, row.Value, row.Named);
+            }
         }
 
         return all;

@@ -9,6 +9,7 @@ using NannyOrleans.Silo.Tests.Shapes;
 namespace NannyOrleans.Silo.Tests.Signing;
 
 /// <summary>Whoever gets through to a silo's ports may call any grain.</summary>
+[NotQuick]
 public sealed class SiloCertificateTests : IDisposable
 {
     private readonly DataDirectory data = new();

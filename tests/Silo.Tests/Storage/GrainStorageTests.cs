@@ -172,6 +172,7 @@ public abstract class GrainStorageTests(TestSilo shared)
     }
 }
 
+[NotQuick]
 public sealed class GrainStorageOnPostgresTests(SiloOnPostgres silo) : GrainStorageTests(silo), IClassFixture<SiloOnPostgres>;
 
 public sealed class GrainStorageOnSqliteTests(SharedSilo silo) : GrainStorageTests(silo)

@@ -1,12 +1,11 @@
 using System.Net;
 using System.Net.Http.Headers;
-using System.Net.NetworkInformation;
-using System.Net.Sockets;
 using NannyOrleans.Silo.Tests.Shapes;
 
 namespace NannyOrleans.Silo.Tests.Telemetry;
 
 /// <summary>What a silo in a process of its own says of itself over HTTP, and to whom.</summary>
+[NotQuick]
 public sealed class SiloProcessTests : IDisposable
 {
     private const string Listening = "Now listening on: ";
@@ -19,7 +18,7 @@ public sealed class SiloProcessTests : IDisposable
     [Fact]
     public async Task A_silo_says_that_it_is_ready_until_its_database_is_gone_and_has_metrics_for_its_own_machine()
     {
-        await using var silo = SplitProcesses.StartSilo(data, Port.Free(), "http://*:0");
+        await using var silo = SplitProcesses.StartSilo(data, Port.Free(), "http://127.0.0.1:0");
         var port = await PortOf(silo);
         using var http = new HttpClient { BaseAddress = new($"http://127.0.0.1:{port}") };
         Assert.Equal("ok\n", await http.GetStringAsync("/healthz"));
@@ -27,14 +26,6 @@ public sealed class SiloProcessTests : IDisposable
         var metrics = await http.GetStringAsync("/metrics");
         Assert.Contains("orleans_grains{", metrics, StringComparison.Ordinal);
         Assert.Contains("service_name=\"nanny-silo\"", metrics, StringComparison.Ordinal);
-
-        if (Outside() is { } address)
-        {
-            using var stranger = new HttpClient { BaseAddress = new($"http://{address}:{port}") };
-            using var refused = await stranger.GetAsync("/metrics");
-            Assert.Equal(HttpStatusCode.Forbidden, refused.StatusCode);
-            Assert.Equal("ready\n", await stranger.GetStringAsync("/readyz"));
-        }
 
         File.Move(data.PathOf("history.db"), data.PathOf("away"));
         Assert.Equal(HttpStatusCode.ServiceUnavailable, await Waiting.Until(() => Status(http, "/readyz"), status => status is not HttpStatusCode.OK, "the database to be missed"));
@@ -59,6 +50,29 @@ public sealed class SiloProcessTests : IDisposable
         Assert.Equal(HttpStatusCode.OK, await Status(http, "/metrics"));
     }
 
+    [Fact] // In a network namespace of its own, where it has a second address that is no loopback address.
+    public async Task Without_a_token_its_metrics_are_refused_to_other_machines()
+    {
+        Assert.SkipUnless(Environment.IsPrivilegedProcess, "A network namespace needs root.");
+        const string Network = "ip link set lo up && ip address add 192.0.2.1/32 dev lo && exec \"$0\"";
+        await using var silo = new RunningProgram(
+            ["unshare", "--net", "sh", "-c", Network, BuiltProgram.Of("Silo")],
+            new Dictionary<string, string> { ["NANNY_urls"] = "http://*:8091", ["NANNY_Silo__DataDirectory"] = data.Path });
+        await silo.Line(Listening);
+        Assert.Equal("403", await StatusInside("192.0.2.1:8091/metrics"));
+        Assert.Equal("200", await StatusInside("192.0.2.1:8091/readyz"));
+        Assert.Equal("200", await StatusInside("127.0.0.1:8091/metrics"));
+
+        async Task<string> StatusInside(string url)
+        {
+            string[] curl = ["curl", "--silent", "--noproxy", "*", "--output", "/dev/null", "--write-out", "%{http_code}\n", url];
+            await using var asking = new RunningProgram(
+                ["nsenter", "--net", "--target", $"{silo.Id}", .. curl], new Dictionary<string, string>());
+            await asking.Exit();
+            return asking.Log;
+        }
+    }
+
     private static async Task<int> PortOf(RunningProgram silo)
     {
         var line = await silo.Line(Listening);
@@ -70,9 +84,4 @@ public sealed class SiloProcessTests : IDisposable
         using var answer = await http.GetAsync(path);
         return answer.StatusCode;
     }
-
-    // By any other of its own addresses this machine is no loopback to itself.
-    private static IPAddress? Outside() => NetworkInterface.GetAllNetworkInterfaces().Where(one => one.OperationalStatus is OperationalStatus.Up)
-        .SelectMany(one => one.GetIPProperties().UnicastAddresses).Select(one => one.Address)
-        .FirstOrDefault(address => address.AddressFamily is AddressFamily.InterNetwork && !IPAddress.IsLoopback(address));
 }
