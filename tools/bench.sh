@@ -13,7 +13,7 @@ bench_command() {
     need_packages lxc debootstrap dpkg-dev clang zlib1g-dev
     need_servers postgresql-15 haproxy
     if [[ " ${projects[*],,} " == *" bench/patch/"* ]]; then need_packages ansible-core; fi
-    if [[ " ${projects[*],,} " == *" bench/dashboard/"* ]]; then need_packages chromium; fi
+    if [[ " ${projects[*],,} " == *" bench/dashboard/"* ]]; then need_packages chromium-headless-shell; fi
     if [[ " ${projects[*],,} " == *" bench/schedules/"* ]]; then need_packages libfaketime; fi
     trap end_compiler EXIT
     # The benchmarks start these as programs; the exploration starts none, and failover those that it builds itself.

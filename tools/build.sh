@@ -4,17 +4,22 @@
 # One compiler process for all projects: a clean build takes a quarter of the time. It is ended with the script.
 build_options=(--configuration Release --nologo -p:UseSharedCompilation=true)
 
+# build_projects PROJECT_FILE...: builds them and what they need in one go. Analyzers are for lint.
+build_projects() {
+    local list
+    list=$(printf '"%s", ' "$@")
+    mkdir -p artifacts
+    echo "{ \"solution\": { \"path\": \"../$solution\", \"projects\": [ ${list%, } ] } }" >artifacts/chosen.slnf
+    quiet_build build artifacts/chosen.slnf "${checked[@]}"
+}
+
 # publish PROJECT DIRECTORY [OPTION...]: a program as the packages have it, with all of .NET that it needs.
 publish() { quiet_build publish "src/$1" "${checked[@]}" --self-contained --output "${@:2}"; }
 
-build_server() { publish Api artifacts/api --use-current-runtime; }
+# publish_built PROJECT: the same for this machine, in artifacts, without compiling again what is built.
+publish_built() { quiet_build publish "src/$1" "${checked[@]}" -p:PublishBuilt="$1" --output "artifacts/${1,,}"; }
 
-# All that the packages are made of.
-build_programs() {
-    build_server
-    build_agent
-    publish Ctl artifacts/ctl --use-current-runtime
-}
+build_server() { publish_built Api; }
 
 # A silo as it is built, with what of it is the same in the server from there, where it was compiled beforehand.
 build_silo() {
@@ -31,7 +36,7 @@ build_silo() {
 build_lab() {
     rm -rf artifacts/lab
     can_be_native || return 0
-    quiet_build publish src/Lab "${checked[@]}" --output artifacts/lab
+    publish_built Lab
     touch artifacts/lab/nanny-lab
 }
 
@@ -43,7 +48,7 @@ build_agent() {
         quiet_build build src/Agent
         agent=(dotnet src/Agent/bin/Release/net10.0/nannyagent.dll)
     elif [[ ! -x ${agent[0]} || -n $(find src/Agent src/Protocol Directory.* -newer "${agent[0]}" -not -path '*/bin/*' -not -path '*/obj/*' -type f -print -quit) ]]; then
-        quiet_build publish src/Agent --output artifacts/agent
+        publish_built Agent
         touch "${agent[0]}"
     fi
     agent[-1]=$PWD/${agent[-1]}
@@ -55,7 +60,7 @@ quiet_build() {
     output=$(dotnet "$@" "${build_options[@]}" --verbosity quiet 2>&1) || stop "$output"
 }
 
-# For what is compiled a second time, for the system it runs on: the analyzers have seen it the first time.
+# `./nanny lint` runs the analyzers. It compiles again what was built without them.
 checked=(-p:RunAnalyzers=false)
 
 # Whether there is one that is not older than its sources.
@@ -65,25 +70,31 @@ lab_is_native() {
 
 can_be_native() { [[ -e /usr/include/zlib.h ]] && command -v clang >/dev/null; }
 
-# make_bases [NAME...]: makes the systems that containers and tests stand on, where they are missing, while the caller goes on compiling.
+# make_bases NAME...: makes the systems that containers and tests stand on, where they are missing, while the caller goes on compiling.
 make_bases() {
-    bases=''
-    local program=artifacts/lab/nanny-lab
+    find_lab
+    lab_bases "$@" &
+    bases=$!
+}
+
+# Sets lab_program, and builds it where there is no native one.
+find_lab() {
+    lab_program=artifacts/lab/nanny-lab
     if ! lab_is_native; then
-        program=src/Lab/bin/Release/net10.0/nanny-lab
-        quiet_build build src/Lab
-    fi
-    # Without root containers are simulated, and tests with real ones are skipped.
-    if [[ $EUID -eq 0 ]] && command -v debootstrap >/dev/null; then
-        "$program" bases "$@" >/dev/null &
-        bases=$!
+        lab_program=src/Lab/bin/Release/net10.0/nanny-lab
+        build_projects src/Lab/Lab.csproj
     fi
 }
 
-# What makes a client of the REST API, while the caller goes on. Where it can't be brought, the test tries once more and says why.
+# Without root containers are simulated, and tests with real ones are skipped.
+lab_bases() {
+    if [[ $EUID -eq 0 ]] && command -v debootstrap >/dev/null; then "$lab_program" bases "$@" >/dev/null; fi
+}
+
+# What makes a client of the REST API. Where it can't be brought, the test tries once more and says why.
 bring_generator() {
     command -v npm >/dev/null || need_packages nodejs npm
-    tests/EndToEnd.Tests/GeneratedClient/client.sh install >/dev/null 2>&1 &
+    tests/EndToEnd.Tests/GeneratedClient/client.sh install >/dev/null 2>&1 || true
 }
 
 # What could not be made is tried once more by the one that needs it, who then says why it cannot be.

@@ -1,0 +1,72 @@
+# shellcheck shell=bash
+# Tests of what people get beside the programs' behaviour: the native agent, the demo and the manual's examples. A part of ./nanny.
+
+# The agent as it is delivered, which counts as one test: published without a warning, and it starts.
+test_agent() {
+    local log=$results/agent-publish.txt warnings
+    if ! can_be_native; then
+        echo "The native agent is skipped: clang and zlib1g-dev are needed."
+        skipped=$((skipped + 1))
+        return
+    fi
+    rm -rf artifacts/agent
+    if ! dotnet publish src/Agent "${build_options[@]}" "${checked[@]}" -p:PublishBuilt=Agent --output artifacts/agent >"$log" 2>&1; then
+        cat "$log"
+        failed=$((failed + 1))
+        return
+    fi
+    warnings=$(grep -cE '(^|[ :])warning( [A-Z]+[0-9]+)?:' "$log" || true)
+    echo "The native agent: $warnings warnings, $(du -k artifacts/agent/nannyagent | cut -f 1) KiB"
+    if [[ $warnings -eq 0 ]] && artifacts/agent/nannyagent --version && artifacts/agent/nannyagent --help >/dev/null; then
+        passed=$((passed + 1))
+    else
+        echo "The published agent has warnings or does not start."
+        failed=$((failed + 1))
+    fi
+}
+
+# Two tests: the demo shows the transcript in the docs, and the examples in the docs work while it runs. It reports as a test program does.
+test_demo() {
+    local log=$PWD/$results/demo shown code=0 good=0
+    echo 2 >"$results/Demo.total"
+    export NANNY_DEMO_DIR NANNY_DEMO_BUILT=yes # other tests are running the programs now
+    NANNY_DEMO_DIR=$(mktemp -d "$TMPDIR/demo-XXXXXX") # not the one a person may have running
+    chmod 755 "$NANNY_DEMO_DIR" # where guests are simulated, they run as nobody
+    CI='' ./nanny demo >"$log-shown.txt" 2>&1 || code=$?
+
+    # The transcript is that of --exit, which differs in its last line alone.
+    if [[ $EUID -ne 0 && $code -eq 0 ]]; then
+        printf 'skipped The demo shows the transcript\n  The transcript is of real containers, which need root.\n'
+    elif [[ $code -eq 0 ]] && shown=$(diff <(block transcript docs/development/lab.md | same_for_all | sed '$d') \
+        <(sed '/^Running[.] /,$d' "$log-shown.txt" | sed '$d' | same_for_all)); then
+        echo "passed The demo shows the transcript"
+        good=$((good + 1))
+    else
+        echo "failed The demo shows the transcript in docs/development/lab.md"
+        echo "${shown:-$(tail -n 10 "$log-shown.txt")}"
+    fi
+
+    # A pipeline that ends in jq fails with what came in; an answer of null or nothing is a failure too.
+    local strict='set -eu -o pipefail; curl() { command curl --fail-with-body "$@"; }; jq() { command jq -e "$@"; };'
+    if [[ $code -eq 0 ]] &&
+        url=$(sed -n 's/^Running. The server is at //p' "$log-shown.txt") password=$(sed -n 's/^  password *//p' "$log-shown.txt") \
+            bash -c "$strict $(block run docs/api.md)" >"$log-examples.txt" 2>&1 && grep -q '"status": "succeeded"' "$log-examples.txt"; then
+        echo "passed The examples in docs/api.md work"
+        good=$((good + 1))
+    else
+        echo "failed The examples in docs/api.md work"
+        tail -n 10 "$log-examples.txt"
+    fi
+
+    local skips=$((EUID != 0 && code == 0))
+    printf '  succeeded: %d\n  skipped: %d\n  failed: %d\n' "$good" "$skips" "$((2 - good - skips))"
+    ./nanny demo --stop
+}
+
+# block MARK PAGE: the fenced block of the page that follows this comment.
+block() { sed -n "/^<!-- $1 -->\$/,/^\`\`\`\$/p" "$2" | sed '/^<!--/d; /^```/d'; }
+
+# What differs from run to run: ids, codes, the port, times. Of a campaign's events their order and number do: what it waited for is among them.
+same_for_all() {
+    sed -E '/^[0-9]{2}:[0-9]{2}:[0-9]{2}  /d; s/^[0-9]{4}-[0-9]{2}-[0-9]{2} [0-9:.]+Z/TIME/; s/\b[0-9A-HJKMNP-TV-Z]{26}\b/ULID/g; s/\b[A-Z]{4}-[A-Z]{4}\b/CODE/g; s/127\.0\.0\.1:[0-9]+/127.0.0.1:PORT/g; s/\([0-9]+ s\)/(N s)/g'
+}

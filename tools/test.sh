@@ -1,0 +1,281 @@
+# shellcheck shell=bash
+# The tests: which of them run, in which order, and what came of them. A part of ./nanny.
+
+# The projects in the order in which they start, two at a time. The longest is first. Those with several silos come when it has ended:
+# under its load, silos that are starting could vote each other dead. Demo is no folder of tests: see test_demo.
+queue=(EndToEnd Architecture Protocol Domain Scenarios Grains Dashboard Scripts Lab Api Silo Deploy Agent Demo Chaos)
+# Those that start none of our programs. They begin while the programs are still being published.
+early_projects=(Architecture Protocol Domain Scenarios Grains)
+# Those that have quick tests, and the one that has long tests alone.
+quick_projects=(Architecture Protocol Domain Scenarios Lab Agent Api Silo Grains)
+long_project=Chaos
+results=artifacts/tests
+
+test_command() {
+    read_test_options "$@"
+    guarded "$@"
+    passed=0 failed=0 skipped=0 began=$SECONDS
+    need_sdk
+    trap end_compiler EXIT
+    # The tests start programs by the hundred, and none runs for so long that it would pay to watch how. Nor need what they compile be kept
+    # from being written: that takes a tenth of a start.
+    export DOTNET_TieredPGO=0 DOTNET_EnableWriteXorExecute=0
+    # A thread without work sleeps at once: while it spins, another test could use the core.
+    export DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0
+    export NANNY_TEST_SIZE=$size
+    rm -rf "$results"
+    mkdir -p "$results"
+
+    build_tests
+    run_row "${early_projects[@]}" &
+    local early=$! first second project
+    prepare_programs
+    say "Testing: ${projects[*]}"
+    run_row "${queue[@]}" &
+    first=$!
+    { await "$early" && run_row "${queue[@]}"; } &
+    second=$!
+    show_progress "$first" "$second"
+    say "Results"
+    for project in "${projects[@]}"; do add_up "$project"; done
+    name_failures
+    count_up
+}
+
+# Sets size (quick, usual or long), only (a project or nothing), filter, and projects.
+read_test_options() {
+    size=usual only='' filter='' projects=()
+    local project words=()
+    while [[ $# -gt 0 ]]; do
+        case $1 in
+            --quick | --long)
+                [[ $size == usual ]] || refuse "Choose one of --quick and --long."
+                size=${1#--}
+                ;;
+            --filter)
+                [[ $# -gt 1 ]] || refuse "--filter needs a part of a test's name, such as: --filter Freeze"
+                filter=$2
+                shift
+                ;;
+            --filter=*) filter=${1#*=} ;;
+            --help | -h) usage; exit ;;
+            -*) refuse "Unknown option: $1. See ./nanny help" ;;
+            *) words+=("$1") ;;
+        esac
+        shift
+    done
+    [[ ${#words[@]} -le 1 || (${#words[@]} -eq 2 && -z $filter) ]] || refuse "Give one project and one filter at most. See ./nanny help"
+    filter=${words[1]:-$filter}
+    filter=${filter#\*}
+    filter=${filter%\*}
+    [[ $filter != *\** ]] || refuse "A filter is a part of a test's name, without * in it."
+
+    for project in tests/*.Tests; do
+        [[ " ${queue[*]} " == *" $(basename "$project" .Tests) "* ]] || stop "$project is not in the queue of tools/test.sh."
+    done
+    if [[ ${#words[@]} -gt 0 ]]; then only=$(basename "${words[0]}" .Tests); fi
+    for project in "${queue[@]}"; do
+        [[ -z $only || ${only,,} == "${project,,}" ]] || continue
+        if [[ $size == quick && " ${quick_projects[*]} " != *" $project "* ]]; then
+            [[ -z $only ]] || refuse "$project has no quick tests. Leave out --quick."
+        elif [[ $size != long && $project == "$long_project" ]]; then
+            [[ -z $only ]] || refuse "$project has only long tests. Run: ./nanny test --long $project"
+        elif [[ $project == Demo && -n $filter ]]; then
+            [[ -z $only ]] || refuse "Demo takes no filter."
+        else
+            projects+=("$project")
+        fi
+    done
+    [[ ${#projects[@]} -gt 0 ]] || refuse "There is no project $only. There are: ${queue[*]}"
+}
+
+is_whole_run() { [[ $size != quick && -z $only$filter ]]; }
+
+# has PROJECT...: whether one of them is to be tested.
+has() {
+    local project
+    for project in "$@"; do [[ " ${projects[*]} " != *" $project "* ]] || return 0; done
+    return 1
+}
+
+# Builds the chosen tests. What else they need is installed and made meanwhile, in the background.
+build_tests() {
+    local project paths=() systems=() installing
+    for project in "${projects[@]}"; do
+        if [[ $project == Demo ]]; then paths+=("${demo_projects[@]}"); else paths+=("tests/$project.Tests/$project.Tests.csproj"); fi
+    done
+    say "Building"
+    if [[ $size == quick ]]; then
+        build_projects "${paths[@]}"
+        return
+    fi
+
+    install_test_packages &
+    installing=$!
+    if has Agent Chaos Dashboard Demo EndToEnd Lab Scripts; then systems+=(lab); fi
+    if has Chaos Dashboard Demo EndToEnd Lab; then systems+=(host-9.2); fi
+    if has EndToEnd Lab Scripts; then systems+=(dnf zypper pacman); fi
+    if has EndToEnd; then systems+=(systemd); fi
+    if has Scripts; then systems+=(bookworm); fi
+    if [[ ${#systems[@]} -gt 0 ]]; then
+        find_lab
+        {
+            await "$installing"
+            if has EndToEnd; then bring_generator; fi
+            lab_bases "${systems[@]}"
+        } &
+        bases=$!
+    fi
+    build_projects "${paths[@]}"
+    wait "$installing"
+}
+
+# As they are delivered, programs start in a fraction of the time. That pays where a run starts many; the packages' tests need them.
+prepare_programs() {
+    if has EndToEnd || { [[ $size != quick && -z $filter ]] && has Api Chaos Dashboard Deploy Lab Silo; }; then publish_test_programs; fi
+    end_compiler # it goes on making itself faster, and keeps a gigabyte
+    await_bases
+}
+
+# await PID: for a process that need not be this shell's child.
+await() { while kill -0 "$1" 2>/dev/null; do sleep 0.5; done; }
+
+install_test_packages() {
+    local packages=()
+    # debootstrap and busybox: the patch scripts' tests. clang and zlib1g-dev: native programs. lxc, dpkg-dev, gpg, gpg-agent: the lab.
+    if has Agent Chaos Dashboard Demo EndToEnd Lab Scripts; then packages+=(debootstrap busybox lxc dpkg-dev gpg gpg-agent); fi
+    if has Api Chaos Dashboard Deploy EndToEnd Lab Silo; then
+        # prometheus for promtool, a mail server, a clock that is set, and Compose for its opinion of compose.yaml.
+        packages+=(clang zlib1g-dev curl iproute2 jq python3-aiosmtpd libfaketime docker-compose)
+        if has Dashboard Deploy; then packages+=(chromium-headless-shell); fi
+        need_servers postgresql-15 haproxy nginx prometheus
+    elif has Scenarios; then
+        need_servers postgresql-15
+    fi
+    need_packages "${packages[@]}"
+}
+
+publish_test_programs() {
+    say "Compiling the programs as they are delivered (some minutes at first, then what has changed)"
+    build_server
+    build_silo
+    build_lab
+    if is_whole_run; then test_agent; else build_agent; fi
+    publish_built Ctl
+    export NANNY_TEST_PROGRAMS=$PWD/artifacts
+}
+
+# run_row PROJECT...: runs those that are chosen and that no other row has taken, one after the other.
+run_row() {
+    local project
+    for project in "$@"; do
+        has "$project" || continue
+        (set -o noclobber && : >"$results/$project.log") 2>/dev/null || continue
+        local code=0 began=$SECONDS
+        if [[ $project == Demo ]]; then test_demo >"$results/Demo.log" 2>&1 || code=$?; else (run_tests "$project") || code=$?; fi
+        echo "$code $((SECONDS - began))" >"$results/$project.code"
+    done
+}
+
+# Runs the tests of one project, built already. NAME.total says how many there are, NAME.log what came of each.
+run_tests() {
+    local program=tests/$1.Tests/bin/Release/net10.0/NannyOrleans.$1.Tests files=$results/$1 chosen=() limit=1200
+    case $size in
+        quick) chosen=(--filter-not-trait Size=Long Size=NotQuick) ;;
+        usual) chosen=(--filter-not-trait Size=Long) ;;
+        long) limit=7200 ;;
+    esac
+    if [[ -n $filter ]]; then chosen+=(--filter-method "*$filter*"); fi
+    # A server that lives for a minute spends half of its processor time on compiling again what is called often. The explorations gain by
+    # that, and by collecting garbage less often.
+    if [[ $1 == Domain ]]; then export DOTNET_GCgen0size=0x4000000; else export DOTNET_TC_CallCounting=0; fi
+    { "$program" --list-tests "${chosen[@]}" || true; } | sed -n 's/.*found \([0-9]*\) test.*/\1/p' >"$files.total"
+    # The program itself: what `dotnet test` does around it costs as much as a small project's tests.
+    # In a session of its own, which is what Linux gives a share of the processor to.
+    setsid timeout -k 30 "$limit" "$program" "${chosen[@]}" --progress off --ansi off --show-test-results all \
+        --show-stdout Failed --show-stderr Failed --show-slowest-tests 10 >"$files.log" 2>&1
+}
+
+# show_progress PID...: until the rows have ended, says how far each running project is, and names a test as soon as it fails.
+show_progress() {
+    local every=30 shown=$SECONDS project
+    local -A named=()
+    if [[ -t 1 ]]; then every=10; fi
+    while kill -0 "$1" 2>/dev/null || kill -0 "$2" 2>/dev/null; do
+        sleep 1
+        ((SECONDS - shown >= every)) || continue
+        shown=$SECONDS
+        for project in "${projects[@]}"; do
+            [[ -e $results/$project.log ]] || continue
+            { grep -a '^failed ' "$results/$project.log" || true; } | tail -n "+$((${named[$project]:-0} + 1))" | cut -c 1-200
+            named[$project]=$(grep -ac '^failed ' "$results/$project.log" || true)
+        done
+        progress_line
+    done
+}
+
+progress_line() {
+    local project ended=0 running='' tests total
+    for project in "${projects[@]}"; do
+        if [[ -e $results/$project.code ]]; then
+            ended=$((ended + 1))
+        elif [[ -e $results/$project.log ]]; then
+            tests=$(grep -acE '^(passed|failed|skipped) ' "$results/$project.log" || true)
+            total=$(cat "$results/$project.total" 2>/dev/null || true)
+            # Some tables are counted as one test until they run.
+            if [[ $tests -lt ${total:-0} ]]; then running+="; $project $tests of $total tests"; else running+="; $project $tests tests"; fi
+        fi
+    done
+    echo "$(minutes $((SECONDS - began)))  $ended of ${#projects[@]} projects done$running"
+}
+
+# Adds up what the tests of one project came to.
+add_up() {
+    local log=$results/$1.log code=127 took=0 now
+    if [[ -e $results/$1.code ]]; then read -r code took <"$results/$1.code"; else touch "$log"; fi # without it never came that far
+    [[ $code -ne 8 || -z $filter ]] || return 0 # the filter matches none of its tests
+    now="$(counted succeeded "$log") passed, $(counted failed "$log") failed, $(counted skipped "$log") skipped"
+    passed=$((passed + $(counted succeeded "$log")))
+    failed=$((failed + $(counted failed "$log")))
+    skipped=$((skipped + $(counted skipped "$log")))
+    if [[ $code -ne 0 && $(counted failed "$log") -eq 0 ]]; then
+        failed=$((failed + 1))
+        now="$now; it exited with $code, which counts as one failure (see $log)"
+    fi
+    echo "$1: $now ($(minutes "$took"))"
+    { grep -a -A 1 '^skipped ' "$log" || true; } | sed -n 's/^  */  skipped: /p' | sort -u
+}
+
+# The failed tests once more, each with the start of its message: of a long log people see the end.
+name_failures() {
+    local failures
+    failures=$(grep -ah -m 10 -A 12 '^failed ' "$results"/*.log | grep -av '^passed ' | cut -c 1-300 || true)
+    [[ -n $failures ]] || return 0
+    say "Failed tests (their whole output is in $results)"
+    echo "$failures"
+}
+
+# counted WORD LOG: a number of the summary that the test platform writes at the end; 0 when it did not come that far.
+counted() {
+    local number
+    number=$(sed -n "s/^ *$1: *\([0-9][0-9]*\)$/\1/p" "$2" | tail -n 1)
+    echo "${number:-0}"
+}
+
+# The last line of a test run, and its exit code. In CI everything a test needs is there: one that skips hides something.
+count_up() {
+    local code=0
+    [[ $failed -eq 0 && $passed -gt 0 ]] || code=1
+    if [[ $((passed + failed + skipped)) -eq 0 && -n $filter ]]; then
+        echo "No test has '$filter' in the name of its class or method. Large tests run only with --long."
+    fi
+    if [[ -n ${CI:-} && $skipped -gt 0 ]]; then
+        echo "In CI a skipped test is a failure."
+        code=1
+    fi
+    echo "It took $(minutes $((SECONDS - began)))."
+    echo "$passed passed, $failed failed, $skipped skipped"
+    exit "$code"
+}
+
+minutes() { printf '%d:%02d min' $(($1 / 60)) $(($1 % 60)); }
