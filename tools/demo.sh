@@ -1,6 +1,8 @@
 # shellcheck shell=bash
 # The demo: a lab, a server, agents, a patch and a campaign. A part of ./nanny.
 
+demo_projects=(src/{Agent/Agent,Api/Api,Ctl/Ctl,Lab/Lab}.csproj)
+
 demo_command() {
     demo_mode=${1:-}
     [[ $# -le 1 && $demo_mode =~ ^(|--exit|--stop)$ ]] || { usage >&2; exit 2; }
@@ -8,6 +10,7 @@ demo_command() {
     if [[ $EUID -eq 0 ]]; then demo=/var/lib/nanny-demo; else demo=${HOME:?}/.local/share/nanny-demo; fi
     demo=${NANNY_DEMO_DIR:-$demo}
     if lab_is_native; then lab=(artifacts/lab/nanny-lab); else lab=(src/Lab/bin/Release/net10.0/nanny-lab); fi
+    agent=("$PWD/src/Agent/bin/Release/net10.0/nannyagent")
     ctl=(src/Ctl/bin/Release/net10.0/nannyctl)
     local began=$SECONDS
 
@@ -21,14 +24,17 @@ demo_command() {
         demo_stop
         NANNY_GUARDED=yes exec .ci/guard.sh --keep "$demo" ./nanny demo "$@"
     fi
-    need_packages lxc debootstrap dpkg-dev curl jq clang zlib1g-dev
+    demo_announce
+    if [[ $EUID -eq 0 ]]; then need_packages lxc debootstrap dpkg-dev gpg gpg-agent curl jq; fi
     local tool
     for tool in curl jq; do command -v "$tool" >/dev/null || stop "$tool is needed. On Debian: apt-get install $tool"; done
     trap end_compiler EXIT
+    # These programs start often and do not run for long: compiling them a second time would not pay.
+    export DOTNET_TieredPGO=0 DOTNET_EnableWriteXorExecute=0
     demo_build
     trap demo_end EXIT
 
-    say "A lab: three Proxmox VE hosts, six containers with updates pending"
+    say "The stand-in for Proxmox VE: three hosts, six containers with updates pending"
     "${lab[@]}" up --dir "$demo/lab" 2>&1
     demo_server
     demo_agents
@@ -42,7 +48,6 @@ demo_command() {
         return
     fi
     trap - EXIT
-    end_compiler
     cat <<END
 
 ${bold}Running. The server is at $url${plain}
@@ -72,13 +77,25 @@ demo_end() {
     end_compiler
 }
 
+demo_announce() {
+    local guests='real containers' time='about 5 minutes the first time, and under a minute later'
+    if [[ $EUID -ne 0 ]]; then guests='simulated containers (real ones need root)'; fi
+    cat <<END
+This demo builds NannyOrleans and starts a server on this machine.
+Its cluster is a stand-in for Proxmox VE: three hosts, with $guests.
+It updates one container, then the whole cluster host by host. It takes $time.
+END
+}
+
 demo_build() {
     say "Building"
-    make_bases lab host-9.2
-    build_server
-    quiet_build build src/Ctl
-    build_agent
-    await_bases
+    if [[ -z ${NANNY_DEMO_BUILT:-} ]]; then
+        if [[ $EUID -eq 0 ]]; then make_bases lab host-9.2; fi
+        build_projects "${demo_projects[@]}"
+        end_compiler
+        await_bases
+    fi
+    export DOTNET_TC_CallCounting=0
 }
 
 demo_server() {
@@ -88,12 +105,19 @@ demo_server() {
     while (: <"/dev/tcp/127.0.0.1/$port") 2>/dev/null; do port=$((port + 1)); done
     url=http://127.0.0.1:$port
     demo_start server env NANNY_urls="$url" NANNY_Silo__Port=0 NANNY_Silo__DataDirectory="$demo/server/data" \
-        artifacts/api/nanny-api
-    wait_for 60 "the server to answer at $url (see $demo/server.log)" curl -sf -o /dev/null "$url/healthz"
+        src/Api/bin/Release/net10.0/nanny-api
+    wait_for 60 "the server to answer at $url (see $demo/server.log)" demo_answers
     password=$(sed -n "s/^First administrator: .*password '\([^']*\)'.*/\1/p" "$demo/server.log")
     token=$(curl -sf "$url/connect/token" -d grant_type=password -d client_id=nanny-cli -d scope=api \
         -d username=admin --data-urlencode "password=$password" | jq -er .access_token) || stop "The first administrator could not sign in."
     echo "$url answers, the first administrator has signed in"
+}
+
+demo_answers() {
+    local pid start
+    read -r pid start <"$demo/server.pid"
+    if process_gone "$pid" "$start"; then stop "The server has ended: $(tail -n 5 "$demo/server.log")"; fi
+    curl -sf -o /dev/null "$url/healthz"
 }
 
 demo_agents() {
@@ -152,10 +176,6 @@ demo_patch() {
 
 demo_campaign() {
     say "A rolling campaign over the three hosts: containers, host, drain, reboot, guests home; then the next"
-    if [[ ! -d $demo/lab/lxc/100 ]]; then
-        echo "Left out: where guests are simulated, there is no host to patch. It takes root and LXC."
-        return
-    fi
     local cluster
     cluster=$(ask /api/clusters | jq -er '.[0].id')
     NANNY_URL=$url NANNY_TOKEN=$token "${ctl[@]}" campaign start "$cluster" --mode apply --guests all --settle-seconds 1 ||
