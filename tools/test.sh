@@ -144,6 +144,7 @@ install_test_packages() {
     local packages=()
     # debootstrap and busybox: the patch scripts' tests. clang and zlib1g-dev: native programs. lxc, dpkg-dev, gpg, gpg-agent: the lab.
     if has Agent Chaos Dashboard Demo EndToEnd Lab Scripts; then packages+=(debootstrap busybox lxc dpkg-dev gpg gpg-agent); fi
+    if has Demo; then packages+=(curl jq); fi
     if has Api Chaos Dashboard Deploy EndToEnd Lab Silo; then
         # prometheus for promtool, a mail server, a clock that is set, and Compose for its opinion of compose.yaml.
         packages+=(clang zlib1g-dev curl iproute2 jq python3-aiosmtpd libfaketime docker-compose)
@@ -233,7 +234,10 @@ progress_line() {
 add_up() {
     local log=$results/$1.log code=127 took=0 now
     if [[ -e $results/$1.code ]]; then read -r code took <"$results/$1.code"; else touch "$log"; fi # without it never came that far
-    [[ $code -ne 8 || -z $filter ]] || return 0 # the filter matches none of its tests
+    if [[ $code -eq 8 && -n $filter ]]; then # no test ran
+        [[ $(counted skipped "$log") -gt 0 ]] || return 0 # the filter matches none of its tests
+        code=0
+    fi
     now="$(counted succeeded "$log") passed, $(counted failed "$log") failed, $(counted skipped "$log") skipped"
     passed=$((passed + $(counted succeeded "$log")))
     failed=$((failed + $(counted failed "$log")))

@@ -133,7 +133,6 @@ public sealed class RestartTests : IAsyncDisposable
         Assert.Equal([id], Ended());
     }
 
-    [Long]
     [Fact]
     public async Task An_approval_that_was_answered_is_never_lost()
     {
@@ -195,7 +194,6 @@ public sealed class RestartTests : IAsyncDisposable
         }
     }
 
-    [Long]
     [Fact] // Five minutes are long for a test; an orderly end hands over what there is of them.
     public async Task Means_of_hosts_and_guests_outlive_an_orderly_restart()
     {

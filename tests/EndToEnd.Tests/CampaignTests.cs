@@ -9,7 +9,7 @@ public sealed class CampaignTests
     internal const string Kernel = "6.17.4-2-pve\n";
     private static readonly string[] Three = ["pve1", "pve2", "pve3"];
 
-    [Long] // the demo, which every run tries, does the same
+    [Long] // every run has the next test, and the demo with all three hosts
     [Fact]
     public async Task Three_hosts_are_patched_drained_rebooted_and_put_back_with_quorum_all_the_while()
     {
@@ -46,6 +46,7 @@ public sealed class CampaignTests
         var id = await lab.Start(new()
         {
             ["mode"] = "apply",
+            ["guests"] = "all",
             ["nodes"] = new JsonArray([.. walked.Select(host => JsonValue.Create(host))]),
             ["limits"] = new JsonObject { ["settle_seconds"] = 1 },
         });
@@ -72,6 +73,11 @@ public sealed class CampaignTests
         {
             Assert.NotEqual(boots[host], await lab.Lab.BootId(host));
             Assert.Equal("1\n", await lab.Lab.InHost(host, "grep -c ' status installed proxmox-kernel-6.17.4-2-pve-signed' /var/log/dpkg.log"));
+        }
+
+        foreach (var (vmid, _) in where.Where(container => walked.Contains(container.Value)))
+        {
+            Assert.Equal(LabCluster.New, await lab.Lab.Versions(vmid));
         }
 
         Assert.Equal(walked.Length, (await lab.Server.Get("/api/reboots")).AsArray().Count);

@@ -143,6 +143,42 @@ public sealed class ScheduleTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_campaign_restarts_each_host_that_has_a_new_kernel_once()
+    {
+        await fleet.AddCluster(3);
+        fleet.Publish("kernel");
+        var order = new CampaignOrder(PatchMode.Apply, "admin") { Limits = new() { SettleSeconds = 0 } };
+        var schedule = await fleet.Add(fleet.Nightly() with { Action = ScheduleAction.Campaign, Campaign = order });
+        Assert.Equal(["pve1", "pve2", "pve3"], (await fleet.RunNow(schedule)).Ends());
+        var restarted = fleet.Done.Where(work => work.Job is RebootHost).Select(work => work.Name).ToArray();
+        Assert.Equal(3, restarted.Length);
+        Assert.Distinct(restarted);
+    }
+
+    [Fact]
+    public async Task A_later_ring_gets_the_version_that_the_earlier_one_has_run_for_its_days_and_no_newer()
+    {
+        const string LeapDay = "0 0 29 2 *";
+        await fleet.AddCluster(1, Guest("test"), Guest("production"));
+        var test = await fleet.Add(fleet.Nightly("test") with { Filter = "name=='test'", When = LeapDay });
+        var production = await fleet.Add(
+            fleet.Nightly("production") with { Filter = "name=='production'", When = LeapDay, Follows = new("test", Days: 3) });
+        await fleet.RunNow(test);
+        fleet.Publish("openssl");
+
+        await fleet.SetClockTo(fleet.Now.AddDays(2));
+        await fleet.RunNow(production);
+        Assert.Equal([("test", 1)], Installed());
+
+        await fleet.SetClockTo(fleet.Now.AddDays(1));
+        await fleet.RunNow(production);
+        Assert.Equal([("test", 1), ("production", 1)], Installed());
+
+        IEnumerable<(string, int)> Installed() =>
+            fleet.Done.SelectMany(work => work.Installed.Values.Select(version => (work.Name, version)));
+    }
+
+    [Fact]
     public async Task Only_what_needs_a_restart_is_restarted()
     {
         await fleet.AddCluster(1, Guest("a"), Guest("b"));

@@ -59,7 +59,6 @@ public sealed partial class FirstAdministratorTests(SharedServer shared)
         (await shared.Anonymous.Refresh("nannyagent", refresh)).IsOAuthError("invalid_grant");
     }
 
-    [Long]
     [Fact]
     public async Task Two_servers_on_one_machine_know_nothing_of_each_other()
     {

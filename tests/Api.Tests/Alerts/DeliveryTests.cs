@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Text.RegularExpressions;
 using MimeKit;
 using NannyOrleans.Tests.Postgres;
@@ -31,7 +32,13 @@ public sealed class DeliveryTests(SharedPostgres postgres)
         await fleet.Put("notifications/rules/problems", new { wait_seconds = 0 });
         string[] names = [.. Enumerable.Range(0, count).Select(number => $"ct{number:D4}")];
         await fleet.AddCluster(4, [.. names.Select((name, at) => Guest(name, $"wave{at % kills}"))]);
-        fleet.AtWork = _ => Task.Delay(100).ContinueWith(_ => false, TaskScheduler.Default);
+        var tried = new ConcurrentQueue<string>();
+        fleet.AtWork = async work =>
+        {
+            tried.Enqueue(work.Name);
+            await Task.Delay(100);
+            return false;
+        };
         for (var wave = 0; wave < kills; wave++)
         {
             // By a schedule, which both servers on PostgreSQL tick: no guest may be updated twice.
@@ -51,6 +58,8 @@ public sealed class DeliveryTests(SharedPostgres postgres)
             Assert.InRange(repeats, 0, kills);
             TestContext.Current.TestOutputHelper!.WriteLine($"{count} failures, {kills} kills: {all.Length} messages, {repeats} repeated");
         }
+
+        Assert.Equal(names, tried.Order(StringComparer.Ordinal));
 
         (string, string)[] Mails() =>
             [.. world.Mails.Select(file => MimeMessage.Load(file)).Select(one => (one.MessageId!, one.TextBody!))];

@@ -9,6 +9,10 @@ namespace NannyOrleans.Api.Tests.Attacks;
 [NotQuick]
 public sealed partial class FloodTests(LimitedServer limited) : IClassFixture<LimitedServer>
 {
+    private const int Connections = 10;
+
+    private static readonly int TriesOnEach = TestSize.Of(usual: 100, whenLong: 1000);
+
     private readonly Caller anonymous = limited.Anonymous;
     private readonly Caller home = limited.Anonymous.From(LimitedServer.Home);
 
@@ -16,10 +20,7 @@ public sealed partial class FloodTests(LimitedServer limited) : IClassFixture<Li
     public async Task Guessing_shuts_out_the_guesser_and_not_who_knows_the_password()
     {
         await Guess();
-        if (TestSize.IsLong)
-        {
-            await FailTenThousandTimes();
-        }
+        await Flood();
     }
 
     private async Task Guess()
@@ -58,11 +59,11 @@ public sealed partial class FloodTests(LimitedServer limited) : IClassFixture<Li
         Assert.Contains(limited.Server.Program.Lines, line => line.Contains("Sign-in as admin from 198.51.100.1 refused", StringComparison.Ordinal));
     }
 
-    private async Task FailTenThousandTimes()
+    private async Task Flood()
     {
         var admin = await home.SignIn("admin", SharedServer.Password);
         var before = Resident();
-        var flood = Task.WhenAll(Enumerable.Range(0, 10).Select(Fail));
+        var flood = Task.WhenAll(Enumerable.Range(0, Connections).Select(Fail));
 
         // Meanwhile: whatever people and agents do.
         var done = 0;
@@ -76,17 +77,17 @@ public sealed partial class FloodTests(LimitedServer limited) : IClassFixture<Li
             done++;
         }
 
-        var answers = (await flood.Within("ten thousand refusals")).SelectMany(one => one).ToLookup(status => status);
-        Assert.Equal((10_000, 0), (answers[400].Count() + answers[429].Count(), answers[200].Count()));
+        var answers = (await flood.Within("all refusals")).SelectMany(one => one).ToLookup(status => status);
+        Assert.Equal((Connections * TriesOnEach, 0), (answers[400].Count() + answers[429].Count(), answers[200].Count()));
         Assert.InRange(answers[400].Count(), 1, 200); // which is how many passwords were looked at
         Assert.InRange(Resident() - before, long.MinValue, 150_000_000);
     }
 
-    /// <summary>A thousand at once, as somebody who means it sends them.</summary>
+    /// <summary>All tries of one connection at once, as somebody who means it sends them.</summary>
     private async Task<IReadOnlyList<int>> Fail(int part)
     {
         using var raw = await RawHttp.Connect(limited.Server.Url);
-        await raw.Send(string.Concat(Enumerable.Range(part * 1000, 1000).Select(i =>
+        await raw.Send(string.Concat(Enumerable.Range(part * TriesOnEach, TriesOnEach).Select(i =>
         {
             // A third at his account from everywhere, a third at all accounts from one place, the rest at his from there.
             var (from, name) = (i % 3) switch
@@ -96,7 +97,7 @@ public sealed partial class FloodTests(LimitedServer limited) : IClassFixture<Li
                 _ => ("203.0.113.2", "admin"),
             };
             var form = $"grant_type=password&client_id={TokenSetup.CommandLineClient}&scope=api&username={name}&password=guessed";
-            return $"POST /connect/token HTTP/1.1\r\nHost: x\r\nX-Forwarded-For: {from}\r\nContent-Type: application/x-www-form-urlencoded\r\n{(i % 1000 is 999 ? "Connection: close\r\n" : "")}Content-Length: {form.Length}\r\n\r\n{form}";
+            return $"POST /connect/token HTTP/1.1\r\nHost: x\r\nX-Forwarded-For: {from}\r\nContent-Type: application/x-www-form-urlencoded\r\n{(i % TriesOnEach == TriesOnEach - 1 ? "Connection: close\r\n" : "")}Content-Length: {form.Length}\r\n\r\n{form}";
         })));
         return [.. Status().Matches(await raw.ReadToEnd()).Select(status => int.Parse(status.Groups[1].Value, CultureInfo.InvariantCulture))];
     }

@@ -10,7 +10,7 @@ using NannyOrleans.Tests.Fuzzing;
 namespace NannyOrleans.Api.Tests.Fuzzing;
 
 /// <summary>A server that is told things nobody means: each is taken or refused in words, and the next one is answered.</summary>
-[Long]
+[NotQuick]
 public sealed class ServerFuzzTests : IAsyncLifetime
 {
     private readonly DataDirectory data = new();
