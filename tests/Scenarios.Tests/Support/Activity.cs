@@ -6,8 +6,11 @@ internal sealed class Activity : IIncomingGrainCallFilter, IOutgoingGrainCallFil
     // A grain may wait for the clock inside a call. Then the clock moves on, no faster than a real one.
     private static readonly TimeSpan LongestWait = InProcessFleet.Step;
 
+    private static readonly TimeSpan QuietFor = TimeSpan.FromMilliseconds(50);
+
     private readonly Lock gate = new();
     private int underWay;
+    private long begun;
     private TaskCompletionSource idle = new();
 
     public Task Invoke(IIncomingGrainCallContext context) => Count(context.Invoke);
@@ -19,6 +22,7 @@ internal sealed class Activity : IIncomingGrainCallFilter, IOutgoingGrainCallFil
     {
         lock (gate)
         {
+            begun++;
             underWay++;
             if (underWay is 1)
             {
@@ -40,6 +44,17 @@ internal sealed class Activity : IIncomingGrainCallFilter, IOutgoingGrainCallFil
                     idle.SetResult();
                 }
             }
+        }
+    }
+
+    /// <summary>Whether no call is under way, and none has begun for a moment.</summary>
+    public async Task<bool> StaysQuiet()
+    {
+        var before = Interlocked.Read(ref begun);
+        await Task.Delay(QuietFor, CancellationToken.None);
+        lock (gate)
+        {
+            return underWay is 0 && begun == before;
         }
     }
 

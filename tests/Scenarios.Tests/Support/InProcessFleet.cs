@@ -203,7 +203,15 @@ internal sealed class InProcessFleet : PlayedFleet, IAsyncDisposable
 
     private async Task StopSilo()
     {
-        await ticking.Within("the last tick");
+        // A silo that is stopped in the middle of calls can take all the 30 seconds that it has for stopping.
+        var deadline = Now + LongestWait;
+        while (!await activity.StaysQuiet())
+        {
+            Assert.True(Now < deadline, "The silo's calls do not end.");
+            clock.Advance(Step);
+            await activity.Idle();
+        }
+
         await silo.StopAsync().Within("the silo's end");
         silo.Dispose();
     }
