@@ -7,9 +7,13 @@ using static Microsoft.Playwright.Assertions;
 
 namespace NannyOrleans.Dashboard.Tests;
 
-/// <summary>Forty clusters on a server of their own. Their hosts speak the protocol, and the test says what they find.</summary>
+/// <summary>Many clusters on a server of their own. Their hosts speak the protocol, and the test says what they find.</summary>
 public sealed class FleetTests(Installation installation) : IAsyncDisposable
 {
+    private static readonly int Clusters = TestSize.Of(usual: 12, whenLong: 40);
+    private static readonly int WithoutQuorum = Clusters - 1;
+    private static readonly int Failing = Clusters - 2;
+
     private readonly DataDirectory data = new();
     private readonly List<(HostPeer Host, GuestSeen Guest)> fleet = [];
     private Caller admin = null!;
@@ -25,14 +29,14 @@ public sealed class FleetTests(Installation installation) : IAsyncDisposable
         data.Dispose();
     }
 
-    // One after the other: a server and its forty registrations are what takes long.
+    // One after the other: a server and its registrations are what takes long.
     [Fact]
-    public async Task The_first_page_leads_to_all_that_forty_clusters_need()
+    public async Task The_first_page_leads_to_all_that_many_clusters_need()
     {
         Installation.Need();
         await using var server = await ServerProcess.Start(data.Path, Person.Password);
         admin = await new Caller(server.Url).SignIn("admin", Person.Password);
-        for (var number = 0; number < 40; number++)
+        for (var number = 0; number < Clusters; number++)
         {
             var host = await HostPeer.Register(admin, Some.Cluster(), clusterName: $"site-{number:D2}");
             fleet.Add((host, Some.Container($"web-{number:D2}")));
@@ -86,11 +90,11 @@ public sealed class FleetTests(Installation installation) : IAsyncDisposable
 
     private async Task A_lost_quorum_comes_first_whatever_is_searched()
     {
-        await Report(39, seen => seen with { Cluster = seen.Cluster! with { Quorate = false } });
-        await Expect(Main.Locator("tbody tr").First).ToContainTextAsync("site-39");
+        await Report(WithoutQuorum, seen => seen with { Cluster = seen.Cluster! with { Quorate = false } });
+        await Expect(Main.Locator("tbody tr").First).ToContainTextAsync($"site-{WithoutQuorum}");
         await tab.Visit("/?name=site-01");
-        await Expect(NeedsYou).ToContainTextAsync("site-39: no quorum");
-        await Report(39);
+        await Expect(NeedsYou).ToContainTextAsync($"site-{WithoutQuorum}: no quorum");
+        await Report(WithoutQuorum);
     }
 
     private async Task A_plan_names_packages_minutes_and_what_is_left_out()
@@ -111,9 +115,9 @@ public sealed class FleetTests(Installation installation) : IAsyncDisposable
         await Report(8, Busy);
         await tab.Visit("/");
         await Click(AriaRole.Link, "Update clusters…");
-        await tab.Page.GetByLabel("All 40 clusters").CheckAsync();
-        await Click(AriaRole.Button, "Update 40 clusters now");
-        await Expect(Main.GetByRole(AriaRole.Article)).ToHaveCountAsync(40);
+        await tab.Page.GetByLabel($"All {Clusters} clusters").CheckAsync();
+        await Click(AriaRole.Button, $"Update {Clusters} clusters now");
+        await Expect(Main.GetByRole(AriaRole.Article)).ToHaveCountAsync(Clusters);
         await Report(8, Busy);
         await Expect(Main.GetByRole(AriaRole.Article).Filter(new() { HasText = "site-08" })).ToContainTextAsync("vzdump of 103");
 
@@ -122,14 +126,14 @@ public sealed class FleetTests(Installation installation) : IAsyncDisposable
 
     private async Task A_failure_is_named_with_its_cause_and_a_button()
     {
-        var host = fleet[30].Host;
-        await Report(30);
+        var host = fleet[Failing].Host;
+        await Report(Failing);
         var job = await host.NextJob();
         await host.Report(new(job.Id, JobOutcome.Failed, "E: No space left") { Code = "no-space", StartedAt = DateTimeOffset.UtcNow });
         await tab.Visit("/");
-        await Expect(NeedsYou).ToContainTextAsync("Rolling update of site-30 stopped at pve1.");
-        await Expect(NeedsYou).ToContainTextAsync("web-30 has no space left");
-        await Inspect("forty");
+        await Expect(NeedsYou).ToContainTextAsync($"Rolling update of site-{Failing} stopped at pve1.");
+        await Expect(NeedsYou).ToContainTextAsync($"web-{Failing} has no space left");
+        await Inspect("many-clusters");
         await NeedsYou.GetByRole(AriaRole.Link, new() { Name = "See why", Exact = true }).ClickAsync();
         await Expect(Main).ToContainTextAsync("Events");
         await Inspect("campaign");
@@ -139,7 +143,7 @@ public sealed class FleetTests(Installation installation) : IAsyncDisposable
         await tab.Visit("/");
         await Click(AriaRole.Button, "Try again");
         await Expect(NeedsYou).Not.ToContainTextAsync("stopped at");
-        await Report(30);
+        await Report(Failing);
         Assert.Equal(job.Vmid, (await host.NextJob()).Vmid);
     }
 

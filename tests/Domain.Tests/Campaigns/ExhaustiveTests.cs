@@ -33,17 +33,19 @@ public sealed class ExhaustiveTests(ITestOutputHelper output)
     // These take several seconds each. The others below, and chance campaigns, have smaller cases of them.
     private static Dictionary<string, Model> LargeClusters => new()
     {
+        ["a host alone, with Ceph and a guest that is shut down"] = new(1) { Faults = 2, Ceph = true, Guest = true, Order = Plain with { Drain = DrainPolicy.ShutDown } },
         ["two nodes that can only be patched"] = new(2) { Faults = 2, Order = Plain with { WithoutQuorum = WithoutQuorum.PatchOnly } },
         ["two nodes and a quorum device, a failed one is left out"] = new(2) { Faults = 1, Device = 1, Ha = true, Order = Plain with { OnFailure = FailurePolicy.SkipNode } },
         ["three nodes, each reboot approved"] = new(3) { Faults = 1, Order = Plain with { ApproveReboots = true } },
         ["three nodes of uneven votes"] = new(3) { Faults = 1, Votes = [1, 1, 3], Order = Plain with { WithoutQuorum = WithoutQuorum.PatchOnly } },
+        ["two nodes and a quorum device, HA and a guest that is shut down"] = new(2) { Faults = 1, Device = 1, Ha = true, Guest = true, Order = Plain with { Drain = DrainPolicy.ShutDown } },
         ["four nodes"] = new(4) { Faults = 1 },
     };
 
     private static Dictionary<string, Model> Clusters => new()
     {
-        ["a host alone, with Ceph and a guest that is shut down"] = new(1) { Faults = 2, Ceph = true, Guest = true, Order = Plain with { Drain = DrainPolicy.ShutDown } },
-        ["two nodes and a quorum device, HA and a guest that is shut down"] = new(2) { Faults = 1, Device = 1, Ha = true, Guest = true, Order = Plain with { Drain = DrainPolicy.ShutDown } },
+        ["a host alone"] = new(1) { Faults = 1, Guest = true, Order = Plain with { Drain = DrainPolicy.ShutDown } },
+        ["two nodes and a quorum device"] = new(2) { Faults = 1, Device = 1 },
         ["three nodes"] = new(3) { Faults = 1 },
         ["two nodes of which one is enough"] = new(2) { Faults = 0, TwoNode = true, Guest = true, Answers = true },
         ["kernels are pinned for one boot"] = new(3) { Faults = 0, PinnedOnce = true },
