@@ -26,6 +26,7 @@ namespace NannyOrleans.Grains.Tests;
 /// <summary>One real silo for the whole assembly; each test uses keys of its own.</summary>
 public sealed class SiloCluster : IAsyncLifetime
 {
+    private readonly Activations activations = new();
     private InProcessTestCluster? cluster;
 
     internal FailingStorage Storage { get; } = new();
@@ -55,6 +56,7 @@ public sealed class SiloCluster : IAsyncLifetime
             silo.Services.AddSingleton<ICampaignHistory>(Campaigns);
             silo.Services.AddSingleton<TimeProvider>(Clock);
             silo.Services.AddSingleton<IGrainStorage>(Storage);
+            silo.Services.AddSingleton<IIncomingGrainCallFilter>(activations);
             silo.Services.AddSingleton<Instruments>();
             silo.Services.AddAnnouncer().AddPatchSettings(isOnlySilo: false);
             silo.Services.AddSingleton(new ScriptKeys(ECDsa.Create(ECCurve.NamedCurves.nistP256), ECDsa.Create(ECCurve.NamedCurves.nistP256), release: null));
@@ -74,8 +76,13 @@ public sealed class SiloCluster : IAsyncLifetime
     }
 
     /// <summary>Ends all activations, as the restart of a silo does: what was only in memory is gone.</summary>
-    internal async Task ForgetActivations() =>
+    internal async Task ForgetActivations()
+    {
         await Grains.GetGrain<IManagementGrain>(0).ForceActivationCollection(TimeSpan.Zero);
+
+        // Orleans collects only idle activations. One that has just sent its answer may not count as idle yet.
+        activations.EndAll();
+    }
 
     private static void AddWire(ISerializerBuilder serializer) => serializer.AddJsonSerializer(
         type => type.Namespace?.StartsWith("NannyOrleans", StringComparison.Ordinal) is true && !typeof(IAddressable).IsAssignableFrom(type),
