@@ -76,13 +76,15 @@ internal sealed class Tab : IAsyncDisposable
         }
 
         // A colour that is inherited changes frame by frame, level by level: meanwhile a page has the wrong contrast.
+        // The transition of an element that is not drawn may never end.
         await Page.EvaluateAsync("""
             async () => {
+                const isSeen = animation => animation.effect.target.checkVisibility({ contentVisibilityAuto: true });
                 do {
                     await new Promise(requestAnimationFrame);
-                } while (document.getAnimations().some(animation => animation instanceof CSSTransition));
+                } while (document.getAnimations().some(animation => animation instanceof CSSTransition && isSeen(animation)));
             }
-            """);
+            """).Within("the page's transitions to end");
     }
 
     /// <summary>Whether one has to move the page sideways to read it: nothing on a phone is worse.</summary>
