@@ -23,7 +23,7 @@ public sealed class DashboardPageTests(Installation installation, KeptTabs tabs)
     }
 
     /// <summary>
-    /// Checks the page that is open in the last of these looks. A long run checks each, and keeps its picture for whoever works on the pages.
+    /// Checks the open page in the last of these looks. A long run checks each look and saves a picture of it.
     /// </summary>
     internal static async Task Inspect(Tab tab, string name, params Look[] looks)
     {
@@ -49,7 +49,7 @@ public sealed class DashboardPageTests(Installation installation, KeptTabs tabs)
         }
     }
 
-    // What axe finds is in the colours or in the width. Without --long, half of the pages stand for each theme and width.
+    // Without --long only the last look is checked: dark on a phone for pages made for phones, light on a screen for the others.
     private static Look[] LooksOf(DashboardPage page) => page.IsForPhones
         ? [Look.Light, Look.Dark, Look.Phone, Look.DarkPhone]
         : [Look.Dark, Look.Light];

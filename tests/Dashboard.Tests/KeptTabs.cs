@@ -2,7 +2,7 @@ using NannyOrleans.Browsing;
 
 namespace NannyOrleans.Dashboard.Tests;
 
-/// <summary>A tab for each person that the tests of one class share: a new one would load and compile all scripts and styles again.</summary>
+/// <summary>One tab for each person, shared by the tests of a class. A new tab would load all scripts and styles again.</summary>
 public sealed class KeptTabs : IAsyncDisposable
 {
     private readonly Dictionary<string, Tab> tabs = [];

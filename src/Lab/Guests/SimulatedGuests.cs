@@ -88,7 +88,7 @@ internal sealed class SimulatedGuests(LabDirectory directory) : IGuests
         guest.Name,
         Base.LocalRepository.Packages.Select(package => (package.Name, package.Installed, package.Candidate)));
 
-    /// <summary>Makes the directory that stands for a system. Packages that it has already stay as they are.</summary>
+    /// <summary>Makes the directory of a simulated system. An existing list of packages is kept.</summary>
     public static void MakeSystem(string root, string hostname, IEnumerable<(string Name, string Installed, string Candidate)> packages)
     {
         Directory.CreateDirectory($"{root}/bin");

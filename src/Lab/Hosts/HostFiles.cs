@@ -40,7 +40,9 @@ internal static class HostFiles
     /// <summary>Throws away what updates have changed, and lays it as it was at first.</summary>
     public static void LayAgain(string root, PlannedHost host)
     {
-        foreach (var part in new[] { "boot", "var/lib/dpkg", "var/lib/apt", "var/cache/apt", "var/log/apt", "var/lib/pve-manager", "etc/apt", "etc/kernel" })
+        string[] changedByUpdates =
+            ["boot", "var/lib/dpkg", "var/lib/apt", "var/cache/apt", "var/log/apt", "var/lib/pve-manager", "etc/apt", "etc/kernel"];
+        foreach (var part in changedByUpdates)
         {
             if (Directory.Exists($"{root}/{part}")) { Directory.Delete($"{root}/{part}", recursive: true); }
         }

@@ -25,7 +25,7 @@ internal sealed class SimulatedHostSystem(LabDirectory directory, PlannedHost ho
         Make();
     }
 
-    /// <summary>Writes what jobs have installed into the host's own files: dpkg's status, the new kernel, and the list of updates.</summary>
+    /// <summary>Writes what jobs have installed into the host's files: dpkg's status, the new kernel, the list of updates.</summary>
     public void Publish()
     {
         var versions = File.ReadLines($"{Folder}/packages").Select(line => line.Split(' ')).ToDictionary(part => part[0], part => part[1]);
