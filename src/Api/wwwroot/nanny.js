@@ -68,6 +68,16 @@ window.nanny = (() => {
             if (time.firstChild && time.firstChild.data !== words) { time.firstChild.data = words; }
         }
     }, 20000);
+    // "/" goes to the search. An open menu of buttons closes at any click but that on its own button, and with Escape.
+    const closeMenus = but => document.querySelectorAll('.more-menu[open]').forEach(menu => { menu.open = menu === but; });
+    document.addEventListener('click', click => closeMenus(click.target.closest?.('summary')?.parentElement));
+    document.addEventListener('keydown', key => {
+        if (key.key === 'Escape') { closeMenus(null); }
+        if (key.key === '/' && !key.ctrlKey && !key.metaKey && !key.target.closest?.('input, select, textarea, [role=dialog]')) {
+            key.preventDefault();
+            document.getElementById('search')?.focus();
+        }
+    });
     document.cookie = `nanny_zone=${Intl.DateTimeFormat().resolvedOptions().timeZone}; path=/; max-age=31536000; samesite=strict`;
     return {
         isDark,

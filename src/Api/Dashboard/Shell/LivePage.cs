@@ -50,6 +50,9 @@ public abstract class LivePage : ComponentBase, IDisposable
     /// <summary>What the page listens to, as its address says.</summary>
     protected abstract IEnumerable<Topic> Topics { get; }
 
+    /// <summary>Whether all its news can wait for some seconds, as samples of hosts always can.</summary>
+    protected virtual bool FollowsSlowly => false;
+
     /// <summary>Reads all that the page shows.</summary>
     protected abstract Task Load();
 
@@ -241,7 +244,7 @@ public abstract class LivePage : ComponentBase, IDisposable
         {
             StopListening();
             listeningTo = topics;
-            Topic[] samples = [.. topics.Where(topic => topic.Kind is Topic.Metrics)];
+            Topic[] samples = [.. topics.Where(topic => FollowsSlowly || topic.Kind is Topic.Metrics)];
             listening = Client.Listen([.. topics.Except(samples)], () => _ = InvokeAsync(() => Hear(Follow)));
             measuring = Client.Listen(samples, () => _ = InvokeAsync(() => Hear(FollowSlowly)));
         }

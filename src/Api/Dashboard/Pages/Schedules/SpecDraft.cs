@@ -38,6 +38,16 @@ public sealed class SpecDraft(object start)
         }
     }
 
+    /// <summary>Raised when a person has changed a field, for a preview that follows the form.</summary>
+    public event Action? Changed;
+
+    /// <summary>Sets a field for a person; null removes it.</summary>
+    public void Change(string path, JsonNode? value)
+    {
+        this[path] = value;
+        Changed?.Invoke();
+    }
+
     /// <summary>A field as text; a list with commas.</summary>
     public string Text(string path) => this[path] is JsonArray list ? string.Join(", ", list) : $"{this[path]}";
 
