@@ -151,7 +151,15 @@ public sealed class Installation : IAsyncLifetime
 
     private static string Repository => AppContext.BaseDirectory[..AppContext.BaseDirectory.LastIndexOf("/tests/", StringComparison.Ordinal)];
 
-    private static string? Missing() => Cluster.Missing() ?? (File.Exists(Chromium.Path) ? null : "A browser needs the Debian package chromium-headless-shell.");
+    private static string? Missing()
+    {
+        if (Environment.GetEnvironmentVariable("NANNY_WITHOUT_LAB") is { Length: > 0 })
+        {
+            return "NANNY_WITHOUT_LAB is set: only tests with staged fleets run.";
+        }
+
+        return Cluster.Missing() ?? (File.Exists(Chromium.Path) ? null : "A browser needs the Debian package chromium-headless-shell.");
+    }
 
     /// <summary>The test that runs, as a file's name.</summary>
     internal static string NameOfTest() =>

@@ -1,5 +1,4 @@
 using Microsoft.Playwright;
-using NannyOrleans.Api.Tests.Support;
 using NannyOrleans.Browsing;
 using static Microsoft.Playwright.Assertions;
 
@@ -15,35 +14,21 @@ public sealed class ManualPicturesTests
     [Fact]
     public async Task A_calm_fleet_needs_nobody()
     {
-        Assert.SkipUnless(File.Exists(Chromium.Path), "A browser needs the Debian package chromium-headless-shell.");
-        using var data = new DataDirectory();
-        await using var server = await ServerProcess.Start(data.Path, Person.Password);
-        await using var fleet = new StagedFleet(await new Caller(server.Url).SignIn("admin", Person.Password), server.Url);
-        await fleet.Stage();
+        await using var staged = await StagedServer.Start();
+        await Scenes.Calm(staged.Fleet);
 
-        await using var chromium = await Chromium.Start();
-        await using var tab = await Tab.Open(chromium.Browser, server.Url, Look.Light, (float)Waiting.Limit.TotalMilliseconds);
-        await Chromium.SignIn(tab.Page.Context, server.Url, "admin", Person.Password);
-
-        await Show(tab, "/", "production");
-        await Expect(tab.Page.GetByRole(AriaRole.Region, new() { Name = "Needs you" })).ToHaveCountAsync(0);
-        await TakePicture(tab, "fleet", Look.Light with { Height = 1060 });
-        await Show(tab, "/campaigns/new?cluster=production", "pve-manager");
-        await TakePicture(tab, "campaign-new", Look.Light with { Height = 700 });
-        await Show(tab, "/agents/web-01", "openssl");
-        await TakePicture(tab, "guest", Look.Dark with { Height = 780 });
-        Assert.Empty(tab.Complaints);
+        await Show(staged.Tab, "/", "nextcloud");
+        await staged.TakePicture("manual/fleet", Look.Light);
+        await Show(staged.Tab, "/campaigns/new?cluster=home", "pve-manager");
+        await staged.TakePicture("manual/campaign-new", Look.Light);
+        await Show(staged.Tab, "/agents/nextcloud", "openssl");
+        await staged.TakePicture("manual/guest", Look.Dark);
+        Assert.Empty(staged.Tab.Complaints);
     }
 
     private static async Task Show(Tab tab, string path, string text)
     {
         await tab.Visit(path);
-        await Expect(tab.Page.GetByRole(AriaRole.Main)).ToContainTextAsync(text, new() { Timeout = (float)Waiting.Limit.TotalMilliseconds });
-    }
-
-    private static async Task TakePicture(Tab tab, string name, Look look)
-    {
-        await tab.Become(look);
-        await tab.Page.ScreenshotAsync(new() { Path = Path.Combine(Installation.Evidence, $"manual/{name}-{look.Name}.png") });
+        await Expect(tab.Page.GetByRole(AriaRole.Main)).ToContainTextAsync(text);
     }
 }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Text.Json;
 using NannyOrleans.Api.Tests.Support;
 using NannyOrleans.Protocol.Ids;
@@ -6,124 +7,111 @@ using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Dashboard.Tests.Pictures;
 
-/// <summary>A calm fleet for the manual: two clusters, all machines checked, a few with updates, and schedules that will install them.</summary>
+/// <summary>Clusters whose hosts only speak the protocol. Each running container and each host has been checked for updates.</summary>
 internal sealed class StagedFleet(Caller admin, Uri server) : IAsyncDisposable
 {
     private static readonly OsRelease Debian = new("debian", [], "13", "Debian GNU/Linux 13 (trixie)");
 
-    private static readonly Update Openssl = new("openssl", "3.5.1-1", "3.5.4-1~deb13u1", Security: true);
-    private static readonly Update Nginx = new("nginx", "1.26.3-3", "1.26.3-3+deb13u1", Security: false);
-    private static readonly Update TimeZones = new("tzdata", "2025b-4", "2025b-4+deb13u1", Security: false);
-    private static readonly Update Manager = new("pve-manager", "9.2.10", "9.2.11", Security: false);
-
-    private static readonly Dictionary<string, Update[]> Pending = new()
-    {
-        ["web-01"] = [Nginx, Openssl, TimeZones],
-        ["web-02"] = [Nginx, Openssl, TimeZones],
-        ["wiki"] = [TimeZones],
-        ["pve1"] = [Manager],
-        ["pve2"] = [Manager],
-        ["pve3"] = [Manager],
-    };
-
-    private readonly List<HostPeer> hosts = [];
+    private readonly ConcurrentDictionary<string, HostPeer> hosts = [];
     private int lastVmid = 99;
 
-    public async Task Stage()
-    {
-        await AddCluster("production", new()
-        {
-            ["pve1"] = ["web-01", "db-01", "dns-01"],
-            ["pve2"] = ["web-02", "db-02", "mail"],
-            ["pve3"] = ["dns-02", "monitoring", "wiki"],
-        });
-        await AddCluster("office", new() { ["office1"] = ["files", "printing", "vpn"] });
-        await Schedule("""{"name":"Containers","action":"patch-guests","when":"Sunday 03:00","time_zone":"UTC"}""");
-        await Schedule("""{"name":"Hosts","action":"campaign","when":"first Saturday 04:00","time_zone":"UTC"}""");
-    }
+    /// <summary>A host by its name, for a test that answers its jobs.</summary>
+    public HostPeer this[string name] => hosts[name];
 
-    public async ValueTask DisposeAsync() => await Task.WhenAll(hosts.Select(host => host.Disconnect()));
-
-    private async Task AddCluster(string name, Dictionary<string, string[]> guestsByNode)
+    public async Task AddCluster(string name, params StagedHost[] staged)
     {
         var cluster = Some.Cluster();
-        MemberSeen[] members = [.. guestsByNode.Keys.Select(node => new MemberSeen(NodeName.Parse(node), true, 1))];
-        foreach (var (node, guestNames) in guestsByNode)
+        MemberSeen[] members = [.. staged.Select(host => new MemberSeen(NodeName.Parse(host.Name), true, 1))];
+        var guestsByHost = staged.ToDictionary(host => host, host => host.Guests.Select(Container).ToArray());
+        foreach (var (host, guests) in guestsByHost)
         {
-            var host = await HostPeer.Register(admin, cluster, node, name);
-            hosts.Add(host);
-            await host.Connect(server);
-            GuestSeen[] guests = [.. guestNames.Select(Container)];
-            await Report(host, members, guests);
-            await Check(host, host.Id.Value, node);
-            foreach (var guest in guests)
-            {
-                await Check(host, Some.GuestId(host, guest), guest.Name);
-            }
-
+            var peer = hosts[host.Name] = await HostPeer.Register(admin, cluster, host.Name, name);
+            await peer.Connect(server);
             await Report(host, members, guests);
         }
+
+        var filter = $"proxmox_cluster=='{name}'&&(proxmox_role=='host'||(proxmox_type=='lxc'&&status=='running'))";
+        (await admin.PostJson("/api/patches", new { filter, mode = "dry-run" })).Is(202);
+        await Task.WhenAll(guestsByHost.Select(async host =>
+        {
+            await AnswerChecks(host.Key, host.Value);
+            await Report(host.Key, members, host.Value);
+        }));
     }
 
-    private GuestSeen Container(string name)
+    /// <summary>Makes or changes something through the API.</summary>
+    public async Task Send(string method, string path, string json)
     {
-        lastVmid++;
-        return new(new(lastVmid), GuestType.Lxc, name, GuestStatus.Running, "debian", Debian, null, false, null)
+        var answer = await admin.Send(method, path, System.Text.Encoding.UTF8.GetBytes(json));
+        Assert.True(answer.Status is >= 200 and < 300, $"{method} {path}: {answer}");
+    }
+
+    public async ValueTask DisposeAsync() => await Task.WhenAll(hosts.Values.Select(host => host.Disconnect()));
+
+    private GuestSeen Container(StagedGuest staged)
+    {
+        var vmid = Interlocked.Increment(ref lastVmid);
+        var address = $"192.0.2.{vmid % 250 + 1}";
+        return staged.Differs(new(new(vmid), GuestType.Lxc, staged.Name, GuestStatus.Running, "debian", Debian, null, false, null)
         {
             Cores = 2,
             MemoryBytes = 2L << 30,
-            PrimaryAddress = $"192.0.2.{lastVmid}",
-            Addresses = [$"192.0.2.{lastVmid}"],
+            PrimaryAddress = address,
+            Addresses = [address],
+            Tags = staged.Tags,
             OnBoot = true,
             Unprivileged = true,
             HaManaged = false,
-        };
+            StartedAt = DateTimeOffset.UtcNow.AddDays(-19),
+            OldCode = new([], []),
+            Snapshots = [],
+        });
     }
 
-    private static async Task Report(HostPeer host, MemberSeen[] members, GuestSeen[] guests)
+    private async Task Report(StagedHost host, MemberSeen[] members, GuestSeen[] guests)
     {
-        var healthy = Some.Healthy(host, guests);
-        await host.ReportInventory(healthy with
+        var peer = hosts[host.Name];
+        var healthy = Some.Healthy(peer, guests);
+        await peer.ReportInventory(healthy with
         {
             Cluster = healthy.Cluster! with { Members = members, Clustered = members.Length > 1 },
-            Host = healthy.Host! with
-            {
-                Os = Debian,
-                PendingUpdates = PendingOn(host.Node.Value).Length,
-                PackageListsAt = healthy.CollectedAt,
-            },
+            Host = healthy.Host! with { Os = Debian, PendingUpdates = host.Updates.Length, PackageListsAt = healthy.CollectedAt },
+            AgentVersion = typeof(Inventory).Assembly.GetName().Version!.ToString(3),
+            Capabilities = [Capability.Protection, Capability.ServiceRestarts],
         });
-        await host.ReportMetrics(Some.Metrics([.. guests.Select(Some.Measured)]) with { CollectedAt = healthy.CollectedAt });
+
+        // It says that it reports seldom, so that it is not taken for silent while a long test looks at pages.
+        var metrics = Some.Metrics([.. guests.Where(guest => guest.Status is GuestStatus.Running).Select(Some.Measured)]);
+        await peer.ReportMetrics(metrics with { CollectedAt = healthy.CollectedAt, IntervalSeconds = 600 });
     }
 
-    private async Task Check(HostPeer host, string id, string name)
+    private async Task AnswerChecks(StagedHost host, GuestSeen[] guests)
     {
-        (await admin.PostLikeCurl("/api/patches", Some.Order(id))).Is(202);
-        var job = await host.NextPatch();
-        string[] none = [];
-        var findings = new
+        var peer = hosts[host.Name];
+        var checks = 1 + guests.Count(guest => guest is { Type: GuestType.Lxc, Status: GuestStatus.Running });
+        for (var answered = 0; answered < checks; answered++)
         {
-            mode = "dry-run",
-            packages = PendingOn(name),
-            kept_back = none,
-            held = none,
-            removed = none,
-            failed = none,
-            reboot_required = false,
-            services_to_restart = none,
-        };
-        await host.Report(new(job.Id, JobOutcome.Succeeded, null)
-        {
-            ExitCode = 0,
-            StandardOutput = JsonSerializer.Serialize(findings, JsonSerializerOptions.Web),
-            StartedAt = DateTimeOffset.UtcNow,
-            CompletedAt = DateTimeOffset.UtcNow,
-        });
+            var job = await peer.NextPatch();
+            var place = Array.FindIndex(guests, guest => guest.Vmid == job.Target);
+            string[] none = [];
+            var findings = new
+            {
+                mode = "dry-run",
+                packages = place < 0 ? host.Updates : host.Guests[place].Updates,
+                kept_back = none,
+                held = none,
+                removed = none,
+                failed = none,
+                reboot_required = false,
+                services_to_restart = none,
+            };
+            await peer.Report(new(job.Id, JobOutcome.Succeeded, null)
+            {
+                ExitCode = 0,
+                StandardOutput = JsonSerializer.Serialize(findings, JsonSerializerOptions.Web),
+                StartedAt = DateTimeOffset.UtcNow,
+                CompletedAt = DateTimeOffset.UtcNow,
+            });
+        }
     }
-
-    private async Task Schedule(string json) => (await admin.PostLikeCurl("/api/schedules", json)).Is(201);
-
-    private static Update[] PendingOn(string name) => Pending.GetValueOrDefault(name, []);
-
-    private sealed record Update(string Name, string From, string To, bool Security);
 }

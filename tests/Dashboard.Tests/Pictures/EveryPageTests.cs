@@ -1,0 +1,64 @@
+using Microsoft.Playwright;
+using NannyOrleans.Browsing;
+using static Microsoft.Playwright.Assertions;
+
+namespace NannyOrleans.Dashboard.Tests.Pictures;
+
+/// <summary>
+/// Every page on a phone, a screen and a large screen, without machines, with twenty and with ten thousand. The pictures go to
+/// <c>artifacts/tests/browser/SCENE</c>, for a person to look at. <c>NANNY_PAGES</c> names other paths, separated by spaces.
+/// </summary>
+[Long]
+public sealed class EveryPageTests
+{
+    private static readonly string[] Lists =
+    [
+        "/", "/updates", "/updates?by=package", "/exceptions", "/guests", "/topology", "/topology?view=graph", "/search?q=next",
+        "/campaigns", "/campaigns/new", "/schedules", "/calendar", "/groups", "/freezes", "/protection", "/alerts", "/notifications",
+        "/limits", "/compliance", "/operations", "/settings", "/tokens", "/agents", "/scripts", "/people", "/audit",
+    ];
+
+    private static readonly string[] Things =
+        ["/clusters/home", "/nodes/home/pve1", "/agents/nextcloud", "/campaigns/new?cluster=home", "/schedules/Guests"];
+
+    private static readonly Look Wide = new("wide", ColorScheme.Light, 2560, 1440);
+
+    [Fact]
+    public Task Without_machines() => LookAt("empty", _ => Task.CompletedTask, Lists);
+
+    [Fact]
+    public Task With_twenty_machines() => LookAt("twenty", Scenes.Eventful, [.. Lists, .. Things]);
+
+    [Fact]
+    public Task With_ten_thousand_machines() => LookAt("large", Scenes.Large, [.. Lists, .. Things]);
+
+    private static async Task LookAt(string scene, Func<StagedFleet, Task> stage, string[] paths)
+    {
+        await using var staged = await StagedServer.Start();
+        await stage(staged.Fleet);
+        var chosen = Environment.GetEnvironmentVariable("NANNY_PAGES")?.Split(' ', StringSplitOptions.RemoveEmptyEntries);
+        var faults = new List<string>();
+        foreach (var path in chosen is { Length: > 0 } ? chosen : paths)
+        {
+            await staged.Tab.Visit(path);
+            await Expect(staged.Tab.Page.GetByRole(AriaRole.Progressbar, new() { Name = "Reading" })).ToHaveCountAsync(0);
+            var name = path is "/" ? "overview" : string.Concat(path[1..].Select(letter => char.IsAsciiLetterOrDigit(letter) ? letter : '-'));
+            foreach (var look in new[] { Look.NarrowPhone, Wide, Look.Dark, Look.Light })
+            {
+                await staged.TakePicture($"{scene}/{name}", look, wholePage: true);
+                if (await staged.Tab.IsTooWide())
+                {
+                    faults.Add($"{path} is wider than the window ({look.Name}).");
+                }
+
+                if (look != Wide && await Record.ExceptionAsync(staged.Tab.Page.HasNoViolation) is { } violation)
+                {
+                    faults.Add($"{look.Name}: {violation.Message}");
+                }
+            }
+        }
+
+        faults.AddRange(staged.Tab.Complaints);
+        Assert.True(faults is [], string.Join('\n', faults));
+    }
+}

@@ -1,0 +1,59 @@
+using Microsoft.Playwright;
+using NannyOrleans.Api.Tests.Support;
+using NannyOrleans.Browsing;
+
+namespace NannyOrleans.Dashboard.Tests.Pictures;
+
+/// <summary>A new server that no other test touches, hosts that are played, and a browser in which the administrator has signed in.</summary>
+internal sealed class StagedServer : IAsyncDisposable
+{
+    private readonly DataDirectory data = new();
+    private ServerProcess server = null!;
+    private Chromium chromium = null!;
+
+    private StagedServer()
+    {
+    }
+
+    public Uri Url => server.Url;
+
+    public Caller Admin { get; private set; } = null!;
+
+    /// <summary>It has no host until the test stages some.</summary>
+    public StagedFleet Fleet { get; private set; } = null!;
+
+    public Tab Tab { get; private set; } = null!;
+
+    public static async Task<StagedServer> Start()
+    {
+        Assert.SkipUnless(File.Exists(Chromium.Path), "A browser needs the Debian package chromium-headless-shell.");
+        var limit = (float)Waiting.Limit.TotalMilliseconds;
+        Assertions.SetDefaultExpectTimeout(limit);
+        var staged = new StagedServer();
+        var browser = Chromium.Start();
+        staged.server = await ServerProcess.Start(staged.data.Path, Person.Password);
+        staged.chromium = await browser;
+        staged.Admin = await new Caller(staged.Url).SignIn("admin", Person.Password);
+        staged.Fleet = new(staged.Admin, staged.Url);
+        staged.Tab = await Tab.Open(staged.chromium.Browser, staged.Url, Look.Light, limit);
+        await Chromium.SignIn(staged.Tab.Page.Context, staged.Url, "admin", Person.Password);
+        return staged;
+    }
+
+    /// <summary>Saves the window in a look, below <c>artifacts/tests/browser</c>.</summary>
+    public async Task TakePicture(string name, Look look, bool wholePage = false)
+    {
+        await Tab.Become(look);
+        var path = Path.Combine(Installation.Evidence, $"{name}-{look.Name}.png");
+        await Tab.Page.ScreenshotAsync(new() { Path = path, FullPage = wholePage });
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await Tab.DisposeAsync();
+        await chromium.DisposeAsync();
+        await Fleet.DisposeAsync();
+        await server.DisposeAsync();
+        data.Dispose();
+    }
+}
