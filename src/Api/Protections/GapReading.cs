@@ -15,10 +15,19 @@ namespace NannyOrleans.Api.Protections;
 internal static class GapReading
 {
     /// <summary>Lists the guests that a person sees and that can't have their protection, by name, each with its groups.</summary>
-    public static async Task<MemberGap[]> ReadGaps(this IGrainFactory grains, Requester who)
+    /// <param name="grains">The grains.</param>
+    /// <param name="who">The person.</param>
+    /// <param name="tried">A protection that takes the place of its scope's stored one; null for none.</param>
+    public static async Task<MemberGap[]> ReadGaps(this IGrainFactory grains, Requester who, ProtectionView? tried = null)
     {
         var all = await grains.GetGrain<IGroupsGrain>(0).All();
-        if (all.Protections.Count is 0)
+        var scopes = all.Protections;
+        if (tried is not null)
+        {
+            scopes = new Dictionary<string, Protection>(scopes) { [tried.Scope] = tried.Spec };
+        }
+
+        if (scopes.Count is 0)
         {
             return [];
         }
@@ -27,7 +36,7 @@ internal static class GapReading
         var gaps = new List<MemberGap>();
         foreach (var member in members.Where(member => who.Sight.Sees(member.Home)))
         {
-            if (member.Gap(all.Protections) is { } gap)
+            if (member.Gap(scopes) is { } gap)
             {
                 gaps.Add(new(gap, member.Groups));
             }

@@ -30,6 +30,8 @@ internal static class ProtectionEndpoints
             .WithSummary("List the scopes that have a protection.");
         protections.MapGet("/{scope}", Get).Needs(Powers.View).WithName("GetProtection")
             .WithSummary("Get a scope's protection, and its guests that can't have theirs; for a guest also what holds for it.");
+        protections.MapGet("/{scope}/preview", Preview).Needs(Powers.View).WithName("PreviewProtection")
+            .WithSummary("List the guests of a scope that could not have their protection with another method. It changes nothing.");
         protections.MapPut("/{scope}", Put).Needs(Powers.Operate).WithName("PutProtection")
             .WithSummary("Set a scope's protection. Only an administrator adds a probe that runs a command.");
         protections.MapDelete("/{scope}", Remove).Needs(Powers.Operate).WithName("DeleteProtection")
@@ -57,6 +59,30 @@ internal static class ProtectionEndpoints
         }
 
         return TypedResults.Ok(await WithGaps(view!, who, grains));
+    }
+
+    internal static async Task<Results<Ok<ProtectionView>, ValidationProblem, ProblemHttpResult>> Preview(
+        [Description(Scoped)] string scope,
+        [Description("none, snapshot, backup or snapshot-or-backup. Without it the scope inherits.")] string? method,
+        [Description("required or if-possible. Without it the scope inherits.")] string? need,
+        Requester who, IGrainFactory grains)
+    {
+        var errors = new Dictionary<string, string[]>();
+        var triedMethod = Word<ProtectionMethod>(errors, "method", method, "none, snapshot, backup or snapshot-or-backup");
+        var triedNeed = Word<ProtectionNeed>(errors, "need", need, "required or if-possible");
+        if (errors.Count > 0)
+        {
+            return Problems.Invalid(errors);
+        }
+
+        var (view, problem) = await Find(scope, who, grains);
+        if (view is null)
+        {
+            return problem!;
+        }
+
+        var tried = new ProtectionView(view.Scope, view.Name, view.Spec with { Method = triedMethod, Need = triedNeed });
+        return TypedResults.Ok(tried with { Unprotected = OfScope(await grains.ReadGaps(who, tried), tried.Scope) });
     }
 
     internal static async Task<Results<Ok<ProtectionView>, ValidationProblem, ProblemHttpResult>> Put(
@@ -206,19 +232,39 @@ internal static class ProtectionEndpoints
     // One guest has its gap already. The wider scopes take a look at the whole fleet.
     private static async Task<ProtectionView> WithGaps(ProtectionView view, Requester who, IGrainFactory grains)
     {
-        if (view.Scope is ProtectionScopes.Default)
+        if (Targets.ClusterOf(view.Scope) is not null)
         {
-            var gaps = await grains.ReadGaps(who);
-            return view with { Unprotected = [.. gaps.Select(found => found.Gap)] };
+            return view;
         }
 
-        if (view.Scope.StartsWith(ProtectionScopes.Group, StringComparison.Ordinal))
+        return view with { Unprotected = OfScope(await grains.ReadGaps(who), view.Scope) };
+    }
+
+    private static ProtectionGap[] OfScope(MemberGap[] gaps, string scope)
+    {
+        if (scope.StartsWith(ProtectionScopes.Group, StringComparison.Ordinal))
         {
-            var gaps = await grains.ReadGaps(who);
-            return view with { Unprotected = gaps.OfGroup(view.Scope[ProtectionScopes.Group.Length..]) };
+            return gaps.OfGroup(scope[ProtectionScopes.Group.Length..]);
         }
 
-        return view;
+        return [.. gaps.Select(found => found.Gap).Where(gap => scope is ProtectionScopes.Default || gap.Id == scope)];
+    }
+
+    private static T? Word<T>(Dictionary<string, string[]> errors, string name, string? text, string choices)
+        where T : struct, Enum
+    {
+        if (string.IsNullOrEmpty(text))
+        {
+            return null;
+        }
+
+        foreach (var value in Enum.GetValues<T>().Where(value => JsonNamingPolicy.KebabCaseLower.ConvertName($"{value}") == text))
+        {
+            return value;
+        }
+
+        errors[name] = [$"It must be {choices}."];
+        return null;
     }
 
     private static async Task<string> NameOf(string scope, IGrainFactory grains)

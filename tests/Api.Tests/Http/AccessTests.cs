@@ -104,6 +104,7 @@ public sealed class AccessTests(SharedServer shared)
         ["DELETE /api/groups/{name}"] = "operate everywhere",
         ["GET /api/protections"] = "view",
         ["GET /api/protections/{scope}"] = "view",
+        ["GET /api/protections/{scope}/preview"] = "view",
         ["PUT /api/protections/{scope}"] = "operate",
         ["DELETE /api/protections/{scope}"] = "operate",
         ["GET /api/agents/{id}/restore-points"] = "view",

@@ -26,6 +26,11 @@ public sealed class ForecastTests(SharedServer shared)
         var name = guest.Name;
 
         Assert.Empty(Unprotected(await Put($"groups/{name}", group)));
+        var preview = $"/api/protections/group:{name}/preview";
+        Assert.Equal([name], Unprotected(await shared.Admin.Get($"{preview}?method=snapshot")));
+        Assert.Empty(Unprotected(await shared.Admin.Get($"{preview}?method=snapshot-or-backup&need=")));
+        Assert.Contains("snapshot-or-backup", (await shared.Admin.Get($"{preview}?method=photo")).NamesField("method"));
+        Assert.Empty(Unprotected(await shared.Admin.Get($"/api/protections/group:{name}")));
         Assert.Equal([name], Unprotected(await Put($"protections/group:{name}", new { method = "snapshot" })));
         Assert.Equal([name], Unprotected(await Put($"groups/{name}", group)));
         Assert.Equal([name], Unprotected(await Put($"protections/{name}", new { keep_days = 1 })));
