@@ -50,9 +50,9 @@ public sealed class AlertPageTests(Installation installation)
 
         await Follow("Limits and mutes");
         await Click("Edit");
-        await Fill("Days for security updates", "123");
+        await Fill("Security updates, days", "123");
         await Click("Save limit");
-        await Expect(page.GetByRole(AriaRole.Definition).First).ToHaveTextAsync("123");
+        await Expect(page.GetByText("Security updates: 123 days")).ToBeVisibleAsync();
         await DashboardPageTests.Inspect(tab, "limits", Look.Light);
 
         Task Follow(string name) => page.GetByRole(AriaRole.Link, new() { Name = name, Exact = true }).ClickAsync();
@@ -64,7 +64,7 @@ public sealed class AlertPageTests(Installation installation)
         async Task SaveAndTest(string name, string answer)
         {
             await Click("Save target");
-            var card = page.GetByRole(AriaRole.Region, new() { Name = $"Target {name}" });
+            var card = page.GetByRole(AriaRole.Listitem, new() { Name = $"Target {name}" });
             await card.GetByRole(AriaRole.Button, new() { Name = "Send a test" }).ClickAsync();
             await Expect(card).ToContainTextAsync(answer);
         }

@@ -61,6 +61,7 @@ internal static class DashboardPages
         new("person", _ => Task.FromResult($"/people/{Person.Administrator.Name}")),
         new("account", _ => Task.FromResult("/tokens")) { IsForPhones = true },
         new("audit", _ => Task.FromResult("/audit")) { IsForPhones = true },
+        new("help", _ => Task.FromResult("/help")),
         new("settings", _ => Task.FromResult("/settings")) { IsForPhones = true },
     ];
 

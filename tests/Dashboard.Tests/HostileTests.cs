@@ -49,9 +49,10 @@ public sealed class HostileTests(Installation installation)
         {
             var operation = await installation.Server.PatchToEnd($"lxc-{vmid}", "dry-run");
             await tab.Visit($"/operations/{operation["operation_id"]}");
+            await tab.Page.GetByText("Output", new() { Exact = true }).ClickAsync();
             var log = tab.Page.GetByRole(AriaRole.Log);
             await Expect(log).ToContainTextAsync("last");
-            await Expect(log).ToContainTextAsync("turned ? round ?[31m");
+            await Expect(log).ToContainTextAsync("turned ? round");
             await Expect(log).ToContainTextAsync("more characters"); // of the long line
             await Expect(log).ToContainTextAsync(Script);
             Assert.NotEqual("mine", await tab.Page.TitleAsync());

@@ -24,6 +24,16 @@ public sealed class OutputTailTests
     }
 
     [Fact]
+    public void It_reads_as_in_a_terminal_and_the_result_for_programs_is_left_out()
+    {
+        var tail = new OutputTail();
+        tail.Take(Page("{\"mode\":\"apply\"}\n", "(Reading database ... 5%\r(Reading database ... 10%\r", "17-51"));
+        Assert.Equal(["(Reading database ... 10%"], tail.Shown.Select(line => line.Text));
+        tail.Take(Page("", "(Reading database ... 9 files.)\r\n\e[1;33mW:\e[0m old\r\n", "17-99", 17, 51));
+        Assert.Equal(["(Reading database ... 9 files.)", "W: old"], tail.Shown.Select(line => line.Text));
+    }
+
+    [Fact]
     public void What_the_server_does_not_have_any_more_is_counted()
     {
         var tail = new OutputTail();

@@ -15,7 +15,7 @@ public sealed class EveryPageTests
     [
         "/", "/updates", "/updates?by=package", "/exceptions", "/guests", "/topology", "/topology?view=graph", "/search?q=next",
         "/campaigns", "/campaigns/new", "/schedules", "/calendar", "/groups", "/freezes", "/protection", "/alerts", "/notifications",
-        "/limits", "/compliance", "/operations", "/settings", "/tokens", "/agents", "/scripts", "/people", "/audit",
+        "/limits", "/compliance", "/operations", "/settings", "/tokens", "/agents", "/scripts", "/people", "/audit", "/help",
     ];
 
     private static readonly string[] Things =

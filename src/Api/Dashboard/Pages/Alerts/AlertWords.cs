@@ -1,4 +1,5 @@
 using NannyOrleans.Domain.Alerts;
+using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Notifications;
 
 namespace NannyOrleans.Api.Dashboard.Pages.Alerts;
@@ -32,10 +33,19 @@ internal static class AlertWords
     public static string Of(AlertSelector some) =>
         (List(string.Empty, some.Kinds) ?? "All alerts") + List(" of ", some.Clusters) + List(" in ", some.Groups);
 
-    public static string OfRule(NotificationRule rule) => string.Concat(
-        Of(rule), rule.Severity is { } least ? $" from {least} up".ToLowerInvariant() : null, List(" to ", rule.Targets)
-            ?? " to every target",
-        rule.Digest is null ? ", at once." : $", in a digest with updates and compliance: {rule.Digest}.");
+    public static string OfRule(NotificationRule rule)
+    {
+        var what = rule.Severity switch
+        {
+            AlertLevel.Warning => "Warnings and errors",
+            AlertLevel.Error => "Errors",
+            _ => "All alerts",
+        };
+        var which = List(" of the kinds ", rule.Kinds) + List(" of ", rule.Clusters) + List(" in ", rule.Groups);
+        var where = List(string.Empty, rule.Targets) ?? "all targets";
+        var when = rule.Digest is null ? " at once" : $" in a digest with updates and compliance: {rule.Digest}";
+        return $"{what}{which} go to {where}{when}.";
+    }
 
     /// <summary>A name that is not taken, so that nobody has to think of one.</summary>
     public static string Free(string name, IEnumerable<string> taken) =>

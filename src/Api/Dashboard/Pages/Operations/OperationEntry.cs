@@ -106,6 +106,23 @@ public sealed record OperationEntry
     /// <summary>What its agent could not do or check. A patch has that among its warnings.</summary>
     public string? Warning { get; init; }
 
+    /// <summary>Its machine's name, else its id.</summary>
+    public string Called => string.IsNullOrEmpty(Name) ? AgentId : Name;
+
+    /// <summary>The address of its machine's page; null where that is not known.</summary>
+    public string? MachinePage
+    {
+        get
+        {
+            if (AgentId.Contains("-lxc-", StringComparison.Ordinal) || AgentId.Contains("-qemu-", StringComparison.Ordinal))
+            {
+                return $"/guests/{Uri.EscapeDataString(AgentId)}";
+            }
+
+            return Cluster is null || Node is null ? null : $"/nodes/{Uri.EscapeDataString(Cluster)}/{Uri.EscapeDataString(Node)}";
+        }
+    }
+
     /// <summary>Whether nothing more comes of it.</summary>
     public bool IsOver => Status is not ("pending" or "running");
 }

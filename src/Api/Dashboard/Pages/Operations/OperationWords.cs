@@ -25,9 +25,37 @@ internal static class OperationWords
         ("patch", "dry-run") => "Check for updates",
         ("patch", _) => "Install updates",
         ("reboot", _) => "Restart",
-        ("diagnosis", _) => "Run checks",
+        ("diagnosis", _) => "Diagnose",
         ("campaign-step", _) => Show.Line(operation.Reason ?? "Step of a rolling update", 200),
         _ => Show.Unknown,
+    };
+
+    /// <summary>The title of a task's page.</summary>
+    public static string TitleOf(OperationEntry operation, string? kind)
+    {
+        if (operation.Failure?.Code is "rolled-back")
+        {
+            return $"The update of {operation.Called} failed and was undone";
+        }
+
+        return $"{HeadingOf(operation, kind)} {operation.Called}";
+    }
+
+    /// <summary>The word of a task's chip. "Failed" beside an undone update would read as if the rollback had failed.</summary>
+    public static string StatusOf(OperationEntry operation) => operation switch
+    {
+        { Failure.Code: "rolled-back" } => "undone",
+        { Status: "pending" } => "waiting",
+        _ => operation.Status,
+    };
+
+    /// <summary>What the button says that helps after a failure.</summary>
+    public static string ButtonOf(FailureHelp help) => help switch
+    {
+        FailureHelp.Install => "Install updates",
+        FailureHelp.CheckAgain => "Check again",
+        FailureHelp.RunChecks => "Diagnose",
+        _ => "Try again",
     };
 
     /// <summary>What is or was done to a machine, as the beginning of a heading that ends with its name.</summary>
@@ -40,7 +68,7 @@ internal static class OperationWords
             ("patch", "dry-run") => ("Checking", "Checked", "Could not check"),
             ("patch", _) => ("Updating", "Updated", "Could not update"),
             ("reboot", _) => ("Restarting", "Restarted", "Could not restart"),
-            ("diagnosis", _) => ("Running checks on", "Ran checks on", "Could not run checks on"),
+            ("diagnosis", _) => ("Diagnosing", "Diagnosed", "Could not diagnose"),
             _ when operation.Kind is "rollback" => ("Rolling back", "Rolled back", "Could not roll back"),
             _ => (Step(operation), Step(operation), Step(operation)),
         };
@@ -50,7 +78,6 @@ internal static class OperationWords
             { Failure.Code: "packages-failed" } => "Updated a part of",
             { Failure.Code: OperationMachine.SecurityLeftOpen } => "Security updates are left open on",
             { Failure.Code: ServiceRestarts.ServiceFailed } => "A service did not start again on",
-            { Failure.Code: "rolled-back" } => "Rolled back",
             { Failure.Code: "probe-failed" } => "Probes failed on",
             { Status: "cancelled" } => "Cancelled:",
             _ => failed,

@@ -1,5 +1,4 @@
 using NannyOrleans.Api.Patches;
-using NannyOrleans.Domain;
 
 namespace NannyOrleans.Api.Dashboard.Pages.Operations;
 
@@ -23,6 +22,9 @@ public sealed class OutputTail
     /// <summary>The lines, oldest first.</summary>
     public IReadOnlyCollection<OutputLine> Lines => lines;
 
+    /// <summary>The lines for people. A script prints its result as JSON, which the page shows as a table.</summary>
+    public IEnumerable<OutputLine> Shown => lines.Where(line => line.IsError || !line.Text.StartsWith("{\"", StringComparison.Ordinal));
+
     /// <summary>Earlier lines that are not kept.</summary>
     public long LeftOut { get; private set; }
 
@@ -31,6 +33,15 @@ public sealed class OutputTail
 
     /// <summary>How far it has been read, as the API says it; null before.</summary>
     public string? Position { get; private set; }
+
+    /// <summary>Output that has come whole.</summary>
+    internal static OutputTail Of(string? standardOutput, string? standardError)
+    {
+        var whole = new OutputTail();
+        whole.Add(0, standardOutput ?? string.Empty);
+        whole.Add(1, standardError ?? string.Empty);
+        return whole;
+    }
 
     /// <summary>Takes what the API gave from <see cref="Position"/> on.</summary>
     /// <returns>Whether there was something new.</returns>
@@ -87,34 +98,4 @@ public sealed class OutputTail
 
     private static (long Output, long Error) Offsets(string? position) =>
         Domain.Operations.OutputPosition.TryParse(position, out var at) ? (at.StandardOutput, at.StandardError) : (0, 0);
-}
-
-/// <summary>One line.</summary>
-/// <param name="number">Counts up from 0.</param>
-/// <param name="isError">Whether it was printed on standard error.</param>
-public sealed class OutputLine(long number, bool isError)
-{
-    /// <summary>Counts up from 0.</summary>
-    public long Number { get; } = number;
-
-    /// <summary>Whether it was printed on standard error.</summary>
-    public bool IsError { get; } = isError;
-
-    /// <summary>What it says, harmless whatever that is.</summary>
-    public string Text { get; private set; } = string.Empty;
-
-    /// <summary>Characters that are not shown.</summary>
-    public long Cut { get; private set; }
-
-    /// <summary>Goes on.</summary>
-    /// <returns>How many characters it has gained.</returns>
-    internal int Append(string more)
-    {
-        var room = Math.Max(0, OutputTail.LongestLine - Text.Length);
-        var taken = more.Length <= room ? more : more[..room];
-        Cut += more.Length - taken.Length;
-        var clean = PrintableText.Of(taken.TrimEnd('\r'), lines: true);
-        Text += clean;
-        return clean.Length;
-    }
 }
