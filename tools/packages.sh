@@ -11,7 +11,7 @@ licences_command() {
     say "docs/dependencies.md has $(grep -c '^| [A-Za-z]' docs/dependencies.md) lines"
 }
 
-free_licences='MIT|Apache-2[.]0|BSD-2-Clause|BSD-3-Clause|PostgreSQL'
+free_licences='MIT|Apache-2[.]0|BSD-2-Clause|BSD-3-Clause|PostgreSQL|OFL-1[.]1'
 
 # Used and not given away: one that asks something of who passes it on asks nothing of us. axe-core, which looks for barriers, has it.
 test_licences="$free_licences|MPL-2[.]0"
@@ -30,6 +30,7 @@ dependencies() {
     echo
     package_table true
     echo '| Data of endoflife.date (copyright 2020 endoflife.date contributors) | - | MIT | NannyOrleans.Domain |'
+    echo '| Inter, a font (copyright 2016 The Inter Project Authors; licence in wwwroot/fonts/OFL.txt) | - | OFL-1.1 | nanny-api |'
     echo
     echo "## In tests and benchmarks alone"
     echo
