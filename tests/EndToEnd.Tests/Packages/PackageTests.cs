@@ -74,7 +74,11 @@ public sealed partial class PackageTests(Releases releases) : IClassFixture<Rele
 
     private async Task The_lines_of_the_readme_lead_to_pending_updates()
     {
-        string[] lines = [.. Releases.Lines.Select(line => line.Split('#')[0].Replace("http://nanny.example.com:8090", url))];
+        var key = await machine.Succeed($"sha256sum </opt/releases/{Releases.Old}/repo/key.gpg");
+        string[] lines =
+        [
+            .. Releases.Lines.Select(line => line.Split('#')[0].Replace("https://nanny.example.com", url).Replace("FINGERPRINT", key[..64])),
+        ];
         Assert.Equal(5, lines.Length);
         var clock = Stopwatch.StartNew();
         var installed = await machine.Succeed($"cd /opt/releases/{Releases.Old} && yes | {lines[1]}");
