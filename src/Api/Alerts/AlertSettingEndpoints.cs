@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using System.Text.Json.Serialization;
 using Microsoft.AspNetCore.Http.HttpResults;
 using NannyOrleans.Api.Accounts;
 using NannyOrleans.Api.Audit;
@@ -19,6 +20,7 @@ internal static class AlertSettingEndpoints
 {
     private const string Scoped = "default, or group:NAME.";
     private const string Called = "The mute's name.";
+    private const int MostAlertsRead = 1000;
 
     public static void MapAlertSettings(this IEndpointRouteBuilder alerts)
     {
@@ -39,8 +41,22 @@ internal static class AlertSettingEndpoints
     internal static async Task<Ok<MuteView[]>> Mutes(IGrainFactory grains, TimeProvider clock)
     {
         var settings = await grains.Alerting().Get();
-        var holding = settings.Mutes.Where(mute => mute.Value.Until > clock.GetUtcNow());
-        return TypedResults.Ok(holding.Select(mute => new MuteView(mute.Key, mute.Value)).ToArray());
+        var holding = settings.Mutes.Where(mute => mute.Value.Until > clock.GetUtcNow()).ToArray();
+        if (holding is [])
+        {
+            return TypedResults.Ok(Array.Empty<MuteView>());
+        }
+
+        var clusters = await grains.ReadClusters(Sight.All);
+        var names = clusters.ToDictionary(cluster => cluster.Id.Value, cluster => cluster.Name);
+        IReadOnlyList<Alert> open = [];
+        if (holding.Any(mute => mute.Value.Key is not null))
+        {
+            open = (await grains.GetGrain<IAlertsGrain>(0).List(new(null, 0, MostAlertsRead) { IsOpen = true })).Items;
+        }
+
+        var views = holding.Select(mute => new MuteView(mute.Key, mute.Value) { About = MuteWords.Of(mute.Value, open, names) });
+        return TypedResults.Ok(views.ToArray());
     }
 
     internal static async Task<Results<Ok<MuteView>, ValidationProblem, ProblemHttpResult>> PutMute(
@@ -164,7 +180,12 @@ internal static class AlertSettingEndpoints
 /// <summary>A mute as shown.</summary>
 /// <param name="Name">Its name.</param>
 /// <param name="Spec">Its fields, as <c>PUT</c> takes them.</param>
-internal sealed record MuteView(string Name, Mute Spec) : IAudited;
+internal sealed record MuteView(string Name, Mute Spec) : IAudited
+{
+    /// <summary>In the list of mutes: which alerts it is for, in words.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? About { get; init; }
+}
 
 /// <summary>A scope's limits as shown.</summary>
 /// <param name="Name"><c>default</c> or <c>group:NAME</c>.</param>

@@ -33,7 +33,7 @@ public sealed record AlertKind(string Title, string Cure, bool IsEvent = false)
         ["load"] = new("High load", "The machine's page shows its guests' share. Move or limit the busiest."),
         ["memory"] = new("Memory is short", "Move a guest away, or give guests or the ZFS cache less."),
         ["disk"] = new("Disks are filling up", "Make room. A full thin pool damages every guest on it."),
-        ["storage-unknown"] = new("Storages are away", "Run pvesm status on the node."),
+        ["storage-unknown"] = new("Storages do not answer", "Run pvesm status on the node."),
         ["storage-health"] = new("Storages are damaged", "Run zpool status on the node."),
         ["guest-frozen"] = new(
             "Guests may be frozen",
