@@ -113,7 +113,7 @@ register() {
     systemctl enable --quiet nannyagent
     systemctl restart nannyagent
     say "Checking this host"
-    nannyagent doctor || echo "The agent is installed. Updates may fail until the problems above are mended."
+    nannyagent doctor || echo "The agent is installed. Updates may fail until the problems above are fixed."
 }
 
 # An agent that has a proxy keeps it unless another is given, so that is its way to the server.
@@ -136,7 +136,7 @@ prepare_older_agent() {
     grep -sH '^\[nanny-[0-9A-Za-z]*\]$' /etc/pve/local/lxc/*.conf /etc/pve/local/qemu-server/*.conf |
         sed -E 's|.*/lxc/|pct |; s|.*/qemu-server/|qm |; s|^([a-z]+) ([0-9]+)[.]conf:\[(.*)\]$|  \1 delsnapshot \2 \3|' >"$work/snapshots"
     if [ -s "$work/snapshots" ]; then
-        echo "Nothing removes these snapshots any more. Check that the guest is well, then remove them:"
+        echo "Nothing removes these snapshots any more. Check that the guest works, then remove them:"
         cat "$work/snapshots"
     fi
     echo 'Backups whose notes begin with "NannyOrleans" stay on their storages.'

@@ -23,4 +23,4 @@ groups:
       - alert: NannyOrleansJobWaits
         expr: max(nanny_outbox_oldest_age_seconds) > 21600
         labels: {severity: warning}
-        annotations: {summary: "A job has waited for its agent for over six hours."}
+        annotations: {summary: "A task has waited for its agent for over six hours."}

@@ -70,7 +70,7 @@ settle_database() {
     broken=$(awk -F '\t' '$4 == "broken" { print $1 }' "$work/before" | tr '\n' ' ')
     [ -n "$broken" ] || return 0
     if [ "$mode" = dry-run ]; then
-        warn "These packages are broken by an earlier interruption or a failed script; applying updates tries to repair them: ${broken% }"
+        warn "These packages are broken by an earlier interruption or a failed script; installing updates tries to repair them: ${broken% }"
     elif with_lock wait apk fix; then
         warn "These packages were broken by an earlier interruption or a failed script and were repaired first: ${broken% }"
     else
@@ -243,7 +243,7 @@ make_plan() {
     matched "$work/before" | cut -f 1 >"$work/ignored"
     simulate planned_upgrade --simulate
     [ -z "$only" ] || keep_to_named
-    [ -z "$(matched "$work/planned")" ] || fail would-change-excluded "apk would change what is excluded: $(matched "$work/planned" | cut -f 1 | tr '\n' ' ')"
+    [ -z "$(matched "$work/planned")" ] || fail would-change-excluded "apk would change held or skipped packages: $(matched "$work/planned" | cut -f 1 | tr '\n' ' ')"
     [ ! -s "$work/autoremovals" ] || [ -n "$autoremove" ] \
         || warn "With these updates apk removes what nothing needs any more: $(tr '\n' ' ' <"$work/autoremovals" | sed 's/ $//')"
     find_origins

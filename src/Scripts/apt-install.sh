@@ -44,7 +44,7 @@ settle_interrupted_dpkg() {
     dpkg_is_unsettled || return 0
     if [ "$mode" != apply ]; then
         ! has_failed_before || fail "$cause" "The last update failed and left $unsettled half done. $because"
-        fail dpkg-interrupted "dpkg was interrupted: ${unsettled:-its journal is not empty}. Applying updates tries to repair it."
+        fail dpkg-interrupted "dpkg was interrupted: ${unsettled:-its journal is not empty}. Installing updates tries to repair it."
     fi
 
     # dpkg does not wait for its lock by itself.

@@ -192,7 +192,7 @@ mark_plan() {
 # Proxmox's packages are installed in any case, so its machines always have something to go by.
 need_security_archive() {
     [ -z "$has_security_archive$is_proxmox" ] || return 0
-    fail no-advisories 'No repository is a security archive, so nobody can tell which updates are security updates.'
+    fail no-advisories 'No repository is a security archive, so it is not known which updates are security updates.'
 }
 
 # A fix that apt keeps back may wait for what is not its own fault: for an ordinary update that Ubuntu gives to some machines only
@@ -251,9 +251,9 @@ keep_to_security() {
         }
         END { print others + 0 }' "$work/removals" "$work/others" >"$work/count"
     read -r others <"$work/count"
-    [ "$others" -eq 0 ] || warn "Left out, as only security updates were asked for: $others other updates."
+    [ "$others" -eq 0 ] || warn "Skipped, because only security updates were requested: $others other updates."
     [ -s "$work/unmarked" ] || return 0
-    warn "Left out, although they may be security updates: $(some_of "$work/unmarked"). Their repositories do not mark security updates:\
+    warn "Skipped, although they may be security updates: $(some_of "$work/unmarked"). Their repositories do not mark security updates:\
  $(some_of "$work/unmarking"). To get them, install all updates."
 }
 

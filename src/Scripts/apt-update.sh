@@ -145,7 +145,7 @@ configure() {
 widen_kernels() {
     grep -q '^\(pve\|proxmox\)-\(default-\)\{0,1\}kernel' "$work/patterns" || return 0
     printf '%s\n' 'pve-kernel-*' 'proxmox-kernel-*' proxmox-default-kernel >>"$work/patterns"
-    warn 'An excluded kernel holds all kernels of Proxmox VE, of both namings, with their metapackages.'
+    warn 'Holding or skipping one kernel does so for all kernels of Proxmox VE, with their metapackages.'
 }
 
 # Offline, a changelog is only in a package that was downloaded already. Its entries count down to the installed version.
@@ -222,10 +222,10 @@ write_preferences() {
         }
         END {
             for (i = 1; i <= count; i++) {
-                if (!used[i] && i <= wished) print "The exclusion " patterns[i] " matches no installed package." >> warnings
+                if (!used[i] && i <= wished) print "The hold or skip " patterns[i] " matches no installed package." >> warnings
                 printf "Package: %s\nPin: version *\nPin-Priority: -1\n\n", patterns[i]
             }
-        }' "$work/patterns" "$work/before" >"$work/pins" || fail no-space 'The exclusions cannot be written.'
+        }' "$work/patterns" "$work/before" >"$work/pins" || fail no-space 'The list of held packages cannot be written.'
     put_pins_first
 }
 
@@ -235,9 +235,9 @@ put_pins_first() {
         preferences=/etc/apt/preferences
         eval "$(apt-config shell preferences Dir::Etc::preferences/f)"
         : >"$work/preferences"
-        [ ! -f "$preferences" ] || cat "$preferences" >"$work/preferences" || fail no-space 'The exclusions cannot be written.'
+        [ ! -f "$preferences" ] || cat "$preferences" >"$work/preferences" || fail no-space 'The list of held packages cannot be written.'
     fi
-    { cat "$work/pins" "$work/preferences" >"$work/both" && mv "$work/both" "$work/preferences"; } || fail no-space 'The exclusions cannot be written.'
+    { cat "$work/pins" "$work/preferences" >"$work/both" && mv "$work/both" "$work/preferences"; } || fail no-space 'The list of held packages cannot be written.'
 }
 
 # pin_to FILE: pins each package that FILE names to the version beside it, and its other versions away. A new package has none beside it.
@@ -347,7 +347,7 @@ leave_unsigned() {
         { split($0, field, "\t"); if (!(field[1] in signed)) print field[1], field[2] }' "$work/unsigned" "$work/policy" "$work/plan" >"$work/left" || fail no-space 'The plan cannot be written.'
     [ -s "$work/left" ] || return 0
     leave "$work/left"
-    warn "Left out, as their repository is not signed: $(cut -f 1 "$work/left" | tr '\n' ' ' | sed 's/ $//'). To allow it, give that repository the option trusted=yes."
+    warn "Skipped, because their repository is not signed: $(cut -f 1 "$work/left" | tr '\n' ' ' | sed 's/ $//'). To allow it, give that repository the option trusted=yes."
 }
 
 # Writes plan (name, from, to, security, origin), removals, essential (those of them that the system needs), downgrades and kept.

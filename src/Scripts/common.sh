@@ -212,7 +212,7 @@ read_arguments() {
         *[!0-9a-f]*) fail invalid-argument "Not a SHA-256: $wanted_plan" 2 ;;
         *)
             [ "${#wanted_plan}" -eq 64 ] || fail invalid-argument "Not a SHA-256: $wanted_plan" 2
-            [ "$mode" = apply ] || fail invalid-argument 'A dry run makes a plan, it cannot be held to one.' 2
+            [ "$mode" = apply ] || fail invalid-argument 'A check for updates makes a plan, it cannot follow one.' 2
             ;;
     esac
 }
@@ -478,16 +478,16 @@ killed (status|code|error|with) [(]?137([^0-9]|$)|sub-process .* exited unexpect
 # Sets cure, for a cause whose own words do not say what to do.
 cure() {
     case $cause in
-        no-space) cure='Make room there: "df -h" and "df -i" show what is full.' ;;
+        no-space) cure='Free some space: "df -h" and "df -i" show what is full.' ;;
         no-memory) cure='Give this machine more memory.' ;;
         killed) cure='Most often the machine has too little memory: give it more. "dmesg" names what Linux has killed.' ;;
         read-only) cure='Linux makes a damaged file system read-only: "dmesg" says so.' ;;
         clock) cure="This machine's clock says $(date -u '+%Y-%m-%d %H:%M') UTC: if that is wrong, set it; if it is right, the repository is at fault." ;;
-        signature) cure='If you trust the repository, give this machine its present key.' ;;
+        signature) cure='If you trust the repository, give this machine its current key.' ;;
         repository-changed) cure='This must be accepted explicitly, once: apt-get update --allow-releaseinfo-change' ;;
         repository-inconsistent) cure='The mirror may be in the middle of a change: try again later.' ;;
-        conflict) cure='Exclude one of the two packages, or remove the one that is not needed.' ;;
-        hook-failed) cure='Mend what the script complains of; the next update runs it again.' ;;
+        conflict) cure='Hold one of the two packages, or remove the one that is not needed.' ;;
+        hook-failed) cure='Fix the error that the script reports; the next update runs it again.' ;;
         *) cure= ;;
     esac
 }
@@ -618,7 +618,7 @@ warn_of_idle_exclusions() {
         function regex(glob) { gsub(/[.]/, "[.]", glob); gsub(/[+]/, "[+]", glob); gsub(/[*]/, ".*", glob); return "^" glob "$" }
         FILENAME == ARGV[1] { text[++count] = $0; next }
         { for (i = 1; i <= count; i++) if ($1 ~ regex(text[i])) used[i] = 1 }
-        END { for (i = 1; i <= count; i++) if (!used[i]) print "The exclusion " text[i] " matches no installed package." }' "$work/patterns" "$work/before" >>"$work/warnings"
+        END { for (i = 1; i <= count; i++) if (!used[i]) print "The hold or skip " text[i] " matches no installed package." }' "$work/patterns" "$work/before" >>"$work/warnings"
 }
 
 # The lists that a package manager's part writes for the document. Tabs part their fields.

@@ -163,7 +163,7 @@ find_advising() {
 need_advisories() {
     awk 'FILENAME ~ /\/advising$/ { advising[$1] = 1; next } !($1 in advising)' "$work/advising" "$work/repositories" >"$work/silent"
     [ "$(wc -l <"$work/silent")" -lt "$(wc -l <"$work/repositories")" ] \
-        || fail no-advisories 'No repository has advisories, so nobody can tell which updates are security updates.'
+        || fail no-advisories 'No repository has advisories, so it is not known which updates are security updates.'
     [ ! -s "$work/silent" ] || warn "Without advisories, so that security updates from there are not known: $(tr '\n' ' ' <"$work/silent" | sed 's/ $//')"
 }
 

@@ -31,7 +31,7 @@ settle_rpm() {
     explain "$family-failed"
     # Rebuilding helps against no other cause, such as a full disk.
     [ "$cause" = database-damaged ] || fail "$cause" "rpm cannot read its database: $because"
-    [ "$mode" = apply ] || fail "$cause" "rpm cannot read its database: $because Applying updates tries to rebuild it."
+    [ "$mode" = apply ] || fail "$cause" "rpm cannot read its database: $because Installing updates tries to rebuild it."
     place=$(readlink -f "$(rpm --eval '%{_dbpath}')")
     ! is_locked "$place/.rpm.lock" || fail lock-timeout "rpm's database cannot be read while another rpm changes it: $because"
     # What is rebuilt is the copy: where one file system lies over another, rpm could not put a new directory in the place of the old one.
@@ -71,7 +71,7 @@ settle_halves() {
             rpm -q --qf '[%{FILEMODES:perms} %{FILENAMES}\n]' "$package" | sed '/^d/d; s/^[^ ]* //' | LC_ALL=C sort -u
         done | LC_ALL=C sort | uniq -d | grep -q . || continue
         if [ "$mode" != apply ]; then
-            warn "rpm was interrupted, or is at work right now: $old is there beside $new. Applying updates tries to repair it."
+            warn "rpm was interrupted, or is at work right now: $old is there beside $new. Installing updates tries to repair it."
         elif logged wait rpm -e --nodeps "$old"; then
             warn "rpm had been interrupted and was repaired first: $old was there beside $new, whose own script may not have run to its end."
         else
@@ -215,9 +215,9 @@ judge_updates() {
         >"$work/counts" || fail no-space 'The plan cannot be written.'
     mv "$work/marked" "$work/plan"
     read -r others <"$work/counts" || fail no-space 'The plan cannot be written.'
-    [ "$others" -eq 0 ] || warn "Left out, as only security updates were asked for: $others other updates."
+    [ "$others" -eq 0 ] || warn "Skipped, because only security updates were requested: $others other updates."
     [ ! -s "$work/unmarked" ] \
-        || warn "Left out, although they may be security updates: $(some_of "$work/unmarked"). To get them, install all updates."
+        || warn "Skipped, although they may be security updates: $(some_of "$work/unmarked"). To get them, install all updates."
     for list in open left-open; do
         [ ! -s "$work/$list" ] || warn "These security updates cannot be installed: $(some_of "$work/$list")."
     done

@@ -37,7 +37,7 @@ begin_services() {
     case $restart_services in
         '') ;;
         after | alone)
-            [ "$mode" = apply ] || fail invalid-argument 'A dry run restarts no service.' 2
+            [ "$mode" = apply ] || fail invalid-argument 'A check for updates restarts no service.' 2
             [ -z "$host" ] || fail invalid-argument 'No service is restarted on a Proxmox VE host. Restart the host instead.' 2
             ;;
         *) fail invalid-argument 'NANNY_RESTART_SERVICES is neither "after" nor "alone".' 2 ;;
@@ -93,7 +93,7 @@ settle_services() {
         if [ -s "$notes.restarted" ] || [ -s "$notes.unstarted" ]; then find_services; fi
         warn_of_services_left
     elif [ -s "$work/stale" ]; then
-        warn 'No service was restarted, since the update did not come to a good end.'
+        warn 'No service was restarted, since the update did not succeed.'
     fi
     services_members=",\"services_restarted\":$(names_of "$notes.restarted")"
     [ ! -s "$notes.unstarted" ] || services_members="$services_members,\"services_failed\":$(names_of "$notes.unstarted")"

@@ -81,10 +81,10 @@ write_locks() {
     { cat "$work/theirs" && echo; } >"$work/locks"
     while read -r pattern; do
         printf '\ntype: package\nmatch_type: glob\ncase_sensitive: on\nsolvable_name: %s\n' "$pattern"
-    done <"$work/patterns" >>"$work/locks" || fail no-space 'The exclusions cannot be written.'
+    done <"$work/patterns" >>"$work/locks" || fail no-space 'The list of held packages cannot be written.'
     for list in nolocks theirs locks later; do
         { cat "$work/zypp.conf" && printf '\n[main]\nlocksfile.path = %s\nlocksfile.apply = true\n' "$work/$list"; } >"$work/$list.conf" \
-            || fail no-space 'The exclusions cannot be written.'
+            || fail no-space 'The list of held packages cannot be written.'
     done
 }
 
@@ -161,7 +161,7 @@ find_advising() {
 }
 
 need_advisories() {
-    [ -s "$work/advising" ] || fail no-advisories 'No repository has patches, so nobody can tell which updates are security updates.'
+    [ -s "$work/advising" ] || fail no-advisories 'No repository has patches, so it is not known which updates are security updates.'
     [ ! -s "$work/silent" ] || warn "Without patches, so that security updates from there are not known: $(tr '\n' ' ' <"$work/silent" | sed 's/ $//')"
 }
 
@@ -264,7 +264,7 @@ keep_to_wanted() {
     fi
     awk -F '\t' '$1 != "remove" { print $2 }' "$work/summary" | beyond "$work/needed" - \
         | sed 's/.*/\ntype: package\nmatch_type: exact\ncase_sensitive: on\nsolvable_name: &/' >>"$work/locks" \
-        || fail no-space 'The exclusions cannot be written.'
+        || fail no-space 'The list of held packages cannot be written.'
     summary "$work/locks" "$command" >"$work/summary" || fail_of_zypper zypper-failed
 }
 
@@ -383,7 +383,7 @@ rest_is_planned() {
             pinned != "" && !(($2, $4) in planned) { print $2 }' "$work/plan" "$work/replaced" "$work/rest" | tr '\n' ' ')
         [ -n "$more" ] || return 0
         cause=plan-changed
-        because="zypper itself was updated first. The new one would change what is not in the plan, and was not let: ${more% }"
+        because="zypper itself was updated first. The new one would change what is not in the plan, so it was stopped: ${more% }"
     fi
     status=100
     return 1

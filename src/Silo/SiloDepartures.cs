@@ -99,7 +99,7 @@ internal sealed class LostCalls(SiloDepartures departures) : IOutgoingGrainCallF
         catch (OperationCanceledException) when (death.IsCancellationRequested && !call.IsCompleted)
         {
             call.Ignore();
-            throw new SiloUnavailableException($"A silo died while {context.InterfaceName}.{context.MethodName} was waited for; whether it was carried out is not known.");
+            throw new SiloUnavailableException($"A server stopped while {context.InterfaceName}.{context.MethodName} was waited for; whether it was carried out is not known.");
         }
     }
 }

@@ -138,7 +138,7 @@ public sealed class FleetTests(Installation installation) : IAsyncDisposable
         await Expect(Main).ToContainTextAsync("Events");
         await Inspect("campaign");
         await tab.Visit($"/operations/{job.Id}");
-        await Expect(tab.Page.GetByRole(AriaRole.Region, new() { Name = "What went wrong" })).ToContainTextAsync("Make room");
+        await Expect(tab.Page.GetByRole(AriaRole.Region, new() { Name = "What went wrong" })).ToContainTextAsync("Free some space");
         await Inspect("failure");
         await tab.Visit("/");
         await Click(AriaRole.Button, "Try again");

@@ -29,7 +29,7 @@ public sealed class ProtectionPageTests(Installation installation, ProtectionLab
         await DashboardPageTests.Inspect(tab, "probe-failed", Look.Light);
         await tab.Visit($"/agents/{vmid}");
         await Click("Roll back…");
-        await Expect(page.GetByText("loses all that it has written")).ToBeVisibleAsync();
+        await Expect(page.GetByText("loses all changes")).ToBeVisibleAsync();
         await Click("Roll back");
         await Expect(page.GetByRole(AriaRole.Heading, new() { Name = "Rolled back" })).ToBeVisibleAsync();
         Assert.Equal(LabCluster.Old, await lab.Lab.Versions(vmid));

@@ -25,7 +25,7 @@ public sealed class DiagnosisTests(Cluster cluster)
 
     [Theory]
     [InlineData("no-sources", "package-sources", "no package source is enabled", "Enable the distribution's repositories")]
-    [InlineData("override", "os", "of the family 'debian', but is taken for 'rhel'", "PATCH the guest's platform_family to \"debian\"")]
+    [InlineData("override", "os", "of the family 'debian', but is treated as 'rhel'", "PATCH the guest's platform_family to \"debian\"")]
     [InlineData("stopped", "status", "the container is stopped", "pct start 104")]
     [InlineData("locked", "lock", "the container is locked (backup)", "pct unlock 104")]
     public async Task A_container_that_cannot_be_patched_is_told_why_and_what_to_do(string trouble, string name, string message, string advice)

@@ -1,4 +1,5 @@
 using NannyOrleans.Domain.Agents;
+using NannyOrleans.Domain.Alerts;
 using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Protections;
@@ -96,6 +97,26 @@ public sealed class AftercareTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task The_alert_of_an_undone_update_says_that_packages_are_held_until_they_are_released()
+    {
+        afterUpdate = new() { Before = Before, Failed = [new("tcp port 8080", ProbeResult.Gone)], RolledBack = true };
+        await fleet.End(await fleet.Install("web"));
+        var held = await AlertWhen(alert => alert.Text.EndsWith(" held.", StringComparison.Ordinal), "the hold in the alert");
+        Assert.Matches(@"web: Update undone: port 8080 stopped answering\. .* 1 package is held\.$", held.Text);
+        Assert.Contains("release", held.Cure);
+
+        var holds = fleet.Grains.GetGrain<IPackageExceptionsGrain>(0);
+        await holds.Remove(Assert.Single(await holds.All()).Id);
+
+        var released = await AlertWhen(alert => alert.Text != held.Text, "the release in the alert");
+        Assert.DoesNotMatch("held|release", $"{released.Text} {released.Cure}");
+        Assert.Equal(held with { Text = released.Text, Groups = released.Groups }, released);
+
+        Task<Alert> AlertWhen(Func<Alert, bool> isSo, string what) =>
+            fleet.Until(async () => Assert.Single(await fleet.OpenAlerts("patch-failed")), isSo, what);
+    }
+
+    [Fact]
     public async Task A_second_look_that_fails_halts_a_campaign_before_the_host_is_touched()
     {
         failing = Dead;
@@ -165,7 +186,7 @@ public sealed class AftercareTests : IAsyncLifetime
 
     private async Task Break()
     {
-        afterUpdate = new() { Before = Before, Failed = Dead, NoRollback = "its protection says never" };
+        afterUpdate = new() { Before = Before, Failed = Dead, NoRollback = "automatic rollback is turned off in its protection" };
         failing = Dead;
         Assert.Equal("probe-failed", (await fleet.End(await fleet.Install("web"))).Failure?.Code);
     }

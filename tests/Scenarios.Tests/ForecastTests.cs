@@ -62,7 +62,7 @@ public sealed class ForecastTests : IAsyncLifetime
         await fleet.Batch(PatchMode.DryRun);
         fleet.Agents[0].Host.NoRoom = "storage thin has 1 GiB free";
         var halted = await Run(cluster);
-        Assert.Contains("shop was not updated, because it could not be protected: storage thin has 1 GiB free.", halted.Reason);
+        Assert.Contains("shop was not updated: storage thin has 1 GiB free.", halted.Reason);
         await Orchestrator(cluster).Abort(halted.Id!.Value, "admin");
         await fleet.Until(Orchestrator(cluster).Get, campaign => campaign.IsOver, "the abort");
 

@@ -14,7 +14,7 @@ public sealed class AptOptionTests
 
         var found = (await machine.Patch("--security-only")).Succeeded();
         Assert.Equal(["lab-db 1.0 2.0"], found.Changes);
-        Assert.Contains("Left out, as only security updates were asked for: 1 other updates.", found.Warnings);
+        Assert.Contains("Skipped, because only security updates were requested: 1 other updates.", found.Warnings);
         Assert.Equal("1.0 installed", await machine.Version("lab-web"));
         Assert.Equal(["lab-web 1.0 2.0"], (await machine.Patch("--dry-run")).Succeeded().Changes);
     }
@@ -115,7 +115,7 @@ public sealed class AptOptionTests
         var found = (await machine.Patch("--host", "--exclude", "pve-kernel-*")).Succeeded();
         Assert.Equal(["lab-web 1.0 2.0"], found.Changes);
         Assert.Contains(new HeldPackage("proxmox-kernel-6.8", "excluded"), found.Held);
-        Assert.Contains("An excluded kernel holds all kernels of Proxmox VE, of both namings, with their metapackages.", found.Warnings);
+        Assert.Contains("Holding or skipping one kernel does so for all kernels of Proxmox VE, with their metapackages.", found.Warnings);
     }
 
 }

@@ -45,7 +45,7 @@ public sealed class AptSecurityTests
         Assert.Equal(["stuck"], found.SecurityLeftOpen);
         Assert.Equal(["stuck"], found.KeptBack);
         Assert.Equal(["held held-before security 1 2"], found.Holds);
-        Assert.Contains("Left out, as only security updates were asked for: 1 other updates.", found.Warnings);
+        Assert.Contains("Skipped, because only security updates were requested: 1 other updates.", found.Warnings);
         AssertWarns(found, "may be security updates: containerd.io. Their repositories do not mark security updates: Docker CE.");
     }
 
@@ -61,7 +61,7 @@ public sealed class AptSecurityTests
         (await machine.Patch("--security-only")).Failed("no-advisories");
 
         await machine.PublishIn(Archive.Security(release));
-        AssertWarns((await machine.Patch("--security-only")).Succeeded(), "were asked for: 1 other updates.");
+        AssertWarns((await machine.Patch("--security-only")).Succeeded(), "were requested: 1 other updates.");
     }
 
     [Long]
@@ -106,7 +106,7 @@ public sealed class AptSecurityTests
         string[] expected = ["ceph-osd unknown", "perl-lib ordinary", $"{product} unknown", "proxmox-default-kernel security",
             "proxmox-kernel-7.0 security", "proxmox-kernel-helper unknown"];
         Assert.Equal(expected.Order(StringComparer.Ordinal), found.Markings);
-        Assert.Contains("Left out, as only security updates were asked for: 1 other updates.", found.Warnings);
+        Assert.Contains("Skipped, because only security updates were requested: 1 other updates.", found.Warnings);
         Assert.Empty(found.SecurityLeftOpen);
     }
 

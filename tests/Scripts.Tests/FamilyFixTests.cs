@@ -41,8 +41,8 @@ public sealed class FamilyFixTests(FamilyLab lab)
         Assert.Equal(["app security", "app-lib ordinary"], found.Markings);
         Assert.Equal(["broken"], found.SecurityLeftOpen);
         Assert.Equal(["excluded excluded security 1-1 2-1", "lab-tls held-before security 3.0.2-1 3.0.13-1"], found.Holds);
-        Assert.Contains("Left out, as only security updates were asked for: 3 other updates.", found.Warnings);
-        Assert.Contains("Left out, although they may be security updates: vendor. To get them, install all updates.", found.Warnings);
+        Assert.Contains("Skipped, because only security updates were requested: 3 other updates.", found.Warnings);
+        Assert.Contains("Skipped, although they may be security updates: vendor. To get them, install all updates.", found.Warnings);
 
         var planned = (await container.Patch("--dry-run")).Succeeded();
         var applied = (await container.Patch("--plan", planned.Fingerprint)).Succeeded();

@@ -133,7 +133,7 @@ public sealed class FamilyTests(FamilyLab lab)
         var found = (await container.Patch("--security-only")).Succeeded();
         Assert.Equal(All[2..3], found.Changes);
         Assert.True(found.Packages[0].Security);
-        Assert.Equal(["Left out, as only security updates were asked for: 3 other updates."], found.Warnings);
+        Assert.Equal(["Skipped, because only security updates were requested: 3 other updates."], found.Warnings);
         Assert.Equal(new[] { Old[0], Old[1], New[2], Old[3] }, await container.Versions());
     }
 
@@ -227,7 +227,7 @@ public sealed class FamilyTests(FamilyLab lab)
         await container.Run("rpm -i --force --nodeps /srv/repo/lab-db-8.0.35-1.noarch.rpm");
         Assert.Equal(["lab-db 8.0.32-1", "lab-db 8.0.35-1"], (await container.Versions())[..2]);
         Assert.Contains(
-            "rpm was interrupted, or is at work right now: lab-db-8.0.32-1.noarch is there beside lab-db-8.0.35-1.noarch. Applying updates tries to repair it.",
+            "rpm was interrupted, or is at work right now: lab-db-8.0.32-1.noarch is there beside lab-db-8.0.35-1.noarch. Installing updates tries to repair it.",
             (await container.Patch("--dry-run")).Succeeded().Warnings);
 
         await container.Run($"{Multiple}\ninstall_multiple 2");

@@ -32,7 +32,7 @@ switch_to() {
 go_back() {
     journalctl --sync || true
     journalctl --unit nanny-api --since "@$began" --lines 15 --output cat --no-pager >&2 || true
-    echo "The new server did not start. Mend the cause above, then run: dpkg --configure nannyorleans" >&2
+    echo "The new server did not start. Fix the cause above, then run: dpkg --configure nannyorleans" >&2
     [ -n "$before$taken" ] || return 0
     [ -z "$before" ] || switch_to "$before"
     for unit in $taken; do
@@ -41,7 +41,7 @@ go_back() {
     done
     systemctl daemon-reload
     deb-systemd-invoke restart nanny-api.service
-    echo "The version before is running again." >&2
+    echo "The previous version is running again." >&2
 }
 
 getent passwd nannyorleans >/dev/null || useradd --system --user-group --home-dir "$data" --shell /usr/sbin/nologin nannyorleans

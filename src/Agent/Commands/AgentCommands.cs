@@ -33,24 +33,25 @@ internal static class AgentCommands
             Recursive = true,
         };
         var config = new Option<string>("--config") { Description = "Configuration file, below --root.", DefaultValueFactory = _ => AgentConfig.DefaultPath };
-        var apiUrl = new Option<string?>("--api-url") { Description = "The server, such as https://nanny.example.com, or several of one installation, parted by commas. Default: api_url of the configuration." };
+        var apiUrl = new Option<string?>("--api-url") { Description = "The server, such as https://nanny.example.com. Separate several servers of one installation with commas. Default: api_url in the configuration." };
 
         var ifNeeded = new Option<bool>("--if-needed")
         {
             Description = "Do nothing if the server still accepts this host's registration.",
         };
-        var asMember = new Option<bool>("--as-member") { Description = "Need no approval once another node of this cluster has one." };
+        var asMember = new Option<bool>("--as-member") { Description =
+            "Register without approval if another host of this cluster is approved." };
         var qr = new Option<bool>("--qr") { Description = "Also show the address as a QR code." };
 
         var register = new Command("register", "Register this host with the server; a person approves it in the browser.")
         {
             apiUrl, config, ifNeeded, asMember, qr,
         };
-        var run = new Command("run", "Connect to the server, report this host and carry out its jobs.") { config };
-        var status = new Command("status", "Show what this host is, where it is registered and which jobs it has.") { config };
+        var run = new Command("run", "Connect to the server, report this host and run its tasks.") { config };
+        var status = new Command("status", "Show what this host is, where it is registered and which tasks it has.") { config };
         var vmid = new Argument<string?>("VMID") { Description = "A guest of this host. Without it: this machine itself.", Arity = ArgumentArity.ZeroOrOne };
         var json = new Option<bool>("--json") { Description = "Print the checks as JSON." };
-        const string Why = "Find out why this machine or one of its guests can't be patched. Changes nothing. "
+        const string Why = "Find out why this machine or one of its guests can't be updated. Changes nothing. "
             + "Exit codes: 0 OK (warnings allowed), 1 problem, 2 usage error, 3 undetermined.";
         var doctor = new Command("doctor", Why) { vmid, json, config };
         register.SetAction((parsed, stopping) => RegisterCommand.Run(
@@ -107,7 +108,7 @@ internal sealed record Terminal(Host Host, TextWriter Output, TextWriter Error)
 
         var why = await new PveHost(Host, Reads).WhyNot(cancellationToken);
         return why is not null && config?.ProxmoxMode is true
-            ? throw new ConfigException([$"proxmox_mode is true, but this is no Proxmox VE host: {why}. Without that line, or with false, it is registered as a machine of its own."])
+            ? throw new ConfigException([$"proxmox_mode is true, but this is not a Proxmox VE host: {why}. To register it as a standalone machine, remove that line or set it to false."])
             : why;
     }
 

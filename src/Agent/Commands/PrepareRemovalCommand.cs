@@ -11,10 +11,10 @@ internal static class PrepareRemovalCommand
 {
     public static Command Create(Func<ParseResult, Terminal> terminalOf)
     {
-        var check = new Option<bool>("--check") { Description = "Only check whether a job is in the way." };
-        var force = new Option<bool>("--force") { Description = "Go on although a job is in the way. Removes no snapshot." };
-        const string What = "Remove the agent's snapshots of guests that are well, and name its other snapshots and its backups. "
-            + "Removing the package runs this. Exit code 1: a job must end first.";
+        var check = new Option<bool>("--check") { Description = "Only check whether a running task prevents the removal." };
+        var force = new Option<bool>("--force") { Description = "Continue although a task is running. Removes no snapshot." };
+        const string What = "Remove the agent's snapshots of healthy guests, and list its other snapshots and its backups. "
+            + "Removing the package runs this. Exit code 1: a task must end first.";
         var command = new Command("prepare-removal", What) { check, force };
         command.SetAction((parsed, stopping) => Run(terminalOf(parsed), parsed.GetValue(check), parsed.GetValue(force), stopping));
         return command;
@@ -32,7 +32,7 @@ internal static class PrepareRemovalCommand
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            obstacles = [$"The agent's jobs cannot be read: {e.Message}"];
+            obstacles = [$"The agent's tasks cannot be read: {e.Message}"];
         }
 
         if (obstacles is not [])
@@ -42,11 +42,13 @@ internal static class PrepareRemovalCommand
             {
                 return terminal.Fail(
                     AgentCommands.Failed,
-                    $"{underWay}\nWithout the agent, a guest could stay stopped or ignored by HA. Remove the agent when this has ended.\n"
-                    + "Only a running agent ends a job: systemctl start nannyagent. To remove it anyway, set NANNY_FORCE_REMOVAL=1.");
+                    $"{underWay}\nWithout the agent, a guest could stay stopped or ignored by HA. "
+                    + "Remove the agent when this has ended.\nOnly a running agent ends a task: systemctl start nannyagent. "
+                    + "To remove it anyway, set NANNY_FORCE_REMOVAL=1.");
             }
 
-            terminal.Output.WriteLine(PlainText.Lines($"{underWay}\nNothing ends this now. Check each guest's state, lock and HA state."));
+            terminal.Output.WriteLine(PlainText.Lines(
+                $"{underWay}\nWithout the agent, this task will not be finished. Check each guest's state, lock and HA state."));
         }
 
         if (checkOnly)
@@ -72,7 +74,7 @@ internal static class PrepareRemovalCommand
         }
         catch (OperationCanceledException) when (stopping.IsCancellationRequested)
         {
-            return terminal.Fail(AgentCommands.Failed, "Stopped before all snapshots and backups were looked at.");
+            return terminal.Fail(AgentCommands.Failed, "Stopped before all snapshots and backups were checked.");
         }
 
         return AgentCommands.Done;
@@ -103,6 +105,6 @@ internal static class PrepareRemovalCommand
         }
 
         var target = job.Target is { } vmid ? $"guest {vmid}" : "this machine";
-        return $"{work} of {target} is under way (job {entry.Id}).";
+        return $"{work} of {target} is under way (task {entry.Id}).";
     }
 }

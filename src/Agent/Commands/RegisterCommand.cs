@@ -45,7 +45,8 @@ internal static class RegisterCommand
             if (why is not null)
             {
                 // Before anybody approves it: on a Proxmox VE host that lacks something this is the moment to notice.
-                await terminal.Output.WriteLineAsync(PlainText.Of($"No Proxmox VE host, but a machine of its own: {why}."));
+                await terminal.Output.WriteLineAsync(PlainText.Of(
+                    $"Registering as a standalone machine, because this is not a Proxmox VE host: {why}."));
             }
         }
         catch (ConfigException e)
@@ -92,7 +93,7 @@ internal static class RegisterCommand
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            return terminal.Fail(AgentCommands.Failed, $"The registration was approved but cannot be kept: {e.Message}");
+            return terminal.Fail(AgentCommands.Failed, $"The registration was approved but cannot be saved: {e.Message}");
         }
     }
 }

@@ -109,7 +109,7 @@ internal static partial class RunCommand
 
         return identity.Node == credentials.Node && identity.Cluster == credentials.Cluster
             ? null
-            : $"This host is node {identity.Node} of cluster {identity.Cluster}, but was registered as node {credentials.Node} of cluster {credentials.Cluster}. Run: nannyagent register";
+            : $"This is host {identity.Node} of cluster {identity.Cluster}, but it was registered as host {credentials.Node} of cluster {credentials.Cluster}. Run: nannyagent register";
     }
 
     // Without its machine-id a machine says nothing of who it is, and another one may have these credentials, too: that is an error of its own.
@@ -117,8 +117,8 @@ internal static partial class RunCommand
     private static string? WrongMachine(HostIdentity identity, Credentials credentials, string whyMachine) => credentials.Cluster switch
     {
         var registered when registered == identity.Cluster => null,
-        { IsMachine: false } => $"This host was registered as node {credentials.Node} of cluster {credentials.Cluster}, but is no Proxmox VE host now: {whyMachine}. Mend that, or run: nannyagent register",
-        _ => $"This is machine {identity.Cluster}, but machine {credentials.Cluster} ({credentials.Node}) was registered here: this one is a copy of it, or has another machine-id or hardware now. Run: nannyagent register",
+        { IsMachine: false } => $"This host was registered as host {credentials.Node} of cluster {credentials.Cluster}, but is no Proxmox VE host now: {whyMachine}. Fix that, or run: nannyagent register",
+        _ => $"This is machine {identity.Cluster}, but machine {credentials.Cluster} ({credentials.Node}) was registered here. This machine is a clone of it, or its machine-id or hardware has changed. Run: nannyagent register",
     };
 
     private static async Task Serve(Terminal terminal, AgentConfig config, Credentials credentials, string? whyMachine, CancellationToken stopping)

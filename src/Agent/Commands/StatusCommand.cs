@@ -16,7 +16,7 @@ internal static class StatusCommand
         Say("registered", credentials switch
         {
             { Cluster.IsMachine: true } known => $"yes, as agent {known.AgentId} at {ServerUrl.Text(known.Known(), ", ")}, machine {known.Node}, id {known.Cluster}",
-            { } known => $"yes, as agent {known.AgentId} at {ServerUrl.Text(known.Known(), ", ")}, node {known.Node}, cluster {known.Cluster}",
+            { } known => $"yes, as agent {known.AgentId} at {ServerUrl.Text(known.Known(), ", ")}, host {known.Node}, cluster {known.Cluster}",
             null when damaged is not null => $"no, {Credentials.PathOn(host)} cannot be read: {damaged}",
             _ => "no",
         });

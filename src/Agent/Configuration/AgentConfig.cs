@@ -52,7 +52,7 @@ internal sealed record AgentConfig(IReadOnlyList<Uri> ApiUrls, bool? ProxmoxMode
             var error = key switch
             {
                 "api_url" => ServerUrl.ParseAll(value, out apiUrls),
-                _ when !Keys.Contains(key) => $"there is no such key; known are {string.Join(", ", Keys)}",
+                _ when !Keys.Contains(key) => $"there is no such key; the keys are {string.Join(", ", Keys)}",
                 _ when value.Length is 0 => null,
                 "proxmox_mode" => TypedValue.Boolean(value, out proxmoxMode),
                 "guest_discovery_interval" => TypedValue.Time(value, 10, 86400, ref discovery),

@@ -93,6 +93,6 @@ internal static class ServerUrl
             }
         }
 
-        return IsServer($"https://{typed}", out _) ? $"does not say how to speak to the server; write https://{typed}, or http://{typed} if it has no certificate" : Example;
+        return IsServer($"https://{typed}", out _) ? $"does not begin with https:// or http://; write https://{typed}, or http://{typed} if it has no certificate" : Example;
     }
 }

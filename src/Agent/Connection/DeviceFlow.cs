@@ -50,7 +50,7 @@ internal sealed class DeviceFlow(TokenEndpoint endpoint, IReadOnlyList<Uri> serv
         var expires = clock.GetUtcNow() + TimeSpan.FromSeconds(code.ExpiresIn is > 0 and var lifetime ? lifetime : DefaultLifetimeSeconds);
         await output.WriteLineAsync(identity.Cluster.IsMachine
             ? $"Registering machine {PlainText.Of(identity.Hostname, 80)} ({identity.Cluster}) as {identity.Node}."
-            : $"Registering node {identity.Node} of cluster {PlainText.Of(identity.ClusterName, 80)} ({identity.Cluster}).");
+            : $"Registering host {identity.Node} of cluster {PlainText.Of(identity.ClusterName, 80)} ({identity.Cluster}).");
         await output.WriteLineAsync("Open this address in a browser and approve the code:");
         await output.WriteLineAsync();
         await output.WriteLineAsync($"  address: {PlainText.Of(uri)}");
@@ -63,7 +63,8 @@ internal sealed class DeviceFlow(TokenEndpoint endpoint, IReadOnlyList<Uri> serv
         await output.WriteLineAsync(code.QrCode is { Length: < 8000 } picture ? PlainText.Lines($"\n{picture}\n") : string.Empty);
         if (Options.AsMember && membership is not null)
         {
-            await output.WriteLineAsync("A further node of a cluster that is approved already goes on by itself in a few seconds.");
+            await output.WriteLineAsync(
+                "If another host of this cluster is approved already, this one continues by itself in a few seconds.");
         }
 
         await output.WriteLineAsync($"Waiting until {expires.ToString("u", CultureInfo.InvariantCulture)} ...");
@@ -114,7 +115,7 @@ internal sealed class DeviceFlow(TokenEndpoint endpoint, IReadOnlyList<Uri> serv
                     pause = interval;
                     break;
                 case "access_denied":
-                    return "The registration was refused by the person who looked at it.";
+                    return "The registration was denied.";
                 case Membership.KeyRequired when membership is not null && !isFirst:
                     isFirst = true;
                     pause = TimeSpan.Zero; // it is approved, and the server waits for the key

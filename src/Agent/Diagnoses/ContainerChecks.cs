@@ -12,7 +12,7 @@ internal static class ContainerChecks
     /// <summary>All checks, in the order in which they explain each other.</summary>
     public static IReadOnlyList<Check> Of(Vmid vmid, ContainerSeen seen, string? expectedFamily) =>
     [
-        Ok("node", $"container {vmid} is on this node"),
+        Ok("node", $"container {vmid} is on this host"),
         Status(vmid, seen.Process, "container", "pct"),
         Template(vmid, seen.Conf, "container"),
         Lock(vmid, seen.Conf, seen.Tasks, "container", "pct"),
@@ -24,23 +24,23 @@ internal static class ContainerChecks
     public static Check Status(Vmid vmid, GuestProcess process, string what, string program) => process.Status switch
     {
         GuestStatus.Running => Ok("status", $"the {what} runs"),
-        GuestStatus.Stopped => Problem("status", $"the {what} is stopped", $"Start it ({program} start {vmid}), or ask for the patch with start_stopped."),
+        GuestStatus.Stopped => Problem("status", $"the {what} is stopped", $"Start it ({program} start {vmid}), or update it with start_stopped."),
         _ => Unknown("status", $"cannot tell whether the {what} runs: {process.Problem ?? "its state is not known"}"),
     };
 
     /// <summary>Whether it is a template.</summary>
     public static Check Template(Vmid vmid, GuestConf conf, string what) => conf.Template
-        ? Problem("template", $"the {what} is a template, which never runs", "Patch what it was made from and make a new template, or exclude it from patching.")
-        : Ok("template", "it is no template");
+        ? Problem("template", $"the {what} is a template, which never runs", "Update the guest that it was made from, and make a new template.")
+        : Ok("template", "it is not a template");
 
     /// <summary>Whether something holds it.</summary>
     public static Check Lock(Vmid vmid, GuestConf conf, IReadOnlyList<string> tasks, string what, string program) => (conf.Lock, tasks) switch
     {
         ({ } held, [var task, ..]) => Problem("lock", $"the {what} is locked ({held}) by a task that runs: {task}", "Wait until the task has ended; nothing else is needed."),
-        ({ } held, []) => Problem("lock", $"the {what} is locked ({held}), and no running task of this node works on it",
-            $"Look at the node's task log whether it still works, here or on another node. If nothing does, an interrupted task left it behind: {program} unlock {vmid}"),
+        ({ } held, []) => Problem("lock", $"the {what} is locked ({held}), and no running task of this host works on it",
+            $"Check in the task log whether that task still runs, here or on another host. If not, an interrupted task left the lock behind: {program} unlock {vmid}"),
         (null, [var task, ..]) => Warning("lock", $"a task works on the {what}: {task}", "Wait until the task has ended."),
-        _ => Ok("lock", "nothing holds it"),
+        _ => Ok("lock", "it is not locked"),
     };
 
     private static Check ExecAsRoot(Vmid vmid, ContainerSeen seen) => seen switch
@@ -49,7 +49,7 @@ internal static class ContainerChecks
         { ExecProblem: { } problem } => Problem("exec-as-root", $"no command can be run in it: {problem}",
             $"Try it on the host: pct exec {vmid} -- id -u. A container that hangs or is full may need a restart; while pmxcfs (service pve-cluster) is down, pct works nowhere."),
         { Uid: "0" } => Ok("exec-as-root", "commands run in it as root"),
-        { Uid: { } other } => Problem("exec-as-root", $"id -u printed '{PlainText.Of(other, 80)}' in it, not 0", "The container's id program or its entry does something else; look at it by hand."),
+        { Uid: { } other } => Problem("exec-as-root", $"id -u printed '{PlainText.Of(other, 80)}' in it, not 0", "The container's id program gave an unexpected answer. Check it by hand."),
         _ => Unknown("exec-as-root", "it was not asked"),
     };
 

@@ -51,7 +51,8 @@ internal sealed class Doctor(Host host, NodeName? node, BoundedReads reads, Time
     {
         if (node is not { } name)
         {
-            return [Verdicts.Problem("node", $"this machine is no Proxmox VE host and has no guest {vmid}", "Ask the host that runs it.")];
+            return [Verdicts.Problem("node", $"this machine is no Proxmox VE host and has no guest {vmid}",
+                "Run this on the host that has the guest.")];
         }
 
         GuestConfFile? file;
@@ -68,12 +69,12 @@ internal sealed class Doctor(Host host, NodeName? node, BoundedReads reads, Time
 
         if (file is null && elsewhere is { } there)
         {
-            return [Verdicts.Problem("node", $"guest {vmid} is on {there}, not on this node", $"Ask there: nannyagent doctor {vmid}")];
+            return [Verdicts.Problem("node", $"guest {vmid} is on {there}, not on this host", $"Ask there: nannyagent doctor {vmid}")];
         }
 
         if (file is null)
         {
-            return [Verdicts.Problem("node", $"guest {vmid} is not on this node", "Ask the node that has it (pvesh get /cluster/resources --type vm). A guest that was moved is found again by the next inventory.")];
+            return [Verdicts.Problem("node", $"guest {vmid} is not on this host", "Run this on the host that has it (pvesh get /cluster/resources --type vm). A guest that was moved is found again with the next report.")];
         }
 
         var conf = GuestConf.Parse(file.Type, file.Text);

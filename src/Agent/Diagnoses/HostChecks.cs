@@ -24,9 +24,9 @@ internal static class HostChecks
     private static Check Agent(HostLook seen) => seen switch
     {
         { Registration: null, AgentProblem: { } problem } => Problem("agent", problem, "Run: nannyagent register"),
-        { AgentProblem: { } problem } => Problem("agent", $"it is registered ({seen.Registration}), but the server does not answer: {problem}", "Look at api_url, at the name's address, at firewalls and at the server's certificate."),
+        { AgentProblem: { } problem } => Problem("agent", $"it is registered ({seen.Registration}), but the server does not answer: {problem}", "Check api_url, DNS, firewalls and the server's certificate."),
         { Registration: { } registration } => Ok("agent", $"it is registered ({registration}), and the server answers"),
-        _ => Unknown("agent", "nobody asked"),
+        _ => Unknown("agent", "it was not checked"),
     };
 
     private static Check Pmxcfs(ProxmoxLook seen) => seen.PmxcfsProblem is { } problem
@@ -36,18 +36,18 @@ internal static class HostChecks
     private static Check Quorum(ProxmoxLook seen) => seen.Cluster switch
     {
         null => Unknown("quorum", seen.PmxcfsProblem is null ? "/etc/pve/.members cannot be understood" : "/etc/pve cannot be read"),
-        { Quorate: true, Clustered: false } => Ok("quorum", "it is a host of its own"),
+        { Quorate: true, Clustered: false } => Ok("quorum", "it is a standalone host"),
         { Quorate: true } cluster => Ok("quorum", $"the cluster is quorate, {Count(cluster.Members.Count(member => member.Online))} of {Count(cluster.Members.Count)} members are here"),
         var cluster => NoQuorum([.. cluster.Members.Where(member => !member.Online).Select(member => member.Node.Value)], seen.Corosync),
     };
 
     private static Check NoQuorum(IReadOnlyList<string> missing, string? corosync) => (missing, corosync) switch
     {
-        (_, not (null or "active")) => Problem("quorum", $"corosync does not run on this node ({corosync}): it has no quorum, even if all others have",
-            $"Look why (journalctl -u corosync), then: systemctl restart corosync. {Meanwhile}"),
-        ([], _) => Problem("quorum", "this node has no quorum, though no member is missing: corosync has just started, or expects more votes than there are",
+        (_, not (null or "active")) => Problem("quorum", $"corosync does not run on this host ({corosync}): it has no quorum, even if all others have",
+            $"Find the cause (journalctl -u corosync), then: systemctl restart corosync. {Meanwhile}"),
+        ([], _) => Problem("quorum", "this host has no quorum, though no member is missing: corosync has just started, or expects more votes than there are",
             $"Compare expected and total votes: pvecm status. {Meanwhile}"),
-        _ => Problem("quorum", $"the cluster has no quorum: not here are {Some(missing)}", $"Bring the missing members back (pvecm status). {Meanwhile}"),
+        _ => Problem("quorum", $"the cluster has no quorum: these hosts are missing: {Some(missing)}", $"Bring the missing members back (pvecm status). {Meanwhile}"),
     };
 
     private static Check Repositories(ProxmoxLook seen) => seen.RepositoryProblems switch
@@ -71,7 +71,7 @@ internal static class HostChecks
 
     private static Check Boot(HostLook seen) => seen.BootFreeBytes switch
     {
-        null => Unknown("boot-space", seen.BootProblem ?? "/boot did not say how full it is"),
+        null => Unknown("boot-space", seen.BootProblem ?? "the free space on /boot is not known"),
         < NeededInBoot and { } little => Problem("boot-space", $"only {Count(little >> 20)} MiB are free on /boot", "Remove kernels that are not needed: apt-get autoremove --purge"),
         { } some => Ok("boot-space", $"{Count(some >> 20)} MiB are free on /boot"),
     };
@@ -80,12 +80,12 @@ internal static class HostChecks
     {
         null => Unknown("lock", seen.LocksProblem ?? "cannot tell which process holds the package database"),
         [] => Ok("lock", "no process holds the package database"),
-        var holders => Warning("lock", $"the package database is held by {Some(holders)}", "Wait until it has ended. A patch waits for a while, then fails."),
+        var holders => Warning("lock", $"the package database is held by {Some(holders)}", "Wait until it has ended. An update waits for a while, then fails."),
     };
 
     private static Check Kernel(KernelSeen seen) => seen switch
     {
-        { IsBehind: true } => Warning("kernel", $"{seen.Running} runs, {(seen.Pinned ? "pinned" : "newest")} is {seen.Next}", "Restart the machine when it suits."),
+        { IsBehind: true } => Warning("kernel", $"{seen.Running} runs, {(seen.Pinned ? "pinned" : "newest")} is {seen.Next}", "Restart the machine at a suitable time."),
         { IsBehind: false } => Ok("kernel", $"{seen.Running} runs{(seen.Pinned ? ", as pinned" : string.Empty)}"),
         _ => Unknown("kernel", seen.Problem ?? "the kernels cannot be compared"),
     };
@@ -93,7 +93,7 @@ internal static class HostChecks
     private static Check Clock(HostLook seen) => seen.ClockSynchronized switch
     {
         true => Ok("clock", "the clock is synchronized"),
-        false => Warning("clock", "the clock is not synchronized", "Look at: timedatectl, systemctl status chrony. With a wrong clock signatures of repositories are refused."),
+        false => Warning("clock", "the clock is not synchronized", "Look at: timedatectl, systemctl status chrony. With a wrong clock, the signatures of repositories are refused."),
         null => Unknown("clock", seen.ClockProblem ?? "timedatectl does not say"),
     };
 

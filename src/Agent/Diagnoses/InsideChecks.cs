@@ -41,24 +41,24 @@ internal static class InsideChecks
         var (name, found) = (os.PrettyName ?? os.Id, FamilyOf(inside.PackageTools));
         if (found is null)
         {
-            return Problem("os", $"it is {name}, with none of the package managers that can be patched", "Exclude it from patching, or patch it by hand.");
+            return Problem("os", $"it is {name}, which has no supported package manager", "Update it by hand, and take it out of your schedules.");
         }
 
         if (expectedFamily is not null && expectedFamily != found)
         {
-            return Problem("os", $"it is {name} of the family '{found}', but is taken for '{expectedFamily}'", $"Correct it: PATCH the guest's platform_family to \"{found}\", or to null to have it found out.");
+            return Problem("os", $"it is {name} of the family '{found}', but is treated as '{expectedFamily}'", $"Correct it: PATCH the guest's platform_family to \"{found}\", or to null to have it detected.");
         }
 
         return osType is not null && FamilyOfOsType(osType) is { } configured && configured != found
             ? Warning("os", $"it is {name}, but its configuration says ostype {osType}",
-                "Correct ostype in the container's configuration: Proxmox VE sets the container up by it at every start. If the family is still taken wrongly, PATCH platform_family.")
+                "Correct ostype in the container's configuration: Proxmox VE uses it at every start. If the family is still wrong, PATCH platform_family.")
             : Ok("os", $"it is {name}, family '{found}'");
     }
 
     private static Check? PackageManager(InsideSeen inside) => inside.PackageTools switch
     {
         null => null,
-        [] => Problem("package-manager", "it has no package manager that is known (apt-get, dnf, yum, zypper, pacman, apk)", "Exclude it from patching; its content is updated another way."),
+        [] => Problem("package-manager", "it has no package manager that is known (apt-get, dnf, yum, zypper, pacman, apk)", "Update it in another way, and take it out of your schedules."),
         var tools => Ok("package-manager", $"it has {Some(tools)}"),
     };
 
@@ -71,7 +71,8 @@ internal static class InsideChecks
 
         if (files.Where(file => file.Text is null).Select(file => file.Path).ToList() is { Count: > 0 } unread)
         {
-            return Problem("package-sources", $"cannot be read: {Some(unread)}", "Give these files back to root, mode 0644.");
+            return Problem("package-sources", $"cannot be read: {Some(unread)}",
+                "Set the owner of these files to root, and their mode to 0644.");
         }
 
         var enabled = files.SelectMany(file => PackageSources.EnabledIn(file.Path, file.Text!)).ToList();
@@ -83,17 +84,17 @@ internal static class InsideChecks
     private static Check? Network(InsideSeen inside, LookInside look) => (inside.HasDefaultRoute, look.LookedUp, look.Resolves) switch
     {
         (null, _, _) => null,
-        (false, _, true) => Warning("network", $"there is no default route, though {look.LookedUp} has an address", "Fine if its repositories are in its own network; else give it a gateway."),
-        (false, _, _) => Problem("network", "there is no default route: it reaches its own network at most", "Give it a gateway (of a container: net0 … gw=), or look why DHCP gave it none."),
+        (false, _, true) => Warning("network", $"there is no default route, though {look.LookedUp} has an address", "That is fine if its repositories are in its own network. Otherwise give it a gateway."),
+        (false, _, _) => Problem("network", "there is no default route: it reaches its own network at most", "Give it a gateway (for a container: net0 … gw=), or find out why DHCP gave it none."),
         (true, null, _) => Ok("network", "there is a default route; its package sources name no host to look up"),
         (true, { } name, true) => Ok("network", $"there is a default route, and {name} has an address"),
-        (true, { } name, false) => Problem("network", $"the name of its repository, {name}, cannot be resolved", "Look at its /etc/resolv.conf (of a container also at nameserver in its configuration), and whether that server answers."),
+        (true, { } name, false) => Problem("network", $"the name of its repository, {name}, cannot be resolved", "Check its /etc/resolv.conf (for a container also nameserver in its configuration), and whether that server answers."),
         (true, { } name, null) => Unknown("network", $"there is a default route, but it cannot be told whether {name} can be resolved"),
     };
 
     private static Check? DiskSpace(InsideSeen inside) => inside.FreeKibibytes is not [var root, var var] ? null : Math.Min(root, var) switch
     {
-        < NeededKibibytes and var least => Problem("disk-space", $"only {Mebibytes(least)} MiB are free on {(root <= var ? "/" : "/var")}; patching needs {NeededKibibytes / 1024}",
+        < NeededKibibytes and var least => Problem("disk-space", $"only {Mebibytes(least)} MiB are free on {(root <= var ? "/" : "/var")}; an update needs {NeededKibibytes / 1024}",
             "Remove what is not needed (package caches, logs, old kernels), or enlarge the disk (of a container: pct resize)."),
         < AmpleKibibytes and var least => Warning("disk-space", $"{Mebibytes(least)} MiB are free on {(root <= var ? "/" : "/var")}", "Enough for small updates only; make room before a large one."),
         var least => Ok("disk-space", $"{Mebibytes(least)} MiB are free"),
@@ -102,22 +103,22 @@ internal static class InsideChecks
     private static Check? Memory(InsideSeen inside) => inside.MemoryKibibytes switch
     {
         null => null,
-        < LittleMemoryKibibytes and { } little => Warning("memory", $"only {Mebibytes(little)} MiB of memory can be had", "A package manager may be killed for want of memory; give it more, or stop something."),
-        { } some => Ok("memory", $"{Mebibytes(some)} MiB of memory can be had"),
+        < LittleMemoryKibibytes and { } little => Warning("memory", $"only {Mebibytes(little)} MiB of memory are available", "The package manager may run out of memory. Give the machine more, or stop a program."),
+        { } some => Ok("memory", $"{Mebibytes(some)} MiB of memory are available"),
     };
 
     private static Check? Database(InsideSeen inside) => inside.Database switch
     {
         _ when inside.DatabaseLost is { } lost => Problem("package-database", $"the package database is lost, or a part of it: {lost}", (inside.DatabaseCopies, inside.PackageTools) switch
         {
-            ([_, ..] copies, _) => $"Put the newest whole copy in the place of /var/lib/dpkg/status: {Some(copies)}",
+            ([_, ..] copies, _) => $"Replace /var/lib/dpkg/status with the newest complete copy: {Some(copies)}",
             (_, ["dnf" or "yum" or "zypper", ..]) => "Try: rpm --rebuilddb. Else restore /var/lib/rpm or /usr/lib/sysimage/rpm from a backup.",
             _ => "Restore it from a backup or a snapshot: without it nothing can be updated.",
         }),
         null => null,
         [] => Ok("package-database", "no package is half-configured"),
         var wrong => Warning("package-database", $"an earlier run was interrupted: {Some(wrong)}",
-            inside.PackageTools is [var tool, ..] && Repairs.TryGetValue(tool, out var repair) ? $"The next patch repairs it once; by hand: {repair}" : "Repair it by hand."),
+            inside.PackageTools is [var tool, ..] && Repairs.TryGetValue(tool, out var repair) ? $"The next update tries to repair it; by hand: {repair}" : "Repair it by hand."),
     };
 
     private static string? FamilyOf(IReadOnlyList<string> tools) => tools.Select(tool => tool switch

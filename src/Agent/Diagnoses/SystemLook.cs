@@ -59,11 +59,11 @@ internal sealed class SystemLook(Programs programs, IReadOnlyList<string> entry,
         var lookup = await LookUp(name, cancellationToken);
         return lookup.ExitCode switch
         {
-            0 => Verdicts.Warning("repository", $"{name} has an address, but has not given what was asked for",
-                "Look whether it serves this release, and at a proxy or certificate in between."),
+            0 => Verdicts.Warning("repository", $"{name} has an address, but the download from it failed",
+                "Check that it serves this release. Also check the proxy and the certificate."),
             2 or 124 =>
                 Verdicts.Problem("repository", $"the name of the repository that failed, {name}, cannot be resolved",
-                    "Look at its /etc/resolv.conf, and whether that server answers."),
+                    "Check its /etc/resolv.conf, and whether that server answers."),
             _ => Verdicts.Unknown("repository", $"it cannot be told whether {name} can be resolved"),
         };
     }

@@ -18,12 +18,12 @@ internal static class VmChecks
     /// <param name="problem">Why it does not answer.</param>
     public static IReadOnlyList<Check> Of(Vmid vmid, GuestConf conf, GuestProcess process, IReadOnlyList<string> tasks, bool? answers, string? problem) =>
     [
-        Ok("node", $"VM {vmid} is on this node"),
+        Ok("node", $"VM {vmid} is on this host"),
         ContainerChecks.Status(vmid, process, "VM", "qm"),
         ContainerChecks.Template(vmid, conf, "VM"),
         ContainerChecks.Lock(vmid, conf, tasks, "VM", "qm"),
         GuestAgent(vmid, conf, process, answers, problem),
-        Unknown("inside", "the host does not look into a VM", "Install nannyagent in the VM: it patches the VM and can be asked there (nannyagent doctor)."),
+        Unknown("inside", "the host cannot check the inside of a VM", "Install nannyagent in the VM. It updates the VM, and you can run nannyagent doctor there."),
     ];
 
     private static Check GuestAgent(Vmid vmid, GuestConf conf, GuestProcess process, bool? answers, string? problem) => (conf.QemuAgent, process.Status, answers) switch

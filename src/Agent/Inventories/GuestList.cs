@@ -50,7 +50,7 @@ internal static class GuestList
 
         if (Missing(found, node, places) is { } missing)
         {
-            problems.Add($".vmlist has guests on this node without a file: {missing}");
+            problems.Add($".vmlist has guests on this host without a file: {missing}");
             return null;
         }
 

@@ -94,7 +94,7 @@ internal sealed class PveHostFacts(Host host, PveCalls calls, TimeProvider clock
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or JsonException)
         {
-            problems.Add($"it is not known what runs on this node: {e.Message}");
+            problems.Add($"it is not known what runs on this host: {e.Message}");
             return null;
         }
     }

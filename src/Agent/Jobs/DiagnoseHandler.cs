@@ -44,7 +44,7 @@ internal sealed class DiagnoseHandler(Host host, Doctor doctor, TimeProvider clo
         }
         catch (OperationCanceledException) when (!stopping.IsCancellationRequested && progress.Cancelled.IsCancellationRequested)
         {
-            entry.Finish(JobOutcome.Cancelled, "cancelled while it looked; nothing was changed");
+            entry.Finish(JobOutcome.Cancelled, "cancelled during the diagnosis; nothing was changed");
         }
         catch (OperationCanceledException) when (!stopping.IsCancellationRequested && deadline.IsCancellationRequested)
         {

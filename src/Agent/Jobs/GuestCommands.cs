@@ -38,9 +38,9 @@ internal sealed class MigrateCommand(Host host, NodeName node, BoundedReads read
         }
 
         var member = at.Cluster.Members.FirstOrDefault(one => one.Node == job.To);
-        var why = member is null ? new(JobCode.NodeUnavailable, $"the cluster has no node {job.To}")
+        var why = member is null ? new(JobCode.NodeUnavailable, $"the cluster has no host {job.To}")
             : !member.Online ? new(JobCode.NodeUnavailable, $"{job.To} is offline")
-            : !at.Cluster.Quorate ? new(JobCode.NoQuorum, "this node has no quorum")
+            : !at.Cluster.Quorate ? new(JobCode.NoQuorum, "this host has no quorum")
             : GuestCommandChecks.Refusal(job.Vmid, node, at);
         string[] options = (at.Type, process?.Status) switch
         {
@@ -102,8 +102,8 @@ internal sealed class PowerCommand(Host host, NodeName node, BoundedReads reads,
         {
             _ when at.HaAsked == wanted && isSo => CommandLook.Done,
             { HaState: "error" } => CommandLook.Refused(new(
-                JobCode.HaError, $"HA has given up {sid}; once the cause is mended, ha-manager set {sid} --state disabled takes the error off")),
-            { Cluster.Quorate: false } => CommandLook.Refused(new(JobCode.NoQuorum, "this node has no quorum")),
+                JobCode.HaError, $"HA has given up {sid}; fix the cause, then clear the error: ha-manager set {sid} --state disabled")),
+            { Cluster.Quorate: false } => CommandLook.Refused(new(JobCode.NoQuorum, "this host has no quorum")),
             _ when at.On == node && GuestCommandChecks.Refusal(job.Vmid, node, at with { HaManaged = false }) is { } why => CommandLook.Refused(why),
             _ => CommandLook.Run(HaManager, "set", sid, "--state", wanted),
         };
@@ -132,8 +132,8 @@ internal static class GuestCommandChecks
     public static Cause? Refusal(Vmid vmid, NodeName node, GuestPlacement at) => at switch
     {
         { On: null } => new(JobCode.NotOnNode, $"there is no guest {vmid}"),
-        { On: { } on } when on != node => new(JobCode.NotOnNode, $"guest {vmid} is on {on}, not on this node"),
-        { Conf: null } => new(JobCode.NotOnNode, $"guest {vmid} is not on this node"),
+        { On: { } on } when on != node => new(JobCode.NotOnNode, $"guest {vmid} is on {on}, not on this host"),
+        { Conf: null } => new(JobCode.NotOnNode, $"guest {vmid} is not on this host"),
         { Conf.Template: true } => new(JobCode.Template, $"{GuestRebootChecks.Word(at.Type)} is a template"),
         { Conf.Lock: { } held } => new(JobCode.Locked, $"{GuestRebootChecks.Word(at.Type)} is locked ({PlainText.Of(held, 40)})"),
         { HaManaged: true } => new(JobCode.HaManaged, $"{GuestRebootChecks.Word(at.Type)} is managed by HA, which moves, starts and stops it itself"),

@@ -27,7 +27,7 @@ internal static class GuestRebootChecks
     {
         if (file is null)
         {
-            return (new(JobCode.NotOnNode, $"guest {vmid} is not on this node"), null);
+            return (new(JobCode.NotOnNode, $"guest {vmid} is not on this host"), null);
         }
 
         var (conf, what) = (GuestConf.Parse(file.Type, file.Text), Word(file.Type));
@@ -59,7 +59,7 @@ internal static class GuestRebootChecks
         return seen switch
         {
             { ExitCode: { } code and not 0, AnotherBoot: false } => SeenEnd.Of(new Cause(
-                JobCode.CommandFailed, $"{seen.Program} reboot: exit code {code.ToString(CultureInfo.InvariantCulture)}: {seen.Words}{(anew ? "; the guest did start anew" : string.Empty)}")),
+                JobCode.CommandFailed, $"{seen.Program} reboot: exit code {code.ToString(CultureInfo.InvariantCulture)}: {seen.Words}{(anew ? "; the guest did restart" : string.Empty)}")),
             _ when anew && (seen.ExitCode is 0 || !seen.CommandRuns || seen.IsLate) => new(JobOutcome.Succeeded, seen.AnotherBoot ? "the host itself was restarted meanwhile" : null),
             { IsLate: true } => SeenEnd.Of(new Cause(JobCode.Timeout, $"timeout: {Late(seen)}")),
             _ => null, // a guest that has a new first process while the command still works on it may yet fail to start

@@ -77,7 +77,7 @@ internal static class HostCommandVerdict
                 return (world.AsAsked, command.Meaning) switch
                 {
                     (true, ExitCodeMeaning.Required) =>
-                        SeenEnd.Of(new Cause(JobCode.CommandFailed, $"{words}; it took effect nevertheless")),
+                        SeenEnd.Of(new Cause(JobCode.CommandFailed, $"{words}; it took effect anyway")),
                     (true, _) => new(JobOutcome.Succeeded, words),
                     _ => IsTimeout(command, seen) ? Late(words) : SeenEnd.Of(new Cause(JobCode.CommandFailed, words)),
                 };

@@ -43,7 +43,7 @@ internal sealed partial class HostCommandHandler(Host host, NodeName? node, Boun
 
             if (look.AsAsked is true)
             {
-                entry.Finish(JobOutcome.Succeeded, "it was so already");
+                entry.Finish(JobOutcome.Succeeded, "it was in that state already");
                 return;
             }
 
@@ -148,7 +148,7 @@ internal sealed partial class HostCommandHandler(Host host, NodeName? node, Boun
         { Target: { Value: < Vmid.Smallest or > Vmid.Largest } vmid } => Cause.Invalid($"{vmid} is not a vmid"),
         SetCephFlag { Flag: not SetCephFlag.Allowed } ceph =>
             Cause.Invalid($"'{PlainText.Of(ceph.Flag ?? string.Empty, 40)}' is no flag that may be changed: only {SetCephFlag.Allowed} is"),
-        MigrateGuest move when move.To == node => Cause.Invalid($"{move.To} is this node itself"),
+        MigrateGuest move when move.To == node => Cause.Invalid($"{move.To} is this host itself"),
         _ => null,
     };
 

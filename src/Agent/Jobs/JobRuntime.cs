@@ -428,7 +428,7 @@ internal sealed partial class JobRuntime(JobJournal journal, PatchHandler patche
 
     private static Task Refuse(JournalEntry entry, Job job)
     {
-        entry.Fail(new(JobCode.UnsupportedJob, $"this agent cannot carry out a job of the kind {job.GetType().Name}"));
+        entry.Fail(new(JobCode.UnsupportedJob, $"this agent cannot run a task of the kind {job.GetType().Name}"));
         return Task.CompletedTask;
     }
 

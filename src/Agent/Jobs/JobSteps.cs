@@ -88,7 +88,7 @@ internal sealed class JobSteps(Host host, JournalEntry entry, TimeProvider clock
 
                 if (attempt > MostAttempts)
                 {
-                    return $"{command[0]} was cut off {MostAttempts} times";
+                    return $"{command[0]} was interrupted {MostAttempts} times";
                 }
 
                 var allowed = limit ?? CommandLimits.Of(command);

@@ -17,7 +17,7 @@ internal static class PatchChecks
         { Target: { Value: < Vmid.Smallest or > Vmid.Largest } vmid } => $"{vmid} is not a vmid",
         PatchGuest { WaitSeconds: < 0 or > 86400 } or PatchVm { WaitSeconds: < 0 or > 86400 } => "the time to wait for a lock is not from 0 to 86400 s",
         { Plan: { } plan } when plan.Length is not 64 || !plan.All(char.IsAsciiHexDigitLower) => "the plan is not a SHA-256 of 64 hex digits",
-        { Plan: not null, Mode: PatchMode.DryRun } => "a dry run makes a plan, it cannot be held to one",
+        { Plan: not null, Mode: PatchMode.DryRun } => "a check for updates makes a plan, it cannot follow one",
         { TimeoutSeconds: < 1 or > 86400 } => $"a timeout of {job.TimeoutSeconds.ToString(CultureInfo.InvariantCulture)} s is not from 1 to 86400",
         { Mode: not (PatchMode.DryRun or PatchMode.Apply) } => "the mode is neither dry-run nor apply",
         { Script: null } => "there is no script",
@@ -25,12 +25,12 @@ internal static class PatchChecks
         _ when job.Script.Sha256 is not { Length: 64 } hash || !hash.All(char.IsAsciiHexDigitLower) => $"the SHA-256 of {job.Script.Name} is not 64 hex digits",
         { Versions: { } pins } when pins.Count > PackagePattern.MaxCount || !pins.All(PackagePattern.IsPin) =>
             $"the versions are not up to {PackagePattern.MaxCount} of the form name=version",
-        { RestartServices: not null, Mode: PatchMode.DryRun } => "a dry run restarts no service",
+        { RestartServices: not null, Mode: PatchMode.DryRun } => "a check for updates restarts no service",
         { RestartServices: not null } or { NeverRestart: not null } when !AreServices(NeverRestarted(job)) =>
             $"the services that are never restarted are not up to {ServiceRestart.MaxNever} names",
-        { RestartServices.Alone: true, Plan: not null } => "a restart of services installs nothing, it cannot be held to a plan",
-        { Exclusions: null } => "there is no list of exclusions",
-        { Exclusions.Count: > PackagePattern.MaxCount } => $"more than {PackagePattern.MaxCount} exclusions",
+        { RestartServices.Alone: true, Plan: not null } => "a restart of services installs nothing, so it cannot follow a plan",
+        { Exclusions: null } => "the list of packages to skip is missing",
+        { Exclusions.Count: > PackagePattern.MaxCount } => $"more than {PackagePattern.MaxCount} packages are held or skipped",
         _ when job.Exclusions.FirstOrDefault(pattern => !PackagePattern.IsOfAnySource(pattern)) is { } wrong =>
             $"'{PlainText.Of(wrong, 80)}' is not a package name",
         _ => null,
@@ -55,16 +55,16 @@ internal static class PatchChecks
     /// <param name="vmid">The container.</param>
     /// <param name="conf">Its file's text on this node; null when there is none.</param>
     public static Cause? Refusal(Vmid vmid, string? conf) => conf is null
-        ? new(JobCode.NotOnNode, $"container {vmid} is not on this node")
+        ? new(JobCode.NotOnNode, $"container {vmid} is not on this host")
         : GuestConf.Parse(GuestType.Lxc, conf) is { Template: true } ? new(JobCode.Template, "container is a template") : null;
 
     /// <summary>Why the VM may not be patched, and who holds it; both null when it may be.</summary>
     public static (Cause? Refusal, string? Lock) OfVm(Vmid vmid, GuestConfFile? file) =>
-        file is not { Type: GuestType.Qemu } ? (new(JobCode.NotOnNode, $"VM {vmid} is not on this node"), null) : GuestConf.Parse(GuestType.Qemu, file.Text) switch
+        file is not { Type: GuestType.Qemu } ? (new(JobCode.NotOnNode, $"VM {vmid} is not on this host"), null) : GuestConf.Parse(GuestType.Qemu, file.Text) switch
         {
             { Template: true } => (new(JobCode.Template, "VM is a template"), null),
             { OsType: { } os } when os.StartsWith('w') =>
-                (new(JobCode.UnsupportedSystem, $"VM runs Windows (ostype {PlainText.Of(os, 40)}), which is not patched from outside"), null),
+                (new(JobCode.UnsupportedSystem, $"VM runs Windows (ostype {PlainText.Of(os, 40)}), which is not updated from outside"), null),
             { Lock: { } held } => (null, $"VM is locked ({PlainText.Of(held, 40)})"),
             _ => (null, null),
         };

@@ -47,7 +47,7 @@ internal sealed partial class PatchPreparation(
         {
             var what = job is PatchVm ? "VM" : "container";
             return (new(JobCode.UnsupportedJob,
-                $"this machine is no Proxmox VE host and has no {what} {job.Target}; only the host that runs it can patch it"), null);
+                $"this machine is no Proxmox VE host and has no {what} {job.Target}; only the host that runs it can update it"), null);
         }
 
         // From the first attempt: a job may have waited for hours behind another on its container.

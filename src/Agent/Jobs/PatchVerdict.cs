@@ -31,7 +31,7 @@ internal static class PatchVerdict
 
             // timeout(1) says 124, or 137 when it had to kill; BusyBox' passes on the 143 of the ended script.
             124 or 137 or 143 when ran >= TimeSpan.FromSeconds(job.TimeoutSeconds) => TimedOut(job),
-            137 => new(JobCode.Killed, With("exit code 137: killed, perhaps for want of memory", words)),
+            137 => new(JobCode.Killed, With("exit code 137: killed, perhaps because memory ran out", words)),
             _ => new(JobCode.ScriptFailed, With(string.Create(CultureInfo.InvariantCulture, $"exit code {exitCode}"), words)),
         };
     }
@@ -54,7 +54,7 @@ internal static class PatchVerdict
         // It left between the look and the start.
         if (job is PatchGuest { Vmid: var gone } && lines.Any(line => line.StartsWith("Configuration file 'nodes/", StringComparison.Ordinal) && line.EndsWith($"/{gone}.conf' does not exist", StringComparison.Ordinal)))
         {
-            return new(JobCode.NotOnNode, $"container {gone} is not on this node");
+            return new(JobCode.NotOnNode, $"container {gone} is not on this host");
         }
 
         var reason = lines is [] ? string.Create(CultureInfo.InvariantCulture, $"exit code {exitCode}, no message") : string.Join("; ", lines);

@@ -42,7 +42,7 @@ internal sealed partial class PatchVmHandler(Host host, PatchHandler patches, Ti
 
             // Whatever it says, the VM is asked next: an answer that was lost says nothing of what was done.
             var (said, problem) = await Exec(job, VmRun.Start, [VmRun.Systemd, job.Script.Sha256, .. PatchChecks.Command(job, isHost: false)], stopping, script);
-            notStarted = said?.Trim() is "damaged" ? new(JobCode.ScriptRefused, "the script did not arrive whole") : problem;
+            notStarted = said?.Trim() is "damaged" ? new(JobCode.ScriptRefused, "the script arrived incomplete") : problem;
         }
 
         progress.Running();
@@ -164,7 +164,7 @@ internal sealed partial class PatchVmHandler(Host host, PatchHandler patches, Ti
 
             if (ending is not null && clock.GetElapsedTime(since) > patches.Grace * 10)
             {
-                return (new(JobOutcome.Interrupted, $"{ending.Detail}, and it does not end, not even killed"), null); // a VM may say for ever that it runs
+                return (new(JobOutcome.Interrupted, $"{ending.Detail}, and it still runs although it was killed"), null); // a VM may say for ever that it runs
             }
 
             await Wait(ending is null || overdue ? Poll(watched) : FirstPoll, ending is null ? progress.Cancelled : CancellationToken.None, stopping);
@@ -239,7 +239,7 @@ internal sealed partial class PatchVmHandler(Host host, PatchHandler patches, Ti
         };
     }
 
-    private const string Unknown = "the job was started in the VM, its end is unknown";
+    private const string Unknown = "the task was started in the VM, its end is unknown";
     private const int OutputLimit = 1024 * 1024;
     private static readonly TimeSpan ExecLimit = TimeSpan.FromSeconds(90);
     private static readonly TimeSpan Late = TimeSpan.FromSeconds(60);

@@ -158,7 +158,7 @@ internal sealed partial class PatchWatch(Host host, TimeSpan grace, TimeProvider
     private static TimeSpan Share(TimeSpan watched, int part, TimeSpan least) =>
         watched / part is var share && share < least ? least : share < LastPoll ? share : LastPoll;
 
-    private const string Unknown = "the job was started, its end is unknown";
+    private const string Unknown = "the task was started, its end is unknown";
     private static readonly TimeSpan Late = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan BeforeDeadline = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan Leftovers = TimeSpan.FromSeconds(10); // as timeout(1) gives to what it can reach

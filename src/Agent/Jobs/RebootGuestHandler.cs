@@ -153,7 +153,7 @@ internal sealed partial class RebootGuestHandler(Host host, NodeName? node, Boun
                 return (file.Type is GuestType.Lxc ? "pct" : "qm", await processes.Find(file.Type, vmid, stopping));
             }
 
-            return ("pct or qm", new(GuestStatus.Unknown, null, $"guest {vmid} is not on this node any more"));
+            return ("pct or qm", new(GuestStatus.Unknown, null, $"guest {vmid} is not on this host any more"));
         }
         catch (UnreadableException e)
         {

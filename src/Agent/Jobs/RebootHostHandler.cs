@@ -86,7 +86,7 @@ internal sealed partial class RebootHostHandler(Host host, bool isProxmox, TimeP
             if (deadline.HasPassed())
             {
                 entry.Fail(new(JobCode.Timeout, boot is null
-                    ? "timeout: the boot id cannot be read, so nobody can tell whether the machine was restarted"
+                    ? "timeout: the boot id cannot be read, so it is not known whether the machine was restarted"
                     : "timeout: the machine has not been restarted; it may still be shutting down"));
                 return;
             }
@@ -121,7 +121,7 @@ internal sealed partial class RebootHostHandler(Host host, bool isProxmox, TimeP
     private Cause? Refusal(RebootHost job) => job switch
     {
         { TimeoutSeconds: < 1 or > 86400 } => Cause.Invalid($"a timeout of {job.TimeoutSeconds.ToString(CultureInfo.InvariantCulture)} s is not from 1 to 86400"),
-        _ when host.BootId() is null => Cause.Unknown($"{host.At("/proc/sys/kernel/random/boot_id")} cannot be read: nobody could tell whether the machine was restarted"),
+        _ when host.BootId() is null => Cause.Unknown($"{host.At("/proc/sys/kernel/random/boot_id")} cannot be read, so a restart could not be confirmed"),
         _ when new Programs(host).Find("systemctl") is null => new(JobCode.UnsupportedJob, $"there is no systemctl in {host.SearchPath}"),
         _ => null,
     };

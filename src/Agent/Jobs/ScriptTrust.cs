@@ -32,12 +32,12 @@ internal sealed class ScriptTrust(Host host, bool customScripts)
     public static string? Refusal(ScriptReference script, Credentials? pins, bool customScripts) => script switch
     {
         // The signed text is taken apart by its lines.
-        _ when script.Name.AsSpan().ContainsAny('\n', '\r') || script.Sha256 is not { Length: 64 } hash || !hash.All(char.IsAsciiHexDigitLower) => "its name or SHA-256 is not one",
+        _ when script.Name.AsSpan().ContainsAny('\n', '\r') || script.Sha256 is not { Length: 64 } hash || !hash.All(char.IsAsciiHexDigitLower) => "its name or SHA-256 is not valid",
         { Signature: null } => $"{script.Name} is not signed",
         { Signer: ScriptSigner.Catalogue } => Verify(script, pins?.CatalogueKey),
         { Signer: ScriptSigner.Custom } when !customScripts => $"{script.Name} is a custom script; they run here only with custom_scripts: true in config.yml",
         { Signer: ScriptSigner.Custom } => Verify(script, pins?.CustomKey),
-        _ => $"{script.Name} is signed by somebody this agent does not know",
+        _ => $"{script.Name} is signed with a key that this agent does not know",
     };
 
     private static string? Verify(ScriptReference script, string? pinned)

@@ -45,7 +45,7 @@ internal sealed record MoveFiles(IReadOnlyList<GuestFile>? Guests, MoveRules Rul
                 .. cluster.Members.Select(member => $"{member.Node} {member.Online}"),
             ];
             var isWhole = files is { Storage: not null, HaUnread: false };
-            return new(guests, rules, string.Join('\0', around), !cluster.Quorate ? "this node has no quorum" : isWhole ? null : files.Problems[0]);
+            return new(guests, rules, string.Join('\0', around), !cluster.Quorate ? "this host has no quorum" : isWhole ? null : files.Problems[0]);
         }
         catch (JsonException e)
         {

@@ -26,7 +26,7 @@ internal sealed record MoveRules(
 
     /// <summary>Why a volume on a storage that is not shared cannot be copied to another node at all; null when it can.</summary>
     public string? NotCopied(string storage) =>
-        Storage(storage) is { Shared: false, Type: not ("dir" or "btrfs" or "zfspool" or "lvmthin" or "lvm") } known ? $"volumes of type {known.Type} are not copied to other nodes" : null;
+        Storage(storage) is { Shared: false, Type: not ("dir" or "btrfs" or "zfspool" or "lvmthin" or "lvm") } known ? $"volumes of type {known.Type} are not copied to other hosts" : null;
 
     /// <summary>Where a guest can go: nowhere for the first of the reasons that hold everywhere, else where a node has no reason of its own.</summary>
     public GuestRoute Route(GuestType type, Vmid vmid, IEnumerable<string> everywhere, Func<NodeName, string?> there, Dictionary<string, long> copied)

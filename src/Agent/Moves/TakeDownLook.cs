@@ -78,7 +78,7 @@ internal sealed class TakeDownLook(Host host, NodeName node, BoundedReads reads,
             }
             catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
             {
-                routes[i] = Unknown(guest.Vmid, "Proxmox VE has not been asked yet: the time for this report was over. The next one goes on from here");
+                routes[i] = Unknown(guest.Vmid, "Proxmox VE has not been asked yet, because this report ran out of time. The next report continues here");
             }
             catch (Exception e) when (e is JsonException or UnreadableException)
             {

@@ -22,7 +22,7 @@ internal static class VmRoute
         var (everywhere, unlessReplicated, copied) = (new List<string>(), new List<string>(), new Dictionary<string, long>());
         if (LenientJson.Texts(LenientJson.Property(root, "local_resources")) is { Count: > 0 } resources)
         {
-            everywhere.Add($"it uses what only this node has: {string.Join(", ", resources)}");
+            everywhere.Add($"it uses what only this host has: {string.Join(", ", resources)}");
         }
 
         foreach (var disk in LenientJson.Items(disks))
@@ -39,7 +39,7 @@ internal static class VmRoute
             var isCloudInit = volume.Contains("-cloudinit", StringComparison.Ordinal);
             if (storage is null || (LenientJson.IsSet(disk, "cdrom") && !isCloudInit))
             {
-                everywhere.Add(volume is "cdrom" ? "its CD drive is this node's own" : $"only this node has {volume}");
+                everywhere.Add(volume is "cdrom" ? "its CD drive is this host's own" : $"only this host has {volume}");
                 return;
             }
 
@@ -96,7 +96,7 @@ internal static class NodeBars
         "unavailable_storages" => Some("it has no storage", LenientJson.Texts(bar.Value)),
         "unavailable-resources" => Some("it has no mapped device for", LenientJson.Texts(bar.Value)),
         "blocking-ha-resources" => Some("HA's rules keep it apart from", [.. LenientJson.Items(bar.Value).Select(one =>
-            LenientJson.Text(one, "cause") is "node-affinity" ? "that node" : LenientJson.Text(one, "sid") ?? "another guest")]),
+            LenientJson.Text(one, "cause") is "node-affinity" ? "that host" : LenientJson.Text(one, "sid") ?? "another guest")]),
         _ => $"Proxmox VE does not allow it ({bar.Name})",
     };
 

@@ -98,7 +98,7 @@ internal sealed class GuestAftercare(PveGuest guest, JobId update, ProtectionOrd
         var conf = (await guest.Placement()).Conf;
         if (conf is null)
         {
-            return new(JobCode.NotOnNode, $"guest {guest.Vmid} is not on this node");
+            return new(JobCode.NotOnNode, $"guest {guest.Vmid} is not on this host");
         }
 
         if (conf.Lock is { } held)

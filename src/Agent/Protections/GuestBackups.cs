@@ -29,7 +29,7 @@ internal sealed class GuestBackups(PveGuest guest, string? only = null)
 
     /// <summary>Why we make no backup of a guest. vzdump freezes a container in each mode that leaves it running.</summary>
     public static string? Obstacle(GuestConf conf) =>
-        conf.UsesFuse ? "it may use FUSE, and a backup can freeze such a container for good" : null;
+        conf.UsesFuse ? "it may use FUSE, and a backup can freeze such a container permanently" : null;
 
     /// <summary>Removes our backups beyond the newest few. One that is protected, or whose notes a person changed, stays.</summary>
     /// <param name="archives">The guest's backups, newest first.</param>
@@ -161,7 +161,7 @@ internal sealed class GuestBackups(PveGuest guest, string? only = null)
                 return;
             }
 
-            var (free, total) = figures ?? throw new StepException($"storage {storage.Name} does not tell its room");
+            var (free, total) = figures ?? throw new StepException($"storage {storage.Name} does not report its free space");
             var needed = GrowthOf(storage, size, earlier) + Math.Max(StorageRoom.Reserve, StorageRoom.ShortBelow(total));
             if (free < needed)
             {
@@ -178,7 +178,7 @@ internal sealed class GuestBackups(PveGuest guest, string? only = null)
         if (reasons is [])
         {
             var named = only is null ? string.Empty : $" named {only}";
-            throw new StepException($"no storage{named} of this node takes backups");
+            throw new StepException($"no storage{named} of this host takes backups");
         }
 
         throw new StepException($"no storage can take the backup: {string.Join(", ", reasons.Take(3))}");

@@ -28,7 +28,7 @@ internal sealed class GuestRestore(PveGuest old, JobSteps steps, Func<PveGuest, 
         var number = await steps.Once("number", async () => (await node.Ask("/cluster/nextid")).ToString());
         if (!Vmid.TryParse(number, null, out var vmid))
         {
-            throw new StepException("no number is free");
+            throw new StepException("no guest number is free");
         }
 
         var copy = new PveGuest(node, vmid);
@@ -157,7 +157,7 @@ internal sealed class GuestRestore(PveGuest old, JobSteps steps, Func<PveGuest, 
 
         if (file.Conf.QemuAgent is false)
         {
-            throw new StepException("without a QEMU guest agent nobody can tell whether the copy boots: restore it in Proxmox VE");
+            throw new StepException("without a QEMU guest agent it is not possible to check that the copy boots: restore it in Proxmox VE");
         }
 
         if (file.NotBackedUp.FirstOrDefault() is { } missing)
@@ -191,7 +191,7 @@ internal sealed class GuestRestore(PveGuest old, JobSteps steps, Func<PveGuest, 
     {
         if ((await copy.Placement()).On is not null)
         {
-            throw new StepException($"guest {copy.Vmid} is left over from a restore that was cut off, or somebody else's: look at it");
+            throw new StepException($"guest {copy.Vmid} is left over from an interrupted restore, or was made by somebody else: check it");
         }
 
         var pools = UserCfg.Pools(await node.Text("/etc/pve/user.cfg"));

@@ -218,7 +218,8 @@ internal sealed class GuestRollback(PveGuest guest, JobSteps steps)
         var obstacle = point switch
         {
             null => $"snapshot {snapshot} is gone",
-            _ when now > by || now < point.At => "the time for that is over, and the guest would lose its work since the snapshot",
+            _ when now > by || now < point.At =>
+                "the snapshot is too old for an automatic rollback, and the guest would lose its work since the snapshot",
             _ when file.Conf.Lock is "rollback" => "the guest is locked (rollback)",
 
             // A backup job has come just now. The command meets its lock, and is repeated.

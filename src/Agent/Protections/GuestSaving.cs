@@ -35,7 +35,7 @@ internal sealed class GuestSaving(PveGuest guest, JobId update, ProtectionOrder 
                 unprotected = $"{made.Unprotected}; {reason}".TrimStart(';', ' ');
             }
 
-            var noRollback = backup.Backup is null ? null : "only a person restores a backup";
+            var noRollback = backup.Backup is null ? null : "a backup is only restored by hand";
             made = backup with { Unprotected = unprotected, NoRollback = noRollback };
         }
 
@@ -147,12 +147,12 @@ internal sealed class GuestSaving(PveGuest guest, JobId update, ProtectionOrder 
     {
         if (policy.Rollback is RollbackRule.Never)
         {
-            return "its protection says never";
+            return "automatic rollback is turned off in its protection";
         }
 
         if (policy.Rollback is not RollbackRule.WithData && file.DataVolumes is [var first, ..])
         {
-            return $"the data on {first} would go back too";
+            return $"the data on {first} would be rolled back too";
         }
 
         return null;
@@ -177,7 +177,7 @@ internal sealed class GuestSaving(PveGuest guest, JobId update, ProtectionOrder 
         if (!LenientJson.IsSet(feature, "hasFeature"))
         {
             var obstacle = GuestSnapshots.Obstacle(file.Conf, await node.Storages());
-            throw new StepException(obstacle ?? "one of its storages has no snapshots");
+            throw new StepException(obstacle ?? "one of its storages can't take snapshots");
         }
 
         using var wanted = CancellationTokenSource.CreateLinkedTokenSource(node.Stopping, progress.Cancelled);

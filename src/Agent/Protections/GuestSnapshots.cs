@@ -112,7 +112,7 @@ internal sealed class GuestSnapshots(GuestType type, string text, GuestConf? par
     {
         if (conf.UsesFuse)
         {
-            return "it may use FUSE, and a snapshot can freeze such a container for good";
+            return "it may use FUSE, and a snapshot can freeze such a container permanently";
         }
 
         // The tag would be in the snapshot, and come back with it.
@@ -150,7 +150,7 @@ internal sealed class GuestSnapshots(GuestType type, string text, GuestConf? par
         var kind = TypeOf(disk, storages);
         if (kind is "dir" or "nfs" or "cifs" or "lvm" or "iscsi")
         {
-            return $"{disk.Key} is on {StorageOf(disk)}, a storage of type {kind} without snapshots for it";
+            return $"storage {StorageOf(disk)} ({kind}) can't take snapshots of {disk.Key}";
         }
 
         return null;

@@ -63,7 +63,7 @@ internal sealed class Leftovers(PveNode node, IReadOnlyList<JournalEntry> jobs, 
             var volumes = ours.Where(row => !IsElsewhere(row)).Select(row => Text(row, "volid")).OfType<string>().ToList();
             if (volumes.Count > 0)
             {
-                say($"Storage {storage.Name} keeps the backups that were made before updates. When their guests are well, remove them:");
+                say($"Storage {storage.Name} keeps the backups that were made before updates. When their guests work, remove them:");
                 volumes.ForEach(volume => say($"  pvesm free {volume}"));
             }
         }
@@ -151,7 +151,7 @@ internal sealed class Leftovers(PveNode node, IReadOnlyList<JournalEntry> jobs, 
         }
 
         var program = file.Type is GuestType.Lxc ? "pct" : "qm";
-        say($"Guest {file.Vmid} keeps snapshots that nothing removes any more. {reason} When the guest is well, remove them:");
+        say($"Guest {file.Vmid} keeps snapshots that are no longer removed automatically. {reason} When the guest works, remove them:");
         staying.ForEach(snapshot => say($"  {program} delsnapshot {file.Vmid} {snapshot.Name}"));
     }
 
@@ -162,7 +162,7 @@ internal sealed class Leftovers(PveNode node, IReadOnlyList<JournalEntry> jobs, 
         {
             if ((await guest.Read()).Conf.Tags.Contains(RollingBack))
             {
-                return "Its rollback has not ended well: check its disks, its lock and its HA state.";
+                return "Its rollback did not finish: check its disks, its lock and its HA state.";
             }
 
             // The agent may have been removing a snapshot when it was stopped. That lock would keep the guest from starting.
@@ -170,7 +170,7 @@ internal sealed class Leftovers(PveNode node, IReadOnlyList<JournalEntry> jobs, 
             var conf = await node.Read(() => GuestConfFile.Read(node.Host, node.Name, guest.Vmid));
             if (conf is null)
             {
-                return "It has left this node.";
+                return "It has left this host.";
             }
 
             if (WhyKept(new(conf.Type, conf.Text), SnapshotsIn(conf.Text)) is { } reason)
@@ -196,7 +196,7 @@ internal sealed class Leftovers(PveNode node, IReadOnlyList<JournalEntry> jobs, 
 
         if (snapshots.Exists(snapshot => IsInDoubt(RestorePoint.UpdateOf(snapshot.Name)!.Value)))
         {
-            return "An update of it is not known to have ended well.";
+            return "It is not known whether its last update succeeded.";
         }
 
         if (file.Conf.Lock is { } held)

@@ -31,7 +31,7 @@ internal sealed record Finding(ProbeResult Probe, Weight Weight);
 /// <param name="steadyAfter">How long a unit that systemd has restarted must have run.</param>
 internal sealed class ProbeFindings(IReadOnlyList<ProbeResult> before, GuestLook look, bool booted, TimeSpan steadyAfter)
 {
-    public const string Gone = "gone";
+    public const string Gone = ProbeResult.Gone;
 
     private const string Resolver = "unit systemd-resolved.service";
 

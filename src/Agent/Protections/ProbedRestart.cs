@@ -41,7 +41,7 @@ internal sealed class ProbedRestart(JournalEntry entry, JobSteps journal, Prober
             return;
         }
 
-        var detail = $"It has restarted. Probes fail that passed before: {ProbeResult.Summary(failing)}.";
+        var detail = $"It has restarted. Worse after the restart: {ProbeResult.Summary(failing)}.";
         entry.Finish(JobOutcome.Failed, detail, end.ExitCode, code: JobCode.WorseAfterRestart, evidence: evidence);
     }
 }

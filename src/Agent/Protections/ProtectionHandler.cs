@@ -97,12 +97,12 @@ internal sealed class ProtectionHandler(Host host, PveNode? node, PatchHandler p
     {
         if (job is not (PatchJob { Mode: PatchMode.Apply } or ProtectionJob or Diagnose { Vmid: null } or RebootGuest or RebootHost))
         {
-            return Cause.Invalid("this job takes no protection");
+            return Cause.Invalid("this task takes no protection");
         }
 
         if (job is LookAgain && order.Look is null)
         {
-            return Cause.Invalid("it does not say what to look at");
+            return Cause.Invalid("it does not say what to probe");
         }
 
         if (job.Target is not null && node is null)
@@ -158,7 +158,7 @@ internal sealed class ProtectionHandler(Host host, PveNode? node, PatchHandler p
         var refusal = (await guest.Placement()).Conf switch
         {
             _ when progress.Cancelled.IsCancellationRequested => new SeenEnd(JobOutcome.Cancelled, "cancelled before it was started"),
-            null => SeenEnd.Of(new(JobCode.NotOnNode, $"guest {guest.Vmid} is not on this node")),
+            null => SeenEnd.Of(new(JobCode.NotOnNode, $"guest {guest.Vmid} is not on this host")),
             { Lock: { } held } => SeenEnd.Of(new(JobCode.Locked, $"the guest is locked ({held})")),
             _ => null,
         };

@@ -17,7 +17,7 @@ internal sealed record PveGuest(PveNode Node, Vmid Vmid)
     {
         if (await Node.Read(() => GuestConfFile.Read(Node.Host, Node.Name, Vmid)) is not { } file)
         {
-            throw new StepException($"guest {Vmid} is not on this node any more");
+            throw new StepException($"guest {Vmid} is not on this host any more");
         }
 
         return new(file.Type, file.Text);

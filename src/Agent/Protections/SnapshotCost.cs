@@ -50,7 +50,7 @@ internal sealed record SnapshotCost(GuestType Type, GuestConf Conf, IReadOnlyLis
             }
 
             return $"{disk.Key} is a qcow2 file on {GuestSnapshots.StorageOf(disk)}. "
-                + "The VM stands still while a snapshot is made or removed, on NFS for minutes or longer. "
+                + "The VM is paused while a snapshot is made or removed, on NFS for minutes or longer. "
                 + "So a snapshot stays until the VM's next update, or until the VM is stopped.";
         }
     }

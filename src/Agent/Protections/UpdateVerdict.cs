@@ -49,7 +49,7 @@ internal static class UpdateVerdict
 
         if (before.Any(probe => probe.Name is ProbeScript.Server))
         {
-            evidence = evidence with { NoRollback = "this server runs in it, and would forget its work" };
+            evidence = evidence with { NoRollback = "this server runs in it, and a rollback would erase the server's latest data" };
         }
 
         return evidence with { Before = before };

@@ -91,7 +91,8 @@ internal sealed class ZfsSnapshots(Host host, TimeProvider clock)
         }
 
         return $"Another tool makes ZFS snapshots of {PlainText.Of(shared, 200)}. "
-            + "After its next one, the guest can't go back to the snapshot of an update. Use backups, or exclude this volume in that tool.";
+            + "After its next one, the guest can't be rolled back to the snapshot of an update. "
+            + "Use backups, or exclude this volume in that tool.";
     }
 
     private static bool IsOfAnotherTool(string name, GuestSnapshots file) =>

@@ -51,7 +51,7 @@ internal static class ClusterFiles
                 {
                     (true, "lxc") => new(node, GuestType.Lxc),
                     (true, "qemu") => new(node, GuestType.Qemu),
-                    _ => throw new JsonException($"{vmid} is on no node or of no known type"),
+                    _ => throw new JsonException($"{vmid} is on no host or of no known type"),
                 };
             }
         }

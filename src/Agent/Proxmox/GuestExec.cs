@@ -58,10 +58,11 @@ internal static class GuestExec
         _ when Says(error, "guest-exec") && (Says(error, "disabled") || Says(error, "not been found") || Says(error, "not allowed")) => new(
             JobCode.GuestExecForbidden,
             "the VM forbids guest-exec; allow it in the VM's /etc/sysconfig/qemu-ga (RHEL family: the block or allow list there) and restart qemu-guest-agent"),
-        _ when Says(error, "/qemu-server/") && Says(error, ".conf' does not exist") => new(JobCode.NotOnNode, "the VM is not on this node"),
+        _ when Says(error, "/qemu-server/") && Says(error, ".conf' does not exist") => new(JobCode.NotOnNode, "the VM is not on this host"),
         _ when Says(error, "is not running") => new(JobCode.VmNotRunning, "the VM is not running"),
-        _ when error.Trim() is { Length: > 0 } text => new(JobCode.CommandFailed, $"the VM could not be worked in: {PlainText.Of(text)}"),
-        _ => new(JobCode.CommandFailed, "the VM could not be worked in, and qm did not say why"),
+        _ when error.Trim() is { Length: > 0 } text => new(JobCode.CommandFailed,
+            $"no command could be run in the VM: {PlainText.Of(text)}"),
+        _ => new(JobCode.CommandFailed, "no command could be run in the VM, and qm did not say why"),
     };
 
     private static bool IsSet(JsonElement root, string name) => LenientJson.Number(root, name) is 1 || LenientJson.Property(root, name) is { ValueKind: JsonValueKind.True };

@@ -97,14 +97,14 @@ internal sealed class GuestPins(GuestType type)
             case "serial" or "parallel":
                 return value is "socket" ? null : new($"the device {value}");
             case "ivshmem":
-                return new("memory shared with this node");
+                return new("memory shared with this host");
             case "args":
                 return value.Contains("vfio-pci", StringComparison.Ordinal) || value.Contains("usb-host", StringComparison.Ordinal) || value.Contains("/dev/", StringComparison.Ordinal)
-                    ? new("a device, by the looks of it") : null;
+                    ? new("probably a device") : null;
             case "ide" or "sata" or "scsi" or "virtio" or "efidisk" or "tpmstate":
                 return OfDrive(value);
             default:
-                return key is "amd-sev" or "intel-tdx" ? new("memory that this node's processor encrypts") : null;
+                return key is "amd-sev" or "intel-tdx" ? new("memory that this host's processor encrypts") : null;
         }
     }
 
@@ -113,7 +113,7 @@ internal sealed class GuestPins(GuestType type)
         var file = SubKeys.Get(value, "file", bare: true);
         if (file is "cdrom")
         {
-            return new("this node's own CD drive");
+            return new("this host's own CD drive");
         }
 
         if (file is ['/', ..])
@@ -123,7 +123,7 @@ internal sealed class GuestPins(GuestType type)
 
         // cloud-init's is made anew on the other node.
         return SubKeys.Get(value, "media") is "cdrom" && file.IndexOf(':') is > 0 and var colon && !file.Contains("-cloudinit", StringComparison.Ordinal)
-            ? new($"the CD image {file}, which only this node has") { Storage = file[..colon].ToString() }
+            ? new($"the CD image {file}, which only this host has") { Storage = file[..colon].ToString() }
             : null;
     }
 

@@ -66,7 +66,7 @@ internal sealed class PveHost(Host host, BoundedReads reads)
         if (!Directory.Exists(Path.Combine(pve, "nodes", node.Value)))
         {
             throw new UnreadableException(File.Exists(Path.Combine(pve, ".members"))
-                ? $"{pve}/nodes/{node} does not exist: the host name is not a node of this cluster"
+                ? $"{pve}/nodes/{node} does not exist: the host name is not a member of this cluster"
                 : $"{pve} is empty or cannot be read: pmxcfs (service pve-cluster) is not running");
         }
 

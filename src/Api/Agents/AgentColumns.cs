@@ -29,7 +29,7 @@ internal sealed class AgentColumns
     {
         string[] names = [.. text.Split(',', StringSplitOptions.TrimEntries).Distinct()];
         return names.Except(Known).FirstOrDefault() is { } unknown
-            ? (null, $"Unknown field '{unknown}'; known are {string.Join(", ", Known)}.")
+            ? (null, $"Unknown field '{unknown}'; the fields are {string.Join(", ", Known)}.")
             : (new(names), null);
     }
 

@@ -28,12 +28,12 @@ internal static class AgentEndpoints
             .Produces<AgentRow>().ProducesProblem(StatusCodes.Status404NotFound).ProducesProblem(StatusCodes.Status409Conflict);
         agents.MapPatch("/{id}", Patch).Needs(Powers.Operate).WithName("PatchAgent").WithMetadata(new AuditAction("annotate")) // nothing is patched
             .WithSummary(
-                "Set what discovery can't know: platform_family, tags, notes, the agent inside a VM (vm_agent), whether a VM may be "
-                + "patched through its QEMU guest agent (agentless_vm), paid_support_until, and whether a container made from an image "
-                + "is updated (update_image). Null removes a value.")
+                "Set what can't be discovered: platform_family, tags, notes, the agent inside a VM (vm_agent), whether a VM may be updated "
+                + "through its QEMU guest agent (agentless_vm), paid_support_until, and whether a container made from an image is updated "
+                + "(update_image). Null removes a value.")
             .Produces<AgentRow>().ProducesProblem(StatusCodes.Status404NotFound).ProducesProblem(StatusCodes.Status409Conflict);
         agents.MapPost("/{id}/revoke", Revoke).Needs(Powers.Administer).WithName("RevokeAgent")
-            .WithSummary("Revoke a host's agent: disconnects it, invalidates its token, and ends its jobs as interrupted. To return, the host is registered and approved again.")
+            .WithSummary("Revoke a host's agent: disconnects it, invalidates its token, and ends its tasks as interrupted. To return, the host must be registered and approved again.")
             .ProducesProblem(StatusCodes.Status404NotFound).ProducesProblem(StatusCodes.Status409Conflict);
         agents.MapPost("/{id}/discover", Discover).Needs(Powers.Operate).WithName("DiscoverAgent")
             .WithSummary("Discover a host's guests now, or read one guest's system again.")
@@ -106,7 +106,7 @@ internal static class AgentEndpoints
             {
                 return Problems.Invalid(new Dictionary<string, string[]>
                 {
-                    ["vm_agent"] = [machines is [] ? $"There is no standalone agent '{agent}'." : $"'{agent}' means more than one agent; use one of their ids: {string.Join(", ", machines.Select(machine => machine.Id))}."],
+                    ["vm_agent"] = [machines is [] ? $"There is no standalone agent '{agent}'." : $"'{agent}' matches more than one agent; use one of their ids: {string.Join(", ", machines.Select(machine => machine.Id))}."],
                 });
             }
 

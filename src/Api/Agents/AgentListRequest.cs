@@ -22,22 +22,22 @@ internal sealed record AgentListRequest
     public string? Filter { get; init; }
 
     /// <summary>In which order: field names separated by commas, a minus before one turns it round.</summary>
-    [Description("In which order: field names separated by commas, a minus before one turns it round, such as proxmox_node_name,-memory_used_bytes. What is not known comes last.")]
+    [Description("The order: field names separated by commas, such as proxmox_node_name,-memory_used_bytes. A minus before a name reverses it. Unknown values come last.")]
     [FromQuery(Name = "sort")]
     public string? Sort { get; init; }
 
     /// <summary>Which page, from 1. Without it and <see cref="PerPage"/> all rows are answered, as the guide's examples expect.</summary>
-    [Description("Which page, from 1; the Link header has the others. Without page and per_page all rows are answered.")]
+    [Description("The page, from 1. The Link header has the other pages. Without page and per_page, all rows are returned.")]
     [FromQuery(Name = "page")]
     public string? Page { get; init; }
 
     /// <summary>Rows of a page, 1 to <see cref="MaxPerPage"/>.</summary>
-    [Description("Rows of a page, 1 to 1000; 100 when only page is given.")]
+    [Description("Rows per page, 1 to 1000; 100 when only page is given.")]
     [FromQuery(Name = "per_page")]
     public string? PerPage { get; init; }
 
     /// <summary>Whether guests that were deleted in the last 30 days are listed too: true or false.</summary>
-    [Description("Whether guests that were deleted in the last 30 days are listed too: true or false, which is usual.")]
+    [Description("Whether guests that were deleted in the last 30 days are listed too: true or false. Default: false.")]
     [FromQuery(Name = "deleted")]
     public string? Deleted { get; init; }
 

@@ -19,14 +19,15 @@ internal static class AlertEndpoints
         alerts.MapGet("/", List).Needs(Powers.View).WithName("ListAlerts")
             .WithSummary("List open alerts, the worst first, or ended ones, 100 a page. The total is in X-Total-Count.");
         alerts.MapGet("/search", Search).Needs(Powers.View).WithName("GetAlertSearch")
-            .WithSummary("Get how the last search for alerts went. With a problem, or without a success, the list may lack alerts.");
+            .WithSummary(
+                "Get the result of the last search for alerts. If it had a problem, or none has succeeded, the list may be incomplete.");
         alerts.MapPost("/{id}/seen", See).Needs(Powers.Operate).WithName("SeeAlert")
-            .WithSummary("Mark an alert as seen, so that others know who looks after it.");
+            .WithSummary("Mark an alert as seen, so that others know who takes care of it.");
         alerts.MapAlertSettings();
     }
 
     internal static async Task<Results<Ok<IReadOnlyList<Alert>>, ValidationProblem>> List(
-        [Description("open (the usual), ended or all.")] string? state,
+        [Description("open (default), ended or all.")] string? state,
         [Description("The page, from 1.")] string? page,
         [Description("Alerts on a page, up to 1000."), Microsoft.AspNetCore.Mvc.FromQuery(Name = "per_page")] string? size,
         HttpContext http, Requester who, IGrainFactory grains)

@@ -25,17 +25,17 @@ internal static class AlertSettingEndpoints
     public static void MapAlertSettings(this IEndpointRouteBuilder alerts)
     {
         alerts.MapGet("/mutes", Mutes).NeedsEverywhere(Powers.View).WithName("ListMutes")
-            .WithSummary("List the mutes that hold.");
+            .WithSummary("List the active mutes.");
         alerts.MapPut("/mutes/{name}", PutMute).NeedsEverywhere(Powers.Operate).WithName("PutMute")
-            .WithSummary("Keep some alerts from being sent until a day, with a reason.");
+            .WithSummary("Mute alerts until a date, with a reason. They are listed, but not sent.");
         alerts.MapDelete("/mutes/{name}", DeleteMute).NeedsEverywhere(Powers.Operate).WithName("DeleteMute")
-            .WithSummary("End a mute before its day.");
+            .WithSummary("End a mute early.");
         alerts.MapGet("/limits", Limits).Needs(Powers.View).WithName("ListLimits")
             .WithSummary("List the limits of alerts and the days allowed for updates, for all and for groups.");
         alerts.MapPut("/limits/{scope}", PutLimits).NeedsEverywhere(Powers.Operate).WithName("PutLimits")
             .WithSummary("Set the limits for all, or for a group.");
         alerts.MapDelete("/limits/{scope}", DeleteLimits).NeedsEverywhere(Powers.Operate).WithName("DeleteLimits")
-            .WithSummary("Remove a scope's limits, so that the wider ones hold.");
+            .WithSummary("Remove a scope's limits, so that it inherits the default ones.");
     }
 
     internal static async Task<Ok<MuteView[]>> Mutes(IGrainFactory grains, TimeProvider clock)
@@ -110,7 +110,7 @@ internal static class AlertSettingEndpoints
         errors.ReadNumber("security_days", limits.SecurityDays, 0, 3650);
         errors.ReadNumber("other_days", limits.OtherDays, 0, 3650);
         errors.ReadNumber("backup_days", limits.BackupDays, 0, 365);
-        errors.Check("backup_days", isDefault || limits.BackupDays is null, "It is about this server: set it for default.");
+        errors.Check("backup_days", isDefault || limits.BackupDays is null, "This limit is for the server. Set it in the scope default.");
         return await errors.Save(new LimitsView(scope, limits), note, () => grains.Alerting().PutLimits(scope, limits));
     }
 

@@ -35,7 +35,7 @@ internal sealed record AuditListRequest
     public string? Cluster { get; init; }
 
     /// <summary>What came of it.</summary>
-    [Description("What came of it: asked, done, a status, or the code of a refusal.")]
+    [Description("The result: asked, done, a status, or the code of a refusal.")]
     [FromQuery(Name = "result")]
     public string? Result { get; init; }
 
@@ -45,12 +45,12 @@ internal sealed record AuditListRequest
     public string? Address { get; init; }
 
     /// <summary>Then or later.</summary>
-    [Description("Written then or later, such as 2026-01-31T12:00:00Z.")]
+    [Description("Written at this time or later, such as 2026-01-31T12:00:00Z.")]
     [FromQuery(Name = "from")]
     public string? From { get; init; }
 
     /// <summary>Before then.</summary>
-    [Description("Written before then.")]
+    [Description("Written before this time.")]
     [FromQuery(Name = "to")]
     public string? To { get; init; }
 

@@ -47,7 +47,7 @@ internal sealed partial class AuditedCalls(
             var (code, why) = failure switch
             {
                 BadHttpRequestException bad => ("invalid-request", bad.Message),
-                _ when Problems.IsUnavailable(failure) => ("unknown-outcome", "The control plane did not answer in time."),
+                _ when Problems.IsUnavailable(failure) => ("unknown-outcome", "The server did not answer in time."),
                 _ => ("internal-error", failure.GetType().Name),
             };
             await AddAfterwards(asked with { At = clock.GetUtcNow(), Result = code, Detail = why });

@@ -24,9 +24,9 @@ internal static class BatchEndpoints
         batches.MapGet("/planned", Planned).Needs(Powers.View).WithName("ListPlannedBatches")
             .WithSummary("List batches that wait for their start_at, the next one first.");
         batches.MapGet("/{id}", Get).Needs(Powers.View).WithName("GetBatch")
-            .WithSummary("Get a batch: how many targets have each status, and each target with its operation or the reason why there is none.");
+            .WithSummary("Get a batch: how many machines have each status, and each machine with its task or the reason why it has none.");
         batches.MapPost("/{id}/cancel", Cancel).Needs(Powers.Operate).WithName("CancelBatch")
-            .WithSummary("Cancel a batch: what has not started never does.");
+            .WithSummary("Cancel a batch. Tasks that have not started are not run.");
     }
 
     internal static async Task<Ok<IEnumerable<PlannedBatch>>> Planned(Requester who, IGrainFactory grains)

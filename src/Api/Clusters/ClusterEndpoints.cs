@@ -22,7 +22,7 @@ internal static class ClusterEndpoints
             .WithSummary("Get all clusters and machines in a few numbers: quorum, pending updates, restarts needed.");
         clusters.MapGet("/{id}", Get).WithName("GetCluster").WithSummary("Get one cluster, by its id or name.")
             .ProducesProblem(StatusCodes.Status404NotFound).ProducesProblem(StatusCodes.Status409Conflict);
-        clusters.MapGet("/{id}/nodes", Nodes).WithName("ListNodes").WithSummary("List a cluster's nodes, without their guests.")
+        clusters.MapGet("/{id}/nodes", Nodes).WithName("ListNodes").WithSummary("List a cluster's hosts, without their guests.")
             .ProducesProblem(StatusCodes.Status404NotFound).ProducesProblem(StatusCodes.Status409Conflict);
         clusters.MapGet("/{id}/guests", Guests).WithName("ListGuests")
             .WithSummary("List a cluster's guests, including those deleted in the last 30 days.")

@@ -9,22 +9,22 @@ namespace NannyOrleans.Api.Clusters;
 internal sealed record ClusterListRequest
 {
     /// <summary>A part of the name.</summary>
-    [Description("Only clusters with this in their name, in capitals or not.")]
+    [Description("Only clusters with this text in their name. Case is ignored.")]
     [FromQuery(Name = "name")]
     public string? Name { get; init; }
 
     /// <summary>In which order.</summary>
-    [Description("name (the usual), or urgency: those without quorum first, then those with errors, security updates and other updates.")]
+    [Description("name (default), or urgency: those without quorum first, then those with errors, security updates and other updates.")]
     [FromQuery(Name = "sort")]
     public string? Sort { get; init; }
 
     /// <summary>Which page.</summary>
-    [Description("Which page, from 1. Without page and per_page all clusters are answered.")]
+    [Description("The page, from 1. Without page and per_page, all clusters are returned.")]
     [FromQuery(Name = "page")]
     public string? Page { get; init; }
 
     /// <summary>Clusters of a page.</summary>
-    [Description("Clusters of a page, 1 to 1000; 100 when only page is given.")]
+    [Description("Clusters per page, 1 to 1000; 100 when only page is given.")]
     [FromQuery(Name = "per_page")]
     public string? PerPage { get; init; }
 

@@ -20,7 +20,7 @@ internal static class DiagnosisEndpoints
     public static void MapDiagnoses(this IEndpointRouteBuilder routes)
     {
         routes.MapPost("/api/agents/{id}/diagnose", Start).Needs(Powers.Operate).WithTags("Diagnoses").WithName("DiagnoseAgent")
-            .WithSummary("Check why a host or guest can't be patched. Changes nothing. The result is at the Location.");
+            .WithSummary("Diagnose why a host or guest can't be updated. Changes nothing. The result is at the Location.");
         routes.MapGet("/api/diagnoses/{id}", Get).Needs(Powers.View).WithTags("Diagnoses").WithName("GetDiagnosis")
             .WithSummary("Get one diagnosis, with its checks once it has ended.");
     }

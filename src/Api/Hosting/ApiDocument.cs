@@ -26,7 +26,7 @@ internal static class ApiDocument
             schema.Properties!["code"] = new OpenApiSchema
             {
                 Type = JsonSchemaType.String,
-                Description = "What went wrong, for programs: it stays the same.",
+                Description = "What went wrong, for programs. Codes do not change.",
             };
         }
 

@@ -137,7 +137,7 @@ internal static class TokenEndpoints
         }
         else if (!await node.IsAgent(agent))
         {
-            return Refuse("This agent is not registered for its node any more: it was revoked, or another one was approved.");
+            return Refuse("This agent is not registered for its host any more: it was revoked, or another one was approved.");
         }
 
         var answer = new AuthenticationProperties();

@@ -15,10 +15,10 @@ internal sealed record MissingRight(string Words)
 
     /// <summary>Somebody has a token that is good for nothing here, or an account that was taken away.</summary>
     public const string OfNobody =
-        "This token opens nothing of the API: it has none of its scopes, or its account may not sign in any more.";
+        "This token gives no access to the API: it has no API scope, or its account may not sign in any more.";
 
     /// <summary>A program's token is shown where the person himself is wanted.</summary>
-    public const string OfProgram = "This needs a person's own sign-in; a token for programs does not open it.";
+    public const string OfProgram = "A person must sign in for this. A token for programs is not accepted.";
 
     /// <summary>Somebody is no agent.</summary>
     public const string OfPerson = "This is for the agents of hosts.";

@@ -41,11 +41,11 @@ internal static class Problems
     public static ProblemDetails NotFound(string what, string id) => Of(StatusCodes.Status404NotFound, "not-found", $"There is no {what} '{id}'.");
 
     /// <summary>An agent that was revoked or replaced since its token was given out: 403.</summary>
-    public static ProblemDetails NotRegistered() => Of(StatusCodes.Status403Forbidden, "forbidden", "This agent is not registered for its node any more.");
+    public static ProblemDetails NotRegistered() => Of(StatusCodes.Status403Forbidden, "forbidden", "This agent is not registered for its host any more.");
 
     /// <summary>Who started a campaign does not approve its reboots, where duties are separated: 403.</summary>
     public static ProblemDetails OwnCampaign() => Of(
-        StatusCodes.Status403Forbidden, "own-campaign", "Who has started a campaign can't approve its reboots on this server; somebody else has to.");
+        StatusCodes.Status403Forbidden, "own-campaign", "On this server, the person who started a rolling update can't approve its restarts. Somebody else must approve them.");
 
     /// <summary>Nothing that can be read has this id, and not all can be read: 503.</summary>
     public static ProblemDetails Unread(string id) => Of(
@@ -55,7 +55,7 @@ internal static class Problems
     /// <summary>A short id means several things: 409, with what it may mean.</summary>
     public static ProblemDetails Ambiguous(string id, IEnumerable<Target> candidates)
     {
-        var problem = Of(StatusCodes.Status409Conflict, "ambiguous-id", $"'{id}' means more than one thing; use one of the candidates' ids.");
+        var problem = Of(StatusCodes.Status409Conflict, "ambiguous-id", $"'{id}' matches more than one thing; use the id of one of the candidates.");
         problem.Extensions["candidates"] = candidates.Select(target => new { target.Id, name = target.Guest?.Name ?? target.Node.Name.Value, node = target.Node.Name.Value, cluster = target.ClusterName }).ToArray();
         return problem;
     }
@@ -115,13 +115,13 @@ internal static class Problems
         var problem = Of(
             StatusCodes.Status503ServiceUnavailable,
             "unknown-outcome",
-            $"The control plane did not answer in time. The operation may have been queued: look at {path}/{operation} before asking again.");
+            $"The server did not answer in time. The task may have been queued: check {path}/{operation} before you try again.");
         problem.Extensions["operation_id"] = operation.Value;
         return problem;
     }
 
     /// <summary>An agent that this process has no place for: 503. Another process may have one.</summary>
-    public static ProblemDetails Full() => Of(StatusCodes.Status503ServiceUnavailable, "full", "This server has as many agents as it can hold; connect to another, or later.");
+    public static ProblemDetails Full() => Of(StatusCodes.Status503ServiceUnavailable, "full", "This server has reached its limit of agents. Connect to another server, or try again later.");
 
     /// <summary>Too often: 429 with <c>Retry-After</c>; to a browser that has sent a form in words.</summary>
     public static IResult TooMany(HttpContext http, TooManyRequestsException refused)
@@ -144,7 +144,7 @@ internal static class Problems
 
     /// <summary>A browser sends it for another's page, or does not say for whose: 403.</summary>
     public static ProblemHttpResult Foreign() => TypedResults.Problem(Of(
-        StatusCodes.Status403Forbidden, "cross-site", "With a cookie this can be done from a page of this server alone: Sec-Fetch-Site or Origin must say so. Programs use a token."));
+        StatusCodes.Status403Forbidden, "cross-site", "With a cookie, this is only allowed from a page of this server (Sec-Fetch-Site or Origin). Programs use a token."));
 
     /// <summary>Whether an exception means that a silo or its storage could not be reached or did not answer.</summary>
     public static bool IsUnavailable(Exception exception) =>
@@ -209,7 +209,7 @@ internal static class Problems
                             "Some servers still run an older release; try again once all are upgraded.")).ExecuteAsync(httpContext);
                     return true;
                 case { } when IsUnavailable(exception):
-                    await Results.Problem(Of(StatusCodes.Status503ServiceUnavailable, "unavailable", "The control plane can't answer at the moment; try again.")).ExecuteAsync(httpContext);
+                    await Results.Problem(Of(StatusCodes.Status503ServiceUnavailable, "unavailable", "The server can't answer at the moment; try again.")).ExecuteAsync(httpContext);
                     return true;
                 default:
                     return false;

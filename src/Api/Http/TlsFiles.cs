@@ -112,7 +112,8 @@ internal sealed partial class TlsFiles
         {
             if (File.GetUnixFileMode(keyFile).HasFlag(UnixFileMode.OtherRead))
             {
-                throw new CannotStartException($"{KeySetting}: everybody on this machine may read {keyFile}. Take that away (chmod o-r).");
+                throw new CannotStartException(
+                    $"{KeySetting}: everybody on this machine may read {keyFile}. Remove that permission (chmod o-r).");
             }
 
             return $"{File.ReadAllText(certificateFile)}\n\0{File.ReadAllText(keyFile)}";

@@ -26,10 +26,11 @@ internal static class LeavingEndpoints
         api.MapDelete("/clusters/{id}", ForgetCluster).WithName("ForgetCluster")
             .WithSummary("Forget a cluster with all its hosts and guests. Nothing changes on the hosts.");
         api.MapGet("/successions", Suggest).WithName("ListSuccessions")
-            .WithSummary("List new hosts that seem to replace silent ones, among the 100 newest of each.");
+            .WithSummary("List new hosts that seem to replace hosts that no longer report, among the 100 newest of each.");
         api.MapPost("/agents/{id}/replace", Replace).WithName("ReplaceAgent")
             .WithSummary(
-                "Replace a silent host: its successor takes over tags, notes and holds, those of guests too, and it is forgotten.");
+                "Replace a host that no longer reports. The new host takes over its tags, notes and holds, also those of guests. "
+                + "The old host is forgotten.");
     }
 
     /// <param name="id">Its id or any short form; of a node without an agent also cluster id, slash and node name.</param>

@@ -58,7 +58,7 @@ internal static class MetricsEndpoints
         if (target.Guest is { } guest)
         {
             return resolution is "raw"
-                ? Problems.Invalid(new Dictionary<string, string[]> { ["resolution"] = ["A guest's samples are not kept one by one; ask for 5m."] })
+                ? Problems.Invalid(new Dictionary<string, string[]> { ["resolution"] = ["For a guest only five-minute averages are kept; ask for 5m."] })
                 : TypedResults.Ok(await OfGuest(target, guest.Vmid, start, end, grains));
         }
 

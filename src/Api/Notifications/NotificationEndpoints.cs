@@ -24,7 +24,7 @@ internal static class NotificationEndpoints
     {
         var all = routes.MapGroup("/api/notifications").NeedsEverywhere(Powers.Administer).WithTags("Notifications");
         all.MapGet("/targets", Targets).WithName("ListTargets")
-            .WithSummary("List the targets, without their secrets, and how sending goes.");
+            .WithSummary("List the notification targets with their delivery status, without their secrets.");
         all.MapPut("/targets/{name}", PutTarget).WithName("PutTarget").WithSummary("Create or replace a target.");
         all.MapDelete("/targets/{name}", DeleteTarget).WithName("DeleteTarget")
             .WithSummary("Delete a target, with the messages that wait for it.");

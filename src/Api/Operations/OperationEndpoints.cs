@@ -9,7 +9,7 @@ namespace NannyOrleans.Api.Operations;
 internal static class OperationEndpoints
 {
     public static void MapOperations(this IEndpointRouteBuilder routes) => routes.MapGet("/api/operations/{id}", Get).Needs(Powers.View).WithTags("Operations")
-        .WithName("GetOperation").WithSummary("Get any operation by its id, also a step of a campaign such as a migration, with what its commands printed.");
+        .WithName("GetOperation").WithSummary("Get any task by its id, with the output of its commands. That includes steps of a rolling update, such as a migration.");
 
     /// <param name="id">The operation's id.</param>
     /// <param name="who">Who asks.</param>

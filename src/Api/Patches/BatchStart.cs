@@ -33,7 +33,7 @@ internal static class BatchStart
             {
                 return (null, Problems.Invalid(new Dictionary<string, string[]>
                 {
-                    ["filter"] = [found.Total is 0 ? "It matches nothing." : $"It matches {found.Total}; {BatchState.MaxTargets} is the most."],
+                    ["filter"] = [found.Total is 0 ? "It matches nothing." : $"It matches {found.Total}; the limit is {BatchState.MaxTargets}."],
                 }));
             }
 
@@ -97,7 +97,7 @@ internal static class BatchStart
         [var one] => await PlaceOf(one, who, grains) is var place && (place.Allowed || one.Id == text)
             ? Target(one.Id, place, now)
             : Refused(text, NotFound(text), now),
-        var several => Refused(text, new("ambiguous-id", $"'{text}' means more than one thing: {string.Join(", ", several.Take(10).Select(one => one.Id))}."), now),
+        var several => Refused(text, new("ambiguous-id", $"'{text}' matches more than one machine: {string.Join(", ", several.Take(10).Select(one => one.Id))}."), now),
     };
 
     private static async Task<Place> PlaceOf(Target one, Requester who, IGrainFactory grains)
@@ -110,7 +110,7 @@ internal static class BatchStart
     {
         null => Refused(id, NotFound(id), now),
         { Allowed: false } =>
-            Refused(id, new("forbidden", $"It needs the permission to operate on {place.Cluster}, and on a machine that is inside."), now),
+            Refused(id, new("forbidden", $"It needs the permission to operate on {place.Cluster}, and on the machine inside the VM."), now),
         _ => new(NewId(now), id, place.Cluster, place.Vmid, place.Vmid is null ? place.Node : null, BatchStep.Waiting, null),
     };
 

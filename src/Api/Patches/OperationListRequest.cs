@@ -42,7 +42,7 @@ internal sealed record OperationListRequest
     };
 
     /// <summary>One or several statuses.</summary>
-    [Description("Any of these, separated by commas: pending, running, succeeded (completed), failed, interrupted, cancelled; of restarts also timeout, which is then none of the failed.")]
+    [Description("Any of these, separated by commas: pending, running, succeeded (completed), failed, interrupted, cancelled. For restarts also timeout, which failed does not include.")]
     [FromQuery(Name = "status")]
     public string? Status { get; init; }
 
@@ -52,17 +52,17 @@ internal sealed record OperationListRequest
     public string? Mode { get; init; }
 
     /// <summary>The target.</summary>
-    [Description("The target, by its id or any short form that means one thing alone; the id of one that is gone works too.")]
+    [Description("The machine, by its id or a short form that matches only one. The id of a removed machine works too.")]
     [FromQuery(Name = "agent_id")]
     public string? AgentId { get; init; }
 
     /// <summary>The target's name.</summary>
-    [Description("The target's name when it was asked for.")]
+    [Description("The machine's name when the task was requested.")]
     [FromQuery(Name = "name")]
     public string? Name { get; init; }
 
     /// <summary>The node.</summary>
-    [Description("The node whose agent carries it out.")]
+    [Description("The host whose agent runs the task.")]
     [FromQuery(Name = "node")]
     public string? Node { get; init; }
 
@@ -82,17 +82,17 @@ internal sealed record OperationListRequest
     public string? RequestedBy { get; init; }
 
     /// <summary>Asked for then or later.</summary>
-    [Description("Asked for then or later, such as 2026-01-31T12:00:00Z.")]
+    [Description("Requested at this time or later, such as 2026-01-31T12:00:00Z.")]
     [FromQuery(Name = "since")]
     public string? Since { get; init; }
 
     /// <summary>Asked for before then.</summary>
-    [Description("Asked for before then.")]
+    [Description("Requested before this time.")]
     [FromQuery(Name = "until")]
     public string? Until { get; init; }
 
     /// <summary>In which order.</summary>
-    [Description("created_at, completed_at, status, name or node; a minus before it turns it round. Usual is -created_at, the newest first.")]
+    [Description("created_at, completed_at, status, name or node. A minus before it reverses the order. Default: -created_at, the newest first.")]
     [FromQuery(Name = "sort")]
     public string? Sort { get; init; }
 
@@ -102,7 +102,7 @@ internal sealed record OperationListRequest
     public string? Page { get; init; }
 
     /// <summary>Operations of a page.</summary>
-    [Description("Operations of a page, 1 to 1000; 100 without it.")]
+    [Description("Tasks per page, 1 to 1000. Default: 100.")]
     [FromQuery(Name = "per_page")]
     public string? PerPage { get; init; }
 
@@ -165,7 +165,7 @@ internal sealed record OperationListRequest
         var sort = string.IsNullOrEmpty(Sort) ? "-created_at" : Sort;
         if (!Orders.TryGetValue(sort.TrimStart('-'), out var order) || sort.StartsWith("--", StringComparison.Ordinal))
         {
-            errors["sort"] = [$"It must be one of {string.Join(", ", Orders.Keys)}, with a minus before it to turn it round."];
+            errors["sort"] = [$"It must be one of {string.Join(", ", Orders.Keys)}. A minus before it reverses the order."];
         }
 
         var perPage = errors.Number("per_page", PerPage, 1, MaxPerPage) ?? UsualPerPage;

@@ -61,7 +61,7 @@ internal static class OutputStream
 
         return await grain.ReadOutput(from, seen: null, TimeSpan.Zero) is { } page
             ? TypedResults.Json(OutputView.Of(page, from), Json)
-            : TypedResults.Problem(Problems.NotFound("patch operation", id));
+            : TypedResults.Problem(Problems.NotFound("update task", id));
     }
 
     private static async Task Follow(IOperationGrain grain, OutputPosition from, HttpContext http)

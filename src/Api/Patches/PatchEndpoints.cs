@@ -18,17 +18,17 @@ internal static class PatchEndpoints
         var patches = routes.MapGroup("/api/patches").WithTags("Patches");
         patches.MapPost("/", Start).Needs(Powers.Operate).WithName("StartPatch")
             .WithSummary(
-                "List or install updates of a host, guest or machine; or of many, by agent_ids or a filter, which answers a batch.")
+                "Check for updates or install them on one machine. With agent_ids or a filter it does so on many, and returns a batch.")
             .AnswersOneOf(StatusCodes.Status202Accepted, typeof(PatchView), typeof(BatchView));
         patches.MapGet("/", List).Needs(Powers.View).WithName("ListPatches")
-            .WithSummary("List patches, running and ended, newest first, 100 a page. The total is in X-Total-Count.")
+            .WithSummary("List update tasks, running and ended, newest first, 100 a page. The total is in X-Total-Count.")
             .Produces<IEnumerable<PatchView>>().ProducesValidationProblem();
         patches.MapGet("/{id}", Get).Needs(Powers.View).WithName("GetPatch")
-            .WithSummary("Get one patch, with its result once it has ended.");
+            .WithSummary("Get one update task, with its result once it has ended.");
         patches.MapPost("/{id}/cancel", Cancel).Needs(Powers.Operate).WithName("CancelPatch")
-            .WithSummary("Cancel a patch: one that was not sent never runs, a running one may finish its current package.");
+            .WithSummary("Cancel an update task. One that was not sent never runs. A running one may finish its current package.");
         patches.MapGet("/{id}/output", OutputStream.Get).Needs(Powers.View).WithName("GetPatchOutput")
-            .WithSummary("Get what a patch has printed so far; follow=true streams it as server-sent events (output, status, end).")
+            .WithSummary("Get the output of an update task so far; follow=true streams it as server-sent events (output, status, end).")
             .Produces<OutputView>().ProducesProblem(StatusCodes.Status404NotFound).ProducesValidationProblem();
     }
 

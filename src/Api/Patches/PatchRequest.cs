@@ -133,7 +133,7 @@ internal sealed record PatchRequest(string? AgentId = null, [property: Required]
         }
         else if (string.IsNullOrWhiteSpace(AgentId))
         {
-            errors["agent_id"] = ["It is missing: the id or name of the host, guest or machine to patch."];
+            errors["agent_id"] = ["It is missing: the id or name of the machine to update."];
         }
 
         if (ModeOf(Mode) is null)
@@ -143,15 +143,15 @@ internal sealed record PatchRequest(string? AgentId = null, [property: Required]
 
         if (Plan is not null && DryRun is null)
         {
-            errors["plan"] = ["It must be the operation_id of a dry run."];
+            errors["plan"] = ["It must be the operation_id of a check for updates (mode dry-run)."];
         }
         else if (Plan is not null && ModeOf(Mode) is PatchMode.DryRun)
         {
-            errors["plan"] = ["Only an apply is made from a plan; a dry run makes one."];
+            errors["plan"] = ["A plan is only for mode apply. Mode dry-run makes one."];
         }
         else if (Plan is not null && IsBatch)
         {
-            errors["plan"] = ["A plan is one target's: name it with agent_id, or use plans."];
+            errors["plan"] = ["A plan is for one machine: name it with agent_id, or use plans."];
         }
 
         if (ProblemOfPlans() is { } wrongPlans)
@@ -196,7 +196,7 @@ internal sealed record PatchRequest(string? AgentId = null, [property: Required]
         var exclusions = Exclusions ?? [];
         if (Exclusions is null)
         {
-            errors["exclusions"] = ["It must be a list; leave it out to exclude nothing."];
+            errors["exclusions"] = ["It must be a list. Omit it to skip no package."];
         }
         else if (exclusions.Count > PackagePattern.MaxCount)
         {
@@ -240,12 +240,12 @@ internal sealed record PatchRequest(string? AgentId = null, [property: Required]
 
         if (AgentIds is null || ModeOf(Mode) is PatchMode.DryRun)
         {
-            return "Plans are for an apply with agent_ids.";
+            return "Plans are for mode apply with agent_ids.";
         }
 
         if (AgentIds.OfType<string>().Any(target => PlanOf(target) is null) || Plans.Keys.Except(AgentIds).Any())
         {
-            return "It must have the operation_id of a dry run for each of agent_ids, written the same way, and for nothing else.";
+            return "It must have the operation_id of a check for updates for each of agent_ids, written the same way, and nothing else.";
         }
 
         return null;
@@ -269,7 +269,7 @@ internal sealed record PatchRequest(string? AgentId = null, [property: Required]
         {
             if (string.IsNullOrWhiteSpace(AgentIds[i]))
             {
-                errors[$"agent_ids[{i}]"] = ["It must be the id or name of a guest to patch."];
+                errors[$"agent_ids[{i}]"] = ["It must be the id or name of a guest to update."];
             }
         }
 

@@ -234,7 +234,7 @@ internal static class PeopleEndpoints
             }
             else
             {
-                errors[$"roles[{i}].cluster"] = ["It must be the id of a cluster or machine, or the name of one cluster alone. Leave it out for all."];
+                errors[$"roles[{i}].cluster"] = ["It must be the id of a cluster or machine, or a name that only one cluster has. Omit it for all."];
             }
         }
 

@@ -47,7 +47,7 @@ internal sealed partial record PersonRequest : IAudited
         var errors = new Dictionary<string, string[]>();
         if (isNew ? UserName is null || !Names().IsMatch(UserName) : UserName is not null)
         {
-            errors["user_name"] = [isNew ? "It must be 1 to 64 letters, digits and - . _ @ +" : "It can't be changed; operations and the audit log name people by it."];
+            errors["user_name"] = [isNew ? "It must be 1 to 64 letters, digits and - . _ @ +" : "It can't be changed; tasks and the audit log name people by it."];
         }
 
         if (Password.ValueKind is not (JsonValueKind.Undefined or JsonValueKind.Null) && (Password.ValueKind is not JsonValueKind.String || IsOdd(Password) || PasswordText!.Length is < TokenSetup.LeastPassword or > TokenSetup.MostPassword))
@@ -70,7 +70,7 @@ internal sealed partial record PersonRequest : IAudited
 
         if (isNew && Disabled is not null)
         {
-            errors["disabled"] = ["A new account is not."];
+            errors["disabled"] = ["A new account can't be disabled."];
         }
         else if (!isNew && errors.Count is 0 && !SetsPassword && Roles is null && Disabled is null)
         {

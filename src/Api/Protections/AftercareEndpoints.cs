@@ -23,11 +23,12 @@ internal static class AftercareEndpoints
     {
         var agent = routes.MapGroup("/api/agents/{id}").WithTags("Protection");
         agent.MapGet("/aftercare", Get).Needs(Powers.View).WithName("GetAftercare")
-            .WithSummary("Say whether an update has left a machine worse, or still waits for its second look.");
+            .WithSummary("Get whether a machine is worse since an update, or still waits for its second round of probes.");
         agent.MapPost("/probe", Probe).Needs(Powers.Operate).WithName("ProbeAgain")
-            .WithSummary("Probe a machine that is worse now, and not at its next time.");
+            .WithSummary("Probe a machine that is marked as worse, without waiting for its next round of probes.");
         agent.MapPost("/accept", Accept).Needs(Powers.Operate).WithName("AcceptState")
-            .WithSummary("Accept a machine that is worse as it is. Schedules update it again, and its snapshot goes at its end.");
+            .WithSummary("Accept the state of a machine that is marked as worse. "
+                + "Schedules update it again, and its snapshot is removed when it expires.");
     }
 
     internal static async Task<Results<Ok<AftercareView>, ProblemHttpResult>> Get(

@@ -29,11 +29,11 @@ internal static class ProtectionEndpoints
         protections.MapGet("/", List).Needs(Powers.View).WithName("ListProtections")
             .WithSummary("List the scopes that have a protection.");
         protections.MapGet("/{scope}", Get).Needs(Powers.View).WithName("GetProtection")
-            .WithSummary("Get a scope's protection, and its guests that can't have theirs; for a guest also what holds for it.");
+            .WithSummary("Get a scope's protection, and its guests that can't have it. For a guest, also get the protection in effect.");
         protections.MapPut("/{scope}", Put).Needs(Powers.Operate).WithName("PutProtection")
             .WithSummary("Set a scope's protection. Only an administrator adds a probe that runs a command.");
         protections.MapDelete("/{scope}", Remove).Needs(Powers.Operate).WithName("DeleteProtection")
-            .WithSummary("Remove a scope's protection, so that the wider scopes hold.");
+            .WithSummary("Remove a scope's protection, so that it inherits from the wider scopes.");
     }
 
     internal static async Task<Ok<ProtectionView[]>> List(Requester who, IGrainFactory grains)
@@ -116,7 +116,7 @@ internal static class ProtectionEndpoints
 
         if (target is { Guest: null })
         {
-            return (null, new Refusal("not-a-guest", $"{id} is no container or VM, so it has no snapshots.").ToResult());
+            return (null, new Refusal("not-a-guest", $"{id} is not a container or VM, so it has no snapshots.").ToResult());
         }
 
         return (target, problem);

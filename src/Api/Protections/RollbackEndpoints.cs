@@ -19,7 +19,7 @@ internal static class RollbackEndpoints
     {
         var api = routes.MapGroup("/api").WithTags("Protection");
         api.MapGet("/agents/{id}/restore-points", Points).Needs(Powers.View).WithName("ListRestorePoints")
-            .WithSummary("List the snapshots and backups that a guest can go back to, newest first, with what each would undo.");
+            .WithSummary("List the snapshots and backups that a guest can be rolled back to, newest first, with what each would undo.");
         api.MapPost("/rollbacks", Start).Needs(Powers.Operate).WithName("StartRollback")
             .WithSummary("Roll a guest back to a snapshot, or restore a backup as a new guest that takes its place.");
         api.MapGet("/rollbacks", List).Needs(Powers.View).WithName("ListRollbacks")

@@ -24,7 +24,7 @@ internal static class ScriptEndpoints
             .WithSummary("Get a script's bytes, for agents.")
             .Produces<string>(contentType: "text/x-shellscript").ProducesProblem(StatusCodes.Status404NotFound);
         scripts.MapGet("/", List).Needs(Powers.View).WithName("ListScripts")
-            .WithSummary("List patch scripts: the catalogue's, then those that administrators added.");
+            .WithSummary("List update scripts: the built-in ones, then those that administrators added.");
         scripts.MapGet("/{id}", Get).Needs(Powers.View).WithName("GetScript")
             .WithSummary("Get one script with its hash, signature and text.");
         scripts.MapPost("/{id}/validate", Validate).Needs(Powers.View).WithName("ValidateScript")
@@ -33,7 +33,7 @@ internal static class ScriptEndpoints
             .WithSummary("Add a custom script for a family, a distribution or one version of it. It runs only on hosts with custom_scripts: true.")
             .Produces<ScriptView>(StatusCodes.Status201Created).ProducesProblem(StatusCodes.Status409Conflict);
         scripts.MapDelete("/{id}", Remove).WithName("DeleteScript")
-            .WithSummary("Delete a custom script. Waiting jobs that name it will fail.");
+            .WithSummary("Delete a custom script. Waiting tasks that use it will fail.");
     }
 
     /// <param name="name">The script's file name, such as apt-update.sh.</param>
@@ -76,10 +76,10 @@ internal static class ScriptEndpoints
                 : new("sha256", CheckResult.Problem, $"The content's SHA-256 is {hash}, not {found.Script.Sha256}.", "Agents refuse it. Delete it and add it again."),
             keys.IsGood(found.Script)
                 ? new("signature", CheckResult.Ok, $"The signature is that of the {(found.Script.Signer is ScriptSigner.Catalogue ? "catalogue" : "custom")} key.", null)
-                : new("signature", CheckResult.Problem, "The signature is not that of the server's present key.", "Agents refuse it. Delete it and add it again."),
+                : new("signature", CheckResult.Problem, "The signature was not made with the server's current key.", "Agents refuse it. Delete it and add it again."),
             ScriptText.Problem(found.Content) is { } wrong
                 ? new("text", CheckResult.Problem, wrong, null)
-                : new("text", CheckResult.Ok, "It is text of an accepted size and says first that it has started.", null),
+                : new("text", CheckResult.Ok, "It is text of an accepted size, and its first command prints the start marker.", null),
             await ShellSyntax.Check(found.Content, cancellationToken),
         ];
         return TypedResults.Ok(new ScriptValidation(id, checks.All(check => check.Result is CheckResult.Ok), checks));

@@ -16,7 +16,7 @@ internal sealed record UpdateListRequest
     private static readonly string[] Names = ["agent_id", "filter", "package", "source", "security", "cluster", "page", "per_page"];
 
     /// <summary>The machine.</summary>
-    [Description("The machine, by its id or any short form that means one thing alone.")]
+    [Description("The machine, by its id or a short form that matches only one.")]
     [FromQuery(Name = "agent_id")]
     public string? AgentId { get; init; }
 
@@ -50,7 +50,7 @@ internal sealed record UpdateListRequest
     public string? Page { get; init; }
 
     /// <summary>Updates of a page.</summary>
-    [Description("Updates of a page, 1 to 1000; 100 without it.")]
+    [Description("Updates per page, 1 to 1000. Default: 100.")]
     [FromQuery(Name = "per_page")]
     public string? PerPage { get; init; }
 

@@ -55,7 +55,8 @@ public static class AgentFilter
     {
         var expression = Deferred<Func<AgentRow, bool>>();
         var field = Terms.Identifier().Then(name => AgentField.All.GetValueOrDefault(name.ToString())
-            ?? throw new ParseException($"Unknown field '{name}'; known are {string.Join(", ", AgentField.All.Keys)}.", At(name.Offset)));
+            ?? throw new ParseException(
+                $"Unknown field '{name}'; the fields are {string.Join(", ", AgentField.All.Keys)}.", At(name.Offset)));
         var sign = OneOf(Terms.Text("=="), Terms.Text("!="), Terms.Text("!~"), Terms.Text("<="), Terms.Text(">="), Terms.Text("="), Terms.Text("<"), Terms.Text(">"), Terms.Text("~"));
         var value = OneOf(
             Terms.String(StringLiteralQuotes.SingleOrDouble).Then(text => Operand.Of(text.ToString(), quoted: true)),

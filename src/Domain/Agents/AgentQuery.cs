@@ -74,7 +74,7 @@ public static class AgentOrder
             var name = part.TrimStart('-', '+');
             if (!AgentField.All.TryGetValue(name, out var field))
             {
-                return (null, $"Unknown field '{name}'; known are {string.Join(", ", AgentField.All.Keys)}.");
+                return (null, $"Unknown field '{name}'; the fields are {string.Join(", ", AgentField.All.Keys)}.");
             }
 
             fields.Add((field, part.StartsWith('-')));

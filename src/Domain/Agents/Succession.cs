@@ -22,7 +22,7 @@ public sealed record Succession(NamedHost Predecessor, NamedHost Successor)
     public static Refusal? Refused(Target predecessor, Target successor) => (predecessor.Guest ?? successor.Guest) switch
     {
         { } guest => new("not-a-host", $"{guest.Name} is a guest. Name two hosts; their guests follow."),
-        _ when predecessor.Node.IsReporting => new("still-there", $"{predecessor.Node.Name} still reports, so nothing replaces it."),
+        _ when predecessor.Node.IsReporting => new("still-there", $"{predecessor.Node.Name} still reports, so it can't be replaced."),
         _ when !successor.Node.IsReporting => new("agent-offline", $"{successor.Node.Name} does not report. Start its agent first."),
         _ => null,
     };

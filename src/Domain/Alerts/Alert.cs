@@ -1,6 +1,7 @@
 using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Domain.Alerts;
 
@@ -70,7 +71,13 @@ public sealed record Alert(string Kind, AlertLevel Severity, string Key, string 
     public DateTimeOffset? SeenAt { get; init; }
 
     /// <summary>What to do about it.</summary>
-    public string Cure => Code is null ? AlertKind.Of(Kind).Cure : FailureAdvice.For(new(Code, Text)).Cure;
+    public string Cure => this switch
+    {
+        { Code: null } => AlertKind.Of(Kind).Cure,
+        _ when UndoneAlerts.HasHolds(this) => "Each is released when a newer version appears, or when you release the hold.",
+        { Code: JobCode.RolledBack } => "Find the cause. Then install the update again.",
+        _ => FailureAdvice.Of(Code).Cure,
+    };
 }
 
 /// <summary>An entry of the log that notifications are read from: an alert has begun, become worse or ended.</summary>

@@ -18,10 +18,11 @@ public sealed record AlertKind(string Title, string Cure, bool IsEvent = false)
     /// <summary>All kinds, by the names that rules and mutes use.</summary>
     public static readonly IReadOnlyDictionary<string, AlertKind> All = new Dictionary<string, AlertKind>
     {
-        ["quorum"] = new("Quorum lost or unknown", "Run pvecm status on a node, and bring the missing nodes or links back."),
+        ["quorum"] = new("Quorum lost or unknown", "Run pvecm status on a host. Bring the missing hosts or network links back."),
         ["last-vote"] = new("One vote from losing quorum", "Restart no host until the missing vote is back."),
-        ["node-offline"] = new("Hosts or agents are silent", "See whether the machine runs, then: systemctl status nannyagent."),
-        ["node-problem"] = new("Hosts can't read their state", "Run the checks on the host's page."),
+        ["node-offline"] = new(
+            "Hosts or agents do not report", "Check that the machine runs. Then run there: systemctl status nannyagent."),
+        ["node-problem"] = new("Hosts can't read their state", "Choose Diagnose on the host's page."),
         ["not-a-member"] = new(
             "Hosts have the id of a cluster that they are not in",
             "Reinstall that host, or give it a CA of its own (manual: Removing and replacing). "
@@ -30,52 +31,53 @@ public sealed record AlertKind(string Title, string Cure, bool IsEvent = false)
             "Guests on several hosts have the same number",
             "Give one guest another number, or give the host that is not in the cluster a CA of its own (manual: Removing and replacing). "
             + "If that host is gone, forget it."),
-        ["load"] = new("High load", "The machine's page shows its guests' share. Move or limit the busiest."),
-        ["memory"] = new("Memory is short", "Move a guest away, or give guests or the ZFS cache less."),
-        ["disk"] = new("Disks are filling up", "Make room. A full thin pool damages every guest on it."),
-        ["storage-unknown"] = new("Storages do not answer", "Run pvesm status on the node."),
-        ["storage-health"] = new("Storages are damaged", "Run zpool status on the node."),
+        ["load"] = new("High load", "The machine's page shows the load of each guest. Move or limit the busiest."),
+        ["memory"] = new("Memory is low", "Move a guest away, or give less memory to guests or to the ZFS cache."),
+        ["disk"] = new("Disks are filling up", "Free some space. A full thin pool damages every guest on it."),
+        ["storage-unknown"] = new("Storages do not answer", "Run pvesm status on the host."),
+        ["storage-health"] = new("Storages are damaged", "Run zpool status on the host."),
         ["guest-frozen"] = new(
             "Guests may be frozen",
-            "See whether the guest works. If not, run on its node lxc-unfreeze -n ID for a container, or qm guest cmd ID fsfreeze-thaw "
-            + "for a VM. If that does not help, stop and start the guest."),
+            "Check that the guest works. If not, run on its host: lxc-unfreeze -n ID for a container, or qm guest cmd ID fsfreeze-thaw for "
+            + "a VM. If that does not help, stop and start the guest."),
         ["removal-failed"] = new(
             "Snapshots or backups could not be removed",
             "Remove it with the storage's own tool, such as zfs destroy, lvremove or rbd snap rm. On ZFS, look for holds and clones. "
             + "Never delete a member of a volume chain: move the disk to another storage instead."),
         [SnapshotAlerts.FillsStorage] = new(
             "Kept snapshots fill a storage",
-            "Make room on the storage, or repair the guest or roll it back. NannyOrleans does not remove this snapshot."),
+            "Free space on the storage, or repair the guest, or roll it back. NannyOrleans does not remove this snapshot."),
         [SnapshotAlerts.Overdue] = new(
-            "Snapshots are past their end",
-            "Remove it in Proxmox VE; a VM on qcow2 stands still meanwhile. If a removal failed, journalctl -u nannyagent says why."),
+            "Snapshots have expired and are still there",
+            "Remove it in Proxmox VE. A VM on qcow2 is paused during the removal. If a removal failed, journalctl -u nannyagent says why."),
         ["ha-disarmed"] = new("HA is disarmed", "Arm it again when the maintenance is over."),
-        ["ha-manager"] = new("HA has no manager", "Look at ha-manager status, and at systemctl status pve-ha-crm."),
-        ["ha-service"] = new("HA has given up guests", "Mend the guest, set its HA state to disabled, then to started."),
+        ["ha-manager"] = new("HA has no manager", "Run ha-manager status and systemctl status pve-ha-crm."),
+        ["ha-service"] = new("HA has given up guests", "Fix the guest. Then set its HA state to disabled, and then to started."),
         ["ceph"] = new("Ceph is not healthy", "Run ceph health detail."),
-        ["guest-appeared"] = new("New guests", "See that it is expected, and that a schedule covers it.", IsEvent: true),
-        ["guest-deleted"] = new("Guests were deleted", "If that was not meant, restore it from a backup.", IsEvent: true),
-        [PatchFailed] = new("Updates failed", "Read what the update printed."),
-        ["task-failed"] = new("Tasks failed", "Read what the task printed.", IsEvent: true),
-        ["campaign-halted"] = new("Rolling updates halted", "Mend the cause, then resume or abort the campaign."),
+        ["guest-appeared"] = new("New guests", "Check that it is expected, and that a schedule covers it.", IsEvent: true),
+        ["guest-deleted"] = new("Guests were deleted", "If that was a mistake, restore it from a backup.", IsEvent: true),
+        [PatchFailed] = new("Updates failed", "Read the output of the update."),
+        ["task-failed"] = new("Tasks failed", "Read the output of the task.", IsEvent: true),
+        ["campaign-halted"] = new("Rolling updates halted", "Fix the cause. Then resume or end the rolling update."),
         ["approval"] = new("Waiting for approval", "Approve it on its page."),
-        ["schedule-missed"] = new("Schedules did not run", "Mend the cause, and run it by hand if it can't wait.", IsEvent: true),
+        ["schedule-missed"] = new("Schedules did not run", "Fix the cause. If it can't wait, run the schedule now.", IsEvent: true),
         ["schedule-ran"] = new("Schedules ran", "Its page has the result of each machine.", IsEvent: true),
-        [ProtectionAlerts.Kind] = new("Guests can't be protected, and are not updated", "The page of each guest has the choices."),
+        [ProtectionAlerts.Kind] = new("Guests can't be protected, and are not updated",
+            "On the guest's page, choose a backup or an update without protection."),
         ["unchecked"] = new("Updates could not be checked", "The page of each machine says why."),
-        ["overdue"] = new("Updates are overdue", "Install them, or allow their group more days."),
+        ["overdue"] = new("Updates are overdue", "Install them, or allow more days for their group."),
         [VerdictAlerts.NoFixes] = new("Fixes can't arrive", "The page of each machine says which repository to add or change."),
         [VerdictAlerts.RestartNeeded] = new(
-            "Updates are installed and not in effect", "Restart the services or the machine. The page of each machine says which."),
+            "Updates need a restart to take effect", "Restart the services or the machine. The page of each machine says which."),
         [VerdictAlerts.ReleaseEnds] = new("Releases end soon", "Upgrade to a newer release before that day, or record paid support."),
         [VerdictAlerts.ReleaseEnded] = new("Releases get no more fixes", "Upgrade to a newer release, or record paid support."),
         [CalendarUnknown] = new("Calendars of freezes are not known", "Fix the calendar's address, or upload it again."),
-        [SearchFailed] = new("Alerts could not be searched for", "Read the server's log. Until then, alerts of that part may be missing."),
+        [SearchFailed] = new("The search for alerts has failed", "Read the server's log. Some alerts may be missing until this is fixed."),
         ["background-work"] = new("Background work keeps failing", "Read the server's log: journalctl -u nanny-api."),
-        ["expiry"] = new("Certificates or keys end soon", "Renew it before that day."),
+        ["expiry"] = new("Certificates or tokens expire soon", "Renew it before it expires."),
         ["server-backup"] = new("This server has no backup", "Run: systemctl enable --now nanny-backup.timer."),
         ["server-restored"] = new("This server was restored", "Check the held packages and settings. Then run: nannyctl schedule resume."),
-        ["target-failing"] = new("Notifications do not arrive", "Mend the target and test it. Its messages wait meanwhile."),
+        ["target-failing"] = new("Notifications do not arrive", "Fix the target and send a test. Its messages are kept until it works."),
     };
 
     /// <summary>A kind by its name, also one of a later release.</summary>

@@ -148,7 +148,7 @@ public sealed class FleetAlerts(ClusterView cluster, Roster roster, AlertSetting
     public Alert OfFailure(FailedTask task)
     {
         var machine = Machines.GetValueOrDefault(task.Machine);
-        var text = $"{machine?.Name ?? task.Machine} {FailureAdvice.Of(task.Code).Cause}: {task.Message}";
+        var text = FailureAdvice.Line(machine?.Name ?? task.Machine, new(task.Code, task.Message));
         var alert = task.Source switch
         {
             null => Of("task-failed", AlertLevel.Error, task.Operation, text),
@@ -166,6 +166,10 @@ public sealed class FleetAlerts(ClusterView cluster, Roster roster, AlertSetting
             Source = task.Source,
         };
     }
+
+    /// <summary>The open alerts of undone updates that still last. They are found again so that their texts follow their holds.</summary>
+    public IEnumerable<Alert> StillUndone(IEnumerable<Alert> open) =>
+        open.Where(alert => alert is { Kind: AlertKind.PatchFailed, Code: JobCode.RolledBack } && CannotResolve(alert));
 
     /// <summary>A campaign that needs a person; null for another.</summary>
     public Alert? OfCampaign(CampaignState campaign)

@@ -33,7 +33,7 @@ public static class MuteWords
 
         if (mute.Clusters is [_, ..] clusters)
         {
-            text += $", in {string.Join(" or ", clusters.Select(id => clusterNames.GetValueOrDefault(id, "a removed cluster")))}";
+            text += $", in {string.Join(" or ", clusters.Select(id => ClusterName(id, clusterNames)))}";
         }
 
         if (mute.Groups is [_, ..] groups)
@@ -59,7 +59,7 @@ public static class MuteWords
     {
         if (ClusterId.TryParse(part, null, out _))
         {
-            return clusterNames.GetValueOrDefault(part, "a removed cluster");
+            return ClusterName(part, clusterNames);
         }
 
         if (part.Split('-') is [var cluster, _, var vmid] && ClusterId.TryParse(cluster, null, out _))
@@ -68,5 +68,11 @@ public static class MuteWords
         }
 
         return JobId.TryParse(part, null, out _) ? string.Empty : part;
+    }
+
+    private static string ClusterName(string id, IReadOnlyDictionary<string, string> clusterNames)
+    {
+        var isMachine = ClusterId.TryParse(id, null, out var cluster) && cluster.IsMachine;
+        return clusterNames.GetValueOrDefault(id, isMachine ? "a machine outside Proxmox VE" : "a removed cluster");
     }
 }

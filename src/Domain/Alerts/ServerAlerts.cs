@@ -33,7 +33,7 @@ public static class ServerAlerts
         foreach (var (what, end) in endingSoon)
         {
             var level = end < now ? AlertLevel.Error : AlertLevel.Warning;
-            yield return new("expiry", level, $"expiry/{what}", $"{what} ends at {end:u}", "/settings");
+            yield return new("expiry", level, $"expiry/{what}", $"{what} expires at {end:u}", "/settings");
         }
 
         var days = settings.Limit([], limits => limits.BackupDays);
@@ -101,7 +101,7 @@ public static class ServerAlerts
         string text;
         if (now - freeze.ReadAt > Freeze.StandsFor || now >= freeze.KnownUntil)
         {
-            text = $"The calendar of freeze {freeze.Name} is not known any more, so its schedules start nothing";
+            text = $"The calendar of freeze {freeze.Name} is out of date, so its schedules start nothing";
         }
         else if (freeze.Problem is not null)
         {
@@ -109,7 +109,7 @@ public static class ServerAlerts
         }
         else if (freeze.KnownUntil - now < CalendarEndsSoon)
         {
-            text = $"The calendar of freeze {freeze.Name} is known until {freeze.KnownUntil:u}. Then its schedules stop";
+            text = $"The calendar of freeze {freeze.Name} ends at {freeze.KnownUntil:u}. Then its schedules stop";
         }
         else
         {

@@ -60,13 +60,13 @@ public sealed class SnapshotAlerts(ClusterView cluster, IReadOnlyDictionary<stri
             {
                 if (now - snapshot.Until > grace)
                 {
-                    var text = $"snapshot {snapshot.Name} is past its end, and still takes room";
+                    var text = $"snapshot {snapshot.Name} has expired, and still uses space";
                     yield return Of(Overdue, AlertLevel.Warning, node, guest, snapshot.Name, text) with { AfterMinutes = SweepMinutes };
                 }
             }
             else if (NearlyFullStorage(node, guest) is { } storage)
             {
-                var text = $"snapshot {snapshot.Name} is kept as its way back, and storage {storage} is over {NearlyFullPercent} % full";
+                var text = $"snapshot {snapshot.Name} is kept for a rollback, and storage {storage} is over {NearlyFullPercent} % full";
                 yield return Of(FillsStorage, AlertLevel.Error, node, guest, snapshot.Name, text);
             }
         }

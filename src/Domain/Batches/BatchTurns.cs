@@ -37,7 +37,7 @@ public static class BatchTurns
 
         Refusal TooLate(BatchTarget target) => new(JobCode.TooLate, waits.TryGetValue(target.Operation, out var reason)
             ? $"No time was left after waiting for {reason}."
-            : $"To be over in time, the work had to begin by {StartBy(batch, target):u}.");
+            : $"To finish in time, it had to start by {StartBy(batch, target):u}.");
     }
 
     /// <summary>

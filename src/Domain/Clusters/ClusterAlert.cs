@@ -27,7 +27,7 @@ public sealed record ClusterAlert(AlertLevel Level, string Code, string Text)
         }
         else if (cluster is { Clustered: true, Votes: { Online: { } online } votes } && online == votes.Quorum && votes.Expected > votes.Quorum)
         {
-            yield return new(AlertLevel.Warning, "last-vote", $"{online} of {votes.Expected} votes are online, which is just enough: one less, and the cluster stops");
+            yield return new(AlertLevel.Warning, "last-vote", $"only {online} of {votes.Expected} votes are online. If one more is lost, the cluster loses quorum");
         }
 
         foreach (var outsider in cluster.Outsiders ?? [])
@@ -42,7 +42,7 @@ public sealed record ClusterAlert(AlertLevel Level, string Code, string Text)
         foreach (var guests in byClaimants)
         {
             var claim = NumberClaims.Sentence([.. guests.Select(guest => guest.Vmid).Order()], guests.First().ClaimedBy!);
-            var text = $"{claim}: such a number gets no updates, restarts or rollbacks";
+            var text = $"{claim}: guests with the same number are not updated, restarted or rolled back";
             yield return new(AlertLevel.Error, NumberClaims.Code, text) { About = guests.Key };
         }
 
@@ -71,7 +71,7 @@ public sealed record ClusterAlert(AlertLevel Level, string Code, string Text)
         {
             if (ha.Disarmed is { } how)
             {
-                yield return new(AlertLevel.Warning, "ha-disarmed", $"HA is disarmed ({how}): nothing is started again elsewhere when a node fails");
+                yield return new(AlertLevel.Warning, "ha-disarmed", $"HA is disarmed ({how}): if a host fails, its guests are not started on another host");
             }
 
             // A manager without work rests and writes nothing.

@@ -207,7 +207,7 @@ public sealed record ClusterIndex
 
         if (change.AgentlessVm is not null && guest.Seen.Type is not GuestType.Qemu)
         {
-            return new Refusal("not-a-vm", $"CT {vmid} is patched without an agent anyway; agentless_vm is for VMs.");
+            return new Refusal("not-a-vm", $"CT {vmid} is updated without an agent anyway; agentless_vm is for VMs.");
         }
 
         if (change.UpdateImage?.To is true && guest.Seen.Entrypoint is null)
@@ -240,7 +240,7 @@ public sealed record ClusterIndex
     {
         if (Stored.Nodes.All(member => member.Node != node))
         {
-            return new Refusal("unknown-node", $"There is no node {node} in this cluster.");
+            return new Refusal("unknown-node", $"There is no host {node} in this cluster.");
         }
 
         if (change.Agent is not null)
@@ -295,7 +295,7 @@ public sealed record ClusterIndex
     public GuestNote Note(Vmid vmid) => Stored.Guests.FirstOrDefault(note => note.Vmid == vmid) ?? new(vmid, null, null);
 
     private static Refusal NotAnImage => new(
-        "not-an-image", "update_image is for containers that were made from an image, and this is none. Leave the field out.");
+        "not-an-image", "update_image is only for containers that were made from an image. Omit this field.");
 
     private ClusterIndex WithAgent(ClusterState stored, NodeName node, Func<Member, Member> change)
     {

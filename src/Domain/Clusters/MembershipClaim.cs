@@ -19,7 +19,7 @@ public sealed record MembershipClaim(NodeName Node, string DeviceCode, string? P
         var key = Read(Key);
         if (known is null)
         {
-            return key is null ? new(Membership.KeyRequired, "No host of this cluster is known yet: the first one says the key that the others prove themselves with.") : null;
+            return key is null ? new(Membership.KeyRequired, "No host of this cluster is known yet. The first host must send the key with which the others prove their membership.") : null;
         }
 
         var expected = Convert.FromBase64String(known);

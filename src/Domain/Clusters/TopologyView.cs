@@ -197,10 +197,10 @@ public static class TopologyView
         var without = said.Where(one => !one.Quorate).Select(one => one.Node.Value).ToArray();
         return (said.Length, without.Length) switch
         {
-            (0, _) => (null, "quorum unknown: no connected node has reported it lately"),
+            (0, _) => (null, "quorum unknown: no connected host has reported it lately"),
             (_, 0) => (true, null),
             var (all, no) when all == no => (false, "no quorum"),
-            _ => (null, $"quorum unknown: {string.Join(", ", without)} report none, others do"),
+            _ => (null, $"quorum unknown: {string.Join(", ", without)} report no quorum, but other hosts have it"),
         };
     }
 
@@ -270,9 +270,9 @@ public readonly record struct Freshness(bool Online, bool Measured, string? Gues
     {
         var known = index.Known.GetValueOrDefault(member.Node) ?? NodeKnown.Nothing;
         var online = known.IsOnline(now);
-        var stale = !online ? "its node does not report"
-            : known.Inventory?.GuestsAt < known.Inventory?.ReceivedAt ? "its node could not list its guests"
-            : known.IsOld(known.Inventory?.GuestsAt, now) ? "its node has not listed its guests lately"
+        var stale = !online ? "its host does not report"
+            : known.Inventory?.GuestsAt < known.Inventory?.ReceivedAt ? "its host could not list its guests"
+            : known.IsOld(known.Inventory?.GuestsAt, now) ? "its host has not listed its guests lately"
             : null;
         return new(online, online && known.IsMeasured(now), stale, new DateTimeOffset(now.Year, now.Month, now.Day, now.Hour, 0, 0, now.Offset));
     }

@@ -13,10 +13,10 @@ public static class ViewVerdicts
     public const string NotRunning = "it does not run";
 
     private static readonly Facets WithoutAgent = MachineVerdict.NotCovered(
-        "no agent", "Nothing is known of the inside of this VM. Install the agent in it.");
+        "no agent", "This VM can't be checked from outside. Install the agent in it.");
 
     private static readonly Facets OfImage = MachineVerdict.NotCovered(
-        "made from an image", "It comes from an image, so its packages are left alone. Replace the image, or allow its updates.");
+        "made from an image", "It was made from an image, so its packages are not updated. Replace the image, or allow its updates.");
 
     /// <summary>Judges a host, or a machine with an agent of its own.</summary>
     /// <param name="node">The node.</param>
@@ -31,7 +31,12 @@ public static class ViewVerdicts
         }
 
         var packages = found is UpdateStatus.Unknown ? new PackageFacts(null, WhyUnknown(node)) : new(UpdateStatuses.PendingOn(node));
-        packages = WithLedger(packages, node.Updates, now, standsFor) with { Security = UpdateStatuses.SecurityOn(node), Gaps = node.Gaps };
+        packages = WithLedger(packages, node.Updates, now, standsFor) with
+        {
+            Security = UpdateStatuses.SecurityOn(node),
+            Gaps = node.Gaps,
+            IsBeforeFirstCheck = node.Patches is null,
+        };
         var pveVersion = isMachine ? null : node.PveVersion ?? string.Empty;
         var release = SystemSeen.ReleaseOf(node.Host, pveVersion, node.Patches?.System);
         var facts = new MachineFacts(packages, RestartOf(node, isMachine, now, standsFor), release, node.PaidSupportUntil);

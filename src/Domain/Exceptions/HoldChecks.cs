@@ -25,7 +25,7 @@ public static class HoldChecks
         return new(
             "too-many-exclusions",
             $"With its other holds and those of its groups, {machine} would hold {count} names, and each update of it would be refused. "
-            + $"{PackagePattern.MaxCount} is the most. Join some of them by a glob.");
+            + $"The limit is {PackagePattern.MaxCount}. Combine some of them with a pattern, such as php*.");
     }
 
     /// <summary>Says which names of a new hold change nothing now; null when all do, or nobody knows.</summary>

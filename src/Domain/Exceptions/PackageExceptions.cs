@@ -47,7 +47,7 @@ public static class PackageExceptions
         var kept = Prune(known, now);
         return kept.Any(one => one.Id == id)
             ? Bounded([.. kept.Select(one => one.Id == id ? Apply(one, change) : one)])
-            : new Refusal(Unknown, $"There is no package exception '{id}'.");
+            : new Refusal(Unknown, $"There is no hold '{id}'.");
     }
 
     /// <summary>Takes one back. One that is not there changes nothing.</summary>
@@ -79,13 +79,14 @@ public static class PackageExceptions
         var ofPeople = next.Where(hold => !IsOfRollback(hold)).ToArray();
         if (ofPeople.Length > MaxCount)
         {
-            return new Refusal("too-many-exceptions", $"There are {MaxCount} package exceptions, which is the most. Delete some first.");
+            return new Refusal("too-many-exceptions", $"There are {MaxCount} holds, which is the limit. Release some first.");
         }
 
         if (ofPeople.Sum(hold => hold.PackageNames.Count) > MaxNames)
         {
             return new Refusal(
-                "too-many-exceptions", $"All package exceptions together may name {MaxNames} packages. Delete some first, or use globs.");
+                "too-many-exceptions",
+                    $"All holds together may name {MaxNames} packages. Release some first, or use patterns such as php*.");
         }
 
         return new(next, null);

@@ -37,9 +37,9 @@ public static class InventoryMachine
                 PendingUpdates = null,
                 PendingUpdatesProblem = host.PendingUpdatesProblem is HostSeen.KeepsNoCount
                     ? HostSeen.KeepsNoCount
-                    : $"operation {operation} has ended, and the host has not been looked at since",
+                    : $"task {operation} has ended, and the host has not been checked since",
                 RebootRequired = null,
-                RebootReason = $"operation {operation} has ended, and the host has not been looked at since",
+                RebootReason = $"task {operation} has ended, and the host has not been checked since",
             },
         },
     };
@@ -59,7 +59,7 @@ public static class InventoryMachine
         {
             return new Refusal(
                 NotItsOwn,
-                $"The host says that it is {report.Node?.Value ?? "a node"} of {report.ClusterId?.Value ?? "its cluster"}, and is registered as {key.Node} of {key.Cluster}. Register it again.");
+                $"The host says that it is {report.Node?.Value ?? "a host"} of {report.ClusterId?.Value ?? "its cluster"}, and is registered as {key.Node} of {key.Cluster}. Register it again.");
         }
 
         var before = known.Report?.Guests;
@@ -76,7 +76,7 @@ public static class InventoryMachine
         };
         if (guests?.Count > Inventory.MaxItems)
         {
-            return new Refusal("bad-inventory", "With these changes the node has more guests than one inventory may have.");
+            return new Refusal("bad-inventory", "With these changes the host has more guests than one inventory may have.");
         }
 
         var takeDown = report.TakeDown ?? TakeDownAnswer.After(known.Report?.TakeDown, known.Report, report, guests);

@@ -12,7 +12,7 @@ public static class JobNeeds
         new(Capability.Protection, "snapshots, backups and probes", JobCode.NoProtection,
             job => job is ProtectionJob || job.Protection?.Policy.IsRequired() is true),
         new(Capability.Mail, "mail", JobCode.NoProtection, job => job is MailRoot),
-        new(Capability.Aftercare, "a later look at a guest", JobCode.UnsupportedJob,
+        new(Capability.Aftercare, "probes some time after an update", JobCode.UnsupportedJob,
             job => job is SettleSnapshots || job.Protection?.Look is not null),
 
         // An update with this option is installed all the same, and says that the services were not restarted.

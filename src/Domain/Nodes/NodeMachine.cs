@@ -55,10 +55,10 @@ public static class NodeMachine
     public static Outcome<NodeState> Enqueue(NodeState node, OutboxEntry entry) => node switch
     {
         _ when Find(node, entry.Job.Id) is not null => node,
-        { Agent: null } => new Refusal("no-agent", "No agent is registered for the node this guest is on."),
+        { Agent: null } => new Refusal("no-agent", "No agent is registered for the host this guest is on."),
         _ when WorkConflicts.TypeOf(entry.Operation) is WorkType.Check && !HasRoomForCheck(node, entry) =>
             new Refusal(WorkConflicts.Busy, "The host has other work."),
-        { Outbox.Count: >= OutboxLimit } => new Refusal("outbox-full", $"{OutboxLimit} jobs wait for this node already."),
+        { Outbox.Count: >= OutboxLimit } => new Refusal("outbox-full", $"{OutboxLimit} tasks wait for this host already."),
         _ => node with { Outbox = [.. node.Outbox, entry] },
     };
 
@@ -287,7 +287,7 @@ public static class NodeMachine
     /// <summary>Why this agent may not speak for the node; null when it may.</summary>
     public static Refusal? Speaks(NodeState node, AgentId agent) => node.Agent == agent
         ? null
-        : new("not-this-nodes-agent", "This agent is not, or no longer, the one registered for this node. Register it again.");
+        : new("not-this-nodes-agent", "This agent is not, or no longer, the one registered for this host. Register it again.");
 
     /// <summary>Jobs that went to an agent since replaced: the new agent has no journal of them and would start them a second time.</summary>
     public static IEnumerable<OutboxEntry> Orphans(NodeState node) => node.Outbox.Where(entry => IsOrphan(node, entry));
@@ -296,7 +296,7 @@ public static class NodeMachine
     /// How an orphan ends: nobody can be asked any more what became of it. Even "accepted" was only the last word that arrived.
     /// </summary>
     public static JobReport EndOf(OutboxEntry orphan) =>
-        new(orphan.Job.Id, JobOutcome.Interrupted, "The node's agent was replaced or revoked before it reported this task's result.");
+        new(orphan.Job.Id, JobOutcome.Interrupted, "The host's agent was replaced or revoked before it reported this task's result.");
 
     private static bool IsOrphan(NodeState node, OutboxEntry entry) => entry is { Agent: { } agent, MovedTo: null } && agent != node.Agent;
 

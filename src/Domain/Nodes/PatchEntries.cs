@@ -101,7 +101,7 @@ public static class PatchEntries
 
         string[] exclusions = [.. job.Exclusions.Concat(excluded).Distinct(StringComparer.Ordinal)];
         return exclusions.Length > PackagePattern.MaxCount
-            ? new Refusal("too-many-exclusions", $"With the package exceptions that hold for it {exclusions.Length} packages would be excluded; {PackagePattern.MaxCount} is the most. Join some of them by a glob.")
+            ? new Refusal("too-many-exclusions", $"With its holds, {exclusions.Length} packages would be held or skipped; the limit is {PackagePattern.MaxCount}. Combine some of them with a pattern, such as php*.")
             : entry with
             {
                 Job = job with { Exclusions = exclusions },

@@ -38,7 +38,7 @@ internal static class TakeDownAnswer
         answer.Guests.DistinctBy(guest => guest.Vmid).Count() < answer.Guests.Count ? "It is said twice where a guest could go."
         : answer.Guests.Any(guest => guest.Barred.Count > InventoryMachine.MaxMembers || guest.CopiedBytes?.Count > Inventory.MaxItems)
             ? "Where a guest could go has a list too long."
-        : answer.Guests.Any(guest => guest.CopiedBytes?.Any(copied => copied.Value < 0) is true) ? "Fewer than no bytes would be copied."
+        : answer.Guests.Any(guest => guest.CopiedBytes?.Any(copied => copied.Value < 0) is true) ? "A size to copy is below zero."
         : InventoryMachine.IsLongSentence(answer.CephProblem) || answer.Guests.Any(HasLongText)
             ? "What was said of taking the host down has a text too long."
         : null;

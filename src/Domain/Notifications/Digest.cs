@@ -59,11 +59,11 @@ public static class Digest
     {
         if (installs is [])
         {
-            return "No machine was patched";
+            return "No machine was updated";
         }
 
         var patched = installs.Count(install => install.Failure is null);
-        return $"{patched} of {installs.Length} patched";
+        return $"{patched} of {installs.Length} updated";
     }
 
     private static IEnumerable<string> FailureLines(InstallRecord[] installs)
@@ -75,7 +75,7 @@ public static class Digest
             var line = $"{names.Length} failed: {names[0]} {FailureAdvice.Of(sameFailure.Key).Cause}";
             if (names.Length > 1)
             {
-                line += $", and so did {Some(names[1..])}";
+                line += $". The same for {Some(names[1..])}";
             }
 
             yield return $"{line}.";
@@ -99,7 +99,7 @@ public static class Digest
     private static IEnumerable<string> VerdictLines(VerdictCounts verdicts, IEnumerable<RosterMachine> machines)
     {
         yield return $"Machines: {verdicts.Fine} fine, {verdicts.NeedsWork} with work to do, {verdicts.Urgent} urgent, "
-            + $"{verdicts.Unknown} unknown.";
+            + $"{verdicts.Unknown} not checked.";
 
         // Repositories without fixes are among what is not checked.
         var notRestarted = VerdictAlerts.OfOldCode(machines.Where(machine => machine.Facets?.Restart.NeedsWork is true));
@@ -118,7 +118,7 @@ public static class Digest
         foreach (var sameReason in notChecked.GroupBy(machine => machine.Unchecked))
         {
             var names = sameReason.Select(machine => machine.Name).ToArray();
-            yield return $"Not checked, as {sameReason.Key}: {Some(names)}.";
+            yield return $"Not checked, because {sameReason.Key}: {Some(names)}.";
         }
     }
 

@@ -32,23 +32,23 @@ public sealed record Message(
             return message;
         }
 
-        return message with { Severity = AlertLevel.Info, Title = $"Over: {message.Title}", Lines = texts };
+        return message with { Severity = AlertLevel.Info, Title = $"Resolved: {message.Title}", Lines = texts };
     }
 
     /// <summary>The message that is sent in the place of this one when a target refuses its text.</summary>
     public Message StandIn()
     {
-        var title = "A message of NannyOrleans";
+        var title = "A message from NannyOrleans";
         if (Alerts is [var first, ..])
         {
             title = AlertKind.Of(first.Kind).Title;
             if (first.EndedAt is not null)
             {
-                title = $"Over: {title}";
+                title = $"Resolved: {title}";
             }
         }
 
-        return this with { Title = title, Lines = ["The whole text was refused. The link has it."], Alerts = [] };
+        return this with { Title = title, Lines = ["The full text could not be delivered. Open the link to read it."], Alerts = [] };
     }
 
     /// <summary>A stranger's text on one line, without control characters, and no longer than this.</summary>

@@ -35,8 +35,8 @@ public static class NamedPackages
         {
             return new Refusal(
                 "too-many-exclusions",
-                $"Packages and exclusions together may be {PackagePattern.MaxCount} names of {PackagePattern.MaxLength - Mark.Length} "
-                + "characters at most. Name fewer, or install all updates.");
+                $"Named, held and skipped packages together may be {PackagePattern.MaxCount} names of "
+                + $"{PackagePattern.MaxLength - Mark.Length} characters at most. Name fewer, or install all updates.");
         }
 
         return order with { Exclusions = exclusions };

@@ -132,7 +132,7 @@ public static class OperationMachine
     public static OperationRecord GiveUp(OperationRecord operation, TimeSpan waited, DateTimeOffset now) => operation.Status.IsFinal() ? operation : operation with
     {
         Status = OperationStatus.Failed,
-        Failure = new(Timeout, $"{NoAnswer} {(long)waited.TotalSeconds} s: {(operation.Vmid is null ? "the machine" : "its host")} may be down, cut off, or still on its way. What its agent says later is noted here."),
+        Failure = new(Timeout, $"{NoAnswer} {(long)waited.TotalSeconds} s: {(operation.Vmid is null ? "the machine" : "its host")} may be down, unreachable, or still restarting. A later answer of its agent is shown here."),
         WaitingFor = null,
         CompletedAt = now,
         ReportedAt = now,
@@ -182,14 +182,15 @@ public static class OperationMachine
             (OperationStatus.Succeeded, null),
         _ when operation.Kind is OperationKind.Diagnosis => diagnosis is not null
             ? (OperationStatus.Succeeded, null)
-            : (OperationStatus.Failed, new("unreadable-result", "The checks ended but what they found could not be read.")),
-        _ when findings is null => (OperationStatus.Failed, new("unreadable-result", "The script ended well but its result could not be read.")),
+            : (OperationStatus.Failed, new("unreadable-result", "The diagnosis ended, but its result could not be read.")),
+        _ when findings is null => (OperationStatus.Failed, new("unreadable-result", "The script ended without an error, but its result could not be read.")),
         _ when findings.Error is { } error => (OperationStatus.Failed, error),
         _ when findings.ServicesFailed is [_, ..] services =>
             (OperationStatus.Failed, new(ServiceRestarts.ServiceFailed, $"These services did not start again: {Some(services)}.")),
         _ when operation.IsServiceRestart => findings.ServicesRestarted is not null
             ? (OperationStatus.Succeeded, null)
-            : (OperationStatus.Failed, new("unreadable-result", "The script ended well but does not say which services it restarted.")),
+            : (OperationStatus.Failed, new("unreadable-result",
+                "The script ended without an error, but does not say which services it restarted.")),
         _ when findings.Mode != operation.Mode => (OperationStatus.Failed, new("unreadable-result", "The result is of another mode than was asked for.")),
         _ when findings.Failed.Count > 0 => (OperationStatus.Failed, new(PackagesFailed, $"Still pending: {string.Join(", ", findings.Failed.Take(10))}.")),
         _ when findings is { Mode: PatchMode.Apply, SecurityLeftOpen: [_, ..] open } =>

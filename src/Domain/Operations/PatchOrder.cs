@@ -122,12 +122,12 @@ public sealed record PinnedPlan(JobId Operation, string Fingerprint)
     /// <param name="target">The target's id.</param>
     public static Outcome<PinnedPlan> Of(JobId id, OperationRecord? run, string target) => run switch
     {
-        null => new Refusal("plan-not-found", $"There is no operation {id} to be the plan; it may be older than history is kept."),
-        { Kind: not OperationKind.Patch } or { Mode: not PatchMode.DryRun } => new Refusal("plan-not-a-dry-run", $"Operation {id} is no dry run, so it is no plan."),
-        _ when run.Target != target => new Refusal("plan-of-another-target", $"Operation {id} is a dry run of {run.Target}, not of {target}."),
-        _ when !run.Status.IsFinal() => new Refusal("plan-not-ended", $"Dry run {id} has not ended yet."),
+        null => new Refusal("plan-not-found", $"There is no task {id} to use as the plan. It may be too old for the history."),
+        { Kind: not OperationKind.Patch } or { Mode: not PatchMode.DryRun } => new Refusal("plan-not-a-dry-run", $"Task {id} is not a check for updates, so it can't be the plan."),
+        _ when run.Target != target => new Refusal("plan-of-another-target", $"Task {id} is a check of {run.Target}, not of {target}."),
+        _ when !run.Status.IsFinal() => new Refusal("plan-not-ended", $"Check {id} has not ended yet."),
         { Status: not OperationStatus.Succeeded } or { Findings: null } =>
-            new Refusal("plan-failed", $"Dry run {id} did not succeed, so it has no list of packages."),
+            new Refusal("plan-failed", $"Check {id} did not succeed, so it has no list of packages."),
         _ => new PinnedPlan(id, PlanFingerprint.Of(run.Findings.Packages.Select(package => (package.Name, package.To)), run.Findings.Removed)),
     };
 }

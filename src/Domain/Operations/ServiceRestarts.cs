@@ -62,7 +62,7 @@ public static class ServiceRestarts
             return new(ServiceFailed, ofServices);
         }
 
-        var message = $"Its services were restarted. Probes fail that passed before: {ProbeResult.Summary(failed)}.";
+        var message = $"Its services were restarted. Worse after the restart: {ProbeResult.Summary(failed)}.";
         return new(JobCode.WorseAfterRestart, message);
     }
 }

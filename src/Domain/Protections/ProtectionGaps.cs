@@ -101,7 +101,7 @@ public static class ProtectionGaps
             return null;
         }
 
-        return new(CheckName, CheckResult.Ok, "Nothing is known against its protection. Free space is checked at the update.", null);
+        return new(CheckName, CheckResult.Ok, "No problem with its protection is known. Free space is checked at the update.", null);
     }
 
     private static bool IsUpdatedFromHere(Target updated)
@@ -143,7 +143,7 @@ public static class ProtectionGaps
 
         if (outside.Machine?.Vm is null)
         {
-            return new("it is no container or VM, so it has no snapshots or backups", [], ["Set no protection for it."]);
+            return new("it is not a container or VM, so it has no snapshots or backups", [], ["Set no protection for it."]);
         }
 
         return null;

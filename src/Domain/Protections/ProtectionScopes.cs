@@ -105,7 +105,7 @@ public static class ProtectionScopes
 
     /// <summary>Why a required protection is refused for a host, or for a machine that is in no known VM.</summary>
     public static Refusal NoGuest(string name) =>
-        new(JobCode.NoProtection, $"{name} is no guest, so it has no snapshots. With if-possible it is probed.");
+        new(JobCode.NoProtection, $"{name} is not a guest, so it has no snapshots. With if-possible it is probed.");
 
     /// <summary>The probes around the restart of a guest or machine; null for a host, and for a VM in which none may run.</summary>
     public static ProtectionOrder? OfRestart(

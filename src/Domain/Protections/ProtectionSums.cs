@@ -32,5 +32,6 @@ public static class ProtectionSums
     }
 
     private static string Cure(int count) =>
-        $"With those of its other scope a guest would have {count}, and each update would be refused. {Protection.MaxProbes} is the most.";
+        $"Together with the probes of its other scope, a guest would have {count}, and each update would be refused. "
+        + $"The limit is {Protection.MaxProbes}.";
 }

@@ -183,7 +183,7 @@ public sealed record VmProtection(ClusterId Cluster, NodeName Node, Vmid Vmid)
 
         if (made.Unprotected is null && now - save.CompletedAt > HandOverTimeout)
         {
-            return new() { Unprotected = "the VM's agent was away too long" };
+            return new() { Unprotected = "the VM's agent was disconnected for too long" };
         }
 
         return made;

@@ -35,7 +35,7 @@ public static class CustomScripts
             : new Refusal("script-exists", $"There is a custom script '{added.Script.Name}'. Delete it first."),
         _ when known.FirstOrDefault(one => (one.Family, one.OsId, one.OsVersion) == (added.Family, added.OsId, added.OsVersion)) is { } other =>
             new Refusal("script-exists", $"'{other.Script.Name}' is the custom script for {added} already. Delete it first."),
-        { Count: >= MaxCount } => new Refusal("too-many-scripts", $"There are {MaxCount} custom scripts, which is the most."),
+        { Count: >= MaxCount } => new Refusal("too-many-scripts", $"There are {MaxCount} custom scripts, which is the limit."),
         _ => new Outcome<IReadOnlyList<CustomScript>>([.. known, added], null),
     };
 

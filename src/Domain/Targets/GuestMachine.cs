@@ -11,7 +11,7 @@ public static class GuestMachine
 {
     /// <summary>What speaks against patching a VM from outside.</summary>
     public const string AgentlessVmWarning =
-        "Patching a VM from outside is not recommended: there is no shell as in a container, and there are risks of corruption or state inconsistency. Install the agent inside the VM and patch it like any other machine.";
+        "Updating a VM from outside is not recommended: there is no shell as in a container, and there are risks of corruption or state inconsistency. Install the agent inside the VM and update it like any other machine.";
 
     /// <summary>Says which family's script patches the guest and which node runs it, or why it can't be patched from outside.</summary>
     /// <param name="node">The node it is on.</param>
@@ -23,9 +23,9 @@ public static class GuestMachine
         { ReplacedBy: not null } => Replaced(guest)!,
         { IsImage: true } => ImageContainers.Refused(guest.Vmid, guest.Id),
         { Seen.HasNoShell: true } => ImageContainers.WithoutShell(guest.Vmid),
-        { Type: GuestType.Qemu, AgentlessVm: false } => new Refusal("requires-agent", $"VM {guest.Vmid} is not patched through its QEMU guest agent unless that is allowed for it (agentless_vm). {AgentlessVmWarning}"),
+        { Type: GuestType.Qemu, AgentlessVm: false } => new Refusal("requires-agent", $"VM {guest.Vmid} is not updated through its QEMU guest agent unless that is allowed for it (agentless_vm). {AgentlessVmWarning}"),
         { Type: GuestType.Qemu, Seen.QemuAgent: false } => new Refusal(
-            "no-guest-agent", $"The QEMU guest agent of VM {guest.Vmid} is not switched on in its configuration, so it can't be patched through it."),
+            "no-guest-agent", $"The QEMU guest agent of VM {guest.Vmid} is not switched on in its configuration, so the VM can't be updated through it."),
         { PlatformFamily: PlatformFamily.Unknown, Seen.Os: not { Id.Length: > 0 } } => new Refusal(
             "unknown-family", $"The distribution of {Called(guest)} is not known{(guest.Problem is { } why ? $" ({why})" : string.Empty)}. {PatchRoutes.FamilyCure(guest.Id)}"),
         _ => new PatchRoute(node, guest.Vmid, guest.Name, guest.PlatformFamily)
@@ -39,7 +39,7 @@ public static class GuestMachine
     };
 
     /// <summary>Why nothing can be done with a guest that was deleted; null when it was not.</summary>
-    public static Refusal? Deleted(GuestView guest) => guest.DeletedAt is { } at ? new("deleted", $"Guest {guest.Vmid} was deleted; it was last missed at {at:u}.") : null;
+    public static Refusal? Deleted(GuestView guest) => guest.DeletedAt is { } at ? new("deleted", $"Guest {guest.Vmid} was deleted; that was noticed at {at:u}.") : null;
 
     /// <summary>Why nothing is done with the second guest of a restore; null when it is none.</summary>
     public static Refusal? Replaced(GuestView guest)
@@ -56,12 +56,12 @@ public static class GuestMachine
 
         return new(
             "replaced",
-            $"{Called(guest)} is a spare guest that a restore has left. Guest {other} has its name and addresses. "
+            $"{Called(guest)} is a spare guest that is left over from a restore. Guest {other} has its name and addresses. "
             + "Use that one, and delete this one.");
     }
 
     /// <summary>Why nothing is run in a template; null when it is none.</summary>
-    public static Refusal? Template(GuestView guest) => guest.Template ? new("template", $"{Called(guest)} is a template; templates are never patched or started.") : null;
+    public static Refusal? Template(GuestView guest) => guest.Template ? new("template", $"{Called(guest)} is a template; templates are never updated or started.") : null;
 
     private static string Called(GuestView guest) => $"{(guest.Type is GuestType.Lxc ? "CT" : "VM")} {guest.Vmid}";
 }

@@ -48,7 +48,7 @@ public static class PatchRoutes
     public static Refusal NoScript(PatchRoute route) => route.WholeUpdate is { } update
         ? new(
             WholeSystems.Refused,
-            $"{route.Name} ('{route.OsId}') is updated as a whole, by itself: its packages are left alone. What updates it there is: {update}.")
+            $"{route.Name} ('{route.OsId}') is updated as a whole, not by packages. Update it with: {update}.")
         : new(
             "unknown-family",
             $"{route.Name} is of the distribution '{route.OsId}', which belongs to no family that this release knows. {FamilyCure(route.Target)} If it is like none of them, an "

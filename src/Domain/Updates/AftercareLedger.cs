@@ -120,7 +120,7 @@ public static class AftercareLedger
             return again;
         }
 
-        var problem = $"Probes passed after the update, and failed later: {ProbeResult.Summary(failing)}. It stays as it is.";
+        var problem = $"Probes passed after the update, and failed later: {ProbeResult.Summary(failing)}. It was not rolled back.";
         var names = Names(known, failing.Select(probe => probe.Name).Except([ProbeResult.Guest]));
         return new(known.Update, now, now + ShortestPause, names) { Problem = Bounded(problem) };
     }

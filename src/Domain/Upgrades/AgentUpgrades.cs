@@ -31,10 +31,11 @@ public sealed record AgentUpgrades
         return version switch
         {
             _ when target.Guest is not null => new Refusal("no-agent", $"{target.Guest.Name} is a guest. Name its host, {name}."),
-            null => new Refusal("not-packaged", "This server was not installed as a package, so it has no agent to give."),
+            null => new Refusal("not-packaged", "This server was not installed as a package, so it can't upgrade agents."),
             _ when !IsOlder(has, version) => new Refusal("up-to-date", $"The agent of {name} has version {has} already."),
             _ when !target.Node.IsReporting => new Refusal("agent-offline", $"{name} does not report. Start its agent first."),
-            _ when !IsPackaged(has) => new Refusal("not-packaged", $"The agent of {name} is no package. Run the install line there once."),
+            _ when !IsPackaged(has) => new Refusal("not-packaged",
+                $"The agent of {name} was not installed as a package. Run the install line there once."),
             _ => OperationTarget.Of(target).Value!.Upgrade(new(id, (int)UpgradeTimeout.TotalSeconds, version), requestedBy, now),
         };
     }

@@ -30,6 +30,9 @@ public sealed record PackageFacts(int? Pending, string? WhyUnknown = null)
     /// <summary>How many of them are for security; null when not known.</summary>
     public int? Security { get; init; }
 
+    /// <summary>True when the count is Proxmox VE's own, from package lists that no check has renewed yet.</summary>
+    public bool IsBeforeFirstCheck { get; init; }
+
     /// <summary>Why fixes can't arrive; empty when they can.</summary>
     public IReadOnlyList<Refusal> Gaps { get; init; } = [];
 

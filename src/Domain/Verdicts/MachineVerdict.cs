@@ -14,8 +14,8 @@ public static class MachineVerdict
 
     private static readonly Facet UpToDate = new(FacetState.Fine, FacetCode.UpToDate, "up to date");
     private static readonly Facet Current = new(FacetState.Fine, FacetCode.Current, "no old code runs");
-    private static readonly Facet NotRunning = new(FacetState.NotApplicable, FacetCode.NotRunning, "does not run");
-    private static readonly Facet NotLookedAt = new(FacetState.NotApplicable, FacetCode.NotCovered, "not looked at");
+    private static readonly Facet NotRunning = new(FacetState.NotApplicable, FacetCode.NotRunning, "not running");
+    private static readonly Facet NotLookedAt = new(FacetState.NotApplicable, FacetCode.NotCovered, "not checked");
 
     /// <summary>Judges a machine on a day.</summary>
     public static Facets Of(MachineFacts facts, DateOnly today)
@@ -34,6 +34,12 @@ public static class MachineVerdict
         if (facts.Worse is { } problem)
         {
             return new(FacetState.NeedsWork, FacetCode.Worse, "worse since an update", problem);
+        }
+
+        if (facts is { Pending: > 0, IsBeforeFirstCheck: true })
+        {
+            var reason = $"Proxmox VE has counted these. A check for updates renews the package lists and may find more. {gaps}";
+            return new(FacetState.NeedsWork, FacetCode.Pending, $"at least {PendingWords(facts)}", reason.TrimEnd());
         }
 
         if (facts.Pending > 0 || facts.Others > 0)
@@ -58,7 +64,7 @@ public static class MachineVerdict
 
         if (facts.WhyOthersUnknown is { } why)
         {
-            return new(FacetState.Unknown, FacetCode.NotChecked, "other updates not known", why);
+            return new(FacetState.Unknown, FacetCode.NotChecked, "other updates not checked", why);
         }
 
         return UpToDate;
@@ -79,12 +85,12 @@ public static class MachineVerdict
 
         if (facts.Runs is null)
         {
-            return Unseen("No agent reports what runs there now.");
+            return Unseen("No agent reports what runs on it now.");
         }
 
         if (facts.RebootRequired is true)
         {
-            var why = facts.RebootReason ?? "an update asks for it";
+            var why = facts.RebootReason ?? "an update requires it";
             return new(FacetState.NeedsWork, FacetCode.RestartNeeded, "restart needed", $"It needs a restart: {why}.");
         }
 
@@ -95,12 +101,12 @@ public static class MachineVerdict
 
         if (facts.OldCode is null)
         {
-            return Unseen("Nobody has looked for old code yet. Check it for updates.");
+            return Unseen("It was not checked for old code yet. Check it for updates.");
         }
 
         if (facts.OldCode.Problem is { } problem)
         {
-            return Unseen($"Could not look at all of its processes: {problem}.");
+            return Unseen($"Not all of its processes could be checked: {problem}.");
         }
 
         if (facts.RebootRequired is null)
@@ -110,7 +116,7 @@ public static class MachineVerdict
 
         return Current;
 
-        static Facet Unseen(string reason) => new(FacetState.Unknown, FacetCode.NotChecked, "not known", reason);
+        static Facet Unseen(string reason) => new(FacetState.Unknown, FacetCode.NotChecked, "not checked", reason);
     }
 
     private static Facet OfOldCode(OldCode old, bool isHost)
@@ -124,7 +130,7 @@ public static class MachineVerdict
 
         if (old.Others is not [])
         {
-            sentences.Add($"These programs are in no service and run old code: {Some(old.Others)}. End them, or restart the machine.");
+            sentences.Add($"These programs run old code and belong to no service: {Some(old.Others)}. End them, or restart the machine.");
         }
 
         var what = old.Services is [] ? Count(old.Others.Count, "program") : Count(old.Services.Count, "service");
@@ -145,14 +151,14 @@ public static class MachineVerdict
 
         if (release.Term is ReleaseTerm.NoDateYet)
         {
-            return new(FacetState.Fine, FacetCode.Supported, $"{release.Name}, no end announced");
+            return new(FacetState.Fine, FacetCode.Supported, $"{release.Name}, no end of support announced");
         }
 
         if (facts.LastDayOn(today) is not { } lastDay)
         {
             var reason = $"This version of NannyOrleans does not know until when {release.Name} gets updates. "
                 + "Upgrade NannyOrleans, or record the last day as paid support.";
-            return new(FacetState.Unknown, FacetCode.ReleaseUnknown, $"{release.Name}, end not known", reason);
+            return new(FacetState.Unknown, FacetCode.ReleaseUnknown, $"{release.Name}, end of support not known", reason);
         }
 
         var day = lastDay.ToString("yyyy-MM-dd", CultureInfo.InvariantCulture);

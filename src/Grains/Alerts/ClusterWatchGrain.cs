@@ -79,13 +79,14 @@ internal sealed class ClusterWatchGrain(IComplianceHistory history) : Grain, ICl
         }
 
         var alerts = new FleetAlerts(cluster, roster, search.Limits) { IsPartial = isPartial };
+        var failures = search.Failures.Select(alerts.OfFailure).Concat(alerts.StillUndone(search.Open));
         List<Alert> present =
         [
             .. alerts.OfState(isRestarting: search.Campaigns.Any(campaign => campaign.Status is CampaignStatus.Running)),
             .. new SnapshotAlerts(cluster, alerts.Machines).Find(search.Now),
             .. search.Campaigns.Select(alerts.OfCampaign).OfType<Alert>(),
             .. alerts.OfWorse(),
-            .. search.Failures.Select(alerts.OfFailure),
+            .. failures.Select(alert => UndoneAlerts.WithHolds(alert, search.Holds, search.Now)),
             .. alerts.OfUpdates(search.Updates, search.Now),
             .. alerts.OfVerdicts(search.Now),
         ];

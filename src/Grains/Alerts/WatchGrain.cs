@@ -88,7 +88,7 @@ internal sealed partial class WatchGrain(
     {
         if (searchingSince is { } began && clock.GetElapsedTime(began) > LongestSearch)
         {
-            return Task.FromResult(status with { Problem = "The search for alerts does not end." });
+            return Task.FromResult(status with { Problem = "The search for alerts is taking too long." });
         }
 
         return Task.FromResult(status);

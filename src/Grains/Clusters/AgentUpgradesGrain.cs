@@ -20,7 +20,8 @@ internal sealed class AgentUpgradesGrain([PersistentState("upgrades")] IPersiste
     {
         await DropEnded(); // an earlier failure must not stop the retry
         var version = ((UpgradeAgent)upgrade.Job).Version;
-        await Cancel(one => ((UpgradeAgent)one.Job).Version != version, $"The server has version {version} by now.");
+        await Cancel(one => ((UpgradeAgent)one.Job).Version != version,
+            $"The server has been upgraded to version {version} in the meantime.");
         var known = stored.State.Waiting.FirstOrDefault(one => one.Operation.Agent == upgrade.Operation.Agent);
         if (known is null)
         {

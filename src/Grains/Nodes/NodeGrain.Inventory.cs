@@ -44,7 +44,7 @@ internal sealed partial class NodeGrain
     {
         if (Online is not { } open)
         {
-            return new("agent-offline", "The agent is not connected; it reports all there is when it comes back.");
+            return new("agent-offline", "The agent is not connected. It sends a full report when it is back.");
         }
 
         await open.Observer.Discover(ask with { AskedAt = clock.GetUtcNow() });

@@ -57,8 +57,8 @@ internal sealed partial class NodeGrain
         }
 
         return await Operation(id).Get() is { } ended
-            ? new Refusal("already-ended", $"The operation has ended already; it is {ended.Status.ToString().ToLowerInvariant()}.")
-            : new Refusal("not-found", "There is no such operation on this node.");
+            ? new Refusal("already-ended", $"The task has ended already; it is {ended.Status.ToString().ToLowerInvariant()}.")
+            : new Refusal("not-found", "There is no such task on this host.");
     }
 
     public async Task<Outcome<TakenReport>> TakeReport(AgentId agent, JobReport report)

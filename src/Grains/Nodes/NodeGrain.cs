@@ -52,7 +52,7 @@ internal sealed partial class NodeGrain(
         if (before != enrolment.Agent)
         {
             Log.Enrolled(logger, this.GetPrimaryKeyString(), enrolment.Agent);
-            await Cut("Another agent was registered for this node.");
+            await Cut("Another agent was registered for this host.");
         }
 
         await CloseOrphans();

@@ -63,7 +63,8 @@ public static class OperationStart
 
         if (order.StartStopped && route.Value is { Vmid: null } or { Type: not GuestType.Lxc })
         {
-            return new Refusal("start-stopped-unsupported", $"Only a container can be started for its patch; {route.Value.Name} is none.");
+            return new Refusal("start-stopped-unsupported",
+                $"Only a container can be started for its update; {route.Value.Name} is not a container.");
         }
 
         var rules = await settings.For(ExceptionTarget.Of(target.Cluster, route.Value.Vmid, route.Value.Node));

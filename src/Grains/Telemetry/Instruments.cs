@@ -37,12 +37,12 @@ public sealed class Instruments
     public Instruments(IMeterFactory meters)
     {
         Meter = meters.Create(MeterName);
-        sent = Meter.CreateCounter<long>("nanny.jobs.sent", "{job}", "Jobs sent down an agent's connection; one that is sent again counts again.");
-        ended = Meter.CreateCounter<long>("nanny.jobs.ended", "{job}", "Jobs whose end is stored.");
+        sent = Meter.CreateCounter<long>("nanny.jobs.sent", "{job}", "Tasks sent to agents; one that is sent again counts again.");
+        ended = Meter.CreateCounter<long>("nanny.jobs.ended", "{job}", "Tasks whose end is stored.");
         duration = Meter.CreateHistogram<double>("nanny.operation.duration", "s", "From the request to the stored end, by the server's clock.", advice: new() { HistogramBucketBoundaries = Seconds });
-        campaigns = Meter.CreateCounter<long>("nanny.campaign.changes", "{change}", "Campaigns that have come into a state: halts are those into halted.");
+        campaigns = Meter.CreateCounter<long>("nanny.campaign.changes", "{change}", "Rolling updates that have entered a state; the state halted counts halts.");
         messages = Meter.CreateCounter<long>("nanny.hub.messages", "{message}", "Messages of agents, answered.");
-        unstored = Meter.CreateCounter<long>("nanny.history.write.failures", "{write}", "Writes of operations, campaigns and the audit log that failed.");
+        unstored = Meter.CreateCounter<long>("nanny.history.write.failures", "{write}", "Failed writes of tasks, rolling updates and the audit log.");
     }
 
     /// <summary>For figures that are read when somebody asks.</summary>

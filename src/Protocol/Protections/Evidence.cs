@@ -104,18 +104,18 @@ public sealed record Evidence
         var (code, failed) = WhatFailed(Failed);
         if (!RolledBack)
         {
-            return (code, $"{failed} It stays as it is: {NoRollback ?? "there is no snapshot"}.");
+            return (code, $"{failed} Not rolled back: {NoRollback ?? "there is no snapshot"}.");
         }
 
-        var time = Snapshot?.At.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss 'UTC'", CultureInfo.InvariantCulture) ?? "its snapshot";
-        var message = $"{failed} It went back to {time}, and has lost what it wrote since.";
+        var time = Snapshot?.At.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss 'UTC'", CultureInfo.InvariantCulture) ?? "the snapshot";
+        var message = $"Update undone: {failed} Changes since {time} are lost.";
         if (IsCleared())
         {
             message += $" {Cleared}";
         }
         else if (StillFailing is [_, ..])
         {
-            message += $" Probes fail now too: {ProbeResult.Summary(StillFailing)}.";
+            message += $" Still wrong after the rollback: {ProbeResult.Summary(StillFailing)}.";
         }
 
         return (JobCode.RolledBack, message);
@@ -132,10 +132,14 @@ public sealed record Evidence
             sentences.Add("More services do not start.");
         }
 
-        if (others is not [])
+        if (others is not [] && RolledBack && starts is [])
+        {
+            sentences.Add($"{ProbeResult.Summary(others)}.");
+        }
+        else if (others is not [])
         {
             var cause = isOnlyRestart ? "the restart of services" : "the update";
-            sentences.Add($"Probes failed after {cause}: {ProbeResult.Summary(others)}.");
+            sentences.Add($"Worse after {cause}: {ProbeResult.Summary(others)}.");
         }
 
         var text = string.Join(' ', sentences);

@@ -75,9 +75,11 @@ public sealed record ProbeResult(string Name, string? Problem = null)
     public string? Run { get; init; }
 
     /// <summary>Says the first of some failures in one line.</summary>
-    public static string Summary(IReadOnlyList<ProbeResult> failed) =>
-        string.Join(
-            "; ", failed.Take(3).Select(one => $"{one.Name}: {one.Problem}")) + (failed.Count > 3 ? $"; {failed.Count - 3} more" : "");
+    public static string Summary(IReadOnlyList<ProbeResult> failed)
+    {
+        var first = string.Join("; ", failed.Take(3).Select(InWords));
+        return failed.Count > 3 ? $"{first}; {failed.Count - 3} more" : first;
+    }
 
     /// <summary>The name of the probe that a service can start. It fails from a failed restart until the service has started anew.</summary>
     public static string StartOf(string service) => Start + service;
@@ -85,6 +87,20 @@ public sealed record ProbeResult(string Name, string? Problem = null)
     /// <summary>For a name of <see cref="StartOf"/>, that of the probe of its unit; null for any other.</summary>
     public static string? UnitOfStart(string name) =>
         name.StartsWith(Start, StringComparison.Ordinal) ? $"unit {name[Start.Length..]}.service" : null;
+
+    private static string InWords(ProbeResult failed) => (failed.Name.Split(' '), failed.Problem) switch
+    {
+        (["tcp", "port", var port], Gone) => $"port {port} stopped answering",
+        (["udp", "port", var port], Gone) => $"UDP port {port} was closed",
+        (["unit", var unit], Gone) => $"{unit} stopped running",
+        (["unit", var unit], { } problem) when problem.StartsWith("failed", StringComparison.Ordinal) => $"{unit} {problem}",
+        (["default", "route"], Gone) => "the default route is gone",
+        ([Guest], var problem) => $"the machine does not answer ({problem})",
+        _ => $"{failed.Name}: {failed.Problem}",
+    };
+
+    /// <summary>The problem of a port, unit or route that was there before and is not now.</summary>
+    public const string Gone = "gone";
 
     private const string Start = "start of ";
 }

@@ -56,7 +56,7 @@ internal sealed class AuditCheck(AuditKey key, NotedHead? expected = null)
 internal sealed record NotedHead(long Sequence, byte[] Hash)
 {
     /// <summary>What <see cref="TryParse"/> takes.</summary>
-    public const string Expected = "SEQUENCE:HASH, as a silo has logged it or `audit verify` has said it";
+    public const string Expected = "SEQUENCE:HASH, as a server has logged it or `audit verify` has printed it";
 
     /// <summary>Reads <c>SEQUENCE:HASH</c>.</summary>
     public static NotedHead? TryParse(string? text) =>

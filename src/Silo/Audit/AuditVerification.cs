@@ -96,7 +96,7 @@ internal sealed record AuditVerdict(long Whole, string? Problem, AuditHead? Head
 {
     /// <summary>In a person's words.</summary>
     public override string ToString() => Problem is null
-        ? $"The audit log is whole: {Counted(Whole)}. It ends at {Head}; noted elsewhere, that is what --expect takes."
+        ? $"The audit log is whole: {Counted(Whole)}. It ends at {Head}; note that elsewhere, and give it to --expect next time."
         : $"The audit log is broken at entry {(Whole + 1).ToString(CultureInfo.InvariantCulture)}: {Problem}. {Counted(Whole)} before it {(Whole is 1 ? "is" : "are")} whole.";
 
     private static string Counted(long entries) => entries is 1 ? "1 entry" : string.Create(CultureInfo.InvariantCulture, $"{entries:N0} entries");

@@ -55,12 +55,12 @@ internal sealed record BackupContents(
         }
         catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException or JsonException)
         {
-            throw new CannotStartException($"{directory} is no whole backup: {unreadable.Message}", unreadable);
+            throw new CannotStartException($"{directory} is not a complete backup: {unreadable.Message}", unreadable);
         }
 
         if (contents.Store != store)
         {
-            throw new CannotStartException($"{directory} is a backup of a server on {contents.Store}, and by Silo:Postgres this one is on {store}.");
+            throw new CannotStartException($"{directory} is a backup of a server on {contents.Store}, but this server is on {store} (see Silo:Postgres).");
         }
 
         foreach (var file in Expected(store))
@@ -68,12 +68,12 @@ internal sealed record BackupContents(
             var copy = Path.Combine(directory, file);
             if (!contents.Files.TryGetValue(file, out var sum) || !File.Exists(copy))
             {
-                throw new CannotStartException($"{directory} is no whole backup: {file} is missing.");
+                throw new CannotStartException($"{directory} is not a complete backup: {file} is missing.");
             }
 
             if (Sum(copy) != sum)
             {
-                throw new CannotStartException($"{copy} is not as it was when the backup was made.");
+                throw new CannotStartException($"{copy} has changed since the backup was made.");
             }
         }
 

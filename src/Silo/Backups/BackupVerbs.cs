@@ -63,7 +63,7 @@ public static class BackupVerbs
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            Console.Error.WriteLine($"The backup is good, and the server can't learn of it: {failure.Message}");
+            Console.Error.WriteLine($"The backup is good, but its time could not be recorded for the server: {failure.Message}");
         }
     }
 }

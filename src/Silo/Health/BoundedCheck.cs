@@ -45,7 +45,7 @@ internal abstract partial class BoundedCheck(TimeProvider clock, ILogger logger)
 
     private Task<string?> Begin() => Interlocked.Increment(ref looking) <= AtOnce
         ? Task.Run(LookOnce, CancellationToken.None)
-        : Task.FromException<string?>(new TimeoutException($"{Interlocked.Decrement(ref looking)} looks before have not come back."));
+        : Task.FromException<string?>(new TimeoutException($"{Interlocked.Decrement(ref looking)} earlier checks have not ended."));
 
     private async Task<string?> LookOnce()
     {

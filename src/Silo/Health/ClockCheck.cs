@@ -16,7 +16,7 @@ internal sealed class ClockCheck(TimeProvider clock) : IHealthCheck
         var now = clock.GetUtcNow();
         return clock switch
         {
-            SteadyClock { Ahead: var ahead } when ahead > Least => HealthCheckResult.Degraded("This machine's clock was set back; until it has come again to where it was, the server's own goes slowly."),
+            SteadyClock { Ahead: var ahead } when ahead > Least => HealthCheckResult.Degraded("This machine's clock was set back. The server's own clock runs slowly until the two agree again."),
             SteadyClock { Forward: { } set } when now - set.At < Said => HealthCheckResult.Degraded(
                 string.Create(CultureInfo.InvariantCulture, $"This machine's clock was set forward by {set.By.TotalMinutes:0} min at {set.At:HH:mm} UTC.")),
             _ => HealthCheckResult.Healthy(),

@@ -50,7 +50,7 @@ public static class HealthSetup
             .WithSummary("Whether this process answers.")
             .Produces<string>(contentType: "text/plain");
         routes.MapGet("/readyz", Ready).AllowAnonymous().WithTags("Health").WithName("IsReady")
-            .WithSummary("Whether this process can do its work: the silo cluster and the databases answer, and it is not stopping.")
+            .WithSummary("Whether this process can do its work: the other servers and the databases answer, and it is not stopping.")
             .Produces<string>(contentType: "text/plain").ProducesProblem(StatusCodes.Status503ServiceUnavailable);
     }
 

@@ -38,14 +38,14 @@ internal sealed partial class Readiness(HealthCheckService checks, DelayedStop s
         }
         catch (TimeoutException)
         {
-            return new(false, ["It could not be found out within 2 seconds."]);
+            return new(false, ["The check did not end within 2 seconds."]);
         }
     }
 
     private async Task<Verdict> Look()
     {
         var report = await checks.CheckHealthAsync();
-        IReadOnlyList<string> reasons = [.. report.Entries.Values.Where(entry => entry.Status is not HealthStatus.Healthy).Select(entry => entry.Description ?? "Something is not well.").Order(StringComparer.Ordinal)];
+        IReadOnlyList<string> reasons = [.. report.Entries.Values.Where(entry => entry.Status is not HealthStatus.Healthy).Select(entry => entry.Description ?? "A check has failed.").Order(StringComparer.Ordinal)];
         Say(string.Join(' ', reasons));
         lock (gate)
         {

@@ -18,7 +18,7 @@ public static class KeyRotationVerb
         if (args.Length > 1)
         {
             await Console.Error.WriteLineAsync(
-                $"usage: {AppDomain.CurrentDomain.FriendlyName} {Verb}\nMakes new keys to sign scripts with. Hosts follow by themselves, unless the old keys may be in wrong hands: then register them again.");
+                $"usage: {AppDomain.CurrentDomain.FriendlyName} {Verb}\nMakes new keys to sign scripts with. Hosts accept them automatically. If the old keys may have been stolen, register the hosts again.");
             return args is [_, "--help" or "-h"] ? 0 : 2;
         }
 

@@ -29,7 +29,7 @@ internal sealed class DataDirectoryLock : IHostedService, IDisposable
         if (!restoring && File.Exists(options.PathOf(Restoring)))
         {
             held.Dispose();
-            throw new CannotStartException($"The restore of a backup into {Path.GetFullPath(options.DataDirectory)} was cut off. Do it again.");
+            throw new CannotStartException($"The restore of a backup into {Path.GetFullPath(options.DataDirectory)} was interrupted. Run it again.");
         }
     }
 

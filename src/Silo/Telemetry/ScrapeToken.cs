@@ -38,13 +38,13 @@ public sealed class ScrapeToken
         not null when IsShownBy(request) => null,
         not null => Unknown(request),
         null when request.Connection.RemoteIpAddress is { } from && IPAddress.IsLoopback(from) => null,
-        null => Results.Problem("Without Telemetry:MetricsToken metrics are for this machine alone.", statusCode: StatusCodes.Status403Forbidden, extensions: [new("code", "forbidden")]),
+        null => Results.Problem("Without Telemetry:MetricsToken, metrics can only be read from this machine.", statusCode: StatusCodes.Status403Forbidden, extensions: [new("code", "forbidden")]),
     };
 
     private static IResult Unknown(HttpContext request)
     {
         request.Response.Headers.WWWAuthenticate = "Bearer";
-        return Results.Problem("Show the token of Telemetry:MetricsToken.", statusCode: StatusCodes.Status401Unauthorized, extensions: [new("code", "unauthorized")]);
+        return Results.Problem("Send the token of Telemetry:MetricsToken.", statusCode: StatusCodes.Status401Unauthorized, extensions: [new("code", "unauthorized")]);
     }
 
     private static byte[] Hash(string header) => SHA256.HashData(Encoding.UTF8.GetBytes(header));

@@ -53,7 +53,7 @@ public sealed class AgentCommandsTests : IAsyncLifetime
         host.Write("etc/nannyagent/config.yml", "api_url: https://x\nproxmox_mode: true\n");
         File.Delete(Path.Combine(host.Bin, "pct"));
         Assert.Equal(2, await Run(command));
-        Assert.Contains("proxmox_mode is true, but this is no Proxmox VE host: neither", error.ToString(), StringComparison.Ordinal);
+        Assert.Contains("proxmox_mode is true, but this is not a Proxmox VE host: neither", error.ToString(), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -63,7 +63,7 @@ public sealed class AgentCommandsTests : IAsyncLifetime
         host.Write("etc/machine-id", "0123456789abcdef0123456789abcdef\n");
         File.Delete(Path.Combine(host.Bin, "pct"));
         Assert.Equal(1, await Run("run"));
-        Assert.Contains("was registered as node pve1 of cluster c", error.ToString(), StringComparison.Ordinal);
+        Assert.Contains("was registered as host pve1 of cluster c", error.ToString(), StringComparison.Ordinal);
         Assert.Contains("is no Proxmox VE host now: neither", error.ToString(), StringComparison.Ordinal);
     }
 
@@ -91,7 +91,7 @@ public sealed class AgentCommandsTests : IAsyncLifetime
         host.Write("etc/hostname", "pve2");
         Directory.Move(Path.Combine(host.Directory, "etc/pve/nodes/pve1"), Path.Combine(host.Directory, "etc/pve/nodes/pve2"));
         Assert.Equal(1, await Run("run"));
-        Assert.Contains("but was registered as node pve1", error.ToString(), StringComparison.Ordinal);
+        Assert.Contains("but was registered as host pve1", error.ToString(), StringComparison.Ordinal);
     }
 
     [Fact]

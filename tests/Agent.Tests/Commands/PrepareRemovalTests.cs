@@ -53,10 +53,10 @@ public sealed class PrepareRemovalTests : IDisposable
     }
 
     [Theory]
-    [InlineData("tag", "rollback has not ended well")]
+    [InlineData("tag", "rollback did not finish")]
     [InlineData("kept", "marked to be kept")]
-    [InlineData("failed", "not known to have ended well")]
-    [InlineData("inside", "not known to have ended well")]
+    [InlineData("failed", "not known whether its last update succeeded")]
+    [InlineData("inside", "not known whether its last update succeeded")]
     [InlineData("lock", "locked (backup)")]
     [InlineData("young", "within the last hour")]
     public async Task Snapshots_that_may_be_needed_are_named_with_their_command_and_stay(string why, string reason)

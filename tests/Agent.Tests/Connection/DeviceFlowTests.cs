@@ -90,7 +90,7 @@ public sealed class DeviceFlowTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("access_denied", "The registration was refused by the person who looked at it.")]
+    [InlineData("access_denied", "The registration was denied.")]
     [InlineData("expired_token", "The code expired before anybody approved it. Run register again.")]
     [InlineData("invalid_client", "The server refused the registration: invalid_client")]
     public async Task A_refusal_is_said_and_leaves_the_earlier_registration(string error, string message)

@@ -169,7 +169,7 @@ public sealed class DoctorTests : IDisposable
     {
         host.Write("etc/pve/nodes/pve2/lxc/102.conf", "hostname: moved\n");
         host.ListGuests();
-        Assert.Equal("guest 102 is on pve2, not on this node", Assert.Single(await Examine(102)).Message);
+        Assert.Equal("guest 102 is on pve2, not on this host", Assert.Single(await Examine(102)).Message);
     }
 
     [Theory]
@@ -229,11 +229,11 @@ public sealed class DoctorTests : IDisposable
     }
 
     [Theory]
-    [InlineData(1, "inactive", "corosync does not run on this node (inactive)")]
+    [InlineData(1, "inactive", "corosync does not run on this host (inactive)")]
     [InlineData(1, "active", "though no member is missing")]
-    [InlineData(0, "failed", "corosync does not run on this node (failed)")]
-    [InlineData(0, "active", "not here are pve2")]
-    [InlineData(null, "activating", "corosync does not run on this node (activating)")] // pmxcfs has not reached it yet
+    [InlineData(0, "failed", "corosync does not run on this host (failed)")]
+    [InlineData(0, "active", "these hosts are missing: pve2")]
+    [InlineData(null, "activating", "corosync does not run on this host (activating)")] // pmxcfs has not reached it yet
     public async Task Why_a_member_has_no_quorum_is_said(int? other, string corosync, string expected)
     {
         host.Write("etc/pve/corosync.conf", "nodelist {\n node {\n name: pve1\n }\n node {\n name: pve2\n }\n}\n");
@@ -305,7 +305,7 @@ public sealed class DoctorTests : IDisposable
     [Theory]
     [InlineData(0, false, JobOutcome.Failed, "a timeout of 0 s is not from 1 to 86400")]
     [InlineData(1, false, JobOutcome.Failed, "timeout: the checks took longer than 1 s")]
-    [InlineData(600, true, JobOutcome.Cancelled, "cancelled while it looked; nothing was changed")]
+    [InlineData(600, true, JobOutcome.Cancelled, "cancelled during the diagnosis; nothing was changed")]
     public async Task It_ends_in_time_and_when_nobody_wants_it(int timeout, bool cancelled, JobOutcome outcome, string detail)
     {
         var gate = Path.Combine(host.Directory, "gate");
@@ -331,7 +331,7 @@ public sealed class DoctorTests : IDisposable
     {
         host.Command("lxc-info", "exit 1");
         Assert.Equal(1, await Command("doctor 999"));
-        Assert.StartsWith("problem  node:             guest 999 is not on this node\n", output.ToString(), StringComparison.Ordinal);
+        Assert.StartsWith("problem  node:             guest 999 is not on this host\n", output.ToString(), StringComparison.Ordinal);
         output.GetStringBuilder().Clear();
         Assert.Equal(0, await Command("doctor 100 --json"));
         Assert.NotEmpty(JsonSerializer.Deserialize(output.ToString(), ProtocolJson.Default.Diagnosis)!.Checks);

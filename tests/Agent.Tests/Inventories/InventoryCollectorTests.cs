@@ -146,7 +146,7 @@ public sealed class InventoryCollectorTests : IDisposable
         host.Write("etc/pve/.vmlist", """{"ids":{"100":{"node":"pve1","type":"lxc"},"101":{"node":"pve1","type":"qemu"}}}""");
         var inventory = await Collect();
         Assert.Null(inventory.Guests);
-        Assert.Equal([".vmlist has guests on this node without a file: 101"], inventory.Problems);
+        Assert.Equal([".vmlist has guests on this host without a file: 101"], inventory.Problems);
     }
 
     [Fact]
@@ -424,7 +424,7 @@ public sealed class InventoryCollectorTests : IDisposable
         host.Write("etc/hostname", "pve9\n");
         var inventory = await Collect();
         Assert.Null(inventory.Node);
-        Assert.Contains(inventory.Problems, problem => problem.Contains("is not a node of this cluster", StringComparison.Ordinal));
+        Assert.Contains(inventory.Problems, problem => problem.Contains("is not a member of this cluster", StringComparison.Ordinal));
     }
 
     [Fact]

@@ -320,7 +320,7 @@ public sealed class CancelTests : IAsyncLifetime
         jobs.Resume(stopping.Token);
         jobs.Receive(new RebootHost(JobId.Parse("01JDMT2Q4N0000000000000001"), 60));
         var end = await End(jobs);
-        Assert.Equal((JobOutcome.Failed, "this agent cannot carry out a job of the kind RebootHost"), (end.Outcome, end.Detail));
+        Assert.Equal((JobOutcome.Failed, "this agent cannot run a task of the kind RebootHost"), (end.Outcome, end.Detail));
     }
 
     private PatchGuest Running(JobRuntime jobs, string script)

@@ -65,7 +65,7 @@ public sealed class HostCommandHandlerTests : IDisposable
         Assert.NotNull(end.StartedAt);
 
         var again = await Run(Job(name, 2));
-        Assert.Equal((JobOutcome.Succeeded, "it was so already", null), (again.Outcome, again.Detail, again.StartedAt));
+        Assert.Equal((JobOutcome.Succeeded, "it was in that state already", null), (again.Outcome, again.Detail, again.StartedAt));
         Assert.Equal(program is "ceph" ? $"{calls}|osd dump --format json" : calls, Calls(program));
     }
 
@@ -74,7 +74,7 @@ public sealed class HostCommandHandlerTests : IDisposable
     {
         await Run(Job("maintenance on"));
         Assert.Equal(JobOutcome.Succeeded, (await Run(new SetMaintenance(Id(2), 60, Pve2, On: false))).Outcome);
-        Assert.Equal("it was so already", (await Run(new SetMaintenance(Id(3), 60, Pve2, On: false))).Detail);
+        Assert.Equal("it was in that state already", (await Run(new SetMaintenance(Id(3), 60, Pve2, On: false))).Detail);
         Assert.Equal("crm-command node-maintenance enable pve2|crm-command node-maintenance disable pve2", Calls("ha-manager"));
     }
 
@@ -84,7 +84,7 @@ public sealed class HostCommandHandlerTests : IDisposable
         await Run(Job("flag on"));
         Assert.Equal(JobOutcome.Succeeded, (await Run(new SetCephFlag(Id(2), 60, "noout", On: false))).Outcome);
         Assert.EndsWith("|osd unset noout|osd dump --format json", Calls("ceph"), StringComparison.Ordinal);
-        Assert.Equal("it was so already", (await Run(new SetCephFlag(Id(3), 60, "noout", On: false))).Detail);
+        Assert.Equal("it was in that state already", (await Run(new SetCephFlag(Id(3), 60, "noout", On: false))).Detail);
     }
 
     [Fact]
@@ -133,7 +133,7 @@ public sealed class HostCommandHandlerTests : IDisposable
             var job = new PowerGuest(Id(on ? 3 : 1), 60, new(100), on) { ThroughHa = true };
             var end = await Run(job);
             Assert.Equal((JobOutcome.Succeeded, null), (end.Outcome, end.Detail));
-            Assert.Equal("it was so already", (await Run(job with { Id = Id(on ? 4 : 2) })).Detail);
+            Assert.Equal("it was in that state already", (await Run(job with { Id = Id(on ? 4 : 2) })).Detail);
         }
 
         Assert.Equal("set ct:100 --state stopped|set ct:100 --state started", Calls("ha-manager"));
@@ -182,8 +182,8 @@ public sealed class HostCommandHandlerTests : IDisposable
     [InlineData("migrate", "template: 1\n", "", "template", "container is a template")]
     [InlineData("migrate", "", "ct: 100\n", "ha-managed", "container is managed by HA, which moves, starts and stops it itself")]
     [InlineData("migrate to pve3", "", "", "node-unavailable", "pve3 is offline")]
-    [InlineData("migrate to pve9", "", "", "node-unavailable", "the cluster has no node pve9")]
-    [InlineData("migrate to pve1", "", "", "invalid-job", "pve1 is this node itself")]
+    [InlineData("migrate to pve9", "", "", "node-unavailable", "the cluster has no host pve9")]
+    [InlineData("migrate to pve1", "", "", "invalid-job", "pve1 is this host itself")]
     [InlineData("migrate 101", "", "", "not-on-node", "there is no guest 101")]
     [InlineData("migrate 99", "", "", "invalid-job", "99 is not a vmid")]
     [InlineData("shut down", "lock: migrate\n", "", "locked", "container is locked (migrate)")]
@@ -204,7 +204,7 @@ public sealed class HostCommandHandlerTests : IDisposable
     public async Task Without_quorum_nothing_is_moved()
     {
         host.Write("etc/pve/.members", host.Read("etc/pve/.members").Replace("\"quorate\":1", "\"quorate\":0", StringComparison.Ordinal));
-        Assert.Equal("this node has no quorum", (await Run(Job("migrate"))).Detail);
+        Assert.Equal("this host has no quorum", (await Run(Job("migrate"))).Detail);
         Assert.Equal(0, host.Calls("pct"));
     }
 
@@ -237,7 +237,7 @@ public sealed class HostCommandHandlerTests : IDisposable
 
     [Theory]
     [InlineData("{", "HA's state cannot be read: ha/manager_status: ")]
-    [InlineData("""{"node_request":{"pve2":{"maintenance":1}}}""", "it was so already")]
+    [InlineData("""{"node_request":{"pve2":{"maintenance":1}}}""", "it was in that state already")]
     public async Task What_the_manager_says_counts(string status, string detail)
     {
         host.Write("etc/pve/ha/manager_status", status);
@@ -259,7 +259,7 @@ public sealed class HostCommandHandlerTests : IDisposable
     [InlineData("migrate", "pct", AbortedMigration, "pct migrate: exit code 255: migration aborted (duration 00:00:01): can't migrate local disk 'local:201/vm-201-disk-0.qcow2': online storage migration not possible if non-replicated snapshot exists")]
     [InlineData("migrate", "pct", "echo 'no space on target'; exit 255", "pct migrate: exit code 255: no space on target")]
     [InlineData("migrate", "pct", "echo started; printf 'one\\ntwo\\nthree\\n\\033]0;x\\007four\\n' >&2; exit 255", "pct migrate: exit code 255: two; three; \uFFFD]0;x\uFFFDfour")]
-    [InlineData("migrate", "pct", Move + "; exit 255", "pct migrate: exit code 255: it said nothing; it took effect nevertheless")]
+    [InlineData("migrate", "pct", Move + "; exit 255", "pct migrate: exit code 255: it said nothing; it took effect anyway")]
     [InlineData("shut down", "pct", "echo 'container did not stop' >&2; exit 255", "timeout: pct shutdown: exit code 255: container did not stop")]
     [InlineData("maintenance on", "ha-manager", "echo \"cfs-lock 'domain-ha' error: no quorum!\" >&2; exit 13", "ha-manager crm-command: exit code 13: cfs-lock 'domain-ha' error: no quorum!")]
     public async Task What_the_command_says_is_the_reason(string name, string program, string script, string detail)

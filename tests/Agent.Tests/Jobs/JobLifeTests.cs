@@ -121,7 +121,7 @@ public sealed class JobLifeTests : IAsyncLifetime
     [Theory]
     [InlineData("lock: backup\n", "container is locked (backup)")]
     [InlineData("template: 1\n", "container is a template")]
-    [InlineData(null, "container 100 is not on this node")]
+    [InlineData(null, "container 100 is not on this host")]
     public async Task A_container_that_must_not_be_patched_is_not(string? conf, string detail)
     {
         host.Container(100, conf ?? string.Empty);
@@ -237,7 +237,7 @@ public sealed class JobLifeTests : IAsyncLifetime
         Posix.KillGroup(int.Parse(File.ReadAllText(InJob(job, "runner")).Split(' ')[0], null));
 
         var end = await server.NextEnd("the interruption");
-        Assert.Equal((JobOutcome.Interrupted, "the job was started, its end is unknown", (int?)null), (end.Outcome, end.Detail, end.ExitCode));
+        Assert.Equal((JobOutcome.Interrupted, "the task was started, its end is unknown", (int?)null), (end.Outcome, end.Detail, end.ExitCode));
         await Tombstone(job);
         await server.Send(job);
         Assert.Equal(JobOutcome.AlreadyReported, (await server.NextReport("the answer to the second one")).Outcome);

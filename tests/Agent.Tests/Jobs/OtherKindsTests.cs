@@ -57,7 +57,7 @@ public sealed class OtherKindsTests : IAsyncLifetime
         var report = await server.NextEnd("the checks");
         Assert.Equal(JobOutcome.Succeeded, report.Outcome);
         var check = Assert.Single(JsonSerializer.Deserialize(report.StandardOutput, ProtocolJson.Default.Diagnosis)!.Checks);
-        Assert.Equal(("node", CheckResult.Problem, "guest 100 is not on this node"), (check.Name, check.Result, check.Message));
+        Assert.Equal(("node", CheckResult.Problem, "guest 100 is not on this host"), (check.Name, check.Result, check.Message));
     }
 
     [Fact]
@@ -84,7 +84,7 @@ public sealed class OtherKindsTests : IAsyncLifetime
 
         await server.Send(new MigrateGuest(Id(2), 600, new Vmid(100), NodeName.Parse("pve2")));
         var report = await server.NextEnd("the refusal");
-        Assert.Equal((JobOutcome.Failed, "the cluster has no node pve2"), (report.Outcome, report.Detail));
+        Assert.Equal((JobOutcome.Failed, "the cluster has no host pve2"), (report.Outcome, report.Detail));
     }
 
     private static JobId Id(int number) => JobId.Parse(string.Create(System.Globalization.CultureInfo.InvariantCulture, $"01JDMT2Q4N{number:D16}"));

@@ -24,16 +24,16 @@ public sealed class PatchChecksTests
         { "is not 64 hex digits", Good with { Script = Good.Script with { Sha256 = new('A', 64) } } },
         { "is not 64 hex digits", Good with { Script = Good.Script with { Sha256 = new('a', 63) } } },
         { "is not 64 hex digits", Good with { Script = Good.Script with { Sha256 = "../../../../etc/passwd" } } },
-        { "no list of exclusions", Good with { Exclusions = null! } },
+        { "packages to skip is missing", Good with { Exclusions = null! } },
         { "'--root=/' is not a package name", Good with { Exclusions = ["--root=/"] } },
         { "'a,b' is not a package name", Good with { Exclusions = ["a,b"] } },
         { "'$(id)' is not a package name", Good with { Exclusions = ["$(id)"] } },
-        { "a dry run restarts no service", Good with { Mode = PatchMode.DryRun, RestartServices = new([]) } },
+        { "a check for updates restarts no service", Good with { Mode = PatchMode.DryRun, RestartServices = new([]) } },
         { "are not up to 200 names", Good with { RestartServices = new(["a,b"]) } },
         { "are not up to 200 names", Good with { RestartServices = new(null!) } },
         { "are not up to 200 names", Good with { RestartServices = new([.. Enumerable.Repeat("a", 201)]) } },
         { "are not up to 200 names", Good with { NeverRestart = ["a b"] } },
-        { "cannot be held to a plan", Good with { Plan = new('a', 64), RestartServices = new([]) { Alone = true } } },
+        { "cannot follow a plan", Good with { Plan = new('a', 64), RestartServices = new([]) { Alone = true } } },
         { "more than 256 exclusions", Good with { Exclusions = [.. Enumerable.Repeat("a", 257)] } },
     };
 
@@ -64,7 +64,7 @@ public sealed class PatchChecksTests
     [Theory]
     [InlineData("ostype: l26\n", null, null, null)]
     [InlineData("template: 1\nlock: backup\n", "template", "VM is a template", null)]
-    [InlineData("ostype: win11\n", "unsupported-system", "VM runs Windows (ostype win11), which is not patched from outside", null)]
+    [InlineData("ostype: win11\n", "unsupported-system", "VM runs Windows (ostype win11), which is not updated from outside", null)]
     [InlineData("lock: backup\n", null, null, "VM is locked (backup)")]
     public void A_VM_is_judged_by_its_file(string conf, string? code, string? refusal, string? held) =>
         Assert.Equal((code is null ? null : new Cause(code, refusal!), held), PatchChecks.OfVm(new(201), new(GuestType.Qemu, conf)));
@@ -72,8 +72,8 @@ public sealed class PatchChecksTests
     [Fact]
     public void Neither_a_container_nor_nothing_is_a_VM()
     {
-        Assert.Equal((new Cause(JobCode.NotOnNode, "VM 201 is not on this node"), null), PatchChecks.OfVm(new(201), null));
-        Assert.Equal((new Cause(JobCode.NotOnNode, "VM 201 is not on this node"), null), PatchChecks.OfVm(new(201), new(GuestType.Lxc, "")));
+        Assert.Equal((new Cause(JobCode.NotOnNode, "VM 201 is not on this host"), null), PatchChecks.OfVm(new(201), null));
+        Assert.Equal((new Cause(JobCode.NotOnNode, "VM 201 is not on this host"), null), PatchChecks.OfVm(new(201), new(GuestType.Lxc, "")));
     }
 
     [Fact]

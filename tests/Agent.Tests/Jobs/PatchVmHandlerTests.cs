@@ -94,7 +94,7 @@ public sealed class PatchVmHandlerTests : IAsyncLifetime
 
     [Theory]
     [InlineData("template: 1\n", "", "VM is a template")]
-    [InlineData("ostype: win11\n", "", "VM runs Windows (ostype win11), which is not patched from outside")]
+    [InlineData("ostype: win11\n", "", "VM runs Windows (ostype win11), which is not updated from outside")]
     [InlineData("lock: backup\n", "", "VM is locked (backup)")]
     [InlineData("ostype: l26\n", "VM 201 is not running", "the VM is not running")]
     [InlineData("ostype: l26\n", "QEMU guest agent is not running", "the QEMU guest agent is not running in the VM; install and start qemu-guest-agent there")]
@@ -119,7 +119,7 @@ public sealed class PatchVmHandlerTests : IAsyncLifetime
     {
         var jobs = Runtime();
         jobs.Receive(Job(Marker) with { Vmid = new(100) });
-        Assert.Equal("VM 100 is not on this node", (await End(jobs)).Detail);
+        Assert.Equal("VM 100 is not on this host", (await End(jobs)).Detail);
     }
 
     [Fact]
@@ -222,7 +222,7 @@ public sealed class PatchVmHandlerTests : IAsyncLifetime
         jobs.Cancel(job.Id);
         var end = await End(jobs);
         host.Write("go", "");
-        Assert.Equal((JobOutcome.Interrupted, "the job was started in the VM, its end is unknown: the VM is not running", null), (end.Outcome, end.Detail, end.ExitCode));
+        Assert.Equal((JobOutcome.Interrupted, "the task was started in the VM, its end is unknown: the VM is not running", null), (end.Outcome, end.Detail, end.ExitCode));
     }
 
     [Fact]
@@ -236,7 +236,7 @@ public sealed class PatchVmHandlerTests : IAsyncLifetime
         Directory.Move(Path.Combine(host.Directory, "inside"), Path.Combine(host.Directory, "before"));
         var end = await End(jobs);
         host.Write("go", "");
-        Assert.Equal((JobOutcome.Interrupted, "the job was started in the VM, its end is unknown"), (end.Outcome, end.Detail));
+        Assert.Equal((JobOutcome.Interrupted, "the task was started in the VM, its end is unknown"), (end.Outcome, end.Detail));
     }
 
     [Fact]
@@ -249,16 +249,16 @@ public sealed class PatchVmHandlerTests : IAsyncLifetime
         await File.WriteAllTextAsync(Inside(job.Id.Value, "boot"), "another\n", TestContext.Current.CancellationToken);
         var end = await End(jobs);
         host.Write("go", "");
-        Assert.Equal((JobOutcome.Interrupted, "the job was started in the VM, its end is unknown"), (end.Outcome, end.Detail));
+        Assert.Equal((JobOutcome.Interrupted, "the task was started in the VM, its end is unknown"), (end.Outcome, end.Detail));
     }
 
     [Theory]
-    [InlineData("fails", "VM 201 is not running", "the job was started in the VM, its end is unknown: the VM is not running")]
-    [InlineData("fails", "VM 201 qga command 'guest-exec' failed - got timeout", "the job was started in the VM, its end is unknown: the QEMU guest agent in the VM does not answer; after a boot it may take 100 s")]
-    [InlineData("always", "runs 5\n0 0\n", "timed out after 600 s, and it does not end, not even killed")] // whatever time has passed
-    [InlineData("always", "none\n0 0\n", "the job was started in the VM, its end is unknown")]
-    [InlineData("always", "ended 0\n9999999999999999 0\n", "the job was started in the VM, its end is unknown: the VM's answer cannot be read")]
-    [InlineData("always", "ended 0\n5000000 0\n", "the job was started in the VM, its end is unknown: the VM's answer cannot be read")] // and nothing of it
+    [InlineData("fails", "VM 201 is not running", "the task was started in the VM, its end is unknown: the VM is not running")]
+    [InlineData("fails", "VM 201 qga command 'guest-exec' failed - got timeout", "the task was started in the VM, its end is unknown: the QEMU guest agent in the VM does not answer; after a boot it may take 100 s")]
+    [InlineData("always", "runs 5\n0 0\n", "timed out after 600 s, and it still runs although it was killed")] // whatever time has passed
+    [InlineData("always", "none\n0 0\n", "the task was started in the VM, its end is unknown")]
+    [InlineData("always", "ended 0\n9999999999999999 0\n", "the task was started in the VM, its end is unknown: the VM's answer cannot be read")]
+    [InlineData("always", "ended 0\n5000000 0\n", "the task was started in the VM, its end is unknown: the VM's answer cannot be read")] // and nothing of it
     public async Task Whatever_a_VM_says_its_job_ends(string file, string text, string detail)
     {
         var clock = new HurriedClock { Hurried = false };

@@ -56,7 +56,7 @@ public sealed class RebootGuestHandlerTests : IDisposable
     }
 
     [Theory]
-    [InlineData(101, "", "not-on-node", "guest 101 is not on this node")]
+    [InlineData(101, "", "not-on-node", "guest 101 is not on this host")]
     [InlineData(100, "template: 1\n", "template", "container is a template")]
     [InlineData(100, "lock: backup\n", "locked", "container is locked (backup)")]
     [InlineData(100, "lock: \u001b[2Jx\n", "locked", "container is locked (\uFFFD[2Jx)")]

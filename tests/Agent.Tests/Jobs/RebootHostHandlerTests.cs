@@ -171,7 +171,7 @@ public sealed class RebootHostHandlerTests : IDisposable
         File.Delete(Path.Combine(host.Directory, "proc/sys/kernel/random/boot_id"));
         var end = await Run();
         Assert.Equal((JobOutcome.Failed, 0), (end.Outcome, host.Calls("systemctl")));
-        Assert.EndsWith("cannot be read: nobody could tell whether the machine was restarted", end.Detail, StringComparison.Ordinal);
+        Assert.EndsWith("cannot be read, so a restart could not be confirmed", end.Detail, StringComparison.Ordinal);
     }
 
     [Theory]

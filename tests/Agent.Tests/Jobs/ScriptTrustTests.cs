@@ -38,7 +38,7 @@ public sealed class ScriptTrustTests : IAsyncLifetime
     [InlineData("custom", "script refused: apt-update.sh is a custom script; they run here only with custom_scripts: true")]
     [InlineData("no-base64", "script refused: the signature of apt-update.sh or the pinned key can't be read")]
     [InlineData("empty", "script refused: the signature of apt-update.sh is not that of the key pinned")]
-    [InlineData("signer-of-a-later-release", "script refused: apt-update.sh is signed by somebody this agent does not know")]
+    [InlineData("signer-of-a-later-release", "script refused: apt-update.sh is signed with a key that this agent does not know")]
     public async Task A_script_without_a_pinned_keys_signature_is_refused_before_anything_runs(string kind, string detail)
     {
         using var other = ECDsa.Create(ECCurve.NamedCurves.nistP256);
@@ -174,7 +174,7 @@ public sealed class ScriptTrustTests : IAsyncLifetime
     public void A_name_or_hash_that_is_none_is_refused_even_if_signed(string name, string? hash)
     {
         var odd = SigningKeys.Sign(new ScriptReference(name, hash ?? new string('a', 64)));
-        Assert.Equal("its name or SHA-256 is not one", ScriptTrust.Refusal(odd, Credentials.Load(host.Host), customScripts: true));
+        Assert.Equal("its name or SHA-256 is not valid", ScriptTrust.Refusal(odd, Credentials.Load(host.Host), customScripts: true));
     }
 
     [Theory]

@@ -35,7 +35,7 @@ public sealed class MachineLifeTests : IAsyncLifetime
         Assert.Matches("^m[0-9a-f]{16}$", asked["cluster"]);
         Assert.DoesNotContain(asked.Values, value => value.Contains("0123456789abcdef", StringComparison.Ordinal));
         Assert.Contains("Registering machine web-01.example.org (m", output.ToString(), StringComparison.Ordinal);
-        Assert.Contains("No Proxmox VE host, but a machine of its own: neither", output.ToString(), StringComparison.Ordinal);
+        Assert.Contains("Registering as a standalone machine, because this is not a Proxmox VE host: neither", output.ToString(), StringComparison.Ordinal);
         Assert.DoesNotContain("cluster", output.ToString(), StringComparison.Ordinal);
 
         await using var agent = RunningAgent.On(machine);
@@ -102,7 +102,7 @@ public sealed class MachineLifeTests : IAsyncLifetime
         Register();
         machine.Write("sys/class/dmi/id/product_uuid", "4c4c4544-0000-0000-0000-000000000002\n");
         Assert.Equal(1, await Run("run"));
-        Assert.Contains("this one is a copy of it", error.ToString(), StringComparison.Ordinal);
+        Assert.Contains("This machine is a clone of it", error.ToString(), StringComparison.Ordinal);
         Assert.Contains("Run: nannyagent register", error.ToString(), StringComparison.Ordinal);
         Assert.Equal(0, server.Connected);
     }
@@ -127,7 +127,7 @@ public sealed class MachineLifeTests : IAsyncLifetime
         host.Write("etc/nannyagent/config.yml", $"api_url: {server.Url}\n");
         Credentials.Load(machine.Host)!.Save(host.Host);
         Assert.Equal(1, await AgentCommands.Run(["--root", host.Directory, "run"], host.SearchPath, output, error, default).Within("the command"));
-        Assert.Contains("This host is node pve1 of cluster c", error.ToString(), StringComparison.Ordinal);
+        Assert.Contains("This is host pve1 of cluster c", error.ToString(), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -138,7 +138,7 @@ public sealed class MachineLifeTests : IAsyncLifetime
         await server.NextInventory();
         await server.Send(RunningAgent.Job(server.Script("apt-update.sh", "exit 0\n")));
         var end = await server.NextEnd("the refusal");
-        Assert.Equal((JobOutcome.Failed, "this machine is no Proxmox VE host and has no container 100; only the host that runs it can patch it"), (end.Outcome, end.Detail));
+        Assert.Equal((JobOutcome.Failed, "this machine is no Proxmox VE host and has no container 100; only the host that runs it can update it"), (end.Outcome, end.Detail));
         Assert.Equal(0, server.ScriptRequests);
     }
 

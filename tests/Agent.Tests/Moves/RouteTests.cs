@@ -28,12 +28,12 @@ public sealed class RouteTests
     [InlineData("""{"volid":"local:201/vm-201-disk-0.qcow2","size":5,"referenced_in_snapshot":{"before":1}}""",
         "pve2: local:201/vm-201-disk-0.qcow2 is in a snapshot (before) and cannot be copied while the VM runs | pve3: local:201/vm-201-disk-0.qcow2 is in a snapshot (before) and cannot be copied while the VM runs")]
     [InlineData("""{"volid":"local:201/state.raw","is_vmstate":1,"referenced_in_snapshot":{"before":1}}""", "")]
-    [InlineData("""{"volid":"local:iso/debian.iso","cdrom":1}""", "pve2: only this node has local:iso/debian.iso | pve3: only this node has local:iso/debian.iso")]
+    [InlineData("""{"volid":"local:iso/debian.iso","cdrom":1}""", "pve2: only this host has local:iso/debian.iso | pve3: only this host has local:iso/debian.iso")]
     [InlineData("""{"volid":"local:200/vm-200-cloudinit.qcow2","cdrom":1,"is_cloudinit":1}""", "")]
-    [InlineData("""{"volid":"cdrom","cdrom":1}""", "pve2: its CD drive is this node's own | pve3: its CD drive is this node's own")]
-    [InlineData("""{"volid":"/dev/sdb"}""", "pve2: only this node has /dev/sdb | pve3: only this node has /dev/sdb")]
+    [InlineData("""{"volid":"cdrom","cdrom":1}""", "pve2: its CD drive is this host's own | pve3: its CD drive is this host's own")]
+    [InlineData("""{"volid":"/dev/sdb"}""", "pve2: only this host has /dev/sdb | pve3: only this host has /dev/sdb")]
     [InlineData("""{"volid":"thin:base-9000-disk-0/vm-200-disk-0"}""", "pve2: thin:base-9000-disk-0/vm-200-disk-0 is a linked clone | pve3: thin:base-9000-disk-0/vm-200-disk-0 is a linked clone")]
-    [InlineData("""{"volid":"odd:vm-200-disk-0"}""", "pve2: volumes of type other are not copied to other nodes | pve3: volumes of type other are not copied to other nodes")]
+    [InlineData("""{"volid":"odd:vm-200-disk-0"}""", "pve2: volumes of type other are not copied to other hosts | pve3: volumes of type other are not copied to other hosts")]
     public void A_VMs_disks_say_where_it_can_go(string disks, string expected) =>
         Assert.Equal(expected, Said(VmRoute.Read(new(200), $$"""{"running":1,{{Allowed}},"local_disks":[{{disks}}],"local_resources":[]}""", GuestConf.Parse(GuestType.Qemu, ""), Rules())));
 
@@ -49,7 +49,7 @@ public sealed class RouteTests
 
     [Fact]
     public void A_VM_with_local_devices_goes_nowhere() => Assert.Equal(
-        "pve2: it uses what only this node has: virtiofs, hostpci0 | pve3: it uses what only this node has: virtiofs, hostpci0",
+        "pve2: it uses what only this host has: virtiofs, hostpci0 | pve3: it uses what only this host has: virtiofs, hostpci0",
         Said(VmRoute.Read(new(200), $$"""{{{Allowed}},"local_disks":[{"volid":"thin:x","size":1}],"local_resources":["virtiofs","hostpci0"]}""", GuestConf.Parse(GuestType.Qemu, ""), Rules())));
 
     [Fact] // qemu-server up to 8.3.8 names no nodes while the VM runs

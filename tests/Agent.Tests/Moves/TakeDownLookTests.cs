@@ -94,7 +94,7 @@ public sealed class TakeDownLookTests : IDisposable
         host.Vm(200, "lock: backup\n");
         Assert.Equal("it is locked (backup)", (await Vm()).Problem);
         host.Write("etc/pve/.members", """{"nodename":"pve1","version":0}""");
-        Assert.All((await Read()).Guests, route => Assert.Equal("this node has no quorum", route.Problem));
+        Assert.All((await Read()).Guests, route => Assert.Equal("this host has no quorum", route.Problem));
         Assert.Equal(0, host.Calls("pvesh"));
     }
 

@@ -150,7 +150,7 @@ public sealed class SnapshotMakingTests : IDisposable
     {
         host.Vm($"parent: mine\nscsi0: {storage}:vm-100-disk-0.qcow2,size=8G\n{Snapshot(1)}\n[mine]\nsnaptime: 2000\n");
         var seen = await host.Seen();
-        Assert.Equal((null, warns), (seen.NoSnapshot, seen.SnapshotWarning?.Contains("stands still") is true));
+        Assert.Equal((null, warns), (seen.NoSnapshot, seen.SnapshotWarning?.Contains("is paused") is true));
         Assert.Equal(obstacle, Assert.Single(seen.Snapshots!).Obstacle);
     }
 

@@ -40,7 +40,7 @@ public sealed class PveHostTests : IDisposable
     }
 
     [Theory]
-    [InlineData("other\n", "the host name is not a node of this cluster")]
+    [InlineData("other\n", "the host name is not a member of this cluster")]
     [InlineData("-\n", "does not begin with a Proxmox node name")]
     public async Task A_name_that_is_no_node_is_said(string hostname, string reason)
     {

@@ -190,7 +190,7 @@ public sealed class AgentListTests(SharedServer shared)
         Assert.Equal("running", (await shared.Admin.Get($"/api/agents/{Some.GuestId(host, container)}")).Text("status"));
         await host.FallSilent(shared.Admin);
         var guest = await shared.Admin.Get($"/api/agents/{Some.GuestId(host, container)}");
-        Assert.Equal(("unknown", "its node does not report"), (guest.Text("status"), guest.Text("problem")));
+        Assert.Equal(("unknown", "its host does not report"), (guest.Text("status"), guest.Text("problem")));
     }
 
     private static string Id(JsonElement row) => row.GetProperty("id").GetString()!;

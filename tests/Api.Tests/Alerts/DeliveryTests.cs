@@ -94,7 +94,7 @@ public sealed class DeliveryTests(SharedPostgres postgres)
         fleet.AtWork = _ => Task.FromResult(false);
 
         await fleet.Batch("apply", "name=='unwelcome'");
-        await Arrives("The whole text was refused");
+        await Arrives("The full text could not be delivered");
         await fleet.Batch("apply", "name=='later'");
         await Arrives("later has no space");
 

@@ -69,7 +69,7 @@ public sealed class CtlCommandTests(SharedServer shared) : IDisposable
         Assert.Equal([good.Vmid, bad.Vmid], plans.Keys.Order());
         Assert.Matches(@"a-good .* installed 2 updates .* nginx, libnew; held: mysql-server; kept back: mc", patch.Log);
         Assert.Matches(@"a-late .* failed .* no-space", patch.Log);
-        Assert.Contains("a-late: /var is full. Make room: df -h and df -i say where.", patch.Lines);
+        Assert.Contains("a-late: /var is full. Free some space. df -h and df -i show what is full.", patch.Lines);
         Assert.Matches(@"a-new .* up to date", patch.Log);
         Assert.Matches(@"a-vm .* left out .* requires-agent", patch.Log);
         Assert.Contains("Not updated from outside: a-vm. Install the agent in a VM to update it.", patch.Lines);

@@ -22,6 +22,6 @@ public sealed class OperationPageTests
         Assert.Empty(pages.Thrown);
         Assert.Contains("Migration to pve1 of", page, StringComparison.Ordinal);
         Assert.Contains("ERROR: can't migrate?[2J\nmigration aborted\n", page, StringComparison.Ordinal);
-        Assert.DoesNotContain("There is no operation", page, StringComparison.Ordinal);
+        Assert.DoesNotContain("There is no task", page, StringComparison.Ordinal);
     }
 }

@@ -15,7 +15,7 @@ public sealed class RefusalWordsTests(SharedServer shared)
         Assert.Equal("This token may only view, as its scope says; this needs the permission to administer.",
             await Refused(program.Get("/api/people")));
         Assert.Equal(
-            "This needs a person's own sign-in; a token for programs does not open it.", await Refused(program.Get("/api/tokens")));
+            "A person must sign in for this. A token for programs is not accepted.", await Refused(program.Get("/api/tokens")));
         Assert.StartsWith("This token may only view and operate,", await Refused((await TokenFor("operate", "view")).Get("/api/audit")),
             StringComparison.Ordinal);
     }

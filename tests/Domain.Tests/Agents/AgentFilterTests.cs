@@ -186,7 +186,7 @@ public sealed class AgentFilterTests
     {
         var (test, problem) = AgentFilter.Parse(filter);
         Assert.Null(test);
-        Assert.StartsWith($"Unknown field '{field}'; known are id, name, hostname, ", problem, StringComparison.Ordinal);
+        Assert.StartsWith($"Unknown field '{field}'; the fields are id, name, hostname, ", problem, StringComparison.Ordinal);
         Assert.EndsWith($" problem. (column {column})", problem, StringComparison.Ordinal);
     }
 

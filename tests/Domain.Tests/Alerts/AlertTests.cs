@@ -65,6 +65,36 @@ public sealed class AlertTests
         Assert.False(fleet.CannotResolve(Load with { Kind = "campaign-halted" }));
     }
 
+    [Theory]
+    [InlineData("no-protection", "storage local can't take snapshots", "pihole was not updated: storage local can't take snapshots")]
+    [InlineData("rolled-back", "Update undone: port 8080 stopped answering.", "pihole: Update undone: port 8080 stopped answering.")]
+    [InlineData("no-space", "/var is full.", "pihole has no space left: /var is full.")]
+    public void The_alert_of_a_failure_names_the_machine_and_the_cause_once(string code, string message, string text)
+    {
+        var fleet = Of(Some.View(Some.Lab((Some.Pve1, Some.Taken(Some.Pve1, Some.Inventory())))));
+
+        var alert = fleet.OfFailure(new("1", Some.Cluster, "pihole", SourceName.Packages, code, message, Some.Noon));
+
+        Assert.Equal(text, alert.Text.Split(": ", 2)[1]);
+    }
+
+    [Fact]
+    public void Other_words_for_an_open_alert_are_stored_and_are_no_news()
+    {
+        var open = Load with { Id = "1", Announced = AlertLevel.Warning };
+        var findings = new AlertFindings([Load with { Text = "the load is too high" }], _ => false);
+
+        var step = AlertMachine.Step([open], new Dictionary<string, DateTimeOffset>(), findings, [], Some.Noon, () => "2");
+
+        Assert.Empty(step.News);
+        Assert.Equal(open with { Text = "the load is too high" }, Assert.Single(step.Changed));
+    }
+
+    // They are part of the keys of stored alerts and mutes.
+    [Fact]
+    public void The_texts_of_verdict_alerts_are_those_of_earlier_releases() => Assert.Equal(
+        ["repositories can't bring all fixes", "old code still runs"], VerdictAlerts.Find([], Some.Noon).Select(found => found.Text));
+
     [Fact]
     public void A_rule_selects_by_kind_severity_cluster_and_group_and_two_rules_make_one_message()
     {
@@ -83,7 +113,7 @@ public sealed class AlertTests
     {
         var failed = Load with { Kind = AlertKind.PatchFailed };
         var read = new Delivery().Read([new(1, Some.Noon, failed), new(2, Some.Noon, failed with { EndedAt = Some.Noon })], [new()]);
-        Assert.Equal(["load is high", "Over: load is high"], read.Flush(Some.Noon.AddMinutes(1), () => "1").Outbox.Select(m => m.Title));
+        Assert.Equal(["load is high", "Resolved: load is high"], read.Flush(Some.Noon.AddMinutes(1), () => "1").Outbox.Select(m => m.Title));
     }
 
     [Theory]

@@ -13,7 +13,7 @@ public sealed class FreshnessTests
         var index = Remembered();
         var view = View(index, Noon.AddSeconds(1));
         Assert.Equal((NodeStatus.Offline, Noon, "pve-manager/9.2.11/0"), (view.Nodes[0].Status, view.Nodes[0].LastSeen, view.Nodes[0].PveVersion));
-        Assert.Equal((GuestStatus.Unknown, "its node does not report"), (view.Nodes[0].Guests![0].Status, view.Nodes[0].Guests![0].Problem));
+        Assert.Equal((GuestStatus.Unknown, "its host does not report"), (view.Nodes[0].Guests![0].Status, view.Nodes[0].Guests![0].Problem));
         Assert.Equal((null, null, null), (view.Quorate, view.Overview.Votes, view.Overview.ReportedBy));
         Assert.Equal((0, 1, 1), (view.Overview.NodeCount.Online, view.Overview.NodeCount.Offline, view.Overview.NodeCount.NoAgent));
     }
@@ -109,8 +109,8 @@ public sealed class FreshnessTests
     public void Members_that_disagree_on_quorum_are_named()
     {
         var index = Lab((Pve1, Taken(Pve1, Inventory())), (Pve2, Taken(Pve2, Inventory().WithQuorum(false))));
-        Assert.Equal((null, "quorum unknown: pve2 report none, others do", Pve1), (View(index).Quorate, View(index).QuorateReason, View(index).Overview.ReportedBy));
-        Assert.Equal("quorum unknown: no connected node has reported it lately", View(Lab()).QuorateReason);
+        Assert.Equal((null, "quorum unknown: pve2 report no quorum, but other hosts have it", Pve1), (View(index).Quorate, View(index).QuorateReason, View(index).Overview.ReportedBy));
+        Assert.Equal("quorum unknown: no connected host has reported it lately", View(Lab()).QuorateReason);
     }
 
     [Fact]

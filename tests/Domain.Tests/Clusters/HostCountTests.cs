@@ -44,6 +44,18 @@ public sealed class HostCountTests
     }
 
     [Fact]
+    public void Before_its_first_check_a_host_has_at_least_what_Proxmox_has_counted()
+    {
+        var host = new HostSeen { PendingUpdates = 4, PackageListsAt = Noon.AddHours(-20) };
+        var reported = Taken(Pve1, Inventory() with { Host = host });
+
+        Assert.Equal("at least 4 updates", SummaryOf(reported));
+        Assert.Equal("12 updates", SummaryOf(reported with { Patches = new(Id(1), Noon, 12, false, null) }));
+
+        static string SummaryOf(NodeInventory said) => View(Lab((Pve1, said))).Nodes[0].Standing!.Facets.Packages.Summary;
+    }
+
+    [Fact]
     public void A_machine_with_a_released_agent_is_as_its_check_and_its_update_found_it()
     {
         var host = new HostSeen { PendingUpdatesProblem = "pending updates are only counted on Proxmox VE hosts" };

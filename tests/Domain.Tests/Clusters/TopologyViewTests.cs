@@ -17,7 +17,7 @@ public sealed class TopologyViewTests
         var later = Known(Inventory(TwoGuests), Inventory() with { Guests = null, Problems = ["pct list failed"] });
         var node = View(later).Nodes[0];
         Assert.Equal([100, 200], node.Guests!.Select(guest => guest.Vmid.Value));
-        Assert.All(node.Guests!, guest => Assert.Equal((GuestStatus.Unknown, "its node could not list its guests"), (guest.Status, guest.Problem)));
+        Assert.All(node.Guests!, guest => Assert.Equal((GuestStatus.Unknown, "its host could not list its guests"), (guest.Status, guest.Problem)));
         Assert.Equal(Noon, node.GuestsAt);
         Assert.Equal(["pct list failed"], node.Problems);
     }
@@ -29,7 +29,7 @@ public sealed class TopologyViewTests
         Assert.Equal(NodeStatus.Online, View(Known(), deadline).Nodes[0].Status);
         var node = View(Known(), deadline.AddSeconds(1)).Nodes[0];
         Assert.Equal((NodeStatus.Offline, Noon), (node.Status, node.LastSeen));
-        Assert.All(node.Guests!, guest => Assert.Equal((GuestStatus.Unknown, "its node does not report"), (guest.Status, guest.Problem)));
+        Assert.All(node.Guests!, guest => Assert.Equal((GuestStatus.Unknown, "its host does not report"), (guest.Status, guest.Problem)));
     }
 
     [Fact]

@@ -11,7 +11,7 @@ public sealed class FollowingTests
     private static readonly NodeName Pve2 = NodeName.Parse("pve2");
     private static readonly AgentId Agent = AgentId.Parse("01M83HW1FS84TGPXTCYJ45S8G9");
     private static readonly JobId Id = JobId.Parse("01M83HW1FS84TGPXTCYJ45S8GA");
-    private static readonly JobReport Gone = new(Id, JobOutcome.Failed, "container 100 is not on this node") { Code = JobCode.NotOnNode, MovedTo = Pve2 };
+    private static readonly JobReport Gone = new(Id, JobOutcome.Failed, "container 100 is not on this host") { Code = JobCode.NotOnNode, MovedTo = Pve2 };
 
     private static readonly OperationRecord Operation = new()
     {

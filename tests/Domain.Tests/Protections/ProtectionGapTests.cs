@@ -101,7 +101,7 @@ public sealed class ProtectionGapTests
         Assert.Null(ProtectionGaps.Of(Snapshot, null, onOldHost));
 
         var standalone = machine with { Node = node with { Means = WithNas }, Machine = machine.Machine! with { Vm = null } };
-        Assert.StartsWith("it is no container or VM", ProtectionGaps.Of(new(), Snapshot, standalone)!.Cause, StringComparison.Ordinal);
+        Assert.StartsWith("it is not a container or VM", ProtectionGaps.Of(new(), Snapshot, standalone)!.Cause, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -168,7 +168,7 @@ public sealed partial class PackageTests(Releases releases) : IClassFixture<Rele
             """);
         await machine.Succeed("cd /var/lib/nannyorleans && chown -R nannyorleans broken && chmod -R go= broken");
         var said = await machine.Try($"{AptGet} install /opt/releases/{Releases.New}/repo/nannyorleans_*.deb");
-        Assert.Matches("(?s)not a database.*The version before is running again", said);
+        Assert.Matches("(?s)not a database.*The previous version is running again", said);
         Assert.Equal(Releases.Old, (string?)(await Ask("/api/server"))["version"]);
         await machine.Succeed("rm /etc/systemd/system/nanny-api.service.d/broken.conf && dpkg --configure nannyorleans");
         Assert.Equal(Releases.New, (string?)(await Ask("/api/server"))["version"]);

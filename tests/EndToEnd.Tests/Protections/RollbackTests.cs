@@ -61,7 +61,7 @@ public sealed class RollbackTests(ProtectionLab lab)
             "--probe", "run grep 8.0.32 /usr/share/lab-db/version"));
         var evidence = (await lab.Ends(lab.Start(vmid), "probe-failed"))["evidence"]!;
         Assert.Equal(["exit code 1", "the text is missing"], evidence["failed"]!.AsArray().Select(one => $"{one!["problem"]}"));
-        Assert.Equal("the data on mp0 would go back too", $"{evidence["no_rollback"]}");
+        Assert.Equal("the data on mp0 would be rolled back too", $"{evidence["no_rollback"]}");
         Assert.Equal(LabCluster.New, await lab.Lab.Versions(vmid));
 
         await lab.Points(vmid, all => all.Count is 1);
@@ -152,7 +152,7 @@ public sealed class RollbackTests(ProtectionLab lab)
         Assert.Equal(process, await lab.Lab.Start(vmid));
 
         await File.WriteAllTextAsync(archive, Encoding.Latin1.GetString(whole).Replace("=> 8080", "=> 8081"), Encoding.Latin1);
-        Assert.Contains("guest 100 fails its probes (tcp port 8080: gone)", await lab.Ctl(restore));
+        Assert.Contains("guest 100 fails its probes (port 8080 stopped answering)", await lab.Ctl(restore));
         Assert.Equal("2.0", (await lab.Lab.Versions(vmid))["lab-web"]);
 
         await File.WriteAllBytesAsync(archive, whole);

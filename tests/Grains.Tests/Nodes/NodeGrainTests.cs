@@ -583,7 +583,7 @@ public sealed class NodeGrainTests(SiloCluster silo)
         return await ListeningSession.Open(silo.Grains, Next, newerAgent);
     }
 
-    private static JobReport Gone(JobId id) => new(id, JobOutcome.Failed, "container 100 is not on this node") { Code = JobCode.NotOnNode, MovedTo = Some.Pve2 };
+    private static JobReport Gone(JobId id) => new(id, JobOutcome.Failed, "container 100 is not on this host") { Code = JobCode.NotOnNode, MovedTo = Some.Pve2 };
 
     private async Task<ListeningSession> Connect()
     {

@@ -40,7 +40,7 @@ public sealed class BackupTests(SharedPostgres postgres) : IDisposable
         }
 
         await Ends(1, store is BackupContents.Postgres ? "There are tables in" : "is there already", "restore", data, before);
-        await Ends(1, $"this one is on {(store is BackupContents.Postgres ? "sqlite" : "postgres")}", "restore", Fresh, store is BackupContents.Postgres ? "" : "Host=127.0.0.1");
+        await Ends(1, $"this server is on {(store is BackupContents.Postgres ? "sqlite" : "postgres")}", "restore", Fresh, store is BackupContents.Postgres ? "" : "Host=127.0.0.1");
         await Ends(0, "All schedules are paused.", "restore", Fresh, after);
         await using (var verify = new RunningProgram([BuiltProgram.Of("Silo"), "audit", "verify"], Settings(Fresh, after)))
         {
@@ -64,11 +64,11 @@ public sealed class BackupTests(SharedPostgres postgres) : IDisposable
             stream.WriteByte(1);
         }
 
-        await Ends(1, $"{file} is not as it was", "restore", Fresh);
+        await Ends(1, $"{file} has changed since", "restore", Fresh);
         File.Delete(file);
         await Ends(1, "grains.db is missing", "restore", Fresh);
         File.Delete(Path.Combine(Saved, "backup.json"));
-        await Ends(1, "is no whole backup", "restore", Fresh);
+        await Ends(1, "is not a complete backup", "restore", Fresh);
         Assert.False(File.Exists(directory));
     }
 
@@ -81,7 +81,7 @@ public sealed class BackupTests(SharedPostgres postgres) : IDisposable
         await using (var server = Start(Fresh, "", password: null))
         {
             Assert.Equal(1, await server.Exit());
-            Assert.Contains("was cut off. Do it again.", server.Log, StringComparison.Ordinal);
+            Assert.Contains("was interrupted. Run it again.", server.Log, StringComparison.Ordinal);
         }
 
         await Ends(0, "The backup of", "restore", Fresh);

@@ -81,10 +81,15 @@ public sealed partial class ReleasedDataTests(SharedPostgres postgres) : IDispos
     [GeneratedRegex(@"restore-points \d+\.warning$|^schedules \d+\.next$|^compliance \.(?!totals(\.(open|security|closed|installs))?$)")]
     private static partial Regex OfThisMoment();
 
+    /// <summary>Advice for people. It is not stored: each release words it when it answers.</summary>
+    [GeneratedRegex(@"^alerts \w+\.cure$")]
+    private static partial Regex Advice();
+
     /// <summary>What is not there any more or says something else. There may be more than there was.</summary>
     private static IEnumerable<string> Lost(JsonNode? then, JsonNode? now, string path) => (then, now) switch
     {
         _ when OfThisMoment().IsMatch(path) => [],
+        (JsonValue, JsonValue) when Advice().IsMatch(path) => [],
         (JsonObject fields, JsonObject others) => fields.SelectMany(field => others.ContainsKey(field.Key)
             ? Lost(field.Value, others[field.Key], $"{path}.{field.Key}")
             : [$"{path}.{field.Key} is gone"]),

@@ -49,7 +49,7 @@ public sealed class SplitShapeTests : IDisposable
             using (var away = await http.GetAsync("/readyz"))
             {
                 Assert.Equal(HttpStatusCode.ServiceUnavailable, away.StatusCode);
-                Assert.Equal("The silo cluster does not answer.", (await away.Content.ReadFromJsonAsync<JsonElement>()).GetProperty("detail").GetString());
+                Assert.Equal("The cluster of servers does not answer.", (await away.Content.ReadFromJsonAsync<JsonElement>()).GetProperty("detail").GetString());
             }
 
             await silo.DisposeAsync();

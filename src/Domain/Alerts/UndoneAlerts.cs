@@ -1,0 +1,40 @@
+using System.Text.RegularExpressions;
+using NannyOrleans.Domain.Exceptions;
+using NannyOrleans.Domain.Notifications;
+using NannyOrleans.Protocol.Jobs;
+
+namespace NannyOrleans.Domain.Alerts;
+
+/// <summary>The alert of an update that was undone says which of its packages are held, for as long as they are.</summary>
+public static partial class UndoneAlerts
+{
+    // An alert's text is cut at 400 characters, and the sentence on holds must stay whole.
+    private const int LongestCause = 360;
+
+    /// <summary>Gives an alert the sentence on the holds as they are now. Any other kind of alert stays as it is.</summary>
+    public static Alert WithHolds(Alert alert, IEnumerable<ExceptionRecord> holds, DateTimeOffset now)
+    {
+        if (alert.Code is not JobCode.RolledBack)
+        {
+            return alert;
+        }
+
+        // The hold of a rollback has the id of its task.
+        var hold = holds.FirstOrDefault(candidate => candidate.Id.Value == alert.Operation && !candidate.IsExpired(now));
+        var cause = HoldSentence().Replace(alert.Text, string.Empty);
+        var sentence = hold?.PackageNames switch
+        {
+            null or [] => null,
+            ["*"] => "All packages are held.",
+            [_] => "1 package is held.",
+            var names => $"{names.Count} packages are held.",
+        };
+        return alert with { Text = sentence is null ? cause : $"{Message.Line(cause, LongestCause)} {sentence}" };
+    }
+
+    /// <summary>True when an alert says that packages are held.</summary>
+    public static bool HasHolds(Alert alert) => alert.Code is JobCode.RolledBack && HoldSentence().IsMatch(alert.Text);
+
+    [GeneratedRegex(@" (All|[0-9]{1,6}) (package is|packages are) held\.$")]
+    private static partial Regex HoldSentence();
+}
