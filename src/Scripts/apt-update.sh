@@ -222,7 +222,7 @@ write_preferences() {
         }
         END {
             for (i = 1; i <= count; i++) {
-                if (!used[i] && i <= wished) print "The hold or skip " patterns[i] " matches no installed package." >> warnings
+                if (!used[i] && i <= wished) print patterns[i] " is held or skipped, but matches no installed package." >> warnings
                 printf "Package: %s\nPin: version *\nPin-Priority: -1\n\n", patterns[i]
             }
         }' "$work/patterns" "$work/before" >"$work/pins" || fail no-space 'The list of held packages cannot be written.'

@@ -618,7 +618,7 @@ warn_of_idle_exclusions() {
         function regex(glob) { gsub(/[.]/, "[.]", glob); gsub(/[+]/, "[+]", glob); gsub(/[*]/, ".*", glob); return "^" glob "$" }
         FILENAME == ARGV[1] { text[++count] = $0; next }
         { for (i = 1; i <= count; i++) if ($1 ~ regex(text[i])) used[i] = 1 }
-        END { for (i = 1; i <= count; i++) if (!used[i]) print "The hold or skip " text[i] " matches no installed package." }' "$work/patterns" "$work/before" >>"$work/warnings"
+        END { for (i = 1; i <= count; i++) if (!used[i]) print text[i] " is held or skipped, but matches no installed package." }' "$work/patterns" "$work/before" >>"$work/warnings"
 }
 
 # The lists that a package manager's part writes for the document. Tabs part their fields.

@@ -59,7 +59,7 @@ public sealed class ApkRecordedTests
         var found = (await Replay(apk, "excluded", "--exclude", "lab-w*,nosuch")).Succeeded();
         Assert.Equal(All[..3], found.Changes);
         Assert.Equal([new("lab-web", "excluded")], found.Held);
-        Assert.Equal(["The exclusion nosuch matches no installed package."], found.Warnings);
+        Assert.Equal(["nosuch is held or skipped, but matches no installed package."], found.Warnings);
     }
 
     [Theory]

@@ -77,7 +77,7 @@ public sealed class AptDryRunTests
 
         var document = (await machine.Patch("--exclude=nowhere*", "--dry-run")).Succeeded();
 
-        Assert.Equal(["The exclusion nowhere* matches no installed package."], document.Warnings);
+        Assert.Equal(["nowhere* is held or skipped, but matches no installed package."], document.Warnings);
         Assert.Equal(["lab-web 1.0 2.0"], document.Changes);
     }
 

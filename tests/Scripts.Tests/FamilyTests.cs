@@ -36,7 +36,7 @@ public sealed class FamilyTests(FamilyLab lab)
         Assert.Empty(found.NewConfigFiles);
         Assert.Equal(All[..3], found.Changes);
         Assert.Equal([new("lab-web", "excluded")], found.Held);
-        Assert.Equal(["The exclusion nosuch matches no installed package."], found.Warnings);
+        Assert.Equal(["nosuch is held or skipped, but matches no installed package."], found.Warnings);
         Assert.Equal(new[] { New[0], New[1], New[2], Old[3] }, await container.Versions());
 
         Assert.Equal(All[3..], (await container.Patch()).Succeeded().Changes); // the exclusion was for that run alone

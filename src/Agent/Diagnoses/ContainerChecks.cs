@@ -30,7 +30,8 @@ internal static class ContainerChecks
 
     /// <summary>Whether it is a template.</summary>
     public static Check Template(Vmid vmid, GuestConf conf, string what) => conf.Template
-        ? Problem("template", $"the {what} is a template, which never runs", "Update the guest that it was made from, and make a new template.")
+        ? Problem("template", $"the {what} is a template, which never runs",
+            "Update the guest that it was made from, and make a new template.")
         : Ok("template", "it is not a template");
 
     /// <summary>Whether something holds it.</summary>

@@ -103,7 +103,8 @@ internal static class InsideChecks
     private static Check? Memory(InsideSeen inside) => inside.MemoryKibibytes switch
     {
         null => null,
-        < LittleMemoryKibibytes and { } little => Warning("memory", $"only {Mebibytes(little)} MiB of memory are available", "The package manager may run out of memory. Give the machine more, or stop a program."),
+        < LittleMemoryKibibytes and { } little => Warning("memory", $"only {Mebibytes(little)} MiB of memory are available",
+            "The package manager may run out of memory. Give the machine more, or stop a program."),
         { } some => Ok("memory", $"{Mebibytes(some)} MiB of memory are available"),
     };
 

@@ -16,7 +16,13 @@ internal static class OperationCalls
         if (!JobId.TryParse(id, null, out var job) || await grains.GetGrain<IOperationGrain>(job.Value).Get() is not { } operation
             || (kind is not null && operation.Kind != kind) || !who.Sight.Sees(operation.Cluster))
         {
-            var what = kind switch { null => "operation", OperationKind.Patch => "update task", _ => $"{kind}".ToLowerInvariant() };
+            var what = kind switch
+            {
+                null => "task",
+                OperationKind.Patch => "update task",
+                OperationKind.Reboot => "restart",
+                _ => $"{kind}".ToLowerInvariant(),
+            };
             return (null, TypedResults.Problem(Problems.NotFound(what, id)));
         }
 

@@ -123,7 +123,8 @@ public sealed record PinnedPlan(JobId Operation, string Fingerprint)
     public static Outcome<PinnedPlan> Of(JobId id, OperationRecord? run, string target) => run switch
     {
         null => new Refusal("plan-not-found", $"There is no task {id} to use as the plan. It may be too old for the history."),
-        { Kind: not OperationKind.Patch } or { Mode: not PatchMode.DryRun } => new Refusal("plan-not-a-dry-run", $"Task {id} is not a check for updates, so it can't be the plan."),
+        { Kind: not OperationKind.Patch } or { Mode: not PatchMode.DryRun } =>
+            new Refusal("plan-not-a-dry-run", $"Task {id} is not a check for updates, so it can't be the plan."),
         _ when run.Target != target => new Refusal("plan-of-another-target", $"Task {id} is a check of {run.Target}, not of {target}."),
         _ when !run.Status.IsFinal() => new Refusal("plan-not-ended", $"Check {id} has not ended yet."),
         { Status: not OperationStatus.Succeeded } or { Findings: null } =>

@@ -43,7 +43,8 @@ internal sealed partial class FleetSurvey : RecurringService
         Add("nanny.nodes", "{node}", "Proxmox VE hosts and machines by state; no-agent is unknown.", () => fleet, NodeStatusOf);
         Add("nanny.clusters", "{cluster}", "Clusters by quorum; unknown also where they could not be asked.", () => fleet, QuorumOf);
         Add("nanny.verdicts", "{machine}", "Machines that can be updated, by their verdict.", () => fleet, "nanny.verdict");
-        Add("nanny.outbox.jobs", "{job}", "Tasks that have not ended: pending ones wait, running ones are at their agents.", () => work, Instruments.OperationKind, Instruments.OperationStatus);
+        Add("nanny.outbox.jobs", "{job}", "Tasks that have not ended: pending ones wait, running ones are at their agents.",
+            () => work, Instruments.OperationKind, Instruments.OperationStatus);
         Add("nanny.outbox.oldest.age", "s", "How long the oldest pending task has waited; 0 when none is pending.", () => work);
         Add("nanny.campaigns", "{campaign}", "Rolling updates that have not ended, by state.", () => work, Instruments.CampaignState);
 

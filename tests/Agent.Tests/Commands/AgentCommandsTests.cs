@@ -91,7 +91,7 @@ public sealed class AgentCommandsTests : IAsyncLifetime
         host.Write("etc/hostname", "pve2");
         Directory.Move(Path.Combine(host.Directory, "etc/pve/nodes/pve1"), Path.Combine(host.Directory, "etc/pve/nodes/pve2"));
         Assert.Equal(1, await Run("run"));
-        Assert.Contains("but was registered as host pve1", error.ToString(), StringComparison.Ordinal);
+        Assert.Contains("but it was registered as host pve1", error.ToString(), StringComparison.Ordinal);
     }
 
     [Fact]

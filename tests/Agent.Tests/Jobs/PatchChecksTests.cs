@@ -34,7 +34,7 @@ public sealed class PatchChecksTests
         { "are not up to 200 names", Good with { RestartServices = new([.. Enumerable.Repeat("a", 201)]) } },
         { "are not up to 200 names", Good with { NeverRestart = ["a b"] } },
         { "cannot follow a plan", Good with { Plan = new('a', 64), RestartServices = new([]) { Alone = true } } },
-        { "more than 256 exclusions", Good with { Exclusions = [.. Enumerable.Repeat("a", 257)] } },
+        { "more than 256 packages", Good with { Exclusions = [.. Enumerable.Repeat("a", 257)] } },
     };
 
     [Fact]

@@ -206,7 +206,7 @@ public sealed class RebootGuestHandlerTests : IDisposable
         { "pct was killed, nothing happened", true, false, null, false, false, false, null },
         { "and nothing ever will", true, false, null, false, false, true, "Failed timeout: the guest still runs and has not been restarted" },
         { "pct failed", false, false, 255, false, false, false, "Failed pct reboot: exit code 255: it said nothing" },
-        { "pct failed and it came back", true, true, 255, false, false, false, "Failed pct reboot: exit code 255: it said nothing; the guest did start anew" },
+        { "pct failed and it came back", true, true, 255, false, false, false, "Failed pct reboot: exit code 255: it said nothing; the guest did restart" },
         { "a power loss ended pct with a code", true, false, 143, false, true, false, "Succeeded the host itself was restarted meanwhile" },
         { "the host is back, the guest not yet", false, false, null, false, true, false, null },
     };

@@ -35,7 +35,7 @@ public sealed class MachineLifeTests : IAsyncLifetime
         Assert.Matches("^m[0-9a-f]{16}$", asked["cluster"]);
         Assert.DoesNotContain(asked.Values, value => value.Contains("0123456789abcdef", StringComparison.Ordinal));
         Assert.Contains("Registering machine web-01.example.org (m", output.ToString(), StringComparison.Ordinal);
-        Assert.Contains("Registering as a standalone machine, because this is not a Proxmox VE host: neither", output.ToString(), StringComparison.Ordinal);
+        Assert.Contains("because this is not a Proxmox VE host: neither", output.ToString(), StringComparison.Ordinal);
         Assert.DoesNotContain("cluster", output.ToString(), StringComparison.Ordinal);
 
         await using var agent = RunningAgent.On(machine);

@@ -41,7 +41,7 @@ public sealed class RouteTests
     [InlineData("""{"pve2":{"unavailable_storages":["tank"]},"pve3":{}}""", """["pve3"]""", "pve2: it has no storage tank")]
     [InlineData("""{"pve2":{"unavailable-resources":["hostpci0"],"unavailable_storages":["tank"]}}""", """["pve3"]""", "pve2: it has no mapped device for hostpci0; it has no storage tank")]
     [InlineData("""{"pve2":{"blocking-ha-resources":[{"sid":"vm:102","cause":"resource-affinity"}]}}""", """["pve3"]""", "pve2: HA's rules keep it apart from vm:102")]
-    [InlineData("""{"pve2":{"blocking-ha-resources":[{"sid":"vm:200","cause":"node-affinity"}]}}""", """["pve3"]""", "pve2: HA's rules keep it apart from that node")]
+    [InlineData("""{"pve2":{"blocking-ha-resources":[{"sid":"vm:200","cause":"node-affinity"}]}}""", """["pve3"]""", "pve2: HA's rules keep it apart from that host")]
     [InlineData("""{"pve2":{"something-new":1}}""", """["pve3"]""", "pve2: Proxmox VE does not allow it (something-new)")]
     [InlineData("{}", """["pve3"]""", "pve2: Proxmox VE does not allow it")]
     public void What_Proxmox_has_against_a_node_is_said(string notAllowed, string allowed, string expected) => Assert.Equal(expected, Said(VmRoute.Read(

@@ -26,7 +26,7 @@ public sealed class ProtectionTests
         var guest = new PveGuest(new(host.Host, NodeName.Parse("pve1"), new(Eventually.Limit), clock, default), job.Vmid);
         var steps = new JobSteps(host.Host, new JobJournal(host.Host, clock).Add(job), clock, default);
         var by = new Protection().RollbackBy(new(name, now.AddMinutes(-30)), update: TimeSpan.FromMinutes(4));
-        Assert.StartsWith("the snapshot is too old for an automatic rollback", (await new GuestRollback(guest, steps).Run(name, by, null)).NoRollback);
+        Assert.StartsWith("the snapshot is too old", (await new GuestRollback(guest, steps).Run(name, by, null)).NoRollback);
         Assert.False(File.Exists(host.Host.At("/called")));
     }
 

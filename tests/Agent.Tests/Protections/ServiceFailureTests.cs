@@ -61,7 +61,7 @@ public sealed class ServiceFailureTests
     {
         var verdict = Judge(Installed + Failed, isDown: false).Evidence.Verdict();
 
-        Assert.StartsWith("web says: bad line 3. It was not rolled back", verdict?.Message);
+        Assert.StartsWith("web says: bad line 3. Not rolled back", verdict?.Message);
     }
 
     [Fact]

@@ -38,7 +38,7 @@ public sealed class GuestExecTests
     [InlineData("/etc/sysconfig/qemu-ga", "guest-exec-forbidden", "Agent error: Command guest-exec has been disabled: the command is not allowed\n")]
     [InlineData("/etc/sysconfig/qemu-ga", "guest-exec-forbidden", "Agent error: The command guest-exec has been disabled for this instance\n")]
     [InlineData("is not on this host", "not-on-node", "Configuration file 'nodes/pve1/qemu-server/200.conf' does not exist\n")]
-    [InlineData("worked in: Agent error: \uFFFD[31m", "command-failed", "Agent error: \u001b[31m\n")]
+    [InlineData("run in the VM: Agent error: \uFFFD[31m", "command-failed", "Agent error: \u001b[31m\n")]
     [InlineData("did not say why", "command-failed", " \n")]
     public void Each_refusal_has_a_text_and_a_code_of_its_own(string reason, string code, string error)
     {

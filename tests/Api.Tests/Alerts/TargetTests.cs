@@ -63,6 +63,19 @@ public sealed class TargetTests(SharedServer shared)
         (await fleet.Admin.Send("PUT", "/api/notifications/targets/gotify", elsewhere)).NamesField("secret");
     }
 
+    [Fact]
+    public async Task A_mute_is_listed_in_words()
+    {
+        const string Path = "/api/alerts/mutes/in-words";
+        var mute = new { key = "target/pager", until = DateTimeOffset.UtcNow.AddDays(1), reason = "It is being replaced" };
+        (await shared.Admin.Send("PUT", Path, JsonSerializer.SerializeToUtf8Bytes(mute))).Is(200);
+
+        var mutes = (await shared.Admin.Get("/api/alerts/mutes")).Is(200).Json.EnumerateArray();
+        (await shared.Admin.Send("DELETE", Path)).Is(204);
+
+        Assert.Contains("Notifications do not arrive: pager", mutes.Select(listed => listed.GetProperty("about").GetString()));
+    }
+
     [Theory]
     [InlineData("notifications/targets/t", """{"kind":"pigeon"}""", "kind")]
     [InlineData("notifications/targets/t", """{"kind":"webhook","url":"file:///etc/passwd"}""", "url")]

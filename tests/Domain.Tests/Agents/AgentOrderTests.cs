@@ -64,7 +64,7 @@ public sealed class AgentOrderTests
     {
         var (order, problem) = AgentOrder.Parse(text);
         Assert.Null(order);
-        Assert.Contains("known are id, name, hostname,", problem, StringComparison.Ordinal);
+        Assert.Contains("the fields are id, name, hostname,", problem, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -113,7 +113,8 @@ public sealed class AlertTests
     {
         var failed = Load with { Kind = AlertKind.PatchFailed };
         var read = new Delivery().Read([new(1, Some.Noon, failed), new(2, Some.Noon, failed with { EndedAt = Some.Noon })], [new()]);
-        Assert.Equal(["load is high", "Resolved: load is high"], read.Flush(Some.Noon.AddMinutes(1), () => "1").Outbox.Select(m => m.Title));
+        Assert.Equal(
+            ["load is high", "Resolved: load is high"], read.Flush(Some.Noon.AddMinutes(1), () => "1").Outbox.Select(m => m.Title));
     }
 
     [Theory]

@@ -33,7 +33,7 @@ public sealed class AftercareTests(ProtectionLab lab)
         var id = (await lab.Send(HttpMethod.Post, "reboots", $$"""{"agent_id":"{{vmid}}"}"""))["id"];
         var ended = await lab.Server.Until(() => lab.Server.Get($"/api/reboots/{id}"), one => one["completed_at"] is not null, "its end");
         Assert.Equal("worse-after-restart", (string?)ended["failure"]?["code"]);
-        Assert.Contains("tcp port 8080", $"{ended["failure"]!["message"]}");
+        Assert.Contains("port 8080 stopped answering", $"{ended["failure"]!["message"]}");
         Assert.Contains("is still marked as worse", await lab.Ctl("probe", $"{vmid}"));
         await lab.Points(vmid, points => points.Any(point => (bool)point!["kept"]!));
     }

@@ -37,7 +37,8 @@ public sealed class OtherSourceTests(ProtectionLab lab) : IClassFixture<Protecti
         Assert.Equal(LabCluster.Old, await lab.Lab.Versions(good));
         Assert.Equal(packages, await Pending(good));
         Assert.Equal(packages.Length, await OpenInCompliance(good));
-        await lab.Server.Until(() => lab.Server.Get("/api/alerts"), alerts => $"{alerts}".Contains($"web-{bad} was worse"), "the alert");
+        await lab.Server.Until(
+            () => lab.Server.Get("/api/alerts"), alerts => $"{alerts}".Contains($"web-{bad}: Update undone"), "the alert");
 
         // The rollback holds the bad version, so the next run leaves it alone.
         await lab.Server.Until(() => lab.Server.Get("/api/packages/exceptions"), holds => $"{holds}".Contains(Item), "the hold");

@@ -129,7 +129,7 @@ public sealed class ServiceRestartTests : IAsyncLifetime
 
         var ended = await lab.Server.Until(() => lab.Server.Get($"/api/reboots/{id}"), one => one["completed_at"] is not null, "its end");
         Assert.Equal("worse-after-restart", (string?)ended["failure"]?["code"]);
-        Assert.Contains("unit nginx.service", $"{ended["failure"]!["message"]}");
+        Assert.Contains("nginx.service", $"{ended["failure"]!["message"]}");
     }
 
     // Both end when they lose their database. One says what it comes after, and systemd brings the other back.
