@@ -39,8 +39,10 @@ internal static class AgentCommands
         {
             Description = "Do nothing if the server still accepts this host's registration.",
         };
-        var asMember = new Option<bool>("--as-member") { Description =
-            "Register without approval if another host of this cluster is approved." };
+        var asMember = new Option<bool>("--as-member")
+        {
+            Description = "Register without approval if another host of this cluster is approved.",
+        };
         var qr = new Option<bool>("--qr") { Description = "Also show the address as a QR code." };
 
         var register = new Command("register", "Register this host with the server; a person approves it in the browser.")

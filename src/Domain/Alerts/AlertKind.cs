@@ -31,7 +31,7 @@ public sealed record AlertKind(string Title, string Cure, bool IsEvent = false)
             "Guests on several hosts have the same number",
             "Give one guest another number, or give the host that is not in the cluster a CA of its own (manual: Removing and replacing). "
             + "If that host is gone, forget it."),
-        ["load"] = new("High load", "The machine's page shows the load of each guest. Move or limit the busiest."),
+        ["load"] = new("High load", "The machine's page shows its guests' share. Move or limit the busiest."),
         ["memory"] = new("Memory is low", "Move a guest away, or give less memory to guests or to the ZFS cache."),
         ["disk"] = new("Disks are filling up", "Free some space. A full thin pool damages every guest on it."),
         ["storage-unknown"] = new("Storages do not answer", "Run pvesm status on the host."),

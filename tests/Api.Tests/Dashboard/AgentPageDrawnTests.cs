@@ -51,7 +51,7 @@ public sealed class AgentPageDrawnTests
         });
         await using var pages = DrawnPages.With(client);
         var page = WebUtility.HtmlDecode(await pages.Draw<UpdatesPage>());
-        Assert.Contains("other updates not checked (app: No answer.)", page, StringComparison.Ordinal);
+        Assert.Contains("other updates not known (app: No answer.)", page, StringComparison.Ordinal);
         Assert.DoesNotContain("up to date", page, StringComparison.Ordinal);
     }
 }

@@ -81,7 +81,7 @@ public sealed partial class ReleasedDataTests(SharedPostgres postgres) : IDispos
     [GeneratedRegex(@"restore-points \d+\.warning$|^schedules \d+\.next$|^compliance \.(?!totals(\.(open|security|closed|installs))?$)")]
     private static partial Regex OfThisMoment();
 
-    /// <summary>Advice for people. It is not stored: each release words it when it answers.</summary>
+    /// <summary>Advice for people. It follows from the kind and code, and each release has its own words for it.</summary>
     [GeneratedRegex(@"^alerts \w+\.cure$")]
     private static partial Regex Advice();
 
