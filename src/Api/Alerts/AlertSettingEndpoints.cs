@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using System.Text.Json.Serialization;
 using Microsoft.AspNetCore.Http.HttpResults;
 using NannyOrleans.Api.Accounts;
 using NannyOrleans.Api.Audit;
@@ -19,28 +20,43 @@ internal static class AlertSettingEndpoints
 {
     private const string Scoped = "default, or group:NAME.";
     private const string Called = "The mute's name.";
+    private const int MostAlertsRead = 1000;
 
     public static void MapAlertSettings(this IEndpointRouteBuilder alerts)
     {
         alerts.MapGet("/mutes", Mutes).NeedsEverywhere(Powers.View).WithName("ListMutes")
-            .WithSummary("List the mutes that hold.");
+            .WithSummary("List the active mutes.");
         alerts.MapPut("/mutes/{name}", PutMute).NeedsEverywhere(Powers.Operate).WithName("PutMute")
-            .WithSummary("Keep some alerts from being sent until a day, with a reason.");
+            .WithSummary("Mute alerts until a date, with a reason. They are listed, but not sent.");
         alerts.MapDelete("/mutes/{name}", DeleteMute).NeedsEverywhere(Powers.Operate).WithName("DeleteMute")
-            .WithSummary("End a mute before its day.");
+            .WithSummary("End a mute early.");
         alerts.MapGet("/limits", Limits).Needs(Powers.View).WithName("ListLimits")
             .WithSummary("List the limits of alerts and the days allowed for updates, for all and for groups.");
         alerts.MapPut("/limits/{scope}", PutLimits).NeedsEverywhere(Powers.Operate).WithName("PutLimits")
             .WithSummary("Set the limits for all, or for a group.");
         alerts.MapDelete("/limits/{scope}", DeleteLimits).NeedsEverywhere(Powers.Operate).WithName("DeleteLimits")
-            .WithSummary("Remove a scope's limits, so that the wider ones hold.");
+            .WithSummary("Remove a scope's limits, so that it inherits the default ones.");
     }
 
     internal static async Task<Ok<MuteView[]>> Mutes(IGrainFactory grains, TimeProvider clock)
     {
         var settings = await grains.Alerting().Get();
-        var holding = settings.Mutes.Where(mute => mute.Value.Until > clock.GetUtcNow());
-        return TypedResults.Ok(holding.Select(mute => new MuteView(mute.Key, mute.Value)).ToArray());
+        var holding = settings.Mutes.Where(mute => mute.Value.Until > clock.GetUtcNow()).ToArray();
+        if (holding is [])
+        {
+            return TypedResults.Ok(Array.Empty<MuteView>());
+        }
+
+        var clusters = await grains.ReadClusters(Sight.All);
+        var names = clusters.ToDictionary(cluster => cluster.Id.Value, cluster => cluster.Name);
+        IReadOnlyList<Alert> open = [];
+        if (holding.Any(mute => mute.Value.Key is not null))
+        {
+            open = (await grains.GetGrain<IAlertsGrain>(0).List(new(null, 0, MostAlertsRead) { IsOpen = true })).Items;
+        }
+
+        var views = holding.Select(mute => new MuteView(mute.Key, mute.Value) { About = MuteWords.Of(mute.Value, open, names) });
+        return TypedResults.Ok(views.ToArray());
     }
 
     internal static async Task<Results<Ok<MuteView>, ValidationProblem, ProblemHttpResult>> PutMute(
@@ -94,7 +110,7 @@ internal static class AlertSettingEndpoints
         errors.ReadNumber("security_days", limits.SecurityDays, 0, 3650);
         errors.ReadNumber("other_days", limits.OtherDays, 0, 3650);
         errors.ReadNumber("backup_days", limits.BackupDays, 0, 365);
-        errors.Check("backup_days", isDefault || limits.BackupDays is null, "It is about this server: set it for default.");
+        errors.Check("backup_days", isDefault || limits.BackupDays is null, "This limit is for the server. Set it in the scope default.");
         return await errors.Save(new LimitsView(scope, limits), note, () => grains.Alerting().PutLimits(scope, limits));
     }
 
@@ -164,7 +180,12 @@ internal static class AlertSettingEndpoints
 /// <summary>A mute as shown.</summary>
 /// <param name="Name">Its name.</param>
 /// <param name="Spec">Its fields, as <c>PUT</c> takes them.</param>
-internal sealed record MuteView(string Name, Mute Spec) : IAudited;
+internal sealed record MuteView(string Name, Mute Spec) : IAudited
+{
+    /// <summary>In the list of mutes: which alerts it is for, in words.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? About { get; init; }
+}
 
 /// <summary>A scope's limits as shown.</summary>
 /// <param name="Name"><c>default</c> or <c>group:NAME</c>.</param>

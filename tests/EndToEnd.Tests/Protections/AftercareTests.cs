@@ -17,7 +17,7 @@ public sealed class AftercareTests(ProtectionLab lab)
         Assert.Contains(healthy, lab.Snapshots(vmid));
         Assert.Contains($"snapshot {healthy} is kept", $"{next["warnings"]}");
         Assert.Equal("probe-failed", (string?)(await lab.Server.Get($"/api/agents/{vmid}"))["update_failure"]?["code"]);
-        Assert.Contains("is still marked as worse. tcp port 8080: gone", await lab.Ctl("probe", $"{vmid}"));
+        Assert.Contains("is still marked as worse. port 8080 stopped answering", await lab.Ctl("probe", $"{vmid}"));
         await lab.Points(vmid, points => points.Any(point => (bool)point!["kept"]!));
 
         Assert.Contains("is accepted as it is", await lab.Ctl("accept", $"{vmid}", "--yes"));
@@ -33,7 +33,7 @@ public sealed class AftercareTests(ProtectionLab lab)
         var id = (await lab.Send(HttpMethod.Post, "reboots", $$"""{"agent_id":"{{vmid}}"}"""))["id"];
         var ended = await lab.Server.Until(() => lab.Server.Get($"/api/reboots/{id}"), one => one["completed_at"] is not null, "its end");
         Assert.Equal("worse-after-restart", (string?)ended["failure"]?["code"]);
-        Assert.Contains("tcp port 8080", $"{ended["failure"]!["message"]}");
+        Assert.Contains("port 8080 stopped answering", $"{ended["failure"]!["message"]}");
         Assert.Contains("is still marked as worse", await lab.Ctl("probe", $"{vmid}"));
         await lab.Points(vmid, points => points.Any(point => (bool)point!["kept"]!));
     }
