@@ -53,9 +53,9 @@ internal static class FreezeEndpoints
         [Description(Named)] string name, JsonBody<FreezeSpec> body, Requester who, IGrainFactory grains, ScheduleTicks ticks,
         TimeProvider clock, AnswerNotice notice)
     {
-        if (body.Value.Url is not null && !who.Rights.Everywhere.HasFlag(Powers.Administer))
+        if (RefusedAddress(body.Value, who) is { } notAllowed)
         {
-            return TypedResults.Problem(Problems.Forbidden("url: only an administrator has the server read an address. Upload the file."));
+            return notAllowed;
         }
 
         var errors = new Dictionary<string, string[]>();
@@ -104,6 +104,17 @@ internal static class FreezeEndpoints
 
         await grains.Book().RemoveFreeze(name);
         return TypedResults.NoContent();
+    }
+
+    /// <summary>The 403 for a person who may not have the server read a freeze's address; null when nothing is missing.</summary>
+    internal static ProblemHttpResult? RefusedAddress(FreezeSpec spec, Requester who)
+    {
+        if (spec.Url is not null && !who.Rights.Everywhere.HasFlag(Powers.Administer))
+        {
+            return TypedResults.Problem(Problems.Forbidden("url: only an administrator has the server read an address. Upload the file."));
+        }
+
+        return null;
     }
 
     private static async Task<Freeze?> Find(string name, IGrainFactory grains) =>

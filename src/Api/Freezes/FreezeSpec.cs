@@ -55,7 +55,7 @@ internal sealed record FreezeSpec : IAudited
         clusters = Clusters,
     });
 
-    private Uri? Address
+    internal Uri? Address
     {
         get
         {
