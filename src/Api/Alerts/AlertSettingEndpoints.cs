@@ -83,6 +83,13 @@ internal static class AlertSettingEndpoints
     {
         var errors = new Dictionary<string, string[]>();
         var limits = body.Value;
+        await errors.CheckLimits(scope, limits, grains);
+        return await errors.Save(new LimitsView(scope, limits), note, () => grains.Alerting().PutLimits(scope, limits));
+    }
+
+    /// <summary>Notes what is wrong with a scope and its limits.</summary>
+    internal static async Task CheckLimits(this Dictionary<string, string[]> errors, string scope, AlertLimits limits, IGrainFactory grains)
+    {
         var isDefault = scope is ProtectionScopes.Default;
         var groups = await grains.ReadGroups();
         var isGroup = groups.All.Any(group => ProtectionScopes.Group + group.Name == scope);
@@ -95,7 +102,6 @@ internal static class AlertSettingEndpoints
         errors.ReadNumber("other_days", limits.OtherDays, 0, 3650);
         errors.ReadNumber("backup_days", limits.BackupDays, 0, 365);
         errors.Check("backup_days", isDefault || limits.BackupDays is null, "It is about this server: set it for default.");
-        return await errors.Save(new LimitsView(scope, limits), note, () => grains.Alerting().PutLimits(scope, limits));
     }
 
     internal static async Task<Results<NoContent, ProblemHttpResult>> DeleteLimits(

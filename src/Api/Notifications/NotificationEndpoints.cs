@@ -46,23 +46,7 @@ internal static class NotificationEndpoints
         [Description(Called)] string name, JsonBody<NotificationTarget> body, HttpRequest request, IGrainFactory grains, AuditNote note)
     {
         var errors = new Dictionary<string, string[]>();
-        var target = body.Value;
-        errors.ReadName(null, name);
-        target = target with
-        {
-            Url = WithScheme(target.Url?.Trim()),
-            Dashboard = (target.Dashboard ?? $"{request.Scheme}://{request.Host}").TrimEnd('/'),
-        };
-        if (target.Kind is "proxmox")
-        {
-            var clusters = await grains.ReadClusters(Sight.All);
-            var meant = clusters
-                .Where(cluster => target.To is null || cluster.Name == target.To || cluster.Id.Value == target.To)
-                .ToArray();
-            errors.Check("to", meant is [_], "Name the one cluster whose notifications are to be used.");
-            target = target with { To = meant.FirstOrDefault()?.Id.Value };
-        }
-
+        var target = await errors.ReadTarget(name, body.Value, DashboardOf(request), grains);
         if (errors.Count > 0)
         {
             return Problems.Invalid(errors);
@@ -116,13 +100,7 @@ internal static class NotificationEndpoints
     {
         var errors = new Dictionary<string, string[]>();
         var settings = await grains.Alerting().Get();
-        var rule = await errors.ReadSelector(name, body.Value, grains);
-        rule = rule with { Targets = errors.ReadKnown("targets", body.Value.Targets, settings.Targets.ContainsKey) };
-        var zone = errors.ReadZone(rule.TimeZone, clock);
-        var isDigestRight = rule.Digest is null || Recurrence.Parse(rule.Digest, zone)?.After(clock.GetUtcNow()).Any() is true;
-        errors.Check("digest", isDigestRight, "It must be a time like 'daily 08:00' or 'Monday 08:00'.");
-        errors.Check("severity", Enum.IsDefined(rule.Severity.GetValueOrDefault()), "It must be info, warning or error.");
-        errors.ReadNumber("wait_seconds", rule.WaitSeconds, 0, 1800);
+        var rule = await errors.ReadRule(name, body.Value, grains, clock);
         if (errors.Count is 0 && settings.Targets.Count is 0)
         {
             notice.Say("There is no target yet, so nothing is sent.");
@@ -135,6 +113,47 @@ internal static class NotificationEndpoints
     {
         var settings = await grains.Alerting().Get();
         return await AlertSettingEndpoints.Delete(settings.Rules.Keys, "rule", name, () => grains.Alerting().PutRule(name, null));
+    }
+
+    /// <summary>The address for the links of a target that names none: the one that a request has come through.</summary>
+    internal static string DashboardOf(HttpRequest request) => $"{request.Scheme}://{request.Host}";
+
+    /// <summary>The target as its grain takes it, which checks the other fields. It is of no use if there are errors.</summary>
+    internal static async Task<NotificationTarget> ReadTarget(
+        this Dictionary<string, string[]> errors, string name, NotificationTarget target, string dashboard, IGrainFactory grains)
+    {
+        errors.ReadName(null, name);
+        target = target with
+        {
+            Url = WithScheme(target.Url?.Trim()),
+            Dashboard = (target.Dashboard ?? dashboard).TrimEnd('/'),
+        };
+        if (target.Kind is "proxmox")
+        {
+            var clusters = await grains.ReadClusters(Sight.All);
+            var meant = clusters
+                .Where(cluster => target.To is null || cluster.Name == target.To || cluster.Id.Value == target.To)
+                .ToArray();
+            errors.Check("to", meant is [_], "Name the one cluster whose notifications are to be used.");
+            target = target with { To = meant.FirstOrDefault()?.Id.Value };
+        }
+
+        return target;
+    }
+
+    /// <summary>The rule as it is stored. It is of no use if there are errors.</summary>
+    internal static async Task<NotificationRule> ReadRule(
+        this Dictionary<string, string[]> errors, string name, NotificationRule sent, IGrainFactory grains, TimeProvider clock)
+    {
+        var settings = await grains.Alerting().Get();
+        var rule = await errors.ReadSelector(name, sent, grains);
+        rule = rule with { Targets = errors.ReadKnown("targets", sent.Targets, settings.Targets.ContainsKey) };
+        var zone = errors.ReadZone(rule.TimeZone, clock);
+        var isDigestRight = rule.Digest is null || Recurrence.Parse(rule.Digest, zone)?.After(clock.GetUtcNow()).Any() is true;
+        errors.Check("digest", isDigestRight, "It must be a time like 'daily 08:00' or 'Monday 08:00'.");
+        errors.Check("severity", Enum.IsDefined(rule.Severity.GetValueOrDefault()), "It must be info, warning or error.");
+        errors.ReadNumber("wait_seconds", rule.WaitSeconds, 0, 1800);
+        return rule;
     }
 
     private static string? WithScheme(string? url)

@@ -132,6 +132,25 @@ internal static class ProtectionEndpoints
         return ProtectionScopes.Of(all.Protections, guest.Id, groups) with { NeverRestart = never is [] ? null : never };
     }
 
+    /// <summary>The 403 for a person who may not make this change of a scope's protection; null when nothing is missing.</summary>
+    internal static ProblemHttpResult? RefusedProtection(this Requester who, string scope, Protection? before, Protection? protection)
+    {
+        var requester = who;
+        var addedProbes = protection?.Probes?.Except(before?.Probes ?? []);
+        if (addedProbes is not null && addedProbes.Any(probe => probe.Command is not null))
+        {
+            requester = who with { Needed = Powers.Administer };
+        }
+
+        var clusters = new List<ClusterId>();
+        if (Targets.ClusterOf(scope) is { } cluster)
+        {
+            clusters.Add(cluster);
+        }
+
+        return requester.Refused(clusters);
+    }
+
     private static async Task<ProblemHttpResult?> Store(string scope, Protection? protection, Requester who, IGrainFactory grains)
     {
         var (known, problem) = await Find(scope, who, grains);
@@ -140,20 +159,7 @@ internal static class ProtectionEndpoints
             return problem;
         }
 
-        var requester = who;
-        var addedProbes = protection?.Probes?.Except(known.Spec.Probes ?? []);
-        if (addedProbes is not null && addedProbes.Any(probe => probe.Command is not null))
-        {
-            requester = who with { Needed = Powers.Administer };
-        }
-
-        var clusters = new List<ClusterId>();
-        if (Targets.ClusterOf(known.Scope) is { } cluster)
-        {
-            clusters.Add(cluster);
-        }
-
-        if (requester.Refused(clusters) is { } forbidden)
+        if (who.RefusedProtection(known.Scope, known.Spec, protection) is { } forbidden)
         {
             return forbidden;
         }

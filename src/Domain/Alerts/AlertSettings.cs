@@ -43,6 +43,13 @@ public sealed record AlertSettings
     public (int Security, int Other) AllowedDays(IReadOnlyList<string> groups) =>
         (Limit(groups, limits => limits.SecurityDays), Limit(groups, limits => limits.OtherDays));
 
+    /// <summary>Refuses settings that have more of a kind than there may be.</summary>
+    public Refusal? TooMany()
+    {
+        var most = new[] { Targets.Count, Rules.Count, Mutes.Count }.Max();
+        return most > MaxCount ? new("too-many", $"There may be {MaxCount} at most. Delete one first.") : null;
+    }
+
     /// <summary>Names the rules, mutes and limits that need a group.</summary>
     public IEnumerable<string> UsersOf(string group) =>
     [

@@ -39,7 +39,7 @@ public sealed record Delivery
                 continue;
             }
 
-            var waitSeconds = selecting.Min(rule => rule.WaitSeconds ?? 30);
+            var waitSeconds = selecting.Min(rule => rule.WaitSeconds ?? NotificationRule.UsualWaitSeconds);
             if (alert is { Kind: AlertKind.PatchFailed, EndedAt: null })
             {
                 waitSeconds *= 10;

@@ -7,6 +7,9 @@ namespace NannyOrleans.Domain.Notifications;
 /// <summary>Which alerts go to which targets, at once or as a digest.</summary>
 public sealed record NotificationRule : AlertSelector
 {
+    /// <summary>What holds without <see cref="WaitSeconds"/>.</summary>
+    public const int UsualWaitSeconds = 30;
+
     /// <summary>The least severity; any without it.</summary>
     public AlertLevel? Severity { get; init; }
 

@@ -19,6 +19,10 @@ public static class ProtectionScopes
     /// <summary>The most scopes.</summary>
     public const int MaxCount = 1000;
 
+    /// <summary>Refuses more scopes than there may be.</summary>
+    public static Refusal? TooMany(int count) =>
+        count > MaxCount ? new("too-many-protections", $"There may be {MaxCount} at most. Set one for a group instead.") : null;
+
     /// <summary>Merges the scopes of a guest. Where its groups differ, the more cautious one counts.</summary>
     public static Protection Of(IReadOnlyDictionary<string, Protection> scopes, string guest, IEnumerable<string> groups)
     {

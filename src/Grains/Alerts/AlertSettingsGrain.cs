@@ -22,6 +22,16 @@ public interface IAlertSettingsGrain : IGrainWithIntegerKey
     [Alias("PutTarget")]
     Task<Refusal?> PutTarget(string name, NotificationTarget? target);
 
+    /// <summary>Gives what <see cref="PutTarget"/> would store, or its refusal. Stores nothing.</summary>
+    [AlwaysInterleave]
+    [Alias("DraftTarget")]
+    Task<Outcome<StoredTarget>> DraftTarget(string name, NotificationTarget target);
+
+    /// <inheritdoc cref="IMessageSender.MarkSecrets"/>
+    [AlwaysInterleave]
+    [Alias("MarkSecrets")]
+    Task<Dictionary<string, string>> MarkSecrets(StoredTarget target);
+
     /// <summary>Removes what waited for deleted targets. What is busy just now is left for the next call.</summary>
     [Alias("ForgetRemovedTargets")]
     Task ForgetRemovedTargets();
@@ -80,6 +90,14 @@ internal sealed class AlertSettingsGrain(
         return await Store(State with { Targets = With(State.Targets, name, made.Value) });
     }
 
+    public Task<Outcome<StoredTarget>> DraftTarget(string name, NotificationTarget target)
+    {
+        var known = State.Targets.GetValueOrDefault(name) ?? new(string.Empty, new(), null, string.Empty, 0);
+        return Task.FromResult(sender.Seal(target, known));
+    }
+
+    public Task<Dictionary<string, string>> MarkSecrets(StoredTarget target) => Task.FromResult(sender.MarkSecrets(target));
+
     public async Task ForgetRemovedTargets()
     {
         foreach (var id in State.RemovedTargets)
@@ -136,9 +154,9 @@ internal sealed class AlertSettingsGrain(
 
     private async Task<Refusal?> Store(AlertSettings next)
     {
-        if (new[] { next.Targets.Count, next.Rules.Count, next.Mutes.Count }.Max() > AlertSettings.MaxCount)
+        if (next.TooMany() is { } tooMany)
         {
-            return new("too-many", $"There may be {AlertSettings.MaxCount} at most. Delete one first.");
+            return tooMany;
         }
 
         await stored.Replace(next, this, changes, new(ChangeKind.Alerts));

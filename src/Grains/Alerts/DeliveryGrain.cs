@@ -17,6 +17,9 @@ public interface IMessageSender
     /// <summary>Checks a target's fields, and encrypts them into what is stored. Secrets that are left out are taken from there.</summary>
     Outcome<StoredTarget> Seal(NotificationTarget target, StoredTarget known);
 
+    /// <summary>Gives a keyed hash of <c>url</c> and of <c>secret</c>, where a target has them: equal secrets have equal marks.</summary>
+    Dictionary<string, string> MarkSecrets(StoredTarget target);
+
     /// <summary>Tries once, for 20 seconds at most.</summary>
     Task<SendResult> Send(StoredTarget target, Message message);
 }

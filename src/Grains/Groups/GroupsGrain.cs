@@ -106,9 +106,9 @@ internal sealed class GroupsGrain(
         if (protection is not null)
         {
             next[scope] = protection;
-            if (next.Count > ProtectionScopes.MaxCount)
+            if (ProtectionScopes.TooMany(next.Count) is { } tooMany)
             {
-                return new("too-many-protections", $"There may be {ProtectionScopes.MaxCount} at most. Set one for a group instead.");
+                return tooMany;
             }
         }
 

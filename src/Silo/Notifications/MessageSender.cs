@@ -58,6 +58,15 @@ internal sealed class MessageSender(AuditKey key, TimeProvider clock) : IMessage
         };
     }
 
+    public Dictionary<string, string> MarkSecrets(StoredTarget target)
+    {
+        var whole = Open(target);
+        var markingKey = key.Authenticate("marks of secrets"u8);
+        var secrets = new Dictionary<string, string?> { ["url"] = whole.Url, ["secret"] = whole.Secret };
+        return secrets.Where(field => field.Value is not null).ToDictionary(
+            field => field.Key, field => Convert.ToHexString(HMACSHA256.HashData(markingKey, Encoding.UTF8.GetBytes(field.Value!))));
+    }
+
     // A message that is refused for what it says would block all later ones. So one without any stranger's text goes in its place.
     // When that is refused too, the fault is the target's, and the whole message waits.
     public async Task<SendResult> Send(StoredTarget target, Message message)

@@ -19,6 +19,8 @@ internal sealed class Inbox : IMessageSender
 
     public Outcome<StoredTarget> Seal(NotificationTarget target, StoredTarget known) => known with { Shown = target };
 
+    public Dictionary<string, string> MarkSecrets(StoredTarget target) => [];
+
     public Task<SendResult> Send(StoredTarget target, Message message)
     {
         if (IsBroken)
