@@ -7,6 +7,7 @@ using NannyOrleans.Ctl.Access;
 using NannyOrleans.Ctl.Alerts;
 using NannyOrleans.Ctl.Campaigns;
 using NannyOrleans.Ctl.Completion;
+using NannyOrleans.Ctl.Config;
 using NannyOrleans.Ctl.HeldPackages;
 using NannyOrleans.Ctl.Logins;
 using NannyOrleans.Ctl.Machines;
@@ -63,6 +64,7 @@ internal static class CommandLine
             ProtectionCommands.Build(), RollbackCommand.Build(), AftercareCommands.Probe(), AftercareCommands.Accept(),
             AlertCommands.Alerts(), AlertCommands.Mutes(), AlertCommands.Limits(),
             ScheduleCommands.Build(), GroupCommands.Build(), FreezeCommands.Build(), LeavingCommands.Forget(), EditCommand.Build(),
+            ExportCommand.Build(), ApplyCommand.Build(),
             CompletionCommand.Build(),
         ])
         {

@@ -1,0 +1,231 @@
+using System.Globalization;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using NannyOrleans.Api.PackageHolds;
+using NannyOrleans.Domain;
+using NannyOrleans.Domain.Exceptions;
+using NannyOrleans.Domain.Targets;
+using NannyOrleans.Grains.Exceptions;
+using NannyOrleans.Grains.Operations;
+using NannyOrleans.Protocol.Ids;
+
+namespace NannyOrleans.Api.Config;
+
+/// <summary>
+/// The holds that people have set and that have not ended. Those of rollbacks are the state of a machine, which the server ends itself:
+/// they are never exported, changed or removed.
+/// </summary>
+internal sealed class HoldSection(Draft draft) : Section(draft)
+{
+    /// <summary>The most new holds whose packages are looked for among the pending updates.</summary>
+    private const int MostDoubted = 50;
+
+    private readonly Dictionary<Entry, Target> machines = [];
+    private int doubted;
+
+    public override string Name => "holds";
+
+    public override string Kind => "hold";
+
+    protected override Dictionary<string, Type> Shape { get; } = ShapeOf<HoldEntry>("machine", "cluster");
+
+    private DateTimeOffset Now => Draft.Clock.GetUtcNow();
+
+    private ExceptionRecord[] Holds => field ??=
+    [
+        .. Draft.Stored.Holds.Where(hold =>
+            hold is { IsOfRollback: false, Versions: null } && !hold.IsExpired(Now) && Who.Sight.Sees(hold.Target.Cluster)),
+    ];
+
+    public override Task<List<Thing>> Stored() => Task.FromResult(Holds.Select(ThingOf).ToList());
+
+    // A hold has no name. It is the entry's if it has the same packages, else if the entry has its reason or adds packages to it.
+    // Sharing a package is not enough: that would release the other packages of somebody else's hold.
+    public override async Task Identify(IReadOnlyList<Entry> entries)
+    {
+        var byMachine = Holds.ToLookup(hold => hold.Target);
+        var ofUnnamed = Holds.ToLookup(hold => hold.AgentId);
+        var open = new List<(Entry Entry, HoldEntry Wanted, ExceptionRecord[] Holds)>();
+        foreach (var entry in entries)
+        {
+            // The hold of a machine that is gone is exported with the id that it was made with.
+            var wanted = entry.As<HoldEntry>();
+            ExceptionRecord[] byId = [.. ofUnnamed[entry.Text("machine") ?? string.Empty].Where(wanted.HasPackagesOf)];
+            if (byId.Length > 0)
+            {
+                open.Add((entry, wanted, byId));
+            }
+            else if (Draft.Names.Find(entry) is { } machine)
+            {
+                machines[entry] = await Draft.Real.Inside(machine);
+                open.Add((entry, wanted, [.. byMachine[FleetNames.KeyOf(machines[entry])]]));
+            }
+        }
+
+        var taken = new HashSet<ExceptionId>();
+        Func<HoldEntry, ExceptionRecord, bool>[] likenesses =
+        [
+            (wanted, hold) => wanted.HasPackagesOf(hold) && wanted.Why() == hold.Reason && wanted.End() == hold.ExpiresAt,
+            (wanted, hold) => wanted.HasPackagesOf(hold),
+            (wanted, hold) => hold.Reason is not null && wanted.Why() == hold.Reason,
+            (wanted, hold) => hold.Reason is null && hold.ExpiresAt == wanted.End() && wanted.HasAllOf(hold),
+        ];
+        foreach (var isLike in likenesses)
+        {
+            foreach (var (entry, wanted, holds) in open.Where(each => each.Entry.Key is null))
+            {
+                entry.Key = holds.FirstOrDefault(hold => isLike(wanted, hold) && taken.Add(hold.Id))?.Id.Value;
+            }
+        }
+
+        foreach (var entry in open.Select(each => each.Entry).Where(entry => entry.Key is null))
+        {
+            if (!machines.ContainsKey(entry) && Draft.Names.Find(entry) is { } machine)
+            {
+                machines[entry] = await Draft.Real.Inside(machine);
+            }
+
+            entry.Key = entry.IsWrong ? null : Ulid.NewUlid(Now).ToString();
+        }
+    }
+
+    public override async Task<Step?> Put(Entry entry, Thing? before)
+    {
+        var wanted = entry.As<HoldEntry>();
+        var (_, asked, errors) = wanted.Request(entry.Text("machine")).ReadNew(Now);
+        if (before is null && errors.Keys.SequenceEqual(["expires_at"]) && wanted.End() <= Now)
+        {
+            entry.Warnings.Add("Its end is past, so it is passed over. You can remove it from the file.");
+            return null;
+        }
+
+        foreach (var (field, messages) in errors)
+        {
+            entry.Errors[field.Replace("package_names", "packages", StringComparison.Ordinal)] = messages;
+        }
+
+        if (asked is null)
+        {
+            return null;
+        }
+
+        return before is null ? await Add(entry, asked) : await Edit(entry, before, asked);
+    }
+
+    public override Step? Remove(Thing thing, Entry errors)
+    {
+        var hold = HoldOf(thing);
+        if (errors.IsRefused(Who.Refused(hold.Target.Cluster)))
+        {
+            return null;
+        }
+
+        var step = Removal(thing, "delete-package-exception", async () =>
+        {
+            await Grain().Remove(hold.Id);
+            return null;
+        });
+        return step with { AuditTarget = hold.AgentId };
+    }
+
+    private async Task<Step?> Add(Entry entry, PackageExceptionChange asked)
+    {
+        var machine = machines[entry];
+        var hold = new ExceptionRecord
+        {
+            Id = ExceptionId.Parse(entry.Key!),
+            Target = FleetNames.KeyOf(machine),
+            AgentId = machine.Id,
+            PackageNames = asked.PackageNames!,
+            Reason = asked.Reason?.To,
+            ExpiresAt = asked.ExpiresAt?.To,
+            CreatedBy = Who.Name,
+            CreatedAt = Now,
+        };
+        var name = HoldReading.NameOf(machine);
+        var held = await Draft.Grains.HeldOn(machine, Now);
+        var next = PackageExceptions.Add(Draft.Planned.Holds, hold, Now);
+        if (entry.IsRefused(Who.Refused(machine.Cluster))
+            || entry.IsRefused(HoldChecks.TooMany(name, held, held.Union(hold.PackageNames)) ?? next.Refusal))
+        {
+            return null;
+        }
+
+        if (doubted++ < MostDoubted && HoldChecks.Doubt(name, hold.PackageNames, held, await Draft.Real.PendingOn(machine)) is { } doubt)
+        {
+            entry.Warnings.Add(doubt);
+        }
+
+        Draft.Planned = Draft.Planned with { Holds = next.Value! };
+        var step = Change(null, ThingOf(hold), "add-package-exception", async () => (await Grain().Add(hold)).Refusal);
+        return step! with { AuditTarget = hold.AgentId };
+    }
+
+    private async Task<Step?> Edit(Entry entry, Thing before, PackageExceptionChange asked)
+    {
+        var hold = HoldOf(before);
+        var after = hold with { PackageNames = asked.PackageNames!, Reason = asked.Reason?.To, ExpiresAt = asked.ExpiresAt?.To };
+        var change = new PackageExceptionChange(after.PackageNames, new(after.Reason), new(after.ExpiresAt));
+        var step = Change(before, ThingOf(after), "change-package-exception", async () => (await Grain().Change(hold.Id, change)).Refusal);
+        if (step is null || entry.IsRefused(Who.Refused(hold.Target.Cluster)))
+        {
+            return null;
+        }
+
+        var next = PackageExceptions.Change(Draft.Planned.Holds, hold.Id, change, Now);
+        if (entry.IsRefused(await Draft.Grains.TooManyWith(hold, change, Now) ?? next.Refusal))
+        {
+            return null;
+        }
+
+        Draft.Planned = Draft.Planned with { Holds = next.Value! };
+        return step with { AuditTarget = hold.AgentId };
+    }
+
+    private IPackageExceptionsGrain Grain() => Draft.Real.GetGrain<IPackageExceptionsGrain>(0);
+
+    private ExceptionRecord HoldOf(Thing thing) => Holds.First(hold => hold.Id.Value == thing.Key);
+
+    private Thing ThingOf(ExceptionRecord hold)
+    {
+        // The name of a VM means the agent inside it, which a hold from before that agent is not for.
+        var target = Draft.Names.WithKey(hold.Target);
+        var machine = Draft.Names.Machine(target is { Guest.Agent: not null } ? null : target, hold.AgentId);
+        var name = Thing.MachineOf(machine);
+        string? end = null;
+        if (hold.ExpiresAt?.UtcDateTime is { } time)
+        {
+            var form = time.TimeOfDay == TimeSpan.Zero ? "yyyy-MM-dd" : "yyyy-MM-dd'T'HH:mm:ss.FFFFFFF'Z'";
+            end = time.ToString(form, CultureInfo.InvariantCulture);
+        }
+
+        var first = hold.PackageNames.Min(StringComparer.Ordinal);
+        var more = hold.PackageNames.Count > 1 ? $" and {hold.PackageNames.Count - 1} more" : string.Empty;
+        return new(hold.Id.Value, $"{name} ({first}{more})", Fields.Of(machine, new HoldEntry(hold.PackageNames, hold.Reason, end)));
+    }
+
+    /// <summary>A hold's fields beside its machine.</summary>
+    private sealed record HoldEntry(IReadOnlyList<string>? Packages = null, string? Reason = null, string? ExpiresAt = null)
+    {
+        public bool HasPackagesOf(ExceptionRecord hold) => hold.PackageNames.ToHashSet().SetEquals(Packages ?? []);
+
+        public bool HasAllOf(ExceptionRecord hold) => hold.PackageNames.ToHashSet().IsSubsetOf(Packages ?? []);
+
+        public string? Why() => string.IsNullOrWhiteSpace(Reason) ? null : Reason.Trim();
+
+        public DateTimeOffset? End() => InstantText.Parse(EndText() ?? string.Empty);
+
+        public ExceptionRequest Request(string? machine)
+        {
+            var fields = new JsonObject { ["agent_id"] = machine, ["reason"] = Reason, ["expires_at"] = EndText() };
+            if (Packages is not null)
+            {
+                fields["package_names"] = JsonSerializer.SerializeToNode(Packages);
+            }
+
+            return fields.Deserialize<ExceptionRequest>(Fields.Json)!;
+        }
+
+        private string? EndText() => ExpiresAt?.Trim().Replace(' ', 'T');
+    }
+}

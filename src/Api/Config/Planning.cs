@@ -1,0 +1,274 @@
+using System.Text.Json.Nodes;
+using NannyOrleans.Api.Protections;
+
+namespace NannyOrleans.Api.Config;
+
+/// <summary>Judges a whole document against a <see cref="Draft"/>, and lists the writes that it needs. Stores nothing.</summary>
+internal sealed class Planning
+{
+    /// <summary>The version of the document's form.</summary>
+    public const int Version = 1;
+
+    /// <summary>The most entries of one document: more than all sections together may have.</summary>
+    public const int MostEntries = 5000;
+
+    private const int MostGaps = 10;
+
+    // What holds an update back is stored before the schedules that start one. Removals come last, in the opposite order.
+    private static readonly string[] WritingOrder = ["group", "protection", "hold", "freeze", "limit", "target", "rule", "schedule"];
+
+    private readonly List<ConfigRemark> problems = [];
+    private readonly List<ConfigRemark> warnings = [];
+    private readonly List<Step> puts = [];
+    private readonly List<Step> removals = [];
+    private readonly List<string> removedIds = [];
+    private readonly List<ConfigThing> kept = [];
+    private readonly Draft draft;
+    private readonly Shapes shapes;
+    private int unchanged;
+
+    private Planning(Draft draft)
+    {
+        this.draft = draft;
+        shapes = new(problems);
+    }
+
+    /// <summary>The writes, in their order.</summary>
+    public IEnumerable<Step> Steps => puts.OrderBy(Turn).Concat(removals.OrderByDescending(Turn));
+
+    /// <summary>The sections, each after those whose things it may name.</summary>
+    public static Section[] SectionsOf(Draft draft) =>
+    [
+        new GroupSection(draft), new ScheduleSection(draft), new FreezeSection(draft), new ProtectionSection(draft),
+        new HoldSection(draft), new LimitSection(draft), new TargetSection(draft), new RuleSection(draft),
+    ];
+
+    public static async Task<Planning> Of(ConfigRequest request, Draft draft)
+    {
+        var planning = new Planning(draft);
+        await planning.Judge(JsonObject.Create(request.Document)!, request.Prune);
+        return planning;
+    }
+
+    public ConfigPlan View() => new(problems, warnings, [.. Steps.Select(step => step.Change)], unchanged, kept, removedIds);
+
+    private static int Turn(Step step) => Array.IndexOf(WritingOrder, step.Change.Kind);
+
+    private async Task Judge(JsonObject document, bool prune)
+    {
+        var sections = SectionsOf(draft);
+        if (!IsReadable(document, sections))
+        {
+            return;
+        }
+
+        var others = new Stack<(Section Section, Thing[] Things)>();
+        foreach (var section in sections)
+        {
+            var entries = EntriesOf(section, document[section.Name]);
+            if (!section.MayRead)
+            {
+                var forbidden = (draft.Who with { Needed = section.ReadWith }).Refused([]);
+                if (entries.Count > 0)
+                {
+                    problems.Add(new($"/{section.Name}", $"{forbidden!.ProblemDetails.Detail} Leave this section out."));
+                }
+
+                continue;
+            }
+
+            var stored = (await section.Stored()).ToDictionary(thing => thing.Key);
+            await Put(section, entries, stored);
+            var named = entries.Select(entry => entry.Key).ToHashSet();
+            others.Push((section, [.. stored.Values.Where(thing => !named.Contains(thing.Key))]));
+        }
+
+        // Which things a wrong document lacks is not known.
+        if (prune && problems.Count is 0)
+        {
+            foreach (var (section, things) in others)
+            {
+                Remove(section, things);
+            }
+        }
+        else
+        {
+            foreach (var (section, things) in others.Reverse())
+            {
+                kept.AddRange(things.Select(thing => new ConfigThing(section.Kind, thing.Name)));
+            }
+        }
+
+        await WarnOfGaps();
+    }
+
+    private bool IsReadable(JsonObject document, Section[] sections)
+    {
+        if (document["version"] is { } version && version.ToString() != $"{Version}")
+        {
+            problems.Add(new("/version", $"This server reads version {Version}. Upgrade the server, or export the file from this one."));
+            return false;
+        }
+
+        if (document.Sum(section => (section.Value as JsonArray)?.Count) > MostEntries)
+        {
+            problems.Add(new(string.Empty, $"There may be {MostEntries} entries at most."));
+            return false;
+        }
+
+        string[] known = ["version", .. sections.Select(section => section.Name)];
+        foreach (var name in document.Select(section => section.Key).Except(known))
+        {
+            shapes.Unknown(string.Empty, name, known, "section");
+        }
+
+        return true;
+    }
+
+    private List<Entry> EntriesOf(Section section, JsonNode? value)
+    {
+        var entries = new List<Entry>();
+        if (value is not (null or JsonArray))
+        {
+            problems.Add(new($"/{section.Name}", $"It must be a list. Begin each {section.Kind} with '- '."));
+        }
+
+        foreach (var (index, item) in (value as JsonArray ?? []).Index())
+        {
+            var path = $"/{section.Name}/{index}";
+            if (section.Read(shapes, item, path) is { } fields)
+            {
+                entries.Add(new(path, fields));
+            }
+        }
+
+        return entries;
+    }
+
+    private async Task Put(Section section, List<Entry> entries, Dictionary<string, Thing> stored)
+    {
+        await section.Identify(entries);
+        var pending = new List<Entry>();
+        foreach (var twins in entries.Where(entry => entry.Key is not null).GroupBy(entry => entry.Key))
+        {
+            pending.Add(twins.First());
+            foreach (var twin in twins.Skip(1))
+            {
+                twin.Errors[Entry.Whole] = [$"This {section.Kind} is in the file twice. Remove one of the two."];
+            }
+        }
+
+        // An entry may name one that comes later, so what is refused is tried again while others are taken.
+        var mayNameEachOther = section is GroupSection or ScheduleSection;
+        int taken;
+        do
+        {
+            taken = await TryEach(section, pending, stored);
+            pending.Reverse(); // or a chain that is written last to first would take a round for each link
+        }
+        while (mayNameEachOther && taken > 0);
+
+        pending.ForEach(entry => section.StandIn(entry.Key!));
+        if (mayNameEachOther && pending.Count > 1)
+        {
+            await ExplainAgain(section, pending, stored);
+        }
+
+        entries.ForEach(Report);
+    }
+
+    // With the stand-ins, an entry keeps only the errors of its own, and a circle is named as one. The document stays refused.
+    private async Task ExplainAgain(Section section, List<Entry> refused, Dictionary<string, Thing> stored)
+    {
+        var first = refused[0];
+        var errors = first.Errors.ToArray();
+        await TryEach(section, refused, stored);
+        if (refused.Count is 0)
+        {
+            Array.ForEach(errors, error => first.Errors[error.Key] = error.Value);
+        }
+    }
+
+    private async Task<int> TryEach(Section section, List<Entry> pending, Dictionary<string, Thing> stored)
+    {
+        foreach (var entry in pending)
+        {
+            entry.Errors.Clear();
+            entry.Warnings.Clear();
+
+            // What is as it was exported is not judged again: a machine or host that it names may be gone by now.
+            var before = stored.GetValueOrDefault(entry.Key!);
+            var isAsStored = before is not null && JsonNode.DeepEquals(Fields.Tidy(entry.Fields), before.Fields);
+            if (!isAsStored && await section.Put(entry, before) is { } step)
+            {
+                puts.Add(step);
+            }
+            else if (!entry.IsWrong)
+            {
+                unchanged++;
+            }
+        }
+
+        return pending.RemoveAll(entry => !entry.IsWrong);
+    }
+
+    private void Remove(Section section, Thing[] things)
+    {
+        var pending = things.ToDictionary(thing => thing, _ => new Entry(string.Empty, []));
+        for (var before = int.MaxValue; pending.Count < before;)
+        {
+            before = pending.Count;
+            foreach (var (thing, entry) in pending.ToArray())
+            {
+                entry.Errors.Clear();
+                if (section.Remove(thing, entry) is { } step)
+                {
+                    removals.Add(step);
+                    removedIds.Add($"{section.Name}/{thing.Key}");
+                    pending.Remove(thing);
+                }
+            }
+        }
+
+        foreach (var (thing, entry) in pending)
+        {
+            var why = string.Join(' ', entry.Errors.Values.SelectMany(messages => messages));
+            problems.Add(new($"/{section.Name}", $"The {section.Kind} {thing.Name} is not in the file, and can't be removed. {why}"));
+        }
+    }
+
+    private void Report(Entry entry)
+    {
+        foreach (var (field, messages) in entry.Errors)
+        {
+            var parts = field.Split(['.', '[', ']'], StringSplitOptions.RemoveEmptyEntries);
+            var path = parts.Aggregate(entry.Path, Shapes.Below);
+            if (!shapes.Explained.Contains(path))
+            {
+                problems.Add(new(path, string.Join(' ', messages)));
+            }
+        }
+
+        warnings.AddRange(entry.Warnings.Select(warning => new ConfigRemark(entry.Path, warning)));
+    }
+
+    private async Task WarnOfGaps()
+    {
+        if (problems.Count > 0 || ReferenceEquals(draft.Planned.Groups, draft.Stored.Groups))
+        {
+            return;
+        }
+
+        var gaps = await draft.Grains.ReadGaps(draft.Who);
+        foreach (var gap in gaps.Take(MostGaps).Select(found => found.Gap))
+        {
+            var outcome = gap.StopsUpdates ? "will not be updated" : "will be updated without its protection";
+            warnings.Add(new("/protections", $"{gap.Name} {outcome}: {gap.Cause.TrimEnd('.')}."));
+        }
+
+        if (gaps.Length > MostGaps)
+        {
+            warnings.Add(new("/protections", $"{gaps.Length - MostGaps} more guests can't have their protection."));
+        }
+    }
+}

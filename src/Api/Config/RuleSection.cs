@@ -1,0 +1,79 @@
+using System.Text.Json.Nodes;
+using NannyOrleans.Api.Notifications;
+using NannyOrleans.Domain.Access;
+using NannyOrleans.Domain.Alerts;
+using NannyOrleans.Domain.Clusters;
+using NannyOrleans.Domain.Notifications;
+using NannyOrleans.Grains.Alerts;
+
+namespace NannyOrleans.Api.Config;
+
+/// <summary>The notification rules of a document.</summary>
+internal sealed class RuleSection(Draft draft) : Section(draft)
+{
+    private static readonly JsonObject Usual =
+        Fields.Of([], new NotificationRule { Severity = AlertLevel.Info, WaitSeconds = NotificationRule.UsualWaitSeconds });
+
+    public override string Name => "rules";
+
+    public override string Kind => "rule";
+
+    public override Powers ReadWith => Powers.Administer;
+
+    protected override Dictionary<string, Type> Shape { get; } = ShapeOf<NotificationRule>("name");
+
+    private AlertSettings Planned
+    {
+        get => Draft.Planned.Alerts;
+        set => Draft.Planned = Draft.Planned with { Alerts = value };
+    }
+
+    public override Task<List<Thing>> Stored() =>
+        Task.FromResult(Draft.Stored.Alerts.Rules.Select(rule => ThingOf(rule.Key, rule.Value)).ToList());
+
+    public override async Task<Step?> Put(Entry entry, Thing? before)
+    {
+        var name = entry.Key!;
+        var rule = await entry.Errors.ReadRule(name, entry.As<NotificationRule>(), Draft.Grains, Draft.Clock);
+        if (entry.IsWrong)
+        {
+            return null;
+        }
+
+        if (Draft.Stored.Alerts.Rules.TryGetValue(name, out var stored))
+        {
+            rule = InWordsOf(stored, rule);
+        }
+
+        var step = Change(before, ThingOf(name, rule), "put-rule", () => Draft.Real.Alerting().PutRule(name, rule));
+        var next = Planned with { Rules = new Dictionary<string, NotificationRule>(Planned.Rules) { [name] = rule } };
+        if (step is null || entry.IsRefused(next.TooMany()))
+        {
+            return null;
+        }
+
+        Planned = next;
+        return step;
+    }
+
+    public override Step? Remove(Thing thing, Entry errors)
+    {
+        Planned = Planned with { Rules = Planned.Rules.Where(rule => rule.Key != thing.Key).ToDictionary() };
+        return Removal(thing, "delete-rule", () => Draft.Real.Alerting().PutRule(thing.Key, null));
+    }
+
+    private NotificationRule InWordsOf(NotificationRule stored, NotificationRule rule)
+    {
+        if (stored.Digest is not null && rule.Digest is not null && SameTimes.OfWords(stored.Digest, rule.Digest))
+        {
+            rule = rule with { Digest = stored.Digest };
+        }
+
+        var serversZone = Draft.Clock.LocalTimeZone.Id;
+        var isSameZone = SameTimes.OfZones(stored.TimeZone ?? serversZone, rule.TimeZone ?? serversZone);
+        return isSameZone ? rule with { TimeZone = stored.TimeZone } : rule;
+    }
+
+    private Thing ThingOf(string name, NotificationRule rule) =>
+        new(name, Fields.Of(new JsonObject { ["name"] = name }, rule with { Clusters = ClusterNames(rule.Clusters) }).Without(Usual));
+}

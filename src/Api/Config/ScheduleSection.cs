@@ -1,0 +1,225 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using NannyOrleans.Api.Campaigns;
+using NannyOrleans.Api.Patches;
+using NannyOrleans.Api.Reboots;
+using NannyOrleans.Api.Schedules;
+using NannyOrleans.Domain;
+using NannyOrleans.Domain.Schedules;
+using NannyOrleans.Domain.Sources;
+using NannyOrleans.Grains.Schedules;
+using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Protocol.Jobs;
+
+namespace NannyOrleans.Api.Config;
+
+/// <summary>The schedules of a document.</summary>
+internal sealed class ScheduleSection(Draft draft) : Section(draft)
+{
+    public override string Name => "schedules";
+
+    public override string Kind => "schedule";
+
+    protected override Dictionary<string, Type> Shape { get; } = ShapeOf<ScheduleSpec>();
+
+    private UpdateSources Sources => Draft.Services.GetRequiredService<UpdateSources>();
+
+    private ScheduleBook Planned
+    {
+        get => Draft.Planned.Book;
+        set => Draft.Planned = Draft.Planned with { Book = value };
+    }
+
+    /// <summary>The fields of a schedule that sets nothing.</summary>
+    private JsonObject Usual { get; set; } = [];
+
+    public override async Task<List<Thing>> Stored()
+    {
+        var empty = await new ScheduleSpec().Read([], before: null, Who, Draft.Grains, Sources, Draft.Clock);
+        Usual = Fields.Of([], ScheduleSpec.Of(empty) with { Action = null, TimeZone = null, Clusters = null });
+        return [.. Draft.Stored.Book.Schedules.Where(Who.Sees).Select(ThingOf)];
+    }
+
+    public override JsonObject? Read(Shapes shapes, JsonNode? entry, string path)
+    {
+        var fields = base.Read(shapes, entry, path);
+        if (fields?["options"] is JsonObject options)
+        {
+            var request = fields["action"]?.ToString() switch
+            {
+                "campaign" => typeof(CampaignRequest),
+                "reboot" => typeof(RebootRequest),
+                "check" or "patch-guests" or "patch-machines" => typeof(PatchRequest),
+                _ => null,
+            };
+            if (request is not null)
+            {
+                fields["options"] = shapes.Read(options, Shapes.Of(request), $"{path}/options");
+            }
+        }
+
+        return fields;
+    }
+
+    public override async Task<Step?> Put(Entry entry, Thing? before)
+    {
+        var stored = before is null ? null : Draft.Stored.Book.Find(entry.Key!);
+        var schedule = await entry.As<ScheduleSpec>().Read(entry.Errors, stored, Who, Draft.Grains, Sources, Draft.Clock);
+        if (entry.IsWrong)
+        {
+            return null;
+        }
+
+        // Where only the words differ, the stored ones stay.
+        if (stored is not null && SameTimes.OfWords(stored.When, schedule.When))
+        {
+            schedule = schedule with { When = stored.When };
+        }
+
+        if (stored is not null && SameTimes.OfZones(stored.TimeZone, schedule.TimeZone))
+        {
+            schedule = schedule with { TimeZone = stored.TimeZone };
+        }
+
+        var step = Change(before, ThingOf(schedule), stored is null ? "add-schedule" : "replace-schedule", () => Write(schedule));
+        if (step is null || entry.IsRefused(Who.Refused(stored?.Clusters ?? schedule.Clusters) ?? Who.Refused(schedule.Clusters)))
+        {
+            return null;
+        }
+
+        var standIn = Draft.Stored.Book.Find(schedule.Name) is null ? Planned.Find(schedule.Name) : null;
+        var next = Planned.With(schedule with { Id = standIn?.Id ?? schedule.Id });
+        if (entry.IsRefused(next.Refusal))
+        {
+            return null;
+        }
+
+        entry.Warnings.AddRange(ScheduleChecks.Doubts(schedule, await Draft.Real.NodesOf(schedule)));
+        if (stored is not null && stored.OwnerId != schedule.OwnerId)
+        {
+            entry.Warnings.Add($"After this change it runs under your account, and no longer under that of {stored.Patch.RequestedBy}.");
+        }
+
+        if (stored is { ApprovalLead: not null })
+        {
+            entry.Warnings.Add("This change drops a plan that waits for its window, with its approval.");
+        }
+
+        Planned = next.Value!;
+        return step;
+    }
+
+    public override void StandIn(string key)
+    {
+        if (Planned.Find(key) is null)
+        {
+            var standIn = new Schedule
+            {
+                Id = PatchStart.NewId(Draft.Clock.GetUtcNow()),
+                Name = key,
+                Patch = new(PatchMode.Apply, [], Who.Name),
+                Clusters = [.. Who.Reach.Clusters ?? Enumerable.Empty<ClusterId>()],
+            };
+            Planned = Planned with { Schedules = [.. Planned.Schedules, standIn] };
+        }
+    }
+
+    public override Step? Remove(Thing thing, Entry errors)
+    {
+        var schedule = Planned.Find(thing.Key)!;
+        var next = Planned.Without(schedule);
+        var refusal = next.Refusal;
+        if (Planned.Schedules.Any(other => other.Follows?.Schedule == schedule.Name && !Who.Sees(other)))
+        {
+            refusal = new("in-use", "A schedule of other clusters follows it. Ask an administrator to change that.");
+        }
+        else if (Planned.Freezes.Any(freeze => freeze.Schedules.Contains(schedule.Name) && FreezeSection.IsSeen(freeze, Draft)))
+        {
+            refusal = new("in-use", "A freeze in the file names it. Change that, or add the schedule to the file.");
+        }
+
+        if (errors.IsRefused(Who.Refused(schedule.Clusters)) || errors.IsRefused(refusal))
+        {
+            return null;
+        }
+
+        Planned = next.Value!;
+        return Removal(thing, "delete-schedule", () => Draft.Real.RunsOf(schedule).Delete());
+    }
+
+    private async Task<Refusal?> Write(Schedule schedule)
+    {
+        var refusal = await Draft.Real.Book().Put(schedule);
+        if (refusal is null)
+        {
+            await Draft.Services.GetRequiredService<ScheduleTicks>().Tick(schedule);
+        }
+
+        return refusal;
+    }
+
+    private Thing ThingOf(Schedule schedule)
+    {
+        var spec = ScheduleSpec.Of(schedule);
+        var names = new JsonObject { ["name"] = spec.Name, ["action"] = spec.Action, ["when"] = spec.When, ["time_zone"] = spec.TimeZone };
+        var fields = Fields.Of(names, spec with { Clusters = ClusterNames(spec.Clusters), Options = null }).Without(Usual);
+        (fields["follows"] as JsonObject)?.Without(Fields.Of([], new Ring(string.Empty)));
+        if (OptionsOf(schedule) is { Count: > 0 } options)
+        {
+            fields["options"] = options;
+        }
+
+        return new(schedule.Name, fields);
+    }
+
+    /// <summary>The options by name, without those that the schedule would do the same without.</summary>
+    private JsonObject OptionsOf(Schedule schedule)
+    {
+        var options = ByName(Fields.Tidy(JsonNode.Parse(schedule.Options)!.AsObject()));
+        if (options.Count > 0 && Effect(schedule, options) is { } effect)
+        {
+            RemoveIdle(options, () => Effect(schedule, options) == effect);
+        }
+
+        return options;
+    }
+
+    private static JsonObject ByName(JsonObject fields)
+    {
+        var sorted = new JsonObject();
+        foreach (var (name, value) in fields.OrderBy(field => field.Key, StringComparer.OrdinalIgnoreCase))
+        {
+            sorted[name.ToLowerInvariant()] = value is JsonObject inner ? ByName(inner) : value?.DeepClone();
+        }
+
+        return sorted;
+    }
+
+    private static void RemoveIdle(JsonObject fields, Func<bool> hasSameEffect)
+    {
+        foreach (var (name, value) in fields.ToArray())
+        {
+            var place = fields.IndexOf(name);
+            fields.RemoveAt(place);
+            if (hasSameEffect())
+            {
+                continue;
+            }
+
+            fields.Insert(place, name, value);
+            if (value is JsonObject inner)
+            {
+                RemoveIdle(inner, hasSameEffect);
+            }
+        }
+    }
+
+    /// <summary>The work that a schedule does with some options, as a text to compare; null when they are refused.</summary>
+    private string? Effect(Schedule schedule, JsonObject options)
+    {
+        var errors = new Dictionary<string, string[]>();
+        var bare = schedule with { Patch = new(PatchMode.DryRun, [], string.Empty), Campaign = null, RestartReason = null };
+        var read = ScheduledCall.Read(errors, options.Deserialize<Dictionary<string, JsonElement>>()!, Sources, bare);
+        return errors.Count > 0 ? null : JsonSerializer.Serialize(new { read.Patch, read.Campaign, read.RestartReason });
+    }
+}

@@ -1,0 +1,147 @@
+using System.Globalization;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using System.Text.Json.Serialization.Metadata;
+using NannyOrleans.Domain;
+
+namespace NannyOrleans.Api.Config;
+
+/// <summary>
+/// Gives the values of a document the types of their fields, and notes every unknown field and every value of a wrong type. YAML can't
+/// tell the tag <c>1.10</c> from a number, so all values may come as texts. No message repeats a value: it may be a secret.
+/// </summary>
+internal sealed class Shapes(List<ConfigRemark> problems)
+{
+    private static readonly string[] True = ["true", "yes", "on"];
+    private static readonly string[] False = ["false", "no", "off"];
+
+    /// <summary>The places that have a problem already, or whose field is there under a wrong name.</summary>
+    public HashSet<string> Explained { get; } = [];
+
+    /// <summary>The fields of a request's type.</summary>
+    public static Dictionary<string, Type> Of(Type type) => Fields.Json.GetTypeInfo(type).Properties
+        .Where(property => property.Set is not null || property.AssociatedParameter is not null)
+        .ToDictionary(property => property.Name, property => property.PropertyType);
+
+    /// <summary>The JSON pointer of a field.</summary>
+    public static string Below(string path, string field) => $"{path}/{field.Replace("~", "~0").Replace("/", "~1")}";
+
+    /// <summary>The fields that are right; null when the value has no fields.</summary>
+    public JsonObject? Read(JsonNode? value, IReadOnlyDictionary<string, Type> known, string path)
+    {
+        if (value is not JsonObject fields)
+        {
+            Wrong(path, $"It must have fields, one on a line, such as '{known.Keys.First()}: ...'. Put a space after each colon.");
+            return null;
+        }
+
+        var read = new JsonObject();
+        foreach (var (name, field) in fields)
+        {
+            if (!known.TryGetValue(name, out var type))
+            {
+                Unknown(path, name, known.Keys, "field");
+            }
+            else if (field is not null && Read(field, type, Below(path, name)) is { } typed)
+            {
+                read[name] = typed;
+            }
+        }
+
+        return read;
+    }
+
+    /// <summary>Notes a name that is not known, with the nearest one.</summary>
+    public void Unknown(string path, string name, IEnumerable<string> known, string what)
+    {
+        if (Spelling.Nearest(name, known) is { } near)
+        {
+            Explained.Add(Below(path, near));
+            Wrong(Below(path, name), $"There is no such {what}. Did you mean {near}?");
+        }
+        else
+        {
+            Wrong(Below(path, name), $"There is no such {what}. Use one of: {string.Join(", ", known)}.");
+        }
+    }
+
+    private JsonNode? Read(JsonNode? value, Type type, string path)
+    {
+        type = Nullable.GetUnderlyingType(type) ?? type;
+        var shape = Fields.Json.GetTypeInfo(type);
+        if (shape.Kind is JsonTypeInfoKind.Object)
+        {
+            return Read(value, Of(type), path);
+        }
+
+        if (shape.Kind is JsonTypeInfoKind.Enumerable)
+        {
+            return ReadList(value, shape.ElementType!, path);
+        }
+
+        if (shape.Kind is JsonTypeInfoKind.Dictionary)
+        {
+            return value is JsonObject ? value.DeepClone() : Wrong(path, "It must have fields, one on a line.");
+        }
+
+        if (value is not JsonValue single)
+        {
+            return Wrong(path, "It must be one value. If it begins with [ or {, or has a colon and a space, put it in quotes.");
+        }
+
+        return ReadText(single.ToString(), type, path);
+    }
+
+    private JsonNode? ReadList(JsonNode? value, Type item, string path)
+    {
+        // One name needs no brackets, but "web, db" is not one name.
+        if (item == typeof(string) && value is JsonValue single && !single.ToString().Contains(','))
+        {
+            return new JsonArray(JsonValue.Create(single.ToString()));
+        }
+
+        if (value is not JsonArray list)
+        {
+            return Wrong(path, "It must be a list: [one, two], or lines that begin with '- '.");
+        }
+
+        return new JsonArray([.. list.Select((each, index) => Read(each, item, $"{path}/{index}")).OfType<JsonNode>()]);
+    }
+
+    private JsonNode? ReadText(string text, Type type, string path)
+    {
+        if (type == typeof(bool))
+        {
+            var isTrue = True.Contains(text, StringComparer.OrdinalIgnoreCase);
+            var isFalse = False.Contains(text, StringComparer.OrdinalIgnoreCase);
+            return isTrue || isFalse ? JsonValue.Create(isTrue) : Wrong(path, "It must be true or false.");
+        }
+
+        if (type == typeof(int))
+        {
+            var isNumber = int.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number);
+            return isNumber ? JsonValue.Create(number) : Wrong(path, "It must be a whole number of up to nine digits, without a unit.");
+        }
+
+        if (type == typeof(DateTimeOffset))
+        {
+            return InstantText.Parse(text) is { } time ? JsonValue.Create(time) : Wrong(path, $"It must be like {InstantText.Example}.");
+        }
+
+        if (type.IsEnum)
+        {
+            var members = Enum.GetValues(type).Cast<object>();
+            var words = members.Select(word => JsonSerializer.SerializeToNode(word, type)!.ToString()).ToArray();
+            return words.Contains(text) ? JsonValue.Create(text) : Wrong(path, $"It must be one of {string.Join(", ", words)}.");
+        }
+
+        return JsonValue.Create(text);
+    }
+
+    private JsonNode? Wrong(string path, string cure)
+    {
+        Explained.Add(path);
+        problems.Add(new(path, cure));
+        return null;
+    }
+}

@@ -1,0 +1,51 @@
+using System.CommandLine;
+using System.Text;
+using System.Text.Json.Nodes;
+
+namespace NannyOrleans.Ctl.Config;
+
+/// <summary><c>nannyctl export</c>.</summary>
+internal static class ExportCommand
+{
+    /// <summary>What earlier releases, and proxies before them, say of a route that is not there.</summary>
+    private static readonly string[] NoRoute = ["There is nothing at this address.", "Not Found", "The server answered 404."];
+
+    public static Command Build()
+    {
+        var command = new Command(
+            "export",
+            "Write schedules, groups, freezes, protections, holds, limits, rules and targets as one YAML file, without secrets: "
+            + "nannyctl export > nanny.yaml");
+        command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
+        {
+            var export = await OfNewServer(server.Get<Export>("api/config", cancellation));
+
+            // UTF-8, whatever the terminal's language is.
+            await using var output = Console.OpenStandardOutput();
+            await output.WriteAsync(Encoding.UTF8.GetBytes(YamlExport.Of(export.Document)), cancellation);
+            if (export.LeftOut.Count > 0)
+            {
+                var sections = Safe.Line(string.Join(", ", export.LeftOut));
+                await Console.Error.WriteLineAsync($"Left out, because your role may not read them: {sections}.");
+            }
+
+            return ExitCodes.Done;
+        }));
+        return command;
+    }
+
+    /// <summary>The answer of a route that earlier releases do not have.</summary>
+    public static async Task<T> OfNewServer<T>(Task<T> asked)
+    {
+        try
+        {
+            return await asked;
+        }
+        catch (CtlFailure failure) when (NoRoute.Contains(failure.Message))
+        {
+            throw new CtlFailure("This server is too old for export and apply. Upgrade the server. Nothing was changed.", failure);
+        }
+    }
+
+    private sealed record Export(JsonObject Document, IReadOnlyList<string> LeftOut);
+}

@@ -1,0 +1,311 @@
+using System.Text;
+using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
+using YamlDotNet.Core;
+using YamlDotNet.Core.Events;
+
+namespace NannyOrleans.Ctl.Config;
+
+/// <summary>Something about one line of a file.</summary>
+/// <param name="Line">The line, from 1; 0 for the whole file.</param>
+/// <param name="Path">The JSON pointer of its field; empty for none.</param>
+/// <param name="Message">The cause and the cure.</param>
+internal sealed record Remark(int Line, string Path, string Message);
+
+/// <summary>
+/// A file of settings as JSON, with the line of each value. Every value stays the text that was typed: the server knows its type. No
+/// message repeats what the file says, since that may be a secret.
+/// </summary>
+internal sealed partial class YamlFile
+{
+    public const int MostBytes = 2 << 20;
+    public const int MostDepth = 16;
+    public const int MostAliases = 5000;
+
+    /// <summary>The most values, with all that aliases repeat.</summary>
+    public const int MostValues = 200_000;
+
+    private const string Merge = "<<";
+
+    private readonly Dictionary<string, int> lines = [];
+    private readonly Dictionary<string, Anchored> anchors = [];
+    private readonly List<Remark> problems = [];
+    private int aliases;
+    private int values;
+    private long letters;
+    private int deepest;
+    private int lastLine = 1;
+
+    private YamlFile()
+    {
+    }
+
+    /// <summary>The sections; null when the file can't be read to its end.</summary>
+    public JsonObject? Document { get; private set; }
+
+    public IReadOnlyList<Remark> Problems => problems;
+
+    public static YamlFile Read(byte[] bytes)
+    {
+        var file = new YamlFile();
+        var text = string.Empty;
+        try
+        {
+            text = Decode(bytes);
+            file.Document = file.ReadDocument(new Parser(new StringReader(text)));
+        }
+        catch (UnreadableException unreadable)
+        {
+            file.problems.Add(new(unreadable.Line, string.Empty, unreadable.Message));
+        }
+        catch (YamlException syntax)
+        {
+            file.problems.Add(SyntaxProblem(text, (int)syntax.Start.Line, (int)syntax.End.Line, syntax.Message));
+        }
+        catch (Exception odd) when (odd is InvalidOperationException or ArgumentException or FormatException or OverflowException)
+        {
+            // The scanner has no exception of its own for some brackets and escapes.
+            file.problems.Add(SyntaxProblem(text, file.lastLine, file.lastLine, string.Empty));
+        }
+
+        return file;
+    }
+
+    /// <summary>The JSON pointer of a field.</summary>
+    public static string Below(string path, string field) => $"{path}/{field.Replace("~", "~0").Replace("/", "~1")}";
+
+    /// <summary>A remark at the line of a field, or of the nearest thing around a field that is missing.</summary>
+    public Remark At(string path, string message)
+    {
+        var known = path;
+        while (known.Length > 0 && !lines.ContainsKey(known))
+        {
+            known = known[..Math.Max(0, known.LastIndexOf('/'))];
+        }
+
+        return new(lines.GetValueOrDefault(known), path, message);
+    }
+
+    private static string Decode(byte[] bytes)
+    {
+        if (bytes.Length > MostBytes)
+        {
+            throw new UnreadableException(0, $"The file is larger than {MostBytes >> 20} MiB, which is the most.");
+        }
+
+        Encoding encoding = bytes switch
+        {
+            [0xFF, 0xFE, 0, 0, ..] => new UTF32Encoding(bigEndian: false, byteOrderMark: false),
+            [0xFF, 0xFE, ..] or [not 0, 0, not 0, 0, ..] => Encoding.Unicode,
+            [0xFE, 0xFF, ..] or [0, not 0, 0, not 0, ..] => Encoding.BigEndianUnicode,
+            _ => Encoding.UTF8,
+        };
+        var text = encoding.GetString(bytes).TrimStart('\uFEFF').Replace("\r\n", "\n", StringComparison.Ordinal).Replace('\r', '\n');
+        if (NoText().Match(text) is { Success: true } odd)
+        {
+            var line = text.AsSpan(0, odd.Index).Count('\n') + 1;
+            throw new UnreadableException(line, "This line has a control character, or is not UTF-8. Save the file as UTF-8 text.");
+        }
+
+        // They look like spaces, and come with text from web pages.
+        if (OddIndent().Match(text) is { Success: true } indent)
+        {
+            var line = text.AsSpan(0, indent.Index).Count('\n') + 1;
+            throw new UnreadableException(line, "This line is indented with no-break spaces. Type ordinary spaces.");
+        }
+
+        return text;
+    }
+
+    private static Remark SyntaxProblem(string text, int first, int last, string cause)
+    {
+        var all = text.Split('\n');
+        for (var line = Math.Max(1, first); line <= Math.Min(all.Length, last + 1); line++)
+        {
+            if (TabIndent().IsMatch(all[line - 1]))
+            {
+                return new(line, string.Empty, "This line is indented with a tab. YAML needs spaces.");
+            }
+        }
+
+        // An open quote or bracket is noticed far below the line that has it.
+        var isOpen = cause.Contains("quoted scalar", StringComparison.Ordinal) || cause.Contains("flow", StringComparison.Ordinal);
+        if (isOpen)
+        {
+            return new(first, string.Empty, "This is not valid YAML. Close each quote and bracket, and use single quotes around * and \\.");
+        }
+
+        const string Cure = "Check the indentation and the space after each colon. "
+            + "Put a value in quotes if it begins with one of * & ! @ % [ { or has a colon and a space.";
+        return new(Math.Min(Math.Max(first, last), all.Length), string.Empty, $"This is not valid YAML. {Cure}");
+    }
+
+    private JsonObject ReadDocument(Parser parser)
+    {
+        JsonNode? root = null;
+        parser.Consume<StreamStart>();
+        while (parser.TryConsume<DocumentStart>(out var start))
+        {
+            var value = ReadValue(parser, string.Empty, 0);
+            if (root is not null && value is not null)
+            {
+                throw new UnreadableException((int)start.Start.Line, "A second document begins here. Remove '---', and join the sections.");
+            }
+
+            root ??= value;
+            parser.Consume<DocumentEnd>();
+        }
+
+        return root switch
+        {
+            null or JsonObject { Count: 0 } => throw new UnreadableException(0, "The file is empty. Begin with nannyctl export."),
+            JsonObject sections => sections,
+            _ => throw new UnreadableException(1, "The file must have sections, such as 'schedules:'. nannyctl export shows them."),
+        };
+    }
+
+    private JsonNode? ReadValue(Parser parser, string path, int depth)
+    {
+        var next = parser.Consume<ParsingEvent>();
+        lastLine = (int)next.Start.Line;
+        if (next is AnchorAlias alias)
+        {
+            return Repeat(alias, depth);
+        }
+
+        var valuesBefore = values;
+        var lettersBefore = letters;
+        var deepestBefore = deepest;
+        deepest = depth;
+        Count(1, (next as Scalar)?.Value.Length ?? 0, depth);
+        var node = (NodeEvent)next;
+        var isCoreTag = node.Tag.IsEmpty || node.Tag.Value.StartsWith("tag:yaml.org,2002:", StringComparison.Ordinal);
+        if (!isCoreTag)
+        {
+            problems.Add(new(lastLine, path, "A value that begins with ! must be in quotes."));
+        }
+
+        JsonNode? value = node switch
+        {
+            Scalar { Style: ScalarStyle.Plain, Tag.IsEmpty: true, Value: "" or "~" or "null" or "Null" or "NULL" } => null,
+            Scalar scalar => JsonValue.Create(scalar.Value),
+            SequenceStart => ReadList(parser, path, depth),
+            _ => ReadFields(parser, path, depth),
+        };
+        if (!node.Anchor.IsEmpty)
+        {
+            anchors[node.Anchor.Value] = new(value, values - valuesBefore, letters - lettersBefore, deepest - depth);
+        }
+
+        deepest = Math.Max(deepest, deepestBefore);
+        return value;
+    }
+
+    private JsonArray ReadList(Parser parser, string path, int depth)
+    {
+        var list = new JsonArray();
+        while (!parser.TryConsume<SequenceEnd>(out _))
+        {
+            var place = $"{path}/{list.Count}";
+            lines[place] = (int)parser.Current!.Start.Line;
+            list.Add(ReadValue(parser, place, depth + 1));
+        }
+
+        return list;
+    }
+
+    private JsonObject ReadFields(Parser parser, string path, int depth)
+    {
+        var fields = new JsonObject();
+        var merged = new List<JsonNode?>();
+        while (!parser.TryConsume<MappingEnd>(out _))
+        {
+            lastLine = (int)parser.Current!.Start.Line;
+            var line = lastLine;
+            if (!parser.TryConsume<Scalar>(out var key) || key.Value.Length > 200)
+            {
+                throw new UnreadableException(line, "A field's name must be a word. Put a value in quotes if it begins with { or [.");
+            }
+
+            Count(0, key.Value.Length, depth);
+            var place = Below(path, key.Value);
+            if (key is { Value: Merge, Style: ScalarStyle.Plain })
+            {
+                var others = ReadValue(parser, place, depth);
+                merged.AddRange(others is JsonArray several ? several : [others]);
+                if (merged.Any(other => other is not JsonObject))
+                {
+                    throw new UnreadableException(line, "After << there must be an alias of fields, such as *usual.");
+                }
+            }
+            else if (fields.ContainsKey(key.Value))
+            {
+                problems.Add(new(line, place, $"It is in line {lines[place]} already. Remove one of the two."));
+                ReadValue(parser, $"{place}~", depth + 1);
+            }
+            else
+            {
+                lines[place] = line;
+                fields[key.Value] = ReadValue(parser, place, depth + 1);
+            }
+        }
+
+        foreach (var (name, value) in merged.SelectMany(other => other!.AsObject()))
+        {
+            fields.TryAdd(name, value?.DeepClone());
+        }
+
+        return fields;
+    }
+
+    private JsonNode? Repeat(AnchorAlias alias, int depth)
+    {
+        if (!anchors.TryGetValue(alias.Value.Value, out var anchored))
+        {
+            throw new UnreadableException(lastLine, "A value that begins with * must be in quotes, unless it names an &anchor above it.");
+        }
+
+        if (++aliases > MostAliases)
+        {
+            throw new UnreadableException(lastLine, $"There may be {MostAliases} aliases at most.");
+        }
+
+        Count(anchored.Values, anchored.Letters, depth + anchored.Depth);
+        return anchored.Value?.DeepClone();
+    }
+
+    private void Count(int moreValues, long moreLetters, int depth)
+    {
+        values += moreValues;
+        letters += moreLetters;
+        deepest = Math.Max(deepest, depth);
+        if (depth > MostDepth)
+        {
+            throw new UnreadableException(lastLine, $"This is nested more than {MostDepth} levels deep, which is the most.");
+        }
+
+        if (values > MostValues || letters > MostBytes)
+        {
+            throw new UnreadableException(
+                lastLine, $"With all that its aliases repeat, a file may have {MostValues} values and {MostBytes >> 20} MiB at most.");
+        }
+    }
+
+    [GeneratedRegex(@"[\p{Cc}\uFFFD-[\n\t]]")]
+    private static partial Regex NoText();
+
+    [GeneratedRegex(@"^ *\u00A0", RegexOptions.Multiline)]
+    private static partial Regex OddIndent();
+
+    [GeneratedRegex(@"^ *\t\s*[^\s#]")]
+    private static partial Regex TabIndent();
+
+    /// <summary>A value that aliases may repeat, with its size.</summary>
+    private sealed record Anchored(JsonNode? Value, int Values, long Letters, int Depth);
+
+    /// <summary>Ends the reading.</summary>
+    private sealed class UnreadableException(int line, string message) : Exception(message)
+    {
+        public int Line => line;
+    }
+}
