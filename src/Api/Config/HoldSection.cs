@@ -31,11 +31,12 @@ internal sealed class HoldSection(Draft draft) : Section(draft)
 
     private DateTimeOffset Now => Draft.Clock.GetUtcNow();
 
-    private ExceptionRecord[] Holds => field ??=
-    [
-        .. Draft.Stored.Holds.Where(hold =>
-            hold is { IsOfRollback: false, Versions: null } && !hold.IsExpired(Now) && Who.Sight.Sees(hold.Target.Cluster)),
-    ];
+    private ExceptionRecord[] Holds =>
+        field ??= [.. Draft.Stored.Holds.Where(hold => IsSetting(hold, Now) && Who.Sight.Sees(hold.Target.Cluster))];
+
+    /// <summary>True for a hold that belongs in a document. In data format 2, only its versions say that a rollback has made it.</summary>
+    public static bool IsSetting(ExceptionRecord hold, DateTimeOffset now) =>
+        hold is { IsOfRollback: false, Versions: null } && !hold.IsExpired(now);
 
     public override Task<List<Thing>> Stored() => Task.FromResult(Holds.Select(ThingOf).ToList());
 

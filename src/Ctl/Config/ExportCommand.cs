@@ -8,7 +8,8 @@ namespace NannyOrleans.Ctl.Config;
 internal static class ExportCommand
 {
     /// <summary>What earlier releases, and proxies before them, say of a route that is not there.</summary>
-    private static readonly string[] NoRoute = ["There is nothing at this address.", "Not Found", "The server answered 404."];
+    private static readonly string[] NoRoute =
+        ["There is nothing at this address.", "Not Found", "Method Not Allowed", "The server answered 404.", "The server answered 405."];
 
     public static Command Build()
     {

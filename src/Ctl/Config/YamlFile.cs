@@ -60,7 +60,9 @@ internal sealed partial class YamlFile
         }
         catch (YamlException syntax)
         {
-            file.problems.Add(SyntaxProblem(text, (int)syntax.Start.Line, (int)syntax.End.Line, syntax.Message));
+            // Some errors have no place, and say line 1.
+            var first = Math.Max(file.lastLine, (int)syntax.Start.Line);
+            file.problems.Add(SyntaxProblem(text, first, Math.Max(first, (int)syntax.End.Line), syntax.Message));
         }
         catch (Exception odd) when (odd is InvalidOperationException or ArgumentException or FormatException or OverflowException)
         {
@@ -108,10 +110,10 @@ internal sealed partial class YamlFile
         }
 
         // They look like spaces, and come with text from web pages.
-        if (OddIndent().Match(text) is { Success: true } indent)
+        if (OddSpace().Match(text) is { Success: true } space)
         {
-            var line = text.AsSpan(0, indent.Index).Count('\n') + 1;
-            throw new UnreadableException(line, "This line is indented with no-break spaces. Type ordinary spaces.");
+            var line = text.AsSpan(0, space.Index).Count('\n') + 1;
+            throw new UnreadableException(line, "This line has a no-break space before a field or its value. Type an ordinary space.");
         }
 
         return text;
@@ -120,7 +122,9 @@ internal sealed partial class YamlFile
     private static Remark SyntaxProblem(string text, int first, int last, string cause)
     {
         var all = text.Split('\n');
-        for (var line = Math.Max(1, first); line <= Math.Min(all.Length, last + 1); line++)
+        var mayBeFarBelow = cause.Length is 0 || cause.Contains("tab", StringComparison.OrdinalIgnoreCase);
+        var end = mayBeFarBelow ? all.Length : Math.Min(all.Length, last + 2);
+        for (var line = first; line <= end; line++)
         {
             if (TabIndent().IsMatch(all[line - 1]))
             {
@@ -129,15 +133,42 @@ internal sealed partial class YamlFile
         }
 
         // An open quote or bracket is noticed far below the line that has it.
-        var isOpen = cause.Contains("quoted scalar", StringComparison.Ordinal) || cause.Contains("flow", StringComparison.Ordinal);
-        if (isOpen)
+        const string Open = "This is not valid YAML. Close each quote and bracket. Use single quotes around a text that has * or \\.";
+        if (cause.Contains("quoted scalar", StringComparison.Ordinal))
         {
-            return new(first, string.Empty, "This is not valid YAML. Close each quote and bracket, and use single quotes around * and \\.");
+            return new(first, string.Empty, Open);
+        }
+
+        if (UnclosedBracket(all) is { } bracket && (bracket <= last || cause.Length is 0))
+        {
+            return new(bracket, string.Empty, Open);
         }
 
         const string Cure = "Check the indentation and the space after each colon. "
             + "Put a value in quotes if it begins with one of * & ! @ % [ { or has a colon and a space.";
-        return new(Math.Min(Math.Max(first, last), all.Length), string.Empty, $"This is not valid YAML. {Cure}");
+        return new(Math.Min(last, all.Length), string.Empty, $"This is not valid YAML. {Cure}");
+    }
+
+    /// <summary>The line of the first bracket that is never closed; null when there is none.</summary>
+    private static int? UnclosedBracket(string[] all)
+    {
+        var open = new Stack<int>();
+        foreach (var (index, line) in all.Index())
+        {
+            foreach (var letter in QuotedOrComment().Replace(line, string.Empty))
+            {
+                if (letter is '[' or '{')
+                {
+                    open.Push(index + 1);
+                }
+                else if (letter is ']' or '}')
+                {
+                    open.TryPop(out _);
+                }
+            }
+        }
+
+        return open.Count > 0 ? open.Last() : null;
     }
 
     private JsonObject ReadDocument(Parser parser)
@@ -294,11 +325,16 @@ internal sealed partial class YamlFile
     [GeneratedRegex(@"[\p{Cc}\uFFFD-[\n\t]]")]
     private static partial Regex NoText();
 
-    [GeneratedRegex(@"^ *\u00A0", RegexOptions.Multiline)]
-    private static partial Regex OddIndent();
+    [GeneratedRegex(@"^ *(-|(- +)?[a-z_]+:)? *\u00A0", RegexOptions.Multiline)]
+    private static partial Regex OddSpace();
 
     [GeneratedRegex(@"^ *\t\s*[^\s#]")]
     private static partial Regex TabIndent();
+
+    [GeneratedRegex("""
+        "[^"]*"|'[^']*'|(^|\s)#.*
+        """)]
+    private static partial Regex QuotedOrComment();
 
     /// <summary>A value that aliases may repeat, with its size.</summary>
     private sealed record Anchored(JsonNode? Value, int Values, long Letters, int Depth);

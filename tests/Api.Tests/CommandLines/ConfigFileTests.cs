@@ -1,7 +1,10 @@
 using System.Text;
 using System.Text.Json.Nodes;
 using NannyOrleans.Api.Config;
+using NannyOrleans.Api.Tests.Support;
 using NannyOrleans.Ctl.Config;
+using NannyOrleans.Domain.Exceptions;
+using NannyOrleans.Protocol.Ids;
 using YamlDotNet.Serialization;
 
 namespace NannyOrleans.Api.Tests.CommandLines;
@@ -62,12 +65,16 @@ public sealed class ConfigFileTests
     [InlineData("groups:\n\t- name: a\n", 2, "tab")]
     [InlineData("groups:\n  - name: a\n\ttags: [a]\n", 3, "tab")]
     [InlineData("groups:\n\u00a0\u00a0- name: a\n", 2, "no-break")]
+    [InlineData("version:\u00a01\n\ngroups: []\n", 1, "no-break")]
+    [InlineData("# a\n# b\nversion: 1\n\ngroups:\n\t- name: a\n\t\ttags: [a]\n", 6, "tab")]
     [InlineData("groups: []\n---\nholds: []\n", 2, "second document")]
     [InlineData("groups:\n  - name: a\n    name: b\n", 3, "in line 2 already")]
     [InlineData("groups:\n  - name: a\n   tags: [a]\n", 3, "indentation")]
     [InlineData("groups:\n  - name: a\n    filter: a: b\n", 3, "quotes")]
     [InlineData("groups:\n  - name: \"hunter2\n    tags: [a]\n\n\n", 2, "Close each quote")]
     [InlineData("groups:\n  - tags: [a\n    name: a\n", 2, "Close each quote")]
+    [InlineData("groups:\n  - {name: a\n  - name: b\n", 2, "Close each quote")]
+    [InlineData("groups:\n  - name: a\n    tags: [a, b\n", 3, "Close each quote")]
     [InlineData("holds:\n  - packages: [*]\n", 2, "quotes")]
     [InlineData("targets:\n  - secret: *hunter2\n", 2, "begins with *")]
     [InlineData("targets:\n  - secret: !hunter2\n", 2, "begins with !")]
@@ -160,6 +167,25 @@ public sealed class ConfigFileTests
 
         Assert.Equal("${TARGET_A_B_URL}", Fields.Variable("target", names[0], "url"));
         Assert.Distinct(names.Select(name => Fields.UnsetVariable(Fields.Variable("target", name, "url"))!));
+    }
+
+    [Fact]
+    public void Holds_of_rollbacks_and_those_that_have_ended_are_no_settings()
+    {
+        var hold = new ExceptionRecord
+        {
+            Id = ExceptionId.Parse(Ulid.NewUlid().ToString()),
+            Target = new(Some.Cluster(), Some.Vmid(), null),
+            AgentId = "shop",
+            PackageNames = ["nginx"],
+            CreatedBy = "admin",
+            CreatedAt = Some.Noon,
+        };
+        var versions = new Dictionary<string, string> { ["nginx"] = "1" };
+        ExceptionRecord[] holds =
+            [hold, hold with { IsOfRollback = true }, hold with { Versions = versions }, hold with { ExpiresAt = Some.Noon }];
+
+        Assert.Equal([hold], holds.Where(each => HoldSection.IsSetting(each, Some.Noon)));
     }
 
     private static string Times(string text, int count) => string.Concat(Enumerable.Repeat(text, count));

@@ -102,6 +102,29 @@ public sealed class CtlApplyTests(SharedServer shared) : IDisposable
     }
 
     [Fact]
+    public async Task Machines_of_one_name_are_told_apart_by_their_cluster_and_a_hold_of_somebody_else_stays()
+    {
+        await using var one = await HostPeer.Register(shared.Admin, Some.Cluster());
+        await using var other = await HostPeer.Register(shared.Admin, Some.Cluster());
+        await one.ConnectWith(shared.Server.Url);
+        await other.ConnectWith(shared.Server.Url);
+        var person = await shared.SignIn(("operator", one.Cluster.Value), ("operator", other.Cluster.Value));
+        string[] packages = ["a", "b"];
+        var hold = new { agent_id = one.Id.Value, package_names = packages, reason = "theirs" };
+        (await person.PostJson("/api/packages/exceptions", hold)).Is(201);
+
+        var exported = await Export(person);
+
+        Assert.Contains($"  - machine: pve1\n    cluster: {one.ClusterName}\n", exported);
+        var unclear = await PlanOf(person, "holds: [{machine: pve1, packages: [a]}]", prune: false);
+        Assert.Contains("Add cluster", unclear["problems"]![0]!["message"]!.ToString());
+        var beside = await PlanOf(person, $"holds: [{{machine: pve1, cluster: {one.ClusterName}, packages: [a]}}]", prune: false);
+        Assert.Equal(("add", 1), (beside["changes"]![0]!["action"]!.ToString(), beside["kept"]!.AsArray().Count));
+        var edited = await PlanOf(person, exported.Replace("[a, b]", "[a]"), prune: false);
+        Assert.Equal("""[{"field":"packages","before":"[a, b]","after":"[a]"}]""", edited["changes"]![0]!["fields"]!.ToJsonString());
+    }
+
+    [Fact]
     [Long]
     public async Task The_manuals_example_goes_from_one_server_to_another_and_its_secrets_stay_secret()
     {
@@ -265,7 +288,7 @@ public sealed class CtlApplyTests(SharedServer shared) : IDisposable
             return new(data, server, admin, host);
         }
 
-        public async Task<string> Audit() => (await Admin.Get("/api/audit?per_page=200")).Is(200).Body;
+        public async Task<string> Audit() => (await Admin.Get("/api/audit?limit=100")).Is(200).Body;
 
         public async ValueTask DisposeAsync()
         {
