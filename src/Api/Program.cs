@@ -11,6 +11,7 @@ using NannyOrleans.Api.Audit;
 using NannyOrleans.Api.Batches;
 using NannyOrleans.Api.Campaigns;
 using NannyOrleans.Api.Clusters;
+using NannyOrleans.Api.Config;
 using NannyOrleans.Api.Dashboard;
 using NannyOrleans.Api.Dashboard.Calls;
 using NannyOrleans.Api.Diagnoses;
@@ -175,6 +176,7 @@ static WebApplication Build(string[] args)
     audited.MapAftercare();
     audited.MapAlerts();
     audited.MapNotifications();
+    audited.MapConfig();
     audited.MapCompliance();
     audited.MapPackageExceptions();
     audited.MapReboots();
