@@ -15,13 +15,21 @@ public static class HeldVersions
         return found with
         {
             Packages = [.. found.Packages.Except(held)],
-            Held = [.. found.Held, .. held.Select(package => new HeldPackage(package.Name, "excluded"))],
+            Held = [.. found.Held, .. held.Select(AsHeld)],
         };
     }
 
     /// <summary>True for an automatic check that looks past a hold of versions.</summary>
     public static bool Watches(OperationRecord check) =>
         check.IsCheck && check.Exceptions?.Any(hold => hold.Versions is not null) is true;
+
+    private static HeldPackage AsHeld(PackageChange package) => new(package.Name, "excluded")
+    {
+        From = package.From,
+        To = package.To,
+        Security = package.Security,
+        SecurityUnknown = package.SecurityUnknown,
+    };
 
     // Null for a package that the hold does not name. One of an unknown version stays held for a person.
     internal static bool? Holds(IReadOnlyDictionary<string, string>? versions, PackageChange package)

@@ -1,6 +1,7 @@
 using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Protections;
+using NannyOrleans.Domain.Updates;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Protocol.Protections;
 
@@ -34,6 +35,8 @@ public sealed class ProtectionTests
         Assert.Empty(((PatchJob)check.Job).Exclusions);
         var (same, newer) = (End(check, "dry-run", web: "2"), End(check, "dry-run", web: "3"));
         Assert.Equal(["web", "tls"], same.Findings!.Held.Select(one => one.Name));
+        var row = UpdateLedger.TakeList(new([], []), same, Some.Noon).Pending[0];
+        Assert.Equal(("web", "1", "2", "excluded"), (row.Package, row.Installed, row.Available, row.Held));
         Assert.Same(hold, Assert.Single(RollbackHolds.Release([hold], same)));
         Assert.Equal(["tls"], Assert.Single(RollbackHolds.Release([hold], newer)).PackageNames);
         Assert.Equal(["web", "tls"], Assert.Single(RollbackHolds.Release([hold with { Versions = null }], newer)).PackageNames);
