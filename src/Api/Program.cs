@@ -66,6 +66,11 @@ if (AuditVerbs.Is(args))
     return await AuditVerbs.Run(args);
 }
 
+if (PasswordResetVerb.Is(args))
+{
+    return await PasswordResetVerb.Run(args);
+}
+
 return await ServerProcess.Run(args, () => Build(args));
 
 static WebApplication Build(string[] args)
@@ -81,6 +86,7 @@ static WebApplication Build(string[] args)
     // The tables come before whatever reads them: hosted services start in this order.
     var access = AccessOptions.Read(builder.Configuration);
     builder.Services.AddSingleton(access);
+    builder.Services.AddSingleton(ReportOptions.Read(builder.Configuration));
     var oidc = OidcOptions.Read(builder.Configuration);
     builder.Services.AddAccounts(silo, oidc, RegistrationSetup.AddTo);
     builder.AddDashboard();

@@ -21,7 +21,7 @@ public sealed class DeviceTests(Installation installation)
         Assert.False(await tab.IsTooWide(), "It is wider than the phone.");
 
         await Answer(tab.Page, Person.Administrator.Name, Person.Password, "Approve");
-        await Assertions.Expect(tab.Page.GetByText("Done.")).ToBeVisibleAsync();
+        await Assertions.Expect(tab.Page.GetByRole(AriaRole.Heading)).ToHaveTextAsync("phone-01 is approved");
         await tab.Page.HasNoViolation();
         Assert.True(await register.Exit() is 0, register.Log);
         Assert.Contains((await installation.Server.Get("/api/agents")).AsArray(), row => (string?)row!["hostname"] is "phone-01");
@@ -32,10 +32,10 @@ public sealed class DeviceTests(Installation installation)
     {
         await tab.VisitStill("/device");
         await tab.Page.GetByLabel("Code", new() { Exact = true }).FillAsync((await installation.AskForCode("typed.lan")).ToLowerInvariant());
-        await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Go on" }).ClickAsync();
+        await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Continue" }).ClickAsync();
         await Assertions.Expect(tab.Page.GetByRole(AriaRole.Definition).First).ToHaveTextAsync("typed.lan");
         await Answer(tab.Page, Person.Administrator.Name, Person.Password, "Deny");
-        await Assertions.Expect(tab.Page.GetByText("Done.")).ToBeVisibleAsync();
+        await Assertions.Expect(tab.Page.GetByRole(AriaRole.Heading)).ToContainTextAsync("was denied");
     });
 
     [Fact]

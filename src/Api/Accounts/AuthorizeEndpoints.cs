@@ -36,7 +36,7 @@ internal static class AuthorizeEndpoints
                 var answer = await passwords.Check(Credentials.Shown(form));
                 if (answer.Person is not { } person)
                 {
-                    return Page(http, request, answer.Words, HttpStatusCode.Forbidden);
+                    return Page(http, request, answer, HttpStatusCode.Forbidden);
                 }
 
                 var principal = await signIns.Begin(person, request.GetScopes());
@@ -52,27 +52,30 @@ internal static class AuthorizeEndpoints
     private static OpenIddictRequest Request(HttpContext http) =>
         http.GetOpenIddictServerRequest() ?? throw new InvalidOperationException("The authorization endpoint was reached without OpenIddict.");
 
-    private static IResult Page(HttpContext http, OpenIddictRequest request, string? problem, HttpStatusCode status)
+    private static IResult Page(HttpContext http, OpenIddictRequest request, PasswordAnswer? answer, HttpStatusCode status)
     {
         // What a form leads to in the end is bounded by the page that it is on: here to the tool, whose address was checked.
+        var tool = new Uri(request.RedirectUri!).GetLeftPart(UriPartial.Authority);
         http.Response.Headers.ContentSecurityPolicy =
-            $"default-src 'none'; style-src 'self'; img-src 'self'; form-action 'self' {new Uri(request.RedirectUri!).GetLeftPart(UriPartial.Authority)}; frame-ancestors 'none'; base-uri 'none'";
+            $"{Pages.Sources}; form-action 'self' {tool}; frame-ancestors 'none'; base-uri 'none'";
 
         // As OpenIddict has read and checked them; it reads and checks them again when they come back.
         var asked = request.GetParameters()
-            .Where(parameter => parameter.Key is not ("username" or "password" or "totp" or "decision"))
+            .Where(parameter => parameter.Key is not "decision" && !CredentialFields.Has(parameter.Key))
             .Select(parameter => $"""<input type="hidden" name="{Pages.Encode(parameter.Key)}" value="{Pages.Encode((string?)parameter.Value)}">""");
+        var fields = answer?.Proof is { } proof ? CredentialFields.Code(proof) : CredentialFields.Password(null, takesFocus: false);
         return Pages.Html(
             "Let a tool sign in",
             $"""
-            {Pages.Alert(problem)}
+            {Pages.Alert(answer?.Problem)}
             <p>A tool on the machine that this browser runs on, <code>{Pages.Encode(request.ClientId)}</code>, asks to do what you may do ({Pages.Encode(request.Scope)}).
             It will be told at <code>{Pages.Encode(request.RedirectUri)}</code>.</p>
             <p>Approve it only if you have just started it yourself.</p>
             <form method="post" action="{Path}">
             {string.Join("\n", asked)}
-            {Pages.CredentialFields}
-            <p><button name="decision" value="approve">Approve</button> <button name="decision" value="deny" formnovalidate>Deny</button></p>
+            {fields}
+            <p class="actions"><button class="button main" name="decision" value="approve">Approve</button>
+            <button class="button danger" name="decision" value="deny" formnovalidate>Deny</button></p>
             </form>
             """,
             status);

@@ -77,7 +77,9 @@ internal static partial class OidcSignIn
             routes.MapGet(Path, Begin).AllowAnonymous().ExcludeFromDescription();
 
             // The cookie is not sent along on a way that began at another site; from this page on it is.
-            routes.MapGet(Done, () => Pages.Html("Signed in", "<p>You are signed in. <a href=\"/\">Go on</a></p>", HttpStatusCode.OK)).AllowAnonymous().ExcludeFromDescription();
+            const string Onwards =
+                """<p>You are signed in.</p><p class="actions"><a class="button main" href="/">Open the Overview</a></p>""";
+            routes.MapGet(Done, () => Pages.Html("Signed in", Onwards, HttpStatusCode.OK)).AllowAnonymous().ExcludeFromDescription();
         }
     }
 
@@ -155,7 +157,10 @@ internal static partial class OidcSignIn
         }
     }
 
-    private static IResult Refused(string why, HttpStatusCode status = HttpStatusCode.Forbidden) => Pages.Html("Not signed in", Pages.Alert(why), status);
+    private static IResult Refused(string why, HttpStatusCode status = HttpStatusCode.Forbidden) => Pages.Html(
+        "Not signed in",
+        $"""{Pages.Alert(why)}<p class="actions"><a class="button" href="{SignInPage.Path}">Back to sign-in</a></p>""",
+        status);
 
     [GeneratedRegex(@"^[A-Za-z0-9._@+-]{1,48}\z")]
     private static partial Regex Names();

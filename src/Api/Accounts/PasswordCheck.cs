@@ -1,6 +1,5 @@
 using Microsoft.AspNetCore.Identity;
 using NannyOrleans.Api.Audit;
-using NannyOrleans.Api.Http;
 using NannyOrleans.Grains.History;
 
 namespace NannyOrleans.Api.Accounts;
@@ -12,11 +11,15 @@ namespace NannyOrleans.Api.Accounts;
 /// <param name="RecoveryCode">Or one of its recovery codes.</param>
 internal sealed record Credentials(string? UserName, string? Password, string? Code = null, string? RecoveryCode = null)
 {
-    /// <summary>Who shows what <see cref="Pages.CredentialFields"/> asks for. A recovery code is longer than a code.</summary>
+    /// <summary>Stands for name and password in the second step of a page; see <see cref="PasswordProofs"/>.</summary>
+    public string? Proof { get; private init; }
+
+    /// <summary>What was sent in <see cref="CredentialFields"/>. A recovery code is longer than a code.</summary>
     public static Credentials Shown(IFormCollection form)
     {
+        var shown = new Credentials(form["username"], form["password"]) { Proof = form[CredentialFields.Proof] };
         var code = form["totp"].ToString().Trim();
-        return code.Length > 8 ? new(form["username"], form["password"], RecoveryCode: code) : new(form["username"], form["password"], code);
+        return code.Length > 8 ? shown with { RecoveryCode = code } : shown with { Code = code };
     }
 }
 
@@ -37,10 +40,20 @@ internal readonly record struct PasswordAnswer(Person? Person, string Code, stri
     public static PasswordAnswer NeedsCode { get; } = new(null, SecondFactorRequired, "The account has a second factor: its code is needed too, or a recovery code.");
 
     public static PasswordAnswer WrongCode { get; } = new(null, WrongCredentials, "The code is wrong, was used before, or is too old.");
+
+    public static PasswordAnswer ProofEnded { get; } = new(null, WrongCredentials, "That took too long. Enter your password again.");
+
+    /// <summary>When the password was right and a good code is still missing: what a page sends back with that code.</summary>
+    public string? Proof { get; init; }
+
+    /// <summary>What a page shows as an error. That a code is needed is none: the page asks for it.</summary>
+    public string? Problem => Code is SecondFactorRequired ? null : Words;
 }
 
 /// <summary>Whether somebody is the person he says he is, wherever a password is asked for.</summary>
-internal sealed class PasswordCheck(UserManager<Person> people, SecondFactors factors, SignInGate gate, Refusals refusals, IHttpContextAccessor current)
+internal sealed class PasswordCheck(
+    UserManager<Person> people, SecondFactors factors, SignInGate gate, PasswordProofs proofs, Refusals refusals,
+    IHttpContextAccessor current)
 {
     private static readonly Person Nobody = new();
     private static string? nobodysHash;
@@ -49,6 +62,11 @@ internal sealed class PasswordCheck(UserManager<Person> people, SecondFactors fa
     /// <exception cref="Http.TooManyRequestsException">It is not looked at.</exception>
     public async Task<PasswordAnswer> Check(Credentials shown)
     {
+        if (!string.IsNullOrEmpty(shown.Proof))
+        {
+            return await CheckSecondStep(shown.Proof, shown);
+        }
+
         using var attempt = await gate.Enter(shown.UserName);
         if (string.IsNullOrEmpty(shown.UserName) || await people.FindByNameAsync(shown.UserName) is not { } person)
         {
@@ -69,6 +87,19 @@ internal sealed class PasswordCheck(UserManager<Person> people, SecondFactors fa
     {
         using var attempt = await gate.Enter(person.UserName);
         return await Noted($"person {person.UserName}", await Check(person, shown, attempt));
+    }
+
+    private async Task<PasswordAnswer> CheckSecondStep(string proof, Credentials shown)
+    {
+        var proven = proofs.Read(proof);
+        var person = proven is null ? null : await people.FindByIdAsync(proven.PersonId);
+        if (person is not { TwoFactorEnabled: true } || person.SecurityStamp != proven!.Stamp || PersonAccess.IsDisabled(person))
+        {
+            return PasswordAnswer.ProofEnded;
+        }
+
+        using var attempt = await gate.Enter(person.UserName);
+        return await Noted($"person {person.UserName}", await CheckCode(person, shown, proof, attempt));
     }
 
     // That it was right, SignIns and the endpoints write down, before what they do.
@@ -98,17 +129,28 @@ internal sealed class PasswordCheck(UserManager<Person> people, SecondFactors fa
 
         if (person.TwoFactorEnabled)
         {
-            if (string.IsNullOrWhiteSpace(shown.Code) && string.IsNullOrWhiteSpace(shown.RecoveryCode))
-            {
-                attempt.GiveBack();
-                return PasswordAnswer.NeedsCode;
-            }
+            return await CheckCode(person, shown, proofs.Make(person), attempt);
+        }
 
-            if (!(string.IsNullOrWhiteSpace(shown.RecoveryCode) ? await factors.Take(person, shown.Code!) : await factors.TakeRecoveryCode(person, shown.RecoveryCode)))
-            {
-                attempt.Fail(person); // or whoever has the password could try all of a million codes
-                return PasswordAnswer.WrongCode;
-            }
+        await attempt.Succeed(person);
+        return new(person, string.Empty, string.Empty);
+    }
+
+    private async Task<PasswordAnswer> CheckCode(Person person, Credentials shown, string proof, SignInGate.Try attempt)
+    {
+        if (string.IsNullOrWhiteSpace(shown.Code) && string.IsNullOrWhiteSpace(shown.RecoveryCode))
+        {
+            attempt.GiveBack();
+            return PasswordAnswer.NeedsCode with { Proof = proof };
+        }
+
+        var isRight = string.IsNullOrWhiteSpace(shown.RecoveryCode)
+            ? await factors.Take(person, shown.Code!)
+            : await factors.TakeRecoveryCode(person, shown.RecoveryCode);
+        if (!isRight)
+        {
+            attempt.Fail(person); // or whoever has the password could try all of a million codes
+            return PasswordAnswer.WrongCode with { Proof = proof };
         }
 
         await attempt.Succeed(person);

@@ -11,20 +11,21 @@ namespace NannyOrleans.Api.Accounts;
 /// what is known of addresses, and an end to how much is looked at in one moment.
 /// </summary>
 internal sealed partial class SignInGate(
-    UserManager<Person> people, AccountsDb accounts, SignInBrake brake, SignInGate.Places places, IHttpContextAccessor current, TimeProvider clock, ILogger<SignInGate> logger)
+    UserManager<Person> people, AccountsDb accounts, SignInBrake brake, SignInGate.Places places, PasswordResets resets,
+    IHttpContextAccessor current, TimeProvider clock, ILogger<SignInGate> logger)
 {
     /// <summary>Takes a try. Whoever has it looks at the password, and says whether it was right.</summary>
     /// <param name="name">As typed.</param>
     /// <exception cref="TooManyRequestsException">There is none, whatever the password is.</exception>
     public async Task<Try> Enter(string? name)
     {
-        var (account, address, now) = (name ?? string.Empty, Address, clock.GetUtcNow());
+        var (account, address, now) = (await resets.CountedAs(name ?? string.Empty), Address, clock.GetUtcNow());
         if (brake.Take(account, address, now) is { } wait)
         {
             throw Closed(wait);
         }
 
-        var seen = await LastSeen(account, address);
+        var seen = await LastSeen(name, address);
         var isStranger = IsStranger(seen, now);
         if (isStranger && brake.TakeAsStranger(account, address, now) is { } longer)
         {
@@ -47,14 +48,14 @@ internal sealed partial class SignInGate(
     /// </summary>
     public async Task<TimeSpan?> Foresee(string? name)
     {
-        var (account, address, now) = (name ?? string.Empty, Address, clock.GetUtcNow());
+        var (account, address, now) = (await resets.CountedAs(name ?? string.Empty), Address, clock.GetUtcNow());
         var (wait, asStranger) = brake.Look(account, address, now);
-        return wait ?? (asStranger is not null && IsStranger(await LastSeen(account, address), now) ? asStranger : null);
+        return wait ?? (asStranger is not null && IsStranger(await LastSeen(name, address), now) ? asStranger : null);
     }
 
     /// <summary>What is said with how long to wait.</summary>
     public static TooManyRequestsException Closed(TimeSpan wait) => new(
-        "There were too many wrong passwords for this account from this address, or there are too many sign-ins at once. Wait as long as Retry-After says.", wait);
+        "There were too many wrong passwords for this account from this address, or there are too many sign-ins at once.", wait);
 
     private string Address => ClientAddress.Of(current.HttpContext!);
 
@@ -68,9 +69,9 @@ internal sealed partial class SignInGate(
 
     private static bool IsStranger(string? seen, DateTimeOffset now) => seen is null || string.CompareOrdinal(seen, Day(now - KnownFor)) < 0;
 
-    private async Task<string?> LastSeen(string account, string address)
+    private async Task<string?> LastSeen(string? typed, string address)
     {
-        var name = people.NormalizeName(account);
+        var name = people.NormalizeName(typed ?? string.Empty);
         return await (
             from person in accounts.Users
             join known in accounts.UserTokens on person.Id equals known.UserId

@@ -24,7 +24,7 @@ internal static class SignInPage
     /// <param name="to">Where, relative to the server.</param>
     public static string AddressFor(string to) => $"{Path}?{Return}={Uri.EscapeDataString($"/{to.TrimStart('/')}")}";
 
-    internal static IResult Show(HttpContext http, OidcOptions oidc) => Page(http, oidc, problem: null, HttpStatusCode.OK);
+    internal static IResult Show(HttpContext http, OidcOptions oidc) => Page(http, oidc, answer: null, HttpStatusCode.OK);
 
     internal static async Task<IResult> SignIn(HttpContext http, PasswordCheck passwords, SignIns signIns, OidcOptions oidc, TimeProvider clock)
     {
@@ -37,7 +37,7 @@ internal static class SignInPage
         var answer = await passwords.Check(Credentials.Shown(await http.Request.ReadFormAsync()));
         if (answer.Person is not { } person)
         {
-            return Page(http, oidc, answer.Words, HttpStatusCode.Forbidden);
+            return Page(http, oidc, answer, HttpStatusCode.Forbidden);
         }
 
         await http.SignInAsync(SessionCookie.SchemeName, await signIns.Begin(person, [TokenSetup.ApiScope]), SessionCookie.Begin(clock.GetUtcNow()));
@@ -64,15 +64,35 @@ internal static class SignInPage
     private static string Target(HttpContext http) =>
         http.Request.Query[Return].ToString() is ['/', not ('/' or '\\'), ..] local && !local.Contains('\\', StringComparison.Ordinal) && !local.Any(char.IsControl) ? local : "/";
 
-    private static IResult Page(HttpContext http, OidcOptions oidc, string? problem, HttpStatusCode status) => Pages.Html(
-        "Sign in",
-        $"""
-        {Pages.Alert(problem)}
-        <form method="post" action="{Path}?{Return}={Pages.Encode(Uri.EscapeDataString(Target(http)))}">
-        {Pages.CredentialFields}
-        <p><button>Sign in</button></p>
-        </form>
-        {(oidc.Provider is null ? string.Empty : $"""<p><a href="{OidcSignIn.Path}">Sign in with {Pages.Encode(oidc.Provider.Host)}</a></p>""")}
-        """,
-        status);
+    private static IResult Page(HttpContext http, OidcOptions oidc, PasswordAnswer? answer, HttpStatusCode status)
+    {
+        var address = Pages.Encode($"{Path}?{Return}={Uri.EscapeDataString(Target(http))}");
+        var fields = CredentialFields.Password(userName: null, takesFocus: true);
+        var otherWay = string.Empty;
+        if (answer?.Proof is { } proof)
+        {
+            fields = CredentialFields.Code(proof);
+            otherWay = $"""<p><a href="{address}">Use another account</a></p>""";
+        }
+        else if (oidc.Provider is { } provider)
+        {
+            var host = Pages.Encode(provider.Host);
+            otherWay = $"""<p class="actions"><a class="button" href="{OidcSignIn.Path}">Sign in with {host}</a></p>""";
+        }
+
+        return Pages.Html(
+            "Sign in",
+            $"""
+            {Pages.Alert(answer?.Problem)}
+            <form method="post" action="{address}">
+            {fields}
+            <p class="actions"><button class="button main">Sign in</button></p>
+            </form>
+            {otherWay}
+            <details class="soft"><summary>Can't sign in?</summary>
+            <p>An administrator can give you a new password. If you are the only one, run this on the server:</p>
+            <p><code>nanny-api reset-password NAME</code></p></details>
+            """,
+            status);
+    }
 }

@@ -88,6 +88,8 @@ internal static class TokenSetup
         services.AddSingleton<PersonalTokens>();
         services.AddScoped<SecondFactors>();
         services.AddSingleton<SignInBrake>().AddSingleton<SignInGate.Places>().AddScoped<SignInGate>();
+        services.AddSingleton<PasswordResets>();
+        services.AddSingleton<PasswordProofs>();
         services.AddScoped<PasswordCheck>();
         services.AddScoped<OwnAccountEndpoints.Renewal>();
         services.AddHttpContextAccessor();

@@ -2,6 +2,7 @@ using System.Net;
 using System.Security.Claims;
 using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Authorization;
+using Microsoft.AspNetCore.DataProtection;
 using NannyOrleans.Api.Accounts;
 using NannyOrleans.Api.Audit;
 using NannyOrleans.Api.Http;
@@ -17,7 +18,7 @@ namespace NannyOrleans.Api.HostRegistration;
 
 /// <summary>
 /// Where a person approves an agent, or signs in a command line: a page for a browser, and the same address with a token for a command line. The
-/// page asks for the password with each approval and keeps no session, so there is no cookie another site could ride on.
+/// page asks for the password with each approval, so another site can't ride on a cookie. A session only fills in the user name.
 /// </summary>
 internal static class DeviceEndpoints
 {
@@ -30,7 +31,7 @@ internal static class DeviceEndpoints
     {
         routes.MapGet(Path, (Delegate)Show).AllowAnonymous().ExcludeFromDescription();
         routes.MapPost(Path, Decide).AllowAnonymous().DisableAntiforgery().ExcludeFromDescription();
-        routes.MapGet($"{Path}/done", Done).AllowAnonymous().ExcludeFromDescription();
+        routes.MapGet(DecisionPage.Path, DecisionPage.Show).AllowAnonymous().ExcludeFromDescription();
     }
 
     internal static async Task<IResult> Show(HttpContext http)
@@ -43,17 +44,24 @@ internal static class DeviceEndpoints
         }
 
         return asked is null && http.Request.Query.TryGetValue("user_code", out var typed) && !string.IsNullOrWhiteSpace(typed)
-            ? Page(http, Code(ticket), null, WrongCode, HttpStatusCode.BadRequest)
-            : Page(http, Code(ticket), asked, null, HttpStatusCode.OK);
+            ? await Page(http, Code(ticket), null, WrongCode, HttpStatusCode.BadRequest)
+            : await Page(http, Code(ticket), asked, null, HttpStatusCode.OK);
     }
 
     internal static async Task<IResult> Decide(
-        HttpContext http, PasswordCheck passwords, IAuthorizationService authorization, Refusals refusals, IGrainFactory grains, TimeProvider clock)
+        HttpContext http, PasswordCheck passwords, IAuthorizationService authorization, Refusals refusals, IGrainFactory grains,
+        IDataProtectionProvider protection, TimeProvider clock)
     {
         var ticket = await http.AuthenticateAsync(Scheme);
         var form = await http.Request.ReadFormAsync();
         var asked = Asked(ticket);
-        var (approver, refusal) = IsCommandLine(http) ? await Caller(http) : await SignIn(http, ticket, form, passwords);
+        PasswordAnswer? answer = IsCommandLine(http) ? null : await passwords.Check(Credentials.Shown(form));
+        if (answer is { Code: PasswordAnswer.SecondFactorRequired })
+        {
+            return await AskAgain(http, ticket, answer.Value);
+        }
+
+        var (approver, refusal) = answer is null ? await Caller(http) : await SignIn(http, ticket, answer.Value);
         if (approver is null)
         {
             await refusals.Note(
@@ -64,7 +72,7 @@ internal static class DeviceEndpoints
 
         if (asked is null)
         {
-            return Page(http, Code(ticket), null, WrongCode, HttpStatusCode.BadRequest);
+            return await Page(http, Code(ticket), null, WrongCode, HttpStatusCode.BadRequest);
         }
 
         // Who lets a host in gives it root's work to do; who signs in a command line gives it no more than he has himself.
@@ -73,14 +81,18 @@ internal static class DeviceEndpoints
             await refusals.Note(new(Audited.Actor(approver), "approve-agent", asked.GetClaim(AgentClaims.Node)!, Audited.Address(http), "forbidden"));
             return IsCommandLine(http)
                 ? Results.Forbid(null, [TokenMemory.SchemeName])
-                : Page(http, Code(ticket), asked, "Only an administrator can approve a host.", HttpStatusCode.Forbidden);
+                : await Page(http, Code(ticket), asked, "Only an administrator can approve a host.", HttpStatusCode.Forbidden);
         }
 
-        var done = new AuthenticationProperties { RedirectUri = $"{Path}/done" };
+        var decision = new Decision(NameOf(asked), IsApproved: true, clock.GetUtcNow());
         switch (form["decision"].ToString())
         {
+            case "approve" when IsAgent(asked):
+                var agent = AgentOf(asked, approver);
+                decision = decision with { Cluster = asked.NodeKey().Cluster, Agent = agent.GetClaim(Claims.Subject) };
+                return Results.SignIn(agent, Showing(decision, protection), Scheme);
             case "approve":
-                return Results.SignIn(IsAgent(asked) ? AgentOf(asked, approver) : PersonOf(asked, approver), done, Scheme);
+                return Results.SignIn(PersonOf(asked, approver), Showing(decision, protection), Scheme);
             case "deny":
                 await grains.GetGrain<IHistoryGrain>(0).AddAudit(new(
                     clock.GetUtcNow(), Audited.Actor(approver), IsAgent(asked) ? "deny-agent" : "deny-sign-in", asked.GetClaim(AgentClaims.Node) ?? asked.GetClaim(Registration.Hostname)!, "done", null)
@@ -88,15 +100,15 @@ internal static class DeviceEndpoints
                     Address = Audited.Address(http),
                     Cluster = IsAgent(asked) ? asked.NodeKey().Cluster : null,
                 });
-                return Results.Forbid(done, [Scheme]);
+                return Results.Forbid(Showing(decision with { IsApproved = false }, protection), [Scheme]);
             default:
-                return Page(http, Code(ticket), asked, "The field 'decision' must be 'approve' or 'deny'.", HttpStatusCode.BadRequest);
+                return await Page(
+                    http, Code(ticket), asked, "The field 'decision' must be 'approve' or 'deny'.", HttpStatusCode.BadRequest);
         }
     }
 
-    /// <summary>What a browser lands on after the decision.</summary>
-    internal static IResult Done() =>
-        Html("<p>Done. You can close this page.</p><p><a href=\"/agents\">To the agents</a></p>", HttpStatusCode.OK);
+    private static AuthenticationProperties Showing(Decision decision, IDataProtectionProvider protection) =>
+        new() { RedirectUri = DecisionPage.AddressOf(decision, protection) };
 
     private const string WrongCode = "This code is not known or has expired. Check it where it was shown; it changes with each attempt.";
 
@@ -117,12 +129,21 @@ internal static class DeviceEndpoints
     }
 
     private static async Task<(ClaimsPrincipal? Approver, IResult? Refusal)> SignIn(
-        HttpContext http, AuthenticateResult ticket, IFormCollection form, PasswordCheck passwords)
+        HttpContext http, AuthenticateResult ticket, PasswordAnswer answer)
     {
-        var answer = await passwords.Check(Credentials.Shown(form));
-        return answer.Person is { } person
-            ? (SignIns.PrincipalOf(person).SetScopes(TokenSetup.ApiScope), null)
-            : (null, Page(http, Code(ticket), Asked(ticket), answer.Words, HttpStatusCode.Forbidden));
+        if (answer.Person is { } person)
+        {
+            return (SignIns.PrincipalOf(person).SetScopes(TokenSetup.ApiScope), null);
+        }
+
+        return (null, await AskAgain(http, ticket, answer));
+    }
+
+    private static Task<IResult> AskAgain(HttpContext http, AuthenticateResult ticket, PasswordAnswer answer)
+    {
+        var asked = Asked(ticket);
+        var problem = asked is null ? answer.Problem ?? WrongCode : answer.Problem;
+        return Page(http, Code(ticket), asked, problem, HttpStatusCode.Forbidden, answer.Proof);
     }
 
     private static ClaimsPrincipal AgentOf(ClaimsPrincipal asked, ClaimsPrincipal approver)
@@ -150,17 +171,44 @@ internal static class DeviceEndpoints
 
     private static bool IsMachine(ClaimsPrincipal asked) => asked.NodeKey().Cluster.IsMachine;
 
+    private static string NameOf(ClaimsPrincipal asked) =>
+        IsAgent(asked) && !IsMachine(asked) ? asked.NodeKey().Node.Value : asked.GetClaim(Registration.Hostname)!;
+
     private static string Code(AuthenticateResult ticket) =>
         ticket.Properties?.GetTokenValue(OpenIddictServerAspNetCoreConstants.Tokens.UserCode) ?? string.Empty;
 
-    private static IResult Page(HttpContext http, string code, ClaimsPrincipal? asked, string? problem, HttpStatusCode status)
+    private static async Task<IResult> Page(
+        HttpContext http, string code, ClaimsPrincipal? asked, string? problem, HttpStatusCode status, string? proof = null)
     {
         if (IsCommandLine(http) && problem is not null)
         {
             return Results.Problem(problem, statusCode: (int)status);
         }
 
-        return Html(asked is null ? AskForCode(http, problem) : AskToDecide(code, asked, problem), status);
+        if (asked is null)
+        {
+            return Pages.Html("Approve a host or a sign-in", AskForCode(http, problem), status);
+        }
+
+        var title = IsAgent(asked) ? "Approve a host" : "Approve a sign-in";
+        return Pages.Html(title, AskToDecide(code, asked, problem, await FieldsOf(http, asked, proof)), status);
+    }
+
+    private static async Task<string> FieldsOf(HttpContext http, ClaimsPrincipal asked, string? proof)
+    {
+        const string Deny = """<button class="button danger" name="decision" value="deny">Deny</button>""";
+        var what = IsAgent(asked) ? "this host" : "this sign-in";
+        var approve = $"""<button class="button main" name="decision" value="approve">Approve {what}</button>""";
+        if (proof is null)
+        {
+            var session = await http.AuthenticateAsync(SessionCookie.SchemeName);
+            var userName = session.Principal?.GetClaim(Claims.Name);
+            return $"""{CredentialFields.Password(userName, takesFocus: false)}<p class="actions">{approve} {Deny}</p>""";
+        }
+
+        // Only the button that was pressed before: Enter after the code must not turn a denial into an approval.
+        var chosen = http.Request.Form["decision"] == "approve" ? approve : Deny;
+        return $"""{CredentialFields.Code(proof)}<p class="actions">{chosen}</p>""";
     }
 
     // The code alone at first: whoever types his password has seen before what for.
@@ -169,23 +217,23 @@ internal static class DeviceEndpoints
         {Pages.Alert(problem)}
         <p>Type the code that <code>nannyagent register</code> or <code>nannyctl login</code> shows.</p>
         <form method="get" action="{Path}">
-        <p><label>Code <input class="code" name="user_code" value="{Pages.Encode(Typed(http))}" required maxlength="40" placeholder="ABCD-EFGH" autocomplete="off" autocapitalize="off" autocorrect="off" spellcheck="false" autofocus></label></p>
-        <p><button>Go on</button></p>
+        <div class="field"><label for="user_code">Code</label>
+        <input id="user_code" class="code" name="user_code" value="{Pages.Encode(Typed(http))}" required maxlength="40"
+        placeholder="ABCD-EFGH" autocomplete="off" {Pages.AsTyped} autofocus></div>
+        <p class="actions"><button class="button main">Continue</button></p>
         </form>
         """;
 
-    private static string AskToDecide(string code, ClaimsPrincipal asked, string? problem) =>
+    private static string AskToDecide(string code, ClaimsPrincipal asked, string? problem, string fields) =>
         $"""
         {Pages.Alert(problem)}
         {Question(asked)}
-        <p>The code there must be this one:</p>
         <p class="code"><strong>{Pages.Encode(code)}</strong></p>
         <form method="post" action="{Path}">
         <input type="hidden" name="user_code" value="{Pages.Encode(code)}">
-        {Pages.CredentialFields}
-        <p class="decision"><button name="decision" value="approve">Approve {(IsAgent(asked) ? "this host" : "this sign-in")}</button> <button class="bad" name="decision" value="deny">Deny</button></p>
+        {fields}
         </form>
-        <p><a href="{Path}">Another code</a></p>
+        <p><a href="{Path}">Enter another code</a></p>
         """;
 
     private static string Typed(HttpContext http) => http.Request.Query["user_code"].ToString() is { Length: <= 40 } typed ? PrintableText.Of(typed) : string.Empty;
@@ -193,23 +241,36 @@ internal static class DeviceEndpoints
     private static string Question(ClaimsPrincipal asked)
     {
         var host = Pages.Encode(asked.GetClaim(Registration.Hostname));
-        return IsAgent(asked)
-            ? $"""
-              <p>This {(IsMachine(asked) ? "machine outside Proxmox VE" : "Proxmox VE host")} asks to be managed, with root rights, by this server:</p>
-              <dl><dt>Host</dt><dd>{host}</dd>
-              <dt>{(IsMachine(asked) ? "Machine" : "Node")}</dt><dd>{Pages.Encode(asked.GetClaim(AgentClaims.Node))}</dd>
-              {(IsMachine(asked) ? string.Empty : $"<dt>Cluster</dt><dd>{Pages.Encode(asked.GetClaim(Registration.ClusterName))}</dd>")}</dl>
-              <p>Approve it only if you have just installed the agent there and it shows this code. It takes an administrator.</p>
-              {(IsMachine(asked) ? string.Empty : "<p>The other nodes of its cluster then need no approval of their own.</p>")}
-              """
-            : $"""
-              <p>A command line asks to sign in <strong>as you</strong>, and to do all that you may do:</p>
-              <dl><dt>It says it runs on</dt><dd>{host}</dd></dl>
-              <p>Approve it only if you have just started <code>nannyctl login</code> there and it shows this code. Somebody who sent you here with a code wants your rights.</p>
-              """;
-    }
+        if (!IsAgent(asked))
+        {
+            return $"""
+                <p>A command line asks to sign in <strong>as you</strong>. It can then do all that you may do.</p>
+                <dl class="facts"><dt>It says it runs on</dt><dd>{host}</dd></dl>
+                <p>If somebody else sent you this code, deny it: that person wants your rights.
+                Approve only if you have just started <code>nannyctl login</code> there, and it shows this code:</p>
+                """;
+        }
 
-    private static IResult Html(string body, HttpStatusCode status) => Pages.Html("Approve a host or a command line", body, status);
+        const string Compare = "<p>Approve only if you have just installed the agent there, and it shows this code:</p>";
+        var id = Pages.Encode(asked.GetClaim(AgentClaims.Node));
+        if (IsMachine(asked))
+        {
+            return $"""
+                <p>This machine outside Proxmox VE asks to be managed by this server, with root rights. An administrator can approve it.</p>
+                <dl class="facts"><dt>Machine</dt><dd>{host}</dd><dt>Id</dt><dd><code>{id}</code></dd></dl>
+                {Compare}
+                """;
+        }
+
+        return $"""
+            <p>This Proxmox VE host asks to be managed by this server, with root rights. An administrator can approve it.
+            The other hosts of its cluster then need no approval.</p>
+            <dl class="facts"><dt>Host</dt><dd>{host}</dd>
+            <dt>Cluster</dt><dd>{Pages.Encode(asked.GetClaim(Registration.ClusterName))}</dd>
+            <dt>Id</dt><dd><code>{id}</code></dd></dl>
+            {Compare}
+            """;
+    }
 }
 
 /// <summary>Who asks with a code, for a command line that is to approve it: what the page shows.</summary>

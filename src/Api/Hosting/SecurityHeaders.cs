@@ -10,7 +10,7 @@ internal static class SecurityHeaders
 {
     private static readonly (string Name, string Value)[] Always =
     [
-        ("Content-Security-Policy", "default-src 'none'; style-src 'self'; img-src 'self'; form-action 'self'; frame-ancestors 'none'; base-uri 'none'"),
+        ("Content-Security-Policy", $"{Http.Pages.Sources}; form-action 'self'; frame-ancestors 'none'; base-uri 'none'"),
         ("X-Content-Type-Options", "nosniff"),
         ("X-Frame-Options", "DENY"), // for what does not know frame-ancestors
         ("Referrer-Policy", "no-referrer"), // a code is in the address of its page

@@ -3,31 +3,57 @@ using System.Text.Encodings.Web;
 
 namespace NannyOrleans.Api.Http;
 
-/// <summary>The few pages that must work before there is a dashboard to sign in to: without scripts, and with nothing in them that was not encoded.</summary>
+/// <summary>The few pages that work without scripts, in the dashboard's design. Nothing stands in them that was not encoded.</summary>
 internal static class Pages
 {
-    /// <summary>The fields by which a person shows who he is.</summary>
-    public const string CredentialFields = """
-        <p><label>User name <input name="username" required autocomplete="username" autocapitalize="off" autocorrect="off" spellcheck="false"></label></p>
-        <p><label>Password <input name="password" type="password" required autocomplete="current-password"></label></p>
-        <p><label>Code of the second factor, or a recovery code, if the account has one <input name="totp" inputmode="text" autocomplete="one-time-code" autocapitalize="off" autocorrect="off" spellcheck="false"></label></p>
-        """;
+    /// <summary>What such a page may load. Where its forms may lead is to be added.</summary>
+    public const string Sources = "default-src 'none'; style-src 'self'; img-src 'self'; font-src 'self'";
+
+    /// <summary>The attributes of an input that takes text exactly as it is typed.</summary>
+    public const string AsTyped = "autocapitalize=\"off\" autocorrect=\"off\" spellcheck=\"false\"";
+
+    /// <summary>The logo with the product's name.</summary>
+    public const string Brand = """<p class="brand lead"><img src="/favicon.svg" alt="" width="26" height="26">NannyOrleans</p>""";
 
     /// <summary>Text as it may stand in a page.</summary>
     public static string Encode(string? text) => HtmlEncoder.Default.Encode(text ?? string.Empty);
 
     /// <summary>What a person has to be told before the rest.</summary>
-    public static string Alert(string? problem) => problem is null ? string.Empty : $"<p role=\"alert\"><strong>{Encode(problem)}</strong></p>";
+    public static string Alert(string? problem) =>
+        problem is null ? string.Empty : $"""<p class="note urgent said" role="alert">{Encode(problem)}</p>""";
 
-    /// <summary>A page.</summary>
-    public static IResult Html(string title, string body, HttpStatusCode status) => Results.Content(
+    /// <summary>A page of one card.</summary>
+    public static IResult Html(string title, string body, HttpStatusCode status) => new Document(
+        title,
         $"""
-        <!doctype html>
-        <html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width, initial-scale=1"><meta name="color-scheme" content="light dark"><link rel="icon" href="/favicon.svg" type="image/svg+xml"><link rel="stylesheet" href="/pages.css"><title>NannyOrleans: {Encode(title)}</title></head>
-        <body><main><h1>{Encode(title)}</h1>
+        <main class="still">{Brand}
+        <div class="card padded"><h1>{Encode(title)}</h1>
         {body}
-        </main></body></html>
+        </div></main>
         """,
-        "text/html; charset=utf-8",
-        statusCode: (int)status);
+        status);
+
+    /// <summary>A page that is meant to be printed. It brings its own heading.</summary>
+    public static IResult Paper(string title, string body) =>
+        new Document(title, $"""<main class="paper">{body}</main>""", HttpStatusCode.OK);
+
+    private sealed class Document(string title, string body, HttpStatusCode status) : IResult
+    {
+        public Task ExecuteAsync(HttpContext httpContext)
+        {
+            var scheme = httpContext.Request.Cookies["nanny_scheme"];
+            var schemeAttribute = scheme is "light" or "dark" ? $" data-scheme=\"{scheme}\"" : string.Empty;
+            var html = $"""
+                <!doctype html>
+                <html lang="en"{schemeAttribute}><head><meta charset="utf-8">
+                <meta name="viewport" content="width=device-width, initial-scale=1"><meta name="color-scheme" content="light dark">
+                <link rel="icon" href="/favicon.svg" type="image/svg+xml">
+                <link rel="stylesheet" href="/css/tokens.css"><link rel="stylesheet" href="/css/frame.css">
+                <link rel="stylesheet" href="/css/components.css"><link rel="stylesheet" href="/pages.css">
+                <title>{Encode(title)} · NannyOrleans</title></head>
+                <body>{body}</body></html>
+                """;
+            return Results.Content(html, "text/html; charset=utf-8", statusCode: (int)status).ExecuteAsync(httpContext);
+        }
+    }
 }

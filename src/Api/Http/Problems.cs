@@ -128,7 +128,10 @@ internal static class Problems
     {
         SayWhen(http.Response, refused.Wait);
         return http.Request.HasFormContentType && http.Request.Headers.Accept.ToString().Contains("text/html", StringComparison.OrdinalIgnoreCase)
-            ? Pages.Html("Too many tries", $"<p role=\"alert\">{Pages.Encode(refused.Message)}</p><p>That is {http.Response.Headers.RetryAfter} seconds. Then go back and try again.</p>", (HttpStatusCode)refused.StatusCode)
+            ? Pages.Html(
+                "Too many tries",
+                $"{Pages.Alert(refused.Message)}<p>Wait {http.Response.Headers.RetryAfter} seconds. Then go back and try again.</p>",
+                (HttpStatusCode)refused.StatusCode)
             : Results.Problem(Of(refused.StatusCode, CodeOf(refused.StatusCode), refused.Message));
     }
 

@@ -33,13 +33,15 @@ internal static class ComplianceEndpoints
         [Description("Only this host, guest or machine, by its id or any short form of it.")] string? machine,
         [Description("json (the usual), csv, or html to print.")] string? format,
         [Description("The most rows of each list; without it, all.")] string? rows,
-        HttpContext http, Requester who, IGrainFactory grains, TimeProvider clock)
+        [Description("With html: true also prints each installation and each single update.")] string? details,
+        HttpContext http, Requester who, ReportOptions options, IGrainFactory grains, TimeProvider clock)
     {
-        var errors = QueryFields.Odd(http.Request.Query.Keys, ["day", "from", "cluster", "machine", "format", "rows"]);
+        var errors = QueryFields.Odd(http.Request.Query.Keys, ["day", "from", "cluster", "machine", "format", "rows", "details"]);
         var last = Day("day", day, clock.GetUtcNow(), "today") ?? new(clock.GetUtcNow().UtcDateTime.Date, TimeSpan.Zero);
         var first = Day("from", from, last, "the report's day") ?? last.AddDays(-29);
         var take = errors.Number("rows", rows, 0, int.MaxValue) ?? int.MaxValue;
         errors.Check("format", format is null or "json" or "csv" or "html", "It must be json, csv or html.");
+        errors.Check("details", details is null or "true" or "false", "It must be true or false.");
         var sight = who.Sight;
         if (!string.IsNullOrEmpty(cluster))
         {
@@ -76,11 +78,17 @@ internal static class ComplianceEndpoints
             return report.Refusal.ToResult()!;
         }
 
+        var made = report.Value with
+        {
+            Organisation = string.IsNullOrWhiteSpace(options.Organisation) ? http.Request.Host.Value : options.Organisation,
+            MadeBy = who.Name,
+            MadeAt = clock.GetUtcNow(),
+        };
         return format switch
         {
-            "csv" => TypedResults.File(ReportTable.Csv(report.Value), "text/csv; charset=utf-8", $"compliance-{last:yyyy-MM-dd}.csv"),
-            "html" => Http.Pages.Html("Patch compliance", ReportTable.Html(report.Value), System.Net.HttpStatusCode.OK),
-            _ => TypedResults.Ok(report.Value),
+            "csv" => TypedResults.File(ReportTable.Csv(made), "text/csv; charset=utf-8", $"compliance-{last:yyyy-MM-dd}.csv"),
+            "html" => new PrintedReport(made, query, withDetails: details is "true").ToPage(),
+            _ => TypedResults.Ok(made),
         };
 
         DateTimeOffset? Day(string field, string? text, DateTimeOffset latest, string called)

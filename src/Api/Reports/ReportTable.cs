@@ -7,19 +7,17 @@ using NannyOrleans.Domain.Verdicts;
 
 namespace NannyOrleans.Api.Reports;
 
-/// <summary>One list of a compliance report as text. The page, the printout and the spreadsheet show the same tables.</summary>
+/// <summary>One list of a compliance report in the spreadsheet. Programs read its columns and words, so these are only added to.</summary>
 internal sealed record ReportTable(string Title, string[] Columns, string?[][] Rows)
 {
-    public static string Summary(ComplianceReport report) =>
-        $"At {Time(report.At)} UTC: {report.Totals.Compliant} compliant, {report.Totals.Overdue} overdue, {report.Totals.Unknown} unknown. "
-        + $"Pending updates: {report.Totals.Open}, {report.Totals.Security} of them for security. "
-        + $"Installations since {report.From:yyyy-MM-dd}: {report.Totals.Installs}.";
-
-    public static ReportTable[] Of(ComplianceReport report)
+    private static ReportTable[] Of(ComplianceReport report)
     {
         var names = report.Machines.ToDictionary(judged => judged.Machine.Id, judged => judged.Machine.Name);
         string[] machineColumns =
-            ["Id", "Machine", "Status", "Pending", "Security", "Days exposed", "Days allowed", "Not checked", "Verdict", "Why"];
+        [
+            "Id", "Machine", "Status", "Pending", "Security", "Days exposed", "Days allowed", "Not checked", "Verdict", "Why",
+            "Cluster", "Host", "OS", "Status reason",
+        ];
         string[] exposureColumns = ["Id", "Machine", "Package", "Version", "Kind", "CVE", "Since", "Days", "Status"];
         string[] holdColumns = ["Id", "Machine", "Package", "By", "Reason", "Until"];
         string[] installColumns = ["Id", "Machine", "At", "Status", "By", "Approved by", "Package", "Operation"];
@@ -36,37 +34,17 @@ internal sealed record ReportTable(string Title, string[] Columns, string?[][] R
     // One sheet with the columns of all tables, so that a filter on the first gives each. Excel needs the mark to read UTF-8.
     public static byte[] Csv(ComplianceReport report)
     {
-        ReportTable[] tables = [new("Report", ["Since", "At", "Seal"], [[Time(report.From), Time(report.At), report.Seal]]), .. Of(report)];
-        string[] later = ["Verdict", "Why"]; // last, so that the other columns keep their places
+        string?[] about = [Time(report.From), Time(report.At), report.Seal, report.Organisation, report.MadeBy];
+        ReportTable[] tables = [new("Report", ["Since", "At", "Seal", "Organisation", "By"], [about]), .. Of(report)];
+
+        // The columns that came later stand last, so that the others keep their places.
+        string[] later = ["Verdict", "Why", "Cluster", "Host", "OS", "Status reason", "Organisation"];
         string[] columns = [.. tables.Skip(1).Concat(tables).SelectMany(table => table.Columns).Except(later), .. later];
         var rows = tables.SelectMany(table => table.Rows, (table, row) => SheetRow(table, row, columns));
         var withHeading = rows.Prepend(["Table", .. columns]);
         var lines = withHeading.Select(row => string.Join(',', row.Select(AuditExport.Field)) + "\r\n");
         var text = string.Concat(lines);
         return [.. Encoding.UTF8.Preamble, .. Encoding.UTF8.GetBytes(text)];
-    }
-
-    public static string Html(ComplianceReport report)
-    {
-        var page = new StringBuilder($"<p>{Summary(report)}</p><p>Seal of the audit log: <code>{report.Seal}</code></p>");
-        foreach (var (title, columns, rows) in Of(report))
-        {
-            page.Append("<h2>").Append(title).Append("</h2>");
-            if (rows is [])
-            {
-                page.Append("<p>None.</p>");
-                continue;
-            }
-
-            var body = string.Concat(rows.Select(row => Row("td", row)));
-            page.Append("<table><thead>").Append(Row("th", columns)).Append("</thead>");
-            page.Append("<tbody>").Append(body).Append("</tbody></table>");
-        }
-
-        return page.ToString();
-
-        static string Row(string tag, string?[] cells) =>
-            $"<tr>{string.Concat(cells.Select(cell => $"<{tag}>{Http.Pages.Encode(cell)}</{tag}>"))}</tr>";
     }
 
     private static IEnumerable<string?> SheetRow(ReportTable table, string?[] row, string[] columns) =>
@@ -84,6 +62,10 @@ internal sealed record ReportTable(string Title, string[] Columns, string?[][] R
         judged.Machine.Unchecked,
         FacetStates.Spell(judged.Machine.Verdict),
         WhyOf(judged.Machine.Facets),
+        judged.Cluster,
+        judged.Machine.Host,
+        judged.Machine.Os,
+        judged.Reason,
     ];
 
     // What the other columns do not say.

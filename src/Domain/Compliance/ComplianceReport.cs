@@ -1,5 +1,6 @@
+using System.Text.Json.Serialization;
+using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Updates;
-using NannyOrleans.Domain.Verdicts;
 
 namespace NannyOrleans.Domain.Compliance;
 
@@ -21,7 +22,12 @@ public sealed record OpenUpdates(string Machine, bool Security, DateTimeOffset S
 /// <param name="Packages">The packages with their versions.</param>
 public sealed record InstallRecord(
     string Operation, string Machine, string Name, DateTimeOffset At, string RequestedBy, string? ApprovedBy, string? Failure,
-    IReadOnlyList<string> Packages);
+    IReadOnlyList<string> Packages)
+{
+    /// <summary>The way in which it was asked for.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public OperationOrigin? Origin { get; init; }
+}
 
 /// <summary>A machine in a report.</summary>
 /// <param name="Machine">The machine and its policy.</param>
@@ -32,7 +38,22 @@ public sealed record InstallRecord(
 /// <param name="Open">Its pending updates.</param>
 /// <param name="Security">The security updates among them.</param>
 /// <param name="DaysExposed">The age of the oldest of those.</param>
-public sealed record MachineCompliance(RosterMachine Machine, string Status, int Open, int Security, double DaysExposed);
+public sealed record MachineCompliance(RosterMachine Machine, string Status, int Open, int Security, double DaysExposed)
+{
+    /// <summary>The name of its cluster; null outside Proxmox VE.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Cluster { get; init; }
+
+    /// <summary>Why it is not compliant, in whole sentences; null when it is.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Reason { get; init; }
+}
+
+/// <summary>How long updates may be pending on some machines of a report.</summary>
+/// <param name="SecurityDays">Days for a security update.</param>
+/// <param name="OtherDays">Days for another update.</param>
+/// <param name="Machines">How many machines have these limits.</param>
+public sealed record ComplianceRule(int SecurityDays, int OtherDays, int Machines);
 
 /// <summary>The sums of a report.</summary>
 /// <param name="Compliant">Machines that were checked, with nothing overdue.</param>
@@ -94,6 +115,24 @@ public sealed record ComplianceReport(
     /// <summary>The most installations that one report reads.</summary>
     public const int MaxInstalls = 20_000;
 
+    /// <summary>Whose fleet it is: the name that is set, else the server's address.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Organisation { get; init; }
+
+    /// <summary>Who asked for the report.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? MadeBy { get; init; }
+
+    /// <summary>When it was made.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DateTimeOffset? MadeAt { get; init; }
+
+    /// <summary>The names of the clusters that its machines are in.</summary>
+    public IReadOnlyList<string> Clusters { get; init; } = [];
+
+    /// <summary>The limits of its machines, the most common first.</summary>
+    public IReadOnlyList<ComplianceRule> Rules { get; init; } = [];
+
     /// <summary>
     /// Makes the report from the day's rosters and the exposures that touch the period. A hold does not stop the days from counting.
     /// </summary>
@@ -113,7 +152,16 @@ public sealed record ComplianceReport(
         var closed = aged.Where(exposure => exposure.Until >= query.From).ToArray();
 
         var openByMachine = open.ToLookup(exposure => exposure.Machine);
-        var byStatus = machines.Values.Select(machine => Judge(machine, [.. openByMachine[machine.Id]], query.At))
+        var clusters = rosters.Where(roster => !roster.Cluster.IsMachine)
+            .SelectMany(roster => roster.Machines, (roster, machine) => (machine.Id, Name: roster.Name ?? roster.Cluster.Value))
+            .Where(placed => machines.ContainsKey(placed.Id))
+            .DistinctBy(placed => placed.Id)
+            .ToDictionary(placed => placed.Id, placed => placed.Name);
+        var byStatus = machines.Values
+            .Select(machine => Judge(machine, [.. openByMachine[machine.Id]], query.At) with
+            {
+                Cluster = clusters.GetValueOrDefault(machine.Id),
+            })
             .OrderByDescending(judged => judged.DaysExposed)
             .ThenBy(judged => judged.Machine.Name, StringComparer.Ordinal)
             .ToLookup(judged => judged.Status);
@@ -125,7 +173,8 @@ public sealed record ComplianceReport(
         var totals = new ComplianceTotals(
             compliant.Count(), overdue.Count(), unknown.Count(), open.Length, security, closed.Length, installs.Count);
         var worstFirst = overdue.Concat(unknown).Concat(compliant);
-        var holds = rosters.SelectMany(roster => roster.Holds).Where(hold => machines.ContainsKey(hold.Machine));
+        var holds = rosters.SelectMany(roster => roster.Holds).Where(hold => machines.ContainsKey(hold.Machine))
+            .Select(hold => hold with { Name = machines[hold.Machine].Name });
         return new(
             query.From,
             query.At,
@@ -135,7 +184,11 @@ public sealed record ComplianceReport(
             [.. open.Take(query.Take)],
             [.. closed.Take(query.Take)],
             [.. installs.Take(query.Take)],
-            [.. holds.Take(query.Take)]);
+            [.. holds.Take(query.Take)])
+        {
+            Clusters = [.. clusters.Values.Distinct().Order(StringComparer.Ordinal)],
+            Rules = RulesOf(machines.Values),
+        };
     }
 
     /// <summary>
@@ -169,31 +222,33 @@ public sealed record ComplianceReport(
         };
     }
 
+    private static ComplianceRule[] RulesOf(IEnumerable<RosterMachine> machines) =>
+    [
+        .. machines.CountBy(machine => (machine.SecurityDays, machine.OtherDays))
+            .Select(limits => new ComplianceRule(limits.Key.SecurityDays, limits.Key.OtherDays, limits.Value))
+            .OrderByDescending(rule => rule.Machines)
+            .ThenBy(rule => (rule.SecurityDays, rule.OtherDays)),
+    ];
+
+    // The status follows from the reasons, so none can be without one.
     private static MachineCompliance Judge(RosterMachine machine, Exposure[] open, DateTimeOffset at)
     {
+        string[] overdue = [.. ComplianceReasons.Overdue(machine, open)];
+        string[] notChecked = [.. ComplianceReasons.NotChecked(machine, open, at)];
+        var status = "compliant";
+        string? reason = null;
+        if (overdue is not [])
+        {
+            status = "overdue";
+            reason = string.Join(' ', [.. overdue, .. notChecked]);
+        }
+        else if (notChecked is not [])
+        {
+            status = "unknown";
+            reason = string.Join(' ', notChecked);
+        }
+
         var securityDays = open.Where(exposure => exposure.Security).Select(exposure => exposure.Days).ToArray();
-        return new(machine, StatusOf(machine, open, at), open.Length, securityDays.Length, securityDays.DefaultIfEmpty().Max());
-    }
-
-    private static string StatusOf(RosterMachine machine, Exposure[] open, DateTimeOffset at)
-    {
-        if (machine.HasEnded || open.Any(exposure => exposure.Overdue))
-        {
-            return "overdue";
-        }
-
-        var hasUnknownFacet = machine.Facets?.All.Any(named => named.Facet.State is FacetState.Unknown) is true;
-        if (machine.Unchecked is not null || hasUnknownFacet || open.Any(exposure => exposure.MayBeOverdue))
-        {
-            return "unknown";
-        }
-
-        // What waits for the restart may be a fix that no repository has marked, or that a person has installed before any check.
-        if (machine.NotRestartedSince is { } since && machine.IsOverdue(security: true, at - since))
-        {
-            return "unknown";
-        }
-
-        return "compliant";
+        return new(machine, status, open.Length, securityDays.Length, securityDays.DefaultIfEmpty().Max()) { Reason = reason };
     }
 }

@@ -32,6 +32,10 @@ public sealed record Roster(
     // A host counts its updates itself, and only a check lists them.
     private static readonly TimeSpan ListStands = TimeSpan.FromDays(8);
 
+    /// <summary>The cluster's name; null for a machine outside Proxmox VE, and in rosters of earlier releases.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Name { get; init; }
+
     /// <summary>Makes the roster of a cluster as it is now.</summary>
     /// <param name="cluster">The cluster.</param>
     /// <param name="groupsOf">Names the groups of a machine by its id.</param>
@@ -45,10 +49,12 @@ public sealed record Roster(
     {
         var guests = cluster.Nodes.SelectMany(node => node.Guests ?? []).Where(guest => guest is { DeletedAt: null, IsBeingCreated: false })
             .ToArray();
+        var hosts = cluster.Nodes.SelectMany(node => node.Guests ?? [], (node, guest) => (guest.Id, Host: node.Name.Value))
+            .DistinctBy(guest => guest.Id).ToDictionary(guest => guest.Id, guest => guest.Host);
         var ofNodes = cluster.Nodes
             .Select(node => Machine(IdOf(node), node.Hostname ?? node.Name.Value, WhyUnchecked(node, now), node.Standing));
         var ofGuests = guests.Where(guest => guest is { Template: false, Agent: null, ReplacedBy: null })
-            .Select(guest => Machine(guest.Id, guest.Name, WhyUnchecked(guest), guest.Standing));
+            .Select(guest => Machine(guest.Id, guest.Name, WhyUnchecked(guest), guest.Standing) with { Host = hosts[guest.Id] });
         RosterMachine[] machines = [.. ofNodes, .. ofGuests];
 
         var ownHolds = exceptions.Where(hold => !hold.IsExpired(now))
@@ -59,7 +65,10 @@ public sealed record Roster(
         RosterHold[] holds = [.. ownHolds, .. groupHolds];
 
         NodeName[] listed = [.. cluster.Nodes.Where(node => node.GuestsAt is not null).Select(node => node.Name)];
-        return new(cluster.Id, machines, holds, [.. guests.Select(guest => guest.Vmid)], listed);
+        return new(cluster.Id, machines, holds, [.. guests.Select(guest => guest.Vmid)], listed)
+        {
+            Name = cluster.Id.IsMachine ? null : cluster.Name,
+        };
 
         string IdOf(NodeView node) => node.Agent?.Value ?? $"{cluster.Id}/{node.Name}";
 
@@ -80,6 +89,7 @@ public sealed record Roster(
             var (securityDays, otherDays) = allowedDays(groups);
             return new(id, name, groups, securityDays, otherDays, why)
             {
+                Os = standing?.Release,
                 Facets = standing?.Facets,
                 Gaps = standing?.Gaps,
                 OldCodeStartedAt = standing?.OldSince,
@@ -147,6 +157,14 @@ public sealed record Roster(
 /// <param name="Unchecked">Why its pending updates are not known; null when they are.</param>
 public sealed record RosterMachine(string Id, string Name, IReadOnlyList<string> Groups, int SecurityDays, int OtherDays, string? Unchecked)
 {
+    /// <summary>The host of a guest; null for other machines, and in rosters of earlier releases.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Host { get; init; }
+
+    /// <summary>Its release, such as <c>Debian 13</c>; null when not known.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Os { get; init; }
+
     /// <summary>Its facets; null where it has none, and in data formats 1 and 2.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public Facets? Facets { get; init; }
@@ -196,4 +214,9 @@ public sealed record RosterMachine(string Id, string Name, IReadOnlyList<string>
 /// <param name="Owner">The person, or <c>group:NAME</c>.</param>
 /// <param name="Reason">Why; null when nobody said.</param>
 /// <param name="Until">Its end; null for none.</param>
-public sealed record RosterHold(string Machine, IReadOnlyList<string> Packages, string Owner, string? Reason, DateTimeOffset? Until);
+public sealed record RosterHold(string Machine, IReadOnlyList<string> Packages, string Owner, string? Reason, DateTimeOffset? Until)
+{
+    /// <summary>The machine's name. Only a report fills it in.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Name { get; init; }
+}

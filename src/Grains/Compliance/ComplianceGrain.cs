@@ -2,6 +2,7 @@ using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Compliance;
 using NannyOrleans.Grains.Alerts;
+using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.History;
 using NannyOrleans.Protocol.Ids;
 using Orleans.Concurrency;
@@ -32,6 +33,7 @@ internal sealed class ComplianceGrain(IComplianceHistory history, IAuditLog audi
     public async Task<Outcome<ComplianceReport>> Report(ComplianceQuery query)
     {
         var now = clock.GetUtcNow();
+        var sight = new Sight(query.Clusters?.Select(id => ClusterId.Parse(id)).ToHashSet());
         IReadOnlyList<Roster> rosters;
         if (query.At < now)
         {
@@ -40,11 +42,12 @@ internal sealed class ComplianceGrain(IComplianceHistory history, IAuditLog audi
             {
                 return new Refusal("not-recorded", "day: nothing was recorded up to that day. Choose a later one.");
             }
+
+            rosters = await WithNames(rosters, sight);
         }
         else
         {
             query = query with { At = now };
-            var sight = new Sight(query.Clusters?.Select(id => ClusterId.Parse(id)).ToHashSet());
             var stored = (await history.Rosters(DateOnly.MaxValue, query.Clusters)).ToDictionary(roster => roster.Cluster);
             var current = await GrainFactory.ReadRosters(sight, now);
             rosters = [.. current.Select(roster => roster.After(stored.GetValueOrDefault(roster.Cluster), now))];
@@ -66,6 +69,18 @@ internal sealed class ComplianceGrain(IComplianceHistory history, IAuditLog audi
     }
 
     public Task<IReadOnlyList<TrendDay>> Trend(DateOnly from, IReadOnlyList<string>? clusters) => history.Trend(from, clusters);
+
+    // Earlier releases kept no name of a cluster: it gets today's.
+    private async Task<IReadOnlyList<Roster>> WithNames(IReadOnlyList<Roster> rosters, Sight sight)
+    {
+        if (rosters.All(roster => roster.Name is not null || roster.Cluster.IsMachine))
+        {
+            return rosters;
+        }
+
+        var names = (await GrainFactory.ReadClusters(sight)).ToDictionary(cluster => cluster.Id, cluster => cluster.Name);
+        return [.. rosters.Select(roster => roster with { Name = roster.Name ?? names.GetValueOrDefault(roster.Cluster) })];
+    }
 
     private async Task<string?> ReadSeal()
     {

@@ -117,7 +117,10 @@ internal sealed class ComplianceHistory(IDbContextFactory<HistoryDb> databases, 
                 withPackages && one is { Findings: { } found, Failure: not { Code: OperationMachine.PlanChanged } }
                 && one.Evidence is not { RolledBack: true }
                     ? [.. found.Packages.Where(package => !found.Failed.Contains(package.Name)).Select(package => $"{package}")]
-                    : []))
+                    : [])
+            {
+                Origin = one.Origin,
+            })
             .ToListAsync();
     }
 

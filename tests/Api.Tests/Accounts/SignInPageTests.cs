@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text.RegularExpressions;
 using NannyOrleans.Api.Tests.Support;
 using OtpNet;
 
@@ -18,6 +19,7 @@ public sealed class SignInPageTests(SharedServer shared)
         var page = (await shared.Anonymous.Get("/signin")).Is(200);
         Assert.Equal("text/html", page.ContentType);
         Assert.Contains("type=\"password\"", page.Body, StringComparison.Ordinal);
+        Assert.DoesNotContain("totp", page.Body, StringComparison.Ordinal);
 
         var signedIn = (await Post(person.Name, person.Password)).Is(302);
         Assert.Equal("/", signedIn.Header("Location"));
@@ -46,6 +48,7 @@ public sealed class SignInPageTests(SharedServer shared)
         Assert.Contains("User name and password do not match, or the account is locked.", refused.Body, StringComparison.Ordinal);
         Assert.Null(refused.Header(Cookie));
         Assert.DoesNotContain("<b>", refused.Body, StringComparison.Ordinal);
+        Assert.DoesNotContain("totp", refused.Body, StringComparison.Ordinal);
         Assert.DoesNotContain(person.Name, refused.Body, StringComparison.Ordinal);
         Assert.Contains("%2Faudit", refused.Body, StringComparison.Ordinal); // the next try leads there as well
     }
@@ -70,6 +73,20 @@ public sealed class SignInPageTests(SharedServer shared)
 
         // The code that confirmed it was used; the next step's is as good, for clocks differ.
         (await Post(person.Name, person.Password, code: totp.ComputeTotp(TimeProvider.System.GetUtcNow().UtcDateTime.AddSeconds(30)))).Is(302);
+
+        // A browser sends the code in a second step, with a proof in place of the password.
+        Assert.DoesNotContain(person.Password, needed.Body, StringComparison.Ordinal);
+        var proof = Regex.Match(needed.Body, "name=\"password_proof\" value=\"([^\"]+)\"").Groups[1].Value;
+        string[] spare = [.. codes.Json.GetProperty("recovery_codes").EnumerateArray().Skip(1).Select(code => code.GetString()!)];
+        Assert.Null((await SecondStep(proof, string.Empty)).Is(403).Header(Cookie));
+        Assert.Contains(proof, (await SecondStep(proof, "000000")).Is(403).Body, StringComparison.Ordinal);
+        Assert.Contains("type=\"password\"", (await SecondStep("no proof", spare[0])).Is(403).Body, StringComparison.Ordinal);
+        (await SecondStep(proof, spare[0])).Is(302);
+        (await shared.Admin.Send("PATCH", $"/api/people/{person.Name}", """{"password":null}"""u8.ToArray())).Is(200);
+        (await SecondStep(proof, spare[1])).Is(403);
+
+        Task<Answer> SecondStep(string shown, string code) =>
+            shared.Anonymous.FromItsPage().PostForm("/signin", ("password_proof", shown), ("totp", code));
     }
 
     [Theory]

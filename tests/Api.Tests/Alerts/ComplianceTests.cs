@@ -9,10 +9,13 @@ namespace NannyOrleans.Api.Tests.Alerts;
 [NotQuick]
 public sealed class ComplianceTests
 {
+    private const string ReleasedColumns = "Table,Id,Machine,Status,Pending,Security,Days exposed,Days allowed,Not checked,Package,Version,"
+        + "Kind,CVE,Since,Days,By,Reason,Until,At,Approved by,Operation,Seal,";
+
     [Fact]
     public async Task A_report_names_approver_hold_and_what_was_not_checked_and_keeps_text_as_text()
     {
-        await using var fleet = await Start(true, null, Looking);
+        await using var fleet = await Start(true, null, Looking, ("NANNY_Reports__Organisation", "Example Ltd"));
         await fleet.AddCluster(1, Guest("=1+<b>"), Guest("off") with { Status = GuestStatus.Stopped });
         fleet.Publish("openssl");
         await fleet.Put("alerts/limits/default", new { security_days = 3 });
@@ -35,7 +38,12 @@ public sealed class ComplianceTests
         var csv = (await fleet.Admin.Get($"{path}&format=csv")).Body;
         Assert.Matches("(?s)off,unknown,unknown,.*it does not run.*\"'=1\\+<b>\",compliant.*Held packages.*admin,\"'@old;'=2\"", csv);
         Assert.DoesNotMatch(",\"?[=+@-]", csv);
-        Assert.Contains("&lt;b&gt;</td>", (await fleet.Admin.Get($"{path}&format=html")).Body);
+        Assert.StartsWith(ReleasedColumns, csv.TrimStart('\uFEFF'));
+        var printed = (await fleet.Admin.Get($"{path}&format=html")).Body;
+        Assert.Contains("&lt;b&gt;</td>", printed);
+        Assert.Matches($"(?s)Example Ltd.*1 of 3 compliant.*it does not run.*Debian 12.*schedule of admin.*{report.Seal}", printed);
+        Assert.All(report.Machines, judged => Assert.DoesNotContain(judged.Machine.Id, printed));
+        Assert.Contains(report.Installs[0].Operation, (await fleet.Admin.Get($"{path}&format=html&details=true")).Body);
         Assert.Equal(3, Read<ComplianceReport>(await fleet.Admin.Get($"/api/compliance?day={day.AddDays(9):yyyy-MM-dd}")).Totals.Unknown);
         (await fleet.Admin.Get("/api/compliance?day=2020-01-01")).IsProblem(409, "not-recorded");
 

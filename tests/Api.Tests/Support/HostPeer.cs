@@ -22,7 +22,7 @@ internal sealed class HostPeer : IAsyncDisposable
     private Channel<CancelJob> cancels = Channel.CreateUnbounded<CancelJob>();
     private TaskCompletionSource closed = new();
 
-    private HostPeer(ClusterId cluster, NodeName node, string clusterName, Answer tokens)
+    public HostPeer(ClusterId cluster, NodeName node, string clusterName, Answer tokens)
     {
         Cluster = cluster;
         Node = node;

@@ -40,6 +40,20 @@ public sealed class ComplianceReportTests
         Assert.Equal("unknown", Assert.Single(Report(Web, Open(days: 1) with { Available = null }).Machines).Status);
 
     [Fact]
+    public void Each_machine_that_is_not_compliant_says_why()
+    {
+        Assert.Null(ReasonOf(Web, Open(days: 7)));
+        Assert.Equal("1 security update pending for up to 8 days, 7 allowed: openssl.", ReasonOf(Web, Open(days: 8)));
+        Assert.Equal("Its updates are not known: it does not run.", ReasonOf(Web with { Unchecked = Roster.NotRunning }));
+        Assert.Equal(
+            "Version and age of these held updates are not known: openssl.", ReasonOf(Web, Open(days: 1) with { Available = null }));
+        Assert.Contains("does not mark security updates", ReasonOf(Web, Open(days: 8) with { Security = false, SecurityUnknown = true }));
+        Assert.Contains("needed a restart for more than 7 days", ReasonOf(Web with { NotRestartedSince = Some.Noon.AddDays(-8) }));
+
+        static string? ReasonOf(RosterMachine machine, params Exposure[] open) => Assert.Single(Report(machine, open).Machines).Reason;
+    }
+
+    [Fact]
     public void What_was_installed_after_the_reports_day_is_open_in_it()
     {
         var before = Open(days: 9) with { Until = Some.Noon.AddDays(-1), Operation = "first" };

@@ -1,0 +1,77 @@
+using System.Globalization;
+using NannyOrleans.Domain.Updates;
+using NannyOrleans.Domain.Verdicts;
+
+namespace NannyOrleans.Domain.Compliance;
+
+/// <summary>Why a machine is not compliant, in sentences for an auditor. A machine without such a reason is compliant.</summary>
+internal static class ComplianceReasons
+{
+    private const int MostNames = 4;
+
+    /// <summary>The rules that a machine is known to break.</summary>
+    public static IEnumerable<string> Overdue(RosterMachine machine, IReadOnlyList<Exposure> open)
+    {
+        if (machine.HasEnded)
+        {
+            yield return $"{machine.Os ?? "Its release"} gets no more updates.";
+        }
+
+        foreach (var late in open.Where(update => update.Overdue).GroupBy(update => (update.Security, update.NotInEffect)))
+        {
+            var updates = Count(late.Count(), late.Key.Security ? "security update" : "update");
+            var state = late.Key.NotInEffect ? "installed but not in effect without a restart, open" : "pending";
+            var days = late.Max(update => update.Days).ToString("0.#", CultureInfo.InvariantCulture);
+            var allowed = late.Key.Security ? machine.SecurityDays : machine.OtherDays;
+            yield return $"{updates} {state} for up to {days} days, {allowed} allowed: {Names(late)}.";
+        }
+    }
+
+    /// <summary>What keeps anybody from telling whether a machine follows the rules.</summary>
+    public static IEnumerable<string> NotChecked(RosterMachine machine, IReadOnlyList<Exposure> open, DateTimeOffset at)
+    {
+        if (machine.Unchecked is { } why)
+        {
+            yield return $"Its updates are not known: {why}.";
+        }
+
+        foreach (var (name, facet) in machine.Facets?.All ?? [])
+        {
+            // Only a gap in the repositories adds something to the sentence above.
+            var isSaid = machine.Unchecked is not null && facet == machine.Facets!.Packages && facet.Code is not FacetCode.NoFixes;
+            var isOfEndedRelease = machine.HasEnded && facet.Code is FacetCode.ReleaseEnded;
+            if (facet.State is FacetState.Unknown && !isSaid && !isOfEndedRelease)
+            {
+                yield return facet.Reason ?? $"{name}: {facet.Summary}.";
+            }
+        }
+
+        var uncertain = open.Where(update => update.MayBeOverdue && !update.Overdue).ToLookup(update => update.Available is null);
+        if (uncertain[true].Any())
+        {
+            yield return $"Version and age of these held updates are not known: {Names(uncertain[true])}.";
+        }
+
+        if (uncertain[false].Any())
+        {
+            yield return $"Its repository does not mark security updates, and these are older than {Count(machine.SecurityDays, "day")}: "
+                + $"{Names(uncertain[false])}.";
+        }
+
+        // What waits for the restart may be a fix that no repository has marked, or that a person has installed before any check.
+        if (machine.NotRestartedSince is { } since && machine.IsOverdue(security: true, at - since))
+        {
+            var days = Count(machine.SecurityDays, "day");
+            yield return $"It has needed a restart for more than {days}. A security fix may not be in effect.";
+        }
+    }
+
+    private static string Count(int number, string thing) => number is 1 ? $"1 {thing}" : $"{number} {thing}s";
+
+    private static string Names(IEnumerable<Exposure> updates)
+    {
+        string[] names = [.. updates.Select(update => update.Package).Distinct().Order(StringComparer.Ordinal)];
+        var first = string.Join(", ", names.Take(MostNames));
+        return names.Length > MostNames ? $"{first} and {names.Length - MostNames} more" : first;
+    }
+}
