@@ -49,9 +49,12 @@ internal static class ReportWords
         _ => "Not checked",
     };
 
-    // Nothing known of a machine that nobody could check is not zero.
-    public static string Figure(double number, MachineCompliance judged) =>
-        number is 0 && judged.Machine.Unchecked is not null ? NotKnown : Number(number);
+    // Nothing found is not zero where nobody could check, or where no updates are published any more.
+    public static string Figure(double number, MachineCompliance judged)
+    {
+        var isBlind = judged.Machine.Unchecked is not null || judged.Machine.HasEnded;
+        return number is 0 && isBlind ? NotKnown : Number(number);
+    }
 
     public static string Kind(Exposure update) => update switch
     {
