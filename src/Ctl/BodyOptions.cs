@@ -1,17 +1,25 @@
 using System.CommandLine;
+using System.Runtime.CompilerServices;
 using System.Text.Json.Nodes;
+using NannyOrleans.Ctl.Listings;
 
 namespace NannyOrleans.Ctl;
 
 /// <summary>Options that each stand for a field of a request. The server judges their values.</summary>
 internal class BodyOptions
 {
+    private static readonly ConditionalWeakTable<Option, string> Fields = [];
+
     private readonly List<(Option Option, string[] Field, Func<ParseResult, JsonNode?> Read)> options = [];
+
+    /// <summary>The field that an option stands for; null when it stands for none.</summary>
+    public static string? FieldOf(Option option) => Fields.TryGetValue(option, out var field) ? field : null;
 
     public Command AddTo(Command command)
     {
-        foreach (var (option, _, _) in options)
+        foreach (var (option, field, _) in options)
         {
+            Fields.AddOrUpdate(option, string.Join('.', field));
             command.Options.Add(option);
         }
 
@@ -50,6 +58,19 @@ internal class BodyOptions
         return option;
     }
 
+    /// <summary>The end of something: a last day, a time, or a length of time from now.</summary>
+    public void End(string name, string description, params string[] field)
+    {
+        var option = new Option<string>(name) { Description = description, HelpName = "TIME" };
+        options.Add((option, field, Read));
+
+        JsonNode Read(ParseResult parsed)
+        {
+            var text = parsed.GetRequiredValue(option);
+            return Times.ForServer(Times.TypedEnd(text, TimeProvider.System.GetUtcNow()) ?? throw Times.Wrong(name, text));
+        }
+    }
+
     public void Seconds(string name, string description, params string[] field) => Number(name, description, "SECONDS", field);
 
     public void Number(string name, string description, string helpName, params string[] field)
@@ -64,9 +85,10 @@ internal class BodyOptions
         options.Add((option, field, parsed => parsed.GetValue(option) ? meaning : !meaning));
     }
 
-    public void List(string name, string description, string helpName, params string[] field)
+    public Option List(string name, string description, string helpName, params string[] field)
     {
         var option = new Option<string[]>(name) { Description = description, HelpName = helpName };
         options.Add((option, field, parsed => new JsonArray([.. parsed.GetValue(option)!.Select(value => (JsonNode)value)])));
+        return option;
     }
 }

@@ -7,12 +7,16 @@ using NannyOrleans.Ctl.Access;
 using NannyOrleans.Ctl.Alerts;
 using NannyOrleans.Ctl.Campaigns;
 using NannyOrleans.Ctl.Completion;
+using NannyOrleans.Ctl.Compliance;
 using NannyOrleans.Ctl.HeldPackages;
 using NannyOrleans.Ctl.Logins;
 using NannyOrleans.Ctl.Machines;
+using NannyOrleans.Ctl.Notifications;
 using NannyOrleans.Ctl.Protections;
 using NannyOrleans.Ctl.Schedules;
+using NannyOrleans.Ctl.Scripts;
 using NannyOrleans.Ctl.Tasks;
+using NannyOrleans.Ctl.Typos;
 using NannyOrleans.Ctl.Updates;
 using Spectre.Console;
 
@@ -26,15 +30,12 @@ internal static class CommandLine
     private const string Description = """
         NannyOrleans from a terminal. Sign in with login, or put a token into the environment variable NANNY_TOKEN.
 
-        Exit codes: 0 done, 1 failed or refused, 2 wrong usage, 3 not all of it was done, 130 you stopped watching.
+        Exit codes: 0 done, 1 failed or refused, 2 wrong usage or value, 3 partly done, 130 you stopped watching.
         """;
-
-    /// <summary>Commands of the first release, whose exit code for wrong usage is 1.</summary>
-    private static readonly string[] Released = ["login", "logout", "updates", "campaign"];
 
     private static readonly Option<Uri> Url = new("--url", "--server")
     {
-        Description = $"The server. Default: NANNY_URL, or the one that was signed in to last, or {UsualUrl}.",
+        Description = $"The server. Default: NANNY_URL, else your last sign-in, else {UsualUrl}.",
         HelpName = "URL",
         Recursive = true,
         CustomParser = result => Address(result.Tokens[0].Value) ?? Wrong(result),
@@ -42,7 +43,7 @@ internal static class CommandLine
 
     private static readonly Option<string?> Context = new("--context")
     {
-        Description = "The server, by the name that login --context gave it. It is asked with that sign-in, not with NANNY_TOKEN.",
+        Description = "The server, by its name from login --context. NANNY_TOKEN is not used.",
         HelpName = "NAME",
         Recursive = true,
     };
@@ -61,7 +62,8 @@ internal static class CommandLine
             DiagnoseCommand.Build(), CampaignCommands.Build(), HostCommands.Build(), PeopleCommands.Build(), TokenCommands.Build(),
             AuditCommand.Build(), .. LoginCommands.Build(),
             ProtectionCommands.Build(), RollbackCommand.Build(), AftercareCommands.Probe(), AftercareCommands.Accept(),
-            AlertCommands.Alerts(), AlertCommands.Mutes(), AlertCommands.Limits(),
+            AlertCommands.Alerts(), MuteCommands.Build(), AlertCommands.Limits(), NotificationCommands.Build(), ComplianceCommands.Build(),
+            ClusterCommand.Build(), ScriptCommands.Build(), ServerCommand.Build(),
             ScheduleCommands.Build(), GroupCommands.Build(), FreezeCommands.Build(), LeavingCommands.Forget(), EditCommand.Build(),
             CompletionCommand.Build(),
         ])
@@ -105,19 +107,34 @@ internal static class CommandLine
     /// <summary>Does what was typed and gives the program's exit code.</summary>
     public static async Task<int> Run(IReadOnlyList<string> arguments)
     {
+        WordWrap.Install();
         var parsed = Build().Parse(arguments);
-        var code = await parsed.InvokeAsync();
-        return parsed.Action is ParseErrorAction && !Released.Contains(First(parsed.CommandResult)) ? ExitCodes.Usage : code;
+        if (WrongUsage.Of(parsed) is [_, ..] wrong)
+        {
+            await Console.Error.WriteLineAsync(string.Join('\n', wrong.Select(Safe.Line)));
+            return ExitCodes.Usage;
+        }
 
-        static string First(CommandResult command) =>
-            command.Parent is CommandResult { Parent: not null } above ? First(above) : command.Command.Name;
+        var code = await parsed.InvokeAsync();
+        return parsed.Action is ParseErrorAction ? ExitCodes.Usage : code;
     }
 
     /// <summary>Runs a command against the server; what cannot be done is said on standard error.</summary>
     public static Task<int> Run(ParseResult parsed, Func<NannyServer, Task<int>> command) => Try(async () =>
     {
         using var server = ServerOf(parsed);
-        return await command(server);
+        try
+        {
+            return await command(server);
+        }
+        catch (CtlFailure failure) when (failure.Fields is { Count: > 0 } fields)
+        {
+            throw CtlFailure.Usage(string.Join('\n', WrongUsage.Of(parsed.CommandResult.Command, fields)));
+        }
+        catch (CtlFailure failure) when (failure.IsNotFound)
+        {
+            throw new CtlFailure(await KnownNames.WithNearest(server, failure.Message), failure);
+        }
     });
 
     /// <summary>Runs what needs no server.</summary>
@@ -154,19 +171,20 @@ internal static class CommandLine
         var token = Environment.GetEnvironmentVariable("NANNY_TOKEN") is { Length: > 0 } given ? given.Trim() : null;
         if (name is not null && url is not null && parsed.CommandResult.Command.Name is not "login")
         {
-            throw CtlFailure.Usage("--context: it names a server already; leave --url out.");
+            throw CtlFailure.Usage("Use --context or --url, not both.");
         }
 
         if (name is null || url is not null)
         {
-            return new(url
-                ?? Usual() ?? throw new CtlFailure("NANNY_URL is no address of a server: it must begin with http:// or https://."), token);
+            return new(url ?? Usual() ?? throw CtlFailure.Usage("NANNY_URL must begin with http:// or https://."), token);
         }
 
         // A token of the environment is some server's; it must not be shown to another.
         return Credentials.OfThisPerson.Contexts.TryGetValue(name, out var known)
             ? new(known, token: null)
-            : throw CtlFailure.Usage($"--context: there is no '{name}'. nannyctl login --context {name} --url URL makes it; nannyctl context list has the others.");
+            : throw CtlFailure.Usage(Sentences.Join(
+                $"--context: there is no '{name}'.", Nearest.Question(name, Credentials.OfThisPerson.Contexts.Keys),
+                $"To create it: nannyctl login --context {name} --url URL"));
     }
 
     private static Uri? Address(string text) => Uri.TryCreate(text, UriKind.Absolute, out var url) && url.Scheme is "http" or "https" ? url : null;

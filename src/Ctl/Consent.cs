@@ -5,6 +5,8 @@ namespace NannyOrleans.Ctl;
 /// <summary>The question before something is changed on machines.</summary>
 internal static class Consent
 {
+    private const int RoomForAnswer = 4;
+
     public static Option<bool> Yes { get; } = new("--yes", "-y") { Description = "Do not ask.", Arity = ArgumentArity.Zero };
 
     private static bool CanAsk => !Console.IsInputRedirected && !Console.IsErrorRedirected;
@@ -14,7 +16,9 @@ internal static class Consent
     {
         if (!parsed.GetValue(Yes) && !CanAsk)
         {
-            throw CtlFailure.Usage($"{parsed.CommandResult.Command.Name} asks before it changes anything, and there is no terminal to ask on. Nothing was done. Add --yes to go on without a question.");
+            throw CtlFailure.Usage(
+                $"{parsed.CommandResult.Command.Name} asks before it changes anything, but there is no terminal. Nothing was done. "
+                + "Add --yes to go on without a question.");
         }
     }
 
@@ -27,7 +31,8 @@ internal static class Consent
             return true;
         }
 
-        Console.Error.Write($"{Safe.Line(question)} [y/N] ");
+        var width = Console.WindowWidth > RoomForAnswer ? Console.WindowWidth - RoomForAnswer : int.MaxValue;
+        Console.Error.Write(string.Join('\n', WordWrap.Lines($"{Safe.Line(question)} [y/N]", width)) + " ");
         if (Console.ReadLine()?.Trim() is ['y' or 'Y', ..])
         {
             return true;

@@ -14,12 +14,18 @@ internal sealed class CtlFailure : Exception
     }
 
     /// <summary>What the program's exit code is.</summary>
-    public int ExitCode { get; private init; } = ExitCodes.Failed;
+    public int ExitCode { get; init; } = ExitCodes.Failed;
 
     /// <summary>
     /// Whether the server could not answer: it may be there again in a moment, and may have begun what it was asked for.
     /// </summary>
     public bool IsAway { get; init; }
+
+    /// <summary>Whether the server knows no such thing.</summary>
+    public bool IsNotFound { get; init; }
+
+    /// <summary>The fields that the server has refused, each with what is wrong; null for another failure.</summary>
+    public IReadOnlyDictionary<string, string[]>? Fields { get; init; }
 
     /// <summary>Something was typed that can't be meant, and nothing was done.</summary>
     public static CtlFailure Usage(string message) => new(message) { ExitCode = ExitCodes.Usage };

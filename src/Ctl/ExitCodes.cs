@@ -9,12 +9,10 @@ internal static class ExitCodes
     /// <summary>Nothing of it was done: a refusal, a failure, a server that does not answer.</summary>
     public const int Failed = 1;
 
-    /// <summary>
-    /// Wrong usage; nothing was asked of the server. The commands of the first release say <see cref="Failed"/> instead.
-    /// </summary>
+    /// <summary>Wrong usage, or a value that this program or the server does not take. Nothing was changed.</summary>
     public const int Usage = 2;
 
-    /// <summary>Some of it was not done: a machine failed or was left out, a campaign halted, a plan could not be started.</summary>
+    /// <summary>Some of it was not done: a machine failed or was skipped, a rolling update halted, a machine is not compliant.</summary>
     public const int NotAll = 3;
 
     /// <summary>A person ended the watching, not what is watched: 128 and SIGINT.</summary>

@@ -47,6 +47,29 @@ internal sealed class NannyServer : IDisposable
 
     public Task<T> Get<T>(string path, CancellationToken cancellation) => Ask<T>(HttpMethod.Get, path, null, cancellation);
 
+    /// <summary>A path with those parameters that have a value.</summary>
+    public static string Address(string path, params (string Name, string? Value)[] parameters)
+    {
+        var given = parameters.Where(parameter => parameter.Value is not null)
+            .Select(parameter => $"{parameter.Name}={Uri.EscapeDataString(parameter.Value!)}").ToArray();
+        return given is [] ? path : $"{path}?{string.Join('&', given)}";
+    }
+
+    /// <summary>Copies a document as it is, however long that takes.</summary>
+    public async Task Download(string path, Stream destination, CancellationToken cancellation)
+    {
+        try
+        {
+            using var response = await http.GetAsync(path, HttpCompletionOption.ResponseHeadersRead, cancellation);
+            await MustBeGood(response, cancellation);
+            await response.Content.CopyToAsync(destination, cancellation);
+        }
+        catch (HttpRequestException failure)
+        {
+            throw new CtlFailure($"{http.BaseAddress} does not answer: {failure.Message}", failure) { IsAway = true };
+        }
+    }
+
     /// <summary>All pages of a list.</summary>
     /// <param name="path">The list, with its query if it has one.</param>
     /// <param name="cancellation">Gives up.</param>
@@ -109,7 +132,7 @@ internal sealed class NannyServer : IDisposable
             away ??= Stopwatch.StartNew();
             if (away.Elapsed > MostAway)
             {
-                throw new CtlFailure($"The server has not answered for {MostAway.TotalMinutes:F0} minutes. What was watched may go on.");
+                throw new CtlFailure($"The server has not answered for {MostAway.TotalMinutes:F0} minutes. The task may still be running.");
             }
 
             await Task.Delay(TimeSpan.FromSeconds(1), TimeProvider.System, cancellation);
@@ -194,13 +217,13 @@ internal sealed class NannyServer : IDisposable
         catch (OperationCanceledException failure) when (!cancellation.IsCancellationRequested)
         {
             throw new CtlFailure(
-                $"{http.BaseAddress} has not answered within {AnswerTimeout.TotalSeconds:F0} s. What was asked for may have begun.",
+                $"{http.BaseAddress} has not answered within {AnswerTimeout.TotalSeconds:F0} s. The request may have been carried out.",
                 failure)
             { IsAway = true };
         }
         catch (JsonException failure)
         {
-            throw new CtlFailure($"{http.BaseAddress} answered something that is not this server's: {failure.Message}", failure);
+            throw new CtlFailure($"{http.BaseAddress} does not answer like a NannyOrleans server: {failure.Message}", failure);
         }
     }
 
@@ -219,6 +242,9 @@ internal sealed class NannyServer : IDisposable
             throw new CtlFailure(string.IsNullOrEmpty(words) ? $"The server answered {(int)response.StatusCode}." : words)
             {
                 IsAway = (int)response.StatusCode >= 500,
+                IsNotFound = response.StatusCode is HttpStatusCode.NotFound,
+                Fields = problem?.Errors,
+                ExitCode = problem?.Errors is null ? ExitCodes.Failed : ExitCodes.Usage,
             };
         }
     }

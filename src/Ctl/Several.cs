@@ -10,6 +10,7 @@ internal static class Several
     public static async Task<int> Do<T>(IReadOnlyCollection<T> all, Func<T, string> name, Func<T, Task<string>> act)
     {
         var done = 0;
+        var wrong = 0;
         foreach (var one in all)
         {
             try
@@ -19,10 +20,15 @@ internal static class Several
             }
             catch (CtlFailure failure)
             {
+                if (failure.ExitCode is ExitCodes.Usage)
+                {
+                    wrong++;
+                }
+
                 await Console.Error.WriteLineAsync(Safe.Line($"{name(one)}: {failure.Message.ReplaceLineEndings(" ")}"));
             }
         }
 
-        return ExitCodes.Of(done, all.Count);
+        return wrong > 0 && wrong == all.Count ? ExitCodes.Usage : ExitCodes.Of(done, all.Count);
     }
 }

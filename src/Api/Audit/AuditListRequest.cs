@@ -15,7 +15,7 @@ internal sealed record AuditListRequest
     private static readonly string[] Names = ["actor", "action", "target", "cluster", "result", "address", "from", "to", "before", "limit"];
 
     /// <summary>Who.</summary>
-    [Description("Who: person NAME, agent ULID, system or nobody.")]
+    [Description("Who: a person's name, alone or as person NAME; agent ULID; system; or nobody.")]
     [FromQuery(Name = "actor")]
     public string? Actor { get; init; }
 
@@ -77,7 +77,7 @@ internal sealed record AuditListRequest
 
         var query = new AuditQuery(errors.Number("limit", Limit, 1, Most) ?? Usual)
         {
-            Actor = NullIfEmpty(Actor),
+            Actor = ActorOf(Actor?.Trim()),
             Action = NullIfEmpty(Action),
             Target = NullIfEmpty(Target),
             Result = NullIfEmpty(Result),
@@ -97,6 +97,14 @@ internal sealed record AuditListRequest
             .Append(new("before", before.ToString(CultureInfo.InvariantCulture)));
         return $"<{request.PathBase}{request.Path}{QueryString.Create(query)}>; rel=\"next\"";
     }
+
+    private static string? ActorOf(string? typed) => typed switch
+    {
+        null or "" => null,
+        AuditEntry.System or AuditEntry.Nobody => typed,
+        _ when typed.Contains(' ', StringComparison.Ordinal) => typed,
+        _ => $"person {typed}",
+    };
 
     private static string? NullIfEmpty(string? text) => string.IsNullOrEmpty(text) ? null : text;
 }

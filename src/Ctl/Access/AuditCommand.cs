@@ -1,6 +1,8 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
+using NannyOrleans.Ctl.Completion;
 using NannyOrleans.Ctl.Listings;
+using NannyOrleans.Ctl.Typos;
 
 namespace NannyOrleans.Ctl.Access;
 
@@ -9,33 +11,43 @@ internal static class AuditCommand
 {
     private static readonly Column[] Columns =
     [
-        new("time", row => row["at"]) { Time = TimeForm.Minute }, new("who", row => row["actor"]), new("action", row => row["action"]),
+        new("time", row => row["at"]) { Time = TimeForm.Minute },
+        new("who", row => row["actor"]) { Words = Who, Least = 12 },
+        new("action", row => row["action"]) { Least = 20 },
         new("target", row => row["target"]),
-        new("result", row => row["result"]), new("detail", row => row["detail"]) { Rank = 2 }, new("address", row => row["address"])
-        {
-            Rank = 1,
-        },
+        new("result", row => row["result"]),
+        new("detail", row => row["detail"]) { Rank = 1, Lines = 3, Least = 30 },
+        new("address", row => row["address"]) { Rank = 2 },
     ];
 
     public static Command Build()
     {
+        var who = new Option<string?>("--who") { Description = "A person's name, or system, nobody, or 'agent ID'.", HelpName = "NAME" };
+        who.CompletionSources.Add(ServerNames.People);
         var filters = new (string Field, Option<string?> Option)[]
         {
-            ("actor", new("--who") { Description = "Who, as the list has it, such as 'person admin'.", HelpName = "ACTOR" }),
-            ("action", new("--action") { Description = "What was done, such as start-patch.", HelpName = "ACTION" }),
-            ("target", new("--target") { Description = "To what, exactly as the list has it.", HelpName = "TARGET" }),
-            ("result", new("--result") { Description = "What came of it, such as done or forbidden.", HelpName = "RESULT" }),
+            ("actor", who),
+            ("action", new("--action") { Description = "What was done, such as sign-in.", HelpName = "ACTION" }),
+            ("target", new("--target") { Description = "What it was done to, exactly as -o json shows it.", HelpName = "TARGET" }),
+            ("result", new("--result") { Description = "The result, such as done or forbidden.", HelpName = "RESULT" }),
         };
-        var since = new Option<string?>("--since") { Description = $"Since when: {Times.Typable}.", HelpName = "TIME" };
+        var since = new Option<string?>("--since") { Description = $"From when: {Times.Typable}.", HelpName = "TIME" };
+        var until = new Option<string?>("--until") { Description = "Only entries before this time, written as for --since.", HelpName = "TIME" };
+        var export = new Option<string?>("--export")
+        {
+            Description = "Save all entries of that time, with their hashes: as CSV if the file's name ends with .csv, else as JSON lines.",
+            HelpName = "FILE",
+        };
         var limit = new Option<int>("--limit")
         {
-            Description = "How many entries at most, 1 to 1000; 100 without it.",
+            Description = "The most entries, 1 to 1000.",
             HelpName = "NUMBER",
             DefaultValueFactory = _ => 100,
         };
-        var command =
-            new Command("audit",
-                "Show the audit log, newest first: who did what to which thing. Takes an administrator.") { since, limit, Listing.Option };
+        var command = new Command("audit", "Show the audit log, newest first: who did what. For administrators.")
+        {
+            since, until, limit, export, Listing.Option,
+        };
         foreach (var (_, option) in filters)
         {
             command.Options.Add(option);
@@ -43,18 +55,52 @@ internal static class AuditCommand
 
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
-            var query = filters.Select(filter => (filter.Field, Value: parsed.GetValue(filter.Option)))
-                .Where(filter => filter.Value is not null)
-                .Select(filter => $"&{filter.Field}={Uri.EscapeDataString(filter.Value!)}");
-            var from = parsed.GetValue(since) is { } text
-                ? Times.Typed(text, TimeProvider.System.GetUtcNow(), back: true)
-                    ?? throw CtlFailure.Usage($"--since: '{text}' is no time. It can be {Times.Typable}.")
-                : (DateTimeOffset?)null;
+            (string, string?)[] period = [("from", TimeOf(parsed, since)), ("to", TimeOf(parsed, until))];
+            var query = filters.Select(filter => (filter.Field, Value: parsed.GetValue(filter.Option))).ToArray();
+            if (parsed.GetValue(export) is { } file)
+            {
+                if (query.Any(filter => filter.Value is not null))
+                {
+                    throw CtlFailure.Usage("--export saves all entries of a time. Only --since and --until go with it.");
+                }
+
+                var address = NannyServer.Address("api/audit/export", [.. period, ("format", Downloads.FormatOf(file, "csv"))]);
+                await Downloads.Save(server, address, file, cancellation);
+                return ExitCodes.Done;
+            }
+
             var entries = await server.Get<IReadOnlyList<JsonObject>>(
-                $"api/audit?limit={parsed.GetValue(limit)}{string.Concat(query)}{(from is { } at ? $"&from={at.UtcDateTime:O}" : string.Empty)}", cancellation);
+                NannyServer.Address("api/audit", [("limit", $"{parsed.GetValue(limit)}"), .. query, .. period]), cancellation);
+            if (entries.Count is 0 && PersonOf(parsed.GetValue(who)) is { } person)
+            {
+                await KnownNames.WarnOfPerson(server, person, cancellation);
+            }
+
             Listing.For(parsed).Write(Columns, entries, "There are no such entries.");
             return ExitCodes.Done;
         }));
         return command;
     }
+
+    private static string? TimeOf(ParseResult parsed, Option<string?> option)
+    {
+        if (parsed.GetValue(option) is not { } text)
+        {
+            return null;
+        }
+
+        var time = Times.Typed(text, TimeProvider.System.GetUtcNow(), back: true) ?? throw Times.Wrong(option.Name, text);
+        return $"{time.UtcDateTime:O}";
+    }
+
+    private static string? Who(JsonObject entry) => PersonOf(Listing.Plain(entry["actor"])) ?? Listing.Plain(entry["actor"]);
+
+    // A person who is called system or nobody keeps the word before the name.
+    private static string? PersonOf(string? actor) => actor?.Split(' ', 2) switch
+    {
+        [.., "system" or "nobody"] => null,
+        ["person", var name] => name,
+        [var name] => name,
+        _ => null,
+    };
 }

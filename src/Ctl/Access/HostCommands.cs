@@ -18,14 +18,15 @@ internal static class HostCommands
     ];
 
     public static Command Build() => CommandLine.Group(
-        "host", "List, approve, upgrade, replace or revoke hosts and machines with an agent.",
-        List(), Waiting(), Approve(), UpgradeCommand.Build(), LeavingCommands.Replace(), Revoke());
+        "host", "List, approve, upgrade, replace or revoke hosts and other machines with an agent.",
+        List(), Waiting(), Approve(), Deny(), UpgradeCommand.Build(), LeavingCommands.Replace(), Revoke());
 
     private static Command Waiting()
     {
         Column[] columns =
         [
-            new("host", row => row["hostname"]), Column.Of("node", 2), new("cluster", row => row["cluster_name"]), Column.Of("address", 1),
+            new("host", row => row["hostname"]), Column.Of("node", 2) with { Title = "name in cluster" },
+            new("cluster", row => row["cluster_name"]), Column.Of("address", 1),
             Column.Of("code") with { IsWhole = true },
         ];
         var command = new Command("waiting", "List hosts that wait for approval.") { Listing.Option };
@@ -40,12 +41,41 @@ internal static class HostCommands
 
     private static Command List()
     {
-        var command = new Command("list", "List hosts and machines with an agent.") { Listing.Option };
+        var machines = new MachineOptions(isNeeded: false, asOption: true);
+        var command = machines.AddTo(new("list", "List hosts and other machines with an agent.") { Listing.Option });
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
             var all = (await server.Get<IReadOnlyList<JsonObject>>("api/agents", cancellation)).Where(row => new Machine(row).HasOwnAgent);
-            Listing.For(parsed).Write(Columns, [.. all.OrderBy(row => new Machine(row).Name, StringComparer.OrdinalIgnoreCase)],
-                "No host is connected yet. Run nannyagent register on one.");
+            var none = "No host is connected yet. Run nannyagent register on one.";
+            if (machines.IsGiven(parsed))
+            {
+                var ids = (await machines.Read(parsed, server, cancellation)).SelectMany(machine => machine.Ids).ToHashSet();
+                all = all.Where(row => ids.Contains(new Machine(row).Id));
+                none = "None of these machines has an agent of its own.";
+            }
+
+            Listing.For(parsed).Write(Columns, [.. all.OrderBy(row => new Machine(row).Name, StringComparer.OrdinalIgnoreCase)], none);
+            return ExitCodes.Done;
+        }));
+        return command;
+    }
+
+    private static Argument<string> Code() => new("CODE")
+    {
+        Description = "The code that nannyagent register shows on the host. nannyctl host waiting lists it too.",
+        HelpName = "CODE",
+    };
+
+    private static Command Deny()
+    {
+        var code = Code();
+        var command = new Command("deny", "Deny a host's request. The host can ask again.") { code };
+        command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
+        {
+            using var form = new FormUrlEncodedContent([new("user_code", parsed.GetValue(code)), new("decision", "deny")]);
+            var asked = await server.Get<JsonObject>($"device?user_code={Uri.EscapeDataString(parsed.GetValue(code)!)}", cancellation);
+            await server.Do(HttpMethod.Post, "device", form, cancellation);
+            Console.WriteLine(Safe.Line($"The request of {Listing.Plain(asked["hostname"])} is denied."));
             return ExitCodes.Done;
         }));
         return command;
@@ -53,13 +83,9 @@ internal static class HostCommands
 
     private static Command Approve()
     {
-        var code = new Argument<string>("CODE")
-        {
-            Description = "The code that nannyagent register shows on the host; see host waiting.",
-            HelpName = "CODE",
-        };
+        var code = Code();
         var command =
-            new Command("approve", "Approve a host that asks to be managed by this server. Takes an administrator.") { code, Consent.Yes };
+            new Command("approve", "Approve a host that asks to be managed by this server. For administrators.") { code, Consent.Yes };
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
             Consent.MustBePossible(parsed);
@@ -89,7 +115,10 @@ internal static class HostCommands
     {
         var host = new Argument<string>("HOST") { Description = "The host or machine, by name or id.", HelpName = "HOST" };
         host.CompletionSources.Add(ServerNames.Hosts);
-        var command = new Command("revoke", "Disconnect a host and invalidate its token. Nothing changes on the host; to return it is registered again.") { host, Consent.Yes };
+        var command = new Command("revoke", "Disconnect a host and end its token. To connect it again, register it again.")
+        {
+            host, Consent.Yes,
+        };
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
             Consent.MustBePossible(parsed);

@@ -12,7 +12,7 @@ internal static class LeavingCommands
         var name = new Argument<string>("NAME") { Description = "A host, machine or deleted guest, by name or id.", HelpName = "NAME" };
         var cluster = new Option<bool>("--cluster") { Description = "NAME is a whole cluster.", Arity = ArgumentArity.Zero };
         name.CompletionSources.Add(ServerNames.Hosts);
-        var command = new Command("forget", "Take what is gone out of the lists. Nothing changes on hosts; history stays.")
+        var command = new Command("forget", "Remove a machine or cluster that is gone from the lists. Its history stays.")
         {
             name, cluster, Consent.Yes,
         };
@@ -33,14 +33,14 @@ internal static class LeavingCommands
 
     public static Command Replace()
     {
-        var old = new Argument<string>("OLD") { Description = "The silent host, by name or id.", HelpName = "OLD" };
+        var old = new Argument<string>("OLD") { Description = "The host that is gone, by name or id.", HelpName = "OLD" };
         var successor = new Option<string?>("--with")
         {
             Description = "The new host. Default: the one the server suggests.",
             HelpName = "NEW",
         };
         old.CompletionSources.Add(ServerNames.Hosts);
-        var command = new Command("replace", "Give a silent host's tags, notes and held packages to its successor, and forget it.")
+        var command = new Command("replace", "Move the tags, notes and holds of a host that is gone to its successor.")
         {
             old, successor, Consent.Yes,
         };
@@ -50,7 +50,7 @@ internal static class LeavingCommands
             var (from, to) = parsed.GetValue(successor) is { } named
                 ? new(new(name, name), new(named, named))
                 : await Suggested(server, name, cancellation);
-            if (!Consent.IsGiven(parsed, $"Replace the silent {from} with the new {to}?"))
+            if (!Consent.IsGiven(parsed, $"Replace the old {from} with the new {to}?"))
             {
                 return ExitCodes.Failed;
             }
@@ -68,7 +68,7 @@ internal static class LeavingCommands
         var all = await server.Get<Succession[]>("api/successions", cancellation);
         return all.Where(one => one.Predecessor.Id == old || one.Predecessor.Name == old).ToArray() is [var only]
             ? only
-            : throw new CtlFailure($"OLD: the server suggests no single successor of a silent '{old}'. Name one with --with.");
+            : throw new CtlFailure($"OLD: the server can't tell which host replaces '{old}'. Name it with --with.");
     }
 
     private sealed record Succession(Host Predecessor, Host Successor);

@@ -13,28 +13,28 @@ internal static class PeopleCommands
     private static readonly Column[] Columns =
     [
         new("name", row => row["user_name"]),
-        new("roles", row => new JsonArray([.. row["roles"]!.AsArray().Select(role => JsonValue.Create(Role(role!)))])),
+        new("roles", row => new JsonArray([.. row["roles"]!.AsArray().Select(role => JsonValue.Create(Role(role!)))])) { Lines = 4 },
         new("disabled", row => row["disabled"]) { Words = row => YesOrNo(row["disabled"]) },
         new("second_factor", row => row["second_factor"]) { Words = row => YesOrNo(row["second_factor"]), Rank = 1 },
     ];
 
     public static Command Build() =>
         CommandLine.Group(
-            "people", "List people's accounts and roles, or change them. Takes an administrator.", List(), Add(), Change(), Remove());
+            "people", "List people's accounts and roles, or change them. For administrators.", List(), Add(), Change(), Remove());
 
     private static Command List()
     {
         var command = new Command("list", "List accounts and their roles.") { Listing.Option };
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
-            var names = await ClusterNames(server, cancellation);
+            var names = await ClusterNames.Read(server, cancellation);
             var people = await server.Get<IReadOnlyList<JsonObject>>(Path, cancellation);
             var listing = Listing.For(parsed);
             if (listing.IsTable)
             {
                 foreach (var role in people.SelectMany(person => person["roles"]!.AsArray()).Where(role => role!["cluster"] is not null))
                 {
-                    role!["cluster"] = names.GetValueOrDefault(Listing.Plain(role["cluster"])!, Listing.Plain(role["cluster"])!);
+                    role!["cluster"] = names.Of(role["cluster"]);
                 }
             }
 
@@ -64,7 +64,7 @@ internal static class PeopleCommands
         var (name, roles) = (Name(known: true), Roles());
         var disabled = new Option<bool?>("--disabled")
         {
-            Description = "Whether the person may not sign in: true or false.",
+            Description = "true: the person can't sign in. false: the person can again.",
             HelpName = "BOOL",
         };
         var password = new Option<bool>("--new-password")
@@ -72,9 +72,15 @@ internal static class PeopleCommands
             Description = "Generate a new password, show it once, and end all sign-ins.",
             Arity = ArgumentArity.Zero,
         };
-        var command =
-            new Command(
-                "change", "Change an account: its roles, whether it is disabled, its password.") { name, roles, disabled, password };
+        var noFactor = new Option<bool>("--remove-second-factor")
+        {
+            Description = "Remove the second factor, for a person who has lost it.",
+            Arity = ArgumentArity.Zero,
+        };
+        var command = new Command("change", "Change an account's roles, password or second factor, or disable it.")
+        {
+            name, roles, disabled, password, noFactor,
+        };
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
             var change = new JsonObject();
@@ -93,9 +99,20 @@ internal static class PeopleCommands
                 change["password"] = null;
             }
 
+            if (change.Count is 0 && !parsed.GetValue(noFactor))
+            {
+                throw CtlFailure.Usage("Name something to change: --role, --disabled, --new-password or --remove-second-factor.");
+            }
+
+            if (parsed.GetValue(noFactor))
+            {
+                await server.Do(HttpMethod.Delete, $"{PathOf(parsed.GetValue(name)!)}/second-factor", null, cancellation);
+                Console.WriteLine(Safe.Line($"{parsed.GetValue(name)} has no second factor now."));
+            }
+
             if (change.Count is 0)
             {
-                throw CtlFailure.Usage("Nothing was named to be changed: use --role, --disabled or --new-password.");
+                return ExitCodes.Done;
             }
 
             var changed = await server.Patch<JsonObject>(PathOf(parsed.GetValue(name)!), change, cancellation);
@@ -147,10 +164,6 @@ internal static class PeopleCommands
 
     private static string Role(JsonNode role) =>
         $"{Listing.Plain(role["role"])}{(role["cluster"] is { } cluster ? $"@{Listing.Plain(cluster)}" : string.Empty)}";
-
-    private static async Task<Dictionary<string, string>> ClusterNames(NannyServer server, CancellationToken cancellation) =>
-        (await server.Get<IReadOnlyList<JsonObject>>("api/clusters", cancellation))
-            .ToDictionary(cluster => Listing.Plain(cluster["id"])!, cluster => Listing.Plain(cluster["name"])!);
 
     private static string PathOf(string name) => $"{Path}/{Uri.EscapeDataString(name)}";
 

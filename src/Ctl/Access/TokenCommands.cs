@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Globalization;
 using System.Text.Json.Nodes;
 using NannyOrleans.Ctl.Listings;
 
@@ -12,7 +11,7 @@ internal static class TokenCommands
 
     private static readonly Column[] Columns =
     [
-        new("id", row => row["id"]) { IsWhole = true }, new("name", row => row["name"]), new("scopes", row => row["scopes"]),
+        new("id", row => row["id"]) { IsId = true }, new("name", row => row["name"]), new("scopes", row => row["scopes"]) { Lines = 3 },
         new("expires", row => row["expires_at"]) { Time = TimeForm.Minute }, new("last_used", row => row["last_used_at"])
         {
             Time = TimeForm.Minute,
@@ -22,17 +21,17 @@ internal static class TokenCommands
 
     private static readonly Option<string?> Person = new("--person")
     {
-        Description = "Another person's tokens, by user name. Takes an administrator.",
+        Description = "Another person's tokens, by user name. For administrators.",
         HelpName = "NAME",
     };
 
     public static Command Build() =>
-        CommandLine.Group("tokens", "List, create or revoke personal access tokens, for programs that have nobody to ask for a password.",
+        CommandLine.Group("tokens", "List, create or revoke access tokens for scripts and other programs.",
             List(), Create(), Revoke());
 
     private static Command List()
     {
-        var command = new Command("list", "List your tokens, without the tokens themselves.") { Person, Listing.Option };
+        var command = new Command("list", "List your tokens. Their secrets are not shown.") { Person, Listing.Option };
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
             Listing.For(parsed).Write(Columns, await server.Get<IReadOnlyList<JsonObject>>($"{Path}{Of(parsed)}", cancellation),
@@ -61,12 +60,12 @@ internal static class TokenCommands
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
             var end = Times.Typed(parsed.GetValue(until)!, TimeProvider.System.GetUtcNow())
-                ?? throw CtlFailure.Usage($"--until: '{parsed.GetValue(until)}' is no time. It can be {Times.Typable}.");
+                ?? throw Times.Wrong("--until", parsed.GetValue(until));
             var made = await server.Post<JsonObject>(Path, new JsonObject
             {
                 ["name"] = parsed.GetValue(name),
                 ["scopes"] = new JsonArray([.. parsed.GetValue(scopes)!.Select(scope => JsonValue.Create(scope))]),
-                ["expires_at"] = end.UtcDateTime.ToString("yyyy-MM-ddTHH:mm:ssZ", CultureInfo.InvariantCulture),
+                ["expires_at"] = Times.ForServer(end),
             }, cancellation);
             Console.WriteLine(Safe.Line(Listing.Plain(made["token"])));
             return ExitCodes.Done;
@@ -76,12 +75,14 @@ internal static class TokenCommands
 
     private static Command Revoke()
     {
-        var id = new Argument<string>("ID") { Description = "The token's id, as the list has it.", HelpName = "ID" };
-        var command = new Command("revoke", "Revoke a token: within 5 seconds it opens nothing.") { id, Person };
+        var id = new Argument<string>("ID") { Description = "The token's id, or the beginning of it.", HelpName = "ID" };
+        var command = new Command("revoke", "Revoke a token. It stops working within 5 seconds.") { id, Person };
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
-            await server.Do(HttpMethod.Delete, $"{Path}/{Uri.EscapeDataString(parsed.GetValue(id)!)}{Of(parsed)}", null, cancellation);
-            Console.WriteLine(Safe.Line($"{parsed.GetValue(id)} is revoked."));
+            var tokens = await server.Get<IReadOnlyList<JsonObject>>($"{Path}{Of(parsed)}", cancellation);
+            var meant = ShortIds.Find(parsed.GetRequiredValue(id), tokens.Select(token => Listing.Plain(token["id"])!), "token");
+            await server.Do(HttpMethod.Delete, $"{Path}/{Uri.EscapeDataString(meant)}{Of(parsed)}", null, cancellation);
+            Console.WriteLine(Safe.Line($"The token {tokens.First(token => Listing.Plain(token["id"]) == meant)["name"]} is revoked."));
             return ExitCodes.Done;
         }));
         return command;

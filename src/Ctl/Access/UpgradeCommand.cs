@@ -16,7 +16,7 @@ internal static class UpgradeCommand
     public static Command Build()
     {
         var machines = new MachineOptions(isNeeded: false);
-        var command = machines.AddTo(new("upgrade", "Upgrade agents to the server's version, node by node. Exit code 3: not all of them.")
+        var command = machines.AddTo(new("upgrade", "Upgrade agents to the server's version, host by host. Exit code 3: not all of them.")
         {
             Consent.Yes, Listing.Option,
         });

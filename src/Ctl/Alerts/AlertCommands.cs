@@ -1,53 +1,60 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
 using NannyOrleans.Ctl.Listings;
+using NannyOrleans.Ctl.Machines;
 using NannyOrleans.Ctl.Schedules;
 
 namespace NannyOrleans.Ctl.Alerts;
 
-/// <summary><c>nannyctl alert</c>, <c>mute</c> and <c>limit</c>.</summary>
+/// <summary><c>nannyctl alert</c> and <c>limit</c>.</summary>
 internal static class AlertCommands
 {
-    private static readonly Column[] Columns =
+    /// <summary>The text has the room. That an alert is muted or seen stands beside its severity.</summary>
+    internal static Column[] Columns { get; } =
     [
-        Column.Of("severity"), Column.Of("text"), Column.Of("began_at") with { Time = TimeForm.Minute },
-        Column.Of("ended_at", 2) with { Time = TimeForm.Minute }, Column.Of("seen_by", 2), Column.Of("muted", 3), Column.Of("kind", 3),
-        Column.Of("cure", 3), Column.Of("id") with { IsWhole = true },
+        Column.Of("severity") with { Words = Severity, IsState = true, Lines = 3, Least = 8 },
+        Column.Of("text") with { Title = "alert", Lines = 8, Least = 34 },
+        Column.Of("began_at", 1) with { Title = "since", Time = TimeForm.Minute },
+        Column.Of("ended_at", 2) with { Title = "ended", Time = TimeForm.Minute },
+        Column.Of("seen_by", 4),
+        Column.Of("muted", 5) with { Title = "why muted", Lines = 3 },
+        Column.Of("kind", 4),
+        Column.Of("cure", 3) with { Title = "what helps", Lines = 8, Least = 34 },
+        Column.Of("id") with { IsId = true },
     ];
 
     public static Command Alerts()
     {
-        var ended = new Option<bool>("--ended") { Description = "The newest 100 that are over instead.", Arity = ArgumentArity.Zero };
-        var id = new Argument<string>("ID") { Description = "The alert.", HelpName = "ID" };
-        var seen = NamedThings.Plain("seen", "Mark an alert as seen.", call =>
-            call.Do(HttpMethod.Post, $"api/alerts/{Uri.EscapeDataString(call.Parsed.GetRequiredValue(id))}/seen", "Marked as seen."));
-        seen.Arguments.Add(id);
-        var list = NamedThings.Plain("list", "List open alerts, the worst first.", async call =>
+        var ended = new Option<bool>("--ended") { Description = "List the last 100 alerts that have ended.", Arity = ArgumentArity.Zero };
+        var machines = new MachineOptions(isNeeded: false, asOption: true);
+        var id = new Argument<string>("ID") { Description = "The alert's id, or the beginning of it.", HelpName = "ID" };
+        var seen = NamedThings.Plain("seen", "Mark an alert as seen.", async call =>
         {
-            if (call.Parsed.GetValue(ended))
+            var meant = call.Parsed.GetRequiredValue(id);
+            if (meant.Length < ShortIds.Whole)
             {
-                await ListEnded(call);
-            }
-            else
-            {
-                await ListOpen(call);
+                meant = IdOf(await Find(call, meant));
             }
 
+            return await call.Do(HttpMethod.Post, $"api/alerts/{Uri.EscapeDataString(meant)}/seen", "Marked as seen.");
+        });
+        seen.Arguments.Add(id);
+        var show = NamedThings.Plain("show", "Show one alert, and what helps.", async call =>
+        {
+            Show(Listing.For(call.Parsed), await Find(call, call.Parsed.GetRequiredValue(id)));
             return null;
         });
-        return CommandLine.Group("alert", "Alerts: what needs a person.", NamedThings.With(list, ended, Listing.Option), seen);
+        show.Arguments.Add(id);
+        var list = NamedThings.Plain("list", "List open alerts, the worst first.", call => List(call, call.Parsed.GetValue(ended), machines));
+        return CommandLine.Group(
+            "alert", "Alerts: what needs a person.",
+            machines.AddTo(NamedThings.With(list, ended, Listing.Option)), show, seen, MuteCommands.OfOneAlert(id));
     }
 
-    public static Command Mutes()
-    {
-        var fields = new BodyOptions();
-        fields.Text("--until", "Its end, such as 2027-01-31.", "DAY", "until");
-        fields.Text("--reason", "Why.", "TEXT", "reason");
-        fields.List("--kind", "Only alerts of this kind; may be repeated.", "KIND", "kinds");
-        fields.List("--cluster", "Only those of this cluster; may be repeated.", "CLUSTER", "clusters");
-        fields.List("--group", "Only those of this group; may be repeated.", "GROUP", "groups");
-        return Settings("mute", "Mutes: alerts that are not sent until a day.", fields, "until", "reason", "by", "kinds", "groups");
-    }
+    public static Task<IReadOnlyList<JsonObject>> Open(Invocation call) =>
+        call.Server.GetAll<JsonObject>("api/alerts?state=open", call.Cancellation);
+
+    public static string IdOf(JsonObject alert) => Listing.Plain(alert["id"])!;
 
     public static Command Limits()
     {
@@ -57,36 +64,91 @@ internal static class AlertCommands
         fields.Number("--load", "A host's load in percent of its cores.", "PERCENT", "load_percent");
         fields.Number("--memory", "A host's memory in use.", "PERCENT", "memory_percent");
         fields.Number("--disk", "The use of a file system or storage.", "PERCENT", "disk_percent");
-        fields.Number("--minutes", "How long a figure has to be above its limit.", "N", "minutes");
-        fields.Number("--backup-days", "Days without a backup of the server; 0 for no alert.", "N", "backup_days");
-        return Settings(
-            "limit", "Limits of alerts, and days allowed for updates. NAME is default or group:GROUP.", fields,
-            "security_days", "other_days", "load_percent", "memory_percent", "disk_percent", "minutes");
+        fields.Number("--minutes", "How long load, memory or disk must be above the limit.", "N", "minutes");
+        fields.Number("--backup-days", "Days without a backup of this server; 0 for no alert.", "N", "backup_days");
+        var limits = new NamedThings("limit", under: "alerts/");
+        var list = limits.List(
+            Column.Of("name"), Column.OfSpec("security_days"), Column.OfSpec("other_days"),
+            Column.OfSpec("load_percent") with { Title = "load %", Rank = 1 },
+            Column.OfSpec("memory_percent") with { Title = "memory %", Rank = 1 },
+            Column.OfSpec("disk_percent") with { Title = "disk %" },
+            Column.OfSpec("minutes") with { Rank = 2 },
+            Column.OfSpec("backup_days") with { Rank = 3 });
+        var set = limits.Set(fields, async (call, _, path, spec, _) => $"{(await call.Put(path, spec))["name"]} is saved.");
+        set.Arguments[0].Description = "default for all machines, or group:GROUP.";
+        return CommandLine.Group("limit", "Limits: when load or a pending update is an alert.", list, set, limits.Delete());
     }
 
-    private static async Task ListEnded(Invocation call)
+    private static Task<IReadOnlyList<JsonObject>> Ended(Invocation call) => call.Get<IReadOnlyList<JsonObject>>("api/alerts?state=ended");
+
+    private static async Task<JsonObject> Find(Invocation call, string typed)
     {
-        var rows = await call.Get<JsonObject[]>("api/alerts?state=ended");
-        Listing.For(call.Parsed).Write(Columns, rows, "No alerts.");
+        JsonObject[] known = [.. await Open(call), .. await Ended(call)];
+        var id = ShortIds.Find(typed, known.Select(IdOf), "alert");
+        return known.First(alert => IdOf(alert) == id);
     }
 
-    private static async Task ListOpen(Invocation call)
+    private static async Task<string?> List(Invocation call, bool ended, MachineOptions machines)
     {
-        var rows = await call.Server.GetAll<JsonObject>("api/alerts?state=open", call.Cancellation);
-        var doubt = DoubtOf(await call.Get<JsonObject>("api/alerts/search"));
+        var rows = await (ended ? Ended(call) : Open(call));
+        if (machines.IsGiven(call.Parsed))
+        {
+            var chosen = await machines.Read(call.Parsed, call.Server, call.Cancellation);
+            var ids = chosen.SelectMany(machine => machine.Ids).ToHashSet();
+            rows = [.. rows.Where(alert => ids.Contains(Listing.Plain(alert["machine"]) ?? string.Empty))];
+        }
+
+        var doubt = ended ? null : DoubtOf(await call.Get<JsonObject>("api/alerts/search"));
         var listing = Listing.For(call.Parsed);
         listing.Write(Columns, rows, doubt is null ? "No alerts." : "No alerts are known.");
+        if (rows.Count > 0 && !ended)
+        {
+            listing.Say("To see what helps: nannyctl alert show ID");
+        }
+
+        if (machines.IsGiven(call.Parsed))
+        {
+            listing.Say("Alerts about several machines or a whole cluster are not in this list.");
+        }
+
         if (doubt is not null)
         {
             listing.Say(doubt);
         }
+
+        return null;
+    }
+
+    private static void Show(Listing listing, JsonObject alert)
+    {
+        (string Label, string? Text)[] lines =
+        [
+            ($"{alert["severity"]}", Listing.Plain(alert["text"])),
+            ("Since", listing.When(alert["began_at"])),
+            ("Ended", listing.When(alert["ended_at"])),
+            ("Seen by", Listing.Plain(alert["seen_by"])),
+            ("Muted", Listing.Plain(alert["muted"])),
+            ("What helps", Listing.Plain(alert["cure"])),
+            ("Its task", alert["operation"] is { } task ? $"nannyctl task {task}" : null),
+        ];
+        foreach (var (label, text) in lines.Where(line => line.Text is not null))
+        {
+            listing.Say($"{char.ToUpperInvariant(label[0])}{label[1..]}: {text}");
+        }
+    }
+
+    private static string Severity(JsonObject alert)
+    {
+        var muted = alert["muted"] is null ? null : "muted";
+        var seen = alert["seen_by"] is null ? null : "seen";
+        return string.Join(", ", new[] { Listing.Plain(alert["severity"]), muted, seen }.OfType<string>());
     }
 
     private static string? DoubtOf(JsonObject search)
     {
         if (Listing.Plain(search["problem"]) is { } problem)
         {
-            return $"{problem} This list may lack alerts.";
+            return Sentences.Join(problem, "Alerts may be missing from this list.");
         }
 
         if (search["succeeded_at"] is null)
@@ -95,17 +157,5 @@ internal static class AlertCommands
         }
 
         return null;
-    }
-
-    private static Command Settings(string kind, string description, BodyOptions fields, params string[] shown)
-    {
-        var things = new NamedThings(kind, under: "alerts/");
-        var list = things.List([Column.Of("name"), .. shown.Select(Column.OfSpec)]);
-        var set = things.Set(fields, async (call, _, path, spec, _) =>
-        {
-            var saved = await call.Put(path, spec);
-            return $"{saved["name"]} is saved.";
-        });
-        return CommandLine.Group(kind, description, list, set, things.Delete());
     }
 }

@@ -35,7 +35,7 @@ internal static class CompletionCommand
     {
         var shell = new Argument<string>("SHELL") { Description = "bash, zsh or fish.", HelpName = "SHELL" };
         shell.AcceptOnlyFromAmong("bash", "zsh", "fish");
-        var command = new Command("completion", "Print a script that completes commands, machines, clusters, packages and tasks. Its first line says where it goes.") { shell };
+        var command = new Command("completion", "Print the completion script for a shell. Its comment says where to save it.") { shell };
         command.SetAction(parsed => Console.WriteLine(parsed.GetValue(shell) switch { "zsh" => Zsh, "fish" => Fish, _ => Bash }));
         return command;
     }

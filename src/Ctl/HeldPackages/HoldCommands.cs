@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using NannyOrleans.Ctl.Completion;
 using NannyOrleans.Ctl.Listings;
 using NannyOrleans.Ctl.Machines;
+using NannyOrleans.Ctl.Typos;
 
 namespace NannyOrleans.Ctl.HeldPackages;
 
@@ -25,11 +26,14 @@ internal static class HoldCommands
         var where = new MachineOptions(isNeeded: false, asOption: true);
         var until = new Option<string?>("--until")
         {
-            Description = $"Until when: {Times.Typable}. For good without it.",
+            Description = $"The last day, or the end: {Times.Typable}. Default: no end.",
             HelpName = "TIME",
         };
         var reason = new Option<string?>("--reason") { Description = "Why, for others to read.", HelpName = "TEXT" };
-        var command = where.AddTo(new("hold", "Hold packages: no update touches them until they are released. Without arguments: list held packages.") { packages, until, reason, Listing.Option });
+        var command = where.AddTo(new("hold", "Hold packages, so that they are not updated. Without arguments: list the holds.")
+        {
+            packages, until, reason, Listing.Option,
+        });
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
             if (parsed.GetValue(packages) is not { Length: > 0 } names)
@@ -44,23 +48,26 @@ internal static class HoldCommands
 
             var now = TimeProvider.System.GetUtcNow();
             var end = parsed.GetValue(until) is { } text
-                ? Times.Typed(text, now) ?? throw CtlFailure.Usage($"--until: '{text}' is no time. It can be {Times.Typable}.")
+                ? Times.TypedEnd(text, now) ?? throw Times.Wrong("--until", text)
                 : (DateTimeOffset?)null;
             if (!where.IsGiven(parsed))
             {
                 throw CtlFailure.Usage("--on: name the machines, or use --tag or --cluster. --on '*' means all.");
             }
 
-            return await Several.Do(await where.Read(parsed, server, cancellation), machine => machine.Name, async machine =>
+            // A package without a pending update can be held too, so this is only a warning.
+            var machines = await where.Read(parsed, server, cancellation);
+            await KnownNames.WarnOfPackages(server, names, machines, cancellation);
+            return await Several.Do(machines, machine => machine.Name, async machine =>
             {
                 await server.Post<JsonObject>(Path, new JsonObject
                 {
                     ["agent_id"] = machine.Id,
                     ["package_names"] = new JsonArray([.. names.Select(name => JsonValue.Create(name))]),
                     ["reason"] = parsed.GetValue(reason),
-                    ["expires_at"] = end?.UtcDateTime.ToString("yyyy-MM-ddTHH:mm:ssZ", System.Globalization.CultureInfo.InvariantCulture),
+                    ["expires_at"] = end is null ? null : Times.ForServer(end.Value),
                 }, cancellation);
-                return $"{string.Join(", ", names)} held on {machine.Name}{(end is { } at ? $" until {Times.Exact(at, TimeForm.Minute)}" : string.Empty)}.";
+                return $"{string.Join(", ", names)} held on {machine.Name}{(end is { } at ? $" until {Times.End(at)}" : string.Empty)}.";
             });
         }));
         return command;
@@ -78,19 +85,22 @@ internal static class HoldCommands
         var where = new MachineOptions(isNeeded: false, asOption: true);
         var command = where.AddTo(
             new("release",
-                "Release held packages: the next update installs them again. Everywhere, or on some machines.") { packages, Consent.Yes });
+                "Release holds, on all machines or some. The packages are updated again.") { packages, Consent.Yes });
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
             Consent.MustBePossible(parsed);
             var names = parsed.GetValue(packages)!;
-            var held = (await Held(server, parsed, where, cancellation)).Where(one => Names(one.Row).Intersect(names).Any()).ToArray();
+            var all = await Held(server, parsed, where, cancellation);
+            var held = all.Where(one => Names(one.Row).Intersect(names).Any()).ToArray();
             if (names.FirstOrDefault(name => !held.Any(one => Names(one.Row).Contains(name))) is { } unknown)
             {
-                throw new CtlFailure($"PACKAGE: '{unknown}' is not held there. nannyctl hold lists held packages.");
+                throw new CtlFailure(Sentences.Join(
+                    $"PACKAGE: '{unknown}' is not held there.", Nearest.Question(unknown, all.SelectMany(one => Names(one.Row))),
+                    "nannyctl hold lists held packages."));
             }
 
             if (!Consent.IsGiven(
-                parsed, $"Release {string.Join(", ", names)} on {string.Join(", ", held.Select(one => one.Machine).Distinct())}?"))
+                parsed, $"Release the hold of {string.Join(", ", names)} on {string.Join(", ", held.Select(one => one.Machine).Distinct())}?"))
             {
                 return ExitCodes.Failed;
             }
@@ -116,11 +126,11 @@ internal static class HoldCommands
         var names = held.ToDictionary(one => one.Row, one => one.Machine);
         Listing.For(parsed).Write(
             [
-                new("machine", row => names[row]), new("packages", row => row["package_names"]), new("until", row => row["expires_at"])
-                {
-                    Time = TimeForm.Minute,
-                },
-                new("reason", row => row["reason"]) { Rank = 1 }, new("by", row => row["created_by"]) { Rank = 2 },
+                new("machine", row => names[row]),
+                new("packages", row => row["package_names"]) { Lines = 4 },
+                new("until", row => row["expires_at"]) { Words = row => Times.Read(row["expires_at"]) is { } end ? Times.End(end) : "no end" },
+                new("reason", row => row["reason"]) { Rank = 1, Lines = 4 },
+                new("by", row => row["created_by"]) { Rank = 2 },
             ],
             [.. held.Select(one => one.Row)], "No packages are held.");
         return ExitCodes.Done;

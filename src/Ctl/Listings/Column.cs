@@ -22,6 +22,21 @@ internal sealed record Column(string Name, Func<JsonObject, JsonNode?> Value)
     /// <summary>Whether a part of it is of no use, as of an id.</summary>
     public bool IsWhole { get; init; }
 
+    /// <summary>Whether it holds ids. A table has them last, and on a terminal only their beginnings.</summary>
+    public bool IsId { get; init; }
+
+    /// <summary>The most lines of a cell. With more than one, a long text is broken between its words.</summary>
+    public int Lines { get; init; } = 1;
+
+    /// <summary>The width that it keeps while a column with a rank can be left out.</summary>
+    public int Least { get; init; } = 16;
+
+    /// <summary>The column that it follows in a table; null for its place in the list. In csv a new column comes last.</summary>
+    public string? After { get; init; }
+
+    /// <summary>False for what only csv has, because the table says it in another column.</summary>
+    public bool IsInTable { get; init; } = true;
+
     /// <summary>Whether its words are states, which have colours.</summary>
     public bool IsState { get; init; }
 

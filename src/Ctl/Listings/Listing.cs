@@ -70,7 +70,7 @@ internal sealed class Listing(IAnsiConsole console, OutputForm form, DateTimeOff
     {
         if (IsTable)
         {
-            console.WriteLine(Safe.Line(text));
+            Raw(string.Concat(WordWrap.Lines(Safe.Line(text), console.Profile.Width).Select(line => $"{line}\n")));
         }
     }
 
@@ -85,7 +85,7 @@ internal sealed class Listing(IAnsiConsole console, OutputForm form, DateTimeOff
 
     private static Option<OutputForm> Forms()
     {
-        var option = new Option<OutputForm>("--output", "-o") { Description = "table (the usual), json, yaml or csv.", HelpName = "FORM" };
+        var option = new Option<OutputForm>("--output", "-o") { Description = "table (default), json, yaml or csv.", HelpName = "FORM" };
         option.CompletionSources.Clear(); // .NET's own spelling
         option.CompletionSources.Add("table", "json", "yaml", "csv");
         return option;
@@ -97,26 +97,47 @@ internal sealed class Listing(IAnsiConsole console, OutputForm form, DateTimeOff
         console.Profile.Out.Writer.Flush();
     }
 
-    private void Table(IReadOnlyList<Column> columns, IReadOnlyList<JsonObject> rows)
+    private void Table(IReadOnlyList<Column> wanted, IReadOnlyList<JsonObject> rows)
     {
-        var cells = rows.Select(row => columns.Select(column => Safe.Line(Shown(column, row))).ToArray()).ToArray();
-        var natural = columns.Select((column, place) => Math.Max(
-            TableLayout.WidthOf(column.Title), cells.Select(row => TableLayout.WidthOf(row[place])).DefaultIfEmpty().Max())).ToArray();
-        var layout = TableLayout.Fit(natural, columns, console.Profile.Width);
-        var table = new Table().Border(TableBorder.Rounded);
-        foreach (var (place, width) in layout.Columns.Zip(layout.Widths))
+        var filled = InTableOrder(wanted).Select(column => (Column: column, Cells: Cells(column, rows))).ToList();
+        if (now is not null && rows.Count > 0)
         {
-            table.AddColumn(new TableColumn(new Text(TableLayout.Cut(columns[place].Title, width))) { NoWrap = true });
+            filled.RemoveAll(one => one.Column.Rank > 0 && one.Cells.All(cell => cell.Length is 0)); // a terminal has little room
         }
 
-        foreach (var row in cells)
+        var natural = filled.Select(one => one.Cells.Append(one.Column.Title).Max(TableLayout.WidthOf)).ToArray();
+        var layout = TableLayout.Fit(natural, [.. filled.Select(one => one.Column)], console.Profile.Width);
+        var shown = layout.Columns.Zip(layout.Widths, (place, width) => (filled[place].Column, filled[place].Cells, Width: width)).ToArray();
+        var table = new Table().Border(TableBorder.Rounded);
+        foreach (var (column, _, width) in shown)
         {
-            table.AddRow(
-                layout.Columns.Zip(layout.Widths,
-                    (place, width) => new Text(TableLayout.Cut(row[place], width), columns[place].IsState ? Mood(row[place]) : null)));
+            table.AddColumn(new TableColumn(new Text(TableLayout.Cut(column.Title, width))) { NoWrap = true });
+        }
+
+        foreach (var row in Enumerable.Range(0, rows.Count))
+        {
+            table.AddRow(shown.Select(one => new Text(
+                TableLayout.Cell(one.Cells[row], one.Width, one.Column.Lines), one.Column.IsState ? Mood(one.Cells[row]) : null)));
         }
 
         console.Write(table);
+    }
+
+    private static IEnumerable<Column> InTableOrder(IReadOnlyList<Column> columns) => columns
+        .Where(column => column.After is null).OrderBy(column => column.IsId)
+        .SelectMany(column => columns.Where(follower => follower.After == column.Name).Prepend(column))
+        .Where(column => column.IsInTable);
+
+    private string[] Cells(Column column, IReadOnlyList<JsonObject> rows)
+    {
+        var cells = rows.Select(row => Safe.Line(Shown(column, row))).ToArray();
+        if (!column.IsId || now is null)
+        {
+            return cells;
+        }
+
+        var length = ShortIds.LengthFor(cells);
+        return [.. cells.Select(id => ShortIds.Begin(id, length))];
     }
 
     private string? Shown(Column column, JsonObject row) => column switch
@@ -137,9 +158,11 @@ internal sealed class Listing(IAnsiConsole console, OutputForm form, DateTimeOff
 
     private static Style? Mood(string state) => state.Split(' ', ',', ':')[0] switch
     {
-        "succeeded" or "completed" or "online" or "ok" or "installed" or "restarted" or "fine" => new(Color.Green),
+        "succeeded" or "completed" or "online" or "ok" or "installed" or "restarted" or "fine" or "compliant" => new(Color.Green),
         "failed" or "interrupted" or "offline" or "problem" or "timeout" or "refused" or "urgent" => new(Color.Red),
+        "error" or "overdue" or "failing" => new(Color.Red),
         "security" or "unknown" or "warning" or "waiting" or "cancelled" or "held" or "left" or "needs-work" => new(Color.Yellow),
+        "not" or "needs" or "skipped" or "undone" => new(Color.Yellow),
         _ => null,
     };
 }

@@ -8,6 +8,7 @@ namespace NannyOrleans.Ctl.Listings;
 internal static partial class Times
 {
     private static readonly TimeSpan Day = TimeSpan.FromDays(1);
+    private static readonly TimeOnly LastSecond = new(23, 59, 59);
 
     /// <summary>The moment that a field of the API names; null when it names none.</summary>
     public static DateTimeOffset? Read(JsonNode? value) =>
@@ -58,6 +59,39 @@ internal static partial class Times
 
         return DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeLocal, out var at) ? at : null;
     }
+
+    /// <summary>The end that somebody has typed. A day alone is the last day: its last second is the end.</summary>
+    public static DateTimeOffset? TypedEnd(string text, DateTimeOffset now)
+    {
+        if (DateOnly.TryParseExact(text, ["yyyy-M-d", "d MMM yyyy", "d MMMM yyyy"], CultureInfo.InvariantCulture, default, out var day))
+        {
+            return day.Year is > 1 and < 9999 ? EndOf(day) : null;
+        }
+
+        var year = now.ToLocalTime().Year;
+        if (DateOnly.TryParseExact($"{text} {year}", ["d MMM yyyy", "d MMMM yyyy"], CultureInfo.InvariantCulture, default, out day))
+        {
+            return EndOf(day) > now ? EndOf(day) : EndOf(day.AddYears(1));
+        }
+
+        return Typed(text, now);
+
+        static DateTimeOffset EndOf(DateOnly last) => new(last.ToDateTime(LastSecond, DateTimeKind.Local));
+    }
+
+    /// <summary>An end as a person reads it: the last day, with the time unless the whole day is meant.</summary>
+    public static string End(DateTimeOffset end)
+    {
+        var local = end.ToLocalTime();
+        var isWholeDay = TimeOnly.FromTimeSpan(local.TimeOfDay) >= LastSecond;
+        return local.ToString(isWholeDay ? "d MMM yyyy" : "d MMM yyyy HH:mm", CultureInfo.InvariantCulture);
+    }
+
+    /// <summary>A moment as the API takes it.</summary>
+    public static string ForServer(DateTimeOffset at) => at.UtcDateTime.ToString("yyyy-MM-ddTHH:mm:ssZ", CultureInfo.InvariantCulture);
+
+    /// <summary>The failure for an option whose value is no time.</summary>
+    public static CtlFailure Wrong(string option, string? text) => CtlFailure.Usage($"{option}: '{text}' is not a time. It can be {Typable}.");
 
     /// <summary>What can be typed, for help and errors.</summary>
     public const string Typable = "a date such as 2026-12-31, a time such as 2026-12-31T04:00, or a length of time such as 12h, 7d or 2w";

@@ -19,7 +19,7 @@ internal static class LoginCommands
             var login = await tokens.LetApprove(Show, cancellation);
             if (await Credentials.OfThisPerson.Change(server.Url, _ => Task.FromResult<Login?>(login), cancellation) is null)
             {
-                throw new CtlFailure("The tokens could not be kept.");
+                throw new CtlFailure("The sign-in could not be saved.");
             }
 
             await Credentials.OfThisPerson.Use(server.Url, cancellation);
@@ -75,11 +75,11 @@ internal static class LoginCommands
         {
             var url = Find(parsed.GetValue(name)!);
             await Credentials.OfThisPerson.Name(parsed.GetValue(name)!, null, cancellation);
-            Console.WriteLine(Safe.Line($"{parsed.GetValue(name)} is no name of {url} any more."));
+            Console.WriteLine(Safe.Line($"{parsed.GetValue(name)} no longer names {url}."));
             return ExitCodes.Done;
         }));
         return CommandLine.Group("context",
-            "List servers by name, and choose one. login --context NAME --url URL names one; --context NAME uses it for one command.",
+            "List your servers, and choose one. login --context NAME --url URL gives one a name.",
             list, use, remove);
     }
 
@@ -102,7 +102,7 @@ internal static class LoginCommands
                 },
             ],
             [.. servers.Select(one => new JsonObject { ["name"] = one.Item1, ["url"] = one.Item2.AbsoluteUri, ["current"] = one.Item2 == last, ["signed_in"] = signedIn.Contains(one.Item2) })],
-            "You have named no server and are signed in to none. nannyctl login --url URL --context NAME does both.");
+            "You are not signed in to a server. To sign in and name one: nannyctl login --url URL --context NAME");
         return ExitCodes.Done;
     }
 

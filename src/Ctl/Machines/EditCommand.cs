@@ -19,12 +19,29 @@ internal static class EditCommand
         };
         var updateImage = new Option<bool>("--update-image")
         {
-            Description = "Update the packages of a container that was made from an image. '--update-image false' leaves it alone again.",
+            Description = "Update the packages of a container that was made from an image. 'false' ends that.",
         };
-        var command = new Command("edit", "Record paid support for a machine, or have a container from an image updated.")
+        var tags = new Option<string>("--set-tags")
         {
-            machine, paidUntil, updateImage,
+            Description = "Its tags beside those from Proxmox VE, with commas. 'none' removes them.",
+            HelpName = "TAGS",
         };
+        (string Field, string Label, Option<string> Option)[] texts =
+        [
+            ("notes", "Notes", Text("--notes", "TEXT", "Notes for others to read. 'none' removes them.")),
+            ("platform_family", "Family", Text("--family", "FAMILY", "Update it as this family, such as debian. 'none' detects it again.")),
+            ("vm_agent", "Agent", Text("--vm-agent", "AGENT", "The agent inside this VM, by name or id. 'none' removes the link.")),
+        ];
+        var agentless = new Option<bool>("--agentless") { Description = "Update this VM through its QEMU guest agent. 'false' ends that." };
+        var command = new Command("edit", "Change a machine's tags, notes, paid support, or how it is updated.")
+        {
+            machine, tags, paidUntil, updateImage, agentless,
+        };
+        foreach (var text in texts)
+        {
+            command.Options.Add(text.Option);
+        }
+
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
             var body = new JsonObject();
@@ -38,16 +55,43 @@ internal static class EditCommand
                 body["update_image"] = parsed.GetValue(updateImage);
             }
 
+            if (parsed.GetResult(agentless) is { Implicit: false })
+            {
+                body["agentless_vm"] = parsed.GetValue(agentless);
+            }
+
+            if (parsed.GetValue(tags) is { } list)
+            {
+                var each = list.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+                body["tags"] = list is "none" ? null : new JsonArray([.. each.Select(tag => JsonValue.Create(tag))]);
+            }
+
+            foreach (var (field, _, option) in texts)
+            {
+                if (parsed.GetValue(option) is { } value)
+                {
+                    body[field] = value is "none" ? null : value;
+                }
+            }
+
             if (body.Count is 0)
             {
-                throw CtlFailure.Usage("Nothing to change: give --paid-support-until or --update-image.");
+                throw CtlFailure.Usage("Name something to change. For the options, run: nannyctl edit --help");
             }
 
             var path = $"api/agents/{Uri.EscapeDataString(parsed.GetRequiredValue(machine))}";
             var name = new Machine(await server.Patch<JsonObject>(path, body, cancellation)).Name;
-            foreach (var sentence in Sentences(name, body))
+            foreach (var sentence in Changes(name, body))
             {
                 Console.WriteLine(Safe.Line(sentence));
+            }
+
+            foreach (var (field, label) in texts.Select(text => (text.Field, text.Label)).Prepend(("tags", "Tags")))
+            {
+                if (body.TryGetPropertyValue(field, out var saved))
+                {
+                    Console.WriteLine(Safe.Line($"{label} of {name}: {Listing.Plain(saved) ?? "not set"}"));
+                }
             }
 
             return ExitCodes.Done;
@@ -55,7 +99,10 @@ internal static class EditCommand
         return command;
     }
 
-    private static IEnumerable<string> Sentences(string name, JsonObject saved)
+    private static Option<string> Text(string name, string helpName, string description) =>
+        new(name) { Description = description, HelpName = helpName };
+
+    private static IEnumerable<string> Changes(string name, JsonObject saved)
     {
         if (saved.TryGetPropertyValue("paid_support_until", out var day))
         {
@@ -64,7 +111,12 @@ internal static class EditCommand
 
         if (saved["update_image"]?.GetValue<bool>() is { } isUpdated)
         {
-            yield return isUpdated ? $"{name} is updated like any other container." : $"{name} is left alone.";
+            yield return isUpdated ? $"{name} is updated like any other container." : $"{name} is not updated.";
+        }
+
+        if (saved["agentless_vm"]?.GetValue<bool>() is { } isAgentless)
+        {
+            yield return $"{name} is {(isAgentless ? "now" : "not")} updated through its QEMU guest agent.";
         }
     }
 }

@@ -43,7 +43,7 @@ internal sealed record FleetStatus(
     public static FleetStatus Of(JsonObject summary, IEnumerable<Machine> restartNeeded, IEnumerable<Machine> silent)
     {
         var counts = summary["patches"]
-            ?? throw new CtlFailure("Which machines need updates is not known: a part of the servers is of an older release.");
+            ?? throw new CtlFailure("The updates can't be counted, because one of the servers runs an older release. Upgrade it.");
         return new(
             Number("pending"), Number("updates"), (int)Number("security"), Number("up_to_date"), Number("unknown"), Number("unmanaged"),
             [.. restartNeeded.Select(machine => machine.Name)], [.. silent.Select(machine => machine.Name)])
@@ -76,20 +76,20 @@ internal sealed record FleetStatus(
     public string? VerdictLine()
     {
         (string Field, string Words)[] states =
-            [("urgent", "urgent"), ("needs_work", "with work to do"), ("unknown", "unknown"), ("fine", "fine")];
+            [("urgent", "urgent"), ("needs_work", "with work to do"), ("unknown", "not checked"), ("fine", "fine")];
         var present = states.Where(state => (long?)Verdicts?[state.Field] > 0).ToArray();
         if (present is [] or [("fine", _)])
         {
             return null;
         }
 
-        return "Verdicts: " + string.Join(", ", present.Select(state => $"{Verdicts![state.Field]} {state.Words}"));
+        return "Machines: " + string.Join(", ", present.Select(state => $"{Verdicts![state.Field]} {state.Words}"));
     }
 
     /// <summary>The first line a person reads.</summary>
     public string Summary()
     {
-        var unknown = $"{NotChecked} could not be checked";
+        var unknown = $"{NotChecked} not checked";
         if (NeedUpdates > 0)
         {
             var security = NeedSecurityUpdates > 0 ? $" ({NeedSecurityUpdates} for security)" : string.Empty;
@@ -99,7 +99,7 @@ internal sealed record FleetStatus(
         return (UpToDate, NotChecked) switch
         {
             (0, 0) => "No machine is connected yet",
-            (0, _) => $"{Machines(NotChecked)} could not be checked",
+            (0, _) => $"{Machines(NotChecked)} not checked",
             (_, 0) when VerdictLine() is not null => "No package update is pending",
             (1, 0) => "The only machine is up to date",
             (_, 0) => $"All {UpToDate} machines are up to date",

@@ -16,6 +16,11 @@ internal sealed record Machine(JsonObject Row)
     /// <summary>The agent inside a VM, which is a machine of its own; null where there is none.</summary>
     public string? AgentInside => Text("vm_agent");
 
+    /// <summary>Its id, and that of the agent inside it.</summary>
+    public string[] Ids => AgentInside is { } inside ? [Id, inside] : [Id];
+
+    public bool IsTemplate => Row["template"]?.GetValue<bool>() is true;
+
     /// <summary>True for the spare guest of a restore. It is listed, and not worked on.</summary>
     public bool IsReplaced => Text("replaced_by") is not null;
 
@@ -44,7 +49,7 @@ internal sealed record Machine(JsonObject Row)
     /// Whether its updates can be known at all: not those of a template, nor of a VM that has no agent and may not be updated from
     /// outside.
     /// </summary>
-    public bool CanBeUpdated => Row["template"]?.GetValue<bool>() is not true
+    public bool CanBeUpdated => !IsTemplate
         && (Text("proxmox_type") is not "qemu" || AgentInside is not null || Row["agentless_vm"]?.GetValue<bool>() is true);
 
     /// <summary>The short form of a guest's id, such as <c>lxc-100</c>; null of anything else.</summary>

@@ -7,28 +7,21 @@ namespace NannyOrleans.Ctl.Machines;
 /// <summary><c>nannyctl machines</c></summary>
 internal static class MachineCommands
 {
-    /// <summary>Updates that are not known are unknown, which is never 0; those that nobody can know are nothing.</summary>
-    private static readonly Column[] Columns =
+    /// <summary>Updates that are not known are a question mark, never 0. The state says why.</summary>
+    internal static Column[] Columns { get; } =
     [
         new("machine", row => new Machine(row).Name),
         new("type", row => new Machine(row).Kind) { Rank = 1 },
-        new("host", row => row["proxmox_node_name"]) { Rank = 2 },
+        new("host", row => row["proxmox_node_name"]) { Rank = 3 },
         new("cluster", row => row["proxmox_cluster"]) { Rank = 5 },
-        new("status", row => row["status"])
-        {
-            Words = row => new Machine(row).IsReplaced ? $"{row["status"]}, spare of {row["replaced_by"]}" : Listing.Plain(row["status"]),
-            IsState = true,
-        },
-        new("updates", row => row["pending_updates"])
-        {
-            Words = Updates,
-            IsState = true,
-        },
-        new("checked", row => row["updates_at"]) { Time = TimeForm.Minute, Rank = 3 },
+        new("status", row => row["status"]) { IsState = true, Rank = 2 },
+        new("updates", row => row["pending_updates"]) { Words = Updates, Lines = 3, Least = 9 },
+        new("checked", row => row["updates_at"]) { Time = TimeForm.Minute, Rank = 4 },
         new("os", row => row["os"]) { Rank = 6 },
-        new("tags", row => row["tags"]) { Rank = 4 },
-        new("verdict", row => row["verdict"]) { IsState = true },
-        new("why", row => Why(row)) { Rank = 3 },
+        new("tags", row => row["tags"]) { Rank = 4, Lines = 2 },
+        new("verdict", row => row["verdict"]) { Title = "state", Words = State, IsState = true, Lines = 4, Least = 20 },
+        new("why", row => Why(row)) { IsInTable = false },
+        new("security", row => row["security_updates"]) { Words = Security, After = "updates" },
     ];
 
     public static Command Build()
@@ -42,6 +35,36 @@ internal static class MachineCommands
             return ExitCodes.Done;
         }));
         return command;
+    }
+
+    private static string State(JsonObject row)
+    {
+        var verdict = Listing.Plain(row["verdict"]) switch
+        {
+            "unknown" => "not checked",
+            "needs-work" => "needs work",
+            var other => other,
+        };
+        var setback = Listing.Plain(row["install_failure"]?["code"]) switch
+        {
+            null => null,
+            "rolled-back" => "update undone",
+            "rollback-failed" => "rollback failed",
+            _ => "last installation failed",
+        };
+        var spare = row["replaced_by"] is { } successor ? $"spare of {successor}" : null;
+        var reasons = string.Join("; ", new[] { spare, setback, Why(row) }.Where(reason => reason is { Length: > 0 }).Distinct());
+        return string.Join(": ", new[] { verdict, reasons }.Where(part => part is { Length: > 0 }));
+    }
+
+    private static string Security(JsonObject row)
+    {
+        if (!new Machine(row).CanBeUpdated || row["update_image"]?.GetValue<bool>() is false)
+        {
+            return string.Empty;
+        }
+
+        return Listing.Plain(row["security_updates"]) ?? "?";
     }
 
     // The column of updates has a number that is pending.
@@ -71,10 +94,10 @@ internal static class MachineCommands
             return "image";
         }
 
-        var packages = Listing.Plain(row["pending_updates"]) ?? "unknown";
+        var packages = Listing.Plain(row["pending_updates"]) ?? "?";
         return Listing.Plain(row["other_update_status"]) switch
         {
-            "unknown" => $"{packages}, others unknown",
+            "unknown" => $"{packages}, others not checked",
             "pending" => $"{packages}, {Listing.Plain(row["other_updates"])} others",
             _ => packages,
         };

@@ -14,7 +14,7 @@ internal sealed class MachineOptions
 
     private readonly Option<string[]> tags = new("--tag")
     {
-        Description = "Only machines with this tag; repeat for several, of which one is enough.",
+        Description = "Only machines with this tag. Repeat it for machines with any of several tags.",
         HelpName = "TAG",
     };
 
@@ -96,7 +96,7 @@ internal sealed class MachineOptions
             .Select(row => Listing.Plain(row["id"])).ToHashSet();
         return found.Where(IsMember).ToArray() is { Length: > 0 } some
             ? some
-            : throw new CtlFailure($"--group: {name} has no such member. nannyctl group lists the members.");
+            : throw new CtlFailure($"--group: {name} has none of these machines. nannyctl group lists the members.");
 
         bool IsMember(Machine machine) => !machine.IsReplaced && members.Overlaps([machine.Id, machine.AgentInside, machine.Vm]);
     }
@@ -117,6 +117,16 @@ internal sealed class MachineOptions
         var filter = Selection.FilterFor(wanted, tags);
         var path = filter is null ? "api/agents" : $"api/agents?filter={Uri.EscapeDataString(filter)}";
         var all = Machine.All(await server.Get<IReadOnlyList<JsonObject>>(path, cancellation));
+        if (Selection.UnusedTag(all, tags) is not null)
+        {
+            // The filter has hidden the tags of the others.
+            all = Machine.All(await server.Get<IReadOnlyList<JsonObject>>("api/agents", cancellation));
+            if (tags.Count > 1 && Selection.UnusedTag(all, tags) is { } unused)
+            {
+                Sentences.Warn(Sentences.Join($"No machine has the tag {unused}.", Selection.NearestTag(all, tags)));
+            }
+        }
+
         if (!withSpares)
         {
             all = Selection.WithoutSpares(all, wanted);

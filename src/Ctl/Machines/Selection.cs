@@ -1,4 +1,5 @@
 using System.IO.Enumeration;
+using NannyOrleans.Ctl.Typos;
 
 namespace NannyOrleans.Ctl.Machines;
 
@@ -49,8 +50,16 @@ internal static class Selection
         return chosen.Length > 0
             ? [.. chosen.Where(machine => !inside.Contains(machine.Id)).OrderBy(machine => machine.Name, StringComparer.OrdinalIgnoreCase)
                 .ThenBy(machine => machine.Id, StringComparer.Ordinal)]
-            : throw new CtlFailure($"There is no machine{bounds}.");
+            : throw new CtlFailure(Sentences.Join($"There is no machine{bounds}.", NearestTag(all, tags)));
     }
+
+    /// <summary>The first of some tags that no machine has; null when all are in use.</summary>
+    public static string? UnusedTag(IReadOnlyList<Machine> all, IReadOnlyList<string> tags) =>
+        tags.Except(all.SelectMany(machine => machine.Tags), StringComparer.OrdinalIgnoreCase).FirstOrDefault();
+
+    /// <summary>The question for the tag that was meant by one that no machine has; null when there is none.</summary>
+    public static string? NearestTag(IReadOnlyList<Machine> all, IReadOnlyList<string> tags) =>
+        UnusedTag(all, tags) is { } unused ? Nearest.Question(unused, all.SelectMany(machine => machine.Tags).Distinct()) : null;
 
     /// <summary>Leaves out the spare guests of restores, but for those that were named one by one.</summary>
     public static IReadOnlyList<Machine> WithoutSpares(IReadOnlyList<Machine> all, IReadOnlyList<Wanted> wanted) =>

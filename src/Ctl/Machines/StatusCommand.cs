@@ -13,7 +13,8 @@ internal static class StatusCommand
     {
         var command =
             new Command("status",
-                "Show how many machines need updates or a restart, what has failed or runs, and which hosts are silent.") { Listing.Option };
+                "Show the Overview: what needs updates or a restart, what has failed, and what runs.") { Listing.Option };
+        command.Aliases.Add("overview");
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
             var summary = await server.Get<JsonObject>("api/summary", cancellation);
@@ -91,30 +92,32 @@ internal static class StatusCommand
         Some("Release ends soon: ", status.ReleaseEnds);
         Some("Fixes can't arrive: ", status.NoFixes);
         Some("Last installation failed: ", setbacks.Failed);
-        Some("Rolled back: ", setbacks.RolledBack);
+        Some("Update undone: ", setbacks.RolledBack);
         Some("Rollback failed: ", setbacks.RollbackFailed);
+        if (setbacks.Failed.Concat(setbacks.RollbackFailed).Concat(setbacks.RolledBack).FirstOrDefault() is { } first)
+        {
+            listing.Say($"  To see the cause: nannyctl task --last --machine {first}");
+        }
+
         Some("Restart needed: ", status.RestartNeeded);
         Some("Old code still runs: ", status.OldCode);
-        Some("Silent: ", status.Silent);
+        Some("Agent does not report: ", status.Silent);
         Some("VMs without an agent: ", status.WithoutAgent is 0 ? [] : [$"{status.WithoutAgent}"]);
-        Some("Containers from images, left alone: ", status.Images is 0 ? [] : [$"{status.Images}"]);
+        Some("Containers from images, not updated: ", status.Images is 0 ? [] : [$"{status.Images}"]);
         Some("Rolling update: ",
             [.. campaigns.Select(campaign =>
                 $"{Listing.Plain(campaign["status"])}{(Listing.Plain(campaign["current"]) is { } host ? $" at {host}" : string.Empty)}")]);
         Some("Running: ",
-            [.. tasks.GroupBy(task => task.What).Select(kind => $"{kind.Key} on {Shortened([.. kind.Select(task => task.Name)])}")]);
+            [.. tasks.GroupBy(task => task.What).Select(kind => $"{kind.Key} on {Sentences.Some([.. kind.Select(task => task.Name)])}")]);
 
         void Some(string title, IReadOnlyList<string> names)
         {
             if (names.Count > 0)
             {
-                listing.Say(title + Shortened(names));
+                listing.Say(title + Sentences.Some(names));
             }
         }
     }
-
-    private static string Shortened(IReadOnlyList<string> names) =>
-        names.Count <= 10 ? string.Join(", ", names) : $"{string.Join(", ", names.Take(9))} and {names.Count - 9} more";
 
     private static JsonArray List(IEnumerable<string> names) => [.. names.Select(name => JsonValue.Create(name))];
 }

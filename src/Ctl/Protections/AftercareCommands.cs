@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
+using NannyOrleans.Ctl.Completion;
 using NannyOrleans.Ctl.Listings;
 using NannyOrleans.Ctl.Schedules;
 using NannyOrleans.Ctl.Tasks;
@@ -12,7 +13,7 @@ internal static class AftercareCommands
     public static Command Probe()
     {
         var machine = Machine();
-        var command = NamedThings.Plain("probe", "See whether a machine that an update has left worse is well again.", async call =>
+        var command = NamedThings.Plain("probe", "Run the probes again on a machine that failed them after an update.", async call =>
         {
             var name = call.Parsed.GetRequiredValue(machine);
             var ended = await Run(call, name, "probe", $"Probing {name}");
@@ -23,7 +24,7 @@ internal static class AftercareCommands
                 throw new CtlFailure($"{name} is still marked as worse. {string.Join("; ", named)}.");
             }
 
-            return $"{name} is well again.";
+            return $"{name} passes its probes again.";
         });
         command.Arguments.Add(machine);
         return NamedThings.With(command, Listing.Option);
@@ -32,10 +33,10 @@ internal static class AftercareCommands
     public static Command Accept()
     {
         var machine = Machine();
-        var command = NamedThings.Plain("accept", "Accept a machine that an update has left worse as it is.", async call =>
+        var command = NamedThings.Plain("accept", "Accept a machine as it is, although it fails probes since an update.", async call =>
         {
             var name = call.Parsed.GetRequiredValue(machine);
-            var question = "Its alert ends, schedules update it again, and its snapshot goes at its usual end, which may be now. "
+            var question = "Its alert ends, and schedules update it again. Its snapshot is deleted when it expires, which may be now. "
                 + $"Accept {name}?";
             if (!Consent.IsGiven(call.Parsed, question))
             {
@@ -49,7 +50,12 @@ internal static class AftercareCommands
         return NamedThings.With(command, Consent.Yes, Listing.Option);
     }
 
-    private static Argument<string> Machine() => new("MACHINE") { Description = "Its name or number.", HelpName = "MACHINE" };
+    private static Argument<string> Machine()
+    {
+        var machine = new Argument<string>("MACHINE") { Description = "Its name or number.", HelpName = "MACHINE" };
+        machine.CompletionSources.Add(ServerNames.Machines);
+        return machine;
+    }
 
     private static async Task<TaskSeen> Run(Invocation call, string name, string verb, string doing)
     {

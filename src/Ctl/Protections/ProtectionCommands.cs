@@ -14,13 +14,13 @@ internal static class ProtectionCommands
         var scopes = new NamedThings("protection") { AllExist = true };
         var fields = new BodyOptions();
         fields.Text("--method", "Before an update: none, snapshot, backup or snapshot-or-backup.", "METHOD", "method");
-        fields.Text("--need", "required, or if-possible to update also without it.", "NEED", "need");
-        fields.Text("--rollback", "Which guests go back by themselves: without-data, with-data or never.", "RULE", "rollback");
-        fields.Number("--rollback-minutes", "The most minutes of work that a guest loses by itself.", "N", "rollback_minutes");
+        fields.Text("--need", "If no snapshot or backup can be made: required skips the update, if-possible warns.", "NEED", "need");
+        fields.Text("--rollback", "Which guests are rolled back automatically: without-data, with-data or never.", "RULE", "rollback");
+        fields.Number("--rollback-minutes", "Roll back automatically only if the snapshot is at most this old.", "N", "rollback_minutes");
         fields.Number("--keep-days", "Days until a snapshot is removed.", "N", "keep_days");
         fields.Flag("--memory", "Include a VM's memory in its snapshot.", true, "memory");
         fields.Text("--storage", "The storage for backups.", "STORAGE", "storage");
-        fields.Number("--backup-hours", "Use a verified backup that is younger than this.", "N", "backup_hours");
+        fields.Number("--backup-hours", "Use an existing verified backup if it is at most this old.", "N", "backup_hours");
         fields.Seconds("--settle", "The time between an update and its probes.", "settle_seconds");
         fields.Number("--tries", "How often failing probes are tried.", "N", "tries");
         fields.Seconds("--look-again", "The time until restarted services are probed once more; 0 for never.", "look_again_seconds");
@@ -28,7 +28,7 @@ internal static class ProtectionCommands
         fields.List("--never-restart", "A service that is not restarted when it runs old code; may be repeated.", "NAME", "never_restart");
         var probes = new Option<string[]>("--probe")
         {
-            Description = "A port, 'URL [TEXT]', or 'run COMMAND'; may be repeated, and replaces the scope's probes.",
+            Description = "A port, 'URL [TEXT]', or 'run COMMAND'; may be repeated. It replaces the probes that were set.",
             HelpName = "PROBE",
         };
         return CommandLine.Group(
@@ -48,7 +48,7 @@ internal static class ProtectionCommands
             var saved = await call.Put(path, spec);
             if (saved["unprotected"] is not JsonArray { Count: > 0 } && saved["no_snapshot"] is { } obstacle)
             {
-                return $"{name} is saved. It can't be snapshotted: {obstacle}.";
+                return $"{name} is saved. No snapshot can be taken: {obstacle}.";
             }
 
             GapLines.Print($"{name} is saved. {saved["snapshot_warning"]}".TrimEnd(), saved);

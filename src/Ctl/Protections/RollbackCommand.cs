@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
+using NannyOrleans.Ctl.Completion;
 using NannyOrleans.Ctl.Listings;
 using NannyOrleans.Ctl.Schedules;
 using NannyOrleans.Ctl.Tasks;
@@ -18,22 +19,23 @@ internal static class RollbackCommand
         Column.Of("name") with { IsWhole = true },
         Column.Of("kind"),
         Column.Of("at") with { Time = TimeForm.Minute },
-        Column.Of("undoes", 1) with { Words = UndoneInShort },
-        Column.Of("obstacle", 2),
+        Column.Of("undoes", 1) with { Words = UndoneInShort, Lines = 3 },
+        Column.Of("obstacle", 2) with { Lines = 4 },
     ];
 
     public static Command Build()
     {
         var guest = new Argument<string>("GUEST") { Description = "Its name or number.", HelpName = "GUEST" };
-        var to = new Option<string?>("--to") { Description = "A restore point's name; else the newest snapshot.", HelpName = "NAME" };
-        var list = new Option<bool>("--list") { Description = "Only list its restore points.", Arity = ArgumentArity.Zero };
-        var command = NamedThings.Plain("rollback", "Take a guest back to before an update.", async call =>
+        guest.CompletionSources.Add(ServerNames.Machines);
+        var to = new Option<string?>("--to") { Description = "A snapshot or backup from --list. Default: the newest snapshot.", HelpName = "NAME" };
+        var list = new Option<bool>("--list") { Description = "Only list its snapshots and backups.", Arity = ArgumentArity.Zero };
+        var command = NamedThings.Plain("rollback", "Undo an update: roll a guest back to its snapshot or backup.", async call =>
         {
             var name = call.Parsed.GetRequiredValue(guest);
             var path = $"api/agents/{Uri.EscapeDataString(name)}/restore-points";
             if (call.Parsed.GetValue(list))
             {
-                return await call.List(path, Columns, "No snapshot or backup. nannyctl protection set --help shows how to have them made.");
+                return await call.List(path, Columns, "No snapshot or backup. To have them made: nannyctl protection set --help");
             }
 
             var pointName = call.Parsed.GetValue(to);

@@ -14,7 +14,8 @@ internal static class DiagnoseCommand
         {
             IsState = true,
         },
-        new("message", row => row["message"]), new("advice", row => row["advice"]) { Rank = 2 },
+        new("message", row => row["message"]) { Lines = 6, Least = 28 },
+        new("advice", row => row["advice"]) { Rank = 2, Lines = 6, Least = 28 },
     ];
 
     public static Command Build()
@@ -33,7 +34,7 @@ internal static class DiagnoseCommand
             }
 
             var ended = await TaskWait.OnStandardError()
-                .ForAll($"Checking {string.Join(", ", chosen.Select(machine => machine.Name))}", async () =>
+                .ForAll($"Diagnosing {string.Join(", ", chosen.Select(machine => machine.Name))}", async () =>
             {
                 for (var i = 0; i < started.Count; i++)
                 {
@@ -48,11 +49,7 @@ internal static class DiagnoseCommand
             var checks = ended.SelectMany(Checks).ToArray();
             if (!listing.Write(new JsonArray([.. ended.Select(task => task.Row)])))
             {
-                listing.Write(Columns, checks, string.Empty);
-                foreach (var check in checks.Where(check => Listing.Plain(check["result"]) is not "ok"))
-                {
-                    listing.Say($"{Listing.Plain(check["machine"])}: {Listing.Plain(check["message"])} {Listing.Plain(check["advice"])}");
-                }
+                Write(listing, ended);
             }
 
             return ended.All(task => task.IsGood) && !checks.Any(check => Listing.Plain(check["result"]) is "problem")
@@ -60,6 +57,17 @@ internal static class DiagnoseCommand
                 : ExitCodes.Failed;
         }));
         return command;
+    }
+
+    /// <summary>Writes the checks of diagnoses, and below them each problem with what helps.</summary>
+    public static void Write(Listing listing, IEnumerable<TaskSeen> diagnoses)
+    {
+        var checks = diagnoses.SelectMany(Checks).ToArray();
+        listing.Write(Columns, checks, string.Empty);
+        foreach (var check in checks.Where(check => Listing.Plain(check["result"]) is not "ok"))
+        {
+            listing.Say($"{check["machine"]}: {Sentences.Join(Listing.Plain(check["message"]), Listing.Plain(check["advice"]))}");
+        }
     }
 
     // One that is refused does not keep the others from theirs.

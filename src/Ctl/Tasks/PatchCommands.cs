@@ -2,10 +2,12 @@ using System.CommandLine;
 using System.Text.Json.Nodes;
 using NannyOrleans.Ctl.Listings;
 using NannyOrleans.Ctl.Machines;
+using NannyOrleans.Ctl.Protections;
+using NannyOrleans.Ctl.Typos;
 
 namespace NannyOrleans.Ctl.Tasks;
 
-/// <summary><c>nannyctl check</c> and <c>nannyctl patch</c>.</summary>
+/// <summary><c>nannyctl check</c> and <c>nannyctl install</c>, whose first name is <c>patch</c>.</summary>
 internal static class PatchCommands
 {
     private static readonly Column Name = new("machine", row => row["name"]);
@@ -24,6 +26,7 @@ internal static class PatchCommands
     private static readonly Column Restart = new("restart_needed", row => row["reboot_required"])
     {
         Words = row => RestartWords(new(row)),
+        Title = "restart",
         Rank = 2,
     };
 
@@ -31,26 +34,33 @@ internal static class PatchCommands
     private static readonly Column Details = new("details", row => new TaskSeen(row).Trouble ?? Packages(new(row)))
     {
         Words = row => new TaskSeen(row).Why ?? Packages(new(row)),
+        Lines = 4,
     };
 
     private static readonly Column[] Found = [Name, Updates, Security, Details];
 
-    private static readonly Column[] Done = [Name, new("result", row => row["status"]) { Words = row => Result(new(row)), IsState = true },
+    private static readonly Column[] Done = [Name, new("result", row => row["status"]) { Words = row => Result(new(row)), IsState = true, Lines = 2 },
         Restart, Details];
 
-    public static IEnumerable<Command> Build() => [Check(), Patch()];
+    public static IEnumerable<Command> Build() =>
+    [
+        Check(),
+        Install("install", "Install updates: check, show the list, ask, and install exactly that. Exit code 3: not on all machines."),
+        Install("patch", "Another name for install."),
+    ];
 
     private static Command Check()
     {
         var (machines, updates) = (new MachineOptions(isNeeded: false), new PatchOptions());
         var command = updates.AddTo(
-            machines.AddTo(new("check", "Check for updates now. Installs nothing. Exit code 3: a machine could not be checked.")));
+            machines.AddTo(new("check", "Check for updates now. Installs nothing. Exit code 3: not all machines are checked.")));
         command.Options.Add(Listing.Option);
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
             var chosen = await machines.Read(parsed, server, cancellation);
             var tasks = await Look(server, TaskWait.OnStandardError(), (ids, areContainers) => updates.Check(parsed, ids, areContainers),
                 chosen, cancellation);
+            await KnownNames.WarnOfPackages(server, updates.Named(parsed), chosen, cancellation);
             var listing = Listing.For(parsed);
             listing.Write(Found, [.. tasks.Select(task => task.Row)], string.Empty);
             TaskSeen.Explain(listing, tasks);
@@ -59,19 +69,21 @@ internal static class PatchCommands
         return command;
     }
 
-    private static Command Patch()
+    private static Command Install(string name, string description)
     {
         var (machines, updates) = (new MachineOptions(isNeeded: true), new PatchOptions());
         var wait = new Option<bool>("--wait")
         {
-            Description =
-                "Wait for the end and say how each went (the usual). --wait false: return once all have begun, or wait for their groups.",
+            Description = "Wait for the end and show each result. With false, return once all have started or wait for their groups.",
             DefaultValueFactory = _ => true,
         };
-        var command = updates.AddToInstallation(machines.AddTo(new(
-            "patch",
-            "Install updates: checks the machines, shows what there is, asks, and installs exactly that. Exit code 3: not all of it was installed.")));
-        foreach (var option in new Option[] { wait, Consent.Yes, Listing.Option })
+        var later = new Option<string?>("--at")
+        {
+            Description = $"Start later, within 30 days, and install what is pending then: {Times.Typable}.",
+            HelpName = "TIME",
+        };
+        var command = updates.AddToInstallation(machines.AddTo(new(name, description)));
+        foreach (var option in new Option[] { later, wait, Consent.Yes, Listing.Option })
         {
             command.Options.Add(option);
         }
@@ -80,8 +92,16 @@ internal static class PatchCommands
         {
             Consent.MustBePossible(parsed);
             var (chosen, progress) = (await machines.Read(parsed, server, cancellation), TaskWait.OnStandardError());
+            if (parsed.GetValue(later) is { } time)
+            {
+                var start = Times.Typed(time, TimeProvider.System.GetUtcNow()) ?? throw Times.Wrong(later.Name, time);
+                await KnownNames.WarnOfPackages(server, updates.Named(parsed), chosen, cancellation);
+                return await PlannedTasks.Plan(new(server, parsed, cancellation), updates.InstallLater(parsed, chosen, start), chosen);
+            }
+
             var checks = await Look(
                 server, progress, (ids, areContainers) => updates.Check(parsed, ids, areContainers), chosen, cancellation);
+            await KnownNames.WarnOfPackages(server, updates.Named(parsed), chosen, cancellation);
             var due = checks.Where(check => check is { IsGood: true, HasWork: true }).ToArray();
             if (due.Length > 0)
             {
@@ -99,7 +119,7 @@ internal static class PatchCommands
                 var order = updates.Install(parsed, due.ToDictionary(check => check.Machine, check => check.Id!));
                 var batch =
                     await TaskBatch.Start(server, order, due.ToDictionary(check => check.Machine, check => check.Name), cancellation);
-                var what = $"Installing updates on {Count(due.Length, "machine")}";
+                var what = $"Installing updates on {Sentences.Count(due.Length, "machine")}";
                 ended = await (parsed.GetValue(wait) ? batch.ToItsEnd(progress, what, cancellation) : batch.UntilBegun(cancellation));
             }
 
@@ -107,9 +127,15 @@ internal static class PatchCommands
             var listing = Listing.For(parsed);
             listing.Write(Done, [.. all.Select(task => task.Row)], string.Empty);
             TaskSeen.Explain(listing, all);
+            await GapLines.AfterRefusals(server, listing, all, cancellation);
+            if (all.FirstOrDefault(task => task is { Status: "failed", Id: not null, Why: not "no-protection" }) is { } failed)
+            {
+                listing.Say($"To see the output of {failed.Name}: nannyctl task {failed.Id}");
+            }
+
             if (all.Any(task => !task.IsOver))
             {
-                listing.Say("nannyctl task shows how they go on.");
+                listing.Say("To see their progress: nannyctl task --running");
             }
 
             return TaskSeen.ExitCode(all, task => task is { IsGood: true, LeavesOpen: false } || (!parsed.GetValue(wait) && !task.IsOver));
@@ -144,17 +170,17 @@ internal static class PatchCommands
         }
 
         var batch = await TaskBatch.Start(server, order(names.Keys), names, cancellation);
-        var checks = await batch.ToItsEnd(progress, $"Checking {Count(names.Count, "machine")} for updates", cancellation);
+        var checks = await batch.ToItsEnd(progress, $"Checking {Sentences.Count(names.Count, "machine")} for updates", cancellation);
         return [.. checks, .. silent];
     }
 
     private static string Question(TaskSeen[] due)
     {
-        var work = $"Install {Count(due.Sum(check => check.Updates ?? 0), "update")}";
+        var work = $"Install {Sentences.Count(due.Sum(check => check.Updates ?? 0), "update")}";
         var removals = due.Sum(check => check.Removals);
         if (removals > 0)
         {
-            work += $" and remove {Count(removals, "package")}";
+            work += $" and remove {Sentences.Count(removals, "package")}";
         }
 
         if (due.Any(check => check.IsSet("restart_services")))
@@ -162,7 +188,7 @@ internal static class PatchCommands
             work += " and restart the services that run old code";
         }
 
-        return $"{work} on {Count(due.Length, "machine")}?";
+        return $"{work} on {Sentences.Count(due.Length, "machine")}?";
     }
 
     private static string SecurityWords(TaskSeen task) => task switch
@@ -177,13 +203,13 @@ internal static class PatchCommands
         true => "yes",
         _ when task.RunsOldCode => "services",
         false => "no",
-        null => "unknown",
+        null => "?",
     };
 
     private static string WithoutWork(TaskSeen check) => check switch
     {
         { LeavesOpen: true } => "security updates left open",
-        _ when check.Row["gaps"] is JsonArray { Count: > 0 } => "unknown: fixes can't arrive",
+        _ when check.Row["gaps"] is JsonArray { Count: > 0 } => "not checked: fixes can't arrive",
         { RunsOldCode: true } => "nothing to install",
         _ => "up to date",
     };
@@ -192,15 +218,13 @@ internal static class PatchCommands
     {
         { IsGood: true } when Listing.Plain(task.Row["mode"]) is "dry-run" => WithoutWork(task),
         { IsGood: true, Updates: 0 } when task.Names("services_restarted") is not null => "restarted services",
-        { IsGood: true } => $"installed {Count(task.Updates ?? 0, "update")}",
-        { Status: "refused" } => "left out",
-        _ => task.Status,
+        { IsGood: true } => $"installed {Sentences.Count(task.Updates ?? 0, "update")}",
+        { Status: "refused" } => "skipped",
+        _ => task.StatusWords,
     };
 
     private static string Packages(TaskSeen task) =>
         string.Join("; ", new[] { Listing.Plain(new JsonArray([.. (task.Row["packages"] as JsonArray ?? []).Select(package => package?["name"]?.DeepClone())])), task.Others }.Where(part => part is { Length: > 0 }));
 
-    private static string Known(int? number) => number is { } known ? $"{known}" : "unknown";
-
-    private static string Count(int number, string what) => $"{number} {what}{(number is 1 ? string.Empty : "s")}";
+    private static string Known(int? number) => number is { } known ? $"{known}" : "?";
 }

@@ -1,6 +1,8 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
 using NannyOrleans.Ctl.Completion;
+using NannyOrleans.Ctl.Listings;
+using NannyOrleans.Ctl.Machines;
 
 namespace NannyOrleans.Ctl.Tasks;
 
@@ -9,9 +11,15 @@ internal sealed class PatchOptions
 {
     private readonly Option<bool> security = new("--security") { Description = "Only security updates.", Arity = ArgumentArity.Zero };
 
-    private readonly Option<string[]> exclusions = new("--exclude")
+    private readonly Option<string[]> exclusions = new("--exclude", "--skip")
     {
-        Description = "A package or pattern to leave out this time; may be repeated.",
+        Description = "Skip this package or pattern once; may be repeated.",
+        HelpName = "PACKAGE",
+    };
+
+    private readonly Option<string[]> only = new("--only")
+    {
+        Description = "Only this package and what it needs; may be repeated. The last check must list it.",
         HelpName = "PACKAGE",
     };
 
@@ -35,22 +43,30 @@ internal sealed class PatchOptions
 
     private readonly Option<string?> protect = new("--protect")
     {
-        Description = "Before the update, whatever is set for the guest: none, snapshot, backup or snapshot-or-backup.",
+        Description = "Instead of the guest's own protection: none, snapshot, backup or snapshot-or-backup.",
         HelpName = "METHOD",
     };
 
     private readonly Option<string?> source = new("--source")
     {
-        Description = "The source of the updates; packages without it.",
+        Description = "The source of the updates. Default: packages.",
         HelpName = "SOURCE",
     };
 
-    public PatchOptions() => exclusions.CompletionSources.Add(ServerNames.Packages);
+    public PatchOptions()
+    {
+        exclusions.CompletionSources.Add(ServerNames.Packages);
+        only.CompletionSources.Add(ServerNames.Packages);
+    }
+
+    /// <summary>The packages and patterns that were typed.</summary>
+    public string[] Named(ParseResult parsed) => [.. parsed.GetValue(exclusions) ?? [], .. parsed.GetValue(only) ?? []];
 
     public Command AddTo(Command command)
     {
         command.Options.Add(security);
         command.Options.Add(exclusions);
+        command.Options.Add(only);
         command.Options.Add(autoremove);
         command.Options.Add(startStopped);
         command.Options.Add(protect);
@@ -76,7 +92,21 @@ internal sealed class PatchOptions
             check["restart_services"] = true;
         }
 
+        if (parsed.GetValue(only) is [_, ..] packages)
+        {
+            check["packages"] = new JsonArray([.. packages.Select(name => JsonValue.Create(name))]);
+        }
+
         return check;
+    }
+
+    /// <summary>The request to install at a later time. It takes what is pending then, which a check of today can't list.</summary>
+    public JsonObject InstallLater(ParseResult parsed, IReadOnlyList<Machine> machines, DateTimeOffset at)
+    {
+        var order = Check(parsed, machines.Select(machine => machine.Id), machines.Any(machine => machine.IsContainer));
+        order["mode"] = "apply";
+        order["start_at"] = Times.ForServer(at);
+        return order;
     }
 
     private JsonObject PlainCheck(ParseResult parsed, IEnumerable<string> machines, bool areContainers) => new()

@@ -15,7 +15,11 @@ internal static class RestartCommand
             Words = row => Result(new(row)),
             IsState = true,
         },
-        new("details", row => new TaskSeen(row).Trouble ?? Listing.Plain(row["waiting_for"])) { Words = row => new TaskSeen(row).Why },
+        new("details", row => new TaskSeen(row).Trouble ?? Listing.Plain(row["waiting_for"]))
+        {
+            Words = row => new TaskSeen(row).Why,
+            Lines = 3,
+        },
     ];
 
     public static Command Build()
@@ -24,7 +28,7 @@ internal static class RestartCommand
         var reason = new Option<string?>("--reason") { Description = "Why, for the audit log.", HelpName = "TEXT" };
         var force = new Option<bool>("--force")
         {
-            Description = "Restart even if quorum is lost or a Backup Server is busy. Takes the role supervisor or administrator.",
+            Description = "Restart even if quorum is lost or a Backup Server is busy. For supervisors and administrators.",
             Arity = ArgumentArity.Zero,
         };
         var services = new Option<bool>("--services")
@@ -34,12 +38,12 @@ internal static class RestartCommand
         };
         var wait = new Option<bool>("--wait")
         {
-            Description = "Wait until they are back (the usual). --wait false: return at once.",
+            Description = "Wait until they are back. With false, return at once.",
             DefaultValueFactory = _ => true,
         };
         var command = machines.AddTo(
             new("restart",
-                "Restart machines. A host is restarted only while its cluster can do without it. Exit code 3: not all are back.")
+                "Restart machines. A host is restarted only if its cluster keeps quorum. Exit code 3: not all are back.")
         {
             reason, force, services, wait, Consent.Yes, Listing.Option,
         });
@@ -47,7 +51,7 @@ internal static class RestartCommand
         {
             if (parsed.GetValue(services) && parsed.GetValue(force))
             {
-                throw CtlFailure.Usage("--force is for hosts, and no service of a host is restarted. Leave out --force or --services.");
+                throw CtlFailure.Usage("--force is for hosts, and --services is not. Use only one of them.");
             }
 
             Consent.MustBePossible(parsed);

@@ -2,6 +2,9 @@ using System.CommandLine;
 using System.Text.Json.Nodes;
 using NannyOrleans.Ctl.Completion;
 using NannyOrleans.Ctl.Listings;
+using NannyOrleans.Ctl.Machines;
+using NannyOrleans.Ctl.Protections;
+using NannyOrleans.Ctl.Schedules;
 
 namespace NannyOrleans.Ctl.Tasks;
 
@@ -10,18 +13,22 @@ internal static class TaskCommands
 {
     private const int Usual = 50;
 
-    private static readonly Column[] Columns =
+    private const int MostMachinesOneByOne = 10;
+    private const int MostOfAPage = 1000;
+
+    internal static Column[] Columns { get; } =
     [
-        new("id", row => new TaskSeen(row).Id) { IsWhole = true },
-        new("task", row => new TaskSeen(row).What),
+        new("id", row => new TaskSeen(row).Id) { IsId = true },
+        new("task", row => new TaskSeen(row).What) { After = "machine", Lines = 2, Least = 17 },
         new("machine", row => row["name"]),
-        new("status", row => row["status"]) { IsState = true },
-        new("asked", row => row["created_at"]) { Time = TimeForm.Minute, Rank = 1 },
+        new("status", row => row["status"]) { Words = row => new TaskSeen(row).StatusWords, IsState = true },
+        new("asked", row => row["created_at"]) { Title = "when", Time = TimeForm.Minute, Rank = 1 },
         new("by", row => row["requested_by"]) { Rank = 3 },
         new("details", row => new TaskSeen(row).Trouble ?? Listing.Plain(row["waiting_for"]))
         {
             Words = row => new TaskSeen(row).Why,
             Rank = 2,
+            Lines = 3,
         },
     ];
 
@@ -29,7 +36,7 @@ internal static class TaskCommands
     {
         var id = new Argument<string?>("ID")
         {
-            Description = "One task, with what it printed. Without it: the newest.",
+            Description = "A task's id, or the beginning of it. Without it: list the newest tasks.",
             HelpName = "ID",
             Arity = ArgumentArity.ZeroOrOne,
         };
@@ -43,13 +50,13 @@ internal static class TaskCommands
         var running = new Option<bool>("--running") { Description = "Only tasks that run or wait.", Arity = ArgumentArity.Zero };
         var limit = new Option<int>("--limit")
         {
-            Description = $"How many at most, 1 to 1000; {Usual} without it.",
+            Description = "The most tasks, 1 to 1000.",
             HelpName = "NUMBER",
             DefaultValueFactory = _ => Usual,
         };
         var follow = new Option<bool>("--follow", "-f")
         {
-            Description = "Show what it prints until it ends. Exit code 1: it failed.",
+            Description = "Show its output until it ends. Exit code 1: it failed.",
             Arity = ArgumentArity.Zero,
         };
         var cancel = new Option<bool>("--cancel")
@@ -57,25 +64,66 @@ internal static class TaskCommands
             Description = "Cancel it. A package that is being installed is finished first.",
             Arity = ArgumentArity.Zero,
         };
-        var command = new Command("task", "List tasks (updates, checks, restarts), or show, follow or cancel one.") { id, machine, running, limit, follow, cancel, Listing.Option };
+        var last = new Option<bool>("--last")
+        {
+            Description = "Show the newest installation with its output. Use it with --machine.",
+            Arity = ArgumentArity.Zero,
+        };
+        var planned = new Option<bool>("--planned") { Description = "List installations that start later.", Arity = ArgumentArity.Zero };
+        var machines = new MachineOptions(isNeeded: false, asOption: true);
+        var command = machines.AddTo(new("task", "List tasks (installations, checks, restarts), or show, follow or cancel one.")
+        {
+            id, running, planned, last, limit, follow, cancel, Listing.Option, machine,
+        });
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
-            if (parsed.GetValue(id) is { } named)
+            var call = new Invocation(server, parsed, cancellation);
+            if (parsed.GetValue(id) is { } typed)
             {
-                return await One(server, parsed, named, parsed.GetValue(follow), parsed.GetValue(cancel), cancellation);
+                var meant = await WholeId(call, typed);
+                return await PlannedTasks.IsPlanned(call, meant)
+                    ? await PlannedTasks.One(call, meant, parsed.GetValue(cancel))
+                    : await One(server, parsed, meant, parsed.GetValue(follow), parsed.GetValue(cancel), cancellation);
             }
 
-            if (parsed.GetValue(follow) || parsed.GetValue(cancel))
+            if (parsed.GetValue(cancel) || (parsed.GetValue(follow) && !parsed.GetValue(last)))
             {
                 throw CtlFailure.Usage("ID: name the task. nannyctl task --running lists those that run.");
             }
 
-            var query = $"per_page={parsed.GetValue(limit)}{(parsed.GetValue(running) ? "&status=pending,running" : string.Empty)}"
-                + (parsed.GetValue(machine) is { } of ? $"&agent_id={Uri.EscapeDataString(of)}" : string.Empty);
-            var tasks = (await List(server, query, cancellation)).OrderByDescending(task => Times.Read(task.Row["created_at"]))
-                .Take(parsed.GetValue(limit)).ToArray();
-            Listing.For(parsed).Write(Columns, [.. tasks.Select(task => task.Row)],
-                parsed.GetValue(running) ? "Nothing is running." : "There are no tasks yet.");
+            if (parsed.GetValue(planned))
+            {
+                return await PlannedTasks.List(call);
+            }
+
+            var most = parsed.GetValue(limit);
+            if (most is < 1 or > MostOfAPage)
+            {
+                throw CtlFailure.Usage($"--limit: it must be from 1 to {MostOfAPage}.");
+            }
+
+            var query = parsed.GetValue(running) ? "&status=pending,running" : string.Empty;
+            if (parsed.GetValue(machine) is { } of)
+            {
+                query += $"&agent_id={Uri.EscapeDataString(of)}";
+            }
+
+            var chosen = machines.IsGiven(parsed) ? await machines.Read(parsed, server, cancellation) : null;
+            if (chosen is not null && parsed.GetValue(machine) is not null)
+            {
+                throw CtlFailure.Usage("--machine can't be used with --on, --tag, --group or --cluster. Use --on for the machine.");
+            }
+
+            var tasks = await Newest(call, query, chosen, parsed.GetValue(last) ? MostOfAPage : most);
+            if (parsed.GetValue(last))
+            {
+                var newest = tasks.FirstOrDefault(task => Listing.Plain(task.Row["mode"]) is "apply")
+                    ?? throw new CtlFailure("There is no such installation.");
+                return await One(server, parsed, newest.Id!, parsed.GetValue(follow), cancel: false, cancellation);
+            }
+
+            Listing.For(parsed).Write(
+                Columns, [.. tasks.Select(task => task.Row)], parsed.GetValue(running) ? "Nothing is running." : "There are no tasks yet.");
             return ExitCodes.Done;
         }));
         return command;
@@ -99,6 +147,48 @@ internal static class TaskCommands
         return all;
     }
 
+    private static async Task<TaskSeen[]> Newest(Invocation call, string query, IReadOnlyList<Machine>? chosen, int most)
+    {
+        var tasks = new List<TaskSeen>();
+        if (chosen is null)
+        {
+            tasks.AddRange(await List(call.Server, $"per_page={most}{query}", call.Cancellation));
+        }
+        else if (chosen.Count <= MostMachinesOneByOne)
+        {
+            foreach (var machine in chosen)
+            {
+                var ofMachine = $"per_page={most}{query}&agent_id={Uri.EscapeDataString(machine.Id)}";
+                tasks.AddRange(await List(call.Server, ofMachine, call.Cancellation));
+            }
+        }
+        else
+        {
+            var ids = chosen.SelectMany(machine => machine.Ids).ToHashSet();
+            var newest = await List(call.Server, $"per_page={MostOfAPage}{query}", call.Cancellation);
+            tasks.AddRange(newest.Where(task => ids.Contains(task.Machine)));
+            if (newest.Count >= MostOfAPage && tasks.Count < most)
+            {
+                Sentences.Warn($"Only the newest {MostOfAPage} tasks were searched. For older ones, choose fewer machines.");
+            }
+        }
+
+        return [.. tasks.OrderByDescending(task => Times.Read(task.Row["created_at"])).Take(most)];
+    }
+
+    // An id begins with its time, so its task is among the first ones from then on.
+    private static async Task<string> WholeId(Invocation call, string typed)
+    {
+        if (typed.Length >= ShortIds.Whole || ShortIds.TimeOf(typed) is not { } made)
+        {
+            return typed;
+        }
+
+        var since = Times.ForServer(made > DateTimeOffset.UnixEpoch.AddDays(1) ? made.AddSeconds(-5) : made);
+        var tasks = await List(call.Server, $"per_page={MostOfAPage}&sort=created_at&since={since}", call.Cancellation);
+        return ShortIds.Find(typed, tasks.Select(task => task.Id!).Concat(await PlannedTasks.Ids(call)), "task");
+    }
+
     private static async Task<int> One(
         NannyServer server, ParseResult parsed, string id, bool follow, bool cancel, CancellationToken cancellation)
     {
@@ -108,7 +198,7 @@ internal static class TaskCommands
         {
             if (kind is not ("patch" or "reboot"))
             {
-                throw new CtlFailure("This task can't be cancelled alone. A rolling update ends with: nannyctl campaign abort CLUSTER");
+                throw new CtlFailure("This task can't be cancelled alone. To end its rolling update: nannyctl campaign abort CLUSTER");
             }
 
             await server.Post<JsonObject>($"{path}/cancel", null, cancellation);
@@ -129,6 +219,7 @@ internal static class TaskCommands
             if (listing.IsTable)
             {
                 Show(listing, task, withOutput: !follow);
+                await GapLines.AfterRefusals(server, listing, [task], cancellation);
             }
         }
 
@@ -152,15 +243,22 @@ internal static class TaskCommands
                 [.. packages.OfType<JsonObject>()], string.Empty);
         }
 
-        foreach (var line in new[] { task.Trouble, task.Others }.OfType<string>().Concat(TaskNotes.Of(task)))
+        if (task.Row["checks"] is JsonArray { Count: > 0 })
         {
-            listing.Say(line);
+            DiagnoseCommand.Write(listing, [task]);
+            return;
         }
 
         if (withOutput)
         {
-            Console.Write(Safe.Text(Listing.Plain(task.Row["kind"]) is "patch" ? null : Listing.Plain(task.Row["stdout"])));
-            Console.Write(Safe.Text(Listing.Plain(task.Row["stderr"])));
+            TaskOutput.Write(Console.Out, Listing.Plain(task.Row["kind"]) is "patch" ? null : Listing.Plain(task.Row["stdout"]));
+            TaskOutput.Write(Console.Out, Listing.Plain(task.Row["stderr"]));
+        }
+
+        // The cause comes last, where a long output does not push it off the screen.
+        foreach (var line in TaskNotes.Of(task).Prepend(task.Others).Append(task.Trouble).OfType<string>())
+        {
+            listing.Say(line);
         }
     }
 
@@ -171,23 +269,28 @@ internal static class TaskCommands
             return "security";
         }
 
-        return TaskSeen.IsOfUnknownKind(package) ? "not known" : null;
+        return TaskSeen.IsOfUnknownKind(package) ? "maybe security" : null;
     }
 
     // An update's own standard output is its result for programs, which the end of the task shows as a table; what the package manager
     // says is beside it.
-    private static Task Follow(NannyServer server, string path, CancellationToken cancellation) => server.FollowToEnd(
-        $"{path}/output?follow=true",
-        item =>
-        {
-            if (item.EventType is "output" && NannyServer.Read<JsonObject>(item.Data) is var said
-                && Listing.Plain(said["channel"]) is "stderr")
+    private static async Task Follow(NannyServer server, string path, CancellationToken cancellation)
+    {
+        var output = new TaskOutput(Console.Out);
+        await server.FollowToEnd(
+            $"{path}/output?follow=true",
+            item =>
             {
-                Console.Write(Safe.Text(Listing.Plain(said["text"])));
-            }
+                if (item.EventType is "output" && NannyServer.Read<JsonObject>(item.Data) is var said
+                    && Listing.Plain(said["channel"]) is "stderr")
+                {
+                    output.Add(Listing.Plain(said["text"]));
+                }
 
-            return item.EventType is "end";
-        },
-        failure => Console.Error.WriteLine(Safe.Line($"The server does not answer, it is asked again: {failure}")),
-        cancellation);
+                return item.EventType is "end";
+            },
+            failure => Console.Error.WriteLine(Safe.Line(Sentences.Join($"The server does not answer: {failure}", "Trying again."))),
+            cancellation);
+        output.End();
+    }
 }

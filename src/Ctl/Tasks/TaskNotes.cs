@@ -37,7 +37,7 @@ internal static class TaskNotes
 
         if (task.Names("new_config_files") is { } files)
         {
-            yield return $"Configuration files that were changed here have a new version beside them: {files}. Compare them.";
+            yield return $"Your changed configuration files were kept. Compare them with their new versions: {files}.";
         }
 
         var warnings = (task.Row["warnings"] as JsonArray ?? []).Append(task.Row["warning"]).Select(Listing.Plain).OfType<string>();
@@ -56,7 +56,7 @@ internal static class TaskNotes
 
         if (task.Row["services_restarted"] is not null)
         {
-            return "Restart the machine when it suits.";
+            return "Restart the machine when you can.";
         }
 
         return $"Restart them: nannyctl restart --services {task.Name}";

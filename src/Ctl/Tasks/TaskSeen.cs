@@ -8,7 +8,7 @@ namespace NannyOrleans.Ctl.Tasks;
 /// <param name="Row">All its fields.</param>
 internal sealed record TaskSeen(JsonObject Row)
 {
-    private const string SilentAgent = "Its agent, or that of its host, does not report. Look there: systemctl status nannyagent.";
+    private const string SilentAgent = "Its agent, or its host's agent, does not report. Run there: systemctl status nannyagent";
 
     private static readonly string[] Unfinished = ["waiting", "pending", "running"];
 
@@ -50,25 +50,11 @@ internal sealed record TaskSeen(JsonObject Row)
     public bool LeavesOpen => Names("security_left_open") is not null;
 
     /// <summary>Why it did not succeed, and what helps; null when it did.</summary>
-    public string? Trouble
-    {
-        get
-        {
-            if (Row["failure"] is not JsonObject failure)
-            {
-                return null;
-            }
+    public string? Trouble =>
+        Row["failure"] is JsonObject failure ? Sentences.Join(Listing.Plain(failure["message"]), Listing.Plain(failure["cure"])) : null;
 
-            var message = Listing.Plain(failure["message"])?.Trim().ReplaceLineEndings(" ");
-            var cure = Listing.Plain(failure["cure"]);
-            if (cure is not null && message is [.., var last] && char.IsLetterOrDigit(last))
-            {
-                message += ".";
-            }
-
-            return $"{message} {cure}".Trim();
-        }
-    }
+    /// <summary>Its status for a person. An update that failed and was rolled back is undone.</summary>
+    public string StatusWords => Status is "failed" && Why is "rolled-back" ? "undone" : Status;
 
     /// <summary>Why it did not succeed, or what it waits for, in a word or two for a table.</summary>
     public string? Why => Listing.Plain(Row["failure"]?["code"]) ?? Text("waiting_for");
@@ -132,7 +118,7 @@ internal sealed record TaskSeen(JsonObject Row)
 
         if (tasks.Where(task => task.IsOutOfReach).Select(task => task.Name).ToArray() is { Length: > 0 } others)
         {
-            listing.Say($"Not updated from outside: {string.Join(", ", others)}. Install the agent in a VM to update it.");
+            listing.Say($"Not updated: {string.Join(", ", others)}. Install the agent in a VM to update it.");
         }
     }
 

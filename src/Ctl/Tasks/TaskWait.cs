@@ -51,13 +51,13 @@ internal sealed class TaskWait(IAnsiConsole screen)
             {
                 foreach (var task in tasks.Where(task => task.IsOver && told.Add(task.Id ?? task.Name)))
                 {
-                    Screen.WriteLine(Safe.Line($"{task.Name}: {task.Status}"));
+                    Screen.WriteLine(Safe.Line($"{task.Name}: {task.StatusWords}"));
                 }
             }, cancellation);
         }
         catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
         {
-            Screen.WriteLine("What has begun goes on. nannyctl task lists it.");
+            Screen.WriteLine("Tasks that have started keep running. To see them: nannyctl task --running");
             throw;
         }
     }
@@ -89,7 +89,7 @@ internal sealed class TaskWait(IAnsiConsole screen)
                 if (!isTold)
                 {
                     Screen.WriteLine(
-                        Safe.Line($"{failure.Message} It is asked again for {NannyServer.MostAway.TotalMinutes:F0} minutes."));
+                        Safe.Line(Sentences.Join(failure.Message, $"Trying again for {NannyServer.MostAway.TotalMinutes:F0} minutes.")));
                 }
 
                 isTold = true;

@@ -3,18 +3,19 @@ using System.Text.Json.Nodes;
 using NannyOrleans.Ctl.Completion;
 using NannyOrleans.Ctl.Listings;
 using NannyOrleans.Ctl.Machines;
+using NannyOrleans.Ctl.Typos;
 
 namespace NannyOrleans.Ctl.Updates;
 
 /// <summary>What machines lack, as the server knows it by itself.</summary>
 internal static class UpdateCommands
 {
-    private const string None = "No pending updates are known. Machines that were not checked yet have none here either.";
+    private const string None = "No pending updates are known. Machines that are not checked are missing here; nannyctl machines shows them.";
 
     private static readonly Column[] Packages =
     [
         new("package", row => row["package"]), new("version", row => row["available"]),
-        new("kind", row => Kind(row)) { Title = string.Empty, IsState = true }, new("machines", row => row["machines"]),
+        new("kind", row => Kind(row)) { Title = string.Empty, Words = KindWords, IsState = true }, new("machines", row => row["machines"]),
         new("since", row => row["since"]) { Time = TimeForm.Day, Rank = 1 },
     ];
 
@@ -22,7 +23,7 @@ internal static class UpdateCommands
     [
         new("machine", row => row["name"]), new("package", row => row["package"]), new("installed", row => row["installed"]) { Rank = 2 },
         new("available", row => row["available"]),
-        new("kind", row => Kind(row)) { Title = string.Empty, IsState = true }, new("since", row => row["since"])
+        new("kind", row => Kind(row)) { Title = string.Empty, Words = KindWords, IsState = true }, new("since", row => row["since"])
         {
             Time = TimeForm.Day,
             Rank = 1,
@@ -39,13 +40,13 @@ internal static class UpdateCommands
         };
         machine.CompletionSources.Add(ServerNames.Machines);
         var security = new Option<bool>("--security") { Description = "Only security updates." };
-        var package = new Option<string?>("--package") { Description = "The machines that lack this package.", HelpName = "NAME" };
+        var package = new Option<string?>("--package") { Description = "List the machines on which this package has an update.", HelpName = "NAME" };
         package.CompletionSources.Add(ServerNames.Packages);
         var cluster = new Option<string?>("--cluster") { Description = "Only this cluster, by name or id.", HelpName = "CLUSTER" };
         cluster.CompletionSources.Add(ServerNames.Clusters);
         var tags = new Option<string[]>("--tag")
         {
-            Description = "Only machines with this tag; repeat for several, of which one is enough.",
+            Description = "Only machines with this tag. Repeat it for machines with any of several tags.",
             HelpName = "TAG",
         };
         tags.CompletionSources.Add(ServerNames.Tags);
@@ -73,6 +74,11 @@ internal static class UpdateCommands
                 rows = byPackage ? Together(rows) : rows;
             }
 
+            if (rows.Count is 0 && named is not null)
+            {
+                await KnownNames.WarnOfPackages(server, [named], null, cancellation);
+            }
+
             Listing.For(parsed).Write(byPackage ? Packages : ByMachine, rows, None);
             return ExitCodes.Done;
         }));
@@ -97,6 +103,14 @@ internal static class UpdateCommands
     ];
 
     private static bool IsUnmarked(JsonObject row) => row["security_unknown"]?.GetValue<bool>() is true;
+
+    private static string KindWords(JsonObject row) => Listing.Plain(row["held"]) switch
+    {
+        null => IsUnmarked(row) && Kind(row) is not "security" ? "maybe security" : Kind(row),
+        "excluded" => "held",
+        "held-before" or "preference" => "held on machine",
+        _ => "held back",
+    };
 
     private static string Kind(JsonObject row)
     {

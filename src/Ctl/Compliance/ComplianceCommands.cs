@@ -1,0 +1,94 @@
+using System.CommandLine;
+using System.Text.Json.Nodes;
+using NannyOrleans.Ctl.Alerts;
+using NannyOrleans.Ctl.Completion;
+using NannyOrleans.Ctl.Listings;
+using NannyOrleans.Ctl.Machines;
+using NannyOrleans.Ctl.Schedules;
+
+namespace NannyOrleans.Ctl.Compliance;
+
+/// <summary><c>nannyctl compliance</c></summary>
+internal static class ComplianceCommands
+{
+    private const string Path = "api/compliance";
+
+    private static readonly string[] Formats = ["html", "csv", "json"];
+
+    private static readonly Option<string?> Day = new("--day")
+    {
+        Description = "The state at the end of this day in UTC, such as 2026-03-31. Default: now.",
+        HelpName = "DAY",
+    };
+
+    public static Command Build() => CommandLine.Group(
+        "compliance", "Show which machines get their updates in time, or save the report for an auditor.",
+        Status(), Report(), Trend(), AlertCommands.Limits());
+
+    private static Command Status()
+    {
+        var machines = new MachineOptions(isNeeded: false, asOption: true);
+        var command = machines.AddTo(new(
+            "status", "List machines, the worst first. Exit code 0: all are compliant. 3: one is overdue or not checked, or there is none.")
+        {
+            Day, Listing.Option,
+        });
+        command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
+        {
+            var report = await server.Get<JsonObject>(NannyServer.Address(Path, ("day", parsed.GetValue(Day))), cancellation);
+            var chosen = machines.IsGiven(parsed) ? await machines.Read(parsed, server, cancellation) : null;
+            var status = ComplianceStatus.Of(report, chosen);
+            var listing = Listing.For(parsed);
+            if (status.Rows.Count > 0 || !listing.IsTable)
+            {
+                listing.Write(status.Columns, status.Rows, null);
+            }
+
+            listing.Say(status.Summary);
+            return status.ExitCode;
+        }));
+        return command;
+    }
+
+    private static Command Report()
+    {
+        var file = new Argument<string>("FILE")
+        {
+            Description = "The file to write, such as report.html, report.csv or report.json. Use - for standard output.",
+            HelpName = "FILE",
+        };
+        var format = new Option<string?>("--format") { Description = "html, csv or json. Default: by the file's name.", HelpName = "FORMAT" };
+        format.CompletionSources.Add(Formats);
+        var from = new Option<string?>("--from") { Description = "The first day of the period. Default: it has 30 days.", HelpName = "DAY" };
+        var cluster = new Option<string?>("--cluster") { Description = "Only this cluster, by name or id.", HelpName = "CLUSTER" };
+        cluster.CompletionSources.Add(ServerNames.Clusters);
+        var machine = new Option<string?>("--machine") { Description = "Only this machine, by name or id.", HelpName = "MACHINE" };
+        machine.CompletionSources.Add(ServerNames.Machines);
+        var command = NamedThings.Plain("report", "Save the report: HTML to print, CSV for a spreadsheet, or JSON.", async call =>
+        {
+            var parsed = call.Parsed;
+            var name = parsed.GetRequiredValue(file);
+            var chosen = parsed.GetValue(format) ?? Downloads.FormatOf(name, Formats)
+                ?? throw CtlFailure.Usage("FILE: its name must end with .html, .csv or .json. For another name, add --format.");
+            var address = NannyServer.Address(
+                Path, ("format", chosen), ("day", parsed.GetValue(Day)), ("from", parsed.GetValue(from)),
+                ("cluster", parsed.GetValue(cluster)), ("machine", parsed.GetValue(machine)));
+            await Downloads.Save(call.Server, address, name, call.Cancellation);
+            return null;
+        });
+        command.Arguments.Add(file);
+        return NamedThings.With(command, format, Day, from, cluster, machine);
+    }
+
+    private static Command Trend()
+    {
+        Column[] columns =
+        [
+            Column.Of("day"), Column.Of("open") with { Title = "updates" }, Column.Of("security"),
+            Column.Of("overdue") with { Title = "machines overdue" }, Column.Of("unchecked") with { Title = "not checked" },
+        ];
+        var command = NamedThings.Plain(
+            "trend", "List the pending updates of each of the last 90 days.", call => call.List($"{Path}/trend", columns, "No day is recorded yet."));
+        return NamedThings.With(command, Listing.Option);
+    }
+}

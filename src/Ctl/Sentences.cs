@@ -1,0 +1,30 @@
+namespace NannyOrleans.Ctl;
+
+/// <summary>Makes messages of texts that come from elsewhere.</summary>
+internal static class Sentences
+{
+    /// <summary>The texts one after the other. Each but the last ends with a full stop, so that they do not run together.</summary>
+    public static string Join(params string?[] texts)
+    {
+        var present = texts.Where(text => !string.IsNullOrWhiteSpace(text)).Select(text => text!.Trim().ReplaceLineEndings(" ")).ToArray();
+        for (var place = 0; place < present.Length - 1; place++)
+        {
+            if (present[place][^1] is not ('.' or '!' or '?' or ':'))
+            {
+                present[place] += ".";
+            }
+        }
+
+        return string.Join(' ', present);
+    }
+
+    /// <summary>Such as <c>1 machine</c> or <c>3 machines</c>.</summary>
+    public static string Count(long number, string what) => number is 1 ? $"1 {what}" : $"{number} {what}s";
+
+    /// <summary>Names with commas, ten at most.</summary>
+    public static string Some(IReadOnlyList<string> names) =>
+        names.Count <= 10 ? string.Join(", ", names) : $"{string.Join(", ", names.Take(9))} and {names.Count - 9} more";
+
+    /// <summary>Says on standard error that something may not be what the person means. The command goes on.</summary>
+    public static void Warn(string text) => Console.Error.WriteLine(Safe.Line($"Warning: {text}"));
+}

@@ -1,0 +1,112 @@
+using System.CommandLine;
+using System.CommandLine.Invocation;
+using System.CommandLine.Parsing;
+
+namespace NannyOrleans.Ctl.Typos;
+
+/// <summary>What is said of a command line that can't be meant: the error, what is near, and how to get help.</summary>
+internal static class WrongUsage
+{
+    /// <summary>The lines to print; none when nothing is wrong, or when a command is missing, which the help lists.</summary>
+    public static IReadOnlyList<string> Of(ParseResult parsed)
+    {
+        var isWrong = parsed.Action is ParseErrorAction;
+        if (!isWrong && parsed.Action != parsed.CommandResult.Command.Action)
+        {
+            return []; // help, version or completion
+        }
+
+        var help = $"For help, run: {PathOf(parsed.CommandResult)} --help";
+        if (UnknownWord(parsed) is { } unknown)
+        {
+            return [unknown, help];
+        }
+
+        if (!isWrong || parsed.CommandResult.Command.Action is null)
+        {
+            return [];
+        }
+
+        return [.. parsed.Errors.Select(Reworded).Distinct(), help];
+    }
+
+    /// <summary>The fields that the server has refused, each under the name of its option where it has one.</summary>
+    public static IEnumerable<string> Of(Command command, IReadOnlyDictionary<string, string[]> fields) =>
+        fields.Select(field => $"{OptionOf(command, field.Key)?.Name ?? field.Key}: {string.Join(' ', field.Value)}");
+
+    private static Option? OptionOf(Command command, string field)
+    {
+        var name = field.Split('[')[0];
+        var spelled = $"--{name.Replace('_', '-')}";
+        return command.Options.FirstOrDefault(option => BodyOptions.FieldOf(option) == name)
+            ?? command.Options.FirstOrDefault(option => option.Name == spelled || $"{option.Name}s" == spelled);
+    }
+
+    // Only the first is named: what follows a wrong option is its value, which may be a secret.
+    private static string? UnknownWord(ParseResult parsed)
+    {
+        var command = parsed.CommandResult.Command;
+        var words = parsed.Tokens.TakeWhile(token => token.Type is not TokenType.DoubleDash).ToArray();
+        var arguments = parsed.CommandResult.Children.OfType<ArgumentResult>().SelectMany(argument => argument.Tokens);
+        var optionsAsNames = arguments.Where(token => token.Value is ['-', _, ..] && words.Contains(token)).Select(token => token.Value);
+        var unknown = optionsAsNames.Concat(parsed.UnmatchedTokens).ToArray();
+        if (unknown is not [var first, ..])
+        {
+            return null;
+        }
+
+        if (!first.StartsWith('-') && command.Subcommands.Count > 0)
+        {
+            var commands = command.Subcommands.Where(one => !one.Hidden).SelectMany(one => one.Aliases.Prepend(one.Name));
+            return Sentences.Join($"Unknown command '{first}'.", Nearest.Question(first, commands));
+        }
+
+        if (unknown.FirstOrDefault(word => word.StartsWith('-')) is not { } withValue)
+        {
+            return $"Too many arguments: '{first}'. Put a text with spaces in quotes.";
+        }
+
+        var option = withValue.Split('=', ':')[0];
+        var options = command.Options.Concat(parsed.RootCommandResult.Command.Options.Where(one => one.Recursive));
+        var names = options.SelectMany(one => one.Aliases.Prepend(one.Name)).Where(name => name.StartsWith("--", StringComparison.Ordinal));
+        if (names.Contains(option))
+        {
+            return $"{option} takes no value.";
+        }
+
+        return Sentences.Join($"Unknown option '{option}'.", Nearest.Question(option, names));
+    }
+
+    private static string Reworded(ParseError error) => error.SymbolResult switch
+    {
+        ArgumentResult { Parent: CommandResult, Tokens: [] } missing => $"{missing.Argument.Name} is missing. {missing.Argument.Description}",
+        ArgumentResult { Parent: OptionResult option } => OfOption(option) ?? error.Message,
+        OptionResult option => OfOption(option) ?? error.Message,
+        _ => error.Message,
+    };
+
+    private static string? OfOption(OptionResult result)
+    {
+        var option = result.Option;
+        if (result.Tokens is [])
+        {
+            return $"{option.Name} needs a value. {option.Description}";
+        }
+
+        if (result.Tokens is not [var given])
+        {
+            return null;
+        }
+
+        var type = Nullable.GetUnderlyingType(option.ValueType) ?? option.ValueType;
+        if (type.IsEnum)
+        {
+            return $"{option.Name}: '{given.Value}' is not one of {string.Join(", ", Enum.GetNames(type)).ToLowerInvariant()}.";
+        }
+
+        return type == typeof(int) ? $"{option.Name}: '{given.Value}' is not a whole number." : null;
+    }
+
+    private static string PathOf(CommandResult command) =>
+        command.Parent is CommandResult above ? $"{PathOf(above)} {command.IdentifierToken.Value}" : "nannyctl";
+}
