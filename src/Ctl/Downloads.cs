@@ -7,12 +7,14 @@ internal static class Downloads
     public static string? FormatOf(string? file, params string[] formats) =>
         formats.FirstOrDefault(format => file?.EndsWith($".{format}", StringComparison.OrdinalIgnoreCase) is true);
 
+    public static Task Save(NannyServer server, string path, string file, CancellationToken cancellation) =>
+        Save(whole => server.Download(path, whole, cancellation), file, cancellation);
+
     /// <summary>Reads the whole document first, so that a failure leaves an older file as it is.</summary>
-    /// <param name="server">The server.</param>
-    /// <param name="path">The document.</param>
+    /// <param name="download">Copies the document.</param>
     /// <param name="file">Where to; <c>-</c> for standard output.</param>
     /// <param name="cancellation">Gives up.</param>
-    public static async Task Save(NannyServer server, string path, string file, CancellationToken cancellation)
+    public static async Task Save(Func<Stream, Task> download, string file, CancellationToken cancellation)
     {
         if (file is "-" && !Console.IsOutputRedirected)
         {
@@ -29,9 +31,10 @@ internal static class Downloads
         {
             await using var whole = new FileStream(
                 Path.GetTempFileName(), FileMode.Open, FileAccess.ReadWrite, FileShare.None, 4096, FileOptions.DeleteOnClose);
-            await server.Download(path, whole, cancellation);
+            await download(whole);
             whole.Position = 0;
-            await using var destination = file is "-" ? Console.OpenStandardOutput() : new FileStream(file, FileMode.Create, FileAccess.Write);
+            await using var destination =
+                file is "-" ? Console.OpenStandardOutput() : new FileStream(file, FileMode.Create, FileAccess.Write);
             await whole.CopyToAsync(destination, cancellation);
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)

@@ -9,12 +9,12 @@ namespace NannyOrleans.Ctl.Access;
 /// <summary><c>nannyctl audit</c></summary>
 internal static class AuditCommand
 {
-    private static readonly Column[] Columns =
+    private static Column[] Columns(AuditNames? names) =>
     [
         new("time", row => row["at"]) { Time = TimeForm.Minute },
-        new("who", row => row["actor"]) { Words = Who, Least = 12 },
+        new("who", row => row["actor"]) { Words = names is null ? null : names.Who, Least = 14 },
         new("action", row => row["action"]) { Least = 20 },
-        new("target", row => row["target"]),
+        new("target", row => row["target"]) { Words = names is null ? null : names.Target },
         new("result", row => row["result"]),
         new("detail", row => row["detail"]) { Rank = 1, Lines = 3, Least = 30 },
         new("address", row => row["address"]) { Rank = 2 },
@@ -32,7 +32,11 @@ internal static class AuditCommand
             ("result", new("--result") { Description = "The result, such as done or forbidden.", HelpName = "RESULT" }),
         };
         var since = new Option<string?>("--since") { Description = $"From when: {Times.Typable}.", HelpName = "TIME" };
-        var until = new Option<string?>("--until") { Description = "Only entries before this time, written as for --since.", HelpName = "TIME" };
+        var until = new Option<string?>("--until")
+        {
+            Description = "Only entries before this time, written as for --since.",
+            HelpName = "TIME",
+        };
         var export = new Option<string?>("--export")
         {
             Description = "Save all entries of that time, with their hashes: as CSV if the file's name ends with .csv, else as JSON lines.",
@@ -71,12 +75,14 @@ internal static class AuditCommand
 
             var entries = await server.Get<IReadOnlyList<JsonObject>>(
                 NannyServer.Address("api/audit", [("limit", $"{parsed.GetValue(limit)}"), .. query, .. period]), cancellation);
-            if (entries.Count is 0 && PersonOf(parsed.GetValue(who)) is { } person)
+            if (entries.Count is 0 && AuditNames.PersonOf(parsed.GetValue(who)) is { } person)
             {
                 await KnownNames.WarnOfPerson(server, person, cancellation);
             }
 
-            Listing.For(parsed).Write(Columns, entries, "There are no such entries.");
+            var listing = Listing.For(parsed);
+            var names = listing.IsTable && entries.Count > 0 ? await AuditNames.Read(server, cancellation) : null;
+            listing.Write(Columns(names), entries, "There are no such entries.");
             return ExitCodes.Done;
         }));
         return command;
@@ -92,15 +98,4 @@ internal static class AuditCommand
         var time = Times.Typed(text, TimeProvider.System.GetUtcNow(), back: true) ?? throw Times.Wrong(option.Name, text);
         return $"{time.UtcDateTime:O}";
     }
-
-    private static string? Who(JsonObject entry) => PersonOf(Listing.Plain(entry["actor"])) ?? Listing.Plain(entry["actor"]);
-
-    // A person who is called system or nobody keeps the word before the name.
-    private static string? PersonOf(string? actor) => actor?.Split(' ', 2) switch
-    {
-        [.., "system" or "nobody"] => null,
-        ["person", var name] => name,
-        [var name] => name,
-        _ => null,
-    };
 }

@@ -45,7 +45,8 @@ internal static class AlertCommands
             return null;
         });
         show.Arguments.Add(id);
-        var list = NamedThings.Plain("list", "List open alerts, the worst first.", call => List(call, call.Parsed.GetValue(ended), machines));
+        var list = NamedThings.Plain(
+            "list", "List open alerts, the worst first.", call => List(call, call.Parsed.GetValue(ended), machines));
         return CommandLine.Group(
             "alert", "Alerts: what needs a person.",
             machines.AddTo(NamedThings.With(list, ended, Listing.Option)), show, seen, MuteCommands.OfOneAlert(id));

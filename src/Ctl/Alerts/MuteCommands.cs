@@ -16,7 +16,8 @@ internal static class MuteCommands
         AddEndAndReason(fields);
         AlertSelection.AddOptions(fields);
         var list = NamedThings.With(NamedThings.Plain("list", "List mutes.", List), Listing.Option);
-        var set = Mutes.Set(fields, async (call, name, path, spec, _) => $"{name} is saved. It lasts until {End(await call.Put(path, spec))}.");
+        var set = Mutes.Set(
+            fields, async (call, name, path, spec, _) => $"{name} is saved. It lasts until {End(await call.Put(path, spec))}.");
         return CommandLine.Group("mute", "Mutes: alerts that are not sent for some time.", list, set, Mutes.Delete());
     }
 
@@ -51,7 +52,7 @@ internal static class MuteCommands
         Column.OfSpec("by") with { Rank = 1 },
         Column.OfSpec("kinds") with { IsInTable = false },
         Column.OfSpec("groups") with { IsInTable = false },
-        new("mutes", row => What(row["spec"]!, clusters, open)) { After = "name", Lines = 5 },
+        new("mutes", row => Listing.Plain(row["about"]) ?? What(row["spec"]!, clusters, open)) { After = "name", Lines = 5 },
     ];
 
     private static void AddEndAndReason(BodyOptions fields)
@@ -68,6 +69,7 @@ internal static class MuteCommands
 
     private static string End(JsonObject mute) => Times.Read(mute["spec"]!["until"]) is { } end ? Times.End(end) : string.Empty;
 
+    // A server of an earlier release has no words for a mute.
     private static string What(JsonNode mute, ClusterNames clusters, IReadOnlyList<JsonObject> open)
     {
         if (Listing.Plain(mute["key"]) is not { } key)

@@ -57,13 +57,26 @@ internal static class ComplianceCommands
             Description = "The file to write, such as report.html, report.csv or report.json. Use - for standard output.",
             HelpName = "FILE",
         };
-        var format = new Option<string?>("--format") { Description = "html, csv or json. Default: by the file's name.", HelpName = "FORMAT" };
+        var format = new Option<string?>("--format")
+        {
+            Description = "html, csv or json. Default: by the file's name.",
+            HelpName = "FORMAT",
+        };
         format.CompletionSources.Add(Formats);
-        var from = new Option<string?>("--from") { Description = "The first day of the period. Default: it has 30 days.", HelpName = "DAY" };
+        var from = new Option<string?>("--from")
+        {
+            Description = "The first day of the period. Default: it has 30 days.",
+            HelpName = "DAY",
+        };
         var cluster = new Option<string?>("--cluster") { Description = "Only this cluster, by name or id.", HelpName = "CLUSTER" };
         cluster.CompletionSources.Add(ServerNames.Clusters);
         var machine = new Option<string?>("--machine") { Description = "Only this machine, by name or id.", HelpName = "MACHINE" };
         machine.CompletionSources.Add(ServerNames.Machines);
+        var details = new Option<bool>("--details")
+        {
+            Description = "With HTML: also list each installation and each single update.",
+            Arity = ArgumentArity.Zero,
+        };
         var command = NamedThings.Plain("report", "Save the report: HTML to print, CSV for a spreadsheet, or JSON.", async call =>
         {
             var parsed = call.Parsed;
@@ -72,12 +85,23 @@ internal static class ComplianceCommands
                 ?? throw CtlFailure.Usage("FILE: its name must end with .html, .csv or .json. For another name, add --format.");
             var address = NannyServer.Address(
                 Path, ("format", chosen), ("day", parsed.GetValue(Day)), ("from", parsed.GetValue(from)),
-                ("cluster", parsed.GetValue(cluster)), ("machine", parsed.GetValue(machine)));
-            await Downloads.Save(call.Server, address, name, call.Cancellation);
+                ("cluster", parsed.GetValue(cluster)), ("machine", parsed.GetValue(machine)),
+                ("details", parsed.GetValue(details) ? "true" : null));
+            if (chosen is "html")
+            {
+                await Downloads.Save(whole => SavedPage.Write(address, Download, whole), name, call.Cancellation);
+            }
+            else
+            {
+                await Downloads.Save(call.Server, address, name, call.Cancellation);
+            }
+
             return null;
+
+            Task Download(string path, Stream destination) => call.Server.Download(path, destination, call.Cancellation);
         });
         command.Arguments.Add(file);
-        return NamedThings.With(command, format, Day, from, cluster, machine);
+        return NamedThings.With(command, format, Day, from, cluster, machine, details);
     }
 
     private static Command Trend()
@@ -88,7 +112,8 @@ internal static class ComplianceCommands
             Column.Of("overdue") with { Title = "machines overdue" }, Column.Of("unchecked") with { Title = "not checked" },
         ];
         var command = NamedThings.Plain(
-            "trend", "List the pending updates of each of the last 90 days.", call => call.List($"{Path}/trend", columns, "No day is recorded yet."));
+            "trend", "List the pending updates of each of the last 90 days.",
+            call => call.List($"{Path}/trend", columns, "No day is recorded yet."));
         return NamedThings.With(command, Listing.Option);
     }
 }

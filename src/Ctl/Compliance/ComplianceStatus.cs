@@ -106,7 +106,7 @@ internal sealed class ComplianceStatus
         var facets = (machine["facets"] as JsonObject ?? []).Select(named => named.Value).OfType<JsonObject>();
         if (facets.FirstOrDefault(facet => Listing.Plain(facet["state"]) is "unknown") is { } unknown)
         {
-            return Listing.Plain(unknown["summary"]);
+            return Listing.Plain(unknown["reason"] ?? unknown["summary"]);
         }
 
         var doubtful = updates[IdOf(row)].FirstOrDefault(update => (bool?)update["may_be_overdue"] is true);

@@ -99,8 +99,8 @@ internal static class HoldCommands
                     "nannyctl hold lists held packages."));
             }
 
-            if (!Consent.IsGiven(
-                parsed, $"Release the hold of {string.Join(", ", names)} on {string.Join(", ", held.Select(one => one.Machine).Distinct())}?"))
+            var machines = Sentences.Some([.. held.Select(one => one.Machine).Distinct()]);
+            if (!Consent.IsGiven(parsed, $"Release the hold of {string.Join(", ", names)} on {machines}?"))
             {
                 return ExitCodes.Failed;
             }
@@ -128,7 +128,7 @@ internal static class HoldCommands
             [
                 new("machine", row => names[row]),
                 new("packages", row => row["package_names"]) { Lines = 4 },
-                new("until", row => row["expires_at"]) { Words = row => Times.Read(row["expires_at"]) is { } end ? Times.End(end) : "no end" },
+                new("until", row => row["expires_at"]) { Words = EndOf },
                 new("reason", row => row["reason"]) { Rank = 1, Lines = 4 },
                 new("by", row => row["created_by"]) { Rank = 2 },
             ],
@@ -157,6 +157,8 @@ internal static class HoldCommands
                 .Select(one => (one.Row, names.GetValueOrDefault(one.Id, one.Id))),
         ];
     }
+
+    private static string EndOf(JsonObject hold) => Times.Read(hold["expires_at"]) is { } end ? Times.End(end) : "no end date";
 
     private static IEnumerable<string> Names(JsonObject row) => row["package_names"]!.AsArray().Select(name => Listing.Plain(name)!);
 }

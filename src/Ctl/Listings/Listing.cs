@@ -107,7 +107,8 @@ internal sealed class Listing(IAnsiConsole console, OutputForm form, DateTimeOff
 
         var natural = filled.Select(one => one.Cells.Append(one.Column.Title).Max(TableLayout.WidthOf)).ToArray();
         var layout = TableLayout.Fit(natural, [.. filled.Select(one => one.Column)], console.Profile.Width);
-        var shown = layout.Columns.Zip(layout.Widths, (place, width) => (filled[place].Column, filled[place].Cells, Width: width)).ToArray();
+        var shown = layout.Columns.Zip(layout.Widths, (place, width) => (filled[place].Column, filled[place].Cells, Width: width))
+            .ToArray();
         var table = new Table().Border(TableBorder.Rounded);
         foreach (var (column, _, width) in shown)
         {

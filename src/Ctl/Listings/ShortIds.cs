@@ -59,6 +59,7 @@ internal static class ShortIds
             milliseconds = (milliseconds * Digits.Length) + digit;
         }
 
-        return milliseconds > DateTimeOffset.MaxValue.ToUnixTimeMilliseconds() ? null : DateTimeOffset.FromUnixTimeMilliseconds(milliseconds);
+        var isTime = milliseconds <= DateTimeOffset.MaxValue.ToUnixTimeMilliseconds();
+        return isTime ? DateTimeOffset.FromUnixTimeMilliseconds(milliseconds) : null;
     }
 }

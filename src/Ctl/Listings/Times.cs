@@ -91,7 +91,8 @@ internal static partial class Times
     public static string ForServer(DateTimeOffset at) => at.UtcDateTime.ToString("yyyy-MM-ddTHH:mm:ssZ", CultureInfo.InvariantCulture);
 
     /// <summary>The failure for an option whose value is no time.</summary>
-    public static CtlFailure Wrong(string option, string? text) => CtlFailure.Usage($"{option}: '{text}' is not a time. It can be {Typable}.");
+    public static CtlFailure Wrong(string option, string? text) =>
+        CtlFailure.Usage($"{option}: '{text}' is not a time. It can be {Typable}.");
 
     /// <summary>What can be typed, for help and errors.</summary>
     public const string Typable = "a date such as 2026-12-31, a time such as 2026-12-31T04:00, or a length of time such as 12h, 7d or 2w";

@@ -20,7 +20,7 @@ internal static class MachineCommands
         new("os", row => row["os"]) { Rank = 6 },
         new("tags", row => row["tags"]) { Rank = 4, Lines = 2 },
         new("verdict", row => row["verdict"]) { Title = "state", Words = State, IsState = true, Lines = 4, Least = 20 },
-        new("why", row => Why(row)) { IsInTable = false },
+        new("why", row => Why(row, Facets(row))) { IsInTable = false },
         new("security", row => row["security_updates"]) { Words = Security, After = "updates" },
     ];
 
@@ -53,9 +53,30 @@ internal static class MachineCommands
             _ => "last installation failed",
         };
         var spare = row["replaced_by"] is { } successor ? $"spare of {successor}" : null;
-        var reasons = string.Join("; ", new[] { spare, setback, Why(row) }.Where(reason => reason is { Length: > 0 }).Distinct());
+        var reasons = string.Join("; ", new[] { spare, setback, Causes(row) }.Where(reason => reason is { Length: > 0 }).Distinct());
         return string.Join(": ", new[] { verdict, reasons }.Where(part => part is { Length: > 0 }));
     }
+
+    // Of what was not checked, the summary says only that. The first reason says why, and mostly explains the others.
+    private static string Causes(JsonObject row)
+    {
+        var notChecked = Facets(row).Where(facet => Listing.Plain(facet["code"]) is "not-checked").ToArray();
+        var reason = Listing.Plain(notChecked.FirstOrDefault()?["reason"])?.Split(": ", 2)[^1].TrimEnd('.');
+        if (reason is null)
+        {
+            return Why(row, Facets(row));
+        }
+
+        if (Listing.Plain(row["verdict"]) is not "unknown")
+        {
+            reason = $"not all is checked ({reason})";
+        }
+
+        return string.Join("; ", new[] { Why(row, Facets(row).Except(notChecked)), reason }.Where(part => part.Length > 0));
+    }
+
+    private static IEnumerable<JsonObject> Facets(JsonObject row) =>
+        (row["facets"] as JsonObject ?? []).Select(named => named.Value).OfType<JsonObject>();
 
     private static string Security(JsonObject row)
     {
@@ -68,12 +89,11 @@ internal static class MachineCommands
     }
 
     // The column of updates has a number that is pending.
-    private static string Why(JsonObject row)
+    private static string Why(JsonObject row, IEnumerable<JsonObject> facets)
     {
-        var facets = (row["facets"] as JsonObject ?? []).Select(named => named.Value);
-        var causes = facets.Where(facet => Listing.Plain(facet?["state"]) is "needs-work" or "urgent" or "unknown")
-            .Where(facet => Listing.Plain(facet?["code"]) is not "pending");
-        var words = causes.Select(facet => Listing.Plain(facet?["summary"]));
+        var causes = facets.Where(facet => Listing.Plain(facet["state"]) is "needs-work" or "urgent" or "unknown")
+            .Where(facet => Listing.Plain(facet["code"]) is not "pending");
+        var words = causes.Select(facet => Listing.Plain(facet["summary"]));
         if (row["gaps"] is not null)
         {
             words = words.Prepend("fixes can't arrive");

@@ -61,7 +61,9 @@ internal static class NotificationCommands
             Rules.Path, columns, "There is no rule, so no message is sent. To add one: nannyctl notification rule set --help");
     }
 
-    private static string TargetsOf(JsonNode rule) => rule["targets"] is JsonArray { Count: > 0 } some ? Listing.Plain(some)! : "all targets";
+    private static string TargetsOf(JsonNode rule) =>
+        rule["targets"] is JsonArray { Count: > 0 } some ? Listing.Plain(some)! : "all targets";
 
-    private static string When(JsonNode rule) => rule["digest"] is { } time ? $"as a digest, {time} {rule["time_zone"]}".TrimEnd() : "at once";
+    private static string When(JsonNode rule) =>
+        rule["digest"] is { } time ? $"as a digest, {time} {rule["time_zone"]}".TrimEnd() : "at once";
 }

@@ -39,7 +39,8 @@ internal static class TargetCommands
         var delete = Targets.Delete();
         delete.Aliases.Add("remove");
         return CommandLine.Group(
-            "target", "Targets: where messages go, such as mail, ntfy or a chat.", NamedThings.With(list, Listing.Option), Set(), test, delete);
+            "target", "Targets: where messages go, such as mail, ntfy or a chat.",
+            NamedThings.With(list, Listing.Option), Set(), test, delete);
     }
 
     public static async Task<string?> List(Invocation call)
@@ -127,7 +128,7 @@ internal static class TargetCommands
             return "failing";
         }
 
-        return status?["delivered_at"] is null ? "nothing sent yet" : "ok";
+        return status?["delivered_at"] is null ? "no alert sent yet" : "ok";
     }
 
     /// <summary>The API calls a target's address url. Taken for the server's, that address would be sent this person's token.</summary>

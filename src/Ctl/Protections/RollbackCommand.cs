@@ -27,7 +27,11 @@ internal static class RollbackCommand
     {
         var guest = new Argument<string>("GUEST") { Description = "Its name or number.", HelpName = "GUEST" };
         guest.CompletionSources.Add(ServerNames.Machines);
-        var to = new Option<string?>("--to") { Description = "A snapshot or backup from --list. Default: the newest snapshot.", HelpName = "NAME" };
+        var to = new Option<string?>("--to")
+        {
+            Description = "A snapshot or backup from --list. Default: the newest snapshot.",
+            HelpName = "NAME",
+        };
         var list = new Option<bool>("--list") { Description = "Only list its snapshots and backups.", Arity = ArgumentArity.Zero };
         var command = NamedThings.Plain("rollback", "Undo an update: roll a guest back to its snapshot or backup.", async call =>
         {

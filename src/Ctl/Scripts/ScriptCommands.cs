@@ -25,7 +25,8 @@ internal static class ScriptCommands
             return null;
         });
         var validate = Scripts.About("validate", "Check a script's hash, signature and syntax. Exit code 1: it has a problem.", Validate);
-        return CommandLine.Group("script", "List the scripts that install updates, or add your own.", list, show, Add(), validate, Scripts.Delete());
+        return CommandLine.Group(
+            "script", "List the scripts that install updates, or add your own.", list, show, Add(), validate, Scripts.Delete());
     }
 
     private static Command Add()
@@ -63,7 +64,9 @@ internal static class ScriptCommands
             using var reader = new StreamReader(file);
             var text = new char[MostBytes];
             var length = reader.ReadBlock(text);
-            return length < MostBytes ? new(text, 0, length) : throw CtlFailure.Usage($"--file: it may have {MostBytes / 1000} kB at most.");
+            return length < MostBytes
+                ? new(text, 0, length)
+                : throw CtlFailure.Usage($"--file: it may have {MostBytes / 1000} kB at most.");
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or ArgumentException)
         {

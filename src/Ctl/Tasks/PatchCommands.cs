@@ -39,8 +39,10 @@ internal static class PatchCommands
 
     private static readonly Column[] Found = [Name, Updates, Security, Details];
 
-    private static readonly Column[] Done = [Name, new("result", row => row["status"]) { Words = row => Result(new(row)), IsState = true, Lines = 2 },
-        Restart, Details];
+    private static readonly Column[] Done =
+    [
+        Name, new("result", row => row["status"]) { Words = row => Result(new(row)), IsState = true, Lines = 3 }, Restart, Details,
+    ];
 
     public static IEnumerable<Command> Build() =>
     [

@@ -89,7 +89,8 @@ internal static partial class KnownNames
         FileSystemName.MatchesSimpleExpression(pattern, package, ignoreCase: false)
         || FileSystemName.MatchesSimpleExpression(pattern, package.Split(':')[0], ignoreCase: false);
 
-    private static async Task<HashSet<string>> Packages(NannyServer server, IReadOnlyList<Machine>? machines, CancellationToken cancellation)
+    private static async Task<HashSet<string>> Packages(
+        NannyServer server, IReadOnlyList<Machine>? machines, CancellationToken cancellation)
     {
         string[] paths = machines is null || machines.Count > MostMachinesOneByOne
             ? ["api/updates/packages"]

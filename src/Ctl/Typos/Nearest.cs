@@ -23,7 +23,8 @@ internal static class Nearest
     }
 
     /// <summary>The question that offers the nearest name; null when none is near.</summary>
-    public static string? Question(string typed, IEnumerable<string> names) => To(typed, names) is { } near ? $"Did you mean {near}?" : null;
+    public static string? Question(string typed, IEnumerable<string> names) =>
+        To(typed, names) is { } near ? $"Did you mean {near}?" : null;
 
     private static string Plain(string name) => name.TrimStart('-').ToUpperInvariant();
 

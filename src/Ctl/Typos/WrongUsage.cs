@@ -79,10 +79,11 @@ internal static class WrongUsage
 
     private static string Reworded(ParseError error) => error.SymbolResult switch
     {
-        ArgumentResult { Parent: CommandResult, Tokens: [] } missing => $"{missing.Argument.Name} is missing. {missing.Argument.Description}",
+        ArgumentResult { Parent: CommandResult, Tokens: [] } missing =>
+            $"{missing.Argument.Name} is missing. {missing.Argument.Description}",
         ArgumentResult { Parent: OptionResult option } => OfOption(option) ?? error.Message,
         OptionResult option => OfOption(option) ?? error.Message,
-        _ => error.Message,
+        _ => string.Join(' ', error.Message.Split(['\n', '\t'], StringSplitOptions.RemoveEmptyEntries)),
     };
 
     private static string? OfOption(OptionResult result)
@@ -90,7 +91,8 @@ internal static class WrongUsage
         var option = result.Option;
         if (result.Tokens is [])
         {
-            return $"{option.Name} needs a value. {option.Description}";
+            var problem = result.IdentifierToken is null ? "is missing" : "needs a value";
+            return $"{option.Name} {problem}: {option.Description}";
         }
 
         if (result.Tokens is not [var given])

@@ -10,7 +10,8 @@ namespace NannyOrleans.Ctl.Updates;
 /// <summary>What machines lack, as the server knows it by itself.</summary>
 internal static class UpdateCommands
 {
-    private const string None = "No pending updates are known. Machines that are not checked are missing here; nannyctl machines shows them.";
+    private const string None =
+        "No pending updates are known. Machines that are not checked are missing here; nannyctl machines shows them.";
 
     private static readonly Column[] Packages =
     [
@@ -40,7 +41,11 @@ internal static class UpdateCommands
         };
         machine.CompletionSources.Add(ServerNames.Machines);
         var security = new Option<bool>("--security") { Description = "Only security updates." };
-        var package = new Option<string?>("--package") { Description = "List the machines on which this package has an update.", HelpName = "NAME" };
+        var package = new Option<string?>("--package")
+        {
+            Description = "List the machines on which this package has an update.",
+            HelpName = "NAME",
+        };
         package.CompletionSources.Add(ServerNames.Packages);
         var cluster = new Option<string?>("--cluster") { Description = "Only this cluster, by name or id.", HelpName = "CLUSTER" };
         cluster.CompletionSources.Add(ServerNames.Clusters);

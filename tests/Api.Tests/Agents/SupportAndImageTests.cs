@@ -56,7 +56,7 @@ public sealed class SupportAndImageTests(SharedServer shared)
         await host.Report(Some.Success(await host.NextJob()));
 
         (code, said) = await Ctl("edit", id, "--update-image", "false", "--paid-support-until", "none");
-        Assert.Equal((0, $"{image.Name} has no paid support.\n{image.Name} is left alone."), (code, said));
+        Assert.Equal((0, $"{image.Name} has no paid support.\n{image.Name} is not updated."), (code, said));
         (await shared.Admin.PostLikeCurl("/api/patches", Some.Order(id))).IsProblem(409, "image-based");
 
         // Beside others it is named, and is no failure.

@@ -83,7 +83,7 @@ public sealed class CtlTests(SharedServer shared)
         await using var host = await HostPeer.Register(shared.Admin, Some.Cluster());
         await host.Connect(shared.Server.Url);
         await host.ReportInventory(Some.Healthy(host));
-        Assert.Equal((1, "drain: It must be one of migrate, shutdown, leave.\nmode: It must be one of dry-run, apply."), Sorted(await Ctl("campaign", "start", host.Cluster.Value, "--mode", "now", "--drain", "kill")));
+        Assert.Equal((2, "--drain: It must be one of migrate, shutdown, leave.\n--mode: It must be one of dry-run, apply."), Sorted(await Ctl("campaign", "start", host.Cluster.Value, "--mode", "now", "--drain", "kill")));
         Assert.Equal((1, "There is no cluster 'nowhere'."), await Ctl("campaign", "watch", "nowhere"));
         Assert.Equal((1, $"Cluster {host.Cluster} never had a campaign."), await Ctl("campaign", "pause", host.Cluster.Value));
 

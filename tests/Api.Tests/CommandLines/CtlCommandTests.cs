@@ -71,8 +71,8 @@ public sealed class CtlCommandTests(SharedServer shared) : IDisposable
         Assert.Matches(@"a-late .* failed .* no-space", patch.Log);
         Assert.Contains("a-late: /var is full. Make room: df -h and df -i say where.", patch.Lines);
         Assert.Matches(@"a-new .* up to date", patch.Log);
-        Assert.Matches(@"a-vm .* left out .* requires-agent", patch.Log);
-        Assert.Contains("Not updated from outside: a-vm. Install the agent in a VM to update it.", patch.Lines);
+        Assert.Matches(@"a-vm .* skipped .* requires-agent", patch.Log);
+        Assert.Contains("Not updated: a-vm. Install the agent in a VM to update it.", patch.Lines);
         Assert.DoesNotContain("b-other", patch.Log, StringComparison.Ordinal);
         Assert.True(host.HasNoJob());
 
@@ -87,9 +87,9 @@ public sealed class CtlCommandTests(SharedServer shared) : IDisposable
     [InlineData("Add --yes", "patch", "web")]
     [InlineData("Add --yes", "restart", "web")]
     [InlineData("MACHINE: name one or more machines", "patch", "--yes")]
-    [InlineData("'soon' is no time", "hold", "nginx", "--on", "web", "--until", "soon")]
+    [InlineData("'soon' is not a time", "hold", "nginx", "--on", "web", "--until", "soon")]
     [InlineData("--on: name the machines", "hold", "nginx")]
-    [InlineData("Unrecognized command or argument '--securty'", "patch", "web", "--securty")]
+    [InlineData("Unknown option '--securty'", "patch", "web", "--securty")]
     [InlineData("--context: there is no 'prod'", "machines", "--context", "prod")]
     public async Task Wrong_usage_is_exit_code_2_says_what_is_wrong_and_does_nothing(string words, params string[] arguments)
     {
@@ -106,7 +106,10 @@ public sealed class CtlCommandTests(SharedServer shared) : IDisposable
         await using var host = await HostPeer.Register(shared.Admin, Some.Cluster());
         var web = Some.Container();
         await host.ConnectWith(shared.Server.Url, web);
-        Assert.Equal((0, $"nginx, php* held on {web.Name}."), await Ctl("hold", "nginx", "php*", "--on", web.Name, "--reason", "=1+1"));
+        var (code, said) = await Ctl("hold", "nginx", "php*", "--on", web.Name, "--reason", "=1+1");
+        Assert.Equal(0, code);
+        Assert.Contains($"nginx, php* held on {web.Name}.", said);
+        Assert.Contains($"Warning: 'php*' matches no known update of {web.Name}.", said);
         Assert.Equal((0, $"machine,packages,until,reason,by\n{web.Name},\"nginx, php*\",,'=1+1,admin"),
             await Ctl("hold", "--on", web.Name, "-o", "csv"));
         Assert.Equal((0, $"nginx released on {web.Name}."), await Ctl("release", "nginx", "--on", web.Name, "--yes"));
@@ -133,7 +136,7 @@ public sealed class CtlCommandTests(SharedServer shared) : IDisposable
         Assert.Equal("?[2JHit:1", await follow.Line("Hit:1"));
         await host.Report(Some.Success(job));
         Assert.Equal(0, await follow.Exit());
-        Assert.Matches($"{id} .* install updates .* {web.Name} .* succeeded", follow.Log);
+        Assert.Matches($"{web.Name} .* install updates .* succeeded .* {id}", follow.Log);
 
         await using var diagnose = Start("diagnose", web.Name);
         var look = await host.NextJob<Diagnose>();
@@ -160,7 +163,7 @@ public sealed class CtlCommandTests(SharedServer shared) : IDisposable
         var answers = await Task.WhenAll(
             Ctl("machines", web.Name, "-o", "json"), Ctl("machines", "--cluster", host.Cluster.Value, "-o", "csv"),
             Ctl("host", "-o", "json"), Ctl("people", "-o", "csv"), Ctl("tokens", "-o", "yaml"),
-            Ctl("audit", "--action", "add-person", "--target", person, "-o", "csv"), Ctl("status", "-o", "json"),
+            Ctl("audit", "--who", "admin", "--action", "add-person", "--target", person, "-o", "csv"), Ctl("status", "-o", "json"),
             Ctl("restart", "nothing-*", "--yes"));
         Assert.Equal([0, 0, 0, 0, 0, 0, 0, 1], answers.Select(answer => answer.Code));
         var said = answers.Select(answer => answer.Said).ToArray();

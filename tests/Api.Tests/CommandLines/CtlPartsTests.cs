@@ -149,10 +149,10 @@ public sealed class CtlPartsTests
     }
 
     [Theory]
-    [InlineData(4, 2, 9, 2, "4 machines need updates (2 for security), 2 could not be checked")]
-    [InlineData(1, 0, 9, 1, "1 machine needs updates, 1 could not be checked")]
+    [InlineData(4, 2, 9, 2, "4 machines need updates (2 for security), 2 not checked")]
+    [InlineData(1, 0, 9, 1, "1 machine needs updates, 1 not checked")]
     [InlineData(0, 0, 9, 0, "All 9 machines are up to date")]
-    [InlineData(0, 0, 0, 3, "3 machines could not be checked")]
+    [InlineData(0, 0, 0, 3, "3 machines not checked")]
     public void Unknown_is_a_number_of_its_own(int pending, int security, int upToDate, int unknown, string words)
     {
         var summary = Read($$$"""{"patches":{"pending":{{{pending}}},"security":{{{security}}},"updates":11,"up_to_date":{{{upToDate}}},"unknown":{{{unknown}}},"unmanaged":0}}""");

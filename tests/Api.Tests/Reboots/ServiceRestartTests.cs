@@ -44,7 +44,7 @@ public sealed class ServiceRestartTests(SharedServer shared)
         Assert.All(["Restarted services of", "nginx", "mariadb. Restart the machine"], text => Assert.Contains(text, page));
         Assert.DoesNotContain("install", page);
         Assert.Equal(
-            ["Restarted services: nginx.", "These services still run old code: mariadb. Restart the machine when it suits."], Notes(task));
+            ["Restarted services: nginx.", "These services still run old code: mariadb. Restart the machine when you can."], Notes(task));
     }
 
     [Fact]

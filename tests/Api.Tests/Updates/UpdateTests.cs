@@ -61,7 +61,7 @@ public sealed class UpdateTests(SharedServer shared) : IDisposable
                 security[0].GetProperty("machines").GetInt32()));
         Assert.Equal(1, security.GetArrayLength());
         Assert.Matches(@"nginx .* 1\.24\.0 .* security .* 2 ", await Ctl(server, admin, "updates", "--security"));
-        Assert.Matches($@"{web.Name} .* mysql-server .* held \(excluded\)", await Ctl(server, admin, "updates", web.Name));
+        Assert.Matches($@"{web.Name} .* mysql-server .* held ", await Ctl(server, admin, "updates", web.Name));
 
         (await admin.PostLikeCurl("/api/patches", Some.Order(Some.GuestId(host, web), "apply"))).Is(202);
         var apply = await host.NextJob();
