@@ -198,7 +198,7 @@ internal static class TaskCommands
         {
             if (kind is not ("patch" or "reboot"))
             {
-                throw new CtlFailure("This task can't be cancelled alone. To end its rolling update: nannyctl campaign abort CLUSTER");
+                throw new CtlFailure("This task can't be cancelled alone. To end its rolling update: nannyctl rolling-update end CLUSTER");
             }
 
             await server.Post<JsonObject>($"{path}/cancel", null, cancellation);

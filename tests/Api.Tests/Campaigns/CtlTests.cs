@@ -98,7 +98,7 @@ public sealed class CtlTests(SharedServer shared)
     {
         await using var program = new RunningProgram(
             [BuiltProgram.Of("Ctl"), "campaign", "list", "lab"], new Dictionary<string, string> { ["NANNY_URL"] = url ?? shared.Server.Url.ToString(), ["NANNY_TOKEN"] = token });
-        Assert.Equal(1, await program.Exit());
+        Assert.Equal(url is "ftp://127.0.0.1" ? 2 : 1, await program.Exit());
         Assert.Contains(words, program.Log, StringComparison.Ordinal);
     }
 
