@@ -29,7 +29,7 @@ public sealed class ScheduleTests(GuestLab lab)
         Assert.Equal(LabCluster.Old, await lab.Lab.Versions(GuestLab.RingDns));
 
         await lab.Lab.Inside(GuestLab.RingTest, "rm", "/etc/apt/apt.conf.d/broken");
-        Assert.Equal("1 patched", (string?)(await Run("test"))["run"]!["text"]);
+        Assert.Equal("1 updated", (string?)(await Run("test"))["run"]!["text"]);
         await lab.Server.Until(() => lab.Server.Get("/api/schedules/production"), one => one["notice"] is null, "the ring to be well");
         await lab.Lab.Inside(GuestLab.RingWeb, "sh", "-ec", NewerWeb);
         var targets = (await Run("production"))["targets"]!.AsArray();

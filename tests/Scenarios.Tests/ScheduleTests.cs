@@ -117,7 +117,7 @@ public sealed class ScheduleTests : IAsyncLifetime
         fleet.AtWork = work => Task.FromResult(work.Name is not "d");
         var run = await fleet.RunNow(await fleet.Add(fleet.Nightly()));
         Assert.Equal(["w group-stopped", "d no-space", "other"], run.Ends());
-        Assert.Equal("1 patched, 1 failed, 1 skipped", RunSummary.Of(run).Text);
+        Assert.Equal("1 updated, 1 failed, 1 skipped", RunSummary.Of(run).Text);
     }
 
     [Fact]

@@ -11,7 +11,7 @@ using NannyOrleans.Protocol.Ids;
 
 namespace NannyOrleans.Api.Freezes;
 
-/// <summary>Freezes: times in which schedules start nothing.</summary>
+/// <summary>Freezes: times in which schedules install and restart nothing.</summary>
 internal static class FreezeEndpoints
 {
     private const string Named = "The freeze's name.";
@@ -29,15 +29,17 @@ internal static class FreezeEndpoints
             .WithSummary("Delete a freeze. Windows that it has skipped are not caught up.");
     }
 
-    internal static async Task<Ok<IEnumerable<FreezeView>>> List(Requester who, IGrainFactory grains, TimeProvider clock)
+    internal static async Task<Ok<IEnumerable<FreezeView>>> List(Requester who, IGrainFactory grains, Previews previews, TimeProvider clock)
     {
         var book = await grains.Book().Get();
+        var schedules = await previews.NamesFor(who.Rights, book);
         var visible = book.Freezes.Where(freeze => Sees(who, freeze));
-        return TypedResults.Ok(visible.Select(freeze => FreezeView.Of(AsSeen(freeze, who, book), clock)));
+        return TypedResults.Ok(visible.Select(freeze => FreezeView.Of(AsSeen(freeze, who, schedules), clock)));
     }
 
     internal static async Task<Results<Ok<FreezeView>, ValidationProblem, ProblemHttpResult>> Add(
-        JsonBody<FreezeSpec> body, Requester who, IGrainFactory grains, ScheduleTicks ticks, TimeProvider clock, AnswerNotice notice)
+        JsonBody<FreezeSpec> body, Requester who, IGrainFactory grains, ScheduleTicks ticks, Previews previews, TimeProvider clock,
+        AnswerNotice notice)
     {
         var name = body.Value.Name?.Trim() ?? string.Empty;
         if (await Find(name, grains) is not null)
@@ -46,20 +48,20 @@ internal static class FreezeEndpoints
             return TypedResults.Problem(taken.ToProblem());
         }
 
-        return await Put(name, body, who, grains, ticks, clock, notice);
+        return await Put(name, body, who, grains, ticks, previews, clock, notice);
     }
 
     internal static async Task<Results<Ok<FreezeView>, ValidationProblem, ProblemHttpResult>> Put(
         [Description(Named)] string name, JsonBody<FreezeSpec> body, Requester who, IGrainFactory grains, ScheduleTicks ticks,
-        TimeProvider clock, AnswerNotice notice)
+        Previews previews, TimeProvider clock, AnswerNotice notice)
     {
         if (body.Value.Url is not null && !who.Rights.Everywhere.HasFlag(Powers.Administer))
         {
-            return TypedResults.Problem(Problems.Forbidden("url: only an administrator has the server read an address. Upload the file."));
+            return TypedResults.Problem(Problems.Forbidden("url: only an administrator may give an address. Upload the file instead."));
         }
 
         var errors = new Dictionary<string, string[]>();
-        var freeze = await body.Value.Read(errors, name, who, grains, clock);
+        var freeze = await body.Value.Read(errors, name, who, grains, previews, clock);
         if (errors.Count > 0)
         {
             return Problems.Invalid(errors);
@@ -82,7 +84,7 @@ internal static class FreezeEndpoints
         var view = FreezeView.Of(freeze, clock);
         if (view.Periods is [])
         {
-            notice.Say("Its calendar has no coming event, so it freezes nothing.");
+            notice.Say("It has no coming date, so it freezes nothing.");
         }
 
         return TypedResults.Ok(view);
@@ -110,7 +112,7 @@ internal static class FreezeEndpoints
         (await grains.Book().Get()).Freezes.FirstOrDefault(freeze => freeze.Name == name);
 
     // An empty list of schedules would mean all of them, so a word stands for those that the person does not see.
-    private static Freeze AsSeen(Freeze freeze, Requester who, ScheduleBook book)
+    private static Freeze AsSeen(Freeze freeze, Requester who, HashSet<string> schedules)
     {
         if (who.Sight.Clusters is null)
         {
@@ -120,7 +122,7 @@ internal static class FreezeEndpoints
         return freeze with
         {
             Clusters = [.. freeze.Clusters.Where(who.Sight.Sees)],
-            Schedules = [.. freeze.Schedules.Select(name => who.Sees(book.Find(name)) ? name : "(hidden)").Distinct()],
+            Schedules = [.. freeze.Schedules.Select(name => schedules.Contains(name) ? name : "(hidden)").Distinct()],
         };
     }
 
@@ -140,10 +142,30 @@ internal sealed record FreezeView(
     string Name, IReadOnlyList<Period> Periods, IReadOnlyList<string> Schedules, IReadOnlyList<string> Groups,
     IReadOnlyList<ClusterId> Clusters, string? Host, DateTimeOffset? ReadAt, string? Problem)
 {
+    /// <summary>Its settings, as <c>PUT</c> takes them. A calendar and its address are not given back; without them they stay.</summary>
+    public FreezeSpec Spec { get; init; } = new();
+
+    /// <summary>Where its periods come from: <c>range</c>, <c>file</c> or <c>address</c>.</summary>
+    public string Source { get; init; } = "range";
+
+    /// <summary>Its next three periods for a person, such as "20 Dec to 2 Jan", or "until 2 Jan" for one that has begun.</summary>
+    public IReadOnlyList<string> Dates { get; init; } = [];
+
     public static FreezeView Of(Freeze freeze, TimeProvider clock)
     {
-        var coming = freeze.Periods.Where(period => period.End > clock.GetUtcNow()).Take(100);
+        var now = clock.GetUtcNow();
+        var coming = freeze.Periods.Where(period => period.End > now).Take(100).ToArray();
         return new(
-            freeze.Name, [.. coming], freeze.Schedules, freeze.Groups, freeze.Clusters, freeze.Url?.Host, freeze.ReadAt, freeze.Problem);
+            freeze.Name, coming, freeze.Schedules, freeze.Groups, freeze.Clusters, freeze.Url?.Host, freeze.ReadAt, freeze.Problem)
+        {
+            Spec = FreezeSpec.Of(freeze),
+            Source = freeze switch
+            {
+                { Url: not null } => "address",
+                { KnownUntil: not null } => "file",
+                _ => "range",
+            },
+            Dates = [.. coming.Take(3).Select(period => freeze.InWords(period, now))],
+        };
     }
 }

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.Json;
 using NannyOrleans.Api.Accounts;
 using NannyOrleans.Api.Audit;
@@ -11,7 +12,7 @@ using NannyOrleans.Grains.Schedules;
 
 namespace NannyOrleans.Api.Freezes;
 
-/// <summary>A freeze as it is sent: a range, a calendar, or a calendar's address.</summary>
+/// <summary>A freeze as it is sent: a range, a calendar, or a calendar's address. Without any of them it keeps its calendar.</summary>
 internal sealed record FreezeSpec : IAudited
 {
     /// <summary>Its name, which is its id.</summary>
@@ -69,14 +70,48 @@ internal sealed record FreezeSpec : IAudited
         }
     }
 
+    /// <summary>The settings of a freeze, without its calendar or the address of that.</summary>
+    public static FreezeSpec Of(Freeze freeze)
+    {
+        var spec = new FreezeSpec
+        {
+            Name = freeze.Name,
+            From = freeze.TypedFrom,
+            Until = freeze.TypedUntil,
+            TimeZone = freeze.TimeZone,
+            Schedules = freeze.Schedules,
+            Groups = freeze.Groups,
+            Clusters = [.. freeze.Clusters.Select(cluster => cluster.Value)],
+        };
+        if (freeze is { TypedUntil: null, KnownUntil: null, Periods: [var range] })
+        {
+            return spec with { From = AsTyped(range.Start, daysBack: 0), Until = AsTyped(range.End, daysBack: 1) };
+        }
+
+        return spec;
+
+        string AsTyped(DateTimeOffset instant, int daysBack)
+        {
+            var local = freeze.OnItsClock(instant);
+            if (local.TimeOfDay == TimeSpan.Zero)
+            {
+                return local.AddDays(-daysBack).ToString("yyyy-MM-dd", CultureInfo.InvariantCulture);
+            }
+
+            return local.ToString("yyyy-MM-dd'T'HH:mm", CultureInfo.InvariantCulture);
+        }
+    }
+
     /// <summary>The freeze that this is. It is of no use if there are errors.</summary>
     public async Task<Freeze> Read(
-        Dictionary<string, string[]> errors, string name, Requester who, IGrainFactory grains, TimeProvider clock)
+        Dictionary<string, string[]> errors, string name, Requester who, IGrainFactory grains, Previews previews, TimeProvider clock)
     {
         var book = await grains.Book().Get();
+        var before = book.Freezes.FirstOrDefault(kept => kept.Name == name);
+        var seen = await previews.NamesFor(who.Rights, book);
         var rules = await grains.ReadGroups();
         var zone = errors.ReadZone(TimeZone, clock);
-        var clusters = await errors.ReadClusters(Clusters, before: null, who.Sight, grains);
+        var clusters = await errors.ReadClusters(Clusters, before?.Clusters, who.Sight, grains);
         if (clusters is [] && who.Reach.Clusters is { } reach)
         {
             clusters = [.. reach];
@@ -84,7 +119,7 @@ internal sealed record FreezeSpec : IAudited
 
         var freeze = new Freeze(errors.ReadName(Name, name), [])
         {
-            Schedules = errors.ReadKnown("schedules", Schedules, schedule => who.Sees(book.Find(schedule))),
+            Schedules = errors.ReadKnown("schedules", Schedules, seen.Contains),
             Groups = errors.ReadKnown("groups", Groups, group => rules.Find(group) is not null),
             Clusters = clusters,
             TimeZone = zone.Id,
@@ -92,12 +127,17 @@ internal sealed record FreezeSpec : IAudited
         };
         if (errors.Count is 0 && ScheduleChecks.NeverHolds(freeze, book))
         {
-            errors["clusters"] = ["None of its schedules works in these clusters, so it would freeze nothing. Leave one of the two out."];
+            errors["clusters"] = ["None of its schedules works in these clusters, so it would freeze nothing. Remove one of the two."];
         }
 
         if (errors.Count > 0)
         {
             return freeze;
+        }
+
+        if (before is not null && KeepsTimesOf(before, freeze.TimeZone))
+        {
+            return before with { Schedules = freeze.Schedules, Groups = freeze.Groups, Clusters = freeze.Clusters };
         }
 
         var (field, read) = await ReadPeriods(freeze, zone, clock);
@@ -107,6 +147,13 @@ internal sealed record FreezeSpec : IAudited
         }
 
         return read.Value ?? freeze;
+    }
+
+    // Saving what was read must change nothing: also where the range has ended, begins "now", or comes from a calendar.
+    private bool KeepsTimesOf(Freeze before, string zone)
+    {
+        var saved = Of(before);
+        return Calendar is null && Url is null && zone == saved.TimeZone && From?.Trim() == saved.From && Until?.Trim() == saved.Until;
     }
 
     // Gives the field that a refusal belongs to, and the freeze with its periods.
@@ -133,7 +180,7 @@ internal sealed record FreezeSpec : IAudited
             return ("url", await CalendarFile.Fetch(freeze, clock));
         }
 
-        return Wrong("until", "Give exactly one of: from and until, calendar, url.");
+        return Wrong("until", "Give one of these: the last day (until), an .ics file (calendar), or its address (url).");
     }
 
     private (string, Outcome<Freeze>) Range(Freeze freeze, TimeZoneInfo zone, DateTimeOffset now)
@@ -158,10 +205,10 @@ internal sealed record FreezeSpec : IAudited
 
         if (end <= start || end <= now)
         {
-            return Wrong("until", "It must be later than from, and than now.");
+            return Wrong("until", "It must be in the future, and not before the first day.");
         }
 
-        return ("until", freeze with { Periods = [new(start, end)] });
+        return ("until", freeze with { Periods = [new(start, end)], TypedFrom = From?.Trim(), TypedUntil = Until!.Trim() });
     }
 
     private static DateTimeOffset? Instant(string text, TimeZoneInfo zone, int daysLater)

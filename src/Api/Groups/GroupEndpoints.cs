@@ -1,14 +1,17 @@
 using System.ComponentModel;
 using Microsoft.AspNetCore.Http.HttpResults;
 using NannyOrleans.Api.Accounts;
+using NannyOrleans.Api.Audit;
 using NannyOrleans.Api.Http;
 using NannyOrleans.Api.PackageHolds;
 using NannyOrleans.Api.Protections;
+using NannyOrleans.Api.Schedules;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Agents;
 using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Protections;
+using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Grains.Alerts;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Groups;
@@ -32,6 +35,8 @@ internal static class GroupEndpoints
             .WithSummary("Create a group, unless its name is taken.");
         groups.MapPut("/{name}", Put).NeedsEverywhere(Powers.Operate).WithName("PutGroup")
             .WithSummary("Create or replace a group. A circle in after is refused with its names.");
+        routes.MapPost("/api/previews/group", Preview).WithTags("Groups").NeedsEverywhere(Powers.Operate).WithName("PreviewGroup")
+            .WithSummary("List the members that a group would have. Changes nothing.").ThatChangesNothing();
         groups.MapDelete("/{name}", Remove).NeedsEverywhere(Powers.Operate).WithName("DeleteGroup")
             .WithSummary("Delete a group that no other group, schedule or freeze names.");
     }
@@ -83,7 +88,7 @@ internal static class GroupEndpoints
         var refusal = await grains.TooManyWith(group, clock.GetUtcNow()) ?? await grains.GetGrain<IGroupsGrain>(0).Put(group);
         if (refusal is null && await grains.List(new(group.Members, Sort: null, Take: 0, Deleted: false), who.Sight) is { Total: 0 })
         {
-            notice.Say($"Group {name} has no member now. Check the spelling of its tags, pools and filter.");
+            notice.Say($"Group {name} has no member now. Check the spelling of its tags, pools, names and filter.");
         }
 
         if (refusal.ToResult() is { } problem)
@@ -92,6 +97,21 @@ internal static class GroupEndpoints
         }
 
         return TypedResults.Ok(await View(group, await grains.ReadGaps(who), who, grains));
+    }
+
+    internal static async Task<Results<Ok<MatchingMachines>, ValidationProblem>> Preview(
+        JsonBody<GroupSpec> body, IGrainFactory grains, Previews previews)
+    {
+        var errors = new Dictionary<string, string[]>();
+        var group = (body.Value with { Name = null }).Read(errors, "new");
+        if (errors.Count > 0)
+        {
+            return Problems.Invalid(errors);
+        }
+
+        var isMember = AgentFilter.ParseStored(group.Members).Test!;
+        var members = (await previews.Fleet(await grains.Book().Get())).Where(member => member.Rows.Any(isMember));
+        return TypedResults.Ok(MatchingMachines.Of([.. members.Select(MachineOutlook.Of)]));
     }
 
     internal static async Task<Results<NoContent, ProblemHttpResult>> Remove([Description(Named)] string name, IGrainFactory grains)
@@ -103,7 +123,7 @@ internal static class GroupEndpoints
 
         if (await FirstUserOf(name, grains) is { } user)
         {
-            return TypedResults.Problem(new Refusal("in-use", $"{user} names group {name}. Change that first.").ToProblem());
+            return TypedResults.Problem(new Refusal("in-use", $"{user} uses group {name}. Change that first.").ToProblem());
         }
 
         var refusal = await grains.GetGrain<IGroupsGrain>(0).Remove(name);

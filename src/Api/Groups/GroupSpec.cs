@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using NannyOrleans.Api.Audit;
 using NannyOrleans.Api.Patches;
 using NannyOrleans.Api.Schedules;
@@ -8,7 +9,7 @@ using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Api.Groups;
 
-/// <summary>A group as it is sent and shown. Its filter, any of its tags, or any of its pools makes a member.</summary>
+/// <summary>A group as it is sent and shown. Its filter, or any of its tags, pools and names, makes a member.</summary>
 public sealed record GroupSpec : IAudited
 {
     /// <summary>Its name, which is its id.</summary>
@@ -23,10 +24,14 @@ public sealed record GroupSpec : IAudited
     /// <summary>Proxmox VE's resource pools.</summary>
     public IReadOnlyList<string?>? Pools { get; init; }
 
+    /// <summary>Names of machines.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string?>? Names { get; init; }
+
     /// <summary>Packages that no update of a member touches: names, or globs with <c>*</c>.</summary>
     public IReadOnlyList<string?>? HeldPackages { get; init; }
 
-    /// <summary>The most members that are being patched, restarted or not running at once. Absent: no limit.</summary>
+    /// <summary>The most members that are being updated, restarted or not running at once. Absent: no limit.</summary>
     public int? MaxUnavailable { get; init; }
 
     /// <summary>Groups whose members go first.</summary>
@@ -40,10 +45,15 @@ public sealed record GroupSpec : IAudited
 
     string? IAudited.AuditTarget => Name;
 
-    internal static GroupSpec Of(Group group) => new()
+    internal static GroupSpec Of(Group group)
+    {
+        var (chosen, typed) = MachineChoice.Split(group.Chosen, MachineChoice.Or, group.Filter);
+        return WithoutFilter(group) with { Names = chosen?.Names, Filter = typed };
+    }
+
+    private static GroupSpec WithoutFilter(Group group) => new()
     {
         Name = group.Name,
-        Filter = group.Filter,
         Tags = group.Tags,
         Pools = group.Pools,
         HeldPackages = group.HeldPackages,
@@ -56,9 +66,11 @@ public sealed record GroupSpec : IAudited
     /// <summary>The group that this is. It is of no use if there are errors.</summary>
     internal Group Read(Dictionary<string, string[]> errors, string name)
     {
+        var chosen = errors.ReadChoice(tags: null, pools: null, Names);
         var group = new Group(errors.ReadName(Name, name))
         {
-            Filter = errors.ReadFilter(Filter),
+            Filter = MachineChoice.Join(chosen, MachineChoice.Or, errors.ReadFilter(Filter)),
+            Chosen = chosen,
             Tags = errors.ReadTexts("tags", Tags),
             Pools = errors.ReadTexts("pools", Pools),
             HeldPackages = errors.ReadTexts("held_packages", HeldPackages),
@@ -69,7 +81,7 @@ public sealed record GroupSpec : IAudited
         };
         if (errors.Count is 0 && AgentFilter.Parse(group.Members).Test is null)
         {
-            errors["tags"] = [$"Name the members by tags, pools or a filter, together in at most {AgentFilter.MaxLength} characters."];
+            errors["tags"] = [$"Choose members by tag, pool, name or filter. Together these may have {AgentFilter.MaxLength} characters."];
         }
 
         if (!group.HeldPackages.All(PackagePattern.IsOfAnySource))

@@ -3,10 +3,12 @@ using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Domain.Sources;
+using NannyOrleans.Domain.Targets;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.Schedules;
 using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Protocol.Protections;
 using NannyOrleans.Silo;
 
 namespace NannyOrleans.Api.Schedules;
@@ -21,32 +23,100 @@ internal sealed class Previews(
     private readonly Lock gate = new();
     private Task<Selections>? last;
 
-    /// <summary>The previews of the schedules that a person sees.</summary>
+    /// <summary>
+    /// The previews of the schedules that a person sees. Of one that also works in other clusters, that is the part in the person's own.
+    /// </summary>
     public async Task<Preview[]> For(Rights rights, ScheduleBook book)
     {
-        var seen = book.Schedules.Where(schedule => rights.OnAll(schedule.Clusters).HasFlag(Powers.View)).ToArray();
-        if (seen.Length is 0)
+        if (book.Schedules.Count is 0)
         {
             return [];
         }
 
-        var selected = await Recent(book);
-        if (selected.Revision != book.Revision)
-        {
-            selected = await Select(book);
-        }
-
-        return await Task.WhenAll(seen.Select(schedule => PreviewOf(schedule, book, selected)));
+        var selected = await Current(book);
+        var seen = book.Schedules.Where(schedule => Sees(rights, schedule, selected));
+        return await Task.WhenAll(seen.Select(schedule => PreviewOf(schedule, rights, book, selected)));
     }
 
-    private async Task<Preview> PreviewOf(Schedule schedule, ScheduleBook book, Selections selected)
+    /// <summary>The names of the schedules that a person sees, whole or in part.</summary>
+    public async Task<HashSet<string>> NamesFor(Rights rights, ScheduleBook book)
+    {
+        IEnumerable<Schedule> seen = book.Schedules;
+        if (!book.Schedules.All(schedule => SeesWhole(rights, schedule)))
+        {
+            var selected = await Current(book);
+            seen = seen.Where(schedule => Sees(rights, schedule, selected));
+        }
+
+        return [.. seen.Select(schedule => schedule.Name)];
+    }
+
+    /// <summary>All hosts, guests and other machines.</summary>
+    public async Task<IReadOnlyList<FleetMember>> Fleet(ScheduleBook book) => (await Current(book)).Fleet;
+
+    /// <summary>Looks ahead for a schedule that is not saved, as if a person saved it now and nobody had paused or switched it off.</summary>
+    public async Task<SchedulePreview> OfDraft(Schedule draft, Rights rights, ScheduleBook book)
+    {
+        const int RunsShown = 3;
+        var selected = await Current(book);
+        var groups = await grains.GetGrain<IGroupsGrain>(0).All();
+
+        // A group that was made a moment ago may not be in the fleet that is kept.
+        var fleet = selected.Fleet;
+        if (!groups.Rules.All.Select(Members).SequenceEqual(selected.Rules.All.Select(Members)))
+        {
+            fleet = FleetMember.Of(await grains.ReadTopology(Sight.All), groups.Rules);
+        }
+
+        var durations = await grains.GetGrain<IDurationsGrain>(0).Of(draft.Action);
+        var selection = SelectionOf(draft, fleet, groups.Protections, durations);
+        var context = new ScheduleContext(book with { PausedBy = null }, draft with { Enabled = true }, rights, clock.GetUtcNow());
+        var runs = new Preview(context, selection.Targets, groups.Rules, perHost).NextRuns(RunsShown).ToArray();
+
+        // The list of runs names the freezes, so the machines are shown as they are without them.
+        var unfrozen = new Preview(context with { Book = new() }, selection.Targets, groups.Rules, perHost);
+        var members = fleet.DistinctBy(member => member.Target.Id).ToDictionary(member => member.Target.Id);
+        var machines = unfrozen.TargetsOf(unfrozen.Next!)
+            .Select(target => MachineOutlook.Of(target, members[target.Id], draft, groups.Protections));
+        return new(MatchingMachines.Of([.. machines]), runs);
+
+        static (string, string) Members(Group group) => (group.Name, group.Members);
+    }
+
+    /// <summary>True when a person sees all clusters that a schedule may work in.</summary>
+    public static bool SeesWhole(Rights rights, Schedule schedule) => rights.OnAll(schedule.Clusters).HasFlag(Powers.View);
+
+    private static bool Sees(Rights rights, Schedule schedule, Selections selected) =>
+        SeesWhole(rights, schedule) || selected.BySchedule[schedule.Id].Reached.Any(rights.Sight.Sees);
+
+    private async Task<Preview> PreviewOf(Schedule schedule, Rights rights, ScheduleBook book, Selections selected)
     {
         var owner = await ticks.OwnerOf(schedule);
         var context = await grains.WithRing(new ScheduleContext(book, schedule, owner, clock.GetUtcNow()));
-        return new Preview(context, selected.Targets[schedule.Id], selected.Rules, perHost)
+        var selection = selected.BySchedule[schedule.Id];
+        if (SeesWhole(rights, schedule))
         {
-            Gaps = selected.Gaps.GetValueOrDefault(schedule.Id, []),
+            return new Preview(context, selection.Targets, selected.Rules, perHost) { Gaps = selection.Gaps };
+        }
+
+        var sight = rights.Sight;
+        RunTarget[] seen = [.. selection.Targets.Where(target => sight.Sees(target))];
+        return new Preview(context with { Ring = ScheduleSight.Of(context.Ring) }, seen, selected.Rules, perHost)
+        {
+            Gaps = [.. selection.Gaps.Where(gap => Targets.ClusterOf(gap.Id) is { } cluster && sight.Sees(cluster))],
+            IsPartial = true,
         };
+    }
+
+    private async Task<Selections> Current(ScheduleBook book)
+    {
+        var selected = await Recent(book);
+        if (selected.Revision != book.Revision)
+        {
+            return await Select(book);
+        }
+
+        return selected;
     }
 
     private Task<Selections> Recent(ScheduleBook book)
@@ -90,28 +160,27 @@ internal sealed class Previews(
             durations[action] = await grains.GetGrain<IDurationsGrain>(0).Of(action);
         }
 
-        var targets = new Dictionary<JobId, RunTarget[]>();
-        var gaps = new Dictionary<JobId, ProtectionGap[]>();
-        foreach (var schedule in book.Schedules)
-        {
-            var source = sources.Find(schedule.Patch.Source);
-            if (source.IsRefused)
-            {
-                targets[schedule.Id] = [];
-                continue;
-            }
-
-            targets[schedule.Id] = RunTargets.Of(schedule, source.Value, fleet, durations[schedule.Action]);
-
-            var protection = new RunProtection(schedule, fleet, groups.Protections);
-            targets[schedule.Id] = protection.Skip(targets[schedule.Id]);
-            gaps[schedule.Id] = protection.Gaps(targets[schedule.Id]);
-        }
-
-        return new(book.Revision, clock.GetUtcNow().AddMilliseconds(5 * fleet.Count), rules, targets, gaps);
+        var bySchedule = book.Schedules.ToDictionary(
+            schedule => schedule.Id, schedule => SelectionOf(schedule, fleet, groups.Protections, durations[schedule.Action]));
+        return new(book.Revision, clock.GetUtcNow().AddMilliseconds(5 * fleet.Count), rules, fleet, bySchedule);
     }
 
+    private Selection SelectionOf(
+        Schedule schedule, IReadOnlyList<FleetMember> fleet, IReadOnlyDictionary<string, Protection> scopes, Durations durations)
+    {
+        var source = sources.Find(schedule.Patch.Source);
+        if (source.IsRefused)
+        {
+            return new([], [], []);
+        }
+
+        var protection = new RunProtection(schedule, fleet, scopes);
+        var targets = protection.Skip(RunTargets.Of(schedule, source.Value, fleet, durations));
+        return new(targets, protection.Gaps(targets), ScheduleSight.Reached(schedule, targets, source.Value, fleet, durations));
+    }
+
+    private sealed record Selection(RunTarget[] Targets, ProtectionGap[] Gaps, HashSet<ClusterId> Reached);
+
     private sealed record Selections(
-        long Revision, DateTimeOffset Until, GroupRules Rules, Dictionary<JobId, RunTarget[]> Targets,
-        Dictionary<JobId, ProtectionGap[]> Gaps);
+        long Revision, DateTimeOffset Until, GroupRules Rules, IReadOnlyList<FleetMember> Fleet, Dictionary<JobId, Selection> BySchedule);
 }

@@ -7,6 +7,7 @@ using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Grains.Fleet;
+using NannyOrleans.Grains.Operations;
 using NannyOrleans.Grains.Schedules;
 using NannyOrleans.Protocol.Ids;
 
@@ -15,6 +16,9 @@ namespace NannyOrleans.Api.Schedules;
 /// <summary>The runs of a schedule, and the switch that pauses all schedules.</summary>
 internal static class RunEndpoints
 {
+    /// <summary>The machines on one page of a plan.</summary>
+    public const int PlannedPerPage = 25;
+
     private const string Named = ScheduleEndpoints.Named;
     private const string RunId = "The run's id, as the list of runs has it.";
 
@@ -27,6 +31,8 @@ internal static class RunEndpoints
             .WithSummary("Open an extra window now. Freezes, approval and rings apply as always.");
         runs.MapGet("/{id}", Get).Needs(Powers.View).WithName("GetRun")
             .WithSummary("Get a run with each machine's plan, result, or reason for being skipped.");
+        runs.MapGet("/{id}/plan", GetPlan).Needs(Powers.View).WithName("GetRunPlan")
+            .WithSummary("List the packages and versions that a run's plan has for each machine that still waits.");
         runs.MapPost("/{id}/approve", Approve).Needs(Powers.Approve).WithName("ApproveRun")
             .WithSummary("Approve a run's plan: exactly what it lists is installed in the window.");
         runs.MapPost("/{id}/reject", Reject).Needs(Powers.Approve).WithName("RejectRun")
@@ -41,21 +47,21 @@ internal static class RunEndpoints
     }
 
     internal static async Task<Results<Ok<RunSummary[]>, ProblemHttpResult>> List(
-        [Description(Named)] string name, Requester who, IGrainFactory grains)
+        [Description(Named)] string name, Requester who, IGrainFactory grains, Previews previews)
     {
-        var (schedule, problem) = await ScheduleEndpoints.Find(name, who, grains);
+        var (schedule, problem) = await ScheduleEndpoints.Find(name, who, grains, previews);
         if (schedule is null)
         {
             return problem!;
         }
 
-        return TypedResults.Ok(await grains.RunsOf(schedule).Runs(int.MaxValue));
+        return TypedResults.Ok(await grains.SeenRuns(schedule, who.Sees(schedule) ? Sight.All : who.Sight, int.MaxValue));
     }
 
     internal static async Task<Results<Accepted<RunSummary>, ProblemHttpResult>> Start(
         [Description(Named)] string name, Requester who, IGrainFactory grains, ScheduleTicks ticks, Previews previews, AnswerNotice notice)
     {
-        var (schedule, problem) = await ScheduleEndpoints.Find(name, who, grains);
+        var (schedule, problem) = await ScheduleEndpoints.Find(name, who, grains, previews);
         if (schedule is null)
         {
             return problem!;
@@ -73,9 +79,9 @@ internal static class RunEndpoints
     }
 
     internal static async Task<Results<Ok<RunView>, ProblemHttpResult>> Get(
-        [Description(Named)] string name, [Description(RunId)] string id, Requester who, IGrainFactory grains)
+        [Description(Named)] string name, [Description(RunId)] string id, Requester who, IGrainFactory grains, Previews previews)
     {
-        var (run, problem) = await Find(name, id, who, grains);
+        var (run, problem) = await Find(name, id, who, grains, previews);
         if (run is null)
         {
             return problem!;
@@ -85,15 +91,51 @@ internal static class RunEndpoints
         return TypedResults.Ok(new RunView(RunSummary.Of(run), [.. targets]));
     }
 
+    internal static async Task<Results<Ok<RunPlanView>, ValidationProblem, ProblemHttpResult>> GetPlan(
+        [Description(Named)] string name, [Description(RunId)] string id,
+        [Description("The page of 25 machines, from 1; the first without it.")] string? page, Requester who, IGrainFactory grains,
+        Previews previews)
+    {
+        var errors = new Dictionary<string, string[]>();
+        var pagesBefore = (errors.Number("page", page, 1, 1_000_000) ?? 1) - 1;
+        if (errors.Count > 0)
+        {
+            return Problems.Invalid(errors);
+        }
+
+        var (run, problem) = await Find(name, id, who, grains, previews);
+        if (run is null)
+        {
+            return problem!;
+        }
+
+        var planned = run.Open.Where(target => target.Plan is not null).ToArray();
+        var machines = await Task.WhenAll(planned.Skip(pagesBefore * PlannedPerPage).Take(PlannedPerPage).Select(PlanOf));
+        return TypedResults.Ok(new RunPlanView(planned.Length, machines));
+
+        async Task<PlannedMachine> PlanOf(RunTarget target)
+        {
+            var unknown = new PlannedMachine(target.Id, target.Name, target.Plan!.Value, Packages: null, Removed: []);
+            var maySee = who.Sees(run.Schedule) || who.Sight.Sees(target.Via.Cluster);
+            if (!maySee || await grains.GetGrain<IOperationGrain>(unknown.Plan.Value).Get() is not { Findings: { } findings })
+            {
+                return unknown;
+            }
+
+            var packages = findings.Packages.Select(package => new PlannedPackage(package.Name, package.From, package.To, package.Security));
+            return unknown with { Packages = [.. packages], Removed = findings.Removed };
+        }
+    }
+
     internal static async Task<Results<Accepted<RunSummary>, ProblemHttpResult>> Approve(
         [Description(Named)] string name, [Description(RunId)] string id, Requester who, IGrainFactory grains, AccessOptions access,
-        AnswerNotice notice)
+        Previews previews, AnswerNotice notice)
     {
-        var (run, problem) = await Find(name, id, who, grains);
+        var (run, problem) = await Find(name, id, who, grains, previews);
         if (access.SeparationOfDuties && run?.Schedule.OwnerId == who.Id)
         {
             return TypedResults.Problem(
-                Problems.Forbidden("A schedule's owner can't approve its plans on this server; somebody else has to."));
+                Problems.Forbidden("You saved this schedule, so on this server another person must approve its plans."));
         }
 
         if (run is null)
@@ -110,9 +152,10 @@ internal static class RunEndpoints
     }
 
     internal static async Task<Results<Accepted<RunSummary>, ProblemHttpResult>> Reject(
-        [Description(Named)] string name, [Description(RunId)] string id, Requester who, IGrainFactory grains, AnswerNotice notice)
+        [Description(Named)] string name, [Description(RunId)] string id, Requester who, IGrainFactory grains, Previews previews,
+        AnswerNotice notice)
     {
-        var (run, problem) = await Find(name, id, who, grains);
+        var (run, problem) = await Find(name, id, who, grains, previews);
         if (run is null)
         {
             return problem!;
@@ -160,6 +203,19 @@ internal static class RunEndpoints
         return TypedResults.NoContent();
     }
 
+    /// <summary>The newest runs of a schedule, with the numbers of the machines in sight. Runs for none of those are left out.</summary>
+    internal static async Task<RunSummary[]> SeenRuns(this IGrainFactory grains, Schedule schedule, Sight sight, int count)
+    {
+        var summaries = await grains.RunsOf(schedule).Runs(count);
+        if (sight.Clusters is null)
+        {
+            return summaries;
+        }
+
+        var runs = await Task.WhenAll(summaries.Select(summary => grains.RunsOf(schedule).Find(summary.Id)));
+        return [.. runs.OfType<ScheduleRun>().Select(run => ScheduleSight.Of(run, sight)).OfType<ScheduleRun>().Select(RunSummary.Of)];
+    }
+
     private static async Task<string?> WhyIdle(Schedule schedule, Requester who, IGrainFactory grains, Previews previews)
     {
         if (await ScheduleEndpoints.PreviewOf(schedule.Name, who, grains, previews) is not { } preview)
@@ -173,9 +229,9 @@ internal static class RunEndpoints
 
     // The schedule may have had other clusters when it ran.
     private static async Task<(ScheduleRun? Run, ProblemHttpResult? Problem)> Find(
-        string name, string id, Requester who, IGrainFactory grains)
+        string name, string id, Requester who, IGrainFactory grains, Previews previews)
     {
-        var (schedule, problem) = await ScheduleEndpoints.Find(name, who, grains);
+        var (schedule, problem) = await ScheduleEndpoints.Find(name, who, grains, previews);
         if (schedule is null)
         {
             return (null, problem);
@@ -184,6 +240,16 @@ internal static class RunEndpoints
         if (!JobId.TryParse(id, null, out var wanted) || await grains.RunsOf(schedule).Find(wanted) is not { } run)
         {
             return (null, TypedResults.Problem(Problems.NotFound("run", id)));
+        }
+
+        if (who.Needed is Powers.View && !who.Sees(run.Schedule))
+        {
+            if (ScheduleSight.Of(run, who.Sight) is not { } part)
+            {
+                return (null, TypedResults.Problem(Problems.NotFound("run", id)));
+            }
+
+            return (part, null);
         }
 
         if (who.Refused(run.Schedule.Clusters) is { } refused)

@@ -13,7 +13,8 @@ using NannyOrleans.Grains.Schedules;
 namespace NannyOrleans.Api.Schedules;
 
 /// <summary>
-/// Schedules. A schedule is one thing: a person needs the permission on all its clusters, or everywhere if it names none.
+/// Schedules. To change one, a person needs the permission on all its clusters, or everywhere if it names none. Whoever sees only some of
+/// its machines is shown that part.
 /// </summary>
 internal static class ScheduleEndpoints
 {
@@ -41,14 +42,15 @@ internal static class ScheduleEndpoints
             .WithSummary("Delete a schedule. Work that has not begun is withdrawn.");
         schedules.MapGet("/{name}/targets", ListTargets).Needs(Powers.View).WithName("ListScheduleTargets")
             .WithSummary("List the machines of a schedule's next window, with the reason for each that would be skipped.");
+        routes.MapPreviews();
         routes.MapPost("/api/presets/homelab", AddPreset).WithTags("Schedules").Needs(Powers.Operate).WithName("AddHomelabPreset")
-            .WithSummary("Create a homelab's schedules: check daily, guests on Sunday, hosts on the first Saturday with approval.");
+            .WithSummary("Create a homelab's schedules: guests on Sunday, hosts on the first Saturday with approval.");
     }
 
     internal static async Task<Ok<ScheduleView[]>> List(Requester who, IGrainFactory grains, Previews previews)
     {
         var visible = await previews.For(who.Rights, await grains.Book().Get());
-        var views = await Task.WhenAll(visible.Select(preview => ScheduleView.Of(preview, grains)));
+        var views = await Task.WhenAll(visible.Select(preview => ScheduleView.Of(preview, who.Sight, grains)));
         return TypedResults.Ok(views);
     }
 
@@ -89,7 +91,7 @@ internal static class ScheduleEndpoints
         ScheduleTicks ticks, UpdateSources sources,
         TimeProvider clock, AnswerNotice notice)
     {
-        var (before, problem) = await Find(name, who, grains);
+        var (before, problem) = await Find(name, who, grains, previews);
         if (before is null)
         {
             return problem!;
@@ -114,9 +116,9 @@ internal static class ScheduleEndpoints
     }
 
     internal static async Task<Results<NoContent, ProblemHttpResult>> Remove(
-        [Description(Named)] string name, Requester who, IGrainFactory grains)
+        [Description(Named)] string name, Requester who, IGrainFactory grains, Previews previews)
     {
-        var (schedule, problem) = await Find(name, who, grains);
+        var (schedule, problem) = await Find(name, who, grains, previews);
         if (schedule is null)
         {
             return problem!;
@@ -165,7 +167,7 @@ internal static class ScheduleEndpoints
         var errors = new Dictionary<string, string[]>();
         foreach (var spec in homelab.Where(spec => book.Find(spec.Name!) is not null))
         {
-            notice.Say($"There is a schedule '{spec.Name}' already; it stays as it is.");
+            notice.Say($"There is a schedule '{spec.Name}' already. It was not changed.");
         }
 
         foreach (var spec in homelab.Where(spec => book.Find(spec.Name!) is null))
@@ -186,17 +188,18 @@ internal static class ScheduleEndpoints
         return await List(who, grains, previews);
     }
 
-    /// <summary>The schedule of a name, or the 404 or 403 that says why there is none.</summary>
-    internal static async Task<(Schedule? Found, ProblemHttpResult? Problem)> Find(string name, Requester who, IGrainFactory grains)
+    /// <summary>The schedule of a name, or the 404 or 403 that says why there is none. To look at it, a part is enough.</summary>
+    internal static async Task<(Schedule? Found, ProblemHttpResult? Problem)> Find(
+        string name, Requester who, IGrainFactory grains, Previews previews)
     {
         var book = await grains.Book().Get();
         var found = book.Find(name);
-        if (found is null || !who.Rights.OnAll(found.Clusters).HasFlag(Powers.View))
+        if (found is null || !(await previews.NamesFor(who.Rights, book)).Contains(name))
         {
             return (null, None(name));
         }
 
-        if (who.Refused(found.Clusters) is { } refused)
+        if (who.Needed is not Powers.View && who.Refused(found.Clusters) is { } refused)
         {
             return (null, refused);
         }
@@ -228,7 +231,7 @@ internal static class ScheduleEndpoints
             return null;
         }
 
-        return await ScheduleView.Of(preview, grains);
+        return await ScheduleView.Of(preview, who.Sight, grains);
     }
 
     private static async Task<string?> Doubts(Schedule schedule, ScheduleView? view, IGrainFactory grains)

@@ -1,11 +1,14 @@
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using NannyOrleans.Api.Accounts;
 using NannyOrleans.Api.Audit;
 using NannyOrleans.Api.Campaigns;
 using NannyOrleans.Api.Patches;
 using NannyOrleans.Domain.Access;
+using NannyOrleans.Domain.Agents;
 using NannyOrleans.Domain.Batches;
 using NannyOrleans.Domain.Campaigns;
+using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Domain.Sources;
 using NannyOrleans.Grains.Groups;
@@ -25,6 +28,18 @@ public sealed record ScheduleSpec : IAudited
 
     /// <summary>Fields of the call that it makes: of a patch, a reboot or a campaign.</summary>
     public Dictionary<string, JsonElement>? Options { get; init; }
+
+    /// <summary>Only machines with any of these tags, or in any of the pools, or with any of the names.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string?>? Tags { get; init; }
+
+    /// <summary>Proxmox VE's resource pools; see <c>tags</c>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string?>? Pools { get; init; }
+
+    /// <summary>Names of machines; see <c>tags</c>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string?>? Names { get; init; }
 
     /// <summary>Only what a filter of <c>GET /api/agents</c> selects.</summary>
     public string? Filter { get; init; }
@@ -58,12 +73,23 @@ public sealed record ScheduleSpec : IAudited
 
     string? IAudited.AuditTarget => Name;
 
-    internal static ScheduleSpec Of(Schedule schedule) => new()
+    internal static ScheduleSpec Of(Schedule schedule)
+    {
+        var (chosen, typed) = MachineChoice.Split(schedule.Chosen, MachineChoice.And, schedule.Filter);
+        return WithoutMachines(schedule) with
+        {
+            Tags = chosen?.Tags is [_, ..] tags ? tags : null,
+            Pools = chosen?.Pools is [_, ..] pools ? pools : null,
+            Names = chosen?.Names is [_, ..] names ? names : null,
+            Filter = typed,
+        };
+    }
+
+    private static ScheduleSpec WithoutMachines(Schedule schedule) => new()
     {
         Name = schedule.Name,
         Action = JsonSerializer.Serialize(schedule.Action).Trim('"'),
         Options = JsonSerializer.Deserialize<Dictionary<string, JsonElement>>(schedule.Options),
-        Filter = schedule.Filter,
         Groups = schedule.Groups,
         Clusters = [.. schedule.Clusters.Select(id => id.Value)],
         When = schedule.When,
@@ -89,13 +115,15 @@ public sealed record ScheduleSpec : IAudited
             clusters = [.. reach];
         }
 
+        var chosen = errors.ReadChoice(Tags, Pools, Names);
         var withoutOptions = new Schedule
         {
             Id = before?.Id ?? PatchStart.NewId(now),
             Name = errors.ReadName(Name, before?.Name),
             Action = CampaignRequest.Choice<ScheduleAction>(errors, "action", Action, null),
             Patch = new(PatchMode.DryRun, [], who.Name),
-            Filter = errors.ReadFilter(Filter),
+            Filter = MachineChoice.Join(chosen, MachineChoice.And, errors.ReadFilter(Filter)),
+            Chosen = chosen,
             Groups = errors.ReadKnown("groups", Groups, name => rules.Find(name) is not null),
             Clusters = clusters,
             When = When?.Trim() ?? string.Empty,
@@ -111,6 +139,11 @@ public sealed record ScheduleSpec : IAudited
         var schedule = ScheduledCall.Read(errors, Options ?? [], sources, withoutOptions);
         errors.ReadNumber("follows.days", Follows?.Days, 0, 90);
         errors.ReadNumber("follows.max_failures", Follows?.MaxFailures, 0, BatchState.MaxTargets);
+        if (chosen is not null && schedule.Filter!.Length > AgentFilter.MaxLength)
+        {
+            errors["tags"] = ["These are too many tags, pools and names. Give the machines one tag, and choose that."];
+        }
+
         var canFollow = await CanFollow(who, grains);
         var hasComingWindow = Recurrence.Parse(schedule.When, zone)?.After(now).Any() is true;
         errors.Check("when", hasComingWindow, $"It must be a time like {Recurrence.Examples}.");

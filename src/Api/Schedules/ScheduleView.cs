@@ -1,7 +1,8 @@
+using System.Text.Json.Serialization;
 using NannyOrleans.Domain;
+using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Schedules;
-using NannyOrleans.Grains.Schedules;
 using NannyOrleans.Protocol.Ids;
 
 namespace NannyOrleans.Api.Schedules;
@@ -20,10 +21,26 @@ public sealed record ScheduleView(
     /// <summary>Its guests that can't have their protection, each with the cause and the choices.</summary>
     public IReadOnlyList<ProtectionGap> Unprotected { get; init; } = [];
 
-    internal static async Task<ScheduleView> Of(Preview preview, IGrainFactory grains)
+    /// <summary>The freeze that skips its next window as a whole, or the last of several in a row; missing when none does.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public RunFreeze? Frozen { get; init; }
+
+    /// <summary>Its first window that is not frozen as a whole; missing while it is switched off, or when no such window is known.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ComingRun? NextUnfrozen { get; init; }
+
+    /// <summary>
+    /// True when it also works in clusters that the caller does not see. Then it can't be changed, its numbers are those of the caller's
+    /// clusters, and its settings lack all that chooses machines.
+    /// </summary>
+    public bool Partial { get; init; }
+
+    internal static async Task<ScheduleView> Of(Preview preview, Sight sight, IGrainFactory grains)
     {
         var schedule = preview.Context.Schedule;
-        var runs = await grains.RunsOf(schedule).Runs(2);
+        var runs = await grains.SeenRuns(schedule, preview.IsPartial ? sight : Sight.All, count: 2);
+        var shown = preview.IsPartial ? ScheduleSight.Of(schedule, sight) : schedule;
+        var (unfrozen, frozen) = preview.FirstUnfrozen(preview.Context.Now);
         var notice = preview.Context.Halt ?? preview.Context.Ring;
         ComingRun? next = null;
         if (preview.Next is { } window)
@@ -33,9 +50,12 @@ public sealed record ScheduleView(
 
         var current = runs.FirstOrDefault(run => run.EndedAt is null);
         var last = runs.FirstOrDefault(run => run.EndedAt is not null);
-        return new(schedule.Name, ScheduleSpec.Of(schedule), schedule.Patch.RequestedBy, notice, next, current, last)
+        return new(schedule.Name, ScheduleSpec.Of(shown), schedule.Patch.RequestedBy, notice, next, current, last)
         {
             Unprotected = preview.Gaps,
+            Frozen = frozen,
+            NextUnfrozen = unfrozen,
+            Partial = preview.IsPartial,
         };
     }
 }
@@ -44,6 +64,27 @@ public sealed record ScheduleView(
 /// <param name="Run">The run.</param>
 /// <param name="Targets">Its targets.</param>
 internal sealed record RunView(RunSummary Run, IReadOnlyList<RunTargetView> Targets);
+
+/// <summary>A page of a run's plan.</summary>
+/// <param name="Total">The number of machines that the plan is for.</param>
+/// <param name="Machines">Up to 25 of them, in the order of their start.</param>
+public sealed record RunPlanView(int Total, IReadOnlyList<PlannedMachine> Machines);
+
+/// <summary>What a run's plan has for one machine.</summary>
+/// <param name="AgentId">Its id.</param>
+/// <param name="Name">Its name.</param>
+/// <param name="Plan">The check that has made its plan.</param>
+/// <param name="Packages">The packages that are installed; null when that check is not kept any more, or is not the caller's to see.</param>
+/// <param name="Removed">The packages that are removed.</param>
+public sealed record PlannedMachine(
+    string AgentId, string Name, JobId Plan, IReadOnlyList<PlannedPackage>? Packages, IReadOnlyList<string> Removed);
+
+/// <summary>A package of a plan.</summary>
+/// <param name="Name">Its name.</param>
+/// <param name="From">The installed version; null for a new package.</param>
+/// <param name="To">The version that is installed.</param>
+/// <param name="Security">Whether it is a security update.</param>
+public sealed record PlannedPackage(string Name, string? From, string To, bool Security);
 
 /// <summary>One machine of a run.</summary>
 /// <param name="AgentId">Its id.</param>

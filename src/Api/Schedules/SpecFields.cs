@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Agents;
+using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Protocol.Ids;
@@ -53,7 +54,7 @@ internal static partial class SpecFields
         var names = errors.ReadTexts(field, texts);
         if (names.FirstOrDefault(name => !exists(name)) is { } unknown)
         {
-            errors[field] = [$"'{unknown}' is none of the {field}. Check its spelling, or create it first."];
+            errors[field] = [$"There is no {field.TrimEnd('s')} '{unknown}'. Check its spelling, or create it first."];
         }
 
         return names;
@@ -68,15 +69,21 @@ internal static partial class SpecFields
 
         if (string.IsNullOrWhiteSpace(filter))
         {
-            errors["filter"] = ["It is empty; leave it out."];
+            errors["filter"] = ["It is empty. Write a filter, or remove the field."];
         }
         else if (AgentFilter.Parse(filter).Problem is { } problem)
         {
-            errors["filter"] = [problem];
+            errors["filter"] = [InOneLine(problem)];
         }
 
         return filter.Trim();
     }
+
+    /// <summary>Reads tags, pools and names; null when there is none.</summary>
+    public static MachineChoice? ReadChoice(
+        this Dictionary<string, string[]> errors, IReadOnlyList<string?>? tags, IReadOnlyList<string?>? pools,
+        IReadOnlyList<string?>? names) =>
+        MachineChoice.Of(errors.ReadTexts("tags", tags), errors.ReadTexts("pools", pools), errors.ReadTexts("names", names));
 
     public static int? ReadNumber(this Dictionary<string, string[]> errors, string field, int? number, int least, int most)
     {
@@ -140,6 +147,20 @@ internal static partial class SpecFields
         var topology = await grains.ReadTopology(sight);
         return [.. topology.Clusters.Select(cluster => new ClusterNodes(cluster.Name, [.. cluster.Nodes.Select(node => node.Name)]))];
     }
+
+    // The parser lists all fields for one that it does not know.
+    private static string InOneLine(string problem)
+    {
+        if (UnknownField().Match(problem) is { Success: true } unknown)
+        {
+            return $"{unknown.Value}. A filter looks like tags=='web' or name~'db'.";
+        }
+
+        return problem;
+    }
+
+    [GeneratedRegex(@"\AUnknown field '[^']*'")]
+    private static partial Regex UnknownField();
 
     [GeneratedRegex(@"\A[\p{L}\p{N}][\p{L}\p{M}\p{N} ._=:()-]{0,63}(?<! )\z")]
     private static partial Regex Name();

@@ -10,6 +10,10 @@ public sealed record Group(string Name)
     /// <summary>Members by an <see cref="AgentFilter"/>; null for none.</summary>
     public string? Filter { get; init; }
 
+    /// <summary>The names of machines that <see cref="Filter"/> was made of: what is shown and edited. Null for none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public MachineChoice? Chosen { get; init; }
+
     /// <summary>Members by tag.</summary>
     public IReadOnlyList<string> Tags { get; init; } = [];
 

@@ -1,8 +1,10 @@
+using System.Globalization;
+using System.Text.Json.Serialization;
 using NannyOrleans.Protocol.Ids;
 
 namespace NannyOrleans.Domain.Schedules;
 
-/// <summary>Times in which schedules start nothing.</summary>
+/// <summary>Times in which schedules install and restart nothing.</summary>
 /// <param name="Name">Its name, which is its id.</param>
 /// <param name="Periods">The frozen times, by start.</param>
 public sealed record Freeze(string Name, IReadOnlyList<Period> Periods)
@@ -31,6 +33,14 @@ public sealed record Freeze(string Name, IReadOnlyList<Period> Periods)
     /// <summary>The end of what was read of a calendar; null when all is known. Later times count as frozen.</summary>
     public DateTimeOffset? KnownUntil { get; init; }
 
+    /// <summary>The start of a range as it was typed; null for "from now", and for a calendar.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? TypedFrom { get; init; }
+
+    /// <summary>The end of a range as it was typed; null for a calendar, and where an earlier release has stored the range.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? TypedUntil { get; init; }
+
     /// <summary>The time for which a calendar counts after its address was read.</summary>
     public static readonly TimeSpan StandsFor = TimeSpan.FromDays(3);
 
@@ -52,7 +62,51 @@ public sealed record Freeze(string Name, IReadOnlyList<Period> Periods)
             return null;
         }
 
-        return new(this, period.Start, new("frozen", $"Freeze {Name} holds from {period.Start:u} to {period.End:u}."));
+        return new(this, period.Start, new("frozen", $"Frozen until {EndInWords(period, now)} ({Name}).")) { Until = period.End };
+    }
+
+    /// <summary>True when it is for a schedule. One that only checks changes nothing, so it is frozen only where it is named.</summary>
+    public bool IsFor(Schedule schedule)
+    {
+        if (Schedules.Count > 0)
+        {
+            return Schedules.Contains(schedule.Name);
+        }
+
+        return schedule.Action is not ScheduleAction.Check;
+    }
+
+    /// <summary>A period for a person, such as "20 Dec to 2 Jan", or "until 2 Jan" when it has begun.</summary>
+    public string InWords(Period period, DateTimeOffset now)
+    {
+        var end = EndInWords(period, now);
+        if (period.Start <= now)
+        {
+            return $"until {end}";
+        }
+
+        var start = InWords(period.Start, now, daysBackAtMidnight: 0);
+        return start == end ? start : $"{start} to {end}";
+    }
+
+    /// <summary>An instant by the clocks of its time zone.</summary>
+    public DateTime OnItsClock(DateTimeOffset instant) =>
+        TimeZoneInfo.ConvertTime(instant, TimeZoneInfo.FindSystemTimeZoneById(TimeZone)).DateTime;
+
+    // A period that ends at midnight is named by its last day.
+    private string EndInWords(Period period, DateTimeOffset now) => InWords(period.End, now, daysBackAtMidnight: 1);
+
+    private string InWords(DateTimeOffset instant, DateTimeOffset now, int daysBackAtMidnight)
+    {
+        const int MostDaysWithoutYear = 300;
+        var local = OnItsClock(instant);
+        var day = (instant - now).TotalDays > MostDaysWithoutYear ? "d MMM yyyy" : "d MMM";
+        if (local.TimeOfDay == TimeSpan.Zero)
+        {
+            return local.AddDays(-daysBackAtMidnight).ToString(day, CultureInfo.InvariantCulture);
+        }
+
+        return $"{local.ToString($"{day} HH:mm", CultureInfo.InvariantCulture)} {TimeZone}";
     }
 }
 
@@ -62,6 +116,9 @@ public sealed record Freeze(string Name, IReadOnlyList<Period> Periods)
 /// <param name="Reason">The reason of the targets that it holds back.</param>
 public sealed record ActiveFreeze(Freeze Freeze, DateTimeOffset From, Refusal Reason)
 {
+    /// <summary>The first instant after its period; null when its calendar is not known.</summary>
+    public DateTimeOffset? Until { get; init; }
+
     /// <summary>True when the freeze is for this target.</summary>
     public bool Covers(RunTarget target) => (Freeze.Groups is [] || Freeze.Groups.Any(target.Groups.Contains))
         && (Freeze.Clusters is [] || Freeze.Clusters.Any(target.IsIn));

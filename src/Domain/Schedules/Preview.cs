@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Protocol.Jobs;
@@ -28,7 +29,18 @@ public sealed record ComingRun(string Schedule, ScheduleAction Action, DateTimeO
 
     /// <summary>The other schedules that want one of its machines at the same time.</summary>
     public IReadOnlyList<string> Conflicts { get; init; } = [];
+
+    /// <summary>The freeze that skips all of its machines or some; missing when none does.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public RunFreeze? Freeze { get; init; }
 }
+
+/// <summary>A freeze where it acts on a window.</summary>
+/// <param name="Name">The freeze's name.</param>
+/// <param name="Until">The first instant after it; null when its calendar is not known.</param>
+/// <param name="SkipsAll">True when the window works on no machine; false when only some are frozen.</param>
+/// <param name="Text">This for a person, such as "Frozen until 2 Jan (Holidays)."</param>
+public sealed record RunFreeze(string Name, DateTimeOffset? Until, bool SkipsAll, string Text);
 
 /// <summary>Looks ahead for one schedule.</summary>
 /// <param name="context">The schedule and its situation.</param>
@@ -41,11 +53,15 @@ public sealed class Preview(ScheduleContext context, IReadOnlyList<RunTarget> ta
     public const int MostWindows = 750;
 
     private const int MostGapsNoted = 10;
+    private const int MostFreezesPassed = 20;
 
     private readonly Dictionary<string, ComingRun> alike = [];
 
     /// <summary>Its guests that can't have their protection.</summary>
     public IReadOnlyList<ProtectionGap> Gaps { get; init; } = [];
+
+    /// <summary>True when it has only the machines of some of the schedule's clusters, for a person who sees no others.</summary>
+    public bool IsPartial { get; init; }
 
     /// <summary>The schedule and its situation.</summary>
     public ScheduleContext Context => context;
@@ -116,6 +132,61 @@ public sealed class Preview(ScheduleContext context, IReadOnlyList<RunTarget> ta
         }
     }
 
+    /// <summary>
+    /// Finds the first window after an instant that is not frozen as a whole, and the last freeze that skips windows before it. The
+    /// window is null when the schedule is switched off, or when no end of the freezes is known.
+    /// </summary>
+    public (ComingRun? Run, RunFreeze? Before) FirstUnfrozen(DateTimeOffset after)
+    {
+        RunFreeze? before = null;
+        for (var passed = 0; passed < MostFreezesPassed && context.Schedule.Enabled; passed++)
+        {
+            if (context.Schedule.WindowsAfter(after).FirstOrDefault() is not { } window)
+            {
+                break;
+            }
+
+            var run = Of(window);
+            if (run.Freeze is not { SkipsAll: true } freeze)
+            {
+                return (run, before);
+            }
+
+            before = freeze;
+            if (freeze.Until is not { } until)
+            {
+                break;
+            }
+
+            var lastFrozen = until.AddSeconds(-1);
+            after = lastFrozen > window.Start ? lastFrozen : window.Start;
+        }
+
+        return (null, before);
+    }
+
+    /// <summary>Lists the next windows that are not frozen. Of each stretch of frozen ones between them it has the first.</summary>
+    public IEnumerable<ComingRun> NextRuns(int count)
+    {
+        var after = context.Now;
+        for (var found = 0; found < count && context.Schedule.Enabled; found++)
+        {
+            var (run, freeze) = FirstUnfrozen(after);
+            if (freeze is not null)
+            {
+                yield return Of(context.Schedule.WindowsAfter(after).First()) with { Freeze = freeze };
+            }
+
+            if (run is null)
+            {
+                yield break;
+            }
+
+            yield return run;
+            after = run.Start;
+        }
+    }
+
     /// <summary>Sums up a window.</summary>
     public ComingRun Of(Period window)
     {
@@ -124,7 +195,7 @@ public sealed class Preview(ScheduleContext context, IReadOnlyList<RunTarget> ta
         var key = string.Join('\n', freezes.Select(active => (active.Reason, Math.Max(0, (active.From - window.Start).Ticks))));
         if (!alike.TryGetValue(key, out var run))
         {
-            run = SumUp(window);
+            run = SumUp(window, freezes);
             alike[key] = run;
         }
 
@@ -136,7 +207,7 @@ public sealed class Preview(ScheduleContext context, IReadOnlyList<RunTarget> ta
     private static bool WorksDuring(ComingRun[] otherRuns, ComingRun run) =>
         otherRuns.TakeWhile(other => other.Start < run.End).Any(other => other.End > run.Start && other.Targets > 0);
 
-    private ComingRun SumUp(Period window)
+    private ComingRun SumUp(Period window, ActiveFreeze[] freezes)
     {
         var all = TargetsOf(window).ToArray();
         var open = all.Where(target => target.IsOpen).ToArray();
@@ -158,7 +229,7 @@ public sealed class Preview(ScheduleContext context, IReadOnlyList<RunTarget> ta
 
         if (takes > context.Schedule.Length)
         {
-            notes.Add("The window is too short: some machines wait for the next.");
+            notes.Add("The window is too short. Some machines wait for the next run.");
         }
 
         return new(context.Schedule.Name, context.Schedule.Action, window.Start, window.End)
@@ -168,7 +239,25 @@ public sealed class Preview(ScheduleContext context, IReadOnlyList<RunTarget> ta
             Minutes = (int)Math.Ceiling(takes.TotalMinutes),
             Skipped = skipped.Length,
             Notes = [.. notes],
+            Freeze = FreezeOf(window, freezes, all),
         };
+    }
+
+    private RunFreeze? FreezeOf(Period window, ActiveFreeze[] freezes, RunTarget[] all)
+    {
+        var reasons = all.Select(target => target.Reason).ToHashSet();
+        var skipsAll = !all.Any(target => target.IsOpen);
+        var acting = freezes.Where(active => reasons.Contains(active.Reason) || (skipsAll && IsForAll(active)));
+        if (acting.MinBy(active => active.Until ?? DateTimeOffset.MaxValue) is not { } first)
+        {
+            return null;
+        }
+
+        return new(first.Freeze.Name, first.Until, skipsAll, first.Reason.Message);
+
+        // It holds also while no machine is selected, or each is skipped for another reason.
+        bool IsForAll(ActiveFreeze active) =>
+            context.Halt is null && active.From <= window.Start && active.Freeze is { Groups: [], Clusters: [] };
     }
 
     // A rolling update moves the guests of its cluster, and a cluster has one at a time.

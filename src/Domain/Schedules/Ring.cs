@@ -14,6 +14,9 @@ public sealed record Ring(string Schedule, int Days = 3, int MaxFailures = 0)
     /// <summary>The refusal while the health of the earlier ring is not known. A run waits for that.</summary>
     public const string Unknown = "ring-unknown";
 
+    /// <summary>The refusal while too many machines of the earlier ring have failed.</summary>
+    public const string Stopped = "ring-stopped";
+
     /// <summary>Lists the versions that the earlier ring ran with for long enough and without too many failures, the newest last.</summary>
     public IReadOnlyList<PackageVersion> Tested(IReadOnlyList<RingResult> trials, DateTimeOffset now)
     {
@@ -69,13 +72,13 @@ public sealed record Ring(string Schedule, int Days = 3, int MaxFailures = 0)
         var failed = RingResult.LastFailed(earlier.Trials).Union(failedInRun).Union(failedSince).ToArray();
         if (failed.Length > MaxFailures)
         {
-            return new("ring-stopped", $"In ring {Schedule}, {failed.Length} failed or stopped running; max_failures is {MaxFailures}.");
+            return new(Stopped, $"In the test schedule {Schedule}, {failed.Length} failed or stopped running. The limit is {MaxFailures}.");
         }
 
         var silent = since.Where(row => row.Status is "unknown" or "offline").Select(row => row.Id).Except(failed).ToArray();
         if (failed.Length + silent.Length > MaxFailures)
         {
-            return new(Unknown, $"In ring {Schedule}, {silent.Length} did not report.");
+            return new(Unknown, $"In the test schedule {Schedule}, {silent.Length} did not report.");
         }
 
         return null;
@@ -85,7 +88,7 @@ public sealed record Ring(string Schedule, int Days = 3, int MaxFailures = 0)
     }
 
     /// <summary>The refusal while a host of the earlier ring is not read: its guests are in no list, so they would count as well.</summary>
-    public Refusal Unread() => new(Unknown, $"In ring {Schedule}, the reports of a host can't be read at the moment.");
+    public Refusal Unread() => new(Unknown, $"In the test schedule {Schedule}, the reports of a host can't be read now.");
 
     /// <summary>Names the clusters and machines that <see cref="Stops"/> has to know about.</summary>
     public static IReadOnlyList<ClusterId> ClustersOf(ScheduleState earlier)

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using NannyOrleans.Protocol.Ids;
 
 namespace NannyOrleans.Domain.Schedules;
@@ -9,6 +10,8 @@ namespace NannyOrleans.Domain.Schedules;
 /// <param name="End">The end of its window.</param>
 public sealed record RunSummary(JobId Id, RunStatus Status, DateTimeOffset Start, DateTimeOffset End)
 {
+    private const int MostNamed = 5;
+
     /// <summary>The number of its targets.</summary>
     public int Total { get; init; }
 
@@ -36,15 +39,26 @@ public sealed record RunSummary(JobId Id, RunStatus Status, DateTimeOffset Start
     /// <summary>Its end.</summary>
     public DateTimeOffset? EndedAt { get; init; }
 
-    /// <summary>All this for a person, such as "12 patched, 1 failed".</summary>
+    /// <summary>The first five machines that its plan is for, while that waits for approval; missing otherwise.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? AskedFor { get; init; }
+
+    /// <summary>All this for a person, such as "12 updated, 1 failed".</summary>
     public string Text { get; init; } = string.Empty;
 
     /// <summary>Sums up a run.</summary>
     public static RunSummary Of(ScheduleRun run)
     {
         var counts = run.Targets.CountBy(target => target.Status).ToDictionary();
+        string[]? askedFor = null;
+        if (run.Status is RunStatus.AwaitingApproval)
+        {
+            askedFor = [.. run.Open.Take(MostNamed).Select(target => target.Name)];
+        }
+
         return new(run.Id, run.Status, run.Window.Start, run.Window.End)
         {
+            AskedFor = askedFor,
             Total = run.Targets.Count,
             Succeeded = counts.GetValueOrDefault(TargetStatus.Succeeded),
             Failed = counts.GetValueOrDefault(TargetStatus.Failed),
@@ -72,7 +86,7 @@ public sealed record RunSummary(JobId Id, RunStatus Status, DateTimeOffset Start
         {
             (TargetStatus.Succeeded, ScheduleAction.Check) => "checked",
             (TargetStatus.Succeeded, ScheduleAction.Reboot) => "restarted",
-            (TargetStatus.Succeeded, _) => "patched",
+            (TargetStatus.Succeeded, _) => "updated",
             _ => $"{status}".ToLowerInvariant(),
         };
     }

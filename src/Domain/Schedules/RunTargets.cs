@@ -16,6 +16,9 @@ public static class RunTargets
     /// <summary>The code with which a schedule of restarts skips a Proxmox VE host.</summary>
     public const string IsHost = "is-host";
 
+    /// <summary>The code with which a host is listed in place of its guests, while those are not known.</summary>
+    public const string NodeUnread = "node-unread";
+
     /// <summary>Lists a schedule's targets. One that can't be worked on is skipped, with the reason.</summary>
     public static RunTarget[] Of(Schedule schedule, IUpdateSource source, IReadOnlyList<FleetMember> fleet, Durations durations)
     {
@@ -36,7 +39,7 @@ public static class RunTargets
 
             if (schedule.Action is ScheduleAction.PatchGuests && member.Target is { IsHost: true, Node.Guests: null })
             {
-                var unread = new Refusal("node-unread", $"The guests of {member.Name} are not known, so none of them was selected.");
+                var unread = new Refusal(NodeUnread, $"The guests of {member.Name} are not known, so none of them was selected.");
                 unreadHosts.Add(new RunTarget(member.Target.Id, member.Name, new(member.Home, member.Target.Node.Name)).Skip(unread));
             }
         }

@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using NannyOrleans.Domain.Campaigns;
+using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
@@ -32,6 +33,10 @@ public sealed record Schedule
 
     /// <summary>Only machines that this <see cref="Agents.AgentFilter"/> selects; null for all.</summary>
     public string? Filter { get; init; }
+
+    /// <summary>The tags, pools and names that <see cref="Filter"/> was made of: what is shown and edited. Null for none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public MachineChoice? Chosen { get; init; }
 
     /// <summary>Only members of any of these groups; empty for all.</summary>
     public IReadOnlyList<string> Groups { get; init; } = [];

@@ -104,7 +104,7 @@ public sealed record ScheduleBook
     /// <summary>Lists the freezes that reach into the rest of a schedule's window, the earliest first.</summary>
     public ActiveFreeze[] ActiveFreezes(Schedule schedule, Period window, DateTimeOffset now) =>
     [
-        .. Freezes.Where(freeze => freeze.Schedules is [] || freeze.Schedules.Contains(schedule.Name))
+        .. Freezes.Where(freeze => freeze.IsFor(schedule))
             .Select(freeze => freeze.In(window, now)).OfType<ActiveFreeze>().OrderBy(active => active.From),
     ];
 

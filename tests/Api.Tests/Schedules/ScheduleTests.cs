@@ -179,7 +179,7 @@ public sealed partial class ScheduleTests(OwnFleet own) : IClassFixture<OwnFleet
         Assert.Equal(60, coming.Length);
         Assert.Equal(["Two schedules want a: s and t."], coming[0].Conflicts);
         Assert.Empty(coming[2].Conflicts);
-        Assert.StartsWith("Skips a: Freeze f holds", Assert.Single(coming[3].Notes));
+        Assert.StartsWith("Skips a: Frozen until ", Assert.Single(coming[3].Notes));
         Assert.Contains("Two schedules want a", await fleet.Ctl("schedule", "preview"));
     }
 

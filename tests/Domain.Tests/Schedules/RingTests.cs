@@ -28,7 +28,8 @@ public sealed class RingTests
     public void A_failure_stands_until_that_machine_succeeds_and_a_machine_that_stops_is_one()
     {
         var state = After(After(new(), TargetStatus.Failed), TargetStatus.Skipped);
-        Assert.Equal("In ring test, 1 failed or stopped running; max_failures is 0.", ThreeDays.Stops(state, [])?.Message);
+        Assert.Equal("In the test schedule test, 1 failed or stopped running. The limit is 0.",
+            ThreeDays.Stops(state, [])?.Message);
         Assert.Null((ThreeDays with { MaxFailures = 1 }).Stops(state, []));
         state = After(state, TargetStatus.Succeeded);
         Assert.Null(ThreeDays.Stops(state, []));

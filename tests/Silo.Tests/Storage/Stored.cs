@@ -394,7 +394,7 @@ internal static class Stored
                 new("db")
                 {
                     Filter = "name~'db'", Tags = ["db"], Pools = ["acme"], HeldPackages = ["mc"], MaxUnavailable = 1, After = ["dns"],
-                    StopAfterFailures = 2, RestartServices = true,
+                    StopAfterFailures = 2, RestartServices = true, Chosen = new([], [], ["db"]),
                 },
             ],
         },
@@ -407,13 +407,14 @@ internal static class Stored
         ["schedule-book"] = new ScheduleBook
         {
             Revision = 3,
-            Schedules = [Weekly],
+            Schedules = [Weekly with { Chosen = new(["web"], ["acme"], ["wiki"]) }],
             Freezes =
             [
                 new("holidays", [new(Noon, Noon.AddDays(1))])
                 {
                     Schedules = ["hosts"], Groups = ["db"], Clusters = [Cluster], TimeZone = "Europe/Berlin",
                     Url = new("https://example.org/a.ics"), ReadAt = Noon, Problem = "No answer.", KnownUntil = Noon.AddYears(2),
+                    TypedFrom = "2026-12-20", TypedUntil = "2027-01-02",
                 },
             ],
             PausedBy = "admin",

@@ -1,0 +1,32 @@
+using System.Globalization;
+
+namespace NannyOrleans.Domain.Schedules;
+
+/// <summary>Asks for the approval of a run where no page is seen, as in a mail.</summary>
+public static class ApprovalWords
+{
+    private const int MostOfName = 40;
+
+    /// <summary>Names the machines, the start and the deadline, by the schedule's clock. It follows "Schedule NAME".</summary>
+    public static string Of(Schedule schedule, RunSummary run)
+    {
+        var zone = TimeZoneInfo.FindSystemTimeZoneById(schedule.TimeZone);
+        return $"waits for approval to update {Machines(run)}. Its window opens on {Time(run.Start)} ({schedule.TimeZone}). "
+            + $"Without approval by {Time(run.End)} the run is skipped";
+
+        string Time(DateTimeOffset instant) =>
+            TimeZoneInfo.ConvertTime(instant, zone).ToString("dddd d MMM HH:mm", CultureInfo.InvariantCulture);
+    }
+
+    private static string Machines(RunSummary run)
+    {
+        var waiting = run.Total - run.Succeeded - run.Failed - run.Skipped;
+        if (run.AskedFor is not { Count: > 0 } names)
+        {
+            return waiting is 1 ? "1 machine" : $"{waiting} machines";
+        }
+
+        var named = string.Join(", ", names.Select(name => PrintableText.Of(string.Concat(name.Take(MostOfName)))));
+        return waiting > names.Count ? $"{named} and {waiting - names.Count} more" : named;
+    }
+}

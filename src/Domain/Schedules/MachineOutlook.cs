@@ -1,0 +1,124 @@
+using System.Text.Json.Serialization;
+using NannyOrleans.Domain.Agents;
+using NannyOrleans.Domain.Groups;
+using NannyOrleans.Domain.Protections;
+using NannyOrleans.Domain.Verdicts;
+using NannyOrleans.Protocol.Protections;
+
+namespace NannyOrleans.Domain.Schedules;
+
+/// <summary>A machine that matches a form, and what will happen to it.</summary>
+/// <param name="Id">Its id.</param>
+/// <param name="Name">Its name.</param>
+/// <param name="Kind">How that is meant.</param>
+/// <param name="Text">What will happen, for a person.</param>
+public sealed record MachineOutlook(string Id, string Name, OutlookKind Kind, string Text)
+{
+    /// <summary>A member of a group, with its updates.</summary>
+    public static MachineOutlook Of(FleetMember member) => new(member.Target.Id, member.Name, OutlookKind.Plain, Pending(member.Rows[0]));
+
+    /// <summary>A target of a schedule.</summary>
+    /// <param name="target">The target, skipped if it would be.</param>
+    /// <param name="member">The machine that it is.</param>
+    /// <param name="schedule">The schedule.</param>
+    /// <param name="scopes">The protections by scope.</param>
+    public static MachineOutlook Of(RunTarget target, FleetMember member, Schedule schedule, IReadOnlyDictionary<string, Protection> scopes)
+    {
+        var row = member.Rows[0];
+        var isUpdate = schedule.Action is ScheduleAction.PatchGuests or ScheduleAction.PatchMachines;
+        var gap = isUpdate ? member.Gap(scopes, schedule.Patch.Protection) : null;
+        if (!target.IsOpen)
+        {
+            var cause = gap?.Message == target.Reason!.Message ? gap.Cause : target.Reason.Message.TrimEnd('.');
+            return Says(OutlookKind.Skipped, $"Skipped: {cause}");
+        }
+
+        if (schedule.Action is ScheduleAction.Reboot)
+        {
+            return Says(OutlookKind.Plain, "Needs a restart");
+        }
+
+        if (gap is not null)
+        {
+            return Says(OutlookKind.Warning, $"Updated without protection: {gap.Cause}");
+        }
+
+        if (row.Facets?.Release is { Code: FacetCode.ReleaseEnded })
+        {
+            return Says(OutlookKind.Urgent, $"{row.Release} gets no updates any more");
+        }
+
+        if (!isUpdate || member.Guest is not { } guest)
+        {
+            return Says(OutlookKind.Plain, Pending(row));
+        }
+
+        var method = schedule.Patch.Protection?.Method ?? ProtectionScopes.Of(scopes, guest.Id, member.Groups).Method;
+        return method switch
+        {
+            ProtectionMethod.SnapshotOrBackup when guest.Guest?.Seen.NoSnapshot is not null =>
+                Says(OutlookKind.Warning, "Can't be snapshotted: a backup is used"),
+            ProtectionMethod.Snapshot or ProtectionMethod.SnapshotOrBackup => Says(OutlookKind.Snapshot, $"Snapshot · {Pending(row)}"),
+            ProtectionMethod.Backup => Says(OutlookKind.Backup, $"Backup · {Pending(row)}"),
+            _ => Says(OutlookKind.Plain, $"No snapshot · {Pending(row)}"),
+        };
+
+        MachineOutlook Says(OutlookKind kind, string text) => new(target.Id, target.Name, kind, text);
+    }
+
+    private static string Pending(AgentRow row) => row switch
+    {
+        { PendingUpdates: 1 } => "1 update pending",
+        { PendingUpdates: > 1 } => $"{row.PendingUpdates} updates pending",
+        { PendingUpdates: 0, UpdateStatus: "up-to-date" } => "nothing pending",
+        _ => "not checked",
+    };
+}
+
+/// <summary>How an outlook is meant, in the order in which machines are listed.</summary>
+[JsonConverter(typeof(JsonStringEnumConverter<OutlookKind>))]
+public enum OutlookKind
+{
+    /// <summary>Updates can't help it.</summary>
+    [JsonStringEnumMemberName("urgent")]
+    Urgent,
+
+    /// <summary>It is updated, but not protected as asked.</summary>
+    [JsonStringEnumMemberName("warning")]
+    Warning,
+
+    /// <summary>It is not worked on.</summary>
+    [JsonStringEnumMemberName("skipped")]
+    Skipped,
+
+    /// <summary>It is worked on without a snapshot or backup.</summary>
+    [JsonStringEnumMemberName("plain")]
+    Plain,
+
+    /// <summary>It is updated after a backup.</summary>
+    [JsonStringEnumMemberName("backup")]
+    Backup,
+
+    /// <summary>It is updated after a snapshot.</summary>
+    [JsonStringEnumMemberName("snapshot")]
+    Snapshot,
+}
+
+/// <summary>The machines that match a form.</summary>
+/// <param name="Total">Their number.</param>
+/// <param name="Warnings">The number of those with a warning.</param>
+/// <param name="Skipped">The number of those that would be skipped.</param>
+/// <param name="Machines">The first hundred, those with a warning first.</param>
+public sealed record MatchingMachines(int Total, int Warnings, int Skipped, IReadOnlyList<MachineOutlook> Machines)
+{
+    private const int MostListed = 100;
+
+    /// <summary>Counts and sorts machines.</summary>
+    public static MatchingMachines Of(IReadOnlyList<MachineOutlook> all)
+    {
+        var warnings = all.Count(machine => machine.Kind is OutlookKind.Urgent or OutlookKind.Warning);
+        var skipped = all.Count(machine => machine.Kind is OutlookKind.Skipped);
+        var sorted = all.OrderBy(machine => machine.Kind).ThenBy(machine => machine.Name, StringComparer.Ordinal);
+        return new(all.Count, warnings, skipped, [.. sorted.Take(MostListed)]);
+    }
+}
