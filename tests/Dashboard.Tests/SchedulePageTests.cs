@@ -18,39 +18,48 @@ public sealed class SchedulePageTests(Installation installation)
     }
 
     [Fact]
-    public Task A_group_and_a_schedule_are_made_shown_and_deleted() => installation.Browse(Look.Light, Person.Administrator, async tab =>
+    public Task A_schedule_for_one_tag_needs_no_filter() => installation.Browse(Look.Light, Person.Administrator, async tab =>
     {
         var page = tab.Page;
-        await tab.Visit(await Homelab(installation, "/groups"));
-        await Click("New group");
-        await page.GetByLabel("Name", new() { Exact = true }).FillAsync("app=cache");
-        await page.GetByLabel("Members by filter").FillAsync("name=='cache-server'");
-        await Click("Save group");
-        await Expect(page.GetByRole(AriaRole.Region, new() { Name = "Group app=cache" })).ToContainTextAsync("1 member");
-
-        await tab.Visit("/schedules");
-        await Click("New schedule");
-        await page.GetByLabel("Name", new() { Exact = true }).FillAsync("Leap night");
-        await page.GetByLabel("When").FillAsync("sometimes");
-        await page.GetByLabel("app=cache").CheckAsync();
-        await page.GetByLabel("Only security updates").CheckAsync();
+        var guest = (await installation.Server.Get("/api/agents/cache-server"))["id"];
+        await installation.Server.Send(HttpMethod.Patch, $"/api/agents/{guest}", JsonNode.Parse("""{"tags":["nightly"]}"""));
+        await tab.Visit(await Homelab(installation, "/schedules?new=true"));
+        await Field("Name").FillAsync("new");
+        await Field("Which machines").SelectOptionAsync("tags");
+        await Field("Add a tag").FillAsync("nightly");
+        await Field("Add a tag").PressAsync("Enter");
+        await Expect(page.GetByRole(AriaRole.Region, new() { Name = "1 machine matches" })).ToContainTextAsync("cache-server");
+        await Field("How often").SelectOptionAsync("day");
+        await Expect(page.GetByText("(Release).")).ToBeVisibleAsync();
+        await Field("Which updates").SelectOptionAsync("security");
         await Click("Save schedule");
-        await Expect(page.GetByText("It must be a time like")).ToBeVisibleAsync();
-        await page.GetByLabel("When").FillAsync("0 2 29 2 *");
-        await Click("Save schedule");
-        await Expect(page.GetByRole(AriaRole.Region, new() { Name = "Schedule Leap night" }))
-            .ToContainTextAsync("29 Feb 02:00, 1 guest, about");
-        Assert.True((bool?)(await installation.Server.Get("/api/schedules/Leap night"))["spec"]!["options"]!["security_only"]);
+        await Expect(page.GetByRole(AriaRole.Row, new() { Name = "tag nightly" })).ToContainTextAsync("Frozen until");
+        var spec = (await installation.Server.Get("/api/schedules/new"))["spec"]!;
+        Assert.Equal(("nightly", null, "daily at 03:00"), ($"{spec["tags"]![0]}", (string?)spec["filter"], $"{spec["when"]}"));
+        Assert.True((bool?)spec["options"]!["security_only"]);
 
-        await page.GetByRole(AriaRole.Link, new() { Name = "Leap night" }).ClickAsync();
-        await Click("Run now…");
-        await Click("Run");
-        await Expect(page.GetByRole(AriaRole.Heading, new() { Name = "Run of" })).ToBeVisibleAsync();
+        // Opening and saving changes nothing, also of what the choices do not offer.
+        spec["when"] = "0 2 29 2 *";
+        spec["window_minutes"] = 95;
+        await installation.Server.Send(HttpMethod.Put, "/api/schedules/new", spec.DeepClone());
+        await page.GetByRole(AriaRole.Link, new() { Name = "Edit new" }).ClickAsync();
+        await Expect(Field("Days and time")).ToHaveValueAsync("0 2 29 2 *");
+        await Click("Save schedule");
+        await page.GetByLabel("More", new() { Exact = true }).ClickAsync();
+        Assert.Equal($"{spec}", $"{(await installation.Server.Get("/api/schedules/new"))["spec"]}");
         await Click("Delete…");
         await Click("Delete");
         await Expect(page.GetByRole(AriaRole.Button, new() { Name = "Pause all" })).ToBeVisibleAsync();
-        await tab.Visit("/");
-        await Expect(page.GetByRole(AriaRole.Region, new() { Name = "Schedule guests" })).ToContainTextAsync("Next: Sunday");
+        await installation.Server.Send(HttpMethod.Patch, $"/api/agents/{guest}", JsonNode.Parse("""{"tags":[]}"""));
+
+        await tab.Visit("/groups?new=true");
+        await Field("Name").FillAsync("app=cache");
+        await Field("Which machines").SelectOptionAsync("names");
+        await Field("Add a name").FillAsync("cache-server");
+        await Click("Save group");
+        await Expect(page.GetByRole(AriaRole.Row, new() { Name = "app=cache" })).ToContainTextAsync("1 member");
+
+        ILocator Field(string label) => page.GetByLabel(label, new() { Exact = true });
 
         Task Click(string name) => page.GetByRole(AriaRole.Button, new() { Name = name, Exact = true }).ClickAsync();
     });

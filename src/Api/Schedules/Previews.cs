@@ -54,7 +54,7 @@ internal sealed class Previews(
     /// <summary>All hosts, guests and other machines.</summary>
     public async Task<IReadOnlyList<FleetMember>> Fleet(ScheduleBook book) => (await Current(book)).Fleet;
 
-    /// <summary>Looks ahead for a schedule that is not saved, as if a person saved it now and nobody had paused or switched it off.</summary>
+    /// <summary>Looks ahead for a schedule that is not saved, as if it were saved now, switched on and not paused.</summary>
     public async Task<SchedulePreview> OfDraft(Schedule draft, Rights rights, ScheduleBook book)
     {
         const int RunsShown = 3;

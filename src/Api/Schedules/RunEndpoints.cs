@@ -122,7 +122,8 @@ internal static class RunEndpoints
                 return unknown;
             }
 
-            var packages = findings.Packages.Select(package => new PlannedPackage(package.Name, package.From, package.To, package.Security));
+            var packages = findings.Packages
+                .Select(package => new PlannedPackage(package.Name, package.From, package.To, package.Security));
             return unknown with { Packages = [.. packages], Removed = findings.Removed };
         }
     }

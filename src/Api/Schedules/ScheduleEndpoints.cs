@@ -140,16 +140,31 @@ internal static class ScheduleEndpoints
         return TypedResults.NoContent();
     }
 
-    internal static async Task<Results<Ok<IEnumerable<RunTargetView>>, ProblemHttpResult>> ListTargets(
-        [Description(Named)] string name, Requester who, IGrainFactory grains, Previews previews)
+    internal static async Task<Results<Ok<IEnumerable<RunTargetView>>, ValidationProblem, ProblemHttpResult>> ListTargets(
+        [Description(Named)] string name, [Description("true: of the first window that is not frozen as a whole.")] string? unfrozen,
+        Requester who, IGrainFactory grains, Previews previews)
     {
+        if (unfrozen is not (null or "true" or "false"))
+        {
+            return Problems.Invalid(new Dictionary<string, string[]> { ["unfrozen"] = ["It must be true or false."] });
+        }
+
         if (await PreviewOf(name, who, grains, previews) is not { } preview)
         {
             return None(name);
         }
 
         var schedule = preview.Context.Schedule;
-        var window = schedule.WindowsAfter(preview.Context.Now).First();
+        if (schedule.WindowsAfter(preview.Context.Now).FirstOrDefault() is not { } window)
+        {
+            return TypedResults.Ok(Enumerable.Empty<RunTargetView>());
+        }
+
+        if (unfrozen is "true" && preview.FirstUnfrozen(preview.Context.Now).Run is { } run)
+        {
+            window = new(run.Start, run.End);
+        }
+
         return TypedResults.Ok(preview.TargetsOf(window).Select(target => RunTargetView.Of(target, schedule)));
     }
 

@@ -25,7 +25,7 @@ public sealed record ScheduleView(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public RunFreeze? Frozen { get; init; }
 
-    /// <summary>Its first window that is not frozen as a whole; missing while it is switched off, or when no such window is known.</summary>
+    /// <summary>Its first window that is not frozen as a whole; missing while it is switched off, or when none is known.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ComingRun? NextUnfrozen { get; init; }
 
@@ -63,7 +63,7 @@ public sealed record ScheduleView(
 /// <summary>A run with its targets, in the order of their start.</summary>
 /// <param name="Run">The run.</param>
 /// <param name="Targets">Its targets.</param>
-internal sealed record RunView(RunSummary Run, IReadOnlyList<RunTargetView> Targets);
+public sealed record RunView(RunSummary Run, IReadOnlyList<RunTargetView> Targets);
 
 /// <summary>A page of a run's plan.</summary>
 /// <param name="Total">The number of machines that the plan is for.</param>
@@ -74,7 +74,7 @@ public sealed record RunPlanView(int Total, IReadOnlyList<PlannedMachine> Machin
 /// <param name="AgentId">Its id.</param>
 /// <param name="Name">Its name.</param>
 /// <param name="Plan">The check that has made its plan.</param>
-/// <param name="Packages">The packages that are installed; null when that check is not kept any more, or is not the caller's to see.</param>
+/// <param name="Packages">The packages that are installed; null when that check is gone, or is not the caller's to see.</param>
 /// <param name="Removed">The packages that are removed.</param>
 public sealed record PlannedMachine(
     string AgentId, string Name, JobId Plan, IReadOnlyList<PlannedPackage>? Packages, IReadOnlyList<string> Removed);

@@ -22,7 +22,7 @@ internal static class ScheduledCall
         Dictionary<string, string[]> errors, Dictionary<string, JsonElement> options, UpdateSources sources, Schedule schedule)
     {
         IReadOnlyDictionary<string, string[]> wrong = options.Keys.Intersect(OwnFields, StringComparer.OrdinalIgnoreCase)
-            .ToDictionary(field => field, string[] (_) => ["The schedule decides this itself; leave it out."]);
+            .ToDictionary(field => field, string[] (_) => ["The schedule decides this itself. Remove the field."]);
         try
         {
             if (wrong.Count is 0 && !errors.ContainsKey("action"))

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Globalization;
 using System.Text.Json.Nodes;
 using NannyOrleans.Ctl.Listings;
 
@@ -37,14 +38,19 @@ internal static class FreezeCommands
                 return $"{name} is saved, but its calendar has no coming event.";
             }
 
+            if (Dates(saved) is { } dates)
+            {
+                return $"{name} is saved. Frozen {dates}.";
+            }
+
             return $"{name} is saved. Next frozen: {Time(next["start"])} to {Time(next["end"])}.";
         }, file);
         return CommandLine.Group(
-            "freeze", "Freezes: times in which schedules start nothing.",
+            "freeze", "Freezes: times in which schedules install and restart nothing.",
             freezes.List(
-                Column.Of("name"), new("from", row => Next(row)?["start"]) { Time = TimeForm.Minute },
-                new("until", row => Next(row)?["end"]) { Time = TimeForm.Minute },
-                Column.Of("schedules", 1), Column.Of("groups", 1), Column.Of("clusters", 1), Column.Of("problem")),
+                Column.Of("name"), new("from", row => Next(row)?["start"]) { Words = row => Edge(row, "start", daysBack: 0) },
+                new("until", row => Next(row)?["end"]) { Words = row => Edge(row, "end", daysBack: 1) },
+                Column.Of("schedules", 1), Column.Of("groups", 2), Column.Of("clusters", 3), Column.Of("problem")),
             fields.AddTo(set), freezes.Delete());
     }
 
@@ -63,6 +69,25 @@ internal static class FreezeCommands
         {
             throw CtlFailure.Usage($"--file: {failure.Message}");
         }
+    }
+
+    private static string? Dates(JsonObject freeze) => Listing.Plain((freeze["dates"] as JsonArray)?.FirstOrDefault());
+
+    // Whole days are named as days, by the freeze's own clock: one that ends at midnight ends with the day before.
+    private static string? Edge(JsonObject freeze, string edge, int daysBack)
+    {
+        if (Times.Read(Next(freeze)?[edge]) is not { } instant)
+        {
+            return null;
+        }
+
+        if (TimeZoneInfo.TryFindSystemTimeZoneById(Listing.Plain(freeze["spec"]?["time_zone"]) ?? string.Empty, out var zone)
+            && TimeZoneInfo.ConvertTime(instant, zone) is { TimeOfDay.Ticks: 0 } midnight)
+        {
+            return midnight.AddDays(-daysBack).ToString("d MMM yyyy", CultureInfo.InvariantCulture);
+        }
+
+        return instant.ToLocalTime().ToString("d MMM yyyy HH:mm", CultureInfo.InvariantCulture);
     }
 
     private static JsonNode? Next(JsonObject freeze) => freeze["periods"]!.AsArray().FirstOrDefault();

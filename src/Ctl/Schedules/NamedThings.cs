@@ -15,9 +15,6 @@ internal sealed class NamedThings(string kind, string under = "")
     /// <summary>True where the server answers for each name, and knows several names for one thing.</summary>
     public bool AllExist { get; init; }
 
-    /// <summary>True where the list is followed by the <see cref="RestoreNotice"/>.</summary>
-    public bool SaysRestore { get; init; }
-
     /// <summary>A command that does something and says so.</summary>
     public static Command Plain(string verb, string description, Func<Invocation, Task<string?>> act)
     {
@@ -38,11 +35,6 @@ internal sealed class NamedThings(string kind, string under = "")
         Plain("list", $"List {kind}s.", async call =>
         {
             await call.List(Path, columns, $"No {kind}s. nannyctl {kind} set --help shows how to make one.");
-            if (SaysRestore)
-            {
-                await RestoreNotice.Write(call.Server, Listing.For(call.Parsed), call.Cancellation);
-            }
-
             return null;
         }),
         Listing.Option);

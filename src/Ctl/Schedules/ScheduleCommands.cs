@@ -9,7 +9,7 @@ namespace NannyOrleans.Ctl.Schedules;
 /// <summary><c>nannyctl schedule</c>.</summary>
 internal static class ScheduleCommands
 {
-    private static readonly NamedThings Schedules = new("schedule") { SaysRestore = true };
+    private static readonly NamedThings Schedules = new("schedule");
     private static readonly Column Start = Column.Of("start") with { Time = TimeForm.Minute };
     private static readonly Column[] Machines =
     [
@@ -19,12 +19,7 @@ internal static class ScheduleCommands
 
     public static Command Build() => CommandLine.Group(
         "schedule", "Schedules: updates that run by themselves, each in its window.",
-        Schedules.List(
-            Column.Of("name"), new("action", row => row["spec"]!["action"]) { Rank = 2 }, new("when", row => row["spec"]!["when"]),
-            new("time_zone", row => row["spec"]!["time_zone"]) { Rank = 3 },
-            new("next", row => row["next"]?["start"]) { Time = TimeForm.Minute },
-            new("machines", row => row["next"]?["targets"]) { Rank = 1 },
-            new("state", row => row["notice"]?["code"] ?? row["current"]?["status"]), new("last", row => row["last"]?["text"])),
+        NamedThings.With(NamedThings.Plain("list", "List schedules.", ScheduleTable.Write), Listing.Option),
         Set(), Schedules.Delete(), Preset(), Preview(), Show(), Answer("approve", "approved"), Answer("reject", "rejected"),
         Schedules.About(
             "targets", "List the machines of the next window.",
@@ -33,7 +28,7 @@ internal static class ScheduleCommands
             "runs", "List recent runs.",
             (call, _, path) => call.List($"{path}/runs", [Start, Column.Of("status"), Column.Of("text"), Column.Of("id", 1)], "No runs."),
             Listing.Option),
-        Schedules.About("run", "Open an extra window now.", RunNow, Consent.Yes),
+        Schedules.About("run", "Start an extra run now.", RunNow, Consent.Yes),
         NamedThings.Plain("pause", "Pause all schedules.", call => call.Do(HttpMethod.Put, "api/pause", "All schedules are paused.")),
         NamedThings.Plain("resume", "Resume all schedules.", call => call.Do(HttpMethod.Delete, "api/pause", "Schedules run again.")),
         NamedThings.Plain("subscribe", "Print a new secret address for calendar programs; your earlier one ends.", Subscribe));
@@ -58,12 +53,15 @@ internal static class ScheduleCommands
     private static Command Set()
     {
         var fields = new BodyOptions();
-        fields.Text("--action", "check, patch-guests, patch-machines, reboot or campaign.", "WHAT", "action");
+        fields.Text("--action", "check, patch-guests, patch-machines, reboot, or campaign (a rolling update).", "WHAT", "action");
         fields.Text("--when", "Such as 'Sunday 02:00', 'second Tuesday plus 3 days at 22:00', or cron's '0 2 * * 0'.", "WHEN", "when");
         fields.Text("--time-zone", "Such as Europe/Berlin; the server's without it.", "ZONE", "time_zone");
         fields.Number("--window-minutes", "The length of the window; 240 without it.", "N", "window_minutes");
         fields.Text("--at-end", "Work that still runs at the window's end: finish (the usual) or cancel.", "WHAT", "at_end");
-        fields.Text("--filter", "Only what this filter selects, such as \"tags=='web'\".", "FILTER", "filter");
+        fields.List("--tag", "Machines with this tag; may be repeated.", "TAG", "tags");
+        fields.List("--pool", "Guests of this Proxmox VE pool; may be repeated.", "POOL", "pools");
+        fields.List("--machine", "The machine of this name; may be repeated. Any tag, pool or name makes a match.", "NAME", "names");
+        fields.Text("--filter", "Only what this filter selects, such as \"os~'debian'\".", "FILTER", "filter");
         fields.List("--group", "Only members of this group; may be repeated.", "GROUP", "groups");
         fields.List("--cluster", "Only in this cluster; may be repeated.", "CLUSTER", "clusters");
         fields.Number("--approval-hours", "Make a plan this long before, and run only if it is approved.", "N", "approval_hours");
@@ -72,7 +70,7 @@ internal static class ScheduleCommands
         fields.Number("--max-failures", "The most machines that may have failed there; 0 without it.", "N", "follows", "max_failures");
         fields.Flag("--security", "Only security updates.", true, "options", "security_only");
         fields.Flag("--restart-services", "Restart the services that run old code; not on hosts.", true, "options", "restart_services");
-        fields.List("--exclude", "A package or pattern to leave out; may be repeated.", "PACKAGE", "options", "exclusions");
+        fields.List("--exclude", "A package or pattern to skip; may be repeated.", "PACKAGE", "options", "exclusions");
         fields.Flag("--disable", "Switch it off.", false, "enabled");
         fields.Flag("--enable", "Switch it on.", true, "enabled");
         var options = new Option<string[]>("--option")
@@ -91,7 +89,7 @@ internal static class ScheduleCommands
             spec["name"] = name;
             var saved = await Save(call, path, spec, exists);
             var notice = saved["notice"]?["message"]?.ToString();
-            GapLines.Print($"{name} is saved. {notice ?? Next(saved["next"]!, saved["unprotected"] as JsonArray ?? [])}", saved);
+            GapLines.Print($"{name} is saved. {notice ?? Next(saved)}", saved);
             return null;
         }, options);
     }
@@ -122,10 +120,25 @@ internal static class ScheduleCommands
     {
         var days = new Option<int>("--days") { Description = "The days to look ahead.", HelpName = "N", DefaultValueFactory = _ => 30 };
         Column[] columns =
-            [Start, Column.Of("schedule"), Column.Of("targets"), Column.Of("minutes", 1), Column.Of("notes"), Column.Of("conflicts")];
+        [
+            Start, Column.Of("schedule"), Column.Of("targets") with { Title = "machines", Rank = 1 }, Column.Of("minutes", 3),
+            Column.Of("notes") with { Words = NotesOf }, Column.Of("conflicts", 2),
+        ];
         var command = NamedThings.Plain("preview", "List the coming windows with forecast, freezes and conflicts.", call =>
             call.List($"api/calendar?days={call.Parsed.GetValue(days)}", columns, "Nothing is scheduled."));
         return NamedThings.With(command, days, Listing.Option);
+    }
+
+    // The column of conflicts is dropped on a narrow terminal, so the notes point to them.
+    private static string? NotesOf(JsonObject run)
+    {
+        if (Listing.Plain(run["freeze"]?["skips_all"]) is "true")
+        {
+            return Listing.Plain(run["freeze"]!["text"]);
+        }
+
+        var notes = Listing.Plain(run["notes"]);
+        return run["conflicts"] is JsonArray { Count: > 0 } ? $"Conflict. {notes}" : notes;
     }
 
     private static Command Show()
@@ -139,6 +152,10 @@ internal static class ScheduleCommands
             {
                 listing.Say($"{name}, {listing.When(run["run"]!["start"])}: {run["run"]!["status"]}, {run["run"]!["text"]}");
                 listing.Write(Machines, [.. run["targets"]!.AsArray().OfType<JsonObject>()], "No machines.");
+                if (listing.IsTable && Listing.Plain(run["run"]!["status"]) is "awaiting-approval")
+                {
+                    await RunPlan.Print(call, run);
+                }
             }
 
             return null;
@@ -150,12 +167,7 @@ internal static class ScheduleCommands
         return Schedules.About(verb, $"Show the waiting plan and {verb} it.", async (call, name, path) =>
         {
             var run = await Run(call, name, path, id: null);
-            var waiting = run["targets"]!.AsArray().Where(target => Listing.Plain(target!["status"]) is "waiting");
-            foreach (var target in waiting)
-            {
-                await PrintPlan(call, target!);
-            }
-
+            await RunPlan.Print(call, run);
             if (!Consent.IsGiven(call.Parsed, $"{name}: {verb} this plan?"))
             {
                 throw new CtlFailure("The plan stays as it was.");
@@ -163,20 +175,6 @@ internal static class ScheduleCommands
 
             return await call.Do(HttpMethod.Post, $"{path}/runs/{run["run"]!["id"]}/{verb}", $"The plan of {name} is {done}.");
         }, Consent.Yes);
-    }
-
-    private static async Task PrintPlan(Invocation call, JsonNode target)
-    {
-        JsonObject? plan = null;
-        if (target["plan"] is { } id)
-        {
-            plan = await call.Get<JsonObject>($"api/patches/{id}");
-        }
-
-        var installed = (plan?["packages"]?.AsArray() ?? []).Select(package => $"{package!["name"]} {package["to"]}");
-        var removed = (plan?["packages_removed"]?.AsArray() ?? []).Select(package => $"remove {package}");
-        var changes = installed.Concat(removed).DefaultIfEmpty("no packages");
-        Console.WriteLine(Safe.Line($"{target["name"]}: {string.Join(", ", changes)}"));
     }
 
     private static async Task<JsonObject> Run(Invocation call, string name, string path, string? id)
@@ -195,12 +193,19 @@ internal static class ScheduleCommands
         return await call.Get<JsonObject>($"{path}/runs/{Uri.EscapeDataString(id)}");
     }
 
-    private static string Next(JsonNode run, JsonArray unprotected)
+    private static string Next(JsonNode schedule)
     {
+        var frozen = Listing.Plain(schedule["frozen"]?["text"]);
+        if (ScheduleTable.NextOf(schedule) is not { } run)
+        {
+            return frozen ?? string.Empty;
+        }
+
+        var unprotected = schedule["unprotected"] as JsonArray ?? [];
         var start = Times.Exact(Times.Read(run["start"])!.Value, TimeForm.Minute);
         var listedBelow = unprotected.Select(gap => Listing.Plain(gap!["message"]));
         var notes = string.Join(' ', run["notes"]!.AsArray().Select(Listing.Plain).Except(listedBelow));
-        return $"Next: {start}, machines: {run["targets"]}, about {run["minutes"]} min. {notes}";
+        return $"{frozen} Next: {start}, machines: {run["targets"]}, about {run["minutes"]} min. {notes}".Trim();
     }
 
     private static JsonNode? Value(string text)

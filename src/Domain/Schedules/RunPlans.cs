@@ -99,7 +99,7 @@ public static class RunPlans
 
             if (target.Pins is not null)
             {
-                return planned.Skip(new(NotTestedYet, "The earlier ring has not tested any of its updates for long enough yet."));
+                return planned.Skip(new(NotTestedYet, "None of its updates has been tested for long enough yet."));
             }
 
             // Its installation fails, and so tells people.
@@ -133,7 +133,7 @@ public static class RunPlans
         var fitsARequest = Math.Max(pinned.Count, excluded.Count) <= PackagePattern.MaxCount && excluded.All(PackagePattern.IsItem);
         if (round >= MostRounds || !fitsARequest)
         {
-            return target.Skip(new("untested", "Too many of its updates are not tested by the earlier ring. Update it by hand once."));
+            return target.Skip(new("untested", "The test schedule has not tested enough of its updates. Update it by hand once."));
         }
 
         return target with { Pins = new(pinned, excluded) };

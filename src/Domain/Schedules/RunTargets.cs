@@ -61,7 +61,7 @@ public static class RunTargets
         }
 
         var minutes = Math.Ceiling(target.Takes.LongSeconds / 60d);
-        return target.Skip(active?.Reason ?? new(JobCode.TooLate, $"The work may take {minutes} min, more than the window has left."));
+        return target.Skip(active?.Reason ?? new(JobCode.TooLate, $"It may take {minutes} min. Less time is left in the window."));
     }
 
     // Null for a schedule without one. One that does not parse selects nothing.

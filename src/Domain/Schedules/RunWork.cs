@@ -92,7 +92,7 @@ public static class RunWork
                 return EndedBy(target, found);
             }
 
-            var reason = refused[work] ?? new Refusal("result-lost", "Its operation is not kept any more.");
+            var reason = refused[work] ?? new Refusal("result-lost", "Its task is not kept any more.");
             return target.Skip(reason) with { Work = null };
         };
     }
@@ -105,7 +105,7 @@ public static class RunWork
         var stopped = new Refusal("campaign-stopped", campaign.Reason ?? "The rolling update was stopped.");
         return campaign.Nodes.FirstOrDefault(node => node.Node == host.Via.Node) switch
         {
-            null => host.Skip(new("left-out", "The option nodes does not name this host.")),
+            null => host.Skip(new("left-out", "This host is not among the schedule's hosts (option nodes).")),
             { Step: NodeStep.Done } => host with { Status = TargetStatus.Succeeded, Reason = null },
             { Step: NodeStep.Skipped, Note: { } note } => host.Skip(new(JobCode.TooLate, note)),
             { Step: NodeStep.Failed, Note: { } note } when !stopped.Message.StartsWith(note, StringComparison.Ordinal) =>

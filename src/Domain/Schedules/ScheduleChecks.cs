@@ -37,12 +37,12 @@ public static class ScheduleChecks
             yield return (
                 "options.protection",
                 "A machine outside Proxmox VE has no snapshots or backups, so each update would be refused. "
-                + "Leave the method out, or set need to if-possible.");
+                + "Remove the method, or set need to if-possible.");
         }
 
         if (patch.Packages?.All(package => HoldChecks.Covers(patch.Exclusions, package)) is true)
         {
-            yield return ("options.packages", "All of them are excluded, so nothing would be installed. Change them or the exclusions.");
+            yield return ("options.packages", "All of them are skipped (exclusions), so nothing would be installed.");
         }
 
         if (schedule.Follows is { } ring && book.Find(ring.Schedule) is { Patch.Mode: PatchMode.Apply } earlier
@@ -79,7 +79,7 @@ public static class ScheduleChecks
 
         if (schedule.Patch.Mode is PatchMode.Apply && schedule.Patch.Exclusions.Contains("*"))
         {
-            yield return "The exclusion * leaves out every package, so nothing is installed.";
+            yield return "The pattern * skips every package, so nothing is installed.";
         }
 
         if (schedule.Campaign is not { } order)
@@ -100,12 +100,12 @@ public static class ScheduleChecks
 
         foreach (var node in (order.Nodes ?? []).Where(node => !IsKnown(node, clusters)))
         {
-            yield return $"None of its clusters has a node {node}.";
+            yield return $"None of its clusters has a host {node}.";
         }
 
         if (order.Canary is { } canary && clusters.FirstOrDefault(cluster => !cluster.Nodes.Contains(canary)) is { } without)
         {
-            yield return $"Cluster {without.Name} has no node {canary}, so it is not updated. Give each cluster a schedule of its own.";
+            yield return $"Cluster {without.Name} has no host {canary}, so it is not updated. Give each cluster a schedule of its own.";
         }
     }
 
@@ -138,12 +138,12 @@ public static class ScheduleChecks
         {
             if (nodes.Count is 0 || nodes.Distinct().Count() != nodes.Count)
             {
-                return ("options.nodes", "Name each node once, or leave the field out for all nodes.");
+                return ("options.nodes", "Name each host once. For all hosts, remove the field.");
             }
 
             if (!nodes.Any(node => IsKnown(node, clusters)))
             {
-                return ("options.nodes", $"None of the schedule's clusters has a node {nodes[0]}. Check its spelling.");
+                return ("options.nodes", $"None of the schedule's clusters has a host {nodes[0]}. Check its spelling.");
             }
         }
 
@@ -154,12 +154,12 @@ public static class ScheduleChecks
 
         if (order.Nodes?.Contains(canary) is false)
         {
-            return ("options.canary", $"The canary {canary} must be among the nodes.");
+            return ("options.canary", $"The canary {canary} must be one of the chosen hosts.");
         }
 
         if (!IsKnown(canary, clusters))
         {
-            return ("options.canary", $"None of the schedule's clusters has a node {canary}. Check its spelling.");
+            return ("options.canary", $"None of the schedule's clusters has a host {canary}. Check its spelling.");
         }
 
         return null;

@@ -21,8 +21,8 @@ public sealed record ScheduleContext(ScheduleBook Book, Schedule Schedule, Right
     public Refusal? Halt => this switch
     {
         { Schedule.Enabled: false } => new("disabled", "The schedule is switched off."),
-        { Owner: null } => new("suspended", $"Its owner {Name} is deleted or disabled. Save the schedule to take it over."),
-        _ when !MayOperate => new("suspended", $"Its owner {Name} may not operate there any more. Save the schedule to take it over."),
+        { Owner: null } => new("suspended", $"The account {Name} is deleted or disabled. Save the schedule to run it as yourself."),
+        _ when !MayOperate => new("suspended", $"{Name} may not operate there any more. Save the schedule to run it as yourself."),
         { Book.PausedBy: { } person } => new("paused", $"{person} has paused all schedules."),
         { Ring.Code: not Schedules.Ring.Unknown } => Ring,
         _ => null,

@@ -103,7 +103,7 @@ public static class ScheduleMachine
         if (targets.Count > BatchState.MaxTargets)
         {
             var tooMany =
-                new Refusal("too-many-targets", $"It selects {targets.Count} machines; {BatchState.MaxTargets} is the most. Split it.");
+                new Refusal("too-many-targets", $"It selects {targets.Count} machines. The limit is {BatchState.MaxTargets}. Split it.");
             return Refuse(state, tooMany, context.Now);
         }
 
@@ -233,7 +233,7 @@ public static class ScheduleMachine
     private static Refusal WhyMissed(ScheduleState state, Period[] missed)
     {
         var wasBusy = state.Past.Count > 0 && state.Past[0].EndedAt > missed[^1].Start;
-        var cause = wasBusy ? "The run before had not ended" : "The server was off";
+        var cause = wasBusy ? "The previous run had not ended" : "The server was off";
         if (missed.Length is 1)
         {
             return new("missed", $"{cause} during this window.");

@@ -52,7 +52,7 @@ public sealed partial class ScheduleTests(OwnFleet own) : IClassFixture<OwnFleet
     {
         await Schedule(await fleet.AddCluster(1, Guest("a")), """ "approval_hours":2 """);
         var run = (await fleet.RunNow("s", RunStatus.AwaitingApproval)).Run;
-        Assert.Contains("a: openssl ", await fleet.Ctl("schedule", "approve", "s", "--yes"));
+        Assert.Matches(@"a:\s+openssl \S+ -> \S+[\s\S]*Without approval by 20", await fleet.Ctl("schedule", "approve", "s", "--yes"));
         Assert.Equal(["a"], Ends(await fleet.Run("s", run.Start)));
         Assert.NotNull(Assert.IsType<PatchGuest>(Assert.Single(fleet.Done).Job).Plan);
 
@@ -171,7 +171,8 @@ public sealed partial class ScheduleTests(OwnFleet own) : IClassFixture<OwnFleet
         await Schedule(cluster);
         var spec = (await fleet.View("s")).Spec;
         await fleet.Ctl(
-            "schedule", "set", "t", "--action", "patch-guests", "--when", spec.When!, "--time-zone", "UTC", "--cluster", $"{cluster}");
+            "schedule", "set", "t", "--action", "patch-guests", "--when", spec.When!, "--time-zone", "UTC", "--cluster", $"{cluster}",
+            "--tag", "none", "--machine", "a");
         var second = (await fleet.NextWindow("s")).AddDays(1);
         await fleet.Ctl("freeze", "set", "f", "--from", $"{second:u}", "--until", $"{second.AddHours(5):u}", "--schedule", "t");
 
@@ -181,6 +182,11 @@ public sealed partial class ScheduleTests(OwnFleet own) : IClassFixture<OwnFleet
         Assert.Empty(coming[2].Conflicts);
         Assert.StartsWith("Skips a: Frozen until ", Assert.Single(coming[3].Notes));
         Assert.Contains("Two schedules want a", await fleet.Ctl("schedule", "preview"));
+
+        var lastDay = fleet.Now.UtcDateTime.AddDays(3);
+        var frozen = await fleet.Ctl("freeze", "set", "f", "--until", $"{lastDay:yyyy-MM-dd}", "--time-zone", "UTC");
+        Assert.Equal($"f is saved. Frozen until {lastDay:d MMM}.", frozen);
+        Assert.Contains($"s: Frozen until {lastDay:d MMM} (f). Next: ", await fleet.Ctl("schedule", "list"));
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.Json;
 using NannyOrleans.Api.Dashboard.Shell;
 using NannyOrleans.Api.Schedules;
 using NannyOrleans.Domain.Schedules;
@@ -11,8 +12,13 @@ internal static class ScheduleWords
     public static readonly (string Value, string Text)[] Actions =
     [
         ("patch-guests", "Update containers and VMs"), ("campaign", "Update hosts, one by one"),
-        ("patch-machines", "Update standalone machines"), ("reboot", "Restart what needs it"), ("check", "Check for updates"),
+        ("patch-machines", "Update other computers"), ("reboot", "Restart what needs it"), ("check", "Check for updates"),
     ];
+
+    /// <summary>A time in a list, such as "Sun 20 Dec, 03:00".</summary>
+    public const string Short = "ddd d MMM, HH:mm";
+
+    public static readonly (string Address, string Text)[] Path = [("/schedules", "Schedules")];
 
     public static string PageOf(string schedule) => $"/schedules/{Uri.EscapeDataString(schedule)}";
 
@@ -21,20 +27,94 @@ internal static class ScheduleWords
     public static string Time(DateTimeOffset at, TimeZoneInfo? zone, string format = "dddd d MMM HH:mm") =>
         TimeZoneInfo.ConvertTime(at, zone ?? TimeZoneInfo.Utc).ToString(format, CultureInfo.InvariantCulture);
 
+    /// <summary>A length of time, such as "4 h", "90 min" or "2 days".</summary>
+    public static string Length(int minutes) => minutes switch
+    {
+        _ when minutes % (24 * 60) is 0 => Show.Count(minutes / (24 * 60), "day"),
+        _ when minutes % 60 is 0 => $"{minutes / 60} h",
+        _ => $"{minutes} min",
+    };
+
+    /// <summary>Its times, such as "Every Sunday at 03:00", with their time zone where that is not the reader's.</summary>
+    public static string When(ScheduleSpec spec, TimeZoneInfo? zone)
+    {
+        var text = WhenChoice.Of(spec.When)?.Text ?? Show.Line(spec.When, 200);
+        var sentence = $"{char.ToUpperInvariant(text[0])}{text[1..]}";
+        return spec.TimeZone == (zone ?? TimeZoneInfo.Utc).Id ? sentence : $"{sentence} ({spec.TimeZone})";
+    }
+
+    /// <summary>Which machines it is for, such as "tag web or pool shop"; null for all.</summary>
+    public static string? Machines(ScheduleSpec spec)
+    {
+        string?[] parts =
+        [
+            Chosen(spec.Tags, spec.Pools, spec.Names, filter: null),
+            Listed("group ", spec.Groups),
+            spec.Filter,
+        ];
+        var text = string.Join(", and ", parts.Where(part => !string.IsNullOrEmpty(part)));
+        return text is "" ? null : Show.Line(text, 200);
+    }
+
+    /// <summary>Tags, pools, names and a filter of which any makes a match.</summary>
+    public static string Chosen(IReadOnlyList<string?>? tags, IReadOnlyList<string?>? pools, IReadOnlyList<string?>? names, string? filter)
+    {
+        string?[] parts = [Listed("tag ", tags), Listed("pool ", pools), Listed(string.Empty, names), filter];
+        return Show.Line(string.Join(" or ", parts.OfType<string>()), 200);
+    }
+
+    /// <summary>How it works, in a few words each.</summary>
+    public static IEnumerable<string> How(ScheduleSpec spec)
+    {
+        if (IsOn("security_only"))
+        {
+            yield return "security updates only";
+        }
+
+        if (IsOn("restart_services"))
+        {
+            yield return "restarts services";
+        }
+
+        if (spec.ApprovalHours is { } hours)
+        {
+            yield return $"asks {Length(hours * 60)} before";
+        }
+
+        if (spec.Follows is { } ring)
+        {
+            yield return $"{Show.Count(ring.Days, "day")} after {Show.Line(ring.Schedule)}";
+        }
+
+        bool IsOn(string option) => spec.Options?.GetValueOrDefault(option).ValueKind is JsonValueKind.True;
+    }
+
+    /// <summary>How a schedule stands: what stops it, else its newest run; null before the first.</summary>
+    public static (string Word, Mood Mood)? State(ScheduleView schedule) => schedule switch
+    {
+        { Notice.Code: "disabled" } => ("switched off", Mood.Neutral),
+        { Notice.Code: "paused" } => ("paused", Mood.Neutral),
+        { Notice: not null } => ("stopped", Mood.Warning),
+        { Current: { } current } => State(current),
+        _ => null,
+    };
+
     public static string Size(ComingRun run)
     {
         var noun = run.Action switch { ScheduleAction.PatchGuests => "guest", ScheduleAction.Campaign => "host", _ => "machine" };
         var size = run.Targets is 0
             ? $"no {noun}s"
-            : $"{Show.Count(run.Targets, noun)}, about {Show.Count(Math.Max(1, run.Minutes), "minute")}";
+            : $"{Show.Count(run.Targets, noun)}, about {Show.Number(Math.Max(1, run.Minutes))} min";
         return run.Skipped is 0 ? size : $"{size}, {Show.Number(run.Skipped)} skipped";
     }
 
     public static (string Word, Mood Mood) State(RunSummary run) => run.Status switch
     {
         RunStatus.AwaitingApproval => ("needs approval", Mood.Warning),
-        RunStatus.Ready => ("waits for its window", Mood.Waiting),
+        RunStatus.Ready => ("waits for its start", Mood.Waiting),
         RunStatus.Rejected => ("rejected", Mood.Neutral),
+        RunStatus.Planning => ("checking for updates", Mood.Busy),
+        RunStatus.Skipped when run.Reason?.Code is "frozen" => ("frozen", Mood.Neutral),
         RunStatus.Skipped => ("skipped", Mood.Warning),
         RunStatus.Completed when run.Failed > 0 => ("with failures", Mood.Bad),
         RunStatus.Completed when run.Skipped > 0 => (run.Succeeded > 0 ? "partly done" : "skipped", Mood.Warning),
@@ -50,4 +130,7 @@ internal static class ScheduleWords
         TargetStatus.Waiting => Mood.Waiting,
         _ => Mood.Neutral,
     };
+
+    private static string? Listed(string kind, IReadOnlyList<string?>? names) =>
+        names is [_, ..] ? $"{kind}{string.Join(", ", names)}" : null;
 }
