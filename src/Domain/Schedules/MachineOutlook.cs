@@ -29,7 +29,14 @@ public sealed record MachineOutlook(string Id, string Name, OutlookKind Kind, st
         var gap = isUpdate ? member.Gap(scopes, schedule.Patch.Protection) : null;
         if (!target.IsOpen)
         {
-            var cause = gap?.Message == target.Reason!.Message ? gap.Cause : target.Reason.Message.TrimEnd('.');
+            var reason = target.Reason!;
+            var cause = reason.Code switch
+            {
+                "requires-agent" => "this VM has no agent",
+                "not-running" => "it is not running",
+                _ when gap?.Message == reason.Message => gap.Cause,
+                _ => reason.Message.TrimEnd('.'),
+            };
             return Says(OutlookKind.Skipped, $"Skipped: {cause}");
         }
 

@@ -22,7 +22,7 @@ public sealed class ScheduleStateTests
         await Field("Name").FillAsync("Web on Sundays");
         await Field("Which machines").SelectOptionAsync("filter");
         await Field("Filter").FillAsync("web");
-        await Field("Ask me").CheckAsync();
+        await page.GetByLabel("Ask me").CheckAsync();
         await Expect(page.GetByRole(AriaRole.Alert)).ToHaveTextAsync("Unknown field 'web'. A filter looks like tags=='web' or name~'db'.");
         await Field("Which machines").SelectOptionAsync("tags");
         await Field("Add tag web").ClickAsync();
