@@ -24,7 +24,7 @@ public sealed class SchedulePageTests(Installation installation)
         var guest = (await installation.Server.Get("/api/agents/cache-server"))["id"];
         await installation.Server.Send(HttpMethod.Patch, $"/api/agents/{guest}", JsonNode.Parse("""{"tags":["nightly"]}"""));
         await tab.Visit(await Homelab(installation, "/schedules?new=true"));
-        await Field("Name").FillAsync("new");
+        await page.Locator("input[name=name]").FillAsync("new");
         await Field("Which machines").SelectOptionAsync("tags");
         await Field("Add a tag").FillAsync("nightly");
         await Field("Add a tag").PressAsync("Enter");
@@ -53,7 +53,7 @@ public sealed class SchedulePageTests(Installation installation)
         await installation.Server.Send(HttpMethod.Patch, $"/api/agents/{guest}", JsonNode.Parse("""{"tags":[]}"""));
 
         await tab.Visit("/groups?new=true");
-        await Field("Name").FillAsync("app=cache");
+        await page.Locator("input[name=name]").FillAsync("app=cache");
         await Field("Which machines").SelectOptionAsync("names");
         await Field("Add a name").FillAsync("cache-server");
         await Click("Save group");

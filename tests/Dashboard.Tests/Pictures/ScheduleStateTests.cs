@@ -19,7 +19,7 @@ public sealed class ScheduleStateTests
         await staged.Tab.Visit("/schedules?new=true");
         await Expect(page.GetByRole(AriaRole.Row, new() { Name = "pihole" })).ToContainTextAsync("Can't be snapshotted");
         await Expect(page.GetByRole(AriaRole.Row, new() { Name = "minecraft" })).ToContainTextAsync("Skipped");
-        await Field("Name").FillAsync("Web on Sundays");
+        await page.Locator("input[name=name]").FillAsync("Web on Sundays");
         await Field("Which machines").SelectOptionAsync("filter");
         await Field("Filter").FillAsync("web");
         await page.GetByLabel("Ask me").CheckAsync();
