@@ -61,7 +61,7 @@ public static class ServerAlerts
     {
         if (run.Status is RunStatus.AwaitingApproval)
         {
-            return OfRun("approval", AlertLevel.Warning, $"waits for approval of {run.Total} machines");
+            return OfRun("approval", AlertLevel.Warning, ApprovalWords.Of(schedule, run));
         }
 
         if (run.EndedAt is null || now - run.EndedAt >= AlertMachine.EventLife)
