@@ -45,7 +45,8 @@ public sealed class AlertPageTests(Installation installation)
         await Fill("Until", $"{DateTime.UtcNow.AddDays(3):yyyy-MM-dd}");
         await Fill("Reason", "expected");
         await Click("Save mute");
-        await Expect(page.GetByRole(AriaRole.Article)).ToContainTextAsync("Seen by admin. Muted: expected");
+        await Expect(page.GetByRole(AriaRole.Region, new() { Name = "Muted" }))
+            .ToContainTextAsync("Seen by admin. Muted: expected");
         await DashboardPageTests.Inspect(tab, "alerts", Look.Light, Look.DarkPhone);
 
         await Follow("Limits and mutes");

@@ -13,6 +13,7 @@ public sealed class FleetTests(Installation installation) : IAsyncDisposable
     private static readonly int Clusters = TestSize.Of(usual: 12, whenLong: 40);
     private static readonly int WithoutQuorum = Clusters - 1;
     private static readonly int Failing = Clusters - 2;
+    private static readonly LocatorAssertionsToContainTextOptions AsRead = new() { UseInnerText = true };
 
     private readonly DataDirectory data = new();
     private readonly List<(HostPeer Host, GuestSeen Guest)> fleet = [];
@@ -65,7 +66,8 @@ public sealed class FleetTests(Installation installation) : IAsyncDisposable
         await Check(7, "web-07");
         await Check(8, "web-08");
         await tab.Visit("/");
-        await Click(AriaRole.Link, "Missing packages");
+        await Click(AriaRole.Button, "Hide this list");
+        await Main.GetByRole(AriaRole.Link, new() { Name = "Packages 4 updates pending" }).ClickAsync();
         await Expect(Main.Locator("tbody tr").First).ToContainTextAsync("nginx 2 machines security", new() { UseInnerText = true });
         await Expect(Main).ToContainTextAsync("whose updates are not known");
     }
@@ -84,7 +86,7 @@ public sealed class FleetTests(Installation installation) : IAsyncDisposable
         await Click(AriaRole.Button, "Install");
         await Expect(Main.Locator(".card .chip").First).ToContainTextAsync("planned");
         await tab.Visit("/");
-        await Expect(Main).ToContainTextAsync("Install updates on 2 machines in ");
+        await Expect(Main).ToContainTextAsync("Install updates on 2 machines");
         Assert.True(fleet[7].Host.HasNoJob());
     }
 
@@ -93,7 +95,7 @@ public sealed class FleetTests(Installation installation) : IAsyncDisposable
         await Report(WithoutQuorum, seen => seen with { Cluster = seen.Cluster! with { Quorate = false } });
         await Expect(Main.Locator("tbody tr").First).ToContainTextAsync($"site-{WithoutQuorum}");
         await tab.Visit("/?name=site-01");
-        await Expect(NeedsYou).ToContainTextAsync($"site-{WithoutQuorum}: no quorum");
+        await Expect(NeedsYou).ToContainTextAsync($"site-{WithoutQuorum} No quorum.", AsRead);
         await Report(WithoutQuorum);
     }
 
@@ -131,18 +133,19 @@ public sealed class FleetTests(Installation installation) : IAsyncDisposable
         var job = await host.NextJob();
         await host.Report(new(job.Id, JobOutcome.Failed, "E: No space left") { Code = "no-space", StartedAt = DateTimeOffset.UtcNow });
         await tab.Visit("/");
-        await Expect(NeedsYou).ToContainTextAsync($"Rolling update of site-{Failing} stopped at pve1.");
-        await Expect(NeedsYou).ToContainTextAsync($"web-{Failing} has no space left");
+        await Expect(NeedsYou).ToContainTextAsync($"site-{Failing} Rolling update halted at pve1.", AsRead);
+        await Expect(NeedsYou).ToContainTextAsync($"web-{Failing} Has no space left", AsRead);
         await Inspect("many-clusters");
-        await NeedsYou.GetByRole(AriaRole.Link, new() { Name = "See why", Exact = true }).ClickAsync();
+        await Click(AriaRole.Link, $"Skip or resume: site-{Failing}");
         await Expect(Main).ToContainTextAsync("Events");
         await Inspect("campaign");
         await tab.Visit($"/operations/{job.Id}");
         await Expect(tab.Page.GetByRole(AriaRole.Region, new() { Name = "What went wrong" })).ToContainTextAsync("Make room");
         await Inspect("failure");
         await tab.Visit("/");
-        await Click(AriaRole.Button, "Try again");
-        await Expect(NeedsYou).Not.ToContainTextAsync("stopped at");
+        var campaigns = $"/api/clusters/{host.Cluster}/campaigns";
+        await admin.Send("POST", $"{campaigns}/{(await admin.Get(campaigns)).Json[0].GetProperty("id")}/resume");
+        await Expect(NeedsYou).Not.ToContainTextAsync("halted at");
         await Report(Failing);
         Assert.Equal(job.Vmid, (await host.NextJob()).Vmid);
     }
@@ -160,9 +163,9 @@ public sealed class FleetTests(Installation installation) : IAsyncDisposable
         await Expect(tab.Page.GetByRole(AriaRole.Region, new() { Name = "Waiting for approval" })).ToContainTextAsync(code);
         await Expect(Main).ToContainTextAsync("Replace the silent pve1 of site-00 with the new pve1 of rebuilt?");
         await Inspect("connect");
-        await Click(AriaRole.Button, "Replace");
+        await Click(AriaRole.Button, "Replace: pve1");
         await Expect(Main).Not.ToContainTextAsync("site-00");
-        await Click(AriaRole.Link, "Approve or deny…");
+        await Click(AriaRole.Link, "Approve or deny…: pve7.lan");
         await Expect(tab.Page.GetByRole(AriaRole.Button, new() { Name = "Approve this host" })).ToBeVisibleAsync();
 
         await tab.Visit($"/clusters/{successor.Cluster}");

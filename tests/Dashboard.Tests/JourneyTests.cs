@@ -24,9 +24,8 @@ public sealed class JourneyTests(Installation installation)
         Assert.EndsWith("/topology", tab.Page.Url); // where the person wanted to go
         await tab.Page.GetByRole(AriaRole.Link, new() { Name = "Overview" }).ClickAsync();
         var lab = tab.Page.GetByRole(AriaRole.Region, new() { Name = "Cluster lab" });
-        await Expect(lab).ToContainTextAsync("Quorate");
-        await Expect(lab).ToContainTextAsync("3 of 3 votes, 2 needed");
-        await Expect(lab).ToContainTextAsync("3 hosts");
+        await Expect(lab).ToContainTextAsync("Quorum: 3 of 3 votes, 2 needed");
+        await Expect(tab.Page.GetByRole(AriaRole.Region, new() { Name = "Fleet", Exact = true })).ToContainTextAsync("3 hosts");
         await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Sign out" }).ClickAsync();
         await Expect(tab.Page).ToHaveTitleAsync("NannyOrleans: Sign in");
         await tab.VisitStill("/");
@@ -119,7 +118,7 @@ public sealed class JourneyTests(Installation installation)
         await Server.PatchAgent($"lxc-{vmid}", """{"tags": ["four-clicks"]}""");
         await Server.PatchToEnd($"lxc-{vmid}", "dry-run");
         await tab.Visit("/");
-        await tab.Page.GetByRole(AriaRole.Link, new() { Name = "Missing packages" }).ClickAsync();
+        await tab.Page.GetByRole(AriaRole.Link, new() { NameRegex = new("^Packages .* pending") }).ClickAsync();
         await Expect(tab.Page.GetByRole(AriaRole.Table)).ToContainTextAsync("lab-tls");
         await tab.Visit("/updates?by=package&tag=four-clicks");
         await tab.Page.GetByLabel("Choose lab-tls").CheckAsync();
@@ -288,22 +287,6 @@ public sealed class JourneyTests(Installation installation)
             ? Expect(tab.Page.GetByText("0 machines")).ToBeVisibleAsync()
             : Expect(tab.Page.GetByRole(AriaRole.Link, new() { Name = found })).ToBeVisibleAsync());
     });
-
-    [Fact]
-    public async Task A_new_installation_says_how_its_first_host_is_connected()
-    {
-        Installation.Need();
-        using var directory = new DataDirectory();
-        await using var empty = await ServerProcess.Start(directory.PathOf("data"), Person.Password);
-        await using var tab = await installation.Open(Look.Phone, empty.Url);
-        await Chromium.SignIn(tab.Page.Context, empty.Url, "admin", Person.Password);
-        await tab.Visit("/");
-        await Expect(tab.Page.GetByRole(AriaRole.Heading, new() { Name = "Connect the first host" })).ToBeVisibleAsync();
-        await Expect(tab.Page.GetByRole(AriaRole.Main)).ToContainTextAsync($"nannyagent register --api-url {empty.Url.ToString().TrimEnd('/')}");
-        await tab.Page.HasNoViolation();
-        Assert.False(await tab.IsTooWide(), "It is wider than the phone.");
-        Assert.Empty(tab.Complaints);
-    }
 
     private static async Task SignIn(IPage page, string name, string password)
     {

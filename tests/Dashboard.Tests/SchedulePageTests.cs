@@ -50,7 +50,7 @@ public sealed class SchedulePageTests(Installation installation)
         await Click("Delete");
         await Expect(page.GetByRole(AriaRole.Button, new() { Name = "Pause all" })).ToBeVisibleAsync();
         await tab.Visit("/");
-        await Expect(page.GetByRole(AriaRole.Region, new() { Name = "Schedule guests" })).ToContainTextAsync("Next: Sunday");
+        await Expect(page.GetByRole(AriaRole.Region, new() { Name = "Scheduled runs" })).ToContainTextAsync("guests: ");
 
         Task Click(string name) => page.GetByRole(AriaRole.Button, new() { Name = name, Exact = true }).ClickAsync();
     });

@@ -39,9 +39,10 @@ public sealed class VerdictPageTests
         await Chromium.SignIn(tab.Page.Context, server.Url, "admin", Person.Password);
         var main = tab.Page.GetByRole(AriaRole.Main);
         await tab.Visit("/");
-        await Expect(main).ToContainTextAsync("0 of 2 machines fine, 1 urgent");
+        await main.GetByRole(AriaRole.Button, new() { Name = "Hide this list" }).ClickAsync();
+        await Expect(main).ToContainTextAsync("0 of 2 machines are fine");
         await TakePicture("overview");
-        await main.GetByRole(AriaRole.Link, new() { Name = "with a release that has ended" }).ClickAsync();
+        await main.GetByRole(AriaRole.Link, new() { Name = "Release 1 has ended" }).ClickAsync();
         await Expect(main.GetByRole(AriaRole.Row, new() { Name = "shop" })).ToContainTextAsync("Ubuntu 20.04 ended on 2025-05-31");
         await TakePicture("machines");
         await main.GetByRole(AriaRole.Link, new() { Name = "shop" }).ClickAsync();

@@ -4,6 +4,8 @@ using NannyOrleans.Api.Accounts;
 using NannyOrleans.Api.Http;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Clusters;
+using NannyOrleans.Domain.Verdicts;
+using NannyOrleans.Grains.Compliance;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Protocol.Ids;
 
@@ -12,6 +14,9 @@ namespace NannyOrleans.Api.Clusters;
 /// <summary>Proxmox VE clusters.</summary>
 internal static class ClusterEndpoints
 {
+    /// <summary>The days of the history of verdicts, today among them.</summary>
+    public const int HistoryDays = 30;
+
     public static void MapClusters(this IEndpointRouteBuilder routes)
     {
         var clusters = routes.MapGroup("/api/clusters").Needs(Powers.View).WithTags("Clusters");
@@ -20,6 +25,8 @@ internal static class ClusterEndpoints
             .Produces<IEnumerable<ClusterOverview>>().ProducesValidationProblem();
         routes.MapGet("/api/summary", Summary).Needs(Powers.View).WithTags("Clusters").WithName("GetSummary")
             .WithSummary("Get all clusters and machines in a few numbers: quorum, pending updates, restarts needed.");
+        routes.MapGet("/api/summary/history", History).Needs(Powers.View).WithTags("Clusters").WithName("GetSummaryHistory")
+            .WithSummary("Get the machines by verdict on each of the 29 days before today. A day that was not recorded is missing.");
         clusters.MapGet("/{id}", Get).WithName("GetCluster").WithSummary("Get one cluster, by its id or name.")
             .ProducesProblem(StatusCodes.Status404NotFound).ProducesProblem(StatusCodes.Status409Conflict);
         clusters.MapGet("/{id}/nodes", Nodes).WithName("ListNodes").WithSummary("List a cluster's nodes, without their guests.")
@@ -50,6 +57,16 @@ internal static class ClusterEndpoints
     /// <param name="grains">The control plane.</param>
     internal static async Task<Ok<FleetSummary>> Summary(Requester who, IGrainFactory grains) =>
         TypedResults.Ok(await grains.ReadSummary(who.Sight));
+
+    /// <param name="who">Who asks.</param>
+    /// <param name="grains">The control plane.</param>
+    /// <param name="clock">The server's clock.</param>
+    internal static async Task<Ok<IReadOnlyList<VerdictDay>>> History(Requester who, IGrainFactory grains, TimeProvider clock)
+    {
+        var today = DateOnly.FromDateTime(clock.GetUtcNow().UtcDateTime);
+        var days = await grains.GetGrain<IComplianceGrain>(0).Verdicts(today.AddDays(1 - HistoryDays), today, who.Sight.Ids());
+        return TypedResults.Ok(days);
+    }
 
     /// <param name="id">The cluster: its id, or its name where only one has it.</param>
     /// <param name="who">Who asks.</param>

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using NannyOrleans.Domain.Verdicts;
 
 namespace NannyOrleans.Domain.Clusters;
@@ -15,6 +16,10 @@ public sealed record FleetSummary(
     /// <summary>The verdicts of those machines; null while a part of the servers is of an older release.</summary>
     public VerdictCounts? Verdicts { get; init; }
 
+    /// <summary>All machines by kind and by facet, also those that can't be updated from here; null as for the verdicts.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public MachineTally? Tally { get; init; }
+
     /// <summary>The sum of clusters, and of machines, each of which is one of its own.</summary>
     public static FleetSummary Of(IReadOnlyList<ClusterOverview> all)
     {
@@ -26,6 +31,7 @@ public sealed record FleetSummary(
                 .Take(ClusterOverview.MostTags)])
         {
             Verdicts = VerdictCounts.Sum(all.Select(one => one.Verdicts)),
+            Tally = MachineTally.Sum(all.Select(one => one.Tally)),
         };
     }
 }

@@ -77,6 +77,10 @@ public sealed record ClusterOverview(ClusterId Id, string Name, bool? Quorate, s
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public VerdictCounts? Verdicts { get; init; }
 
+    /// <summary>Its machines by kind and by facet; null from a silo of an older release.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public MachineTally? Tally { get; init; }
+
     /// <summary>What a person should know of it, the worst first; null from a silo of an older release.</summary>
     public IReadOnlyList<ClusterAlert>? Alerts { get; init; }
 

@@ -58,6 +58,7 @@ public static class TopologyView
             Storages = Storages(index, now),
             Patches = PatchCounts.Of(nodes),
             Verdicts = VerdictCounts.Of(VerdictsOf(nodes)),
+            Tally = MachineTally.Of(nodes, id.IsMachine),
             Tags = [.. nodes.SelectMany(
                 node => node.Tags.Concat((node.Guests ?? []).Where(guest => guest.DeletedAt is null).SelectMany(guest => guest.Tags)))
                     .Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal).Take(ClusterOverview.MostTags)],

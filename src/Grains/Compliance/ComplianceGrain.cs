@@ -1,6 +1,7 @@
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Compliance;
+using NannyOrleans.Domain.Verdicts;
 using NannyOrleans.Grains.Alerts;
 using NannyOrleans.Grains.History;
 using NannyOrleans.Protocol.Ids;
@@ -20,6 +21,11 @@ public interface IComplianceGrain : IGrainWithIntegerKey
     [AlwaysInterleave]
     [Alias("Trend")]
     Task<IReadOnlyList<TrendDay>> Trend(DateOnly from, IReadOnlyList<string>? clusters);
+
+    /// <inheritdoc cref="IComplianceHistory.Verdicts"/>
+    [AlwaysInterleave]
+    [Alias("Verdicts")]
+    Task<IReadOnlyList<VerdictDay>> Verdicts(DateOnly from, DateOnly today, IReadOnlyList<string>? clusters);
 }
 
 [StatelessWorker]
@@ -66,6 +72,9 @@ internal sealed class ComplianceGrain(IComplianceHistory history, IAuditLog audi
     }
 
     public Task<IReadOnlyList<TrendDay>> Trend(DateOnly from, IReadOnlyList<string>? clusters) => history.Trend(from, clusters);
+
+    public Task<IReadOnlyList<VerdictDay>> Verdicts(DateOnly from, DateOnly today, IReadOnlyList<string>? clusters) =>
+        history.Verdicts(from, today, clusters);
 
     private async Task<string?> ReadSeal()
     {

@@ -1,5 +1,6 @@
 using NannyOrleans.Domain.Compliance;
 using NannyOrleans.Domain.Updates;
+using NannyOrleans.Domain.Verdicts;
 using NannyOrleans.Protocol.Ids;
 
 namespace NannyOrleans.Grains.History;
@@ -32,4 +33,7 @@ public interface IComplianceHistory
 
     /// <summary>The sums of each day since one.</summary>
     Task<IReadOnlyList<TrendDay>> Trend(DateOnly from, IReadOnlyList<string>? clusters);
+
+    /// <summary>The verdicts of each day from one until before today. A day whose rosters have no verdicts is missing.</summary>
+    Task<IReadOnlyList<VerdictDay>> Verdicts(DateOnly from, DateOnly today, IReadOnlyList<string>? clusters);
 }

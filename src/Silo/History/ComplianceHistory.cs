@@ -6,6 +6,7 @@ using Microsoft.EntityFrameworkCore;
 using NannyOrleans.Domain.Compliance;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Updates;
+using NannyOrleans.Domain.Verdicts;
 using NannyOrleans.Grains.History;
 using NannyOrleans.Protocol.Ids;
 
@@ -19,6 +20,9 @@ internal sealed class ComplianceHistory(IDbContextFactory<HistoryDb> databases, 
     private static readonly JsonSerializerOptions Json = new() { PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower };
 
     private readonly ConcurrentDictionary<ClusterId, (TrendDay Day, string Hash)> written = [];
+
+    // The roster of a past day does not change, and a large one takes long to unpack.
+    private readonly ConcurrentDictionary<(string Cluster, int Day), VerdictCounts?> counted = [];
 
     public bool Has(Roster roster, TrendDay day) => written.TryGetValue(roster.Cluster, out var last) && last == (day, HashOf(roster));
 
@@ -128,6 +132,29 @@ internal sealed class ComplianceHistory(IDbContextFactory<HistoryDb> databases, 
             DateOnly.FromDayNumber(rows.Key), rows.Sum(row => row.Open), rows.Sum(row => row.Security), rows.Sum(row => row.Overdue),
             rows.Sum(row => row.Unchecked))));
 
+    public async Task<IReadOnlyList<VerdictDay>> Verdicts(DateOnly from, DateOnly today, IReadOnlyList<string>? clusters)
+    {
+        var recorded = await databases.Read(all => all.Rosters
+            .Where(row => row.Day >= from.DayNumber && row.Day < today.DayNumber && (clusters == null || clusters.Contains(row.Cluster)))
+            .Select(row => new { row.Day, row.Cluster }));
+        var days = new List<VerdictDay>();
+        foreach (var day in recorded.GroupBy(row => row.Day, row => row.Cluster).OrderBy(day => day.Key))
+        {
+            await Count(day.Key, [.. day.Where(cluster => !counted.ContainsKey((cluster, day.Key)))]);
+            if (VerdictCounts.Sum(day.Select(cluster => counted.GetValueOrDefault((cluster, day.Key)))) is { } sum)
+            {
+                days.Add(new(DateOnly.FromDayNumber(day.Key), sum));
+            }
+        }
+
+        foreach (var old in counted.Keys.Where(key => key.Day < from.DayNumber))
+        {
+            counted.TryRemove(old, out _);
+        }
+
+        return days;
+    }
+
     /// <summary>
     /// Drops rosters, exposures, alerts and notices that ended before a time. The newest notice stays, since the next one's number follows
     /// it.
@@ -140,6 +167,26 @@ internal sealed class ComplianceHistory(IDbContextFactory<HistoryDb> databases, 
         await database.Execute($"""DELETE FROM "alerts" WHERE "Settled" AND "Ended" < {limit}""");
         await database.Execute($"""DELETE FROM "notices" WHERE "At" < {limit} AND "Number" < (SELECT MAX("Number") FROM "notices")""");
     });
+
+    private async Task Count(int day, string[] clusters)
+    {
+        foreach (var some in clusters.Chunk(MachinesAtOnce))
+        {
+            var rows = await databases.Read(all => all.Rosters.AsNoTracking().Where(row => row.Day == day && some.Contains(row.Cluster)));
+            foreach (var row in rows)
+            {
+                counted[(row.Cluster, day)] = await Task.Run(() => VerdictsOf(Unpack(row.Record)));
+            }
+        }
+    }
+
+    // Data formats 1 and 2 have no facets.
+    private static VerdictCounts? VerdictsOf(Roster roster)
+    {
+        var judged = roster.Machines.Where(machine => machine.Facets is not null).ToArray();
+        var isOfOldFormat = judged is [] && roster.Machines.Any(machine => machine.Unchecked is not Roster.NoAgent);
+        return isOfOldFormat ? null : VerdictCounts.Of(judged.Select(machine => machine.Verdict));
+    }
 
     private static IQueryable<RosterRow> Newest(HistoryDb all, int day) => all.Rosters.AsNoTracking()
         .Where(row => row.Day == all.Rosters.Where(other => other.Cluster == row.Cluster && other.Day <= day).Max(other => other.Day));

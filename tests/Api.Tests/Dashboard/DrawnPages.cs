@@ -2,6 +2,7 @@ using Microsoft.AspNetCore.Components;
 using Microsoft.AspNetCore.Components.HtmlRendering.Infrastructure;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.JSInterop;
 using MudBlazor.Services;
 using NannyOrleans.Api.Dashboard.Calls;
 using NannyOrleans.Api.Dashboard.Shell;
@@ -23,6 +24,7 @@ internal sealed class DrawnPages : StaticHtmlRenderer
     public List<Exception> Thrown { get; } = [];
 
     public static DrawnPages With(IDashboardClient client, TimeProvider? clock = null) => new(new ServiceCollection()
+        .AddSingleton<IJSRuntime>(new NoScripts())
         .AddSingleton(client).AddSingleton(clock ?? TimeProvider.System).AddSingleton<Pace>().AddSingleton<NavigationManager>(new NoBrowser()).AddLogging().AddMudServices().BuildServiceProvider());
 
     protected override RendererInfo RendererInfo { get; } = new("Server", isInteractive: true);
@@ -42,6 +44,14 @@ internal sealed class DrawnPages : StaticHtmlRenderer
     {
         base.Dispose(disposing);
         services.Dispose();
+    }
+
+    private sealed class NoScripts : IJSRuntime
+    {
+        public ValueTask<TValue> InvokeAsync<TValue>(string identifier, object?[]? args) => throw new NotSupportedException(identifier);
+
+        public ValueTask<TValue> InvokeAsync<TValue>(string identifier, CancellationToken cancellationToken, object?[]? args) =>
+            throw new NotSupportedException(identifier);
     }
 
     private sealed class NoBrowser : NavigationManager

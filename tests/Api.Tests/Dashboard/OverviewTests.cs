@@ -9,34 +9,59 @@ namespace NannyOrleans.Api.Tests.Dashboard;
 
 public sealed class OverviewTests
 {
-    private const string Unchecked = """{"clusters":1,"machines":23,"looks_for_updates":true,"tags":[],"patches":{"unknown":23}}""";
+    private const string Unchecked = """
+        {"clusters":1,"machines":23,"looks_for_updates":true,"tags":[],"patches":{"unknown":23},"verdicts":{"unknown":23},
+        "tally":{"hosts":3,"containers":20,"packages":{"unknown":23},"restart":{"unknown":23},"release":{"unknown":23}}}
+        """;
 
     [Fact]
     public async Task No_number_is_shown_before_the_first_check()
     {
         var page = await Draw(failing: "nothing");
         Assert.Contains("Checking 23 machines", page);
-        Assert.DoesNotContain("class=\"tile", page);
+        Assert.Contains("No machine is checked yet", page);
+        Assert.Contains("No history yet", page);
+        Assert.Contains("Nothing needs you", page);
+        Assert.DoesNotMatch(@">\s*0[ %<]", page);
         Assert.DoesNotContain("incomplete", page);
+        Assert.DoesNotContain("Get started", page);
     }
 
     [Theory]
     [InlineData("/api/agents")]
-    [InlineData("/api/updates")]
+    [InlineData("/api/alerts")]
+    [InlineData("/api/clusters")]
     [InlineData("/api/campaigns")]
-    public async Task A_list_that_cannot_be_read_is_not_an_empty_one(string failing) =>
-        Assert.Contains("This page is incomplete", await Draw(failing));
+    [InlineData("/api/schedules")]
+    public async Task A_list_that_cannot_be_read_is_not_an_empty_one(string failing)
+    {
+        var page = await Draw(failing);
+        Assert.Contains("This page is incomplete", page);
+        Assert.DoesNotContain("Nothing needs you", page);
+    }
+
+    [Theory]
+    [InlineData("""{"succeeded_at":"2026-01-01T00:00:00Z","problem":"One cluster did not answer."}""", "One cluster did not answer.")]
+    [InlineData("{}", "The first search for alerts has not ended yet.")]
+    public async Task A_search_for_alerts_that_was_not_whole_is_said(string search, string words)
+    {
+        var page = await Draw(failing: "nothing", search);
+        Assert.Contains(words, page);
+        Assert.DoesNotContain("Nothing needs you", page);
+    }
 
     [Fact]
     public void A_dry_run_is_never_updating() =>
         Assert.All(Enum.GetValues<NodeStep>(), step => Assert.DoesNotContain("updating", CampaignWords.Doing(step, PatchMode.DryRun)));
 
-    private static async Task<string> Draw(string failing)
+    private static async Task<string> Draw(string failing, string search = """{"succeeded_at":"2026-01-01T00:00:00Z"}""")
     {
         await using var pages = DrawnPages.With(new SaidClient(path => path switch
         {
             "/api/summary" => new(200, Encoding.UTF8.GetBytes(Unchecked)),
             _ when path.StartsWith(failing, StringComparison.Ordinal) => new(503, []),
+            "/api/alerts/search" => new(200, Encoding.UTF8.GetBytes(search)),
+            "/api/topology" => new(200, [.. """{"clusters":[],"standalone":[]}"""u8]),
             _ => new(200, [.. "[]"u8]),
         }));
         return WebUtility.HtmlDecode(await pages.Draw<Overview>());

@@ -42,6 +42,7 @@ public sealed class AccessTests(SharedServer shared)
         ["GET /api/clusters/{id}/nodes"] = "view",
         ["GET /api/clusters/{id}/guests"] = "view",
         ["GET /api/summary"] = "view",
+        ["GET /api/summary/history"] = "view",
         ["GET /api/campaigns"] = "view",
         ["POST /api/campaigns"] = "operate",
         ["POST /api/clusters/{cluster}/campaigns"] = "operate",

@@ -41,6 +41,22 @@ public sealed class OneAnswerTests
     }
 
     [Fact]
+    public void The_tally_counts_each_row_that_has_a_verdict()
+    {
+        GuestSeen[] guests =
+        [
+            Web, Web with { Template = true }, Web with { Type = GuestType.Qemu }, Web with { Entrypoint = "/bin/app" },
+            Web with { NoSnapshot = "rootfs is on a storage of type dir" },
+        ];
+        var views = guests.Select(guest => With(guest, Checked)).ToArray();
+        var tally = FleetSummary.Of([.. views.Select(view => view.Overview)]).Tally!;
+        Assert.Equal(views.SelectMany(AgentRow.Of).Count(row => row.Verdict is not null), tally.All);
+        Assert.True(tally is { Hosts: 5, Containers: 3, Vms: 1, Others: 0, NotCovered: 2, WithoutSnapshot: 1 }, $"{tally}");
+        Assert.Equal(new VerdictCounts(7, 0, 0, 0), tally.Packages);
+        Assert.Null(FleetSummary.Of([views[0].Overview, views[1].Overview with { Tally = null }]).Tally);
+    }
+
+    [Fact]
     public void A_release_that_has_ended_is_not_up_to_date_and_not_compliant_unless_its_support_is_paid()
     {
         var focal = Web with { Os = new("ubuntu", ["debian"], "20.04", "Ubuntu 20.04.6 LTS") };

@@ -10,7 +10,8 @@ internal static class VerdictWords
     public static string Of(VerdictCounts counts)
     {
         var all = counts.Fine + counts.NeedsWork + counts.Urgent + counts.Unknown;
-        (int Number, string Words)[] others = [(counts.Urgent, "urgent"), (counts.NeedsWork, "with work to do"), (counts.Unknown, "unknown")];
+        var needWork = counts.NeedsWork is 1 ? "needs work" : "need work";
+        (int Number, string Words)[] others = [(counts.Urgent, "urgent"), (counts.NeedsWork, needWork), (counts.Unknown, "not checked")];
         var parts = others.Where(part => part.Number > 0).Select(part => $"{Show.Number(part.Number)} {part.Words}");
         return string.Join(", ", parts.Prepend($"{Show.Number(counts.Fine)} of {Show.Count(all, "machine")} fine"));
     }

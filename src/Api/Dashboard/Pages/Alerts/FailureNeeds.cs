@@ -1,0 +1,81 @@
+using NannyOrleans.Api.Dashboard.Shell;
+using NannyOrleans.Domain;
+using NannyOrleans.Domain.Access;
+using NannyOrleans.Domain.Agents;
+using NannyOrleans.Domain.Operations;
+using NannyOrleans.Protocol.Jobs;
+
+namespace NannyOrleans.Api.Dashboard.Pages.Alerts;
+
+/// <summary>The rows of machines whose check or update has failed.</summary>
+internal static class FailureNeeds
+{
+    private const string Undone = "Update undone";
+
+    /// <summary>The row of a failure.</summary>
+    /// <param name="machine">The machine's id.</param>
+    /// <param name="name">Its name.</param>
+    /// <param name="failure">The failure.</param>
+    /// <param name="operation">The task that has failed; null when that is not known.</param>
+    /// <param name="facts">Has the machine's holds.</param>
+    public static Need Of(string machine, string name, Refusal failure, string? operation, NeedFacts facts)
+    {
+        var page = $"/agents/{Uri.EscapeDataString(machine)}";
+        var why = new NeedHelp("See why", operation is null ? page : $"/operations/{Uri.EscapeDataString(operation)}");
+        var advice = FailureAdvice.For(failure);
+        var row = new Need(NeedRank.Error, name, AlertNeeds.AsSentence(advice.Cause), why) { WhoPage = page, Cure = advice.Cure };
+        if (failure.Code is JobCode.NoProtection)
+        {
+            return row with { Help = new("Choose protection", page) };
+        }
+
+        if (failure.Code is not JobCode.RolledBack)
+        {
+            return row;
+        }
+
+        // What is held is read from the holds: a person or a newer version may have released them since.
+        row = row with { Cause = WhyUndone(failure.Message), Cure = null, Help = new("Review holds", page) };
+        if (operation is null || facts.Holds.GetValueOrDefault(machine) is not { } holds)
+        {
+            return row;
+        }
+
+        // The hold of a rollback has the id of its task.
+        var held = holds.Where(hold => !hold.Expired && hold.Id == operation).SelectMany(hold => hold.PackageNames).ToArray();
+        if (held is [])
+        {
+            return row with { Detail = "No package is held because of it.", Help = why };
+        }
+
+        return row with { Detail = held.Contains("*") ? "All packages held." : $"{Show.Count(held.Length, "package")} held." };
+    }
+
+    /// <summary>Gives the row of a failed check the button that checks again, where that may help.</summary>
+    public static Need WithCheckAgain(Need row, AgentRow machine, Refusal failure, Rights rights)
+    {
+        var mayHelp = FailureAdvice.For(failure).Help is FailureHelp.TryAgain or FailureHelp.CheckAgain
+            && failure.Code is not (JobCode.NoProtection or JobCode.RolledBack or JobCode.ProbeFailed);
+        if (!mayHelp || !rights.Anywhere.HasFlag(Powers.Operate))
+        {
+            return row;
+        }
+
+        var done = $"Checking {Show.Line(row.Who, 80)} for updates.";
+        NeedCall check = new("/api/patches", new { agent_id = machine.Id, mode = "dry-run" }, done);
+        return row with { Help = new("Check again", null) { Calls = [check] }, Detail = row.Cure, Cure = null };
+    }
+
+    // The first sentence names what has failed. The rest is on the task's page.
+    private static string WhyUndone(string message)
+    {
+        var end = message.IndexOf(". ", StringComparison.Ordinal);
+        var first = (end < 0 ? message : message[..end]).TrimEnd('.');
+        if (first.StartsWith(Undone, StringComparison.Ordinal))
+        {
+            return $"{first}.";
+        }
+
+        return first is "" ? $"{Undone}." : $"{Undone}: {char.ToLowerInvariant(first[0])}{first[1..]}.";
+    }
+}

@@ -1,0 +1,194 @@
+using System.Globalization;
+using NannyOrleans.Api.Campaigns;
+using NannyOrleans.Api.Dashboard.Pages.Campaigns;
+using NannyOrleans.Api.Dashboard.Pages.Clusters;
+using NannyOrleans.Api.Dashboard.Shell;
+using NannyOrleans.Domain.Agents;
+using NannyOrleans.Domain.Alerts;
+using NannyOrleans.Domain.Campaigns;
+using NannyOrleans.Domain.Clusters;
+using NannyOrleans.Domain.Schedules;
+using NannyOrleans.Protocol.Jobs;
+
+namespace NannyOrleans.Api.Dashboard.Pages.Alerts;
+
+/// <summary>Makes one list of alerts and of what is seen before its alert. A cause and its alert are one row.</summary>
+internal sealed class Needs
+{
+    private const string Approval = "approval";
+    private const string Halted = "campaign-halted";
+
+    private readonly NeedFacts facts;
+    private readonly HashSet<string> shown = [];
+
+    private Needs(NeedFacts facts) => this.facts = facts;
+
+    /// <summary>The rows, the worst first.</summary>
+    public static IReadOnlyList<Need> Of(NeedFacts facts) => new Needs(facts).All();
+
+    /// <summary>True for a rolling update that waits for a person.</summary>
+    public static bool Waits(CampaignView campaign) =>
+        campaign.Status is CampaignStatus.Halted || CampaignWords.Awaiting(campaign) is not null;
+
+    private Need[] All()
+    {
+        List<Need> rows =
+        [
+            .. OfClusters(),
+            .. facts.Campaigns.Where(Waits).Select(OfCampaign),
+            .. OfSchedules(),
+            .. facts.Silent.Select(OfSilent),
+            .. facts.Failed.Select(OfFailed),
+        ];
+
+        // A refused update and the warning that it would be refused have one cause.
+        foreach (var refusal in facts.Alerts.Where(alert => alert.Code is JobCode.NoProtection))
+        {
+            Take(alert => alert.Kind is ProtectionAlerts.Kind && alert.Machine == refusal.Machine);
+        }
+
+        rows.AddRange(facts.Alerts.Where(alert => !shown.Contains(alert.Id) && !IsOver(alert)).Select(alert => AlertNeeds.Of(alert, facts)));
+        if (facts.FailedTotal > facts.Failed.Count)
+        {
+            var cause = $"{Show.Count(facts.FailedTotal, "machine")} in all could not be checked or updated.";
+            rows.Add(new(NeedRank.Error, "More machines", cause, new("See all", "/guests?state=failed")));
+        }
+
+        return [.. rows.OrderBy(row => row.Rank)];
+    }
+
+    // Finds the alerts that a row stands for. They get no row of their own.
+    private Alert? Take(Func<Alert, bool> isSame)
+    {
+        var same = facts.Alerts.Where(isSame).ToArray();
+        shown.UnionWith(same.Select(alert => alert.Id));
+        return same.FirstOrDefault();
+    }
+
+    // The next search will end it. Until then nobody must be asked for an answer that was given.
+    private bool IsOver(Alert alert)
+    {
+        if (alert.Kind is not (Approval or Halted))
+        {
+            return false;
+        }
+
+        if (alert.Page.StartsWith("/campaigns/", StringComparison.Ordinal))
+        {
+            return facts.HasAllCampaigns;
+        }
+
+        return facts.Schedules.Any(schedule => alert.Key == $"{Approval}/{(schedule.Current ?? schedule.Last)?.Id}");
+    }
+
+    private IEnumerable<Need> OfClusters()
+    {
+        foreach (var cluster in facts.Clusters)
+        {
+            foreach (var problem in (cluster.Alerts ?? []).Where(problem => problem.Level is AlertLevel.Error))
+            {
+                var page = $"/clusters/{cluster.Id}";
+                var same = Take(alert => alert.Cluster == cluster.Id && alert.Kind == problem.Code
+                    && (problem.Code is "quorum" || alert.Text.EndsWith($": {problem.Text}", StringComparison.Ordinal)));
+                var cause = AlertNeeds.AsSentence(problem.Text, beginsWithName: problem.Code is "node-offline");
+                yield return new(NeedRank.Cluster, cluster.Name, cause, new("See the cluster", page))
+                {
+                    WhoPage = page,
+                    Cure = AlertKind.Of(problem.Code).Cure,
+                    Alert = same,
+                };
+            }
+        }
+    }
+
+    private Need OfCampaign(CampaignView campaign)
+    {
+        var page = $"/campaigns/{campaign.Cluster}/{campaign.Id}";
+        var cluster = facts.ClusterNames.GetValueOrDefault(campaign.Cluster.Value, campaign.Cluster.Value);
+        Need row;
+        if (campaign.Status is CampaignStatus.Halted)
+        {
+            var cause = campaign.Current is { } host ? $"Rolling update halted at {host}." : "Rolling update halted.";
+            row = new(NeedRank.Halted, cluster, cause, new(campaign.HaltedAt is [] ? "See why" : "Skip or resume", page))
+            {
+                Detail = campaign.Reason,
+            };
+        }
+        else
+        {
+            row = new(NeedRank.Approval, cluster, $"The restart of {campaign.Current} needs approval.", new("Review", page))
+            {
+                Detail = "The rolling update waits for it.",
+            };
+        }
+
+        return row with
+        {
+            WhoPage = $"/clusters/{campaign.Cluster}",
+            Alert = Take(alert => alert.Kind == (row.Rank is NeedRank.Halted ? Halted : Approval) && alert.Page == page),
+        };
+    }
+
+    private IEnumerable<Need> OfSchedules()
+    {
+        foreach (var schedule in facts.Schedules)
+        {
+            if (schedule.Current is not { Status: RunStatus.AwaitingApproval } run)
+            {
+                continue;
+            }
+
+            // A late approval still starts the run, until its window ends.
+            var deadline = facts.Now < run.Start ? run.Start : run.End;
+            var time = TimeZoneInfo.ConvertTime(deadline, facts.Zone).ToString("dddd d MMM, HH:mm", CultureInfo.InvariantCulture);
+            var page = $"/schedules/{Uri.EscapeDataString(schedule.Name)}";
+            yield return new(NeedRank.Approval, schedule.Name, $"Needs approval by {time}.", new("Review", page))
+            {
+                WhoPage = page,
+                Detail = $"{Show.Count(run.Total - run.Skipped - run.Failed, "machine")}.",
+                Alert = Take(alert => alert.Key == $"{Approval}/{run.Id}"),
+            };
+        }
+    }
+
+    private Need OfSilent(AgentRow machine)
+    {
+        var page = AgentRows.PageOf(machine);
+        return new(NeedRank.Error, AgentRow.NameOf(machine), "Does not report.", new("See the machine", page))
+        {
+            WhoPage = page,
+            Detail = machine.LastSeen is { } seen ? $"Last seen: {seen:u}." : "It has never reported.",
+            Cure = AlertKind.Of("node-offline").Cure,
+            Alert = Take(alert => alert.Kind is "node-offline" && alert.Machine == machine.Id),
+        };
+    }
+
+    private Need OfFailed(AgentRow machine)
+    {
+        var failure = machine.UpdateFailure ?? new(string.Empty, string.Empty);
+        var isInstallation = machine.InstallFailure == failure;
+        var row = FailureNeeds.Of(machine.Id, AgentRow.NameOf(machine), failure, machine.UpdateOperation, facts);
+        if (!isInstallation)
+        {
+            row = FailureNeeds.WithCheckAgain(row, machine, failure, facts.Rights);
+        }
+
+        var same = Take(alert => alert.Machine == machine.Id && alert.Code == failure.Code);
+        if (failure.Code is JobCode.NoProtection)
+        {
+            var warning = Take(alert => alert.Machine == machine.Id && alert.Kind is ProtectionAlerts.Kind);
+            same ??= warning;
+        }
+
+        same ??= Take(alert => alert.Kind is "unchecked" && IsAboutFailed(alert, machine));
+        return row with { WhoPage = AgentRows.PageOf(machine), Alert = same };
+    }
+
+    // One such alert names several machines. It has nothing more to say when each of them has a row.
+    private bool IsAboutFailed(Alert alert, AgentRow machine)
+    {
+        var names = AlertNeeds.NamesIn(alert);
+        var neighbours = facts.Failed.Where(other => other.ProxmoxCluster == machine.ProxmoxCluster).Select(AgentRow.NameOf);
+        return AlertNeeds.IsIn(alert, machine) && names.Contains(AgentRow.NameOf(machine)) && !names.Except(neighbours).Any();
+    }
+}

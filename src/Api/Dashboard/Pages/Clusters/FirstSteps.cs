@@ -1,0 +1,39 @@
+using NannyOrleans.Api.Notifications;
+using NannyOrleans.Api.Schedules;
+using NannyOrleans.Domain.Notifications;
+using NannyOrleans.Domain.Protections;
+using NannyOrleans.Protocol.Protections;
+
+namespace NannyOrleans.Api.Dashboard.Pages.Clusters;
+
+/// <summary>How far the first-run checklist is, as the API says. So a step that was made elsewhere is done too.</summary>
+/// <param name="Protection">The protection of all guests.</param>
+/// <param name="Gaps">The guests that can't have theirs; null when that was not read.</param>
+/// <param name="Schedules">The schedules.</param>
+/// <param name="Targets">The targets of notifications.</param>
+public sealed record FirstSteps(
+    Protection Protection, IReadOnlyList<ProtectionGap>? Gaps, IReadOnlyList<ScheduleView> Schedules, IReadOnlyList<FirstTarget> Targets)
+{
+    /// <summary>True when guests get a snapshot or backup before an update.</summary>
+    public bool TakesSnapshots => Protection.Saves();
+
+    /// <summary>A schedule that installs updates on guests or other machines; null for none.</summary>
+    public ScheduleView? Updating =>
+        Schedules.FirstOrDefault(schedule => schedule is { Spec.Action: "patch-guests" or "patch-machines", Next: not null });
+
+    /// <summary>True when all steps after the first host are done.</summary>
+    public bool AreDone => TakesSnapshots && Updating is not null && Targets.Count > 0;
+}
+
+/// <summary>A target of notifications, as far as the checklist needs it.</summary>
+/// <param name="Name">Its name.</param>
+/// <param name="Spec">Its fields, without secrets.</param>
+/// <param name="Place">Where its messages go.</param>
+/// <param name="Failure">Its last answer, while sending fails; null otherwise.</param>
+public sealed record FirstTarget(string Name, NotificationTarget Spec, string? Place, string? Failure)
+{
+    internal static FirstTarget Of(TargetView target) =>
+        new(target.Name, target.Spec, target.Spec.Kind is "mail" ? target.Spec.To : target.Host, FailureOf(target.Status));
+
+    private static string? FailureOf(DeliveryStatus status) => status.FailingSince is null ? null : status.Answer ?? "no answer";
+}

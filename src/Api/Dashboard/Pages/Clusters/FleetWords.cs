@@ -1,0 +1,147 @@
+using NannyOrleans.Api.Dashboard.Shell;
+using NannyOrleans.Domain.Clusters;
+using NannyOrleans.Domain.Verdicts;
+
+namespace NannyOrleans.Api.Dashboard.Pages.Clusters;
+
+/// <summary>The whole fleet in a few words. What is not checked is named, and is never a zero.</summary>
+internal static class FleetWords
+{
+    /// <summary>The machines by verdict, with those that are not covered among the unknown; null when that is not known.</summary>
+    public static VerdictCounts? VerdictsOf(VerdictCounts? covered, MachineTally? tally) =>
+        covered is null ? null : covered with { Unknown = covered.Unknown + (tally?.NotCovered ?? 0) };
+
+    /// <summary>How many machines are counted.</summary>
+    public static int Total(VerdictCounts counts) => counts.Fine + counts.NeedsWork + counts.Urgent + counts.Unknown;
+
+    /// <summary>The worst state that a machine has.</summary>
+    public static Mood Worst(VerdictCounts? counts) => counts switch
+    {
+        { Urgent: > 0 } => Mood.Bad,
+        { NeedsWork: > 0 } => Mood.Warning,
+        { Unknown: 0, Fine: > 0 } => Mood.Good,
+        _ => Mood.Unknown,
+    };
+
+    /// <summary>The headline.</summary>
+    public static string Headline(VerdictCounts counts)
+    {
+        var all = Total(counts);
+        if (counts.Unknown == all)
+        {
+            return "No machine is checked yet";
+        }
+
+        if (counts.Fine == all)
+        {
+            return all is 1 ? "The machine is fine" : $"All {Show.Number(all)} machines are fine";
+        }
+
+        return $"{Show.Number(counts.Fine)} of {Show.Count(all, "machine")} {(counts.Fine is 1 || all is 1 ? "is" : "are")} fine";
+    }
+
+    /// <summary>What the head says until a check has succeeded; null after that.</summary>
+    public static string? FirstCheck(FleetSummary fleet, bool hasFailed) => fleet switch
+    {
+        { Tally.CheckedAt: not null } or { Patches: null } or { Machines: null } => null,
+        { Tally: null, Patches: not { UpToDate: 0, Pending: 0 } } => null,
+        _ when hasFailed => "No check for updates has succeeded yet.",
+        { LooksForUpdates: true } => $"Checking {Show.Count(fleet.Machines.Value, "machine")} for updates…",
+        _ => "No machine was checked for updates yet.",
+    };
+
+    /// <summary>Such as <c>3 hosts, 16 containers, 2 VMs</c>; null when that is not known.</summary>
+    public static string? Kinds(MachineTally? tally)
+    {
+        if (tally is null)
+        {
+            return null;
+        }
+
+        return Listed(
+            Counted(tally.Hosts, "host"),
+            Counted(tally.Containers, "container"),
+            Counted(tally.Vms, "VM"),
+            Counted(tally.Others, "machine with its own agent", "machines with their own agent"));
+    }
+
+    /// <summary>The figures of each facet, in the order of the marks.</summary>
+    public static FleetFacet[] Facets(MachineTally tally, PatchCounts patches) =>
+        [OfPackages(tally, patches), OfRestart(tally.Restart), OfRelease(tally.Release)];
+
+    private static FleetFacet OfPackages(MachineTally tally, PatchCounts patches)
+    {
+        var counts = tally.Packages;
+        var facet = new FleetFacet("Packages", Glyph.Package, Worst(counts), "/updates?by=package");
+        if (patches.Updates > 0)
+        {
+            var detail = Listed(
+                $"on {Show.Count(patches.Pending, "machine")}",
+                tally.SecurityUpdates > 0 ? $"{Show.Number(tally.SecurityUpdates)} for security" : null,
+                NotChecked(counts));
+            return facet with { Figure = $"{Show.Count(patches.Updates, "update")} pending", Detail = detail };
+        }
+
+        if (counts.NeedsWork > 0)
+        {
+            var figure = Show.Count(counts.NeedsWork, "machine needs work", "machines need work");
+            return facet with { Figure = figure, Detail = NotChecked(counts), Page = "/guests?state=needs-work" };
+        }
+
+        return WithoutWork(facet, counts, "Up to date", "up to date");
+    }
+
+    private static FleetFacet OfRestart(VerdictCounts counts)
+    {
+        var facet = new FleetFacet("Restart", Glyph.Restart, Worst(counts), "/guests?state=restart");
+        if (counts.NeedsWork is 0)
+        {
+            return WithoutWork(facet, counts, "None needed", "without old code");
+        }
+
+        var detail = Listed(counts.NeedsWork is 1 ? "still runs old code" : "still run old code", NotChecked(counts));
+        return facet with { Figure = Show.Count(counts.NeedsWork, "machine"), Detail = detail };
+    }
+
+    private static FleetFacet OfRelease(VerdictCounts counts)
+    {
+        var facet = new FleetFacet("Release", Glyph.Release, Worst(counts), "/guests?state=release");
+        var ended = Counted(counts.Urgent, "has ended", "have ended");
+        var ending = Counted(counts.NeedsWork, "ends soon", "end soon");
+        if (ended is null && ending is null)
+        {
+            return WithoutWork(facet, counts, "All supported", "supported");
+        }
+
+        var supported = Counted(counts.Fine, "is supported", "are supported");
+        return facet with { Figure = ended ?? ending!, Detail = Listed(ended is null ? null : ending, supported, NotChecked(counts)) };
+    }
+
+    private static FleetFacet WithoutWork(FleetFacet facet, VerdictCounts counts, string allFine, string fine) => counts switch
+    {
+        { Fine: 0, Unknown: 0 } => facet with { Figure = "Does not apply" },
+        { Fine: 0 } => facet with { Figure = "Not checked", Detail = Show.Count(counts.Unknown, "machine") },
+        { Unknown: 0 } => facet with { Figure = allFine, Detail = Show.Count(counts.Fine, "machine") },
+        _ => facet with { Figure = $"{Show.Number(counts.Fine)} {fine}", Detail = NotChecked(counts) },
+    };
+
+    private static string? NotChecked(VerdictCounts counts) => Counted(counts.Unknown, "machine not checked", "machines not checked");
+
+    private static string? Counted(int number, string one, string? many = null) => number is 0 ? null : Show.Count(number, one, many);
+
+    private static string Listed(params string?[] parts) => string.Join(", ", parts.OfType<string>());
+}
+
+/// <summary>One facet of the whole fleet.</summary>
+/// <param name="Name">Its name.</param>
+/// <param name="Icon">Its icon.</param>
+/// <param name="Mood">The worst state that a machine has.</param>
+/// <param name="Page">The page that lists what it counts.</param>
+internal sealed record FleetFacet(string Name, Glyph Icon, Mood Mood, string Page)
+{
+    /// <summary>Its figure.</summary>
+    public string Figure { get; init; } = string.Empty;
+
+    /// <summary>The line below that.</summary>
+    public string? Detail { get; init; }
+}

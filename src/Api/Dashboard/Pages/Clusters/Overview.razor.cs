@@ -1,0 +1,239 @@
+using System.Text.Json;
+using Microsoft.AspNetCore.Components;
+using Microsoft.JSInterop;
+using MudBlazor;
+using NannyOrleans.Api.Dashboard.Calls;
+using NannyOrleans.Api.Dashboard.Pages.Patching;
+using NannyOrleans.Api.Dashboard.Pages.Schedules;
+using NannyOrleans.Api.Dashboard.Shell;
+using NannyOrleans.Api.Notifications;
+using NannyOrleans.Api.Patches;
+using NannyOrleans.Api.Protections;
+using NannyOrleans.Domain.Access;
+using NannyOrleans.Domain.Batches;
+using NannyOrleans.Domain.Clusters;
+using NannyOrleans.Domain.Protections;
+using NannyOrleans.Grains.Changes;
+
+namespace NannyOrleans.Api.Dashboard.Pages.Clusters;
+
+/// <summary>The first page: how many machines are fine, what needs a person, what runs next, and the fleet as a map.</summary>
+public partial class Overview
+{
+    private const int MostNeeds = 6;
+    private const int ClustersThatFold = 5;
+    private const int TilesThatFold = 60;
+    private const int MostWorstMachines = 12;
+    private const string HiddenCookie = "nanny_start";
+    private const string Installable = "update_status=='pending'&&proxmox_role!='host'";
+
+    private readonly Reading<FleetSummary> summary = new();
+    private readonly Reading<Topology> topology = new();
+    private readonly Reading<IReadOnlyList<ClusterOverview>> searched = new();
+    private readonly Reading<JsonElement[]> worstMachines = new();
+    private readonly Reading<IReadOnlyList<PatchView>> running = new();
+    private readonly Reading<IReadOnlyList<PlannedBatch>> planned = new();
+    private readonly Reading<ProtectionView[]> protections = new();
+    private readonly Reading<ProtectionView> withGaps = new();
+    private readonly Reading<TargetView[]> targets = new();
+
+    // The last step must not take the list away before its test message is sent.
+    private bool hadOpenSteps;
+
+    /// <summary>Whether this browser has hidden the checklist; null before it was asked.</summary>
+    [PersistentState]
+    public bool? IsChecklistHidden { get; set; }
+
+    [Inject]
+    private IJSRuntime Browser { get; set; } = null!;
+
+    [Inject]
+    private IDialogService Dialogs { get; set; } = null!;
+
+    [Inject]
+    private NavigationManager Navigation { get; set; } = null!;
+
+    [CascadingParameter]
+    private HttpContext? Http { get; set; }
+
+    [SupplyParameterFromQuery(Name = "name")]
+    private string? AskedName { get; set; }
+
+    [SupplyParameterFromQuery(Name = "page")]
+    private string? AskedPage { get; set; }
+
+    [SupplyParameterFromQuery(Name = "start")]
+    private string? AskedStart { get; set; }
+
+    /// <inheritdoc/>
+    protected override IEnumerable<Topic> Topics => [.. base.Topics, new(Topic.Operation), new(ChangeKind.Batch)];
+
+    private int Page => Pager.Read(AskedPage);
+
+    private bool MayOperate => Rights.Anywhere.HasFlag(Powers.Operate);
+
+    private bool MayStart => Rights.Everywhere.HasFlag(Powers.Administer);
+
+    private bool IsSearching => Page > 1 || !string.IsNullOrWhiteSpace(AskedName);
+
+    // "Needs you" has its own list: a search or a later page must not hide a lost quorum.
+    private Reading<IReadOnlyList<ClusterOverview>> Listed => IsSearching ? searched : WorstClusters;
+
+    private ApiProblem? Unread => UnreadNeeds ?? running.Problem ?? planned.Problem ?? protections.Problem ?? targets.Problem;
+
+    private FirstSteps? Steps
+    {
+        get
+        {
+            if (protections.Value is not { } scopes || targets.Value is not { } all || AllSchedules.Value is not { } schedules)
+            {
+                return null;
+            }
+
+            var usual = scopes.FirstOrDefault(scope => scope.Scope is ProtectionScopes.Default)?.Spec ?? new();
+            return new(usual, withGaps.Value?.Unprotected, schedules, [.. all.Select(FirstTarget.Of)]);
+        }
+    }
+
+    private bool ShowsChecklist
+    {
+        get
+        {
+            if (!MayStart || Steps is not { } steps || summary.Value is not { } fleet)
+            {
+                return false;
+            }
+
+            var isWanted = IsChecklistHidden is false && (hadOpenSteps || !steps.AreDone);
+            return isWanted || IsEmpty(fleet) || AskedStart is "true";
+        }
+    }
+
+    private IReadOnlyList<GlanceRow> Runs => new GlanceRows(Zone ?? TimeZoneInfo.Utc)
+    {
+        Schedules = AllSchedules.Value ?? [],
+        Campaigns = OpenCampaigns.Value ?? [],
+        ClusterNames = ClusterNames,
+        Tasks = running.Value ?? [],
+        TaskCount = running.Total ?? 0,
+        Planned = planned.Value ?? [],
+    }.All();
+
+    /// <inheritdoc/>
+    protected override async Task Load()
+    {
+        var fleet = LoadFleet();
+        var tasks = Read(running, "/api/patches?status=pending,running&per_page=3");
+        var batches = Read(planned, "/api/patches/batches/planned");
+        await Task.WhenAll(fleet, tasks, batches, LoadNeeds());
+        hadOpenSteps |= ShowsChecklist;
+    }
+
+    /// <inheritdoc/>
+    protected override async Task LoadSettings()
+    {
+        if (!MayStart)
+        {
+            await base.LoadSettings();
+            return;
+        }
+
+        IsChecklistHidden ??= await ReadHidden();
+        await Task.WhenAll(base.LoadSettings(), Read(protections, "/api/protections"), Read(targets, "/api/notifications/targets"));
+
+        // The guests without protection take a look at the whole fleet, and only the checklist names them.
+        var mayShow = AskedStart is "true" || (IsChecklistHidden is false && (hadOpenSteps || Steps is { AreDone: false }));
+        if (mayShow && Steps is { TakesSnapshots: true })
+        {
+            await Read(withGaps, $"/api/protections/{ProtectionScopes.Default}");
+        }
+    }
+
+    private static bool IsEmpty(FleetSummary fleet) => fleet is { Clusters: 0, Machines: 0 or null };
+
+    private bool IsFolded(FleetSummary fleet)
+    {
+        var tiles = fleet.Tally is { } tally ? tally.All - tally.Hosts : TilesThatFold;
+        return fleet.Clusters >= ClustersThatFold || tiles >= TilesThatFold || IsSearching;
+    }
+
+    private async Task LoadFleet()
+    {
+        await Read(summary, "/api/summary");
+        if (summary.Value is not { } fleet || IsEmpty(fleet))
+        {
+            return;
+        }
+
+        if (!IsFolded(fleet))
+        {
+            await Read(topology, "/api/topology");
+            return;
+        }
+
+        const string NeedsWork = "verdict=='urgent'||verdict=='needs-work'";
+        const string WorstFirst = "-verdict,-security_updates,-pending_updates,name";
+        List<Task> reads = [Read(worstMachines, AgentRows.First(NeedsWork, MostWorstMachines, WorstFirst))];
+        if (IsSearching)
+        {
+            var name = Uri.EscapeDataString(AskedName ?? string.Empty);
+            reads.Add(Read(searched, $"/api/clusters?sort=urgency&per_page={ClustersPerPage}&page={Page}&name={name}"));
+        }
+
+        await Task.WhenAll(reads);
+    }
+
+    // A cookie, so that the first bytes of the page have the right card.
+    private async Task<bool> ReadHidden()
+    {
+        if (!RendererInfo.IsInteractive)
+        {
+            return Http?.Request.Cookies[HiddenCookie] is "hidden";
+        }
+
+        var cookies = await Browser.GetValueAsync<string>("document.cookie");
+        return cookies.Split("; ").Contains($"{HiddenCookie}=hidden");
+    }
+
+    private async Task Hide()
+    {
+        await Browser.SetValueAsync("document.cookie", $"{HiddenCookie}=hidden; path=/; max-age=31536000; samesite=strict");
+        IsChecklistHidden = true;
+        if (AskedStart is not null)
+        {
+            Navigation.NavigateTo(Navigation.GetUriWithQueryParameter("start", (string?)null));
+        }
+    }
+
+    private async Task CheckAll()
+    {
+        var request = new { filter = "update_status!=null&&(status=='running'||status=='online')", mode = "dry-run" };
+        await Do(HttpMethod.Post, "/api/patches", request, "All running machines are being checked for updates.");
+    }
+
+    // Hosts are updated by a rolling update, which has its own page.
+    private async Task Install()
+    {
+        var found = await Client.Get(AgentRows.First(Installable, 1));
+        if (found is not { IsOk: true, Total: { } count })
+        {
+            await Told(found);
+            return;
+        }
+
+        if (count is 0)
+        {
+            Navigation.NavigateTo("/campaigns/new");
+            return;
+        }
+
+        var butHosts = count < summary.Value?.Patches?.Pending ? " (no hosts)" : null;
+        var title = $"Install updates on {Show.Count(count, "machine")}{butHosts}";
+        if (await InstallDialog.Ask(Dialogs, title, new([], SecurityOnly: false), Zone, Send) is { } started)
+        {
+            Navigation.NavigateTo(started);
+        }
+
+        Task<ApiAnswer> Send(InstallChoice choice) => Client.Send(HttpMethod.Post, "/api/patches", choice.Body("filter", Installable));
+    }
+}

@@ -1,0 +1,56 @@
+using NannyOrleans.Api.Dashboard.Shell;
+using NannyOrleans.Domain.Agents;
+using NannyOrleans.Domain.Verdicts;
+using NannyOrleans.Protocol.Jobs;
+
+namespace NannyOrleans.Api.Dashboard.Pages.Clusters;
+
+/// <summary>The one line of a tile.</summary>
+internal static class TileWords
+{
+    /// <summary>What a fine machine is, or why another is not fine.</summary>
+    public static string Of(AgentRow row) => CauseOf(row) ?? string.Join(" · ", new[] { KindOf(row), row.Release }.OfType<string>());
+
+    /// <summary>The cause of a verdict in a few words; null for a fine machine.</summary>
+    public static string? CauseOf(AgentRow row)
+    {
+        if (row.Facets is not { } facets)
+        {
+            return "Not checked";
+        }
+
+        if (facets.Verdict is FacetState.Fine)
+        {
+            return null;
+        }
+
+        var (name, worst) = facets.All.MaxBy(named => named.Facet.State);
+        if (worst.State is not FacetState.Urgent && worst.Code is not FacetCode.Worse && row.InstallFailure is { } failure)
+        {
+            return failure.Code is JobCode.RolledBack ? "Update undone" : "Last update failed";
+        }
+
+        return worst.Code switch
+        {
+            FacetCode.NotCovered => $"Not covered: {worst.Summary}",
+            FacetCode.ReleaseEnded when row.Release is { } release => $"{release} has ended",
+            FacetCode.NotChecked => WhyNotChecked(row, name),
+            _ => Capital(worst.Summary.Replace(" for security", " security", StringComparison.Ordinal)),
+        };
+    }
+
+    private static string WhyNotChecked(AgentRow row, string facet) => row switch
+    {
+        { Status: "stopped" } => "Not checked: stopped",
+        { Status: "offline" } => "Does not report",
+        { Status: "unknown" } => "Not checked: no report",
+        _ when facet is not "Packages" => $"{facet} not checked",
+        { UpdateFailure: not null } => "Last check failed",
+        { UpdatesAt: null } => "Not checked yet",
+        _ => "Not checked lately",
+    };
+
+    private static string KindOf(AgentRow row) => row is MachineRow { ProxmoxVmid: { } vmid } ? $"VM {vmid}" : AgentRows.KindOf(row);
+
+    private static string Capital(string text) => Show.Line(text is [var first, .. var rest] ? $"{char.ToUpperInvariant(first)}{rest}" : text);
+}

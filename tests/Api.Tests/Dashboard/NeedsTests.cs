@@ -1,0 +1,159 @@
+using NannyOrleans.Api.Dashboard.Pages.Alerts;
+using NannyOrleans.Api.Dashboard.Pages.Clusters;
+using NannyOrleans.Api.Dashboard.Pages.Schedules;
+using NannyOrleans.Api.Dashboard.Shell;
+using NannyOrleans.Api.PackageHolds;
+using NannyOrleans.Api.Schedules;
+using NannyOrleans.Domain;
+using NannyOrleans.Domain.Agents;
+using NannyOrleans.Domain.Alerts;
+using NannyOrleans.Domain.Clusters;
+using NannyOrleans.Domain.Schedules;
+using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Protocol.Jobs;
+
+namespace NannyOrleans.Api.Tests.Dashboard;
+
+/// <summary>The rows of "Needs you" and of "Scheduled runs".</summary>
+public sealed class NeedsTests
+{
+    private const string Undone = "Update undone: port 8080 stopped answering.";
+    private const string TaskId = "01JBBBBBBBBBBBBBBBBBBBBBBB";
+
+    private static readonly ClusterId Home = ClusterId.Parse("c0123456789abcdef");
+    private static readonly DateTimeOffset Sunday = new(2026, 12, 20, 3, 0, 0, TimeSpan.Zero);
+    private static readonly RunSummary Asking = new(JobId.Parse(TaskId), RunStatus.AwaitingApproval, Sunday, Sunday.AddHours(4)) { Total = 3 };
+
+    private static readonly GuestRow Shop = new()
+    {
+        Id = $"{Home}-lxc-100",
+        Name = "shop",
+        OsType = "linux",
+        ProxmoxRole = "guest",
+        ProxmoxCluster = "home",
+        ProxmoxVmid = "100",
+        ProxmoxType = "lxc",
+        Status = "running",
+        Template = false,
+    };
+
+    [Theory]
+    [InlineData(true, true)]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    public void An_undone_update_is_one_row_that_follows_its_holds(bool isSeenAtMachine, bool hasAlert)
+    {
+        var failure = new Refusal(JobCode.RolledBack, $"{Undone} Changes since the snapshot are lost.");
+        ExceptionView own = new("another", Shop.Id, ["postgresql"], null, null, false, "admin", Sunday);
+        var facts = new NeedFacts
+        {
+            Failed = isSeenAtMachine ? [Failing(failure)] : [],
+            Alerts = hasAlert ? [AlertOf(failure, $"home: shop: {failure.Message}")] : [],
+            Machines = [Shop],
+        };
+
+        var held = Only(facts, own, own with { Id = TaskId, PackageNames = ["nginx", "openssl"] });
+        Assert.Equal(("shop", Undone, "2 packages held."), (held.Who, held.Cause, held.Detail));
+        Assert.Equal(new("Review holds", $"/agents/{Shop.Id}"), held.Help);
+        var released = Only(facts, own);
+        Assert.Equal(("No package is held because of it.", "See why", null), (released.Detail, released.Help?.Text, released.Cure));
+        Assert.Null(Assert.Single(Needs.Of(facts)).Detail);
+
+        static Need Only(NeedFacts facts, params ExceptionView[] holds) =>
+            Assert.Single(Needs.Of(facts with { Holds = new Dictionary<string, ExceptionView[]> { [Shop.Id] = holds } }));
+    }
+
+    [Fact]
+    public void A_refused_update_names_its_cause_once_and_leads_to_the_choices()
+    {
+        var failure = new Refusal(JobCode.NoProtection, "rootfs is on local, which cannot take snapshots");
+        var refusal = AlertOf(failure, $"home: shop was not updated: {failure.Message}");
+        var warning = refusal with { Id = "2", Kind = ProtectionAlerts.Kind, Code = null, Severity = AlertLevel.Warning };
+        var facts = new NeedFacts { Alerts = [refusal, warning], Machines = [Shop] };
+        foreach (var known in new[] { facts, facts with { Failed = [Failing(failure)] } })
+        {
+            var row = Assert.Single(Needs.Of(known));
+            Assert.Contains(failure.Message, row.Cause);
+            Assert.Equal(("shop", "Choose protection"), (row.Who, row.Help?.Text));
+        }
+    }
+
+    [Fact]
+    public void An_approval_has_its_deadline_comes_before_failures_and_goes_with_its_answer()
+    {
+        var alert = new Alert("approval", AlertLevel.Warning, $"approval/{TaskId}", "Schedule Guests waits", "/schedules/Guests") { Id = "2" };
+        var facts = new NeedFacts
+        {
+            Alerts = [alert],
+            Schedules = [Guests() with { Current = Asking }],
+            Failed = [Failing(new("no-space", "full"))],
+            Now = Sunday.AddHours(-18),
+        };
+        Assert.Equal(["Needs approval by Sunday 20 Dec, 03:00.", "Has no space left."], Needs.Of(facts).Select(row => row.Cause));
+        Assert.Equal("Needs approval by Sunday 20 Dec, 07:00.", Needs.Of(facts with { Now = Sunday })[0].Cause);
+        var approved = Guests() with { Current = Asking with { Status = RunStatus.Ready } };
+        Assert.Equal("shop", Assert.Single(Needs.Of(facts with { Schedules = [approved] })).Who);
+    }
+
+    [Fact]
+    public void What_is_muted_or_only_news_needs_nobody()
+    {
+        var failure = new Refusal("no-space", "full");
+        var news = new Alert("guest-appeared", AlertLevel.Info, "new", "home: wiki (101) appeared on pve1", "/agents/x") { Id = "2" };
+        var facts = new NeedFacts { Alerts = [AlertOf(failure, "home: shop") with { Muted = "known" }, news], Failed = [Failing(failure)] };
+        Assert.Equal([false, false], Needs.Of(facts).Select(row => row.NeedsPerson));
+    }
+
+    [Fact]
+    public void An_alert_about_one_machine_names_it_and_one_about_several_names_their_cluster()
+    {
+        var text = "home: Debian 10 ended on 2024-06-30, on shop";
+        var one = new Alert(VerdictAlerts.ReleaseEnded, AlertLevel.Error, "1", text, "/compliance") { Id = "1", Cluster = Home, Count = 1 };
+        var namesake = Shop with { Id = "elsewhere", ProxmoxCluster = "attic" };
+        var rows = Needs.Of(new() { Alerts = [one, one with { Id = "2", Text = $"{text}, wiki", Count = 2 }], Machines = [Shop, namesake] });
+        Assert.Equal(("shop", "Debian 10 ended on 2024-06-30.", $"/guests/{Shop.Id}"), (rows[0].Who, rows[0].Cause, rows[0].Help?.Page));
+        Assert.Equal(("home", "Debian 10 ended on 2024-06-30, on shop, wiki."), (rows[1].Who, rows[1].Cause));
+    }
+
+    [Fact]
+    public void A_frozen_run_names_its_freeze_and_the_next_run_is_the_first_after_it()
+    {
+        var freeze = new RunFreeze("Holidays", Sunday.AddDays(13), SkipsAll: true, "Frozen until 1 Jan (Holidays).");
+        var after = Guests().Next! with { Start = Sunday.AddDays(14), Targets = 5 };
+        var rows = new GlanceRows(TimeZoneInfo.Utc) { Schedules = [Guests() with { Frozen = freeze, NextUnfrozen = after }] }.All();
+        Assert.Equal([("Sun 20 Dec, 03:00", "Frozen"), ("Sun 3 Jan, 03:00", "Next")], rows.Select(row => (row.Title, row.Label)));
+        Assert.EndsWith(freeze.Text, rows[0].Detail);
+    }
+
+    [Fact]
+    public void A_paused_schedule_has_no_next_run()
+    {
+        var paused = Guests() with { Notice = new("paused", "admin has paused all schedules.") };
+        var rows = new GlanceRows(TimeZoneInfo.Utc) { Schedules = [paused, paused with { Name = "Hosts" }] }.All();
+        Assert.Equal(("Guests, Hosts", "Paused"), (Assert.Single(rows).Title, rows[0].Label));
+    }
+
+    [Fact]
+    public void A_facet_with_a_machine_that_is_not_checked_is_not_green()
+    {
+        var tally = new MachineTally(1, 2, 0, 0, 0, new(2, 0, 0, 1), new(0, 0, 0, 3), new(3, 0, 0, 0));
+        Assert.Equal(
+            [("2 up to date", Mood.Unknown), ("Not checked", Mood.Unknown), ("All supported", Mood.Good)],
+            FleetWords.Facets(tally, new(2, 0, 1, 0, 0, 0)).Select(facet => (facet.Figure, facet.Mood)));
+    }
+
+    private static ScheduleView Guests() => new(
+        "Guests", new() { Action = "patch-guests" }, "admin", null, new("Guests", ScheduleAction.PatchGuests, Sunday, Asking.End), null, null);
+
+    private static GuestRow Failing(Refusal failure) =>
+        Shop with { UpdateFailure = failure, InstallFailure = failure, UpdateOperation = TaskId };
+
+    private static Alert AlertOf(Refusal failure, string text) => new(AlertKind.PatchFailed, AlertLevel.Error, "key", text, "/operations/1")
+    {
+        Id = "1",
+        Cluster = Home,
+        Machine = Shop.Id,
+        Code = failure.Code,
+        Operation = TaskId,
+    };
+}

@@ -1,0 +1,72 @@
+using Microsoft.Playwright;
+using NannyOrleans.Api.Tests.Alerts;
+using NannyOrleans.Api.Tests.Support;
+using NannyOrleans.Browsing;
+using NannyOrleans.Dashboard.Tests.Pictures;
+using static Microsoft.Playwright.Assertions;
+
+namespace NannyOrleans.Dashboard.Tests;
+
+/// <summary>The first hour: an empty server, its first host, and the checklist.</summary>
+public sealed class FirstRunTests(Installation installation)
+{
+    [Fact]
+    public async Task From_the_first_host_to_snapshots_Sundays_and_mail_in_ten_clicks()
+    {
+        Installation.Need();
+        using var directory = new DataDirectory();
+        await using var world = await Receivers.Start();
+        await using var server = await ServerProcess.Start(directory.PathOf("data"), Person.Password, more: ("SSL_CERT_FILE", world.Certificate));
+        var admin = await new Caller(server.Url).SignIn("admin", Person.Password);
+        await using var fleet = new StagedFleet(admin, server.Url);
+        await using var tab = await installation.Open(Look.Phone, server.Url);
+        var page = tab.Page;
+        await Chromium.SignIn(page.Context, server.Url, "admin", Person.Password);
+        await tab.Visit("/");
+        await tab.Mark();
+        var list = page.GetByRole(AriaRole.Region, new() { Name = "Get started" });
+        await Expect(list).ToContainTextAsync($"nannyagent register --api-url {server.Url.ToString().TrimEnd('/')}");
+        await page.HasNoViolation();
+        Assert.False(await tab.IsTooWide(), "It is wider than the phone.");
+
+        var onDir = new StagedGuest("pihole") { Differs = guest => guest with { NoSnapshot = "rootfs is on a storage of type dir" } };
+        await fleet.AddCluster("home", new StagedHost("pve1", new("caddy"), new("gitea"), onDir));
+        await Expect(list).ToContainTextAsync("2 guests can have a snapshot. 1 needs a backup instead.");
+        await page.EvaluateAsync("() => { window.clicks = 0; document.addEventListener('click', () => window.clicks++, true); }");
+        await Click("Turn on");
+        await Click("Set up");
+        await Click("Use mail");
+        await Type("To", "me@example.org");
+        await Type("SMTP server", $"localhost:{world.MailPort}");
+        await Type("User", "me");
+        await Type("Password", Receivers.Password);
+        await Click("Save target");
+        await Click("Send a test");
+        await Expect(list).ToContainTextAsync("Delivered: 250 OK");
+        await Expect(list).ToContainTextAsync("4 of 4 done");
+        Assert.InRange(await page.EvaluateAsync<int>("window.clicks"), 1, 10);
+        Assert.True(await tab.IsMarked());
+        await Expect(page).ToHaveURLAsync("/");
+
+        Assert.Single(world.Mails);
+        Assert.Equal("snapshot-or-backup", $"{(await admin.Get("/api/protections/default")).Json.GetProperty("spec").GetProperty("method")}");
+        var next = (await admin.Get("/api/schedules/guests")).Json.GetProperty("next");
+        Assert.Equal(DayOfWeek.Sunday, next.GetProperty("start").GetDateTimeOffset().UtcDateTime.DayOfWeek);
+        Assert.Equal("me@example.org", $"{(await admin.Get("/api/notifications/targets")).Json[0].GetProperty("spec").GetProperty("to")}");
+        var rule = Assert.Single((await admin.Get("/api/notifications/rules")).Json.EnumerateArray()).GetProperty("spec");
+        Assert.Equal("warning", $"{rule.GetProperty("severity")}");
+
+        await tab.Visit("/");
+        await Expect(page.GetByText("All 4 machines are fine")).ToBeVisibleAsync();
+        Assert.Empty(tab.Complaints);
+
+        Task Click(string name) => list.GetByRole(AriaRole.Button, new() { Name = name, Exact = true }).ClickAsync();
+
+        async Task Type(string label, string text)
+        {
+            var field = list.GetByLabel(label, new() { Exact = true });
+            await field.ClickAsync();
+            await field.FillAsync(text);
+        }
+    }
+}
