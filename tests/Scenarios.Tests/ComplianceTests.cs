@@ -1,4 +1,5 @@
 using NannyOrleans.Domain.Groups;
+using NannyOrleans.Domain.Verdicts;
 using NannyOrleans.Grains.Alerts;
 using NannyOrleans.Grains.Compliance;
 using NannyOrleans.Protocol.Jobs;
@@ -38,5 +39,14 @@ public sealed class ComplianceTests(SharedPostgres postgres)
             var report = await fleet.Grains.GetGrain<IComplianceGrain>(0).Report(new(recount.First.AddDays(-0.5), endOfDay, null, null, 1000));
             return report.Value!;
         });
+
+        // The Overview's history has each past day, with the verdicts of that day's report.
+        var compliance = fleet.Grains.GetGrain<IComplianceGrain>(0);
+        var firstDay = DateOnly.FromDateTime(recount.First.UtcDateTime);
+        var history = await compliance.Verdicts(firstDay, firstDay.AddDays(days), clusters: null);
+        Assert.Equal(Enumerable.Range(0, days).Select(firstDay.AddDays), history.Select(day => day.Day));
+        var second = await compliance.Report(new(recount.First, recount.First.AddDays(1), null, null, 1000));
+        Assert.Equal(VerdictCounts.Of(second.Value!.Machines.Select(judged => judged.Machine.Verdict)), history[1].Verdicts);
+        Assert.Empty(await compliance.Verdicts(firstDay, firstDay.AddDays(days), ["c0000000000000000"]));
     }
 }

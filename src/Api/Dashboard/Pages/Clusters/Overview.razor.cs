@@ -41,7 +41,7 @@ public partial class Overview
     private bool hadOpenSteps;
 
     /// <summary>Whether this browser has hidden the checklist; null before it was asked.</summary>
-    [PersistentState]
+    [Microsoft.AspNetCore.Components.PersistentState]
     public bool? IsChecklistHidden { get; set; }
 
     [Inject]
