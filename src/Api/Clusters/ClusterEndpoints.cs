@@ -29,7 +29,7 @@ internal static class ClusterEndpoints
             .WithSummary("Get the machines by verdict on each of the 29 days before today. A day that was not recorded is missing.");
         clusters.MapGet("/{id}", Get).WithName("GetCluster").WithSummary("Get one cluster, by its id or name.")
             .ProducesProblem(StatusCodes.Status404NotFound).ProducesProblem(StatusCodes.Status409Conflict);
-        clusters.MapGet("/{id}/nodes", Nodes).WithName("ListNodes").WithSummary("List a cluster's nodes, without their guests.")
+        clusters.MapGet("/{id}/nodes", Nodes).WithName("ListNodes").WithSummary("List a cluster's hosts, without their guests.")
             .ProducesProblem(StatusCodes.Status404NotFound).ProducesProblem(StatusCodes.Status409Conflict);
         clusters.MapGet("/{id}/guests", Guests).WithName("ListGuests")
             .WithSummary("List a cluster's guests, including those deleted in the last 30 days.")
