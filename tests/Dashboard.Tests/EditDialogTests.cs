@@ -15,11 +15,12 @@ public sealed class EditDialogTests(Installation installation)
         foreach (var (shown, typed) in new[] { ("", "2030-04-30"), ("2030-04-30", "") })
         {
             await tab.Visit("/guests/lxc-103");
-            await tab.Page.Locator(".actions summary").ClickAsync();
+            await tab.Page.GetByLabel("More", new() { Exact = true }).ClickAsync();
             await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Edit…" }).ClickAsync();
             await Expect(field).ToHaveValueAsync(shown);
             await field.FillAsync("30.04.2030");
-            await Expect(save).ToBeDisabledAsync();
+            await save.ClickAsync();
+            await Expect(tab.Page.GetByRole(AriaRole.Alert)).ToContainTextAsync("Write the day like 2030-04-30");
             await field.FillAsync(typed);
             await save.ClickAsync();
             await Expect(tab.Page.GetByText("Saved.")).ToBeVisibleAsync();

@@ -66,7 +66,7 @@ public sealed class FleetTests(Installation installation) : IAsyncDisposable
         await Check(8, "web-08");
         await tab.Visit("/");
         await Click(AriaRole.Link, "Missing packages");
-        await Expect(Main.Locator("tbody tr").First).ToContainTextAsync("nginx 2 machines security", new() { UseInnerText = true });
+        await Expect(Main.Locator("tbody tr").First).ToContainTextAsync("nginx 2 machines Security", new() { UseInnerText = true });
         await Expect(Main).ToContainTextAsync("whose updates are not known");
     }
 
@@ -166,6 +166,7 @@ public sealed class FleetTests(Installation installation) : IAsyncDisposable
         await Expect(tab.Page.GetByRole(AriaRole.Button, new() { Name = "Approve this host" })).ToBeVisibleAsync();
 
         await tab.Visit($"/clusters/{successor.Cluster}");
+        await tab.Page.GetByLabel("More", new() { Exact = true }).ClickAsync();
         await Click(AriaRole.Button, "Forget cluster rebuilt");
         await Click(AriaRole.Button, "Forget");
         await Expect(tab.Page).ToHaveURLAsync("/");

@@ -101,13 +101,13 @@ public sealed class JourneyTests(Installation installation)
         var after = new Dictionary<string, string>(LabCluster.New) { ["lab-db"] = LabCluster.Old["lab-db"] };
         Assert.Equal(after, await installation.Lab.Versions(vmid));
         await tab.Visit($"/guests/lxc-{vmid}");
-        await Expect(tab.Page.GetByRole(AriaRole.Table, new() { Name = "Activity" })).ToContainTextAsync("3 packages updated");
+        await Expect(tab.Page.GetByRole(AriaRole.Region, new() { Name = "Recent activity" })).ToContainTextAsync("3 updates installed");
         await Expect(updates).ToContainTextAsync("lab-db"); // what is left
 
         await updates.GetByRole(AriaRole.Button, new() { Name = "Hold lab-db" }).ClickAsync();
-        await Expect(updates).ToContainTextAsync("held");
+        await Expect(updates).ToContainTextAsync("no end date");
         await Server.PatchToEnd($"lxc-{vmid}", "dry-run"); // which lists the package as left out
-        await updates.GetByRole(AriaRole.Button, new() { Name = "Release lab-db" }).ClickAsync();
+        await updates.GetByRole(AriaRole.Button, new() { Name = "Release hold of lab-db" }).ClickAsync();
         await Expect(updates.GetByLabel("Install lab-db")).ToBeEnabledAsync();
     });
 
@@ -122,7 +122,7 @@ public sealed class JourneyTests(Installation installation)
         await tab.Page.GetByRole(AriaRole.Link, new() { Name = "Missing packages" }).ClickAsync();
         await Expect(tab.Page.GetByRole(AriaRole.Table)).ToContainTextAsync("lab-tls");
         await tab.Visit("/updates?by=package&tag=four-clicks");
-        await tab.Page.GetByLabel("Choose lab-tls").CheckAsync();
+        await tab.Page.GetByLabel("Select lab-tls").CheckAsync();
         await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Install 1 package…" }).ClickAsync();
         await tab.Page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = "Install" }).ClickAsync();
         await Expect(tab.Page.Locator(".card .chip").First).ToContainTextAsync("done");
@@ -130,7 +130,7 @@ public sealed class JourneyTests(Installation installation)
 
         await tab.Visit("/");
         await tab.Page.GetByRole(AriaRole.Link, new() { Name = "Updates", Exact = true }).ClickAsync();
-        await tab.Page.GetByRole(AriaRole.Link, new() { Name = "four-clicks" }).ClickAsync();
+        await tab.Page.GetByLabel("Tag", new() { Exact = true }).SelectOptionAsync("four-clicks");
         await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Install updates on 1 machine…" }).ClickAsync();
         await tab.Page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = "Install" }).ClickAsync();
         await Expect(tab.Page.GetByRole(AriaRole.Region, new() { Name = "Update of 1 machine" }).Locator(".chip").First)

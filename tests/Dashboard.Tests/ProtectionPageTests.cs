@@ -22,14 +22,15 @@ public sealed class ProtectionPageTests(Installation installation, ProtectionLab
         await page.GetByLabel("TCP port").FillAsync("8080");
         await DashboardPageTests.Inspect(tab, "protection-form", Look.Light);
         await Click("Save protection");
-        await Expect(page.GetByText("Only a person rolls back. Probes: connection to port 8080.")).ToBeVisibleAsync();
+        await Expect(page.GetByRole(AriaRole.Listitem).Filter(new() { HasText = "Only a person rolls back" }))
+            .ToContainTextAsync("Probes: connection to port 8080.");
 
         await tab.Visit($"/operations/{await lab.Start(vmid)}");
         await Expect(page.GetByText("connection to port 8080: Connection refused", new() { Exact = true })).ToBeVisibleAsync();
         await DashboardPageTests.Inspect(tab, "probe-failed", Look.Light);
         await tab.Visit($"/agents/{vmid}");
         await Click("Roll back…");
-        await Expect(page.GetByText("loses all that it has written")).ToBeVisibleAsync();
+        await Expect(page.GetByText("loses all changes on its root disk since then")).ToBeVisibleAsync();
         await Click("Roll back");
         await Expect(page.GetByRole(AriaRole.Heading, new() { Name = "Rolled back" })).ToBeVisibleAsync();
         Assert.Equal(LabCluster.Old, await lab.Lab.Versions(vmid));

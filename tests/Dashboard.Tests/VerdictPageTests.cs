@@ -49,7 +49,7 @@ public sealed class VerdictPageTests
         await Expect(main.GetByRole(AriaRole.List, new() { Name = "Facets" }).GetByRole(AriaRole.Listitem))
             .ToContainTextAsync(["No security archive", "cron, nginx", "No more security fixes come"]);
         await Expect(main).ToContainTextAsync("/etc/<b>.conf.dpkg-dist");
-        await Expect(main.GetByRole(AriaRole.Row, new() { Name = "containerd.io" })).ToContainTextAsync("not known");
+        await Expect(main.GetByRole(AriaRole.Row, new() { Name = "containerd.io" })).ToContainTextAsync("May be security");
         await TakePicture("machine");
         await main.GetByRole(AriaRole.Button, new() { Name = "Restart services…" }).ClickAsync();
         await tab.Page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = "Restart services" }).ClickAsync();

@@ -76,7 +76,7 @@ internal static class ExceptionEndpoints
         }
 
         notice.Say(doubt);
-        return TypedResults.Created($"{Path}/{added.Value.Id}", ExceptionView.Of(added.Value, now) with { Notice = doubt });
+        return TypedResults.Created($"{Path}/{added.Value.Id}", ExceptionView.Of(added.Value, name, now) with { Notice = doubt });
     }
 
     /// <param name="agent_id">Only those of this host or guest, by its id or any short form.</param>
@@ -92,7 +92,7 @@ internal static class ExceptionEndpoints
             return Problems.Invalid(new Dictionary<string, string[]> { [odd] = ["There is no such parameter; there is agent_id."] });
         }
 
-        HashSet<ExceptionTarget>? only = null;
+        Dictionary<ExceptionTarget, string>? only = null;
         if (!string.IsNullOrWhiteSpace(agent_id))
         {
             var (target, problem) = await grains.ResolveAgent(agent_id.Trim(), who);
@@ -101,13 +101,15 @@ internal static class ExceptionEndpoints
                 return problem!;
             }
 
-            only = [Of(target), Of(await grains.Inside(target))];
+            var inside = await grains.Inside(target);
+            only = new() { [Of(target)] = HoldReading.NameOf(target), [Of(inside)] = HoldReading.NameOf(inside) };
         }
 
         var now = clock.GetUtcNow();
-        return TypedResults.Ok((await Exceptions(grains).All())
-            .Where(one => who.Sight.Sees(one.Target.Cluster) && (only is null || only.Contains(one.Target)))
-            .Select(one => ExceptionView.Of(one, now)));
+        var all = await Exceptions(grains).All();
+        var holds = all.Where(hold => who.Sight.Sees(hold.Target.Cluster) && (only is null || only.ContainsKey(hold.Target))).ToArray();
+        var names = only ?? await grains.NamesOf(holds);
+        return TypedResults.Ok(holds.Select(hold => ExceptionView.Of(hold, names.GetValueOrDefault(hold.Target), now)));
     }
 
     /// <param name="id">The exception's id.</param>
@@ -117,7 +119,7 @@ internal static class ExceptionEndpoints
     internal static async Task<Results<Ok<ExceptionView>, ProblemHttpResult>> Get(string id, Requester who, IGrainFactory grains, TimeProvider clock)
     {
         var (found, problem) = await Find(id, who, grains);
-        return found is null ? problem! : TypedResults.Ok(ExceptionView.Of(found, clock.GetUtcNow()));
+        return found is null ? problem! : TypedResults.Ok(await ViewOf(found, grains, clock.GetUtcNow()));
     }
 
     /// <param name="id">The exception's id.</param>
@@ -152,7 +154,7 @@ internal static class ExceptionEndpoints
             return changed.Refusal.Code is PackageExceptions.Unknown ? None(id) : TypedResults.Problem(changed.Refusal.ToProblem());
         }
 
-        return TypedResults.Ok(ExceptionView.Of(changed.Value, now));
+        return TypedResults.Ok(await ViewOf(changed.Value, grains, now));
     }
 
     /// <param name="id">The exception's id.</param>
@@ -181,6 +183,9 @@ internal static class ExceptionEndpoints
             ? (null, None(id))
             : who.Refused(found.Target.Cluster) is { } refused ? (null, refused) : (found, null);
 
+    private static async Task<ExceptionView> ViewOf(ExceptionRecord hold, IGrainFactory grains, DateTimeOffset now) =>
+        ExceptionView.Of(hold, (await grains.NamesOf([hold])).GetValueOrDefault(hold.Target), now);
+
     private static IPackageExceptionsGrain Exceptions(IGrainFactory grains) => grains.GetGrain<IPackageExceptionsGrain>(0);
 
     private static ExceptionTarget Of(Target target) => ExceptionTarget.Of(target.Cluster, target.Guest?.Vmid, target.Node.Name);
@@ -190,7 +195,7 @@ internal static class ExceptionEndpoints
 }
 
 /// <summary>An exception as shown.</summary>
-internal sealed record ExceptionView(
+public sealed record ExceptionView(
     string Id,
     string AgentId,
     IReadOnlyList<string> PackageNames,
@@ -200,11 +205,21 @@ internal sealed record ExceptionView(
     string CreatedBy,
     DateTimeOffset CreatedAt)
 {
+    /// <summary>The name of its machine; null when that is gone.</summary>
+    public string? Name { get; init; }
+
+    /// <summary>True when the server has made it, after an update that was undone or has left its machine worse.</summary>
+    public bool OfRollback { get; init; }
+
     /// <summary>What the request that this answers has not done, such as that it changed nothing; absent otherwise.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Notice { get; init; }
 
     /// <summary>The view of an exception at a time.</summary>
-    public static ExceptionView Of(ExceptionRecord one, DateTimeOffset now) =>
-        new(one.Id.Value, one.AgentId, one.PackageNames, one.Reason, one.ExpiresAt, one.IsExpired(now), one.CreatedBy, one.CreatedAt);
+    internal static ExceptionView Of(ExceptionRecord one, string? name, DateTimeOffset now) =>
+        new(one.Id.Value, one.AgentId, one.PackageNames, one.Reason, one.ExpiresAt, one.IsExpired(now), one.CreatedBy, one.CreatedAt)
+        {
+            Name = name,
+            OfRollback = PackageExceptions.IsOfRollback(one),
+        };
 }

@@ -77,6 +77,26 @@ internal static class HoldReading
             rules.Holds(rules.Of(member.Rows)).SelectMany(hold => hold.PackageNames).Concat(holds[KeyOf(member.Target)]);
     }
 
+    /// <summary>What the machines of some holds are called. Each of their clusters is read once.</summary>
+    public static async Task<Dictionary<ExceptionTarget, string>> NamesOf(this IGrainFactory grains, IReadOnlyList<ExceptionRecord> holds)
+    {
+        var names = new Dictionary<ExceptionTarget, string>();
+        var clusters = holds.Select(hold => hold.Target.Cluster).Intersect(await grains.SeenClusters(Sight.All));
+        foreach (var cluster in await Task.WhenAll(clusters.Select(grains.ReadView)))
+        {
+            foreach (var host in cluster.Nodes)
+            {
+                names[ExceptionTarget.Of(cluster.Id, null, host.Name)] = host.Hostname ?? host.Name.Value;
+                foreach (var guest in host.Guests ?? [])
+                {
+                    names[ExceptionTarget.Of(cluster.Id, guest.Vmid, host.Name)] = guest.Name;
+                }
+            }
+        }
+
+        return names;
+    }
+
     /// <summary>What a machine is called.</summary>
     public static string NameOf(Target target) => target.Guest?.Name ?? target.Node.Hostname ?? target.Node.Name.Value;
 

@@ -34,13 +34,18 @@ public sealed record RestorePointView(
         }
         else
         {
-            var volumes = string.Join(", ", (guest.Seen.Disks ?? []).Select(disk => disk.Path ?? disk.Key));
             kind = "snapshot";
-            warning = $"The snapshot is {age} old. {guest.Name} is stopped at once, and loses all that it has written since to "
-                + $"{volumes}. Its Proxmox settings go back too.";
+            warning = $"The snapshot is {age} old. {guest.Name} is stopped at once, and loses all changes on {DisksOf(guest)} "
+                + "since then. Its Proxmox settings go back too.";
         }
 
         string[] undoes = [.. option.Undone.SelectMany(update => update.Findings?.Packages ?? []).Select(package => $"{package}")];
         return new(point.Name, kind, point.At, point.Until, point.Owner, point.Obstacle, undoes, warning) { Kept = point.Kept };
+    }
+
+    private static string DisksOf(GuestView guest)
+    {
+        var names = (guest.Seen.Disks ?? []).Select(disk => disk.Key is "rootfs" ? "its root disk" : disk.Path ?? disk.Key).ToArray();
+        return names is [] ? "its disks" : string.Join(" and ", names);
     }
 }

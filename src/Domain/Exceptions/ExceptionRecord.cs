@@ -24,7 +24,7 @@ public sealed record ExceptionRecord
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyDictionary<string, string>? Versions { get; init; }
 
-    /// <summary>True when a rollback has made it, and no person has changed its packages since.</summary>
+    /// <summary>True when a rollback has made it, and people have at most released some of its packages since.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsOfRollback { get; init; }
 

@@ -65,14 +65,30 @@ public static class PackageExceptions
     /// <summary>The refusal of an id that there is not.</summary>
     public const string Unknown = "unknown-exception";
 
-    private static ExceptionRecord Apply(ExceptionRecord before, PackageExceptionChange change) => before with
+    /// <summary>Whether a rollback has made it. In data format 2 only the versions say so.</summary>
+    public static bool IsOfRollback(ExceptionRecord hold) => hold.IsOfRollback || hold.Versions is not null;
+
+    private static ExceptionRecord Apply(ExceptionRecord before, PackageExceptionChange change) => WithNames(before, change.PackageNames) with
     {
-        PackageNames = change.PackageNames ?? before.PackageNames,
-        Versions = change.PackageNames is null ? before.Versions : null,
-        IsOfRollback = change.PackageNames is null && before.IsOfRollback,
         Reason = change.Reason is { } reason ? reason.To : before.Reason,
         ExpiresAt = change.ExpiresAt is { } end ? end.To : before.ExpiresAt,
     };
+
+    private static ExceptionRecord WithNames(ExceptionRecord before, IReadOnlyList<string>? names)
+    {
+        if (names is null)
+        {
+            return before;
+        }
+
+        // Who releases some packages of a rollback's hold says nothing of the others: each still ends with its next version.
+        if (names.ToHashSet().IsProperSubsetOf(before.PackageNames))
+        {
+            return before with { PackageNames = names, Versions = before.Versions?.IntersectBy(names, held => held.Key).ToDictionary() };
+        }
+
+        return before with { PackageNames = names, Versions = null, IsOfRollback = false };
+    }
 
     private static Outcome<IReadOnlyList<ExceptionRecord>> Bounded(IReadOnlyList<ExceptionRecord> next)
     {
@@ -90,9 +106,6 @@ public static class PackageExceptions
 
         return new(next, null);
     }
-
-    // In data format 2 only the versions say so.
-    private static bool IsOfRollback(ExceptionRecord hold) => hold.IsOfRollback || hold.Versions is not null;
 
     private static bool IsGone(ExceptionRecord one, DateTimeOffset now) => one.ExpiresAt is { } end && now - end > ExpiredKept;
 

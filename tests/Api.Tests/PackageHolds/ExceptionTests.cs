@@ -37,6 +37,8 @@ public sealed class ExceptionTests(SharedServer shared)
         await host.ConnectWith(shared.Server.Url, web, other);
         var made = await Make(Some.GuestId(host, web), "\"mysql-*\"");
         await Make(host.Id.Value, "\"pve-*\""); // the host's, not its guests'
+        var listed = (await shared.Admin.Get(Path)).Json.EnumerateArray().Single(hold => $"{hold.GetProperty("id")}" == made.Text("id"));
+        Assert.Equal((web.Name, false), (listed.GetProperty("name").GetString(), listed.GetProperty("of_rollback").GetBoolean()));
 
         var started = (await shared.Admin.PostLikeCurl("/api/patches", $$"""{"agent_id":"{{Some.GuestId(host, web)}}","mode":"apply","exclusions":["nginx"]}""")).Is(202);
         Assert.Equal(["nginx", "mysql-*"], Texts(started.Json, "exclusions"));

@@ -1,4 +1,5 @@
 using NannyOrleans.Domain.Nodes;
+using NannyOrleans.Domain.Exceptions;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Protocol.Jobs;
@@ -37,6 +38,19 @@ public sealed class ProtectionTests
         Assert.Same(hold, Assert.Single(RollbackHolds.Release([hold], same)));
         Assert.Equal(["tls"], Assert.Single(RollbackHolds.Release([hold], newer)).PackageNames);
         Assert.Equal(["web", "tls"], Assert.Single(RollbackHolds.Release([hold with { Versions = null }], newer)).PackageNames);
+    }
+
+    [Fact]
+    public void Releasing_one_package_of_a_rollback_leaves_the_others_held_until_their_next_version()
+    {
+        var hold = RollbackHolds.Of(Some.Operation(), [End(Some.Entry(1, PatchMode.Apply), "apply", web: "2")], [], Some.Noon)!;
+        var rest = PackageExceptions.Change([hold], hold.Id, new(["web"], null, null), Some.Noon).Value!;
+        Assert.True(rest is [{ IsOfRollback: true, PackageNames: ["web"], Versions.Count: 1 }]);
+        var check = PatchEntries.Merge(Some.Entry(3).From(OperationOrigin.Automatic), rest).Value!;
+        Assert.Empty(RollbackHolds.Release(rest, End(check, "dry-run", web: "3")));
+
+        var own = PackageExceptions.Change([hold], hold.Id, new(["web", "vim"], null, null), Some.Noon).Value!;
+        Assert.True(own is [{ IsOfRollback: false, Versions: null }]);
     }
 
     private static OperationRecord End(OutboxEntry entry, string mode, string web) => OperationMachine.Report(

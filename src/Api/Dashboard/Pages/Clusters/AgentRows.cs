@@ -2,6 +2,7 @@ using System.Text.Json;
 using NannyOrleans.Api.Dashboard.Calls;
 using NannyOrleans.Api.Dashboard.Shell;
 using NannyOrleans.Domain.Agents;
+using NannyOrleans.Protocol.Ids;
 
 namespace NannyOrleans.Api.Dashboard.Pages.Clusters;
 
@@ -43,6 +44,9 @@ internal static class AgentRows
     /// <summary>A filter: machines whose last look or update failed. That a stopped container was left alone is no failure.</summary>
     public const string CouldNot =
         "update_failure!=null&&update_status!=null&&update_failure!='container-not-running'&&update_failure!='cancelled'";
+
+    /// <summary>A filter: the guests of a cluster.</summary>
+    public static string GuestsOf(ClusterId cluster) => $"proxmox_role=='guest'&&id~{AgentFilter.Quote($"{cluster}-")}";
 
     /// <summary>Where a row's page is.</summary>
     public static string PageOf(AgentRow row) => row is GuestRow ? $"/guests/{Uri.EscapeDataString(row.Id)}" : $"/agents/{Uri.EscapeDataString(row.Id)}";

@@ -16,8 +16,8 @@ internal sealed record GraphShape(IReadOnlyList<GraphPoint> Points, IReadOnlyLis
     /// <summary>Nothing.</summary>
     public static readonly GraphShape Empty = new([], [], Row);
 
-    private const int Row = 24;
-    private const int ClusterX = 20;
+    private const int Row = 28;
+    private const int ClusterX = 24;
     private const int NodeX = 280;
     private const int GuestX = 560;
 
@@ -30,9 +30,11 @@ internal sealed record GraphShape(IReadOnlyList<GraphPoint> Points, IReadOnlyLis
         foreach (var node in nodes)
         {
             GraphPoint[] own = [.. byNode[node.Name.Value].Select((guest, index) => new GraphPoint(
-                GuestX, y + (index * Row), $"{AgentRows.KindOf(guest)} {Show.Line(AgentRow.NameOf(guest), 40)}", AgentRows.PageOf(guest), AgentTable.MoodOf(guest.Status)))];
+                GuestX, y + (index * Row), $"{AgentRows.KindOf(guest)} {Show.Line(AgentRow.NameOf(guest), 40)}", AgentRows.PageOf(guest),
+                Moods.Of(guest.Facets?.Verdict)))];
             var middle = own.Length is 0 ? y : (own[0].Y + own[^1].Y) / 2;
-            points.Add(new(NodeX, middle, Show.Line(node.Name.Value, 30), $"/nodes/{cluster.Id}/{Uri.EscapeDataString(node.Name.Value)}", ClusterPage.MoodOf(node.Status)));
+            points.Add(new(NodeX, middle, Show.Line(node.Name.Value, 30), $"/nodes/{cluster.Id}/{Uri.EscapeDataString(node.Name.Value)}",
+                Moods.Of(HostWords.VerdictOf(node))));
             points.AddRange(own);
             edges.AddRange(own.Select(guest => Edge(NodeX, middle, GuestX, guest.Y)));
             placed.Add((NodeX, middle));

@@ -12,6 +12,9 @@ public sealed class ExceptionDraft
     /// <summary>The host, guest or machine.</summary>
     public string? Agent { get; set; }
 
+    /// <summary>That machine's name, where it is settled; null where a person types it.</summary>
+    public string? Name { get; init; }
+
     /// <summary>The packages, with blanks, commas or line ends between.</summary>
     public string? Packages { get; set; }
 
@@ -26,6 +29,7 @@ public sealed class ExceptionDraft
     {
         Id = one.Id,
         Agent = one.AgentId,
+        Name = one.Name,
         Packages = string.Join(' ', one.PackageNames),
         Reason = one.Reason,
         Until = one.ExpiresAt is { } end ? LocalTime.Write(end, zone) : null,

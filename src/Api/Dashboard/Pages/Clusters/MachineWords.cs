@@ -1,0 +1,73 @@
+using NannyOrleans.Api.Dashboard.Shell;
+using NannyOrleans.Domain.Agents;
+using NannyOrleans.Domain.Verdicts;
+
+namespace NannyOrleans.Api.Dashboard.Pages.Clusters;
+
+/// <summary>What the head of a machine's page says.</summary>
+internal static class MachineWords
+{
+    /// <summary>The cause of its verdict in one sentence, or why it has none.</summary>
+    public static string Verdict(AgentRow row)
+    {
+        if (row.Facets is not { } facets)
+        {
+            return row switch
+            {
+                GuestRow { DeletedAt: not null } => "It was deleted in Proxmox VE.",
+                GuestRow { Template: true } => "Templates are never updated.",
+                GuestRow { ReplacedBy: not null } => "A restore has left it as a spare. It is never updated.",
+                GuestRow { VmAgent: not null } => "The agent inside it reports its updates.",
+                _ => "Nothing is known of its updates.",
+            };
+        }
+
+        if (facets.Verdict is FacetState.Fine)
+        {
+            return "All updates are installed.";
+        }
+
+        var worst = facets.All.Select(named => named.Facet).MaxBy(facet => facet.State)!;
+        return worst.Code switch
+        {
+            FacetCode.Pending => $"It lacks {worst.Summary}.",
+            FacetCode.Worse => "It is worse since an update.",
+            FacetCode.RestartNeeded => "It needs a restart.",
+            FacetCode.OldCode => $"It runs {worst.Summary}.",
+            FacetCode.NoFixes => "Its repositories can't bring all fixes.",
+            FacetCode.ReleaseEnds or FacetCode.ReleaseEnded => $"{worst.Summary}.",
+            _ => FirstSentence(worst.Reason ?? worst.Summary),
+        };
+    }
+
+    /// <summary>What it is, and where.</summary>
+    public static string What(AgentRow row) => row switch
+    {
+        GuestRow { ProxmoxType: "lxc" } guest => $"Container {guest.ProxmoxVmid} on {Show.Line(row.ProxmoxNodeName, 60)}",
+        GuestRow guest => $"VM {guest.ProxmoxVmid} on {Show.Line(row.ProxmoxNodeName, 60)}",
+        HostRow => $"Host of {Show.Line(row.ProxmoxCluster, 60)}",
+        MachineRow { ProxmoxVm: not null } => "VM with its own agent",
+        _ => "Machine outside Proxmox VE",
+    };
+
+    /// <summary>Whether it runs, and for how long.</summary>
+    public static string Status(AgentRow row) => row switch
+    {
+        { Status: "running" or "online", UptimeSeconds: { } seconds } => $"running for {Uptime(TimeSpan.FromSeconds(seconds))}",
+        { Status: "unknown" } => "status not known",
+        { Status: "maintenance" } => "in maintenance",
+        _ => Show.Line(row.Status, 30),
+    };
+
+    /// <summary>A text with a capital at its start.</summary>
+    public static string Capital(string text) => text.Length is 0 ? text : char.ToUpperInvariant(text[0]) + text[1..];
+
+    private static string Uptime(TimeSpan span) => span switch
+    {
+        { TotalDays: >= 1 } => Show.Count((int)span.TotalDays, "day"),
+        { TotalHours: >= 1 } => $"{span.Hours} h",
+        _ => $"{span.Minutes} min",
+    };
+
+    private static string FirstSentence(string text) => $"{Capital(text.Split(". ")[0].TrimEnd('.'))}.";
+}

@@ -1,0 +1,61 @@
+using NannyOrleans.Api.Dashboard.Shell;
+using NannyOrleans.Api.Patches;
+using NannyOrleans.Domain.Operations;
+using NannyOrleans.Protocol.Jobs;
+
+namespace NannyOrleans.Api.Dashboard.Pages.Clusters;
+
+/// <summary>A task in a few words, for the page of its machine.</summary>
+internal static class TaskWords
+{
+    /// <summary>What it does, while it has not ended.</summary>
+    public static string Now(PatchView task) => task switch
+    {
+        { ServicesOnly: true } => "Restarting services…",
+        { Mode: PatchMode.DryRun } => "Checking for updates…",
+        { Status: OperationStatus.Pending } => "Waiting to install updates…",
+        _ => "Installing updates…",
+    };
+
+    /// <summary>What came of it.</summary>
+    public static string Title(PatchView task) => task switch
+    {
+        { CompletedAt: null } => Now(task),
+        { Failure.Code: JobCode.RolledBack } => "Update undone",
+        { Status: OperationStatus.Cancelled } => $"{Kind(task)} cancelled",
+        { Status: not OperationStatus.Succeeded } => $"{Kind(task)} failed",
+        { ServicesOnly: true, ServicesRestarted: { } services } => $"{Show.Count(services.Count, "service")} restarted",
+        { Mode: PatchMode.DryRun } => "Checked for updates",
+        { PackagesUpgraded: [_, ..] packages } => $"{Show.Count(packages.Count, "update")} installed",
+        { PackagesUpgraded: [] } => "Nothing to install",
+        _ => $"{Kind(task)} ended",
+    };
+
+    /// <summary>Its result, and who asked for it.</summary>
+    public static string Detail(PatchView task) => task switch
+    {
+        { Failure: { } failure } => failure.Message,
+        { Mode: PatchMode.DryRun, TotalCount: 0, Gaps: [_, ..] } => $"Fixes can't arrive · by {task.RequestedBy}",
+        { Mode: PatchMode.DryRun, TotalCount: { } count } => $"Found {Show.Count(count, "update")} · by {task.RequestedBy}",
+        { StartedAt: { } start, CompletedAt: { } end } => $"Took {Show.Span(end - start)} · by {task.RequestedBy}",
+        _ => $"by {task.RequestedBy}",
+    };
+
+    /// <summary>How it is meant. A check that has succeeded says nothing good of its machine.</summary>
+    public static Mood MoodOf(PatchView task) => task.Status switch
+    {
+        OperationStatus.Pending => Mood.Waiting,
+        OperationStatus.Running => Mood.Busy,
+        OperationStatus.Succeeded when task.Mode is PatchMode.DryRun => Mood.Neutral,
+        OperationStatus.Succeeded => Mood.Good,
+        OperationStatus.Cancelled => Mood.Neutral,
+        _ => Mood.Bad,
+    };
+
+    private static string Kind(PatchView task) => task switch
+    {
+        { ServicesOnly: true } => "Restart of services",
+        { Mode: PatchMode.DryRun } => "Check for updates",
+        _ => "Installation",
+    };
+}

@@ -1,0 +1,101 @@
+using NannyOrleans.Api.PackageHolds;
+using NannyOrleans.Domain.Exceptions;
+using NannyOrleans.Domain.Updates;
+using NannyOrleans.Domain;
+
+namespace NannyOrleans.Api.Dashboard.Pages.Patching;
+
+/// <summary>A machine's updates, what holds them, and which of them a person has selected. At first that is all that are free.</summary>
+public sealed class UpdateSelection
+{
+    private readonly HashSet<string> skipped = new(StringComparer.Ordinal);
+    private Dictionary<string, ExceptionView?> holdOf = [];
+    private bool isSecurityOnly;
+
+    /// <summary>All pending updates.</summary>
+    public IReadOnlyList<PendingUpdate> Updates { get; private set; } = [];
+
+    /// <summary>The active holds.</summary>
+    public IReadOnlyList<ExceptionView> Holds { get; private set; } = [];
+
+    /// <summary>The updates that can be selected.</summary>
+    public IReadOnlyList<PendingUpdate> Free { get; private set; } = [];
+
+    /// <summary>The names and globs that are held and match no pending update.</summary>
+    public IReadOnlyList<(string Name, ExceptionView Hold)> OtherHolds { get; private set; } = [];
+
+    /// <summary>How many updates are selected.</summary>
+    public int Count => Free.Count(IsSelected);
+
+    /// <summary>How many updates are held.</summary>
+    public int HeldCount => Updates.Count(IsHeld);
+
+    /// <summary>What installs the selected updates.</summary>
+    public InstallChoice Choice => new([.. Free.Select(update => update.Package).Where(skipped.Contains)], isSecurityOnly);
+
+    /// <summary>Takes what was read; null is what could not be. What is selected stays.</summary>
+    public void Take(IReadOnlyList<PendingUpdate>? updates, IReadOnlyList<ExceptionView>? holds)
+    {
+        Updates = updates ?? [];
+        Holds = [.. (holds ?? []).Where(hold => !hold.Expired)];
+        string[] packages = [.. Updates.Select(update => update.Package).Distinct()];
+        holdOf = packages.ToDictionary(
+            package => package, package => Holds.FirstOrDefault(hold => HoldChecks.Covers(hold.PackageNames, package)));
+        Free = [.. Updates.Where(IsFree)];
+        OtherHolds =
+        [
+            .. Holds.SelectMany(hold => hold.PackageNames, (hold, name) => (Name: name, Hold: hold))
+                .Where(held => !holdOf.ContainsKey(held.Name) && !packages.Any(package => HoldChecks.Covers([held.Name], package)))
+                .DistinctBy(held => held.Name),
+        ];
+    }
+
+    /// <summary>The hold that covers an update; null for none.</summary>
+    public ExceptionView? HoldOf(PendingUpdate update) => holdOf.GetValueOrDefault(update.Package);
+
+    /// <summary>Whether anything holds it. What the last check skipped for a hold is free as soon as that hold is released.</summary>
+    public bool IsHeld(PendingUpdate update) => update.Held is not (null or "excluded") || HoldOf(update) is not null;
+
+    /// <summary>Whether it can be selected. One installation has one source, and this one is of packages.</summary>
+    public bool IsFree(PendingUpdate update) => !IsHeld(update) && update.Source == SourceName.Packages;
+
+    /// <summary>Whether it would be installed.</summary>
+    public bool IsSelected(PendingUpdate update) =>
+        IsFree(update) && !skipped.Contains(update.Package) && (update.Security || !isSecurityOnly);
+
+    /// <summary>Selects one update, or skips it.</summary>
+    public void Select(PendingUpdate update, bool isSelected)
+    {
+        if (!isSelected)
+        {
+            skipped.Add(update.Package);
+            return;
+        }
+
+        if (isSecurityOnly && !update.Security)
+        {
+            isSecurityOnly = false;
+            skipped.UnionWith(Free.Where(other => !other.Security).Select(other => other.Package));
+        }
+
+        skipped.Remove(update.Package);
+    }
+
+    /// <summary>Selects all, or none.</summary>
+    public void SelectAll(bool isSelected)
+    {
+        isSecurityOnly = false;
+        skipped.Clear();
+        if (!isSelected)
+        {
+            skipped.UnionWith(Free.Select(update => update.Package));
+        }
+    }
+
+    /// <summary>Selects the security updates and no others.</summary>
+    public void SelectSecurity()
+    {
+        skipped.Clear();
+        isSecurityOnly = true;
+    }
+}

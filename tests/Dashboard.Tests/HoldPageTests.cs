@@ -1,0 +1,119 @@
+using System.Text.Json;
+using Microsoft.Playwright;
+using NannyOrleans.Browsing;
+using NannyOrleans.Dashboard.Tests.Pictures;
+using NannyOrleans.Protocol.Jobs;
+using NannyOrleans.Protocol.Protections;
+using static Microsoft.Playwright.Assertions;
+
+namespace NannyOrleans.Dashboard.Tests;
+
+/// <summary>A guest's updates are installed, undone, held and released. Its host is played.</summary>
+public sealed class HoldPageTests
+{
+    private static readonly StagedUpdate[] Updates =
+    [
+        new("openssl", "3.5.1-1", "3.5.4-1", Security: true), new("nginx", "1.26.3-3", "1.26.3-4"), new("tzdata", "2025b-4", "2025c-1"),
+    ];
+
+    [Fact]
+    public async Task An_undone_update_is_two_clicks_from_its_released_holds()
+    {
+        await using var staged = await StagedServer.Start();
+        var (tab, page) = (staged.Tab, staged.Tab.Page);
+        await Stage(staged);
+        await tab.Visit("/agents/shop");
+        await Expect(page.GetByText("A snapshot is taken first.")).ToBeVisibleAsync();
+        await Button(page, "Install 3 updates").ClickAsync();
+        var job = await staged.Fleet["pve1"].NextPatch();
+        await Expect(page).ToHaveURLAsync($"/operations/{job.Id}");
+        await page.GoBackAsync();
+        await Expect(Button(page, "Install 3 updates")).ToBeDisabledAsync();
+        await Expect(Button(page, "Install selected")).ToBeDisabledAsync();
+
+        await Undo(staged, job);
+        await Expect(Row(page, "nginx")).ToContainTextAsync("Held by admin, no end date", new() { UseInnerText = true });
+        await Button(page, "Release hold of tzdata").ClickAsync();
+        await Expect(page.GetByText("2 packages are held until newer versions appear")).ToBeVisibleAsync();
+
+        await page.GetByRole(AriaRole.Link, new() { Name = "Overview", Exact = true }).ClickAsync();
+        await page.GetByRole(AriaRole.Link, new() { Name = "Review holds" }).ClickAsync(); // one
+        await Button(page, "Release holds").ClickAsync(); // two
+        await Expect(page.GetByText("No package is held.")).ToBeVisibleAsync();
+        await Expect(Button(page, "Install 3 updates")).ToBeEnabledAsync();
+        Assert.Equal(0, (await staged.Admin.Get("/api/packages/exceptions")).Json.GetArrayLength());
+        Assert.Empty(tab.Complaints);
+    }
+
+    [Fact]
+    [Long]
+    public async Task Holds_are_made_listed_by_name_and_released_one_by_one()
+    {
+        await using var staged = await StagedServer.Start();
+        var (tab, page) = (staged.Tab, staged.Tab.Page);
+        await Stage(staged);
+        await tab.Visit("/exceptions");
+        await Button(page, "Hold packages…").ClickAsync();
+        await page.GetByLabel("Packages", new() { Exact = true }).FillAsync("ngin* tzdata postgresql-17");
+        await page.GetByLabel("Machine", new() { Exact = true }).FillAsync("shop");
+        await page.GetByLabel("Reason").FillAsync("Until the migration is done");
+        await Inspect(tab, "hold-form");
+        await Button(page, "Hold packages").ClickAsync();
+        await Expect(Row(page, "tzdata")).ToContainTextAsync("tzdata shop Held by admin, no end date", new() { UseInnerText = true });
+        await Inspect(tab, "holds");
+        await Button(page, "Release hold of tzdata on shop").ClickAsync();
+        await Expect(Row(page, "tzdata")).ToHaveCountAsync(0);
+
+        await Row(page, "postgresql-17").GetByRole(AriaRole.Link, new() { Name = "shop" }).ClickAsync();
+        await Button(page, "Release hold of nginx").ClickAsync();
+        await Expect(page.GetByRole(AriaRole.Dialog)).ToContainTextAsync("held by the pattern ngin*");
+        await Button(page, "Release hold").ClickAsync();
+        await Expect(Button(page, "Install 3 updates")).ToBeEnabledAsync();
+        await Expect(Button(page, "Release hold of postgresql-17")).ToBeVisibleAsync();
+
+        await Button(page, "Select security only").ClickAsync();
+        await Expect(page.GetByLabel("Install nginx")).Not.ToBeCheckedAsync();
+        await Button(page, "Install 1 update").ClickAsync();
+        var job = await staged.Fleet["pve1"].NextPatch();
+        Assert.True(job is { SecurityOnly: true, Exclusions: ["postgresql-17"] });
+        await Undo(staged, job);
+        await tab.Visit("/agents/shop");
+        await Expect(Button(page, "Release holds")).ToBeVisibleAsync();
+        await Inspect(tab, "undone");
+        await Button(page, "Change…").ClickAsync();
+        await Expect(Button(page, "Save protection")).ToBeVisibleAsync();
+        await Inspect(tab, "guest-protection");
+        Assert.Empty(tab.Complaints);
+    }
+
+    private static ILocator Button(IPage page, string name) => page.GetByRole(AriaRole.Button, new() { Name = name, Exact = true });
+
+    private static ILocator Row(IPage page, string name) => page.GetByRole(AriaRole.Row, new() { Name = name });
+
+    private static async Task Inspect(Tab tab, string name)
+    {
+        await DashboardPageTests.Inspect(tab, name, Look.DarkPhone, Look.Light);
+        await tab.Become(Look.Light);
+    }
+
+    private static async Task Stage(StagedServer staged)
+    {
+        await staged.Fleet.AddCluster("home", new StagedHost("pve1", new StagedGuest("shop") { Updates = Updates }));
+        await staged.Fleet.Send("PUT", "/api/protections/default", """{"method":"snapshot"}""");
+    }
+
+    private static Task Undo(StagedServer staged, PatchJob job)
+    {
+        string[] none = [];
+        var findings = new { mode = "apply", packages = Updates, kept_back = none, held = none, removed = none, failed = none };
+        return staged.Fleet["pve1"].Report(new(job.Id, JobOutcome.Failed, "Update undone: port 8080 stopped answering.")
+        {
+            Code = JobCode.RolledBack,
+            ExitCode = 0,
+            StandardOutput = JsonSerializer.Serialize(findings, JsonSerializerOptions.Web),
+            Evidence = new Evidence { Failed = [new("tcp port 8080", "gone")], RolledBack = true },
+            StartedAt = DateTimeOffset.UtcNow,
+            CompletedAt = DateTimeOffset.UtcNow,
+        });
+    }
+}
