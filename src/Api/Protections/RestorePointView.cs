@@ -34,9 +34,10 @@ public sealed record RestorePointView(
         }
         else
         {
+            var volumes = DisksOf(guest);
             kind = "snapshot";
-            warning = $"The snapshot is {age} old. {guest.Name} is stopped at once, and loses all changes on {DisksOf(guest)} "
-                + "since then. Its Proxmox settings go back too.";
+            warning = $"The snapshot is {age} old. {guest.Name} is stopped at once, and loses all changes on {volumes} since then. "
+                + "Its Proxmox settings are rolled back too.";
         }
 
         string[] undoes = [.. option.Undone.SelectMany(update => update.Findings?.Packages ?? []).Select(package => $"{package}")];

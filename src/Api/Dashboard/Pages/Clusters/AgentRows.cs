@@ -48,6 +48,10 @@ internal static class AgentRows
     /// <summary>A filter: the guests of a cluster.</summary>
     public static string GuestsOf(ClusterId cluster) => $"proxmox_role=='guest'&&id~{AgentFilter.Quote($"{cluster}-")}";
 
+    /// <summary>Whether a guest has volumes beside the first, which a rollback takes back too; null when its disks are not known.</summary>
+    public static bool? HasDataVolumes(GuestRow guest) =>
+        guest.Disks is { } disks ? disks.Count(disk => disk.Key is not ("efidisk0" or "tpmstate0")) > 1 : null;
+
     /// <summary>Where a row's page is.</summary>
     public static string PageOf(AgentRow row) => row is GuestRow ? $"/guests/{Uri.EscapeDataString(row.Id)}" : $"/agents/{Uri.EscapeDataString(row.Id)}";
 

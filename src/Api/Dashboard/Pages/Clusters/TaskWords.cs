@@ -8,6 +8,9 @@ namespace NannyOrleans.Api.Dashboard.Pages.Clusters;
 /// <summary>A task in a few words, for the page of its machine.</summary>
 internal static class TaskWords
 {
+    /// <summary>How the message of an update begins that was rolled back.</summary>
+    public const string Undone = "Update undone: ";
+
     /// <summary>What it does, while it has not ended.</summary>
     public static string Now(PatchView task) => task switch
     {
@@ -34,6 +37,8 @@ internal static class TaskWords
     /// <summary>Its result, and who asked for it.</summary>
     public static string Detail(PatchView task) => task switch
     {
+        { Failure.Message: var message } when message.StartsWith(Undone, StringComparison.Ordinal) =>
+            MachineWords.Capital(message[Undone.Length..]),
         { Failure: { } failure } => failure.Message,
         { Mode: PatchMode.DryRun, TotalCount: 0, Gaps: [_, ..] } => $"Fixes can't arrive · by {task.RequestedBy}",
         { Mode: PatchMode.DryRun, TotalCount: { } count } => $"Found {Show.Count(count, "update")} · by {task.RequestedBy}",

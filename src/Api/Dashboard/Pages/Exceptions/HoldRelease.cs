@@ -3,6 +3,7 @@ using NannyOrleans.Api.Dashboard.Calls;
 using NannyOrleans.Api.Dashboard.Shell;
 using NannyOrleans.Api.PackageHolds;
 using NannyOrleans.Domain.Exceptions;
+using NannyOrleans.Protocol.Ids;
 
 namespace NannyOrleans.Api.Dashboard.Pages.Exceptions;
 
@@ -16,7 +17,11 @@ internal static class HoldRelease
     public static string NameOf(string pattern) => pattern is "*" ? "All packages" : Show.Line(pattern, 128);
 
     /// <summary>Why something is held; null when nobody said. The server's own reason has a task's id, which tells nobody much.</summary>
-    public static string? ReasonOf(ExceptionView hold) => hold.OfRollback ? "After a bad update" : hold.Reason;
+    public static string? ReasonOf(ExceptionView hold) => hold.Reason?.Split(' ', 3) switch
+    {
+        ["Update", var id, var rest] when hold.OfRollback && JobId.TryParse(id, null, out _) => $"An update {rest}",
+        _ => hold.Reason,
+    };
 
     /// <summary>Releases holds with all their packages.</summary>
     /// <returns>The first refusal, or else the last answer; null without any hold.</returns>
