@@ -129,7 +129,7 @@ public sealed class JourneyTests(Installation installation)
         Assert.Equal(new Dictionary<string, string>(LabCluster.Old) { ["lab-tls"] = "3.0.13" }, await installation.Lab.Versions(vmid));
 
         await tab.Visit("/");
-        await tab.Page.GetByRole(AriaRole.Link, new() { Name = "Updates", Exact = true }).ClickAsync();
+        await tab.Page.GetByRole(AriaRole.Navigation, new() { Name = "Pages" }).Locator("a[href='/updates']").First.ClickAsync();
         await tab.Page.GetByLabel("Tag", new() { Exact = true }).SelectOptionAsync("four-clicks");
         await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Install updates on 1 machine…" }).ClickAsync();
         await tab.Page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = "Install" }).ClickAsync();

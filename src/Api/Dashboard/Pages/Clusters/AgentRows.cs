@@ -9,7 +9,8 @@ namespace NannyOrleans.Api.Dashboard.Pages.Clusters;
 /// <summary>Hosts, guests and machines as <c>/api/agents</c> answers them: which kind a row is, its role says.</summary>
 internal static class AgentRows
 {
-    private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web) { PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower };
+    private static readonly JsonSerializerOptions Json =
+        new(JsonSerializerDefaults.Web) { PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower };
 
     /// <summary>One row.</summary>
     /// <exception cref="JsonException">It is none.</exception>
@@ -53,7 +54,8 @@ internal static class AgentRows
         guest.Disks is { } disks ? disks.Count(disk => disk.Key is not ("efidisk0" or "tpmstate0")) > 1 : null;
 
     /// <summary>Where a row's page is.</summary>
-    public static string PageOf(AgentRow row) => row is GuestRow ? $"/guests/{Uri.EscapeDataString(row.Id)}" : $"/agents/{Uri.EscapeDataString(row.Id)}";
+    public static string PageOf(AgentRow row) =>
+        row is GuestRow ? $"/guests/{Uri.EscapeDataString(row.Id)}" : $"/agents/{Uri.EscapeDataString(row.Id)}";
 
     /// <summary>Whether anything can be done with it from here.</summary>
     public static bool IsManaged(AgentRow row) => row is not GuestRow { ProxmoxType: "qemu", AgentlessVm: not true, VmAgent: null };
@@ -64,7 +66,8 @@ internal static class AgentRows
     /// <param name="first">How many to leave out.</param>
     /// <param name="count">How many are wanted.</param>
     /// <returns>Them, and how many there are in all, null where that is not known; or why they can't be read.</returns>
-    public static async Task<(IReadOnlyList<AgentRow> Rows, int? Total, ApiProblem? Problem)> ReadPage(IDashboardClient client, string query, int first, int count)
+    public static async Task<(IReadOnlyList<AgentRow> Rows, int? Total, ApiProblem? Problem)> ReadPage(
+        IDashboardClient client, string query, int first, int count)
     {
         var (rows, total) = (new List<AgentRow>(), (int?)null);
         for (var page = (first / PerPage) + 1; (page - 1) * PerPage < Math.Min(first + Math.Max(1, count), total ?? int.MaxValue); page++)

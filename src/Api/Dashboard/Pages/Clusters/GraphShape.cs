@@ -42,7 +42,8 @@ internal sealed record GraphShape(IReadOnlyList<GraphPoint> Points, IReadOnlyLis
         }
 
         var center = placed.Count is 0 ? Row : (placed[0].Y + placed[^1].Y) / 2;
-        points.Insert(0, new(ClusterX, center, Show.Line(cluster.Name, 28), $"/clusters/{cluster.Id}", cluster.Quorate switch { true => Mood.Good, false => Mood.Bad, null => Mood.Unknown }));
+        points.Insert(0, new(ClusterX, center, Show.Line(cluster.Name, 28), $"/clusters/{cluster.Id}",
+            cluster.Quorate switch { true => Mood.Good, false => Mood.Bad, null => Mood.Unknown }));
         edges.AddRange(placed.Select(node => Edge(ClusterX, center, node.X, node.Y)));
         return new(points, edges, y + Row);
     }

@@ -40,7 +40,8 @@ public sealed class ExceptionDraft
     {
         var body = new Dictionary<string, object?>
         {
-            ["package_names"] = (Packages ?? string.Empty).Split((char[]?)[' ', ',', '\n', '\r', '\t'], StringSplitOptions.RemoveEmptyEntries),
+            ["package_names"] = (Packages ?? string.Empty)
+                .Split((char[]?)[' ', ',', '\n', '\r', '\t'], StringSplitOptions.RemoveEmptyEntries),
             ["reason"] = string.IsNullOrWhiteSpace(Reason) ? null : Reason,
             ["expires_at"] = string.IsNullOrWhiteSpace(Until) ? null : LocalTime.Read(Until, zone),
         };

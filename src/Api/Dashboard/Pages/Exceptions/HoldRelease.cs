@@ -31,7 +31,7 @@ internal static class HoldRelease
     public static Task<ApiAnswer?> Name(IDashboardClient client, ExceptionView hold, string name) =>
         Without(client, [hold], pattern => pattern == name);
 
-    /// <summary>Frees a package from all of a machine's holds. Where a glob holds it, that frees others too, so a person is asked.</summary>
+    /// <summary>Frees a package from all of a machine's holds. Releasing a glob frees others too, so a person is asked.</summary>
     /// <returns>The first refusal, or else the last answer; null when nothing was done.</returns>
     public static async Task<ApiAnswer?> Package(
         IDashboardClient client, IDialogService dialogs, IReadOnlyList<ExceptionView> holds, string package)
