@@ -34,7 +34,7 @@ public sealed record RestorePointView(
         }
         else
         {
-            var volumes = DisksOf(guest);
+            var volumes = string.Join(", ", (guest.Seen.Disks ?? []).Select(disk => NameOf(disk.Path ?? disk.Key)));
             kind = "snapshot";
             warning = $"The snapshot is {age} old. {guest.Name} is stopped at once, and loses all changes on {volumes} since then. "
                 + "Its Proxmox settings are rolled back too.";
@@ -44,9 +44,5 @@ public sealed record RestorePointView(
         return new(point.Name, kind, point.At, point.Until, point.Owner, point.Obstacle, undoes, warning) { Kept = point.Kept };
     }
 
-    private static string DisksOf(GuestView guest)
-    {
-        var names = (guest.Seen.Disks ?? []).Select(disk => disk.Key is "rootfs" ? "its root disk" : disk.Path ?? disk.Key).ToArray();
-        return names is [] ? "its disks" : string.Join(" and ", names);
-    }
+    private static string NameOf(string volume) => volume is "/" or "rootfs" ? "its root disk" : volume;
 }
