@@ -68,7 +68,7 @@ public sealed class FleetTests(Installation installation) : IAsyncDisposable
         await tab.Visit("/");
         await Click(AriaRole.Button, "Hide this list");
         await Main.GetByRole(AriaRole.Link, new() { Name = "Packages 4 updates pending" }).ClickAsync();
-        await Expect(Main.Locator("tbody tr").First).ToContainTextAsync("nginx 2 machines security", new() { UseInnerText = true });
+        await Expect(Main.Locator("tbody tr").First).ToContainTextAsync("nginx 2 machines Security", new() { UseInnerText = true });
         await Expect(Main).ToContainTextAsync("whose updates are not known");
     }
 
@@ -169,6 +169,7 @@ public sealed class FleetTests(Installation installation) : IAsyncDisposable
         await Expect(tab.Page.GetByRole(AriaRole.Button, new() { Name = "Approve this host" })).ToBeVisibleAsync();
 
         await tab.Visit($"/clusters/{successor.Cluster}");
+        await tab.Page.GetByLabel("More", new() { Exact = true }).ClickAsync();
         await Click(AriaRole.Button, "Forget cluster rebuilt");
         await Click(AriaRole.Button, "Forget");
         await Expect(tab.Page).ToHaveURLAsync("/");
