@@ -8,7 +8,7 @@ namespace NannyOrleans.Dashboard.Tests;
 [Long]
 public sealed class ForecastPageTests(Installation installation, ProtectionLab lab) : IClassFixture<ProtectionLab>
 {
-    private const string Cause = "rootfs is on local, a storage of type dir";
+    private const string Cause = "storage local (dir) can't take snapshots of rootfs";
 
     [Fact]
     public async Task Pages_name_a_guest_without_snapshots_and_their_buttons_lead_to_the_cure()

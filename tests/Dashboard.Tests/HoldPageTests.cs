@@ -80,6 +80,11 @@ public sealed class HoldPageTests
         await tab.Visit("/agents/shop");
         await Expect(Button(page, "Release holds")).ToBeVisibleAsync();
         await Inspect(tab, "undone");
+        await page.GetByLabel("More", new() { Exact = true }).ClickAsync();
+        await Button(page, "Install later or with options…").ClickAsync();
+        await page.GetByText("Options", new() { Exact = true }).ClickAsync();
+        await Inspect(tab, "install-options");
+        await Button(page, "Cancel").ClickAsync();
         await Button(page, "Change…").ClickAsync();
         await Expect(Button(page, "Save protection")).ToBeVisibleAsync();
         await Inspect(tab, "guest-protection");

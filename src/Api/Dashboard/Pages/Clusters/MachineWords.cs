@@ -8,7 +8,9 @@ namespace NannyOrleans.Api.Dashboard.Pages.Clusters;
 internal static class MachineWords
 {
     /// <summary>The cause of its verdict in one sentence, or why it has none.</summary>
-    public static string Verdict(AgentRow row)
+    /// <param name="row">The machine.</param>
+    /// <param name="held">How many of its updates are held.</param>
+    public static string Verdict(AgentRow row, int held)
     {
         if (row.Facets is not { } facets)
         {
@@ -24,7 +26,7 @@ internal static class MachineWords
 
         if (facets.Verdict is FacetState.Fine)
         {
-            return "All updates are installed.";
+            return held > 0 ? $"Nothing to install. It has {Show.Count(held, "held update")}." : "Nothing has to be done.";
         }
 
         var worst = facets.All.Select(named => named.Facet).MaxBy(facet => facet.State)!;

@@ -41,6 +41,7 @@ internal static class TaskWords
             MachineWords.Capital(message[Undone.Length..]),
         { Failure: { } failure } => failure.Message,
         { Mode: PatchMode.DryRun, TotalCount: 0, Gaps: [_, ..] } => $"Fixes can't arrive · by {task.RequestedBy}",
+        { Mode: PatchMode.DryRun, TotalCount: 0 } => $"Found nothing to install · by {task.RequestedBy}",
         { Mode: PatchMode.DryRun, TotalCount: { } count } => $"Found {Show.Count(count, "update")} · by {task.RequestedBy}",
         { StartedAt: { } start, CompletedAt: { } end } => $"Took {Show.Span(end - start)} · by {task.RequestedBy}",
         _ => $"by {task.RequestedBy}",
