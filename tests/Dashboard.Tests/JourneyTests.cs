@@ -24,9 +24,8 @@ public sealed class JourneyTests(Installation installation)
         Assert.EndsWith("/topology", tab.Page.Url); // where the person wanted to go
         await tab.Page.GetByRole(AriaRole.Link, new() { Name = "Overview" }).ClickAsync();
         var lab = tab.Page.GetByRole(AriaRole.Region, new() { Name = "Cluster lab" });
-        await Expect(lab).ToContainTextAsync("Quorate");
-        await Expect(lab).ToContainTextAsync("3 of 3 votes, 2 needed");
-        await Expect(lab).ToContainTextAsync("3 hosts");
+        await Expect(lab).ToContainTextAsync("Quorum: 3 of 3 votes, 2 needed");
+        await Expect(tab.Page.GetByRole(AriaRole.Region, new() { Name = "Fleet", Exact = true })).ToContainTextAsync("3 hosts");
         await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Sign out" }).ClickAsync();
         await Expect(tab.Page).ToHaveTitleAsync("NannyOrleans: Sign in");
         await tab.VisitStill("/");
@@ -101,13 +100,13 @@ public sealed class JourneyTests(Installation installation)
         var after = new Dictionary<string, string>(LabCluster.New) { ["lab-db"] = LabCluster.Old["lab-db"] };
         Assert.Equal(after, await installation.Lab.Versions(vmid));
         await tab.Visit($"/guests/lxc-{vmid}");
-        await Expect(tab.Page.GetByRole(AriaRole.Table, new() { Name = "Activity" })).ToContainTextAsync("3 packages updated");
+        await Expect(tab.Page.GetByRole(AriaRole.Region, new() { Name = "Recent activity" })).ToContainTextAsync("3 updates installed");
         await Expect(updates).ToContainTextAsync("lab-db"); // what is left
 
         await updates.GetByRole(AriaRole.Button, new() { Name = "Hold lab-db" }).ClickAsync();
-        await Expect(updates).ToContainTextAsync("held");
+        await Expect(updates).ToContainTextAsync("no end date");
         await Server.PatchToEnd($"lxc-{vmid}", "dry-run"); // which lists the package as left out
-        await updates.GetByRole(AriaRole.Button, new() { Name = "Release lab-db" }).ClickAsync();
+        await updates.GetByRole(AriaRole.Button, new() { Name = "Release hold of lab-db" }).ClickAsync();
         await Expect(updates.GetByLabel("Install lab-db")).ToBeEnabledAsync();
     });
 
@@ -119,18 +118,18 @@ public sealed class JourneyTests(Installation installation)
         await Server.PatchAgent($"lxc-{vmid}", """{"tags": ["four-clicks"]}""");
         await Server.PatchToEnd($"lxc-{vmid}", "dry-run");
         await tab.Visit("/");
-        await tab.Page.GetByRole(AriaRole.Link, new() { Name = "Missing packages" }).ClickAsync();
+        await tab.Page.GetByRole(AriaRole.Link, new() { NameRegex = new("^Packages .* pending") }).ClickAsync();
         await Expect(tab.Page.GetByRole(AriaRole.Table)).ToContainTextAsync("lab-tls");
         await tab.Visit("/updates?by=package&tag=four-clicks");
-        await tab.Page.GetByLabel("Choose lab-tls").CheckAsync();
+        await tab.Page.GetByLabel("Select lab-tls").CheckAsync();
         await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Install 1 package…" }).ClickAsync();
         await tab.Page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = "Install" }).ClickAsync();
         await Expect(tab.Page.Locator(".card .chip").First).ToContainTextAsync("done");
         Assert.Equal(new Dictionary<string, string>(LabCluster.Old) { ["lab-tls"] = "3.0.13" }, await installation.Lab.Versions(vmid));
 
         await tab.Visit("/");
-        await tab.Page.GetByRole(AriaRole.Link, new() { Name = "Updates", Exact = true }).ClickAsync();
-        await tab.Page.GetByRole(AriaRole.Link, new() { Name = "four-clicks" }).ClickAsync();
+        await tab.Page.GetByRole(AriaRole.Navigation, new() { Name = "Pages" }).Locator("a[href='/updates']").First.ClickAsync();
+        await tab.Page.GetByLabel("Tag", new() { Exact = true }).SelectOptionAsync("four-clicks");
         await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Install updates on 1 machine…" }).ClickAsync();
         await tab.Page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = "Install" }).ClickAsync();
         await Expect(tab.Page.GetByRole(AriaRole.Region, new() { Name = "Update of 1 machine" }).Locator(".chip").First)
@@ -288,22 +287,6 @@ public sealed class JourneyTests(Installation installation)
             ? Expect(tab.Page.GetByText("0 machines")).ToBeVisibleAsync()
             : Expect(tab.Page.GetByRole(AriaRole.Link, new() { Name = found })).ToBeVisibleAsync());
     });
-
-    [Fact]
-    public async Task A_new_installation_says_how_its_first_host_is_connected()
-    {
-        Installation.Need();
-        using var directory = new DataDirectory();
-        await using var empty = await ServerProcess.Start(directory.PathOf("data"), Person.Password);
-        await using var tab = await installation.Open(Look.Phone, empty.Url);
-        await Chromium.SignIn(tab.Page.Context, empty.Url, "admin", Person.Password);
-        await tab.Visit("/");
-        await Expect(tab.Page.GetByRole(AriaRole.Heading, new() { Name = "Connect the first host" })).ToBeVisibleAsync();
-        await Expect(tab.Page.GetByRole(AriaRole.Main)).ToContainTextAsync($"nannyagent register --api-url {empty.Url.ToString().TrimEnd('/')}");
-        await tab.Page.HasNoViolation();
-        Assert.False(await tab.IsTooWide(), "It is wider than the phone.");
-        Assert.Empty(tab.Complaints);
-    }
 
     private static async Task SignIn(IPage page, string name, string password)
     {

@@ -50,6 +50,8 @@ public sealed class SchedulePageTests(Installation installation)
         await Click("Delete…");
         await Click("Delete");
         await Expect(page.GetByRole(AriaRole.Button, new() { Name = "Pause all" })).ToBeVisibleAsync();
+        await tab.Visit("/");
+        await Expect(page.GetByRole(AriaRole.Region, new() { Name = "Scheduled runs" })).ToContainTextAsync("guests: ");
         await installation.Server.Send(HttpMethod.Patch, $"/api/agents/{guest}", JsonNode.Parse("""{"tags":[]}"""));
 
         await tab.Visit("/groups?new=true");
