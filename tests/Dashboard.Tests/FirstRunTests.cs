@@ -16,7 +16,8 @@ public sealed class FirstRunTests(Installation installation)
         Installation.Need();
         using var directory = new DataDirectory();
         await using var world = await Receivers.Start();
-        await using var server = await ServerProcess.Start(directory.PathOf("data"), Person.Password, more: ("SSL_CERT_FILE", world.Certificate));
+        await using var server =
+            await ServerProcess.Start(directory.PathOf("data"), Person.Password, more: ("SSL_CERT_FILE", world.Certificate));
         var admin = await new Caller(server.Url).SignIn("admin", Person.Password);
         await using var fleet = new StagedFleet(admin, server.Url);
         await using var tab = await installation.Open(Look.Phone, server.Url);
@@ -49,7 +50,8 @@ public sealed class FirstRunTests(Installation installation)
         await Expect(page).ToHaveURLAsync("/");
 
         Assert.Single(world.Mails);
-        Assert.Equal("snapshot-or-backup", $"{(await admin.Get("/api/protections/default")).Json.GetProperty("spec").GetProperty("method")}");
+        var protection = (await admin.Get("/api/protections/default")).Json.GetProperty("spec");
+        Assert.Equal("snapshot-or-backup", $"{protection.GetProperty("method")}");
         var next = (await admin.Get("/api/schedules/guests")).Json.GetProperty("next");
         Assert.Equal(DayOfWeek.Sunday, next.GetProperty("start").GetDateTimeOffset().UtcDateTime.DayOfWeek);
         Assert.Equal("me@example.org", $"{(await admin.Get("/api/notifications/targets")).Json[0].GetProperty("spec").GetProperty("to")}");

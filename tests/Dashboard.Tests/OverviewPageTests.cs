@@ -14,14 +14,23 @@ public sealed class OverviewPageTests
     [Fact]
     public async Task It_answers_on_the_first_screen_and_folds_when_the_fleet_grows()
     {
-        await using var staged = await StagedServer.Start();
-        var (tab, page) = (staged.Tab, staged.Tab.Page);
+        Assert.SkipUnless(File.Exists(Chromium.Path), "A browser needs the Debian package chromium-headless-shell.");
+        var limit = (float)Waiting.Limit.TotalMilliseconds;
+        SetDefaultExpectTimeout(limit);
+        using var data = new DataDirectory();
+        await using var server = await ServerProcess.Start(data.Path, Person.Password, more: ("NANNY_Silo__AlertSeconds", "2"));
+        var admin = await new Caller(server.Url).SignIn("admin", Person.Password);
+        await using var fleet = new StagedFleet(admin, server.Url);
+        await using var chromium = await Chromium.Start();
+        await using var tab = await Tab.Open(chromium.Browser, server.Url, Look.Light, limit);
+        var page = tab.Page;
+        await Chromium.SignIn(page.Context, server.Url, "admin", Person.Password);
         await tab.Visit("/");
-        await Inspect(staged, "empty");
-        await Scenes.Eventful(staged.Fleet);
+        await Inspect(tab, "empty");
+        await Scenes.Eventful(fleet);
         await Click(page, AriaRole.Button, "Use mail");
         await Expect(page.GetByLabel("SMTP server")).ToBeVisibleAsync();
-        await Inspect(staged, "checklist");
+        await Inspect(tab, "checklist");
 
         // Hidden is remembered, and can be undone.
         await Click(page, AriaRole.Button, "Hide this list");
@@ -34,36 +43,46 @@ public sealed class OverviewPageTests
         await Expect(page.Locator(".machine-tile")).ToHaveCountAsync(17);
         await Expect(Region(page, "Scheduled runs")).ToContainTextAsync("(Holidays)");
 
-        await Fail(staged, "pve2", "paperless", "apply", new(JobCode.RolledBack, "Update undone: port 8080 stopped answering."));
-        await Fail(staged, "pve1", "gitea", "dry-run", new("repository-unreachable", "E: Failed to fetch"));
+        await Fail(fleet, "pve2", "paperless", "apply", new(JobCode.RolledBack, "Update undone: port 8080 stopped answering."));
+        await Fail(fleet, "pve1", "gitea", "dry-run", new("repository-unreachable", "E: Failed to fetch"));
         var needs = Region(page, "Needs you");
         await Expect(needs.GetByRole(AriaRole.Listitem)).ToContainTextAsync(["gitea", "Update undone", "Debian 10 ended"]);
         await Expect(needs.GetByRole(AriaRole.Listitem)).ToHaveCountAsync(3);
         await Expect(page.Locator(".machine-tile").Last).ToBeInViewportAsync();
-        await Inspect(staged, "twenty");
+        await Inspect(tab, "twenty");
         await Click(page, AriaRole.Link, "All alerts");
         await Expect(page).ToHaveURLAsync("/alerts");
+        await Expect(needs.GetByRole(AriaRole.Listitem).Filter(new() { HasText = "paperless" })).ToContainTextAsync("Began");
         await Expect(needs.Locator("header .chip")).ToHaveTextAsync("3");
-        await Inspect(staged, "alerts");
+        await Inspect(tab, "alerts");
+
+        // Each count leads to its machines.
+        foreach (var (count, machine) in new[] { ("1 urgent", "wiki"), ("1 not covered", "homeassistant") })
+        {
+            await tab.Visit("/");
+            await Click(page, AriaRole.Link, count);
+            await Expect(page.Locator("tbody th a")).ToHaveTextAsync([machine]);
+        }
 
         await tab.Visit("/");
         await Click(page, AriaRole.Button, "Install updates…");
         await Expect(page.GetByRole(AriaRole.Dialog)).ToContainTextAsync("(no hosts)");
         await Click(page, AriaRole.Button, "Cancel");
-        await staged.Fleet.AddCluster("attic", new StagedHost("attic", new("backup"), new("files")));
-        await staged.Fleet.AddCluster("pair", new("left", new StagedGuest("one")), new("right"));
-        await staged.Fleet.AddCluster("seven", [.. Enumerable.Range(1, 7).Select(host => new StagedHost($"n{host}", new StagedGuest($"app{host}")))]);
-        await HostPeer.AskForCode(staged.Admin.With(null), Some.Cluster().Value, "pve7", "pve7.lan", "cellar");
+        await fleet.AddCluster("attic", new StagedHost("attic", new("backup"), new("files")));
+        await fleet.AddCluster("pair", new("left", new StagedGuest("one")), new("right"));
+        var seven = Enumerable.Range(1, 7).Select(host => new StagedHost($"n{host}", new StagedGuest($"app{host}")));
+        await fleet.AddCluster("seven", [.. seven]);
+        await HostPeer.AskForCode(admin.With(null), Some.Cluster().Value, "pve7", "pve7.lan", "cellar");
         await Expect(needs).ToContainTextAsync("Asks to connect");
         await Expect(Region(page, "Cluster seven")).ToContainTextAsync("Quorum: 7 of 7 votes, 4 needed");
         await Expect(Region(page, "Cluster attic")).ToContainTextAsync("Single host");
-        await Inspect(staged, "shapes");
+        await Inspect(tab, "shapes");
 
-        await staged.Fleet.AddCluster("fifth", new StagedHost("five"));
+        await fleet.AddCluster("fifth", new StagedHost("five"));
         var rows = page.GetByRole(AriaRole.Table, new() { Name = "Clusters" }).Locator("tbody tr");
         await Expect(rows).ToHaveCountAsync(5);
         await Expect(rows.First).ToContainTextAsync("home");
-        await Inspect(staged, "folded");
+        await Inspect(tab, "folded");
         await page.GetByLabel("Cluster name").FillAsync("sev");
         await page.Keyboard.PressAsync("Enter");
         await Expect(rows).ToHaveCountAsync(1);
@@ -72,23 +91,27 @@ public sealed class OverviewPageTests
 
     private static ILocator Region(IPage page, string name) => page.GetByRole(AriaRole.Region, new() { Name = name, Exact = true });
 
-    private static Task Click(IPage page, AriaRole role, string name) => page.GetByRole(role, new() { Name = name, Exact = true }).ClickAsync();
+    private static Task Click(IPage page, AriaRole role, string name) =>
+        page.GetByRole(role, new() { Name = name, Exact = true }).ClickAsync();
 
-    private static async Task Fail(StagedServer staged, string host, string guest, string mode, (string Code, string Message) failure)
+    private static async Task Fail(StagedFleet fleet, string host, string guest, string mode, (string Code, string Message) failure)
     {
-        await staged.Fleet.Send("POST", "/api/patches", $$"""{"agent_id":"{{guest}}","mode":"{{mode}}"}""");
-        var job = await staged.Fleet[host].NextPatch();
+        await fleet.Send("POST", "/api/patches", $$"""{"agent_id":"{{guest}}","mode":"{{mode}}"}""");
+        var job = await fleet[host].NextPatch();
         var now = DateTimeOffset.UtcNow;
-        await staged.Fleet[host].Report(new(job.Id, JobOutcome.Failed, failure.Message) { Code = failure.Code, StartedAt = now, CompletedAt = now });
+        var report = new JobReport(job.Id, JobOutcome.Failed, failure.Message) { Code = failure.Code, StartedAt = now, CompletedAt = now };
+        await fleet[host].Report(report);
     }
 
-    private static async Task Inspect(StagedServer staged, string name)
+    private static async Task Inspect(Tab tab, string name)
     {
         foreach (var look in new[] { Look.NarrowPhone, Look.Dark, Look.Light })
         {
-            await staged.TakePicture($"overview/{name}", look, wholePage: true);
-            Assert.False(await staged.Tab.IsTooWide(), $"{name} is wider than the window ({look.Name}).");
-            await staged.Tab.Page.HasNoViolation();
+            await tab.Become(look);
+            var path = Path.Combine(Installation.Evidence, $"overview/{name}-{look.Name}.png");
+            await tab.Page.ScreenshotAsync(new() { Path = path, FullPage = true });
+            Assert.False(await tab.IsTooWide(), $"{name} is wider than the window ({look.Name}).");
+            await tab.Page.HasNoViolation();
         }
     }
 }

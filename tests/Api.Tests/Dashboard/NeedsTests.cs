@@ -22,7 +22,8 @@ public sealed class NeedsTests
 
     private static readonly ClusterId Home = ClusterId.Parse("c0123456789abcdef");
     private static readonly DateTimeOffset Sunday = new(2026, 12, 20, 3, 0, 0, TimeSpan.Zero);
-    private static readonly RunSummary Asking = new(JobId.Parse(TaskId), RunStatus.AwaitingApproval, Sunday, Sunday.AddHours(4)) { Total = 3 };
+    private static readonly RunSummary Asking =
+        new(JobId.Parse(TaskId), RunStatus.AwaitingApproval, Sunday, Sunday.AddHours(4)) { Total = 3 };
 
     private static readonly GuestRow Shop = new()
     {
@@ -81,7 +82,7 @@ public sealed class NeedsTests
     [Fact]
     public void An_approval_has_its_deadline_comes_before_failures_and_goes_with_its_answer()
     {
-        var alert = new Alert("approval", AlertLevel.Warning, $"approval/{TaskId}", "Schedule Guests waits", "/schedules/Guests") { Id = "2" };
+        var alert = new Alert("approval", AlertLevel.Warning, $"approval/{TaskId}", "Schedule Guests waits", "/schedules/Guests");
         var facts = new NeedFacts
         {
             Alerts = [alert],
@@ -110,7 +111,8 @@ public sealed class NeedsTests
         var text = "home: Debian 10 ended on 2024-06-30, on shop";
         var one = new Alert(VerdictAlerts.ReleaseEnded, AlertLevel.Error, "1", text, "/compliance") { Id = "1", Cluster = Home, Count = 1 };
         var namesake = Shop with { Id = "elsewhere", ProxmoxCluster = "attic" };
-        var rows = Needs.Of(new() { Alerts = [one, one with { Id = "2", Text = $"{text}, wiki", Count = 2 }], Machines = [Shop, namesake] });
+        var several = one with { Id = "2", Text = $"{text}, wiki", Count = 2 };
+        var rows = Needs.Of(new() { Alerts = [one, several], Machines = [Shop, namesake] });
         Assert.Equal(("shop", "Debian 10 ended on 2024-06-30.", $"/guests/{Shop.Id}"), (rows[0].Who, rows[0].Cause, rows[0].Help?.Page));
         Assert.Equal(("home", "Debian 10 ended on 2024-06-30, on shop, wiki."), (rows[1].Who, rows[1].Cause));
     }
@@ -142,8 +144,11 @@ public sealed class NeedsTests
             FleetWords.Facets(tally, new(2, 0, 1, 0, 0, 0)).Select(facet => (facet.Figure, facet.Mood)));
     }
 
-    private static ScheduleView Guests() => new(
-        "Guests", new() { Action = "patch-guests" }, "admin", null, new("Guests", ScheduleAction.PatchGuests, Sunday, Asking.End), null, null);
+    private static ScheduleView Guests()
+    {
+        var next = new ComingRun("Guests", ScheduleAction.PatchGuests, Sunday, Asking.End);
+        return new("Guests", new() { Action = "patch-guests" }, "admin", null, next, null, null);
+    }
 
     private static GuestRow Failing(Refusal failure) =>
         Shop with { UpdateFailure = failure, InstallFailure = failure, UpdateOperation = TaskId };

@@ -1,8 +1,10 @@
 using System.Net;
 using System.Text;
+using Microsoft.Extensions.Time.Testing;
 using NannyOrleans.Api.Dashboard.Pages.Campaigns;
 using NannyOrleans.Api.Dashboard.Pages.Clusters;
 using NannyOrleans.Domain.Campaigns;
+using NannyOrleans.Domain.Verdicts;
 using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Api.Tests.Dashboard;
@@ -48,6 +50,18 @@ public sealed class OverviewTests
         var page = await Draw(failing: "nothing", search);
         Assert.Contains(words, page);
         Assert.DoesNotContain("Nothing needs you", page);
+    }
+
+    [Fact]
+    public async Task The_trend_has_a_bar_for_each_recorded_day_and_for_no_other()
+    {
+        var history = """[{"day":"2026-12-10","verdicts":{"fine":7,"needs_work":3}},{"day":"2026-12-12","verdicts":{"fine":10}}]""";
+        var clock = new FakeTimeProvider(new(2026, 12, 18, 12, 0, 0, TimeSpan.Zero));
+        await using var pages = DrawnPages.With(new SaidClient(_ => new(200, Encoding.UTF8.GetBytes(history))), clock);
+        var trend = await pages.Draw<TrendGlance>(new Dictionary<string, object?> { ["Today"] = new VerdictCounts(9, 1, 0, 0) });
+        Assert.Contains("up from 7 to 9</b> since 10 Dec", trend);
+        Assert.Contains("11 Dec: not recorded", trend);
+        Assert.Equal(5, trend.Split("<i ").Length - 1);
     }
 
     [Fact]

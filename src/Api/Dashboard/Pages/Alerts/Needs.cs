@@ -47,7 +47,8 @@ internal sealed class Needs
             Take(alert => alert.Kind is ProtectionAlerts.Kind && alert.Machine == refusal.Machine);
         }
 
-        rows.AddRange(facts.Alerts.Where(alert => !shown.Contains(alert.Id) && !IsOver(alert)).Select(alert => AlertNeeds.Of(alert, facts)));
+        var others = facts.Alerts.Where(alert => !shown.Contains(alert.Id) && !IsOver(alert));
+        rows.AddRange(others.Select(alert => AlertNeeds.Of(alert, facts)));
         if (facts.FailedTotal > facts.Failed.Count)
         {
             var cause = $"{Show.Count(facts.FailedTotal, "machine")} in all could not be checked or updated.";
@@ -142,10 +143,13 @@ internal sealed class Needs
             var deadline = facts.Now < run.Start ? run.Start : run.End;
             var time = TimeZoneInfo.ConvertTime(deadline, facts.Zone).ToString("dddd d MMM, HH:mm", CultureInfo.InvariantCulture);
             var page = $"/schedules/{Uri.EscapeDataString(schedule.Name)}";
+            var machines = run.Total - run.Skipped - run.Failed - run.Succeeded;
             yield return new(NeedRank.Approval, schedule.Name, $"Needs approval by {time}.", new("Review", page))
             {
                 WhoPage = page,
-                Detail = $"{Show.Count(run.Total - run.Skipped - run.Failed, "machine")}.",
+                Detail = run.AskedFor is [_, ..] names && names.Count == machines
+                    ? $"For {string.Join(", ", names)}."
+                    : $"For {Show.Count(machines, "machine")}.",
                 Alert = Take(alert => alert.Key == $"{Approval}/{run.Id}"),
             };
         }

@@ -52,5 +52,5 @@ internal static class TileWords
 
     private static string KindOf(AgentRow row) => row is MachineRow { ProxmoxVmid: { } vmid } ? $"VM {vmid}" : AgentRows.KindOf(row);
 
-    private static string Capital(string text) => Show.Line(text is [var first, .. var rest] ? $"{char.ToUpperInvariant(first)}{rest}" : text);
+    private static string Capital(string text) => text is [var first, .. var rest] ? $"{char.ToUpperInvariant(first)}{rest}" : text;
 }

@@ -129,7 +129,9 @@ internal sealed class GlanceRows(TimeZoneInfo zone)
         }
 
         var partlyFrozen = run.Freeze is { } freeze ? $". {freeze.Text}" : null;
-        return Coming(run.Start, $"{schedule.Name}: {ScheduleWords.Size(run)}{partlyFrozen}", page);
+        var machines = Show.Count(run.Targets, run.Action is ScheduleAction.Campaign ? "host" : "machine");
+        var skipped = run.Skipped is 0 ? null : $", {Show.Number(run.Skipped)} skipped";
+        return Coming(run.Start, $"{schedule.Name}: {machines}{skipped}{partlyFrozen}", page);
     }
 
     // One row for a freeze, at the first run that it skips.
