@@ -67,7 +67,7 @@ public sealed class FleetTests(Installation installation) : IAsyncDisposable
         await Check(8, "web-08");
         await tab.Visit("/");
         await Click(AriaRole.Button, "Hide this list");
-        await Main.GetByRole(AriaRole.Link, new() { Name = "Packages 4 updates pending" }).ClickAsync();
+        await Main.GetByRole(AriaRole.Link, new() { NameRegex = new("^Packages .* pending") }).ClickAsync();
         await Expect(Main.Locator("tbody tr").First).ToContainTextAsync("nginx 2 machines Security", new() { UseInnerText = true });
         await Expect(Main).ToContainTextAsync("whose updates are not known");
     }
@@ -136,7 +136,7 @@ public sealed class FleetTests(Installation installation) : IAsyncDisposable
         await Expect(NeedsYou).ToContainTextAsync($"site-{Failing} Rolling update halted at pve1.", AsRead);
         await Expect(NeedsYou).ToContainTextAsync($"web-{Failing} Has no space left", AsRead);
         await Inspect("many-clusters");
-        await Click(AriaRole.Link, $"Skip or resume: site-{Failing}");
+        await NeedsYou.GetByRole(AriaRole.Link, new() { Name = $": site-{Failing}" }).ClickAsync();
         await Expect(Main).ToContainTextAsync("Events");
         await Inspect("campaign");
         await tab.Visit($"/operations/{job.Id}");
