@@ -57,8 +57,8 @@ public sealed class FirstRunTests(Installation installation)
         var next = (await admin.Get("/api/schedules/guests")).Json.GetProperty("next");
         Assert.Equal(DayOfWeek.Sunday, next.GetProperty("start").GetDateTimeOffset().UtcDateTime.DayOfWeek);
         Assert.Equal("me@example.org", $"{(await admin.Get("/api/notifications/targets")).Json[0].GetProperty("spec").GetProperty("to")}");
-        var rule = Assert.Single((await admin.Get("/api/notifications/rules")).Json.EnumerateArray()).GetProperty("spec");
-        Assert.Equal("warning", $"{rule.GetProperty("severity")}");
+        var rules = (await admin.Get("/api/notifications/rules")).Json.EnumerateArray().Select(rule => rule.GetProperty("spec"));
+        Assert.Contains(("warning", ""), rules.Select(rule => ($"{rule.GetProperty("severity")}", $"{rule.GetProperty("digest")}")));
 
         await tab.Visit("/");
         await Expect(page.GetByText("All 4 machines are fine")).ToBeVisibleAsync();
