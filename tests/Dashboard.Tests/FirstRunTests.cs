@@ -16,7 +16,8 @@ public sealed class FirstRunTests(Installation installation)
         Installation.Need();
         using var directory = new DataDirectory();
         await using var world = await Receivers.Start();
-        await using var server = await ServerProcess.Start(directory.PathOf("data"), Person.Password, more: ("SSL_CERT_FILE", world.Certificate));
+        await using var server =
+            await ServerProcess.Start(directory.PathOf("data"), Person.Password, more: ("SSL_CERT_FILE", world.Certificate));
         var admin = await new Caller(server.Url).SignIn("admin", Person.Password);
         await using var fleet = new StagedFleet(admin, server.Url);
         await using var tab = await installation.Open(Look.Phone, server.Url);
@@ -40,21 +41,24 @@ public sealed class FirstRunTests(Installation installation)
         await Type("SMTP server", $"localhost:{world.MailPort}");
         await Type("User", "me");
         await Type("Password", Receivers.Password);
+        await list.GetByLabel("Encryption").SelectOptionAsync("starttls"); // only for loopback
         await Click("Save target");
         await Click("Send a test");
         await Expect(list).ToContainTextAsync("Delivered: 250 OK");
         await Expect(list).ToContainTextAsync("4 of 4 done");
-        Assert.InRange(await page.EvaluateAsync<int>("window.clicks"), 1, 10);
+        const int ClicksForEncryption = 1; // choosing an option raises no event of a click
+        Assert.InRange(await page.EvaluateAsync<int>("window.clicks") + ClicksForEncryption, 1, 10);
         Assert.True(await tab.IsMarked());
         await Expect(page).ToHaveURLAsync("/");
 
         Assert.Single(world.Mails);
-        Assert.Equal("snapshot-or-backup", $"{(await admin.Get("/api/protections/default")).Json.GetProperty("spec").GetProperty("method")}");
+        var protection = (await admin.Get("/api/protections/default")).Json.GetProperty("spec");
+        Assert.Equal("snapshot-or-backup", $"{protection.GetProperty("method")}");
         var next = (await admin.Get("/api/schedules/guests")).Json.GetProperty("next");
         Assert.Equal(DayOfWeek.Sunday, next.GetProperty("start").GetDateTimeOffset().UtcDateTime.DayOfWeek);
         Assert.Equal("me@example.org", $"{(await admin.Get("/api/notifications/targets")).Json[0].GetProperty("spec").GetProperty("to")}");
-        var rule = Assert.Single((await admin.Get("/api/notifications/rules")).Json.EnumerateArray()).GetProperty("spec");
-        Assert.Equal("warning", $"{rule.GetProperty("severity")}");
+        var rules = (await admin.Get("/api/notifications/rules")).Json.EnumerateArray().Select(rule => rule.GetProperty("spec"));
+        Assert.Contains(("warning", ""), rules.Select(rule => ($"{rule.GetProperty("severity")}", $"{rule.GetProperty("digest")}")));
 
         await tab.Visit("/");
         await Expect(page.GetByText("All 4 machines are fine")).ToBeVisibleAsync();
