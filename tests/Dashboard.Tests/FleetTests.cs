@@ -102,8 +102,9 @@ public sealed class FleetTests(Installation installation) : IAsyncDisposable
         await Report(9, seen => seen with { Guests = [.. seen.Guests!, Some.Container("old") with { Status = GuestStatus.Stopped }] });
         await Check(9, fleet[9].Host.Id.Value);
         await tab.Visit("/campaigns/new?cluster=site-09");
-        await Expect(Main).ToContainTextAsync("1 container, then the host with 2 updates (nginx, libnew)");
-        await Expect(Main).ToContainTextAsync("about 5 min (estimated) Left out: old", new() { UseInnerText = true });
+        await Expect(Main).ToContainTextAsync("1 guest, then the host with 2 updates (nginx, libnew)");
+        await Expect(Main).ToContainTextAsync("about 5 min (estimated)");
+        await Expect(Main).ToContainTextAsync("Skipped: old");
         await tab.Page.GetByLabel("Security updates only").CheckAsync();
         await Expect(Main).ToContainTextAsync("1 update (nginx)");
         await tab.Page.GetByLabel("Containers only").CheckAsync();

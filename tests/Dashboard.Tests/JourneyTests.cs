@@ -164,16 +164,16 @@ public sealed class JourneyTests(Installation installation)
         await Expect(tab.Page.GetByRole(AriaRole.Heading, new() { Name = "awaits approval" })).ToBeVisibleAsync();
         await Expect(tab.Page.GetByRole(AriaRole.Button, new() { Name = "Approve…" })).ToBeVisibleAsync();
         await tab.Page.HasNoViolation(); // votes over time, waiting conditions
-        await Say("Pause…", "Pause", "paused");
-        await Say("Resume…", "Resume", "running");
-        await Say("End…", "End", "aborted");
+        await Say("Pause…", "Pause", "Paused");
+        await Say("Resume…", "Resume", "Needs approval");
+        await Say("End…", "End", "Ended");
         Assert.Equal(["online", "online", "online"], (await Server.Get("/api/agents")).AsArray().Where(row => (string?)row!["proxmox_role"] is "host").Select(row => (string?)row!["status"]));
 
         async Task Say(string button, string sure, string becomes)
         {
             await tab.Page.GetByRole(AriaRole.Button, new() { Name = button }).ClickAsync();
             await tab.Page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = sure }).ClickAsync();
-            await Expect(tab.Page.Locator("h1 + p .chip").First).ToContainTextAsync(becomes);
+            await Expect(tab.Page.Locator("h1 + .chip").First).ToContainTextAsync(becomes);
         }
     });
 
@@ -202,14 +202,14 @@ public sealed class JourneyTests(Installation installation)
         await tab.Mark();
         await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Approve…" }).ClickAsync();
         await tab.Page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = "Approve the restart" }).ClickAsync();
-        await Expect(tab.Page.Locator("h1 + p .chip").First).ToContainTextAsync("completed");
+        await Expect(tab.Page.Locator("h1 + .chip").First).ToContainTextAsync("Completed");
         Assert.True(await tab.IsMarked(), "The page was loaded anew.");
         Assert.NotEqual(boot, await installation.Lab.BootId("pve2"));
         var timeline = (await Server.Get($"/api/clusters/{installation.ClusterId}/campaigns/{campaign["id"]}/timeline")).AsArray();
         Assert.Contains(timeline, happened => ((string?)happened!["text"])!.Contains(Person.Approver.Name, StringComparison.Ordinal));
 
         await tab.Visit("/campaigns");
-        await Expect(tab.Page.GetByRole(AriaRole.Table)).ToContainTextAsync("completed");
+        await Expect(tab.Page.GetByRole(AriaRole.Table)).ToContainTextAsync("Completed");
         await Server.Knows(hosts: 3, containers: 6); // for whoever comes after
     });
 

@@ -66,7 +66,7 @@ public sealed class CampaignFaultTests
     {
         var halted = await lab.Until(id, campaign => (string?)campaign["status"] is not "running", "the campaign to halt");
         Assert.True((string?)halted["status"] is "halted", $"{halted}\n{await lab.Timeline(id)}");
-        Assert.StartsWith("pve1: Patch of pve1 failed", (string?)halted["reason"], StringComparison.Ordinal);
+        Assert.StartsWith("pve1: The update of pve1 failed", (string?)halted["reason"], StringComparison.Ordinal);
         Assert.Contains("lab-tls", (string?)halted["reason"], StringComparison.Ordinal);
         Assert.Equal(["patch", .. Walked.Skip(1).Select(_ => "pending")], halted["nodes"]!.AsArray().Select(node => (string?)node!["step"]));
         Assert.Equal(boots, await lab.Boots());

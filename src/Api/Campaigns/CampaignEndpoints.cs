@@ -22,34 +22,40 @@ internal static class CampaignEndpoints
     public static void MapCampaigns(this IEndpointRouteBuilder routes)
     {
         var campaigns = routes.MapGroup("/api/clusters/{cluster}/campaigns").WithTags("Campaigns");
+        routes.MapPlannedCampaigns();
         routes.MapGet("/api/campaigns", ListAll).WithTags("Campaigns").Needs(Powers.View).WithName("ListAllCampaigns")
-            .WithSummary("List campaigns of all clusters, newest first, 100 a page. The total is in X-Total-Count.")
+            .WithSummary("List rolling updates of all clusters, newest first, 100 a page. The total is in X-Total-Count.")
             .Produces<IEnumerable<CampaignView>>().ProducesValidationProblem().ProducesProblem(StatusCodes.Status404NotFound).ProducesProblem(StatusCodes.Status409Conflict).ProducesProblem(StatusCodes.Status503ServiceUnavailable);
         routes.MapPost("/api/campaigns", StartMany).WithTags("Campaigns").Needs(Powers.Operate).WithName("StartCampaigns")
-            .WithSummary("Start campaigns of several clusters at once. The answer says of each cluster what became of it.");
+            .WithSummary("Start rolling updates of several clusters at once. The answer says of each cluster what became of it.");
         campaigns.MapPost("/", Start).Needs(Powers.Operate).WithName("StartCampaign")
-            .WithSummary("Start a campaign: patch a cluster node by node, with restarts where needed, without ever giving up quorum.");
+            .WithSummary("Start a rolling update: update a cluster host by host, with restarts where needed. It keeps quorum.");
         campaigns.MapPost("/plan", Plan).Needs(Powers.View).WithName("PlanCampaign")
-            .WithSummary("Plan a campaign: what it would do now, node by node, with every reason why not. Changes nothing.").ThatChangesNothing();
+            .WithSummary("Plan a rolling update: its restarts, downtimes and obstacles, host by host. Changes nothing.")
+            .ThatChangesNothing();
         campaigns.MapGet("/", List).Needs(Powers.View).WithName("ListCampaigns")
-            .WithSummary("List a cluster's campaigns, newest first, 100 a page.");
+            .WithSummary("List a cluster's rolling updates, newest first, 100 a page.");
         campaigns.MapGet("/{id}", Get).Needs(Powers.View).WithName("GetCampaign")
-            .WithSummary("Get one campaign, with the step of each node.");
+            .WithSummary("Get one rolling update, with the step of each host.");
         campaigns.MapGet("/{id}/plan", GetPlan).Needs(Powers.View).WithName("GetCampaignPlan")
-            .WithSummary("Get the plan with which a campaign was started.");
+            .WithSummary("Get the plan with which a rolling update was started.");
         campaigns.MapGet("/{id}/timeline", Timeline).Needs(Powers.View).WithName("GetCampaignTimeline")
-            .WithSummary("List a campaign's events, oldest first, with the conditions that were checked; 1,000 at most, continue with after. follow=true streams them as server-sent events until the campaign ends.")
+            .WithSummary("List a rolling update's events, oldest first, with the conditions that were checked; "
+                + "1,000 at most, continue with after. follow=true streams them as server-sent events until the rolling update ends.")
             .Produces<IEnumerable<CampaignEvent>>().ProducesValidationProblem().ProducesProblem(StatusCodes.Status404NotFound);
         campaigns.MapPost("/{id}/pause", Pause).Needs(Powers.Operate).WithName("PauseCampaign")
-            .WithSummary("Pause a campaign at its next check; a host that is being emptied stays in maintenance mode until it is resumed or aborted.");
+            .WithSummary("Pause a rolling update at its next check. "
+                + "A host that is being emptied stays in maintenance mode until it is resumed or ended.");
         campaigns.MapPost("/{id}/resume", Resume).Needs(Powers.Operate).Accepts<ResumeRequest>(isOptional: true, "application/json", "*/*").WithName("ResumeCampaign")
-            .WithSummary("Resume a campaign after a pause or halt, retrying what failed.");
+            .WithSummary("Resume a rolling update after a pause or halt, retrying what failed.");
         campaigns.MapPost("/{id}/abort", Abort).Needs(Powers.Operate).WithName("AbortCampaign")
-            .WithSummary("Abort a campaign: nothing new begins, maintenance mode and Ceph's flags are removed.");
+            .WithSummary("End a rolling update: nothing new begins, maintenance mode and Ceph's flags are removed.");
         campaigns.MapPost("/{id}/skip", SkipEndpoint.Skip).Needs(Powers.Operate).WithName("SkipGuest")
-            .WithSummary("Skip a guest at which a campaign has halted. The campaign goes on when no other guest has halted it.");
+            .WithSummary("Skip a guest at which a rolling update has halted. It goes on when no other guest has halted it.");
+        campaigns.MapPost("/{id}/skip-host", SkipEndpoint.SkipHost).Needs(Powers.Operate).WithName("SkipHost")
+            .WithSummary("Skip the host at which a rolling update has halted, and go on with the next. Refused where that is not safe.");
         campaigns.MapPost("/{id}/approve", Approve).Needs(Powers.Approve).WithName("ApproveReboot")
-            .WithSummary("Approve the restart of a node that waits for it.");
+            .WithSummary("Approve the restart of a host that waits for it.");
     }
 
     /// <param name="query">What is wanted.</param>
@@ -166,9 +172,9 @@ internal static class CampaignEndpoints
     /// <param name="grains">The control plane.</param>
     /// <param name="clock">The server's clock.</param>
     internal static async Task<Results<Ok<CampaignPlan>, ValidationProblem, ProblemHttpResult>> Plan(
-        string cluster, JsonBody<CampaignRequest> body, Requester who, IGrainFactory grains, TimeProvider clock)
+        string cluster, JsonBody<LaterCampaignRequest> body, Requester who, IGrainFactory grains, TimeProvider clock)
     {
-        var (order, errors) = body.Value.Read(who.Name, clock.GetUtcNow());
+        var (order, start, errors) = body.Value.ReadLater(who.Name, clock.GetUtcNow());
         if (order is null)
         {
             return Problems.Invalid(errors);
@@ -181,7 +187,12 @@ internal static class CampaignEndpoints
         }
 
         var plan = await grains.GetGrain<IClusterPatchOrchestrator>(found.Id.Value).Plan(order);
-        return FieldOf(plan.Refusal) is { } field ? Problems.Invalid(new Dictionary<string, string[]> { [field] = [plan.Refusal!.Message] }) : TypedResults.Ok(plan);
+        if (FieldOf(plan.Refusal) is { } field)
+        {
+            return Problems.Invalid(new Dictionary<string, string[]> { [field] = [plan.Refusal!.Message] });
+        }
+
+        return TypedResults.Ok(await PlannedCampaigns.WithFreezes(plan, found.Id, start, grains, clock.GetUtcNow()));
     }
 
     /// <param name="cluster">The cluster: its id, or its name where only one has it.</param>
@@ -221,7 +232,7 @@ internal static class CampaignEndpoints
         var (found, campaign, problem) = await Find(cluster, id, who, grains);
         return campaign is null ? problem!
             : await grains.GetGrain<ICampaignsGrain>(0).FindPlan(found, campaign.Id!.Value) is { } plan ? TypedResults.Ok(plan)
-            : TypedResults.Problem(Problems.NotFound("plan of campaign", id));
+            : TypedResults.Problem(Problems.NotFound("plan of rolling update", id));
     }
 
     /// <param name="cluster">The cluster: its id, or its name where only one has it.</param>
@@ -326,7 +337,8 @@ internal static class CampaignEndpoints
     {
         if (!NodeName.TryParse(body.Value.Node, null, out var node))
         {
-            return Problems.Invalid(new Dictionary<string, string[]> { ["node"] = ["It must be the name of the node that may be rebooted."] });
+            return Problems.Invalid(new Dictionary<string,
+                string[]> { ["node"] = ["It must be the name of the host that may be restarted."] });
         }
 
         var (_, asked, none) = await Find(cluster, id, who, grains);
@@ -390,10 +402,10 @@ internal static class CampaignEndpoints
             campaign = campaign.Id == job ? campaign : await grains.GetGrain<ICampaignsGrain>(0).Find(found.Id, job);
         }
 
-        return (found.Id, campaign, campaign is null ? TypedResults.Problem(Problems.NotFound("campaign", id)) : null);
+        return (found.Id, campaign, campaign is null ? TypedResults.Problem(Problems.NotFound("rolling update", id)) : null);
     }
 
-    private static string? FieldOf(Refusal? refusal) => refusal?.Code switch
+    internal static string? FieldOf(Refusal? refusal) => refusal?.Code switch
     {
         "nodes" or "unknown-node" => "nodes",
         "canary" => "canary",

@@ -20,7 +20,7 @@ internal sealed record CampaignListRequest
     private static readonly string[] Names = ["ended", "cluster", "page", "per_page"];
 
     /// <summary>Whether nothing more comes of them.</summary>
-    [Description("true: those that were completed or aborted; false: all others, also one that is paused or has halted. Without it both.")]
+    [Description("true: those that were completed or ended; false: all others, also one that is paused or has halted. Without it both.")]
     [FromQuery(Name = "ended")]
     public string? Ended { get; init; }
 
@@ -35,7 +35,7 @@ internal sealed record CampaignListRequest
     public string? Page { get; init; }
 
     /// <summary>Campaigns of a page.</summary>
-    [Description("Campaigns of a page, 1 to 1000; 100 without it.")]
+    [Description("Rolling updates of a page, 1 to 1000; 100 without it.")]
     [FromQuery(Name = "per_page")]
     public string? PerPage { get; init; }
 

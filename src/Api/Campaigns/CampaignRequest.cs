@@ -101,7 +101,8 @@ internal record CampaignRequest(string? Mode) : IAudited
         };
         if (guests is GuestsFirst.Tagged != GuestTag is not null || GuestTag is "")
         {
-            errors["guest_tag"] = [guests is GuestsFirst.Tagged ? "It is missing: the tag of the guests that are patched first." : "It goes with guests \"tagged\" alone."];
+            errors["guest_tag"] = [guests is GuestsFirst.Tagged
+                ? "It is missing: the tag of the guests that are updated first." : "It goes with guests \"tagged\" alone."];
         }
 
         if (WindowEnd <= now)
@@ -180,7 +181,7 @@ internal record CampaignRequest(string? Mode) : IAudited
     {
         if (!NodeName.TryParse(name, null, out var node))
         {
-            errors[field] = ["It must be the name of a node."];
+            errors[field] = ["It must be the name of a host."];
         }
 
         return node;
@@ -190,7 +191,7 @@ internal record CampaignRequest(string? Mode) : IAudited
     {
         if (!JobId.TryParse(text, null, out var id))
         {
-            errors[field] = ["It must be the operation_id of a dry run."];
+            errors[field] = ["It must be the operation_id of a check for updates."];
         }
 
         return id;

@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using NannyOrleans.Domain;
 using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Protocol.Ids;
 
@@ -22,6 +23,10 @@ public sealed record CampaignView(
     /// <summary>The guests at which it has halted, each of which can be skipped; empty otherwise.</summary>
     public IReadOnlyList<FailedGuest> HaltedAt { get; init; } = [];
 
+    /// <summary>Whether the host at which it has halted can be skipped; absent unless it has halted.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public HaltedHost? HaltedHost { get; init; }
+
     /// <summary>What the request that this answers has not done, such as that it changed nothing; absent otherwise.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Notice { get; init; }
@@ -32,5 +37,11 @@ public sealed record CampaignView(
         campaign.Nodes, campaign.CephFlags, campaign.Order!)
     {
         HaltedAt = GuestSkips.HaltedAt(campaign),
+        HaltedHost = campaign is { Status: CampaignStatus.Halted, Current: { } node } ? new(node.Node, HostSkips.Obstacle(campaign)) : null,
     };
 }
+
+/// <summary>The host at which a campaign has halted.</summary>
+/// <param name="Node">The host.</param>
+/// <param name="Unskippable">Why it can't be skipped; null when it can, if the cluster is healthy then.</param>
+public sealed record HaltedHost(NodeName Node, Refusal? Unskippable);

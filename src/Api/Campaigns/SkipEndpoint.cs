@@ -10,7 +10,7 @@ using NannyOrleans.Protocol.Ids;
 
 namespace NannyOrleans.Api.Campaigns;
 
-/// <summary>Lets a halted campaign go on without a guest.</summary>
+/// <summary>Lets a halted campaign go on without a guest or a host.</summary>
 internal static class SkipEndpoint
 {
     /// <param name="cluster">The cluster: its id, or its name where only one has it.</param>
@@ -42,6 +42,41 @@ internal static class SkipEndpoint
         return TypedResults.Accepted($"/api/clusters/{found}/campaigns/{campaign.Id}", CampaignView.Of(found, skipped.Value));
     }
 
+    /// <param name="cluster">The cluster: its id, or its name where only one has it.</param>
+    /// <param name="id">The campaign's id.</param>
+    /// <param name="body">The host.</param>
+    /// <param name="who">Who says so.</param>
+    /// <param name="grains">The control plane.</param>
+    /// <param name="notice">Says when nothing was changed.</param>
+    internal static async Task<Results<Accepted<CampaignView>, ValidationProblem, ProblemHttpResult>> SkipHost(
+        string cluster, string id, JsonBody<SkipHostRequest> body, Requester who, IGrainFactory grains, AnswerNotice notice)
+    {
+        if (!NodeName.TryParse(body.Value.Node, null, out var node))
+        {
+            return Problems.Invalid(new Dictionary<string, string[]> { ["node"] = ["It must be the name of the host that is skipped."] });
+        }
+
+        var (found, campaign, problem) = await CampaignEndpoints.Find(cluster, id, who, grains);
+        if (campaign is null)
+        {
+            return problem!;
+        }
+
+        var skipped = await grains.GetGrain<IClusterPatchOrchestrator>(found.Value).SkipHost(campaign.Id!.Value, node, who.Name);
+        if (skipped.IsRefused)
+        {
+            return TypedResults.Problem(skipped.Refusal.ToProblem());
+        }
+
+        if (HostSkips.IsSkipped(campaign, node))
+        {
+            notice.NothingChanged($"{node} is skipped already.");
+        }
+
+        var view = CampaignView.Of(found, skipped.Value) with { Notice = notice.Text };
+        return TypedResults.Accepted($"/api/clusters/{found}/campaigns/{campaign.Id}", view);
+    }
+
     private static async Task<string> IdOf(string text, ClusterId cluster, CampaignState campaign, IGrainFactory grains)
     {
         if (GuestSkips.HaltedAt(campaign).Where(failed => failed.Name == text).ToArray() is [var named])
@@ -61,3 +96,7 @@ internal static class SkipEndpoint
 /// <summary>The body of a campaign's <c>skip</c>.</summary>
 /// <param name="Guest">A guest at which the campaign has halted: its name, number or id.</param>
 internal sealed record SkipRequest([property: Required] string? Guest = null) : IAudited;
+
+/// <summary>The body of a campaign's <c>skip-host</c>.</summary>
+/// <param name="Node">The host at which the campaign has halted.</param>
+internal sealed record SkipHostRequest([property: Required] string? Node = null) : IAudited;

@@ -9,12 +9,32 @@ internal sealed record Campaign(string Id, string Cluster, string Status, string
     /// <summary>The guests at which it has halted; null from an older server.</summary>
     public IReadOnlyList<FailedGuest>? HaltedAt { get; init; }
 
+    /// <summary>The host at which it has halted; null when it has not, and from an older server.</summary>
+    public HaltedHost? HaltedHost { get; init; }
+
+    /// <summary>Its status for a person.</summary>
+    public string Word => WordOf(Status);
+
     /// <summary>Whether nothing more happens in it without a person.</summary>
     public bool IsOver => Status is "completed" or "aborted";
 
     /// <summary>Whether all that was asked for was done on every node.</summary>
     public bool IsWhole => Status is "completed" && Nodes.All(node => node.Step is "done");
+
+    /// <summary>A status of the API for a person.</summary>
+    public static string WordOf(string status) => status switch
+    {
+        "aborting" => "ending",
+        "aborted" => "ended",
+        _ => status,
+    };
 }
+
+/// <summary>The host at which a campaign has halted, and why it can't be skipped.</summary>
+internal sealed record HaltedHost(string Node, Refused? Unskippable);
+
+/// <summary>A campaign that starts later.</summary>
+internal sealed record Planned(string Id, string Cluster, string Status, string? Reason, DateTimeOffset StartAt, DateTimeOffset WindowEnd);
 
 /// <summary>A guest whose update has halted a campaign.</summary>
 internal sealed record FailedGuest(string Name);
@@ -35,7 +55,21 @@ internal sealed record Node([property: JsonPropertyName("node")] string Name, st
     /// <summary>How far it is, 0 to 1. A step this program does not know counts as nothing done.</summary>
     public double Part => Step is "failed" ? 1 : Math.Max(0, Array.IndexOf(Steps, Step)) / (Steps.Length - 1.0);
 
-    public bool IsOver => Step is "done" or "failed";
+    public bool IsOver => Step is "done" or "failed" or "skipped";
+
+    /// <summary>A step of the API for a person.</summary>
+    public static string? WordOf(string? step) => step switch
+    {
+        "pending" => "waiting",
+        "preflight" or "assess" or "ready" or "last-look" => "check",
+        "patch-guests" => "update guests",
+        "patch" => "update host",
+        "ceph-flags-on" or "maintenance-on" or "drain" => "move guests",
+        "reboot" or "back" => "restart",
+        "maintenance-off" or "ceph-flags-off" or "guests-home" => "move back",
+        "settle" => "verify",
+        _ => step,
+    };
 }
 
 /// <summary>One condition.</summary>
@@ -45,7 +79,27 @@ internal sealed record Gate(string Name, string Verdict, string Reason);
 internal sealed record Happened(int Number, DateTimeOffset At, string? Node, string? Step, string Text);
 
 /// <summary>What a campaign would do.</summary>
-internal sealed record Plan(IReadOnlyList<PlannedNode> Nodes, Votes? Votes, Refused? Refusal);
+internal sealed record Plan(IReadOnlyList<PlannedNode> Nodes, Votes? Votes, Refused? Refusal)
+{
+    public PlannedOrder? Order { get; init; }
+
+    public IReadOnlyList<PlanFreeze>? Freezes { get; init; }
+}
+
+/// <summary>What a plan is for.</summary>
+internal sealed record PlannedOrder(string Mode, string Guests, string? GuestTag);
+
+/// <summary>A freeze at the time of a plan.</summary>
+internal sealed record PlanFreeze(bool Stops, string Text);
+
+/// <summary>What people will notice of a node's turn.</summary>
+internal sealed record Forecast(IReadOnlyList<string>? Packages, Restart Restart, IReadOnlyList<Downtime>? Guests, string? Downtime);
+
+/// <summary>Whether a node will restart.</summary>
+internal sealed record Restart(string Outlook, string Text);
+
+/// <summary>How long a guest is down.</summary>
+internal sealed record Downtime(int Vmid, string Name, string Kind, string Text);
 
 /// <summary>The votes of a cluster.</summary>
 internal sealed record Votes(int Expected, int Quorum, int? Online);
@@ -57,6 +111,8 @@ internal sealed record PlannedNode(string Node, int? PendingUpdates, bool? Reboo
     public string? FallbackKernel { get; init; }
 
     public string? RebootReason { get; init; }
+
+    public Forecast? Forecast { get; init; }
 }
 
 /// <summary>What is and would be left of the memory of a node that guests may go to.</summary>

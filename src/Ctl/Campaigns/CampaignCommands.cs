@@ -6,7 +6,7 @@ using Spectre.Console;
 
 namespace NannyOrleans.Ctl.Campaigns;
 
-/// <summary><c>nannyctl campaign ...</c></summary>
+/// <summary><c>nannyctl rolling-update ...</c>, which is also called <c>campaign</c>.</summary>
 internal static class CampaignCommands
 {
     private static readonly Argument<string> Cluster = new("CLUSTER") { Description = "The cluster: its id, or its name where only one has it." };
@@ -18,31 +18,42 @@ internal static class CampaignCommands
     {
         Cluster.CompletionSources.Clear();
         Cluster.CompletionSources.Add(ServerNames.Clusters);
-        var command = new Command("campaign", "Rolling campaigns: a cluster patched node by node without ever giving up quorum.");
+        var command = new Command("rolling-update", "Update a cluster host by host, without losing quorum.");
+        command.Aliases.Add("campaign");
         command.Subcommands.Add(PlanIt());
         command.Subcommands.Add(Start());
         command.Subcommands.Add(Watch());
         command.Subcommands.Add(List());
-        command.Subcommands.Add(Change("pause", "Pause a campaign at its next check; a host that is being emptied stays in maintenance mode until it is resumed or aborted."));
-        command.Subcommands.Add(Change("resume", "Resume a campaign after a pause or halt, retrying what failed."));
-        command.Subcommands.Add(Change("abort", "Abort a campaign: nothing new begins, maintenance mode and Ceph's flags are removed."));
+        command.Subcommands.Add(Change(
+            "pause", "Pause a rolling update at its next check. A host that is being emptied stays in maintenance mode until it goes on."));
+        command.Subcommands.Add(Change("resume", "Resume a rolling update after a pause or halt, and try again what failed."));
+        var end = Change("end", "End a rolling update. Nothing new begins, and guests and maintenance mode are put back.", route: "abort");
+        end.Aliases.Add("abort");
+        command.Subcommands.Add(end);
         command.Subcommands.Add(Approve());
         command.Subcommands.Add(Skip());
+        command.Subcommands.Add(SkipHost());
+        command.Subcommands.Add(LaterCommands.Planned());
+        command.Subcommands.Add(LaterCommands.Cancel(Cluster));
         return command;
     }
 
     private static Command PlanIt()
     {
-        var order = new OrderOptions();
-        var command = order.AddTo(new("plan", "Plan a campaign: what it would do now, node by node, with every reason why not. Changes nothing. Exit code 3: it could not be started.") { Cluster, Listing.Option });
+        const string Description = "Show what a rolling update would do: updates, restarts and downtime. Changes nothing. "
+            + "Exit code 3: it could not be started.";
+        var order = new OrderOptions(needsMode: false);
+        var at = LaterCommands.At("Name the freezes for a start at this time.");
+        var command = order.AddTo(new("plan", Description) { Cluster, at, Listing.Option });
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
-            var answer = await server.Post<JsonObject>($"{Path(parsed)}/plan", order.Read(parsed), cancellation);
+            var body = LaterCommands.With(order.Read(parsed, new() { ["mode"] = "apply" }), parsed.GetValue(at));
+            var answer = await server.Post<JsonObject>($"{Path(parsed)}/plan", body, cancellation);
             var plan = NannyServer.Read<Plan>(answer.ToJsonString());
             var listing = Listing.For(parsed);
             if (listing.IsTable)
             {
-                AnsiConsole.Console.Write(PlanView.Of(plan));
+                AnsiConsole.Console.Write(PlanView.Of(plan, AnsiConsole.Profile.Width));
             }
             else if (!listing.Write(answer))
             {
@@ -57,11 +68,21 @@ internal static class CampaignCommands
 
     private static Command Start()
     {
-        var order = new OrderOptions();
-        var detach = new Option<bool>("--detach") { Description = "Print the campaign's id and do not wait." };
-        var command = order.AddTo(new("start", "Start a campaign and watch it. Exit code 0: all done, 3: it halted, was aborted or left a node out.") { Cluster, detach });
+        const string Description = "Start a rolling update and watch it. Exit code 0: all done, 3: it halted, was ended or skipped a host.";
+        var order = new OrderOptions(needsMode: true);
+        var at = LaterCommands.At("Start later, within 30 days.");
+        var detach = new Option<bool>("--detach") { Description = "Print the rolling update's id and do not wait." };
+        var command = order.AddTo(new("start", Description) { Cluster, at, detach });
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
+            if (parsed.GetValue(at) is { } start)
+            {
+                var body = LaterCommands.With(order.Read(parsed), start);
+                var planned = await server.Post<Planned>($"{Path(parsed)}/planned", body, cancellation);
+                SayPlanned(planned, parsed.GetValue(Cluster)!, onlyId: parsed.GetValue(detach));
+                return ExitCodes.Done;
+            }
+
             var campaign = await server.Post<Campaign>(Path(parsed), order.Read(parsed), cancellation);
             if (parsed.GetValue(detach))
             {
@@ -74,10 +95,25 @@ internal static class CampaignCommands
         return command;
     }
 
+    private static void SayPlanned(Planned planned, string cluster, bool onlyId)
+    {
+        if (onlyId)
+        {
+            Console.WriteLine(Safe.Line(planned.Id));
+            return;
+        }
+
+        Console.WriteLine(Safe.Line($"The rolling update of {cluster} starts at {LaterCommands.Clock(planned.StartAt)}."));
+        Console.WriteLine($"Hosts that would not be done by {LaterCommands.Clock(planned.WindowEnd)} are skipped.");
+        Console.WriteLine(Safe.Line($"To cancel it: nannyctl rolling-update cancel {cluster}"));
+    }
+
     private static Command Watch()
     {
         var id = Id();
-        var command = new Command("watch", "Watch a campaign until it ends or halts. Exit code 0: all done, 3: it halted, was aborted or left a node out.") { Cluster, id };
+        const string Description = "Watch a rolling update until it ends or halts. "
+            + "Exit code 0: all done, 3: it halted, was ended or skipped a host.";
+        var command = new Command("watch", Description) { Cluster, id };
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
             await new CampaignWatch(server, AnsiConsole.Console, parsed.GetValue(Cluster)!, await Which(server, parsed, id, cancellation)).Run(cancellation)));
         return command;
@@ -87,18 +123,19 @@ internal static class CampaignCommands
     {
         var cluster = new Argument<string?>("CLUSTER") { Description = "The cluster: its id, or its name where only one has it; all without it.", Arity = ArgumentArity.ZeroOrOne };
         cluster.CompletionSources.Add(ServerNames.Clusters);
-        var command = new Command("list", "Campaigns, the newest 100 first.") { cluster, Listing.Option };
+        var command = new Command("list", "List the newest 100 rolling updates.") { cluster, Listing.Option };
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
             var named = parsed.GetValue(cluster);
             var names = named is null ? (await server.Get<IReadOnlyList<Cluster>>("api/clusters", cancellation)).ToDictionary(one => one.Id, one => one.Name) : [];
+            var isTable = Listing.For(parsed).IsTable;
             Column[] columns =
             [
-                new("campaign", row => row["id"]) { IsWhole = true },
-                new("status", row => row["status"]),
+                new("campaign", row => row["id"]) { Title = "id", IsWhole = true },
+                new("status", row => isTable ? Campaign.WordOf(Listing.Plain(row["status"])!) : row["status"]),
                 new("started", row => row["started_at"]) { Time = TimeForm.Minute, Rank = 1 },
                 new("ended", row => row["ended_at"]) { Time = TimeForm.Minute, Rank = 2 },
-                new("nodes", row => $"{row["nodes"]!.AsArray().Count(node => Listing.Plain(node!["step"]) is "done")} of {row["nodes"]!.AsArray().Count} done") { Rank = 3 },
+                new("nodes", row => $"{row["nodes"]!.AsArray().Count(node => Listing.Plain(node!["step"]) is "done")} of {row["nodes"]!.AsArray().Count} done") { Title = "hosts", Rank = 3 },
                 .. named is null
                     ? [new("cluster", row => names.GetValueOrDefault(Listing.Plain(row["cluster"])!, Listing.Plain(row["cluster"])!))]
                     : Array.Empty<Column>(),
@@ -112,25 +149,33 @@ internal static class CampaignCommands
                 listing.Say($"{Listing.Plain(halted["id"])}: {Listing.Plain(halted["reason"])}"); // a cell may have cut that off
             }
 
+            foreach (var line in isTable ? await LaterCommands.Lines(server, named, cancellation) : [])
+            {
+                listing.Say(line);
+            }
+
             return ExitCodes.Done;
         }));
         return command;
     }
 
-    private static Command Change(string verb, string description)
+    private static Command Change(string verb, string description, string? route = null)
     {
         var id = Id();
         var command = new Command(verb, description) { Cluster, id };
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
-            Say(await server.Post<Campaign>($"{Path(parsed)}/{await Which(server, parsed, id, cancellation)}/{verb}", null, cancellation))));
+        {
+            var path = $"{Path(parsed)}/{await Which(server, parsed, id, cancellation)}/{route ?? verb}";
+            return Say(await server.Post<Campaign>(path, null, cancellation));
+        }));
         return command;
     }
 
     private static Command Approve()
     {
-        var node = new Argument<string>("NODE") { Description = "The node that may be rebooted." };
+        var node = new Argument<string>("HOST") { Description = "The host that may be restarted." };
         var id = Id();
-        var command = new Command("approve", "Approve the restart of a node that waits for it.") { Cluster, node, id };
+        var command = new Command("approve", "Approve the restart of a host that waits for it.") { Cluster, node, id };
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server => Say(await server.Post<Campaign>(
             $"{Path(parsed)}/{await Which(server, parsed, id, cancellation)}/approve", new JsonObject { ["node"] = parsed.GetValue(node) }, cancellation))));
         return command;
@@ -140,7 +185,7 @@ internal static class CampaignCommands
     {
         var guest = new Argument<string>("GUEST") { Description = "The guest: its name, number or id." };
         var id = Id();
-        var command = new Command("skip", "Skip a guest at which a campaign has halted, and go on without it.") { Cluster, guest, id };
+        var command = new Command("skip", "Go on without the guest that has halted a rolling update.") { Cluster, guest, id };
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
             var path = $"{Path(parsed)}/{await Which(server, parsed, id, cancellation)}/skip";
@@ -149,7 +194,7 @@ internal static class CampaignCommands
             if (campaign.HaltedAt is [_, ..] others)
             {
                 var names = string.Join(", ", others.Select(other => other.Name));
-                Console.WriteLine(Safe.Line($"The campaign is still halted at {names}. Skip those too, or resume it to try them again."));
+                Console.WriteLine(Safe.Line($"It is still halted at {names}. Skip those too, or resume it to try them again."));
                 return ExitCodes.Done;
             }
 
@@ -158,13 +203,30 @@ internal static class CampaignCommands
         return command;
     }
 
+    private static Command SkipHost()
+    {
+        var host = new Argument<string>("HOST") { Description = "The host at which it has halted." };
+        var id = Id();
+        var command =
+            new Command("skip-host", "Go on without the host that has halted a rolling update, if that is safe.") { Cluster, host, id };
+        command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
+        {
+            var path = $"{Path(parsed)}/{await Which(server, parsed, id, cancellation)}/skip-host";
+            var campaign = await server.Post<Campaign>(path, new JsonObject { ["node"] = parsed.GetValue(host) }, cancellation);
+            Console.WriteLine(Safe.Line($"{parsed.GetValue(host)} is skipped."));
+            return Say(campaign);
+        }));
+        return command;
+    }
+
     private static int Say(Campaign campaign)
     {
-        Console.WriteLine(Safe.Line($"Campaign {campaign.Id} is {campaign.Status}. {campaign.Reason}"));
+        Console.WriteLine(Safe.Line($"Rolling update {campaign.Id} is {campaign.Word}. {campaign.Reason}"));
         return ExitCodes.Done;
     }
 
-    private static Argument<string?> Id() => new("ID") { Description = "The campaign; the newest without it.", Arity = ArgumentArity.ZeroOrOne };
+    private static Argument<string?> Id() =>
+        new("ID") { Description = "The rolling update; the newest without it.", Arity = ArgumentArity.ZeroOrOne };
 
     private static string Path(ParseResult parsed) => PathOf(parsed.GetValue(Cluster)!);
 
@@ -174,5 +236,5 @@ internal static class CampaignCommands
         ? Uri.EscapeDataString(named)
         : await server.Get<IReadOnlyList<Campaign>>($"{Path(parsed)}?limit=1", cancellation) is [var newest, ..]
             ? newest.Id
-            : throw new CtlFailure($"Cluster {parsed.GetValue(Cluster)} never had a campaign.");
+            : throw new CtlFailure($"Cluster {parsed.GetValue(Cluster)} never had a rolling update.");
 }

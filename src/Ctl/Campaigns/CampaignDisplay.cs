@@ -6,7 +6,7 @@ namespace NannyOrleans.Ctl.Campaigns;
 /// <summary>A campaign on a terminal: each node with its step and how far it is, and what happened last.</summary>
 internal sealed class CampaignDisplay
 {
-    private const int BarWidth = 20;
+    private const int BarWidth = 12;
     private const int MostShown = 8;
 
     private readonly Queue<Happened> last = new();
@@ -48,20 +48,20 @@ internal sealed class CampaignDisplay
 
     /// <summary>What happened, on one line.</summary>
     public static string Line(Happened happened) =>
-        $"{happened.At.ToLocalTime():HH:mm:ss}  {(happened.Node is null ? "" : $"{Safe.Line(happened.Node),-8}  {Safe.Line(happened.Step),-15}  ")}{Safe.Line(happened.Text)}";
+        $"{happened.At.ToLocalTime():HH:mm:ss}  {(happened.Node is null ? "" : $"{Safe.Line(happened.Node),-8}  {Safe.Line(Node.WordOf(happened.Step)),-13}  ")}{Safe.Line(happened.Text)}";
 
     private static Markup Headline(Campaign campaign, DateTimeOffset now) => new(
-        $"[bold]Campaign {Markup.Escape(Safe.Line(campaign.Id))}[/]  {Colored(campaign.Status)}  {Time((campaign.EndedAt ?? now) - campaign.StartedAt)}  {Markup.Escape(Safe.Line(campaign.Reason))}");
+        $"[bold]Rolling update {Markup.Escape(Safe.Line(campaign.Id))}[/]  {Colored(campaign.Word)}  {Time((campaign.EndedAt ?? now) - campaign.StartedAt)}  {Markup.Escape(Safe.Line(campaign.Reason))}");
 
     private static Table Nodes(Campaign campaign, DateTimeOffset now)
     {
-        var table = new Table().Border(TableBorder.Rounded).AddColumns("node", "", "step", "for", "");
+        var table = new Table().Border(TableBorder.Rounded).AddColumns("host", "", "step", "for", "");
         foreach (var node in campaign.Nodes)
         {
             table.AddRow(
                 new Text(Safe.Line(node.Name), new Style(decoration: node.Name == campaign.Current ? Decoration.Bold : null)),
                 Bar(node),
-                new Markup(Colored(node.Step)),
+                new Markup(Colored(Node.WordOf(node.Step)!)),
                 new Text(node.IsOver || node.Step is "pending" ? "" : Time(now - node.Since)),
                 new Text(Safe.Line(Waits(node) ?? node.Note)));
         }
@@ -80,8 +80,8 @@ internal sealed class CampaignDisplay
     private static string Colored(string word) => word switch
     {
         "done" or "completed" => $"[green]{word}[/]",
-        "failed" or "halted" or "aborted" => $"[red]{word}[/]",
-        "paused" or "aborting" or "approval" => $"[yellow]{word}[/]",
+        "failed" or "halted" or "ended" => $"[red]{word}[/]",
+        "paused" or "ending" or "approval" or "skipped" => $"[yellow]{word}[/]",
         _ => Markup.Escape(Safe.Line(word)),
     };
 

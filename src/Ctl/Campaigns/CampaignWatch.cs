@@ -21,20 +21,29 @@ internal sealed class CampaignWatch(NannyServer server, IAnsiConsole console, st
         }
         catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
         {
-            console.WriteLine($"The campaign goes on. To watch it again: nannyctl campaign watch {cluster} {id}");
+            console.WriteLine($"The rolling update goes on. To watch it again: nannyctl rolling-update watch {cluster} {id}");
             return ExitCodes.Left;
         }
 
         var ended = campaign!;
-        console.WriteLine($"Campaign {Safe.Line(ended.Id)} {Safe.Line(ended.Status)}: {string.Join(", ", ended.Nodes.Select(node => Safe.Line($"{node.Name} {node.Step}{(node.Note is null ? "" : $" ({node.Note})")}")))}");
+        var hosts = ended.Nodes.Select(node => $"{node.Name} {Node.WordOf(node.Step)}{(node.Note is null ? "" : $" ({node.Note})")}");
+        console.WriteLine(Safe.Line($"Rolling update {ended.Id} {ended.Word}: {string.Join(", ", hosts)}"));
         if (ended.Status is "halted")
         {
-            console.WriteLine($"{Safe.Line(ended.Reason)}\nTo go on: nannyctl campaign resume {cluster}. To end it and put back what it changed: nannyctl campaign abort {cluster}");
+            console.WriteLine(Safe.Line(ended.Reason));
+            console.WriteLine($"To try again: nannyctl rolling-update resume {cluster}");
+            console.WriteLine($"To end it and put back what it changed: nannyctl rolling-update end {cluster}");
+        }
+
+        if (ended.HaltedHost is { } host)
+        {
+            var skip = $"To go on without {host.Node}: nannyctl rolling-update skip-host {cluster} {host.Node}";
+            console.WriteLine(Safe.Line(host.Unskippable?.Message ?? skip));
         }
 
         foreach (var guest in ended.HaltedAt ?? [])
         {
-            console.WriteLine(Safe.Line($"To go on without {guest.Name}: nannyctl campaign skip {cluster} {guest.Name}"));
+            console.WriteLine(Safe.Line($"To go on without {guest.Name}: nannyctl rolling-update skip {cluster} {guest.Name}"));
         }
 
         return ended.IsWhole ? ExitCodes.Done : ExitCodes.NotAll;

@@ -1,66 +1,208 @@
+using System.Globalization;
 using NannyOrleans.Ctl.Protections;
 using Spectre.Console;
 using Spectre.Console.Rendering;
 
 namespace NannyOrleans.Ctl.Campaigns;
 
-/// <summary>A plan, as a person reads it: what would happen to each node, and every reason why not.</summary>
-internal static class PlanView
+/// <summary>A plan for a person: a block for each host with its updates, its restart, the downtime, and each obstacle.</summary>
+internal sealed class PlanView
 {
-    public static IRenderable Of(Plan plan)
+    private const int MostPackages = 6;
+    private readonly List<IRenderable> rows = [];
+    private readonly int width;
+
+    private PlanView(int width) => this.width = width;
+
+    /// <summary>The plan for a terminal of so many columns.</summary>
+    public static IRenderable Of(Plan plan, int width)
     {
-        var rows = new List<IRenderable> { new Text(plan.Votes is { } votes ? $"Votes: {Known(votes.Online)} online of {votes.Expected}, {votes.Quorum} needed" : "Votes: not known") };
-        foreach (var node in plan.Nodes)
+        var view = new PlanView(width);
+        view.AddHead(plan);
+        foreach (var (index, node) in plan.Nodes.Index())
         {
-            rows.Add(new Text(
-                $"{Safe.Line(node.Node)}: {Known(node.PendingUpdates)} updates, reboot {(node.RebootRequired is null ? "not known" : node.RebootRequired.Value ? "needed" : "not needed so far")}, "
-                + $"{Known(node.VotesWithout)} votes without it{(node.CanBeRebooted ? "" : ", cannot be rebooted")}",
-                new Style(decoration: Decoration.Bold)));
-            rows.AddRange(node.RebootReason is { } reason ? [new Text($"  needs a restart: {Safe.Line(reason)}")] : []);
-            rows.AddRange(node.Gates.Where(gate => gate.Verdict is not "pass").Select(gate => new Text($"  {Safe.Line(gate.Name)}: {Safe.Line(gate.Reason)}", new Style(Color.Yellow))));
-            rows.AddRange(node.FallbackKernel is { } kernel
-                ? [new Text($"  if a new kernel does not come up and it returns with {Safe.Line(kernel)}, that is pinned for one boot")]
-                : []);
-            rows.AddRange(node.PatchedFirst is null
-                ? [new Text("  which of its guests would be patched first is not known", new Style(Color.Yellow))]
-                : node.PatchedFirst.Select(guest => new Text(
-                    $"  {guest.Vmid} {Safe.Line(guest.Name)}: {(guest.Reason is null ? "patched first" : $"not patched. {Safe.Line(guest.Reason)}")}", new Style(guest.Reason is null ? null : Color.Yellow))));
-            rows.AddRange((node.PatchedFirst ?? []).SelectMany(Warnings).Select(line => new Text($"  {line}", new Style(Color.Yellow))));
-            rows.AddRange(node.Guests is null
-                ? [new Text("  its guests are not known", new Style(Color.Yellow))]
-                : node.Guests.Select(move => new Text($"  {move.Vmid} {Safe.Line(move.Name)}: {Safe.Line(move.Reason)} ({Way(move)})")));
-            rows.AddRange((node.Targets ?? []).Select(target => new Text(target is { FreeBytes: { } free, FreeAfterBytes: { } after, ReserveBytes: { } reserve }
-                ? $"  memory free on {Safe.Line(target.Node)}: {Gibibytes(free)}, then {Gibibytes(after)} GiB; {Gibibytes(reserve)} stay free"
-                : $"  memory free on {Safe.Line(target.Node)}: unknown, so no guest goes there")));
+            view.rows.Add(new Text(" "));
+            view.AddHost(index + 1, node);
+        }
+
+        view.AddFoot(plan);
+        return new Rows(view.rows);
+    }
+
+    private void AddHead(Plan plan)
+    {
+        var votes = plan.Votes is { Online: { } online } known ? $"{online} of {known.Expected} votes, {known.Quorum} needed" : "not known";
+        Add(0, $"{Counted(plan.Nodes.Count, "host")}, one after the other. Quorum: {votes}.");
+        if (plan.Order?.Mode is "dry-run")
+        {
+            Add(0, "It only checks for updates. To install them, use --mode apply.");
+        }
+
+        if (plan.Order?.Guests is "none")
+        {
+            Add(0, "Guests are not updated, only hosts. To update them too, add --guests all.", Color.Yellow);
+        }
+        else if (plan.Order?.Guests is "tagged")
+        {
+            Add(0, $"Only guests with the tag {plan.Order.GuestTag} are updated. For all, use --guests all.");
+        }
+
+        foreach (var freeze in plan.Freezes ?? [])
+        {
+            Add(0, freeze.Text, Color.Yellow);
+        }
+    }
+
+    private void AddHost(int place, PlannedNode node)
+    {
+        Add(0, $"{place}. {node.Node}: {Updates(node)}", isBold: true);
+        AddGuestUpdates(node.PatchedFirst);
+        if (node.Forecast is { } forecast)
+        {
+            var then = forecast.Restart.Outlook is "expected" || forecast.Downtime is null ? string.Empty : "If it restarts: ";
+            Add(3, $"{forecast.Restart.Text}. {then}{forecast.Downtime}");
+            AddDowntimes(forecast.Guests ?? [], node.Guests ?? []);
+        }
+        else
+        {
+            AddOfOlderServer(node);
+        }
+
+        foreach (var target in node.Targets ?? [])
+        {
+            Add(3, Memory(target), Color.Grey);
+        }
+
+        foreach (var gate in node.Gates.Where(gate => gate.Verdict is not "pass").DistinctBy(gate => gate.Reason))
+        {
+            var isFinal = gate.Verdict is "never";
+            Add(3, $"{(isFinal ? "Blocked" : "Waits")}: {gate.Reason}", isFinal ? Color.Red : Color.Yellow);
+        }
+    }
+
+    private void AddGuestUpdates(IReadOnlyList<Patched>? guests)
+    {
+        if (guests is null)
+        {
+            Add(3, "It is not known which of its guests are updated first.", Color.Yellow);
+            return;
+        }
+
+        if (guests.Where(guest => guest.Reason is null).Select(guest => guest.Name).ToArray() is [_, ..] updated)
+        {
+            Add(3, $"Updated first: {string.Join(", ", updated)}");
+        }
+
+        foreach (var guest in guests)
+        {
+            if (guest.Unprotected is { } gap)
+            {
+                foreach (var line in GapLines.Of(gap))
+                {
+                    Add(3, line, Color.Yellow);
+                }
+            }
+            else if (guest.Reason is not null)
+            {
+                Add(3, $"Skipped: {guest.Name} ({guest.Vmid}). {guest.Reason}", Color.Yellow);
+            }
+
+            if (guest.Warning is not null)
+            {
+                Add(3, $"{guest.Name}: {guest.Warning}", Color.Yellow);
+            }
+        }
+    }
+
+    private void AddDowntimes(IReadOnlyList<Downtime> guests, IReadOnlyList<Move> moves)
+    {
+        foreach (var alike in guests.GroupBy(Words))
+        {
+            Add(3, alike.Key, alike.First().Kind is "unknown" ? Color.Yellow : null);
+            Add(5, string.Join(", ", alike.Select(Named)));
+        }
+
+        Move? MoveOf(Downtime guest) => moves.FirstOrDefault(move => move.Vmid == guest.Vmid);
+
+        string Words(Downtime guest) => guest.Kind is "whole-restart" ? $"{guest.Text} {MoveOf(guest)?.Reason}" : guest.Text;
+
+        string Named(Downtime guest) => MoveOf(guest)?.Target is { } target ? $"{guest.Name} (to {target})" : guest.Name;
+    }
+
+    private void AddOfOlderServer(PlannedNode node)
+    {
+        Add(3, node.RebootRequired is true ? $"Restart expected ({node.RebootReason ?? "it needs one already"})." : "Restart not known.");
+        foreach (var move in node.Guests ?? [])
+        {
+            Add(3, $"{move.Name}: {move.Reason}");
+        }
+    }
+
+    private void AddFoot(Plan plan)
+    {
+        if (plan.Nodes.Select(node => node.FallbackKernel).OfType<string>().Distinct().ToArray() is [_, ..] kernels)
+        {
+            rows.Add(new Text(" "));
+            Add(
+                0,
+                $"If a new kernel does not come up and the host returns with its last one ({string.Join(", ", kernels)}), "
+                + "that is pinned for one boot and the rolling update halts.",
+                Color.Grey);
         }
 
         if (plan.Refusal is { } refusal)
         {
-            rows.Add(new Text($"It could not be started: {Safe.Line(refusal.Message)}", new Style(Color.Red)));
+            Add(0, $"It can't be started: {refusal.Message}", Color.Red);
         }
-
-        return new Rows(rows);
     }
 
-    private static IEnumerable<string> Warnings(Patched guest)
+    // Broken between words, and each further line as far in as the first.
+    private void Add(int indent, string text, Color? color = null, bool isBold = false)
     {
-        var lines = new List<string>();
-        if (guest.Unprotected is { } gap)
+        var style = new Style(color, decoration: isBold ? Decoration.Bold : null);
+        var margin = new string(' ', indent);
+        var line = margin;
+        foreach (var word in Safe.Line(text).Split(' ', StringSplitOptions.RemoveEmptyEntries))
         {
-            lines.AddRange(GapLines.Of(gap));
+            if (line.Length > indent && line.Length + word.Length > width)
+            {
+                rows.Add(new Text(line.TrimEnd(), style));
+                line = margin;
+            }
+
+            line += $"{word} ";
         }
 
-        if (guest.Warning is { } warning)
-        {
-            lines.Add(Safe.Line($"{guest.Name}: {warning}"));
-        }
-
-        return lines;
+        rows.Add(new Text(line.TrimEnd(), style));
     }
 
-    private static string Way(Move move) => Safe.Line(move.Way) + (move.Target is null ? "" : $" to {Safe.Line(move.Target)}");
+    private static string Updates(PlannedNode node)
+    {
+        if (node.Forecast?.Packages is [_, ..] packages)
+        {
+            var more = packages.Count > MostPackages ? ", ..." : string.Empty;
+            return $"{Counted(packages.Count, "update")} ({string.Join(", ", packages.Take(MostPackages))}{more})";
+        }
 
-    private static string Gibibytes(long bytes) => (bytes / (double)(1L << 30)).ToString("F1", System.Globalization.CultureInfo.InvariantCulture);
+        return (node.Forecast?.Packages?.Count ?? node.PendingUpdates) switch
+        {
+            null => "not checked for updates",
+            0 => "no updates",
+            { } count => Counted(count, "update"),
+        };
+    }
 
-    private static string Known(int? number) => number?.ToString(System.Globalization.CultureInfo.InvariantCulture) ?? "unknown";
+    private static string Memory(MoveTarget target)
+    {
+        if (target is not { FreeBytes: { } free, FreeAfterBytes: { } after })
+        {
+            return $"Free memory on {target.Node} is not known, so no guest goes there.";
+        }
+
+        return $"Free memory on {target.Node}: {Gibibytes(free)} GiB now, {Gibibytes(after)} GiB with these guests.";
+    }
+
+    private static string Counted(int count, string thing) => count is 1 ? $"1 {thing}" : $"{count} {thing}s";
+
+    private static string Gibibytes(long bytes) => (bytes / (double)(1L << 30)).ToString("F1", CultureInfo.InvariantCulture);
 }

@@ -34,7 +34,7 @@ internal static class CampaignEnding
 
         if (node.Step is NodeStep.GuestsHome && now >= node.Deadline)
         {
-            return End(campaign, now, "It is not known whether all guests are home.");
+            return End(campaign, now, "It is not known whether all guests are back.");
         }
 
         var on = CampaignSteps.Look(campaign, node, picture, now, next);
@@ -43,7 +43,7 @@ internal static class CampaignEnding
             { Status: not CampaignStatus.Halted } => on.Current is { Step: NodeStep.Settle } ? End(on, now) : on,
             // Guests that do not come home need a person; maintenance mode and flags come off however long it takes.
             _ when node.Step is NodeStep.GuestsHome =>
-                End(campaign, now, $"Not all guests are home: {CampaignSteps.Undone(node) ?? on.Reason}"),
+                End(campaign, now, $"Not all guests are back: {CampaignSteps.Undone(node) ?? on.Reason}"),
             _ => Again(campaign, node, on.Reason, picture, now, next),
         };
     }
@@ -66,6 +66,6 @@ internal static class CampaignEnding
             EndedAt = now,
             Nodes = [.. campaign.Nodes.Select(node => node.Step.IsEnd() ? node : node with { Step = node.Step is NodeStep.Pending ? NodeStep.Skipped : NodeStep.Failed, Work = [] })],
         };
-        return ended.Tell(null, note is null ? "Aborted; everything is put back." : $"Aborted. {note}", now);
+        return ended.Tell(null, note is null ? "Ended. Everything is put back." : $"Ended. {note}", now);
     }
 }

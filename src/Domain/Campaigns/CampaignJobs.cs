@@ -82,12 +82,14 @@ public static class CampaignJobs
         },
         var status => new(
             false,
-            $"{What(operation)} of {operation.Name} {status.ToString().ToLowerInvariant()} (operation {operation.Id}): "
+            $"{What(operation)} of {operation.Name} {(status is OperationStatus.Cancelled ? "was cancelled" : "failed")} "
+            + $"(task {operation.Id}): "
             + (operation.Failure?.Message ?? "no reason is known"))
         {
             NeverRan = operation.Failure?.Code is JobCode.NeverRan or JobCode.TooLate || IsUnbegunReboot(operation)
                 || (operation.Failure?.Code is RestartGates.NotReady && !isOnWayHome),
             TooLate = operation.Failure?.Code is JobCode.TooLate,
+            ChangedNothing = operation.Kind is OperationKind.Patch && ComesBeforeInstalling(operation.Failure?.Code),
             WrongKernel = operation.Failure?.Code is JobCode.WrongKernel,
         },
     };
@@ -109,10 +111,16 @@ public static class CampaignJobs
         return end < node.Deadline ? end : node.Deadline;
     }
 
+    // Packages are listed and downloaded before the first one is unpacked. A full disk, for one, can come at any time.
+    private static bool ComesBeforeInstalling(string? code) => code is "no-repositories" or "repository-unreachable" or "repository-changed"
+        or "repository-inconsistent" or "release-mismatch" or "subscription-required" or "clock" or "signature" or "would-remove"
+        or "would-change-excluded" or "no-advisories" or "unsupported-option" or OperationMachine.PlanChanged
+        or JobCode.ScriptRefused or JobCode.ScriptUnavailable or JobCode.InvalidJob or JobCode.UnsupportedJob;
+
     private static string What(OperationRecord operation) => operation.Kind switch
     {
-        OperationKind.Patch => "Patch",
-        OperationKind.Reboot => "Reboot",
+        OperationKind.Patch => "The update",
+        OperationKind.Reboot => "The restart",
         _ => operation.Reason ?? "Step",
     };
 
@@ -133,7 +141,7 @@ public static class CampaignJobs
         WorkKind.StopGuest or WorkKind.StartGuest => (
             new PowerGuest(work.Job, seconds, work.Vmid!.Value, work.Kind is WorkKind.StartGuest) { ThroughHa = throughHa },
             work.Kind is WorkKind.StartGuest ? "Start" : "Shutdown"),
-        WorkKind.Reboot => (new RebootHost(work.Job, seconds), "Reboot"),
+        WorkKind.Reboot => (new RebootHost(work.Job, seconds), "Restart"),
         _ => throw new ArgumentOutOfRangeException(nameof(work), work.Kind, "A patch has a script."),
     };
 }

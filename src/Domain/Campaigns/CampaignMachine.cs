@@ -24,7 +24,8 @@ public static class CampaignMachine
 
         if (!campaign.IsOver)
         {
-            return new Refusal("campaign-running", $"Campaign {campaign.Id} of this cluster is {(campaign.Status is CampaignStatus.Halted ? "halted: resume or abort it" : "under way")}.");
+            var state = campaign.Status is CampaignStatus.Halted ? "has halted. Resume or end it first" : "is under way";
+            return new Refusal("campaign-running", $"Rolling update {campaign.Id} of this cluster {state}.");
         }
 
         if (plan.Refusal is { } refusal)
@@ -39,7 +40,8 @@ public static class CampaignMachine
             StartedAt = now,
             Nodes = [.. plan.Nodes.Select(node => new NodeProgress(node.Node, NodeStep.Pending) { Since = now, Deadline = now })],
         };
-        return begun.Tell(null, $"{plan.Order.RequestedBy} started the campaign over {plan.Nodes.Count} node(s).", now);
+        return begun.Tell(null, $"{plan.Order.RequestedBy} started the rolling update of {Listing.Counted(plan.Nodes.Count, "host")}.",
+            now);
     }
 
     /// <summary>Takes how something ended that was asked for. What is not under way, or has ended before, is no news.</summary>
@@ -50,7 +52,9 @@ public static class CampaignMachine
             return campaign;
         }
 
-        return campaign.With(node with { Work = [.. node.Work.Select(work => work.Job == job ? work with { End = end } : work)] });
+        CampaignWork[] all = [.. node.Work.Select(work => work.Job == job ? work with { End = end } : work)];
+        var isInPart = node.PartlyUpdated || all.Any(work => HostSkips.MayLeavePart(campaign.Order!, work));
+        return campaign.With(node with { Work = all, PartlyUpdated = isInPart });
     }
 
     /// <summary>Pauses it at its next check: a step that is under way is finished, and what it changed stays until the campaign goes on or is aborted.</summary>
@@ -58,7 +62,8 @@ public static class CampaignMachine
     {
         _ when campaign.IsOver => NotRunning(campaign),
         CampaignStatus.Paused => campaign,
-        CampaignStatus.Running => (campaign with { Status = CampaignStatus.Paused, Reason = $"Paused by {by}." }).Tell(null, $"{by} paused the campaign.", now),
+        CampaignStatus.Running => (campaign with { Status = CampaignStatus.Paused, Reason = $"Paused by {by}." }).Tell(null,
+            $"{by} paused the rolling update.", now),
         _ => NotRunning(campaign),
     };
 
@@ -85,7 +90,7 @@ public static class CampaignMachine
             Reason = null,
             Order = windowEnd is null ? campaign.Order : campaign.Order! with { WindowEnd = windowEnd, Scheduled = null },
         };
-        on = on.Tell(on.Current?.Node, $"{by} resumed the campaign.", now);
+        on = on.Tell(on.Current?.Node, $"{by} resumed the rolling update.", now);
         return on.Current is not { } node ? on : on.With(Renew(node with { Anew = 0 }));
 
         // What still runs, or may, is awaited: nothing is asked for a second time while nobody knows how the first ended.
@@ -102,7 +107,8 @@ public static class CampaignMachine
     {
         { IsOver: true } => NotRunning(campaign),
         { Status: CampaignStatus.Aborting } => campaign,
-        _ => (campaign with { Status = CampaignStatus.Aborting, Reason = $"Aborted by {by}." }).Tell(campaign.Current?.Node, $"{by} aborted the campaign.", now),
+        _ => (campaign with { Status = CampaignStatus.Aborting, Reason = $"Ended by {by}." }).Tell(campaign.Current?.Node,
+            $"{by} ended the rolling update.", now),
     };
 
     /// <summary>A person's word that a node may be rebooted now.</summary>
@@ -116,7 +122,7 @@ public static class CampaignMachine
         return campaign.Current is not { Step: NodeStep.Approval } current || current.Node != node
             ? campaign.Nodes.Any(one => one.Node == node && one.Approved)
                 ? campaign
-                : new Refusal("nothing-to-approve", $"No reboot of {node} awaits approval.")
+                : new Refusal("nothing-to-approve", $"No restart of {node} waits for approval.")
             : campaign.With(current with { Approved = true }).Tell(node, $"{by} approved the restart of {node}.", now);
     }
 
@@ -229,6 +235,12 @@ public static class CampaignMachine
     internal static TimeSpan SettleTime(CampaignState campaign, NodeProgress node) =>
         TimeSpan.FromSeconds(campaign.Order!.Canary == node.Node ? campaign.Order.SoakSeconds : campaign.Order.Limits.SettleSeconds);
 
-    private static Refusal NotRunning(CampaignState campaign) => new(
-        "campaign-not-running", campaign.Id is null ? "This cluster never had a campaign." : $"Campaign {campaign.Id} is {campaign.Status.ToString().ToLowerInvariant()}.");
+    private static Refusal NotRunning(CampaignState campaign) => new("campaign-not-running", campaign.Status switch
+    {
+        _ when campaign.Id is null => "This cluster never had a rolling update.",
+        CampaignStatus.Halted => $"Rolling update {campaign.Id} has halted.",
+        CampaignStatus.Aborting => $"Rolling update {campaign.Id} is being ended.",
+        CampaignStatus.Aborted => $"Rolling update {campaign.Id} was ended.",
+        _ => $"Rolling update {campaign.Id} is completed.",
+    });
 }

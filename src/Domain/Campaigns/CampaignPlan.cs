@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
@@ -12,6 +13,10 @@ namespace NannyOrleans.Domain.Campaigns;
 /// <param name="Refusal">Why it could not be started; null when it could.</param>
 public sealed record CampaignPlan(CampaignOrder Order, IReadOnlyList<NodePlan> Nodes, VotesView? Votes, Refusal? Refusal)
 {
+    /// <summary>The freezes of the cluster at the time for which it is planned; absent once it has started.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<PlanFreeze>? Freezes { get; init; }
+
     /// <summary>The plan for a cluster.</summary>
     /// <param name="order">What was asked for.</param>
     /// <param name="picture">The cluster.</param>
@@ -23,17 +28,17 @@ public sealed record CampaignPlan(CampaignOrder Order, IReadOnlyList<NodePlan> N
         var known = picture.Nodes.Select(node => node.Node).ToHashSet();
         if (order.Nodes is { } asked && (asked.Distinct().Count() != asked.Count || asked.Count is 0))
         {
-            return Refused("nodes", asked.Count is 0 ? "No node is named." : "A node is named twice.");
+            return Refused("nodes", asked.Count is 0 ? "No host is named." : "A host is named twice.");
         }
 
         if ((order.Nodes ?? []).Concat(order.Canary is { } one ? [one] : []).Where(node => !known.Contains(node)).Select(node => (NodeName?)node).FirstOrDefault() is { } stranger)
         {
-            return Refused("unknown-node", $"This cluster has no node {stranger}.");
+            return Refused("unknown-node", $"This cluster has no host {stranger}.");
         }
 
         if (order is { Canary: { } canary, Nodes: { } named } && !named.Contains(canary))
         {
-            return Refused("canary", $"The canary {canary} is not among the nodes named.");
+            return Refused("canary", $"The canary {canary} is not among the hosts named.");
         }
 
         var nodes = Ordered(order, picture, serverOn, now).Select(node => NodePlan.Of(order, node, picture, count, now)).ToArray();
@@ -61,7 +66,7 @@ public sealed record CampaignPlan(CampaignOrder Order, IReadOnlyList<NodePlan> N
             : string.Empty;
         return new(
             "would-lose-quorum",
-            $"{down.Node} can never be rebooted: {votes.Expected} votes, {votes.Needed} needed, and not enough without it.{left} "
+            $"{down.Node} can never be restarted: {votes.Expected} votes, {votes.Needed} needed, and not enough without it.{left} "
             + "Ask for reboot \"never\" or without_quorum \"patch-only\", or give the cluster a quorum device.");
     }
 
@@ -125,6 +130,10 @@ public sealed record NodePlan(
 
     /// <summary>Why it needs a restart already, such as a new kernel or an old QEMU; null when it is not known to need one.</summary>
     public string? RebootReason { get; init; }
+
+    /// <summary>Its packages, whether it restarts, and the downtime of its guests; absent in a plan of an earlier release.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public HostForecast? Forecast { get; init; }
 
     internal static NodePlan Of(CampaignOrder order, NodeName node, ClusterPicture picture, Outcome<QuorumCount> count, DateTimeOffset now)
     {

@@ -7,18 +7,18 @@ public static class CampaignRepeats
 {
     /// <summary>Of <see cref="CampaignMachine.Pause"/>.</summary>
     public static string? OfPause(CampaignState campaign) =>
-        campaign.Status is CampaignStatus.Paused ? "The campaign is paused already." : null;
+        campaign.Status is CampaignStatus.Paused ? "The rolling update is paused already." : null;
 
     /// <summary>Of <see cref="CampaignMachine.Abort"/>.</summary>
     public static string? OfAbort(CampaignState campaign) =>
-        campaign.Status is CampaignStatus.Aborting ? "The campaign is being aborted already." : null;
+        campaign.Status is CampaignStatus.Aborting ? "The rolling update is being ended already." : null;
 
     /// <summary>Of <see cref="CampaignMachine.Resume"/>.</summary>
     public static string? OfResume(CampaignState campaign, DateTimeOffset? windowEnd) => (campaign.Status, windowEnd) switch
     {
         (not CampaignStatus.Running, _) => null,
-        (_, null) => "The campaign is neither paused nor halted.",
-        _ => "The campaign is neither paused nor halted. To give its window a new end, pause it first.",
+        (_, null) => "The rolling update is neither paused nor halted.",
+        _ => "The rolling update is neither paused nor halted. To give its window a new end, pause it first.",
     };
 
     /// <summary>Of <see cref="CampaignMachine.Approve"/>.</summary>

@@ -127,6 +127,10 @@ public sealed record NodeProgress(NodeName Node, NodeStep Step)
     /// <summary>How often a step of it was begun anew because what it had asked for never ran.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public int Anew { get; init; }
+
+    /// <summary>Whether an update of it has failed that may have installed a part of its packages.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool PartlyUpdated { get; init; }
 }
 
 /// <summary>Something that was asked of an agent or of the control plane, or is to be; its id makes asking twice harmless.</summary>
@@ -158,7 +162,7 @@ public sealed record WorkEnd(bool Succeeded, string? Detail)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool TooLate { get; init; }
 
-    /// <summary>Whether it is known that there was nothing to install or remove.</summary>
+    /// <summary>Whether it is known that nothing was installed or removed.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool ChangedNothing { get; init; }
 
@@ -397,7 +401,7 @@ public enum NodeStep
     [JsonStringEnumMemberName("failed")]
     Failed,
 
-    /// <summary>Final: it was never begun.</summary>
+    /// <summary>Final: it was never begun, or was passed over; then its note says why.</summary>
     [JsonStringEnumMemberName("skipped")]
     Skipped,
 }

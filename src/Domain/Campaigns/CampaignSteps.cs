@@ -38,7 +38,8 @@ internal static partial class CampaignSteps
             NodeStep.Reboot when !IsBusy(node) && WasRebooted(node, seen, now) => Return(campaign, node, now),
             // Its agent may say so before it reports the new boot: the guests come home before the campaign halts.
             NodeStep.Reboot when now < node.Deadline && node.Work.Any(work => work.End is { WrongKernel: true }) => campaign,
-            NodeStep.Reboot => AfterWork(campaign, node, now, () => AfterDeadline(campaign, node, $"{node.Node} has not reported since its reboot.", now)),
+            NodeStep.Reboot => AfterWork(campaign, node, now,
+                () => AfterDeadline(campaign, node, $"{node.Node} has not reported since its restart.", now)),
             NodeStep.Back => NotBack(campaign, node, seen, picture, now) is { } reason
                 ? AfterDeadline(campaign, node, reason, now, mustHalt: true)
                 : PutBack(campaign, WithReasonLeft(WithKernel(node, seen!), seen!), picture, $"{node.Node} is back.", now, next),
@@ -100,7 +101,7 @@ internal static partial class CampaignSteps
 
     private static CampaignState LeaveForNextTime(CampaignState campaign, NodeProgress node, DateTimeOffset now) => node.Guests is null
         ? campaign.Go(node, NodeStep.Skipped, node.Note!, now)
-        : campaign.Go(node with { Failed = true }, NodeStep.Back, $"{node.Note} Its guests come home.", now);
+        : campaign.Go(node with { Failed = true }, NodeStep.Back, $"{node.Note} Its guests move back.", now);
 
     private static CampaignState AtGates(CampaignState campaign, NodeProgress node, IReadOnlyList<GateResult> gates, DateTimeOffset now, Func<CampaignState> pass)
     {
@@ -147,7 +148,7 @@ internal static partial class CampaignSteps
         {
             return now < node.Deadline
                 ? campaign
-                : Stop(campaign, node, $"{node.Step} was asked for at {node.Since:u}, and its outcome is unknown.", now);
+                : Stop(campaign, node, $"{Called(node.Step)} began at {node.Since:u}, and its outcome is unknown.", now);
         }
 
         return Undone(node) is not { } reason ? done()
@@ -166,6 +167,16 @@ internal static partial class CampaignSteps
     public static CampaignState AfterDeadline(
         CampaignState campaign, NodeProgress node, string reason, DateTimeOffset now, bool mustHalt = false) =>
         now < node.Deadline ? campaign : mustHalt ? Halt(campaign, node, reason, now) : Fail(campaign, node, reason, now);
+
+    private static string Called(NodeStep step) => step switch
+    {
+        NodeStep.PatchGuests => "The update of its guests",
+        NodeStep.Patch => "Its update",
+        NodeStep.Reboot => "Its restart",
+        NodeStep.Drain or NodeStep.GuestsHome => "The move of its guests",
+        NodeStep.CephFlagsOn or NodeStep.CephFlagsOff => "The change of Ceph's noout flag",
+        _ => "The change of its maintenance mode",
+    };
 
     private static CampaignState AfterPreflight(CampaignState campaign, NodeProgress node, DateTimeOffset now, Func<JobId> next) => campaign.Order!.Guests is GuestsFirst.None
         ? Patch(campaign, node, now, next)
@@ -200,7 +211,8 @@ internal static partial class CampaignSteps
             || (order.Reboot is RebootPolicy.Always && seen is { KernelRunning: not null, KernelNewest: not null });
         if (seen is null || seen.At <= node.Since || !seen.IsFresh(now) || !isKnown)
         {
-            return AfterDeadline(campaign, node, seen?.RebootReason ?? $"{node.Node} has not said since its patch whether it needs a reboot.", now);
+            return AfterDeadline(campaign, node, seen?.RebootReason
+                ?? $"{node.Node} has not said since its update whether it needs a restart.", now);
         }
 
         if (order.Reboot is RebootPolicy.IfNeeded && seen.RebootRequired is false)
@@ -266,7 +278,8 @@ internal static partial class CampaignSteps
         var isLeftOut = campaign.Order!.OnFailure is FailurePolicy.SkipNode
             && node.Step is not (NodeStep.MaintenanceOff or NodeStep.CephFlagsOff or NodeStep.GuestsHome or NodeStep.Reboot);
         return isLeftOut
-            ? campaign.With(CampaignMachine.Enter(campaign, node with { Failed = true, Note = reason }, NodeStep.Back, now)).Tell(node.Node, $"Failed: {reason} It is put back and left out.", now)
+            ? campaign.With(CampaignMachine.Enter(campaign, node with { Failed = true, Note = reason }, NodeStep.Back, now)).Tell(node.Node,
+                $"Failed: {reason} It is put back and skipped.", now)
             : Stop(campaign, node, reason, now);
     }
 
@@ -329,7 +342,8 @@ internal static partial class CampaignSteps
         return count.IsRefused ? count.Refusal.Message
             : !count.Value.IsQuorate ? "The cluster has no quorum."
             : !count.Value.IsUp(node.Node) ? $"{node.Node} is not part of the quorum."
-            : campaign.Order is { Reboot: RebootPolicy.IfNeeded } && node.Rebooted && seen.RebootRequired is null ? $"{node.Node} does not say whether it needs another reboot."
+            : campaign.Order is { Reboot: RebootPolicy.IfNeeded } && node.Rebooted
+                && seen.RebootRequired is null ? $"{node.Node} does not say whether it needs another restart."
             : null;
     }
 

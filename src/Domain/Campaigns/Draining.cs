@@ -18,7 +18,7 @@ internal static class Draining
         return campaign.Order!.CephFlags && picture.Find(node.Node)?.Sees?.Ceph is not null
             ? Ask(
                 campaign with { CephFlags = ["noout"] }, node, NodeStep.CephFlagsOn, [new(next(), WorkKind.CephFlagsOn, node.Node)],
-                "Setting Ceph's noout flag: no data moves while a node is away.", now)
+                "Setting Ceph's noout flag: no data moves while a host is away.", now)
             : Maintain(campaign, node, picture, now, next);
     }
 

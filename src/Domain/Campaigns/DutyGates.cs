@@ -19,7 +19,7 @@ public sealed record DutiesSeen(NodeName? Node, IReadOnlyList<GateResult> Gates)
 {
     /// <summary>Those of a node. Not to have looked is no permission.</summary>
     public IReadOnlyList<GateResult> For(NodeName node) =>
-        node == Node ? Gates : [DutyGates.Unknown($"It has not been looked yet whether {node} has a Backup Server or a QDevice.")];
+        node == Node ? Gates : [DutyGates.Unknown($"It is not checked yet whether {node} has a Backup Server or a QDevice.")];
 }
 
 /// <summary>

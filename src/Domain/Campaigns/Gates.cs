@@ -177,7 +177,7 @@ public static class Gates
             }
         }
 
-        return picture.Awaited(now) is { } awaited ? Wait("nodes", awaited) : Pass("nodes", "Every node is up and part of the quorum.");
+        return picture.Awaited(now) is { } awaited ? Wait("nodes", awaited) : Pass("nodes", "Every host is up and part of the quorum.");
     }
 
     private static GateResult Ha(CampaignState campaign, NodeName node, ClusterPicture picture, DateTimeOffset now)
@@ -227,7 +227,7 @@ public static class Gates
 
             if (ha.MaintenanceRequested.FirstOrDefault(name => !(own && name == node.Value)) is { } requested)
             {
-                return Wait("ha", $"Maintenance mode is asked for {requested}, and not by this campaign.");
+                return Wait("ha", $"Maintenance mode is asked for {requested}, and not by this rolling update.");
             }
 
             foreach (var (name, lrm) in ha.Lrms)
@@ -328,7 +328,7 @@ public static class Gates
     // restarted for as long as the window is open.
     private static GateResult Window(CampaignState campaign, DateTimeOffset now, bool takesDown) => campaign switch
     {
-        { Order.Scheduled: not null, Current.Work: not [] } => Pass("window", "Each job has its last moment to begin."),
+        { Order.Scheduled: not null, Current.Work: not [] } => Pass("window", "Each task has its last moment to begin."),
         { Order.Scheduled: not null, Current.Guests: not null } => Window(campaign.Order, now, takesDown: false),
         _ => Window(campaign.Order!, now, takesDown),
     };
@@ -343,7 +343,8 @@ public static class Gates
         var needed = TimeSpan.FromSeconds(takesDown ? order.Limits.RebootSeconds : 0);
         return now + needed < end
             ? Pass("window", $"The window is open until {end:u}.")
-            : new("window", GateVerdict.Never, takesDown && now < end ? $"The window ends at {end:u}; a reboot may take {needed}." : $"The window ended at {end:u}.");
+            : new("window", GateVerdict.Never, takesDown
+                && now < end ? $"The window ends at {end:u}; a restart may take {needed}." : $"The window ended at {end:u}.");
     }
 
     private static GateResult Space(NodePicture? seen, NodeName node) => seen switch

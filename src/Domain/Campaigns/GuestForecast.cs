@@ -48,7 +48,7 @@ public sealed class GuestForecast(CampaignOrder order, IEnumerable<FleetMember> 
     {
         if (ProtectionGaps.LastRefusal(member.Target, member.Around) is { } refusal)
         {
-            return $"Its last update was refused: {refusal.Message.TrimEnd('.')}. If that is still so, it is left out.";
+            return $"Its last update was refused: {refusal.Message.TrimEnd('.')}. If that is still so, it is skipped.";
         }
 
         // These do not happen again: the packages are held, the guest runs now, or the cause is known to be gone.
@@ -58,7 +58,7 @@ public sealed class GuestForecast(CampaignOrder order, IEnumerable<FleetMember> 
             return null;
         }
 
-        var effect = order.OnFailure is FailurePolicy.Stop ? "the rolling update halts" : "its host is left out";
+        var effect = order.OnFailure is FailurePolicy.Stop ? "the rolling update halts" : "its host is skipped";
         return $"Its last check or update failed: it {FailureAdvice.Of(failure.Code).Cause}. If that happens again, {effect}.";
     }
 }

@@ -39,6 +39,10 @@ public static class GuestMoves
             .Select(gates => new GateResult(gates.Key, gates.Max(gate => gate.Verdict), gates.ToArray().Reasons())),
     ];
 
+    /// <summary>The guests for which one of the <see cref="Conditions"/> does not hold.</summary>
+    internal static HashSet<Vmid> Undecided(CampaignOrder order, NodeName node, ClusterPicture picture, DateTimeOffset now) =>
+        [.. Decide(order, node, picture, now).Where(decision => decision.Condition is not null).Select(decision => decision.Move.Vmid)];
+
     /// <summary>
     /// What becomes of guests that did not move where they were to: each goes to the next node that can have it, or is shut down when none
     /// can.
@@ -128,26 +132,26 @@ public static class GuestMoves
         var single = picture.Nodes.Count is 1;
         return guest switch
         {
-            { HaManaged: true } when single => Is(GuestWay.Leave, "HA stops it with its node and starts it again."),
+            { HaManaged: true } when single => Is(GuestWay.Leave, "HA stops it with its host and starts it again."),
             { HaManaged: true } => OfHa(order, node, guest, picture, now),
 
             // Once it is shut down nobody restarts the node, and a migration that fails may leave it down.
-            { IsServer: true } => Is(GuestWay.Leave, "This server runs in it: it goes down with its node and starts at boot.") with
+            { IsServer: true } => Is(GuestWay.Leave, "This server runs in it: it goes down with its host and starts at boot.") with
             {
                 Condition = guest.OnBoot is true ? null : new(
                     "server", GateVerdict.Wait, $"This server runs in {Named(guest)}, which does not start at boot. Turn that on."),
             },
-            _ when order.Drain is DrainPolicy.Leave => Is(GuestWay.Leave, "It goes down with its node and is started again."),
+            _ when order.Drain is DrainPolicy.Leave => Is(GuestWay.Leave, "It goes down with its host and is started again."),
             { Status: GuestStatus.Unknown } =>
                 Is(GuestWay.Leave, "It is not known whether it runs.") with
                 {
                     Condition = Awaits($"It is not known whether {Named(guest)} runs."),
                 },
             { Status: not GuestStatus.Running } =>
-                Is(GuestWay.Leave, "It does not run as usual: it goes down with its node and is started again."),
+                Is(GuestWay.Leave, "It does not run as usual: it goes down with its host and is started again."),
             { Lock: { } held } => Is(GuestWay.ShutDown, $"It is locked ({held}).") with { Condition = IsLocked(guest, held) },
             _ when order.Drain is DrainPolicy.ShutDown => Is(GuestWay.ShutDown, "It is shut down and started again."),
-            _ when single => Is(GuestWay.ShutDown, "There is no other node to move to."),
+            _ when single => Is(GuestWay.ShutDown, "There is no other host to move to."),
             { HaManaged: null } => Is(GuestWay.ShutDown, "It is not moved while it is not known whether HA manages it.") with
             {
                 Condition = Awaits($"It is not known whether HA manages {Named(guest)}."),
@@ -233,7 +237,7 @@ public static class GuestMoves
             { Unknown: [] } =>
                 new(Move(guest, GuestWay.ShutDown, $"It is shut down and started again, as it can move nowhere: {place.Against}"), null),
             _ => new(
-                Move(guest, GuestWay.ShutDown, "No other node is known to have room for it."),
+                Move(guest, GuestWay.ShutDown, "No other host is known to have room for it."),
                 new("room", GateVerdict.Wait, $"It is not known yet {place.Unknown.Listed()}: guests of {node.Node} may go there.")),
         };
     }

@@ -27,6 +27,9 @@ public sealed record GuestPatch(Vmid Vmid, GuestType Type, string Name, string? 
 /// <summary>Says which guests are patched before their node.</summary>
 public static class GuestPatches
 {
+    /// <summary>What <see cref="LeftOut"/> begins with.</summary>
+    public const string Skipped = "Skipped: ";
+
     /// <summary>
     /// The guests of a node that were asked for: containers from outside, a VM by the agent inside it, or through its QEMU guest agent
     /// where that is allowed for it. What does not run, and a VM with neither, is named with the reason why it is left out.
@@ -51,7 +54,8 @@ public static class GuestPatches
                 new(guest.Vmid, guest.Type, guest.Name, null, "A person has skipped it."),
             { Type: GuestType.Lxc } or { Agent: null, AgentlessVm: true } => new GuestPatch(guest.Vmid, guest.Type, guest.Name, guest.Id, null),
             { Agent: { } agent } => new(guest.Vmid, guest.Type, guest.Name, agent.Value, null),
-            _ => new(guest.Vmid, guest.Type, guest.Name, null, "It has no agent inside, and it is not allowed to patch it from outside (agentless_vm)."),
+            _ => new(guest.Vmid, guest.Type, guest.Name, null,
+                "It has no agent inside, and it is not allowed to update it from outside (agentless_vm)."),
         }),
     ];
 
@@ -60,7 +64,7 @@ public static class GuestPatches
     public static string? LeftOut(IEnumerable<string> guests) => guests.ToArray() switch
     {
         [] => null,
-        var all => $"Left out: {string.Join(" ", all.Take(MostNamed))}{(all.Length > MostNamed ? $" And {all.Length - MostNamed} more." : string.Empty)}",
+        var all => $"{Skipped}{string.Join(" ", all.Take(MostNamed))}{(all.Length > MostNamed ? $" And {all.Length - MostNamed} more." : string.Empty)}",
     };
 
     /// <summary>Why a guest is left out, with its name.</summary>

@@ -43,7 +43,7 @@ public static class GuestSkips
         {
             var names = haltedAt.Select(failed => failed.Name).ToArray();
             var where = names is [] ? "has not halted at a guest" : $"has halted at {names.Listed()}, not at that guest";
-            return new Refusal("nothing-to-skip", $"The campaign {where}.");
+            return new Refusal("nothing-to-skip", $"The rolling update {where}.");
         }
 
         var order = campaign.Order! with { SkippedGuests = [.. campaign.Order.SkippedGuests ?? [], guest] };

@@ -61,7 +61,7 @@ internal sealed class MoveRoom(NodeName from, ClusterPicture picture, DateTimeOf
 
         if (!node.IsFresh(now))
         {
-            return new(node.Node, "it is not known how that node is", null) { IsSilent = true };
+            return new(node.Node, "it is not known how that host is", null) { IsSilent = true };
         }
 
         if (!memory.TryGetValue(node.Node, out var free))

@@ -18,12 +18,12 @@ internal static class MoveWords
         var sentences = new List<string>();
         if (moves.Count(IsMoved) is > 0 and var moved)
         {
-            sentences.Add($"Moving {moved} guest(s) away from {node}.");
+            sentences.Add($"Moving {Listing.Counted(moved, "guest")} away from {node}.");
         }
 
         if (moves.Count(move => move.Way is GuestWay.ShutDown) is > 0 and var stopped)
         {
-            sentences.Add($"Shutting down {stopped} guest(s) on {node}.");
+            sentences.Add($"Shutting down {Listing.Counted(stopped, "guest")} on {node}.");
         }
 
         sentences.AddRange(Staying(node, moves));
@@ -46,12 +46,12 @@ internal static class MoveWords
         var sentences = new List<string>();
         if (moves.Count(IsMoved) is > 0 and var moved)
         {
-            sentences.Add($"{moved} guest(s) have left {node}.");
+            sentences.Add(moved is 1 ? $"1 guest has left {node}." : $"{moved} guests have left {node}.");
         }
 
         if (moves.Count(move => move.Way is GuestWay.ShutDown) is > 0 and var stopped)
         {
-            sentences.Add($"{stopped} guest(s) are shut down.");
+            sentences.Add(stopped is 1 ? "1 guest is shut down." : $"{stopped} guests are shut down.");
         }
 
         return string.Join(" ", sentences.Concat(Staying(node, moves)));
@@ -64,7 +64,7 @@ internal static class MoveWords
     /// <param name="status">What that node says of it.</param>
     public static string AfterWayOut(GuestMove move, NodeName node, NodeName? at, GuestStatus? status) => (at, status) switch
     {
-        (null, _) => $"{Named(move)} has left {node}; no other node has reported it yet.",
+        (null, _) => $"{Named(move)} has left {node}; no other host has reported it yet.",
         (_, GuestStatus.Running) => $"{Named(move)} runs on {at}.",
         (_, GuestStatus.Stopped) => $"{Named(move)} is on {at} and is stopped. It is started after the restart of {node}.",
         _ => $"{Named(move)} is on {at}.",

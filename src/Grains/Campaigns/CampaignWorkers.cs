@@ -173,7 +173,7 @@ internal sealed class CampaignWorkers(ClusterId cluster, IGrainFactory grains, P
         // A full outbox empties.
         if (refusal is { Code: not "outbox-full" })
         {
-            refused[work.Job] = new(false, refusal.Message);
+            refused[work.Job] = new(false, refusal.Message) { ChangedNothing = true };
         }
     }
 

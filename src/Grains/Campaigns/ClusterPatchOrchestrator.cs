@@ -2,12 +2,14 @@ using Microsoft.Extensions.Logging;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Campaigns;
+using NannyOrleans.Domain.Updates;
 using NannyOrleans.Grains.Changes;
 using NannyOrleans.Grains.Clusters;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Nodes;
 using NannyOrleans.Grains.Operations;
 using NannyOrleans.Grains.Telemetry;
+using NannyOrleans.Grains.Updates;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
 
@@ -57,6 +59,7 @@ internal sealed partial class ClusterPatchOrchestrator(
         var takesDown = order is { Mode: PatchMode.Apply, Reboot: not RebootPolicy.Never };
         var seen = takesDown ? await GrainFactory.PictureForTakeDown(Id, order.Nodes, clock) : await Cluster.Picture(pace: null);
         var plan = CampaignPlan.Of(order, await Groups.Into(seen.Picture), seen.ServerOn, clock.GetUtcNow());
+        plan = plan with { Nodes = await Task.WhenAll(plan.Nodes.Select(node => WithForecast(order, node, seen.Picture))) };
         if (order.Guests is GuestsFirst.None)
         {
             return plan;
@@ -114,6 +117,18 @@ internal sealed partial class ClusterPatchOrchestrator(
     public Task<Outcome<CampaignState>> Skip(JobId id, string guest, string by) =>
         Change(id, (campaign, now) => GuestSkips.Skip(campaign, guest, by, now));
 
+    public async Task<Outcome<CampaignState>> SkipHost(JobId id, NodeName node, string by)
+    {
+        // No report is asked for while it is halted.
+        if (stored.State.Id == id && HostSkips.Obstacle(stored.State) is null && stored.State.Current!.Node == node)
+        {
+            await GrainFactory.NewReportOf(Id, node, clock);
+        }
+
+        var seen = await Cluster.Picture(pace: null);
+        return await Change(id, (campaign, now) => HostSkips.Skip(campaign, node, seen.Picture, by, now));
+    }
+
     public Task<CampaignState> Get() => Task.FromResult(stored.State);
 
     public async Task<CampaignPage> Watch(long version, TimeSpan wait)
@@ -139,13 +154,39 @@ internal sealed partial class ClusterPatchOrchestrator(
 
     public Task ReceiveReminder(string reminderName, TickStatus status) => HasMore ? Look() : Disarm();
 
+    private async Task<NodePlan> WithForecast(CampaignOrder order, NodePlan node, ClusterPicture picture)
+    {
+        var pending = await PendingOn(picture.Find(node.Node)?.Agent);
+        return node with { Forecast = HostForecast.Of(order, node, picture, pending, clock.GetUtcNow()) };
+    }
+
+    private async Task<IReadOnlyList<PendingUpdate>?> PendingOn(AgentId? host)
+    {
+        if (host is not { } agent)
+        {
+            return null;
+        }
+
+        try
+        {
+            var query = new PendingQuery(0, MostPackages) { AgentId = agent.Value, Source = SourceName.Packages };
+            return (await GrainFactory.GetGrain<IUpdatesGrain>(0).List(query)).Items;
+        }
+        catch (Exception failure)
+        {
+            // A campaign starts whether or not history can be read. Its plan then says that the restart is not known.
+            Log.NotLooked(logger, this.GetPrimaryKeyString(), failure);
+            return null;
+        }
+    }
+
     private static TaskCompletionSource NewNews() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     private async Task<Outcome<CampaignState>> Change(JobId id, Func<CampaignState, DateTimeOffset, Outcome<CampaignState>> change)
     {
         if (stored.State.Id != id)
         {
-            return new Refusal("campaign-not-running", $"Campaign {id} of this cluster does not run.");
+            return new Refusal("campaign-not-running", $"Rolling update {id} of this cluster does not run.");
         }
 
         var outcome = change(stored.State, clock.GetUtcNow());
@@ -374,6 +415,7 @@ internal sealed partial class ClusterPatchOrchestrator(
     private static readonly TimeSpan AskAgainAfter = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan ReminderPeriod = TimeSpan.FromMinutes(1); // Orleans' shortest
     private const string Reminder = "look";
+    private const int MostPackages = 2000;
 
     private static partial class Log
     {

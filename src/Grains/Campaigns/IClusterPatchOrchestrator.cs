@@ -51,6 +51,13 @@ public interface IClusterPatchOrchestrator : IGrainWithStringKey
     [Alias("Skip")]
     Task<Outcome<CampaignState>> Skip(JobId id, string guest, string by);
 
+    /// <summary>Lets a halted campaign go on without the node that has halted it, where that is safe; stored when this returns.</summary>
+    /// <param name="id">The campaign; another one is refused.</param>
+    /// <param name="node">The node.</param>
+    /// <param name="by">Who says so.</param>
+    [Alias("SkipHost")]
+    Task<Outcome<CampaignState>> SkipHost(JobId id, NodeName node, string by);
+
     /// <summary>The cluster's campaign, the running or the last one; its <see cref="CampaignState.Id"/> is null when there never was one.</summary>
     [AlwaysInterleave]
     [Alias("Get")]

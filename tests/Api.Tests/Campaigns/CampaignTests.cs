@@ -62,7 +62,8 @@ public sealed class CampaignTests(SharedServer shared)
         var busy = Assert.Single(node.GetProperty("gates").EnumerateArray(), gate => gate.GetProperty("verdict").GetString() is not "pass");
         Assert.Equal(("tasks", "pve1 is busy: backup of CT 100."), (busy.GetProperty("name").GetString(), busy.GetProperty("reason").GetString()));
         var move = Assert.Single(node.GetProperty("guests").EnumerateArray());
-        Assert.Equal(("shutdown", "There is no other node to move to."), (move.GetProperty("way").GetString(), move.GetProperty("reason").GetString()));
+        Assert.Equal(("shutdown", "There is no other host to move to."),
+            (move.GetProperty("way").GetString(), move.GetProperty("reason").GetString()));
         Assert.Equal(0, (await shared.Admin.Get(Path(host))).Is(200).Json.GetArrayLength());
         Assert.True(host.HasNoJob());
     }
@@ -141,7 +142,8 @@ public sealed class CampaignTests(SharedServer shared)
         const string Order = """{"mode":"dry-run","guests":"all"}""";
         var plan = (await shared.Admin.PostLikeCurl($"{Path(host)}/plan", Order)).Is(200).Json.GetProperty("nodes")[0].GetProperty("patched_first");
         Assert.Equal(
-            [(web.Vmid.Value, null), (vm.Vmid.Value, null), (windows.Vmid.Value, "It has no agent inside, and it is not allowed to patch it from outside (agentless_vm).")],
+            [(web.Vmid.Value, null), (vm.Vmid.Value, null),
+                (windows.Vmid.Value, "It has no agent inside, and it is not allowed to update it from outside (agentless_vm).")],
             plan.EnumerateArray().Select(guest => (guest.GetProperty("vmid").GetInt32(), guest.GetProperty("reason").GetString())));
 
         var id = (await shared.Admin.PostLikeCurl(Path(host), Order)).Is(202).Text("id");
@@ -170,7 +172,7 @@ public sealed class CampaignTests(SharedServer shared)
         Assert.Equal("running", (await shared.Admin.PostLikeCurl($"{Path(host)}/{id}/resume", "")).Is(202).Text("status"));
         (await shared.Admin.PostLikeCurl($"{Path(host)}/{id}/abort", "")).Is(202);
         var ended = await Waiting.Until(() => shared.Admin.Get($"{Path(host)}/{id}"), campaign => campaign.Text("status") is "aborted", "the campaign to end");
-        Assert.Contains("Aborted by admin", ended.Text("reason"), StringComparison.Ordinal);
+        Assert.Contains("Ended by admin", ended.Text("reason"), StringComparison.Ordinal);
         Assert.True(host.HasNoJob());
     }
 

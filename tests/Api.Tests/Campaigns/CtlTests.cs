@@ -18,7 +18,7 @@ public sealed class CtlTests(SharedServer shared)
         var seen = report.Host! with { RebootRequired = true, RebootReason = "QEMU runs old code (VM 200)" };
         await host.ReportInventory(report with { Host = seen });
         var (_, said) = await Ctl("campaign", "plan", host.Cluster.Value, "--mode", "apply");
-        Assert.Contains("needs a restart: QEMU runs old code (VM 200)", said, StringComparison.Ordinal);
+        Assert.Contains("Restart expected (QEMU runs old code (VM 200))", said, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -27,10 +27,13 @@ public sealed class CtlTests(SharedServer shared)
         await using var host = await HostPeer.Register(shared.Admin, Some.Cluster());
         await host.Connect(shared.Server.Url);
         await host.ReportInventory(Some.Healthy(host, Some.Container()));
-        var (code, said) = await Ctl("campaign", "plan", host.Cluster.Value, "--mode", "apply");
+        var (code, said) = await Ctl("rolling-update", "plan", host.Cluster.Value);
         Assert.Equal(0, code);
-        Assert.Contains("pve1: 3 updates, reboot not needed so far", said, StringComparison.Ordinal);
-        Assert.Contains("There is no other node to move to.", said, StringComparison.Ordinal);
+        Assert.Contains("Guests are not updated, only hosts. To update them too, add --guests all.", said, StringComparison.Ordinal);
+        Assert.Contains("Restart not known (check the host for updates first). If it restarts: 1 guest is down", said,
+            StringComparison.Ordinal);
+        Assert.Contains("1. pve1: 3 updates", said, StringComparison.Ordinal);
+        Assert.Contains("There is no other host to move to.", said, StringComparison.Ordinal);
 
         using var stop = new CancellationTokenSource();
         var reports = Task.Run(async () =>
@@ -47,13 +50,13 @@ public sealed class CtlTests(SharedServer shared)
         await host.Report(Some.Success(job));
         Assert.Equal(0, await start.Exit());
         await stop.CancelAsync();
-        Assert.Contains("pve1      patch            Updating pve1.", start.Log, StringComparison.Ordinal);
+        Assert.Contains("pve1      update host    Updating pve1.", start.Log, StringComparison.Ordinal);
         Assert.Contains("completed: pve1 done", start.Lines[^1], StringComparison.Ordinal);
 
         var (watched, told) = await Ctl("campaign", "watch", host.Cluster.Value);
         Assert.Equal((0, start.Lines[^1]), (watched, told.Split('\n')[^1]));
         Assert.Contains("1 of 1 done", (await Ctl("campaign", "list", host.Cluster.Value)).Said, StringComparison.Ordinal);
-        var id = start.Lines[^1].Split(' ')[1];
+        var id = start.Lines[^1].Split(' ')[2];
         var line = Assert.Single((await Ctl("campaign", "list")).Said.Split('\n'), line => line.Contains(id, StringComparison.Ordinal));
         Assert.Contains(host.ClusterName, line, StringComparison.Ordinal);
     }
@@ -70,11 +73,60 @@ public sealed class CtlTests(SharedServer shared)
         var (code, said) = await Ctl("campaign", "start", host.Cluster.Value, "--mode", "apply", "--gate-seconds", "1");
         Assert.Equal(3, code);
         Assert.Contains("pve1 is busy: backup of CT 100.", said, StringComparison.Ordinal);
-        Assert.Contains($"To go on: nannyctl campaign resume {host.Cluster}. To end it and put back what it changed: nannyctl campaign abort {host.Cluster}", said.Split('\n'));
+        Assert.Contains($"To try again: nannyctl rolling-update resume {host.Cluster}", said.Split('\n'));
+        Assert.Contains($"To go on without pve1: nannyctl rolling-update skip-host {host.Cluster} pve1", said.Split('\n'));
         var (aborted, answer) = await Ctl("campaign", "abort", host.Cluster.Value);
         Assert.Equal(0, aborted);
-        Assert.Contains("Aborted by admin", answer, StringComparison.Ordinal);
+        Assert.Contains("Ended by admin", answer, StringComparison.Ordinal);
         Assert.Equal(3, (await Ctl("campaign", "watch", host.Cluster.Value)).Code);
+    }
+
+    [Long]
+    [Fact]
+    public async Task One_is_planned_for_later_and_cancelled_and_a_host_is_skipped()
+    {
+        await using var host = await HostPeer.Register(shared.Admin, Some.Cluster());
+        await host.Connect(shared.Server.Url);
+        var cluster = host.Cluster.Value;
+        var busy = Some.Healthy(host).Host! with { RunningTasks = ["backup of CT 100"] };
+        await host.ReportInventory(Some.Healthy(host) with { Host = busy });
+        var at = $"{DateTime.Now.AddDays(2):yyyy-MM-dd} 12:00";
+
+        Assert.Contains($"starts at {at}.", (await Ctl("campaign", "start", cluster, "--mode", "apply", "--at", at)).Said);
+        Assert.Contains($"Planned: {host.ClusterName} at {at}.", (await Ctl("campaign", "list", cluster)).Said);
+        Assert.Contains(host.ClusterName, (await Ctl("campaign", "planned")).Said);
+        Assert.Equal((0, $"The rolling update of {host.ClusterName} at {at} is cancelled."), await Ctl("campaign", "cancel", cluster));
+        Assert.Equal(2, (await Ctl("rolling-update", "start", cluster, "--mode", "apply", "--at", "tonight")).Code);
+
+        Assert.Equal(3, (await Ctl("campaign", "start", cluster, "--mode", "apply", "--gate-seconds", "1")).Code);
+        var skipping = Ctl("campaign", "skip-host", cluster, "pve1");
+        while (!skipping.IsCompleted)
+        {
+            await host.ReportInventory(Some.Healthy(host) with { Host = busy });
+        }
+
+        Assert.StartsWith("pve1 is skipped.", (await skipping).Said);
+        Assert.Contains("completed: pve1 skipped", (await Ctl("campaign", "watch", cluster)).Said);
+    }
+
+    [Fact]
+    public void A_plan_is_broken_between_words_and_keeps_its_indents_at_80_columns()
+    {
+        const string Twice = "Stopped and moved twice, about 1 min each time (longer if disks are copied).";
+        Downtime[] guests = [.. Enumerable.Range(100, 12).Select(vmid => new Downtime(vmid, $"container-{vmid}", "moved-twice", Twice))];
+        var forecast =
+            new Forecast(["proxmox-kernel-6.17"], new("expected", "Restart expected (new kernel)"), guests, "12 containers go down twice.");
+        var plan = new Plan([new("pve1", 1, false, true, 2, [], [], [], []) { Forecast = forecast }], new(3, 2, 3), null);
+        var output = new StringWriter();
+        var console = AnsiConsole.Create(new() { Ansi = AnsiSupport.No, Out = new AnsiConsoleOutput(output) });
+        console.Profile.Width = 80;
+
+        console.Write(PlanView.Of(plan, 80));
+
+        var lines = output.ToString().TrimEnd().Split('\n');
+        Assert.Equal("   Restart expected (new kernel). 12 containers go down twice.", lines[3]);
+        Assert.Equal(3, lines.Count(line => line.StartsWith("     container-", StringComparison.Ordinal)));
+        Assert.All(lines[3..], line => Assert.StartsWith("   ", line));
     }
 
     [Fact]
@@ -85,7 +137,7 @@ public sealed class CtlTests(SharedServer shared)
         await host.ReportInventory(Some.Healthy(host));
         Assert.Equal((1, "drain: It must be one of migrate, shutdown, leave.\nmode: It must be one of dry-run, apply."), Sorted(await Ctl("campaign", "start", host.Cluster.Value, "--mode", "now", "--drain", "kill")));
         Assert.Equal((1, "There is no cluster 'nowhere'."), await Ctl("campaign", "watch", "nowhere"));
-        Assert.Equal((1, $"Cluster {host.Cluster} never had a campaign."), await Ctl("campaign", "pause", host.Cluster.Value));
+        Assert.Equal((1, $"Cluster {host.Cluster} never had a rolling update."), await Ctl("campaign", "pause", host.Cluster.Value));
 
         static (int, string) Sorted((int Code, string Said) answer) => (answer.Code, string.Join('\n', answer.Said.Split('\n').Order(StringComparer.Ordinal)));
     }

@@ -42,7 +42,7 @@ public sealed class OperationTests(SharedServer shared)
         var halted = await Waiting.Until(
             () => shared.Admin.Get($"/api/clusters/{host.Cluster}/campaigns/{campaign}"), answer => answer.Text("status") is "halted", "the campaign to halt");
         await stop.CancelAsync();
-        Assert.Contains($"(operation {step.Id})", halted.Text("reason"), StringComparison.Ordinal);
+        Assert.Contains($"(task {step.Id})", halted.Text("reason"), StringComparison.Ordinal);
         var ended = await Get(await shared.SignIn(("viewer", host.Cluster.Value)), step.Id.Value);
         Assert.Equal(("failed", "command-failed", "ERROR: no\n", "migration aborted\n"), (
             ended.Text("status"), ended.Json.GetProperty("failure").GetProperty("code").GetString(), ended.Text("stdout"), ended.Text("stderr")));

@@ -75,9 +75,9 @@ public sealed partial class ScheduleTests
 
         var started = await fleet.Add($"clusters/{cluster}/campaigns", """{"mode":"apply","reboot":"always","approve_reboots":true}""");
         var campaign = started.Header("Location")!;
-        Assert.StartsWith("The campaign is neither paused", (await Admin.Send("POST", $"{campaign}/resume")).Is(202).Text("notice"));
+        Assert.StartsWith("The rolling update is neither paused", (await Admin.Send("POST", $"{campaign}/resume")).Is(202).Text("notice"));
         Assert.Null((await Admin.Send("POST", $"{campaign}/pause")).Is(202).Header(NoticeHeader));
-        Assert.StartsWith("The campaign is paused already.", (await Admin.Send("POST", $"{campaign}/pause")).Is(202).Text("notice"));
+        Assert.StartsWith("The rolling update is paused already.", (await Admin.Send("POST", $"{campaign}/pause")).Is(202).Text("notice"));
         (await Admin.Send("POST", $"{campaign}/abort")).Is(202);
         await fleet.Until(() => Admin.Get(campaign), answer => answer.Text("status") is "aborted", "the campaign's end");
     }

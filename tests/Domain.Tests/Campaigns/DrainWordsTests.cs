@@ -19,12 +19,12 @@ public sealed class DrainWordsTests
         var pinned = Seen.Guest(102) with { Pinned = "mp0 is a bind mount" };
         var campaign = Looked(Ready(), With(server, Web, pinned), minutes: 0);
         Assert.Equal(
-            "Moving 1 guest(s) away from pve1. Shutting down 1 guest(s) on pve1. 100 guest-100 stays on pve1 and goes down with it.",
+            "Moving 1 guest away from pve1. Shutting down 1 guest on pve1. 100 guest-100 stays on pve1 and goes down with it.",
             campaign.News[^1].Text);
 
         campaign = Looked(Ended(campaign, new(true, null)), With(server, pinned with { Status = GuestStatus.Stopped }), minutes: 1);
         Assert.Equal(
-            "1 guest(s) have left pve1. 1 guest(s) are shut down. 100 guest-100 stays on pve1 and goes down with it.",
+            "1 guest has left pve1. 1 guest is shut down. 100 guest-100 stays on pve1 and goes down with it.",
             campaign.News[^1].Text);
     }
 

@@ -39,7 +39,7 @@ public sealed class DutyGatesTests
     [InlineData("a host is down", "part of the quorum: pve2")]
     [InlineData("one of four is down", "part of the quorum: pve4")]
     [InlineData("a host is silent", "part of the quorum: pve2")]
-    [InlineData("all are silent", "No node has reported lately")]
+    [InlineData("all are silent", "No host has reported lately")]
     [InlineData("more votes are expected", "Only 2 votes would stay online; 3 are needed")]
     [InlineData("a host is being restarted", "pve2 is being restarted")]
     [InlineData("a campaign runs", "rolling update")]

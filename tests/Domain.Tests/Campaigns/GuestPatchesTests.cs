@@ -55,7 +55,7 @@ public sealed class GuestPatchesTests
         var stopped = Assert.Single(GuestPatches.Of(All, Node(Guest(GuestType.Lxc) with { Status = GuestStatus.Stopped }))!);
         Assert.Equal((null, "It is stopped."), (stopped.Target, stopped.Reason));
         Assert.Equal(
-            $"Left out: {stopped.Name} (CT {stopped.Vmid}): It is stopped.", GuestPatches.LeftOut([GuestPatches.WhyNot(stopped)]));
+            $"Skipped: {stopped.Name} (CT {stopped.Vmid}): It is stopped.", GuestPatches.LeftOut([GuestPatches.WhyNot(stopped)]));
         Assert.Null(GuestPatches.LeftOut([]));
         Assert.EndsWith(" And 5 more.", GuestPatches.LeftOut(Enumerable.Range(0, 25).Select(number => $"{number}: It is stopped.")));
     }

@@ -49,7 +49,7 @@ public sealed class HomecomingTests
 
         var aborted = Looked(CampaignMachine.Abort(campaign, "admin", Some.Noon).Value!, picture, minutes: 3);
         aborted = Looked(aborted, picture, minutes: 4);
-        Assert.DoesNotContain("Aborted; everything is put back.", aborted.News.Select(news => news.Text));
+        Assert.DoesNotContain("Ended. Everything is put back.", aborted.News.Select(news => news.Text));
     }
 
     [Theory]

@@ -352,6 +352,7 @@ internal static class Stored
                     Note = "It failed.",
                     Failed = true,
                     Halts = true,
+                    PartlyUpdated = true,
                     Kernel = "6.17.4-1-pve",
                 },
             ],

@@ -1,4 +1,5 @@
 using NannyOrleans.Domain.Campaigns;
+using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Domain.Tests.Campaigns.Exploring;
@@ -39,6 +40,33 @@ internal static class Laws
         if (work.Kind is not (WorkKind.PatchNode or WorkKind.PatchGuests) && world.Nodes.Length > 1 && votes < world.Model.Needed)
         {
             throw new BrokenLaw($"{work.Kind} is asked for on {work.Via} though only {votes} of {world.Model.Needed} votes would stay.");
+        }
+    }
+
+    /// <summary>A node that is skipped is as the campaign found it, or wholly updated, and nothing more happens to it.</summary>
+    public static void MaySkip(World world, NodeName node)
+    {
+        if (world.Maintenance is not 0 || world.CephFlag)
+        {
+            throw new BrokenLaw($"{node} may be skipped, and maintenance mode or a Ceph flag would be left behind.");
+        }
+
+        var jobs = world.Jobs.Values.Where(job => job.Work.Via == node).ToArray();
+        if (jobs.Any(job => job.End is null && (job.Started || world.Now < job.Expires)))
+        {
+            throw new BrokenLaw($"{node} may be skipped, and something may still happen to it.");
+        }
+
+        var hasFailed = jobs.Any(job => job is { Work.Kind: WorkKind.PatchNode, End: { Succeeded: false, NeverRan: false } });
+        if (hasFailed && world.Nodes[World.Index(node)].Patched is 0)
+        {
+            throw new BrokenLaw($"{node} may be skipped, and its patch has failed half way.");
+        }
+
+        var hasWorkFailed = world.Faults < world.Model.Faults;
+        if (world.Model.Guest && !hasWorkFailed && !(world.GuestAt is 0 && world.GuestRuns))
+        {
+            throw new BrokenLaw($"{node} may be skipped, and the guest does not run at home.");
         }
     }
 

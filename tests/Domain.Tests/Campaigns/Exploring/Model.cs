@@ -33,6 +33,9 @@ public sealed record Model(int Nodes)
     /// <summary>Whether each node's next boot, and that one alone, is to bring an older kernel.</summary>
     public bool PinnedOnce { get; init; }
 
+    /// <summary>Whether a person may skip the node at which it has halted.</summary>
+    public bool SkipsHosts { get; init; }
+
     /// <summary>Whether corosync has <c>two_node: 1</c>.</summary>
     public bool TwoNode { get; init; }
 

@@ -171,6 +171,11 @@ internal sealed partial record World(
         if (Campaign.Current is { } node)
         {
             yield return ("a person approves", CampaignMachine.Approve(Campaign, node.Node, "admin", Now));
+            if (Model.SkipsHosts && HostSkips.Skip(Campaign, node.Node, Picture(), "admin", Now) is { IsRefused: false } skipped)
+            {
+                Laws.MaySkip(this, node.Node);
+                yield return ("a person skips the node", skipped);
+            }
         }
     }
 
@@ -370,6 +375,7 @@ internal sealed partial record World(
                 .Append(node.PatchedAt is null ? '-' : 'p').Append(node.Rebooted ? 'r' : '-').Append(node.Maintenance ? 'm' : '-').Append(node.Approved ? 'a' : '-')
                 .Append(node.Failed ? 'x' : '-')
                     .Append(node.Halts ? 'h' : '-')
+                    .Append(Model.SkipsHosts && node.PartlyUpdated ? 'i' : '-')
                     .Append(node.Anew)
                     .Append(node.BootId ?? "-")
                     .Append(node.Kernel);

@@ -1,22 +1,144 @@
+using System.Globalization;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using NannyOrleans.Api.Campaigns;
 using NannyOrleans.Api.Dashboard.Shell;
 using NannyOrleans.Domain.Campaigns;
+using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Api.Dashboard.Pages.Campaigns;
 
 /// <summary>A campaign's words, as the API and nannyctl spell them, and how they are meant.</summary>
-internal static class CampaignWords
+internal static partial class CampaignWords
 {
     /// <summary>The word of a status, step, verdict or choice.</summary>
     public static string Of<T>(T value)
         where T : struct, Enum => JsonSerializer.Serialize(value).Trim('"');
 
+    /// <summary>A campaign's status for a person.</summary>
+    public static string Status(CampaignView campaign) => campaign.Status switch
+    {
+        CampaignStatus.Running => Awaiting(campaign) is null ? "Running" : "Needs approval",
+        CampaignStatus.Aborting => "Ending",
+        CampaignStatus.Aborted => "Ended",
+        CampaignStatus.Completed when campaign.Nodes.Any(node => node.Step is not NodeStep.Done) => "Completed in part",
+        var status => status.ToString(),
+    };
+
+    /// <summary>What happens now, or how it has ended.</summary>
+    public static string Headline(CampaignView campaign)
+    {
+        if (campaign.Nodes.FirstOrDefault(node => node.Node == campaign.Current) is not { } current)
+        {
+            return Progress(campaign);
+        }
+
+        var host = current.Node;
+        return HostLine.PhaseOf(current.Step) switch
+        {
+            _ when campaign.Status is CampaignStatus.Halted => $"Halted at {host}",
+            _ when campaign.Status is CampaignStatus.Paused && current.Step.IsGate() => $"Paused at {host}",
+            _ when current.Step is NodeStep.Approval => $"The restart of {host} needs approval",
+            _ when current.Step is NodeStep.Ready or NodeStep.LastLook => $"Checking before the restart of {host}",
+            _ when campaign.Order.Mode is PatchMode.DryRun => $"Checking {host} for updates",
+            HostPhase.UpdateGuests => $"Updating the guests of {host}",
+            HostPhase.UpdateHost => $"Updating {host}",
+            HostPhase.MoveGuests => $"Moving the guests off {host}",
+            HostPhase.Restart => current.Step is NodeStep.Reboot ? $"Restarting {host}" : $"Waiting for {host} to report",
+            HostPhase.MoveBack => $"Moving the guests back to {host}",
+            HostPhase.Verify => $"Verifying {host}",
+            _ => $"Checking {host}",
+        };
+    }
+
+    /// <summary>Why it is paused, halted or ended, without the host's name in front; null when it just runs.</summary>
+    public static string? Cause(CampaignView campaign)
+    {
+        var host = $"{campaign.Current}: ";
+        if (campaign.Reason is not { } reason)
+        {
+            return null;
+        }
+
+        return WithoutIds(reason.StartsWith(host, StringComparison.Ordinal) ? reason[host.Length..] : reason);
+    }
+
+    /// <summary>A sentence without the ids of tasks, which a page has links for.</summary>
+    public static string WithoutIds(string text) => TaskId().Replace(text, string.Empty);
+
+    /// <summary>The main options in one line.</summary>
+    public static string Options(CampaignOrder order)
+    {
+        var what = order.Guests is GuestsFirst.None ? "Hosts only" : "Guests first";
+        if (order.Mode is PatchMode.DryRun)
+        {
+            return $"{what} · only check for updates";
+        }
+
+        string?[] parts =
+        [
+            what,
+            order.SecurityOnly ? "only security updates" : null,
+            order.Reboot is RebootPolicy.Never ? "no restarts" : $"restart {Of(order.Reboot).Replace('-', ' ')}",
+            order.ApproveReboots ? "ask before each restart" : null,
+            order.OnFailure is FailurePolicy.Stop ? "halt if a host fails" : "skip a host that fails",
+        ];
+        return string.Join(" · ", parts.OfType<string>());
+    }
+
+    /// <summary>What became of guests' updates, such as "9 updated, 1 skipped".</summary>
+    public static string Guests(IReadOnlyList<GuestTally> hosts, PatchMode mode)
+    {
+        var (failed, skipped) = (hosts.Sum(host => host.Failed), hosts.Sum(host => host.Skipped.Count));
+        string?[] parts =
+        [
+            $"{Show.Number(hosts.Sum(host => host.Updated))} {(mode is PatchMode.DryRun ? "checked" : "updated")}",
+            failed > 0 ? $"{Show.Number(failed)} failed" : null,
+            skipped > 0 ? $"{Show.Number(skipped)} skipped" : null,
+        ];
+        return string.Join(", ", parts.OfType<string>());
+    }
+
+    /// <summary>How a guest leaves its host.</summary>
+    public static string How(GuestMove move) => (move.Way, move.Type) switch
+    {
+        (GuestWay.ShutDown, _) => "Shut down, start afterwards",
+        (GuestWay.Leave, _) => "Goes down with its host",
+        (_, GuestType.Qemu) => "Live, keeps running",
+        _ => "Stop, move, start",
+    };
+
+    /// <summary>A guest's kind and number, as Proxmox VE writes them.</summary>
+    public static string Number(GuestType type, Vmid vmid) => $"{(type is GuestType.Lxc ? "CT" : "VM")} {vmid.Value}";
+
+    /// <summary>A condition's name for a person.</summary>
+    public static string Check(string name) => name switch
+    {
+        "nodes" => "Hosts",
+        "ha" => "HA",
+        Gates.HaPinned => "HA services",
+        "qdevice" => "QDevice",
+        [var first, .. var rest] => char.ToUpperInvariant(first) + rest.Replace('-', ' '),
+        _ => name,
+    };
+
+    /// <summary>A span of time, as exact as a person needs it.</summary>
+    public static string Time(TimeSpan span) => span is { TotalMinutes: >= 1 and < 60 } ? $"{span.Minutes} min" : Show.Span(span);
+
+    /// <summary>A moment by the reader's clock: "at 03:00" on the day of <paramref name="now"/>, else "on Sat 9 Jan at 03:00".</summary>
+    public static string Clock(DateTimeOffset at, DateTimeOffset now, TimeZoneInfo? zone)
+    {
+        var local = TimeZoneInfo.ConvertTime(at, zone ?? TimeZoneInfo.Utc);
+        var isToday = local.Date == TimeZoneInfo.ConvertTime(now, zone ?? TimeZoneInfo.Utc).Date;
+        return local.ToString(isToday ? "'at' HH:mm" : "'on' ddd d MMM 'at' HH:mm", CultureInfo.InvariantCulture);
+    }
+
     /// <summary>How a campaign's status is meant.</summary>
     public static Mood MoodOf(CampaignView campaign) => campaign.Status switch
     {
-        CampaignStatus.Running => Mood.Busy,
+        CampaignStatus.Running => Awaiting(campaign) is null ? Mood.Busy : Mood.Warning,
         CampaignStatus.Paused => Mood.Waiting,
         CampaignStatus.Halted => Mood.Bad,
         CampaignStatus.Aborting => Mood.Warning,
@@ -47,9 +169,9 @@ internal static class CampaignWords
     /// <summary>A verdict for a person.</summary>
     public static string Verdict(GateVerdict verdict) => verdict switch
     {
-        GateVerdict.Pass => "pass",
-        GateVerdict.Wait => "wait",
-        GateVerdict.Never => "fail: never holds",
+        GateVerdict.Pass => "Passed",
+        GateVerdict.Wait => "Waits",
+        GateVerdict.Never => "Blocked",
         _ => Show.Unknown,
     };
 
@@ -71,18 +193,18 @@ internal static class CampaignWords
         ({ Status: CampaignStatus.Running, Current: { } node }, _) =>
             $"{campaign.Nodes.Count(one => one.Step is NodeStep.Done)} of {campaign.Nodes.Count} done, now {node}: "
             + Doing(campaign.Nodes.First(one => one.Node == node).Step, campaign.Order.Mode),
-        ({ Reason: { } reason }, _) => $"{Of(campaign.Status)}: {Show.Line(reason, 300)}",
-        _ => Of(campaign.Status),
+        ({ Reason: { } reason }, _) => $"{Status(campaign).ToLowerInvariant()}: {Show.Line(reason, 300)}",
+        _ => Status(campaign).ToLowerInvariant(),
     };
 
     /// <summary>What happens in a step, in a word or two.</summary>
     public static string Doing(NodeStep step, PatchMode mode) => step switch
     {
-        NodeStep.PatchGuests when mode is PatchMode.DryRun => "checking containers for updates",
+        NodeStep.PatchGuests when mode is PatchMode.DryRun => "checking guests for updates",
         NodeStep.Patch when mode is PatchMode.DryRun => "checking for updates",
         NodeStep.Pending => "not begun",
         NodeStep.Preflight => "checking",
-        NodeStep.PatchGuests => "updating containers",
+        NodeStep.PatchGuests => "updating guests",
         NodeStep.Patch => "updating",
         NodeStep.Assess => "restart needed?",
         NodeStep.Approval => "waiting for approval",
@@ -93,10 +215,10 @@ internal static class CampaignWords
         NodeStep.Back => "waiting for it to come back",
         NodeStep.MaintenanceOff or NodeStep.GuestsHome => "moving guests back",
         NodeStep.CephFlagsOff => "clearing Ceph's noout",
-        NodeStep.Settle => "done, pausing before the next",
+        NodeStep.Settle => "verifying",
         NodeStep.Done => "done",
         NodeStep.Failed => "failed",
-        NodeStep.Skipped => "left out",
+        NodeStep.Skipped => "skipped",
         _ => Show.Unknown,
     };
 
@@ -110,4 +232,7 @@ internal static class CampaignWords
         return $"{ended - failed - skipped} of {Show.Count(campaign.Nodes.Count, "host")} done"
             + $"{(failed > 0 ? $", {failed} failed" : string.Empty)}{(skipped > 0 ? $", {skipped} skipped" : string.Empty)}";
     }
+
+    [GeneratedRegex(@" \(task [0-9A-Z]{26}\)")]
+    private static partial Regex TaskId();
 }

@@ -1,7 +1,6 @@
 using NannyOrleans.Api.Campaigns;
 using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Domain.Nodes;
-using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Api.Dashboard.Pages.Campaigns;
 
@@ -11,13 +10,12 @@ namespace NannyOrleans.Api.Dashboard.Pages.Campaigns;
 internal sealed record ExpectedTime(int Minutes, bool IsMeasured)
 {
     private const int Patch = 2;
-    private const int Restart = 5;
+    private const int Restart = GuestDowntime.RestartMinutes;
 
     /// <summary>The time for one host.</summary>
     public static ExpectedTime Of(NodePlan node, CampaignOrder order, CampaignView? last)
     {
-        var restarts = order.Mode is PatchMode.Apply
-            && (order.Reboot, node.RebootRequired) is (RebootPolicy.Always, _) or (RebootPolicy.IfNeeded, true);
+        var restarts = node.Forecast?.Restart.Outlook is RestartOutlook.Expected;
         if (last is not null && (last.Order.Mode, last.Order.Guests) == (order.Mode, order.Guests)
             && last.Nodes.FirstOrDefault(one => one.Node == node.Node) is { Step: NodeStep.Done } done && done.Rebooted == restarts)
         {

@@ -103,6 +103,9 @@ public sealed class OrderForm
         return body;
     }
 
+    /// <summary>The field of a name.</summary>
+    public static OrderField Field(string name) => Fields.First(field => field.Name == name);
+
     private static string Usual(string field) => Fields.FirstOrDefault(one => one.Name == field)?.Usual ?? string.Empty;
 
     // A number that is none is sent as it is: the API says what is wrong with it.
@@ -117,51 +120,67 @@ public sealed class OrderForm
     /// <summary>All fields, in the order in which they are asked for.</summary>
     public static IReadOnlyList<OrderField> Fields { get; } =
     [
-        new("mode", "Mode", "dry-run", OrderFieldKind.Choice, "A dry run only lists what would be installed.") { Choices = [("dry-run", "dry run"), ("apply", "apply")] },
-        new("reboot", "Restart hosts", "if-needed", OrderFieldKind.Choice, "When something installed needs it, each, or none.")
+        new("mode", "Work", "dry-run", OrderFieldKind.Choice, "A check changes nothing.")
         {
-            Choices = [("if-needed", "if needed"), ("always", "always"), ("never", "never")],
+            Choices = [("dry-run", "check for updates"), ("apply", "install updates")],
         },
-        new("approve_reboots", "Approval of restarts", "false", OrderFieldKind.Switch, "Whether a person approves each restart.")
+        new("reboot", "Restart a host", "if-needed", OrderFieldKind.Choice, "A new kernel needs it, for example.")
+        {
+            Choices = [("if-needed", "if it needs it"), ("always", "always"), ("never", "never")],
+        },
+        new("approve_reboots", "Approval of restarts", "false", OrderFieldKind.Switch, "It waits before each restart.")
         {
             Choices = [("false", "not needed"), ("true", "a person approves each")],
         },
-        new("without_quorum", "If a host can't restart without losing quorum", "stop", OrderFieldKind.Choice, "One without which the rest can never keep quorum, such as one of two without a quorum device.") { Choices = [("stop", "don't start"), ("patch-only", "update it and don't restart it")] },
-        new("on_failure", "If a host fails", "stop", OrderFieldKind.Choice, "Halt and wait for a person, or put it back and go on with the next.") { Choices = [("stop", "stop"), ("skip-node", "continue with the next")] },
-        new("drain", "Containers and VMs on a restarting host", "migrate", OrderFieldKind.Choice, "When their node reboots. What can't move is shut down and started again.") { Choices = [("migrate", "move"), ("shutdown", "shut down"), ("leave", "leave")] },
-        new(
-            "ha_pinned", "HA services that cannot move", "refuse", OrderFieldKind.Choice,
-            "Such as a container with a bind mount. Maintenance mode alone would take them down and leave them down.")
+        new("on_failure", "If a host fails", "stop", OrderFieldKind.Choice, "What was changed for it is put back.")
         {
-            Choices = [("refuse", "do not reboot their node"), ("stop", "have HA stop and start them")],
+            Choices = [("stop", "halt and wait"), ("skip-node", "go on with the next")],
         },
-        new("guests", "Containers", "none", OrderFieldKind.Choice, "Updated before their host.")
+        new("drain", "Guests of a host that restarts", "migrate", OrderFieldKind.Choice, "What can't move is shut down.")
         {
-            Choices = [("none", "none"), ("tagged", "those with a tag"), ("all", "all that run")],
+            Choices = [("migrate", "move"), ("shutdown", "shut down"), ("leave", "leave")],
         },
-        new("guest_tag", "Tag of those containers", "", OrderFieldKind.Text, "Goes with \"those with a tag\" alone."),
-        new("restart_services", "Services of those containers", "false", OrderFieldKind.Switch, "Those that run old code after the update.")
-        {
-            Choices = [("false", "leave them running"), ("true", "restart them")],
-        },
-        new("nodes", "Hosts", "", OrderFieldKind.Names,
-            "In this order, with commas between. Empty: all, in the order that disturbs least."),
-        new("canary", "First host, then wait", "", OrderFieldKind.Text, "It goes first and is watched before the next."),
-        new("soak_seconds", "Wait for", "3600", OrderFieldKind.Seconds, "Seconds, 0 to 604800."),
-        new("security_only", "Updates", "false", OrderFieldKind.Switch, "On hosts and containers.")
+        new("security_only", "Updates", "false", OrderFieldKind.Switch, "On hosts and guests.")
         {
             Choices = [("false", "all"), ("true", "only security updates")],
         },
-        new("exclusions", "Leave these packages as they are", "", OrderFieldKind.Names, "Names, or globs with *, with commas or spaces between."),
-        new("window_end", "No new host after", "", OrderFieldKind.Text, "Empty: no end."),
-        new("ceph_flags", "Ceph's noout flag", "true", OrderFieldKind.Switch, "Tells Ceph not to move data while a node reboots.") { Choices = [("true", "set while a node reboots"), ("false", "leave it alone")] },
-        new("accept_repository_problems", "Nodes with repository problems", "false", OrderFieldKind.Switch, "Such as an enterprise repository without a subscription.") { Choices = [("false", "wait"), ("true", "patch them all the same")] },
-        new("limits.gate_seconds", "Wait for conditions", "1800", OrderFieldKind.Seconds, "Seconds, then it halts.") { IsRare = true },
-        new("limits.patch_seconds", "Patch of a node or its guests", "7200", OrderFieldKind.Seconds, "Seconds at most.") { IsRare = true },
-        new("limits.drain_seconds", "Guests leaving or coming home", "1800", OrderFieldKind.Seconds, "Seconds at most.") { IsRare = true },
-        new("limits.reboot_seconds", "A reboot", "1800", OrderFieldKind.Seconds, "Seconds at most.") { IsRare = true },
-        new("limits.switch_seconds", "Switching maintenance mode or Ceph's flags", "300", OrderFieldKind.Seconds, "Seconds at most.") { IsRare = true },
-        new("limits.settle_seconds", "Leave a node alone before the next", "60", OrderFieldKind.Seconds, "Seconds.") { IsRare = true },
+        new("guests", "Guests to update", "none", OrderFieldKind.Choice, "They go before their host.")
+        {
+            Choices = [("none", "none"), ("tagged", "those with a tag"), ("all", "all that run")],
+        },
+        new("guest_tag", "Tag of those guests", "", OrderFieldKind.Text, "Only for “those with a tag”."),
+        new("restart_services", "Services in those guests", "false", OrderFieldKind.Switch, "Those that run old code after the update.")
+        {
+            Choices = [("false", "leave them running"), ("true", "restart them")],
+        },
+        new("exclusions", "Skip these packages", "", OrderFieldKind.Names, "Names or patterns with *, separated by commas."),
+        new("nodes", "Hosts, in this order", "", OrderFieldKind.Names, "Separated by commas. Empty: all, in the best order."),
+        new("canary", "Test on this host first", "", OrderFieldKind.Text, "It is watched before the next one begins."),
+        new("soak_seconds", "Watch it for", "3600", OrderFieldKind.Seconds, "Seconds, 0 to 604800."),
+        new("window_end", "End of the window", "", OrderFieldKind.Text, "No host begins after it."),
+        new("without_quorum", "If a restart would cost quorum", "stop", OrderFieldKind.Choice, "As with two hosts and no QDevice.")
+        {
+            Choices = [("stop", "don't start"), ("patch-only", "update, but don't restart")],
+        },
+        new("ha_pinned", "HA services that can't move", "refuse", OrderFieldKind.Choice, "Such as a container with a bind mount.")
+        {
+            Choices = [("refuse", "don't restart their host"), ("stop", "have HA stop and start them")],
+        },
+        new("ceph_flags", "Ceph's noout flag", "true", OrderFieldKind.Switch, "It keeps Ceph from moving data.")
+        {
+            Choices = [("true", "set it while a host restarts"), ("false", "leave it alone")],
+        },
+        new("accept_repository_problems", "Hosts with repository problems", "false", OrderFieldKind.Switch,
+            "Such as a missing subscription.")
+        {
+            Choices = [("false", "wait"), ("true", "update anyway")],
+        },
+        new("limits.gate_seconds", "Wait for checks", "1800", OrderFieldKind.Seconds, "Seconds, then it halts.") { IsRare = true },
+        new("limits.patch_seconds", "Update of a host or its guests", "7200", OrderFieldKind.Seconds, "Seconds at most.") { IsRare = true },
+        new("limits.drain_seconds", "Moving guests", "1800", OrderFieldKind.Seconds, "Seconds at most.") { IsRare = true },
+        new("limits.reboot_seconds", "A restart", "1800", OrderFieldKind.Seconds, "Seconds at most.") { IsRare = true },
+        new("limits.switch_seconds", "Maintenance mode, Ceph's flag", "300", OrderFieldKind.Seconds, "Seconds at most.") { IsRare = true },
+        new("limits.settle_seconds", "Verify a host for", "60", OrderFieldKind.Seconds, "Seconds.") { IsRare = true },
     ];
 }
 

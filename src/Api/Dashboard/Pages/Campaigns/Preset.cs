@@ -16,10 +16,13 @@ public sealed record Preset(string Name, string Label, string Hint, IReadOnlyLis
     /// <summary>All but the last, which only a cluster has that was updated before.</summary>
     public static readonly IReadOnlyList<Preset> All =
     [
-        new("everything", "Everything", "host by host, each after its containers; restarts if needed", ["mode:apply", "guests:all"]),
-        new(Containers, "Containers only", "no host is touched", ["mode:apply", "guests:all"]),
-        new("hosts", "Hosts only", "host by host; restarts if needed", ["mode:apply"]),
-        new("security", "Security updates only", "on containers and hosts; restarts if needed",
+        new("everything", "Everything", "Host by host, each after its guests", ["mode:apply", "guests:all"]),
+        new(Containers, "Containers only", "No host is touched", ["mode:apply", "guests:all"]),
+        new("hosts", "Hosts only", "Guests are not updated", ["mode:apply"]),
+        new("security", "Security updates only", "On guests and hosts",
             ["mode:apply", "guests:all", "security_only:true"]),
     ];
+
+    /// <summary>True for a setting that says what is updated, and so is a preset's.</summary>
+    public static bool Decides(string setting) => setting.Split(':')[0] is "mode" or "guests" or "guest_tag" or "security_only";
 }

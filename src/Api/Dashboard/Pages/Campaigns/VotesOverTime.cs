@@ -18,10 +18,10 @@ public sealed record VotesSpan(DateTimeOffset From, DateTimeOffset To, VotesView
 public sealed class VotesOverTime
 {
     /// <summary>The drawing's width.</summary>
-    public const int Width = 800;
+    public const int Width = 1100;
 
     /// <summary>The drawing's height.</summary>
-    public const int Height = 220;
+    public const int Height = 140;
 
     /// <summary>Where time begins.</summary>
     public const int Left = 40;
@@ -52,6 +52,9 @@ public sealed class VotesOverTime
 
     /// <summary>The fewest that were known to be online; null when none are known.</summary>
     public VotesSpan? Fewest => Spans.Where(span => span.Votes.Online is not null).MinBy(span => span.Votes.Online - span.Votes.Quorum);
+
+    /// <summary>True when a vote is or was missing, or nobody could tell: only then the chart has something to show.</summary>
+    public bool HasGap => Spans.Any(span => span.Votes.Online is null || span.Votes.Online < span.Votes.Expected);
 
     /// <summary>The line of the votes online; it is broken where nobody could tell.</summary>
     public string Online => Line(votes => votes.Online);

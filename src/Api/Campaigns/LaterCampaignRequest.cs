@@ -1,0 +1,57 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using NannyOrleans.Domain;
+using NannyOrleans.Domain.Campaigns;
+using NannyOrleans.Domain.Schedules;
+using NannyOrleans.Protocol.Jobs;
+
+namespace NannyOrleans.Api.Campaigns;
+
+/// <summary>A rolling update with the time of its start: what <c>/plan</c> and <c>/planned</c> take.</summary>
+/// <param name="Mode"><c>dry-run</c> or <c>apply</c>.</param>
+internal sealed record LaterCampaignRequest(string? Mode) : CampaignRequest(Mode)
+{
+    private static readonly JsonSerializerOptions OnlyGiven = new()
+    {
+        PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower,
+        DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingDefault,
+    };
+
+    /// <summary>When it starts, within the next 30 days, such as <c>2026-01-31T12:00:00Z</c>. A plan without it is for now.</summary>
+    public string? StartAt { get; init; }
+
+    /// <summary>What is asked for and its start, which is null for now; or what is wrong with each field.</summary>
+    public (CampaignOrder? Order, DateTimeOffset? Start, Dictionary<string, string[]> Errors) ReadLater(string by, DateTimeOffset now)
+    {
+        var (order, errors) = Read(by, now);
+        if (StartAt is null)
+        {
+            return (order, null, errors);
+        }
+
+        var start = InstantText.Parse(StartAt) is { } exact ? OneTime.Parse(OneTime.When(exact)) : null;
+        if (start is null || start <= now || start > now + OneTime.MostAhead)
+        {
+            errors["start_at"] = [$"It must be a time within the next 30 days, written like {InstantText.Example}."];
+        }
+        else if (WindowEnd < start.Value.AddMinutes(1) || WindowEnd > start + OneTime.LongestWindow)
+        {
+            errors["window_end"] = ["It must be 1 minute to 7 days after the start."];
+        }
+
+        if (order?.Mode is PatchMode.DryRun)
+        {
+            errors["mode"] = ["Only a rolling update that installs can start later. Use a schedule to check for updates."];
+        }
+
+        if (Plans is not null)
+        {
+            errors["plans"] = ["A rolling update that starts later installs what is pending then. Leave this field out."];
+        }
+
+        return (errors.Count > 0 ? null : order, start, errors);
+    }
+
+    /// <summary>The fields that were given, as the options of a schedule.</summary>
+    public string AsOptions() => JsonSerializer.Serialize<CampaignRequest>(this with { Mode = null, WindowEnd = null }, OnlyGiven);
+}

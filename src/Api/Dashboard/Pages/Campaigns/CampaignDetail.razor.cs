@@ -1,0 +1,240 @@
+using Microsoft.AspNetCore.Components;
+using MudBlazor;
+using NannyOrleans.Api.Batches;
+using NannyOrleans.Api.Campaigns;
+using NannyOrleans.Api.Dashboard.Calls;
+using NannyOrleans.Api.Dashboard.Shell;
+using NannyOrleans.Api.Http;
+using NannyOrleans.Domain.Campaigns;
+using NannyOrleans.Domain.Clusters;
+using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Protocol.Jobs;
+
+namespace NannyOrleans.Api.Dashboard.Pages.Campaigns;
+
+/// <summary>The page of one rolling update.</summary>
+public partial class CampaignDetail
+{
+    private const int MostKept = 5000;
+    private const int AtOnce = 1000; // as many as the API gives
+
+    // The batches of the guests' updates. One that has ended is read once; null where there is none.
+    private readonly Dictionary<JobId, BatchView?> batches = [];
+    private Reading<CampaignView> campaign = new();
+    private Reading<ClusterOverview> cluster = new();
+    private Reading<CampaignPlan> plan = new();
+    private List<CampaignEvent> events = [];
+    private ApiProblem? eventsProblem;
+    private ApiProblem? refusal;
+    private DateTimeOffset readAt;
+    private string? windowEnd;
+    private string? shown;
+    private int dropped;
+
+    /// <summary>The cluster's id.</summary>
+    [Parameter]
+    public string Cluster { get; set; } = string.Empty;
+
+    /// <summary>The campaign's id.</summary>
+    [Parameter]
+    public string Id { get; set; } = string.Empty;
+
+    /// <inheritdoc/>
+    protected override IEnumerable<Topic> Topics => [new(Topic.Campaign, Cluster), new(Topic.Cluster, Cluster)];
+
+    [Inject]
+    private IDialogService Dialogs { get; set; } = null!;
+
+    [CascadingParameter]
+    private TimeZoneInfo? Zone { get; set; }
+
+    [SupplyParameterFromQuery(Name = "page")]
+    private string? AskedPage { get; set; }
+
+    private string Path => $"/api/clusters/{Uri.EscapeDataString(Cluster)}/campaigns/{Uri.EscapeDataString(Id)}";
+
+    private string Title =>
+        $"{(campaign.Value?.Order.Mode is PatchMode.DryRun ? "Check" : "Rolling update")} of “{cluster.Value?.Name ?? Cluster}”";
+
+    /// <inheritdoc/>
+    protected override void OnParametersSet()
+    {
+        if (shown != Path)
+        {
+            shown = Path;
+            (campaign, cluster, plan, events) = (new(), new(), new(), []);
+            (eventsProblem, refusal, dropped) = (null, null, 0);
+            batches.Clear();
+        }
+    }
+
+    /// <inheritdoc/>
+    protected override async Task Load()
+    {
+        await Read(campaign, Path);
+        readAt = Clock.GetUtcNow();
+        if (campaign.Value is not { } read)
+        {
+            return;
+        }
+
+        if (cluster.Value is null)
+        {
+            await Read(cluster, $"/api/clusters/{Uri.EscapeDataString(Cluster)}");
+        }
+
+        if (plan.Value is null)
+        {
+            await Read(plan, $"{Path}/plan");
+        }
+
+        await ReadEvents();
+        await Task.WhenAll(read.Nodes.Select(node => ReadBatch(read, node)));
+    }
+
+    private static bool IsHeldBack(CampaignView one) => one.Status is CampaignStatus.Paused or CampaignStatus.Halted;
+
+    // What has happened stays as it was: only what came since is asked for.
+    private async Task ReadEvents()
+    {
+        var all = events;
+        while (true)
+        {
+            var answer = await Client.Get($"{Path}/timeline?after={(all is [.., var last] ? last.Number : 0)}");
+            eventsProblem = answer.Problem;
+            if (!answer.IsOk || answer.Read<List<CampaignEvent>>() is not { Count: > 0 } more)
+            {
+                break;
+            }
+
+            all = [.. all, .. more];
+            if (more.Count < AtOnce)
+            {
+                break;
+            }
+        }
+
+        dropped += Math.Max(0, all.Count - MostKept);
+        events = all.Count > MostKept ? all[^MostKept..] : all;
+    }
+
+    private async Task ReadBatch(CampaignView one, NodeProgress node)
+    {
+        if (BatchIdOf(node) is not { } id || (batches.TryGetValue(id, out var known) && known is null or { Done: true }))
+        {
+            return;
+        }
+
+        var answer = await Client.Get($"/api/batches/{id}");
+        var mayStillCome = one.Current == node.Node && node.Step is NodeStep.PatchGuests;
+        if (answer.IsOk)
+        {
+            batches[id] = answer.Read<BatchView>();
+        }
+        else if (answer.Status is StatusCodes.Status404NotFound && !mayStillCome)
+        {
+            batches[id] = null;
+        }
+    }
+
+    private JobId? BatchIdOf(NodeProgress node) => events.Where(happened => happened.Node == node.Node)
+        .SelectMany(happened => happened.Work ?? []).LastOrDefault(work => work.Kind is WorkKind.PatchGuests)?.Job;
+
+    private BatchView? BatchOf(NodeProgress node) => BatchIdOf(node) is { } id ? batches.GetValueOrDefault(id) : null;
+
+    private HostLine[] Lines(CampaignView one)
+    {
+        return [.. one.Nodes.Select(Line)];
+
+        HostLine Line(NodeProgress node)
+        {
+            var planned = plan.Value?.Nodes.FirstOrDefault(other => other.Node == node.Node);
+            var guests = BatchOf(node) is { } batch ? GuestTally.Of(batch) : null;
+            return new(one, node, NodeStages.Of(node.Node, events), planned, guests, readAt);
+        }
+    }
+
+    private GuestUpdate[] Updates(CampaignView one)
+    {
+        var current = one.Nodes.FirstOrDefault(node => node.Node == one.Current);
+        return current is { Step: NodeStep.PatchGuests } && BatchOf(current) is { } batch ? GuestUpdate.Of(batch, plan.Value) : [];
+    }
+
+    // The update that runs or has failed, else that of the last host.
+    private (string Task, string Machine)? Printing(CampaignView one)
+    {
+        if (Updates(one).FirstOrDefault(update => update.Task is not null) is { } guest)
+        {
+            return (guest.Task!, guest.Planned?.Name ?? guest.Id);
+        }
+
+        var host = events.SelectMany(happened => happened.Work ?? []).LastOrDefault(work => work.Kind is WorkKind.PatchNode);
+        return host is null ? null : (host.Job.Value, host.Via.Value);
+    }
+
+    private async Task Pause()
+    {
+        const string Effects = "The step that is under way is finished, and nothing new begins until it is resumed.\n"
+            + "A host whose guests have left may stay empty and in maintenance mode until then.";
+        if (await Dialogs.Confirm("Pause the rolling update?", Effects, "Pause"))
+        {
+            await Ask("pause", null, "Paused.");
+        }
+    }
+
+    private async Task Resume(CampaignView one)
+    {
+        var end = LocalTime.ToUtc(windowEnd, Zone ?? TimeZoneInfo.Utc);
+        var effect = one.Status is CampaignStatus.Halted ? "What failed is tried again." : "It goes on where it was paused.";
+        if (await Dialogs.Confirm("Resume the rolling update?", $"{effect}\nAll conditions are checked again first.", "Resume"))
+        {
+            await Ask("resume", end is null ? null : new { window_end = end }, "Resumed.");
+        }
+    }
+
+    private async Task Skip(CampaignView one, FailedGuest guest)
+    {
+        var name = Show.Line(guest.Name, 80);
+        var next = one.HaltedAt.Count > 1 ? "It stays halted at the other guests." : "It goes on at once.";
+        var text = $"This rolling update does not update {name}. The guest still moves or stops when its host restarts.\n{next}";
+        if (await Dialogs.Confirm($"Skip {name}?", text, "Skip this guest"))
+        {
+            await Ask("skip", new { guest = guest.Id }, $"{name} is skipped.");
+        }
+    }
+
+    private async Task Skip(CampaignView one, HaltedHost host)
+    {
+        var isUpdated = one.Nodes.Any(node => node.Node == host.Node && node.PatchedAt is not null);
+        var left = isUpdated ? "keeps its updates, and is not restarted" : "is not updated and not restarted";
+        var text = $"{host.Node} {left}. Its guests stay where they are.\nThe next host begins at once, if the cluster is healthy.";
+        if (await Dialogs.Confirm($"Skip {host.Node}?", text, "Skip this host"))
+        {
+            await Ask("skip-host", new { node = host.Node.Value }, $"{host.Node} is skipped.");
+        }
+    }
+
+    private async Task End()
+    {
+        const string Effects = "No further step starts, and running steps stop where they can.\n"
+            + "Maintenance mode and Ceph's flags come off and guests move back. Installed updates stay.\n"
+            + "The rolling update can't be resumed afterwards.";
+        if (await Dialogs.Confirm("End the rolling update?", Effects, "End", dangerous: true))
+        {
+            await Ask("abort", null, "Ending.");
+        }
+    }
+
+    private async Task Approve(CampaignView one, NodeProgress node)
+    {
+        var text = "Its guests move away or stop, it restarts, and they come back. That may begin at once.\n"
+            + $"{one.Order.RequestedBy} started the rolling update.";
+        if (await Dialogs.Confirm($"Approve the restart of {node.Node}?", text, "Approve the restart", dangerous: true))
+        {
+            await Ask("approve", new { node = node.Node.Value }, $"The restart of {node.Node} is approved.");
+        }
+    }
+
+    private async Task Ask(string action, object? body, string done) =>
+        refusal = (await Do(HttpMethod.Post, $"{Path}/{action}", body, done)).Problem;
+}

@@ -1,0 +1,108 @@
+using System.Text.Json.Serialization;
+using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Protocol.Inventories;
+
+namespace NannyOrleans.Domain.Campaigns;
+
+/// <summary>How a guest is disturbed when its node restarts.</summary>
+[JsonConverter(typeof(JsonStringEnumConverter<DowntimeKind>))]
+public enum DowntimeKind
+{
+    /// <summary>It is not decided yet what becomes of it.</summary>
+    [JsonStringEnumMemberName("unknown")]
+    Unknown,
+
+    /// <summary>It is down until its node is back.</summary>
+    [JsonStringEnumMemberName("whole-restart")]
+    WholeRestart,
+
+    /// <summary>It is stopped, moved and started on its way out, and again on its way home.</summary>
+    [JsonStringEnumMemberName("moved-twice")]
+    MovedTwice,
+
+    /// <summary>It is stopped, moved and started, and stays there.</summary>
+    [JsonStringEnumMemberName("moved-once")]
+    MovedOnce,
+
+    /// <summary>It moves while it runs.</summary>
+    [JsonStringEnumMemberName("none")]
+    None,
+}
+
+/// <summary>How long a guest is down if its node restarts.</summary>
+/// <param name="Vmid">The guest.</param>
+/// <param name="Type">CT or VM.</param>
+/// <param name="Name">Its name.</param>
+/// <param name="Kind">How it is disturbed.</param>
+/// <param name="Seconds">The downtime in all, by a rule of thumb; null when it is not known.</param>
+/// <param name="Text">Both for a person.</param>
+public sealed record GuestDowntime(Vmid Vmid, GuestType Type, string Name, DowntimeKind Kind, int? Seconds, string Text)
+{
+    /// <summary>Minutes that a container is taken to be down for one move.</summary>
+    public const int MoveMinutes = 1;
+
+    /// <summary>Minutes that a node is taken to need for its restart.</summary>
+    public const int RestartMinutes = 5;
+
+    /// <summary>The downtime of a guest.</summary>
+    /// <param name="move">What becomes of it.</param>
+    /// <param name="comesBack">False when HA leaves it where it has moved it.</param>
+    /// <param name="isDecided">False while a condition for its move does not hold.</param>
+    public static GuestDowntime Of(GuestMove move, bool comesBack, bool isDecided)
+    {
+        const string Copied = "longer if disks are copied";
+        if (!isDecided)
+        {
+            return Is(DowntimeKind.Unknown, null, $"Downtime not known. {move.Reason}");
+        }
+
+        if (move.Way is GuestWay.ShutDown or GuestWay.Leave)
+        {
+            return Is(DowntimeKind.WholeRestart, RestartMinutes, $"Shut down for the restart, about {RestartMinutes} min.");
+        }
+
+        if (move.Type is GuestType.Qemu)
+        {
+            return Is(DowntimeKind.None, 0, "Live migration, no downtime.");
+        }
+
+        if (!comesBack)
+        {
+            return Is(DowntimeKind.MovedOnce, MoveMinutes, $"Stopped and moved once, about {MoveMinutes} min ({Copied}).");
+        }
+
+        return Is(DowntimeKind.MovedTwice, 2 * MoveMinutes, $"Stopped and moved twice, about {MoveMinutes} min each time ({Copied}).");
+
+        GuestDowntime Is(DowntimeKind kind, int? minutes, string text) => new(move.Vmid, move.Type, move.Name, kind, minutes * 60, text);
+    }
+
+    /// <summary>Sums up the guests of one node, such as "4 containers go down twice."; null guests are not known.</summary>
+    public static string Summary(IReadOnlyList<GuestDowntime>? guests)
+    {
+        if (guests is null)
+        {
+            return "The downtime is not known: the host has not listed its guests.";
+        }
+
+        if (guests.Count is 0)
+        {
+            return "No guest runs there.";
+        }
+
+        var sentences = guests.CountBy(guest => guest.Kind).OrderBy(count => count.Key).Select(count => Sentence(count.Key, count.Value));
+        return string.Join(' ', sentences);
+    }
+
+    private static string Sentence(DowntimeKind kind, int count) => (kind, count) switch
+    {
+        (DowntimeKind.WholeRestart, 1) => "1 guest is down for the whole restart.",
+        (DowntimeKind.WholeRestart, _) => $"{count} guests are down for the whole restart.",
+        (DowntimeKind.MovedTwice, 1) => "1 container goes down twice.",
+        (DowntimeKind.MovedTwice, _) => $"{count} containers go down twice.",
+        (DowntimeKind.MovedOnce, 1) => "1 container goes down once.",
+        (DowntimeKind.MovedOnce, _) => $"{count} containers go down once.",
+        (DowntimeKind.None, 1) => "1 VM keeps running.",
+        (DowntimeKind.None, _) => $"{count} VMs keep running.",
+        _ => $"The downtime of {Listing.Counted(count, "guest")} is not known.",
+    };
+}

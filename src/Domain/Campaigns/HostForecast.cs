@@ -1,0 +1,60 @@
+using NannyOrleans.Domain.Exceptions;
+using NannyOrleans.Domain.Updates;
+
+namespace NannyOrleans.Domain.Campaigns;
+
+/// <summary>What people will notice of one node's turn.</summary>
+/// <param name="Packages">The packages that it gets, as its last check listed them; null when that list is missing or out of date.</param>
+/// <param name="Restart">Whether it restarts.</param>
+/// <param name="Guests">The downtime of its running guests if it does, the worst first; null when its guests are not known.</param>
+/// <param name="Downtime">The same in a sentence or two; null when the campaign does not restart it.</param>
+public sealed record HostForecast(
+    IReadOnlyList<string>? Packages, RestartForecast Restart, IReadOnlyList<GuestDowntime>? Guests, string? Downtime)
+{
+    /// <summary>Foresees a node's turn.</summary>
+    /// <param name="order">What was asked for.</param>
+    /// <param name="plan">The node's plan.</param>
+    /// <param name="picture">The cluster.</param>
+    /// <param name="pending">What the node lacked at its last check; null when that can't be read.</param>
+    /// <param name="now">The server's clock.</param>
+    public static HostForecast Of(
+        CampaignOrder order, NodePlan plan, ClusterPicture picture, IReadOnlyList<PendingUpdate>? pending, DateTimeOffset now)
+    {
+        var seen = picture.Find(plan.Node);
+        string[] packages = [.. (pending ?? []).Where(update => IsInstalled(order, update)).Select(update => update.Package)];
+
+        // The host counts by itself each day, so it may know of more than its last check did.
+        var areAllKnown = plan.PendingUpdates <= (pending?.Count ?? 0);
+        var listed = areAllKnown ? packages : null;
+        var restart = RestartForecast.Of(order, plan, seen, packages, areAllKnown);
+        if (restart.Outlook is RestartOutlook.None)
+        {
+            return new(listed, restart, [], null);
+        }
+
+        var undecided = GuestMoves.Undecided(order, plan.Node, picture, now);
+        var staying = (seen?.Guests ?? []).Where(guest => guest.HaFailback is false).Select(guest => guest.Vmid).ToHashSet();
+        var guests = plan.Guests?
+            .Select(move => GuestDowntime.Of(move, !staying.Contains(move.Vmid), !undecided.Contains(move.Vmid)))
+            .OrderBy(guest => guest.Kind).ThenBy(guest => guest.Vmid).ToArray();
+        return new(listed, restart, guests, GuestDowntime.Summary(guests));
+    }
+
+    private static bool IsInstalled(CampaignOrder order, PendingUpdate update)
+    {
+        if (update.Held is not null || HoldChecks.Covers(order.Exclusions, update.Package))
+        {
+            return false;
+        }
+
+        // Proxmox marks nothing as being for security, so a host gets its packages with the security updates.
+        var isOfProxmox = update.Origin?.StartsWith("Proxmox", StringComparison.Ordinal) is true;
+        return !order.SecurityOnly || update.Security || update.SecurityUnknown || isOfProxmox;
+    }
+}
+
+/// <summary>A freeze of a campaign's cluster at the time for which it is planned.</summary>
+/// <param name="Name">The freeze.</param>
+/// <param name="Stops">True when it keeps the campaign from starting, or ends its window early.</param>
+/// <param name="Text">What follows from it, for a person.</param>
+public sealed record PlanFreeze(string Name, bool Stops, string Text);

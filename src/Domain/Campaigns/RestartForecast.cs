@@ -1,0 +1,122 @@
+using System.Text.Json.Serialization;
+using NannyOrleans.Protocol.Inventories;
+using NannyOrleans.Protocol.Jobs;
+
+namespace NannyOrleans.Domain.Campaigns;
+
+/// <summary>Whether a campaign will restart a node, as far as that can be told beforehand.</summary>
+[JsonConverter(typeof(JsonStringEnumConverter<RestartOutlook>))]
+public enum RestartOutlook
+{
+    /// <summary>Nobody can tell.</summary>
+    [JsonStringEnumMemberName("unknown")]
+    Unknown,
+
+    /// <summary>It needs one already, an update brings the need, or each node is to restart.</summary>
+    [JsonStringEnumMemberName("expected")]
+    Expected,
+
+    /// <summary>An update replaces libraries, and only the node can tell afterwards who uses them.</summary>
+    [JsonStringEnumMemberName("possible")]
+    Possible,
+
+    /// <summary>None of its updates is known to need one.</summary>
+    [JsonStringEnumMemberName("not-expected")]
+    NotExpected,
+
+    /// <summary>The campaign does not restart it.</summary>
+    [JsonStringEnumMemberName("none")]
+    None,
+}
+
+/// <summary>Whether a campaign will restart a node, and why.</summary>
+/// <param name="Outlook">How likely it is.</param>
+/// <param name="Reasons">Why, each in a few words.</param>
+/// <param name="Text">Both for a person, such as "Restart expected (new kernel)".</param>
+public sealed record RestartForecast(RestartOutlook Outlook, IReadOnlyList<string> Reasons, string Text)
+{
+    /// <summary>Foresees the restart of a node.</summary>
+    /// <param name="order">What was asked for.</param>
+    /// <param name="plan">The node's plan.</param>
+    /// <param name="seen">Its last report; null when there is none.</param>
+    /// <param name="packages">The packages that are known to be installed by this order.</param>
+    /// <param name="areAllKnown">False when it may get others, too.</param>
+    public static RestartForecast Of(CampaignOrder order, NodePlan plan, NodePicture? seen, IReadOnlyList<string> packages,
+        bool areAllKnown)
+    {
+        if (order.Mode is PatchMode.DryRun || order.Reboot is RebootPolicy.Never)
+        {
+            return new(RestartOutlook.None, [], "No restart");
+        }
+
+        if (plan.Gates.Any(gate => gate is { Name: "votes", Verdict: GateVerdict.Never }))
+        {
+            return Said(RestartOutlook.None, "No restart", ["the cluster would lose quorum"]);
+        }
+
+        var reasons = packages.Select(package => ReasonOf(package, seen)).OfType<string>().Distinct().ToList();
+        if (plan.RebootRequired is true)
+        {
+            reasons.Add(plan.RebootReason ?? "it needs one already");
+        }
+
+        if (order.Reboot is RebootPolicy.Always && reasons is [])
+        {
+            reasons.Add("every host is to restart");
+        }
+
+        if (reasons is not [])
+        {
+            return Said(RestartOutlook.Expected, "Restart expected", reasons);
+        }
+
+        if (plan.RebootRequired is null)
+        {
+            return Said(RestartOutlook.Unknown, "Restart not known", ["the host has not said whether it needs one"]);
+        }
+
+        if (!areAllKnown)
+        {
+            return Said(RestartOutlook.Unknown, "Restart not known", ["check the host for updates first"]);
+        }
+
+        if (packages.Any(package => package.StartsWith("lib", StringComparison.Ordinal)))
+        {
+            return Said(RestartOutlook.Possible, "Restart possible", ["if QEMU, LXC or Ceph use an updated library"]);
+        }
+
+        return new(RestartOutlook.NotExpected, [], "No restart expected");
+    }
+
+    private static RestartForecast Said(RestartOutlook outlook, string words, IReadOnlyList<string> reasons) =>
+        new(outlook, reasons, $"{words} ({string.Join(", ", reasons)})");
+
+    // What the agent takes for a reason once it is installed.
+    private static string? ReasonOf(string package, NodePicture? seen)
+    {
+        var name = package.Split(':')[0];
+        var mayRunVms = seen?.Guests?.Any(guest => guest is { Type: GuestType.Qemu, Status: not GuestStatus.Stopped }) is not false;
+        return name switch
+        {
+            _ when IsKernel(name) => "new kernel",
+            "intel-microcode" or "amd64-microcode" => "new microcode",
+            "libc6" => "new C library",
+            "dbus" => "new D-Bus",
+            "lxc-pve" or "lxcfs" or "pve-lxc-syscalld" => "new LXC",
+            "pve-qemu-kvm" when mayRunVms => "new QEMU",
+            "ceph-mon" or "ceph-mgr" or "ceph-osd" or "ceph-mds" when seen?.Sees?.Ceph is not null => "new Ceph",
+            _ => null,
+        };
+    }
+
+    private static bool IsKernel(string name)
+    {
+        string[] beginnings = ["proxmox-kernel-", "pve-kernel-"];
+        return name is "proxmox-default-kernel" || beginnings.Any(HasVersionAfter);
+
+        // Not proxmox-kernel-helper.
+        bool HasVersionAfter(string beginning) =>
+            name.Length > beginning.Length && name.StartsWith(beginning, StringComparison.Ordinal)
+                && char.IsAsciiDigit(name[beginning.Length]);
+    }
+}
