@@ -93,6 +93,7 @@ public sealed class RollingUpdatePageTests : IAsyncLifetime
     {
         await Expect(Main).ToContainTextAsync("The restart of pve1 awaits approval");
         await Expect(Page.GetByRole(AriaRole.Group, new() { Name = "pve1" })).ToContainTextAsync("Update skipped. pihole");
+        await Expect(Page.GetByRole(AriaRole.Region, new() { Name = "Summary" })).ToContainTextAsync("5 updated, 2 skipped");
         await Inspect("approval");
         await Confirm("Approve…", "Approve the restart");
         await Move("pve1");
@@ -151,7 +152,7 @@ public sealed class RollingUpdatePageTests : IAsyncLifetime
     {
         const string OnDir = "rootfs is on local, a storage of type dir, which cannot take snapshots";
         Place("pve1", Guest(101, "caddy"), Guest(102, "pihole") with { NoSnapshot = OnDir }, Guest(103, "nextcloud"));
-        Place("pve1", Guest(104, "jellyfin") with { Pinned = "it has a bind mount" });
+        Place("pve1", Guest(107, "jellyfin") with { Pinned = "it has a bind mount" });
         Place("pve1", Guest(106, "homeassistant") with { Type = GuestType.Qemu, Os = null });
         Place("pve2", Guest(201, "immich"));
         Place("pve3", Guest(301, "wireguard"), Guest(302, "unifi"));
@@ -172,11 +173,11 @@ public sealed class RollingUpdatePageTests : IAsyncLifetime
 
         static GuestSeen Guest(int vmid, string name) =>
             new(new(vmid), GuestType.Lxc, name, GuestStatus.Running, "debian", Debian, null, false, null)
-        {
-            MemoryBytes = 2L << 30,
-            HaManaged = false,
-            Snapshots = [],
-        };
+            {
+                MemoryBytes = 2L << 30,
+                HaManaged = false,
+                Snapshots = [],
+            };
     }
 
     private async Task AnswerQuestions(string name)
@@ -257,8 +258,11 @@ public sealed class RollingUpdatePageTests : IAsyncLifetime
     }
 
     private Task Succeed(string host, Job job) =>
-        hosts[host].Report(new(job.Id, JobOutcome.Succeeded, null) { StartedAt = DateTimeOffset.UtcNow,
-            CompletedAt = DateTimeOffset.UtcNow });
+        hosts[host].Report(new(job.Id, JobOutcome.Succeeded, null)
+        {
+            StartedAt = DateTimeOffset.UtcNow,
+            CompletedAt = DateTimeOffset.UtcNow
+        });
 
     private Task Click(string name) => Page.GetByRole(AriaRole.Button, new() { Name = name, Exact = true }).ClickAsync();
 

@@ -338,7 +338,8 @@ internal static class CampaignEndpoints
         if (!NodeName.TryParse(body.Value.Node, null, out var node))
         {
             return Problems.Invalid(new Dictionary<string,
-                string[]> { ["node"] = ["It must be the name of the host that may be restarted."] });
+                string[]>
+            { ["node"] = ["It must be the name of the host that may be restarted."] });
         }
 
         var (_, asked, none) = await Find(cluster, id, who, grains);

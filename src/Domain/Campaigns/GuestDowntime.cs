@@ -58,7 +58,7 @@ public sealed record GuestDowntime(Vmid Vmid, GuestType Type, string Name, Downt
 
         if (move.Way is GuestWay.ShutDown or GuestWay.Leave)
         {
-            return Is(DowntimeKind.WholeRestart, RestartMinutes, $"Shut down for the restart, about {RestartMinutes} min.");
+            return Is(DowntimeKind.WholeRestart, RestartMinutes, $"Down for the whole restart, about {RestartMinutes} min.");
         }
 
         if (move.Type is GuestType.Qemu)

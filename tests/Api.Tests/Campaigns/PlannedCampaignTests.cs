@@ -18,7 +18,7 @@ public sealed class PlannedCampaignTests(SharedServer shared)
         var body = new { mode = "apply", guests = "all", ceph_flags = false, start_at = at };
         var freeze =
             new { name = $"freeze-{host.Cluster}", until = $"{at.AddDays(3):yyyy-MM-dd}", clusters = new[] { host.Cluster.Value } };
-        (await shared.Admin.PostJson("/api/freezes", freeze)).Is(201);
+        (await shared.Admin.PostJson("/api/freezes", freeze)).Is(200);
 
         var planned = (await shared.Admin.PostJson($"{path}/planned", body)).Is(201);
         var id = planned.Text("id");

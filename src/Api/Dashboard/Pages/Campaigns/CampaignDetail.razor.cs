@@ -125,7 +125,7 @@ public partial class CampaignDetail
             return;
         }
 
-        var answer = await Client.Get($"/api/batches/{id}");
+        var answer = await Client.Get($"{BatchEndpoints.Path}/{id}");
         var mayStillCome = one.Current == node.Node && node.Step is NodeStep.PatchGuests;
         if (answer.IsOk)
         {

@@ -16,7 +16,7 @@ public sealed record Preset(string Name, string Label, string Hint, IReadOnlyLis
     /// <summary>All but the last, which only a cluster has that was updated before.</summary>
     public static readonly IReadOnlyList<Preset> All =
     [
-        new("everything", "Everything", "Host by host, each after its guests", ["mode:apply", "guests:all"]),
+        new("everything", "Everything", "Each host after its guests", ["mode:apply", "guests:all"]),
         new(Containers, "Containers only", "No host is touched", ["mode:apply", "guests:all"]),
         new("hosts", "Hosts only", "Guests are not updated", ["mode:apply"]),
         new("security", "Security updates only", "On guests and hosts",
