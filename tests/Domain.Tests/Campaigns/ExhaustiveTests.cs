@@ -39,22 +39,23 @@ public sealed class ExhaustiveTests(ITestOutputHelper output)
         ["three nodes, each reboot approved"] = new(3) { Faults = 1, Order = Plain with { ApproveReboots = true } },
         ["three nodes of uneven votes"] = new(3) { Faults = 1, Votes = [1, 1, 3], Order = Plain with { WithoutQuorum = WithoutQuorum.PatchOnly } },
         ["two nodes and a quorum device, HA and a guest that is shut down"] = new(2) { Faults = 1, Device = 1, Ha = true, Guest = true, Order = Plain with { Drain = DrainPolicy.ShutDown } },
-        ["a person skips nodes that have Ceph, HA and a guest"] = Away with { Faults = 1, Ceph = true, SkipsHosts = true },
+        ["a person skips one of two nodes"] = new(2) { Faults = 1, Device = 1, SkipsHosts = true },
+        ["a person skips a node whose guest HA cannot move"] = Bound with { Faults = 1, SkipsHosts = true },
         ["four nodes"] = new(4) { Faults = 1 },
         ["HA takes a guest away for good"] = Away with { HaGuest = HaGuest.MovesForGood },
     };
 
     private static Dictionary<string, Model> Clusters => new()
     {
-        ["a host alone"] = new(1) { Faults = 1, Guest = true, Order = Plain with { Drain = DrainPolicy.ShutDown } },
-        ["two nodes and a quorum device"] = new(2) { Faults = 1, Device = 1, SkipsHosts = true },
+        ["a host alone"] = new(1) { Faults = 1, Guest = true, SkipsHosts = true, Order = Plain with { Drain = DrainPolicy.ShutDown } },
+        ["two nodes and a quorum device"] = new(2) { Faults = 1, Device = 1 },
         ["three nodes"] = new(3) { Faults = 1 },
         ["two nodes of which one is enough"] = new(2) { Faults = 0, TwoNode = true, Guest = true, Answers = true },
         ["kernels are pinned for one boot"] = new(3) { Faults = 0, PinnedOnce = true },
         ["a guest that HA ignores may go to one node, which refuses it"] = Outside with { Ha = true, Barred = 2, Refused = 4 },
         ["a guest is refused by one node and goes to the other"] = Outside with { Ceph = true, Refused = 2 },
         ["HA takes a guest away and brings it home in its own time"] = Away,
-        ["HA cannot move a guest: its node is not taken down"] = Bound with { Faults = 1, SkipsHosts = true },
+        ["HA cannot move a guest: its node is not taken down"] = Bound with { Faults = 1 },
         ["HA cannot move a guest, as an agent knows that cannot ask"] = Bound with { Answers = false, Faults = 1 },
         ["HA cannot move a guest, and is to stop it"] = Bound with { Order = Away.Order with { HaPinned = HaPinned.Stop } },
         ["HA tries in vain to move a guest, and nobody knew"] = Away with { HaGuest = HaGuest.CannotUnforeseen },

@@ -89,7 +89,7 @@ public partial class CampaignDetail
         }
 
         await ReadEvents();
-        await Task.WhenAll(read.Nodes.Select(node => ReadBatch(read, node)));
+        await Task.WhenAll(read.Nodes.Select(ReadBatch));
     }
 
     private static bool IsHeldBack(CampaignView one) => one.Status is CampaignStatus.Paused or CampaignStatus.Halted;
@@ -118,7 +118,7 @@ public partial class CampaignDetail
         events = all.Count > MostKept ? all[^MostKept..] : all;
     }
 
-    private async Task ReadBatch(CampaignView one, NodeProgress node)
+    private async Task ReadBatch(NodeProgress node)
     {
         if (BatchIdOf(node) is not { } id || (batches.TryGetValue(id, out var known) && known is null or { Done: true }))
         {
@@ -126,7 +126,7 @@ public partial class CampaignDetail
         }
 
         var answer = await Client.Get($"{BatchEndpoints.Path}/{id}");
-        var mayStillCome = one.Current == node.Node && node.Step is NodeStep.PatchGuests;
+        var mayStillCome = node.Step <= NodeStep.PatchGuests; // the events may be newer than the step
         if (answer.IsOk)
         {
             batches[id] = answer.Read<BatchView>();
