@@ -39,13 +39,15 @@ public sealed class ExhaustiveTests(ITestOutputHelper output)
         ["three nodes, each reboot approved"] = new(3) { Faults = 1, Order = Plain with { ApproveReboots = true } },
         ["three nodes of uneven votes"] = new(3) { Faults = 1, Votes = [1, 1, 3], Order = Plain with { WithoutQuorum = WithoutQuorum.PatchOnly } },
         ["two nodes and a quorum device, HA and a guest that is shut down"] = new(2) { Faults = 1, Device = 1, Ha = true, Guest = true, Order = Plain with { Drain = DrainPolicy.ShutDown } },
+        ["a person skips one of two nodes"] = new(2) { Faults = 1, Device = 1, SkipsHosts = true },
+        ["a person skips a node whose guest HA cannot move"] = Bound with { Faults = 1, SkipsHosts = true },
         ["four nodes"] = new(4) { Faults = 1 },
         ["HA takes a guest away for good"] = Away with { HaGuest = HaGuest.MovesForGood },
     };
 
     private static Dictionary<string, Model> Clusters => new()
     {
-        ["a host alone"] = new(1) { Faults = 1, Guest = true, Order = Plain with { Drain = DrainPolicy.ShutDown } },
+        ["a host alone"] = new(1) { Faults = 1, Guest = true, SkipsHosts = true, Order = Plain with { Drain = DrainPolicy.ShutDown } },
         ["two nodes and a quorum device"] = new(2) { Faults = 1, Device = 1 },
         ["three nodes"] = new(3) { Faults = 1 },
         ["two nodes of which one is enough"] = new(2) { Faults = 0, TwoNode = true, Guest = true, Answers = true },
