@@ -6,16 +6,7 @@ namespace NannyOrleans.Architecture.Tests;
 public sealed partial class WordTests
 {
     // Folders and files below src whose texts are not checked.
-    private static readonly string[] NotChecked =
-    [
-        "Lab/",
-        "Api/Campaigns/",
-        "Api/Dashboard/",
-        "Api/PackageHolds/",
-        "Ctl/",
-        "Domain/Campaigns/",
-        "Grains/Campaigns/",
-    ];
+    private static readonly string[] NotChecked = ["Lab/"];
 
     [Fact]
     public void No_message_or_page_has_a_retired_word()

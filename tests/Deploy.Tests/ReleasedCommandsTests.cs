@@ -31,7 +31,12 @@ public sealed partial class ReleasedCommandsTests
         await using var program = new RunningProgram(
             [BuiltProgram.Of(project), .. command.Split(' ').Skip(1), "--help"], new Dictionary<string, string>());
         Assert.Equal(0, await program.Exit());
-        return program.Log;
+        return string.Join('\n', program.Lines.Select(line => Usage().Replace(line, AsTyped)));
+
+        // The help has a command under its first name, also when another was typed. For an unknown one it is the help of its parent.
+        string AsTyped(Match usage) => usage.Groups["command"].Value.Split(' ').Length == command.Split(' ').Length
+            ? $"  {command}{usage.Groups["arguments"].Value} ["
+            : usage.Value;
     }
 
     /// <summary>

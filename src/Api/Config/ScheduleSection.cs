@@ -37,7 +37,9 @@ internal sealed class ScheduleSection(Draft draft) : Section(draft)
     {
         var empty = await new ScheduleSpec().Read([], before: null, Who, Draft.Grains, Sources, Draft.Clock);
         Usual = Fields.Of([], ScheduleSpec.Of(empty) with { Action = null, TimeZone = null, Clusters = null });
-        return [.. Draft.Stored.Book.Schedules.Where(Who.Sees).Select(ThingOf)];
+
+        // A rolling update that starts later is work, not a setting: it is neither exported nor removed.
+        return [.. Draft.Stored.Book.Schedules.Where(schedule => Who.Sees(schedule) && !OneTime.IsRollingUpdate(schedule)).Select(ThingOf)];
     }
 
     public override JsonObject? Read(Shapes shapes, JsonNode? entry, string path)

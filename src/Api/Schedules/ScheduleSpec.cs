@@ -145,7 +145,7 @@ public sealed record ScheduleSpec : IAudited
         }
 
         var canFollow = await CanFollow(who, grains);
-        var hasComingWindow = Recurrence.Parse(schedule.When, zone)?.After(now).Any() is true;
+        var hasComingWindow = OneTime.Parse(schedule.When) > now || Recurrence.Parse(schedule.When, zone)?.After(now).Any() is true;
         errors.Check("when", hasComingWindow, $"It must be a time like {Recurrence.Examples}.");
         errors.Check("at_end", AtEnd is null or "finish" or "cancel", "It must be finish or cancel.");
         errors.Check("follows.schedule", canFollow, "It must be the name of another schedule.");

@@ -44,7 +44,7 @@ public sealed record Schedule
     /// <summary>Only in these clusters; empty for all.</summary>
     public IReadOnlyList<ClusterId> Clusters { get; init; } = [];
 
-    /// <summary>A <see cref="Recurrence"/>.</summary>
+    /// <summary>A <see cref="Recurrence"/>, or the instant of a <see cref="OneTime"/> schedule.</summary>
     public string When { get; init; } = string.Empty;
 
     /// <summary>The IANA time zone of <see cref="When"/>.</summary>
@@ -78,6 +78,11 @@ public sealed record Schedule
     /// <summary>Lists the windows that open after an instant.</summary>
     public IEnumerable<Period> WindowsAfter(DateTimeOffset instant)
     {
+        if (OneTime.Parse(When) is { } only)
+        {
+            return only > instant ? [new(only, only + Length)] : [];
+        }
+
         var recurrence = Recurrence.Parse(When, TimeZoneInfo.FindSystemTimeZoneById(TimeZone))!;
         return recurrence.After(instant).Select(start => new Period(start, start + Length));
     }

@@ -47,6 +47,12 @@ internal sealed class ScheduleGrain(
             }
 
             await Report();
+            if (OneTime.IsUsedUp(context.Schedule, State, context.Now))
+            {
+                await Delete();
+                return;
+            }
+
             last = State;
             var next = ScheduleMachine.Step(State, context, NewId);
             if (ReferenceEquals(next, State))

@@ -14,7 +14,8 @@ public sealed class EveryPageTests
     private static readonly string[] Lists =
     [
         "/", "/updates", "/updates?by=package", "/exceptions", "/guests", "/topology", "/topology?view=graph", "/search?q=next",
-        "/campaigns", "/campaigns/new", "/schedules", "/calendar", "/groups", "/freezes", "/protection", "/alerts", "/notifications",
+        "/campaigns", "/campaigns/new", "/schedules", "/schedules?new=true",
+        "/calendar", "/groups", "/freezes", "/protection", "/alerts", "/notifications",
         "/limits", "/compliance", "/operations", "/settings", "/tokens", "/agents", "/scripts", "/people", "/audit", "/help",
     ];
 

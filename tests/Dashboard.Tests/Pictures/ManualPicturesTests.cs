@@ -14,21 +14,37 @@ public sealed class ManualPicturesTests
     [Fact]
     public async Task A_calm_fleet_needs_nobody()
     {
-        await using var staged = await StagedServer.Start();
-        await Scenes.Calm(staged.Fleet);
+        await using var staged = await StagedServer.Start(likeProduction: true);
+        var (tab, page) = (staged.Tab, staged.Tab.Page);
+        await Scenes.Connected(staged.Fleet);
+        await Show(tab, "/", "nextcloud");
+        await staged.TakePicture("manual/first-run", Look.Light);
 
-        await Show(staged.Tab, "/", "nextcloud");
-        await staged.TakePicture("manual/fleet", Look.Light);
-        await Show(staged.Tab, "/campaigns/new?cluster=home", "pve-manager");
-        await staged.TakePicture("manual/campaign-new", Look.Light);
-        await Show(staged.Tab, "/agents/nextcloud", "openssl");
-        await staged.TakePicture("manual/guest", Look.Dark);
-        Assert.Empty(staged.Tab.Complaints);
+        await Scenes.Automate(staged.Fleet);
+        await page.Context.AddCookiesAsync([new() { Name = "nanny_start", Value = "hidden", Url = $"{staged.Url}" }]);
+        await Show(tab, "/", "nextcloud");
+        await Expect(page.GetByRole(AriaRole.Region, new() { Name = "Needs you" }).GetByRole(AriaRole.Listitem)).ToHaveCountAsync(0);
+        await staged.TakePicture("manual/overview", Look.Dark);
+        await staged.TakePicture("manual/overview", Look.Light);
+        await Show(tab, "/agents/nextcloud", "openssl");
+        await staged.TakePicture("manual/machine", Look.Light);
+        await Show(tab, "/campaigns/new?cluster=home", "Restart expected");
+        await staged.TakePicture("manual/rolling-update-plan", Look.Light);
+
+        await Show(tab, "/schedules?new=true", "nextcloud");
+        await page.Locator("input[name=name]").FillAsync("Web on Sundays");
+        await page.GetByLabel("Which machines", new() { Exact = true }).SelectOptionAsync("tags");
+        await page.GetByLabel("Add a tag", new() { Exact = true }).FillAsync("web");
+        await page.Keyboard.PressAsync("Tab");
+        await Expect(page.GetByText("6 machines match")).ToBeVisibleAsync();
+        await staged.TakePicture("manual/schedule", Look.Light);
+        Assert.Empty(tab.Complaints);
     }
 
     private static async Task Show(Tab tab, string path, string text)
     {
         await tab.Visit(path);
         await Expect(tab.Page.GetByRole(AriaRole.Main)).ToContainTextAsync(text);
+        await Expect(tab.Page.GetByRole(AriaRole.Navigation, new() { Name = "Pages" })).ToContainTextAsync("20");
     }
 }

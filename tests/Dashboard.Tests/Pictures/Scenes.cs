@@ -18,6 +18,13 @@ internal static class Scenes
     /// <summary>For the manual: a few machines have updates, and schedules will install them.</summary>
     public static async Task Calm(StagedFleet fleet)
     {
+        await Connected(fleet);
+        await Automate(fleet);
+    }
+
+    /// <summary>The same before anything is set up.</summary>
+    public static async Task Connected(StagedFleet fleet)
+    {
         await fleet.AddCluster(
             "home",
             new("pve1", new("caddy", "web"), new("pihole", "dns"), Nextcloud, new("vaultwarden", "web"), new("gitea"), new("mail")),
@@ -26,7 +33,6 @@ internal static class Scenes
                 Updates = [Manager, Kernel],
             },
             new("pve3", new("wireguard"), new("unifi"), new("syncthing"), new("uptime-kuma"), new("wiki", "web")));
-        await Automate(fleet);
     }
 
     /// <summary>Twenty machines, with one of each state.</summary>
@@ -73,7 +79,7 @@ internal static class Scenes
             new($"{host}-app-{number:000}", number % 2 is 0 ? "web" : "db") { Updates = number % 7 is 0 ? [Openssl, TimeZones] : [] };
     }
 
-    private static async Task Automate(StagedFleet fleet)
+    public static async Task Automate(StagedFleet fleet)
     {
         await fleet.Send("PUT", "/api/protections/default", """{"method":"snapshot"}""");
         await fleet.Send("POST", "/api/schedules", """{"name":"Guests","action":"patch-guests","when":"Sunday 03:00","time_zone":"UTC"}""");

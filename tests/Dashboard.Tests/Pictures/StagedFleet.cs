@@ -15,6 +15,9 @@ internal sealed class StagedFleet(Caller admin, Uri server) : IAsyncDisposable
     private readonly ConcurrentDictionary<string, HostPeer> hosts = [];
     private int lastVmid = 99;
 
+    /// <summary>Whether the server asks for the checks, so that nobody has to start them.</summary>
+    public bool IsCheckedAutomatically { get; init; }
+
     /// <summary>A host by its name, for a test that answers its jobs.</summary>
     public HostPeer this[string name] => hosts[name];
 
@@ -30,8 +33,12 @@ internal sealed class StagedFleet(Caller admin, Uri server) : IAsyncDisposable
             await Report(host, members, guests);
         }
 
-        var filter = $"proxmox_cluster=='{name}'&&(proxmox_role=='host'||(proxmox_type=='lxc'&&status=='running'))";
-        (await admin.PostJson("/api/patches", new { filter, mode = "dry-run" })).Is(202);
+        if (!IsCheckedAutomatically)
+        {
+            var filter = $"proxmox_cluster=='{name}'&&(proxmox_role=='host'||(proxmox_type=='lxc'&&status=='running'))";
+            (await admin.PostJson("/api/patches", new { filter, mode = "dry-run" })).Is(202);
+        }
+
         await Task.WhenAll(guestsByHost.Select(async host =>
         {
             await AnswerChecks(host.Key, host.Value);
@@ -65,6 +72,7 @@ internal sealed class StagedFleet(Caller admin, Uri server) : IAsyncDisposable
             StartedAt = DateTimeOffset.UtcNow.AddDays(-19),
             OldCode = new([], []),
             Snapshots = [],
+            Disks = [new("rootfs", $"local-zfs:subvol-{vmid}-disk-0", 8L << 30, "/")],
         });
     }
 

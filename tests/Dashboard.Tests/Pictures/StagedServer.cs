@@ -24,17 +24,19 @@ internal sealed class StagedServer : IAsyncDisposable
 
     public Tab Tab { get; private set; } = null!;
 
-    public static async Task<StagedServer> Start()
+    /// <param name="likeProduction">Whether it checks for updates and searches for alerts by itself, as a real server does.</param>
+    public static async Task<StagedServer> Start(bool likeProduction = false)
     {
         Assert.SkipUnless(File.Exists(Chromium.Path), "A browser needs the Debian package chromium-headless-shell.");
         var limit = (float)Waiting.Limit.TotalMilliseconds;
         Assertions.SetDefaultExpectTimeout(limit);
         var staged = new StagedServer();
         var browser = Chromium.Start();
-        staged.server = await ServerProcess.Start(staged.data.Path, Person.Password);
+        (string, string)[] settings = likeProduction ? [("NANNY_Silo__UpdateChecks", "daily"), ("NANNY_Silo__AlertSeconds", "1")] : [];
+        staged.server = await ServerProcess.Start(staged.data.Path, Person.Password, more: settings);
         staged.chromium = await browser;
         staged.Admin = await new Caller(staged.Url).SignIn("admin", Person.Password);
-        staged.Fleet = new(staged.Admin, staged.Url);
+        staged.Fleet = new(staged.Admin, staged.Url) { IsCheckedAutomatically = likeProduction };
         staged.Tab = await Tab.Open(staged.chromium.Browser, staged.Url, Look.Light, limit);
         await Chromium.SignIn(staged.Tab.Page.Context, staged.Url, "admin", Person.Password);
         return staged;
