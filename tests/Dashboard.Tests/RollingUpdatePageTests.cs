@@ -23,6 +23,7 @@ public sealed class RollingUpdatePageTests : IAsyncLifetime
     private static readonly string[] Names = ["pve1", "pve2", "pve3"];
     private readonly Dictionary<string, HostPeer> hosts = [];
     private readonly ConcurrentDictionary<Vmid, (string Host, GuestSeen Guest)> guests = [];
+    private readonly ConcurrentDictionary<JobId, bool> taken = [];
     private readonly List<string> faults = [];
     private StagedServer staged = null!;
     private volatile Pve1 pve1;
@@ -105,7 +106,7 @@ public sealed class RollingUpdatePageTests : IAsyncLifetime
         await Move("pve1");
         await Power("pve1");
 
-        var restart = await hosts["pve1"].NextJob<RebootHost>();
+        var restart = await Next<RebootHost>("pve1");
         pve1 = Pve1.Down;
         await Task.WhenAll(Report("pve2"), Report("pve3"));
         await Expect(Main).ToContainTextAsync("Restarting pve1");
@@ -124,7 +125,7 @@ public sealed class RollingUpdatePageTests : IAsyncLifetime
 
     private async Task TheHostThatHaltsItIsSkipped()
     {
-        await Fail(await hosts["pve2"].NextPatch(), "no-space", "No space left on device");
+        await Fail(await Next<PatchJob>("pve2"), "no-space", "No space left on device");
         await Expect(Main).ToContainTextAsync("Skip this host…");
         await Inspect("halted");
         var address = Page.Url;
@@ -133,7 +134,7 @@ public sealed class RollingUpdatePageTests : IAsyncLifetime
         await Inspect("list-halted");
         await staged.Tab.Visit(new Uri(address).AbsolutePath);
         await Confirm("Skip this guest: immich", "Skip this guest");
-        await Fail(await hosts["pve2"].NextPatch(), "repository-unreachable", "download.proxmox.com did not answer");
+        await Fail(await Next<PatchJob>("pve2"), "repository-unreachable", "download.proxmox.com did not answer");
         await Expect(Main).ToContainTextAsync("The update of pve2 failed");
         await Confirm("Skip this host…", "Skip this host");
         await Expect(Main).ToContainTextAsync("Completed in part");
@@ -222,7 +223,7 @@ public sealed class RollingUpdatePageTests : IAsyncLifetime
     {
         for (var done = 0; done < tasks; done++)
         {
-            var job = await hosts[name].NextPatch();
+            var job = await Next<PatchJob>(name);
             var isPve1 = name is "pve1" && job is PatchHost;
             StagedUpdate[] packages = [new("pve-manager", "9.2.10", "9.2.11"), new(isPve1 ? "proxmox-kernel-6.17" : "tzdata", "1", "2")];
             string[] none = [];
@@ -242,16 +243,30 @@ public sealed class RollingUpdatePageTests : IAsyncLifetime
         }
     }
 
+    // While pictures are taken a job stays unanswered, and the server sends it again.
+    private async Task<T> Next<T>(string host)
+        where T : Job
+    {
+        Job job;
+        do
+        {
+            job = await hosts[host].NextOfAnyKind();
+        }
+        while (!taken.TryAdd(job.Id, true));
+
+        return Assert.IsAssignableFrom<T>(job);
+    }
+
     private async Task Move(string from)
     {
-        var job = await hosts[from].NextJob<MigrateGuest>();
+        var job = await Next<MigrateGuest>(from);
         guests[job.Vmid] = (job.To.Value, guests[job.Vmid].Guest);
         await Succeed(from, job);
     }
 
     private async Task Power(string host)
     {
-        var job = await hosts[host].NextJob<PowerGuest>();
+        var job = await Next<PowerGuest>(host);
         var guest = guests[job.Vmid].Guest;
         guests[job.Vmid] = (host, guest with { Status = guest.Status is GuestStatus.Running ? GuestStatus.Stopped : GuestStatus.Running });
         await Succeed(host, job);

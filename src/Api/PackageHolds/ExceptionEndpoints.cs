@@ -24,14 +24,14 @@ internal static class ExceptionEndpoints
             .WithSummary("Hold packages back in every update of a host or guest.")
             .Produces<ExceptionView>(StatusCodes.Status201Created).ProducesProblem(StatusCodes.Status404NotFound).ProducesProblem(StatusCodes.Status409Conflict);
         exceptions.MapGet("/", List).Needs(Powers.View).WithName("ListPackageExceptions")
-            .WithSummary("List package exceptions, all or those of one host or guest; expired ones for 30 days.")
+            .WithSummary("List holds, all or those of one host or guest; expired ones for 30 days.")
             .Produces<IEnumerable<ExceptionView>>();
         exceptions.MapGet("/{id}", Get).Needs(Powers.View).WithName("GetPackageException")
-            .WithSummary("Get one package exception, also one that expired in the last 30 days.");
+            .WithSummary("Get one hold, also one that expired in the last 30 days.");
         exceptions.MapPatch("/{id}", Change).Needs(Powers.Operate).WithName("ChangePackageException")
             .WithSummary("Change an exception's package_names, reason or expires_at. Null removes a reason or an end.");
         exceptions.MapDelete("/{id}", Remove).Needs(Powers.Operate).WithName("DeletePackageException")
-            .WithSummary("Delete a package exception. Operations that started before keep it.");
+            .WithSummary("Release a hold. Tasks that started before keep it.");
     }
 
     internal static async Task<Results<Created<ExceptionView>, ValidationProblem, ProblemHttpResult>> Add(
@@ -190,7 +190,7 @@ internal static class ExceptionEndpoints
 
     private static ExceptionTarget Of(Target target) => ExceptionTarget.Of(target.Cluster, target.Guest?.Vmid, target.Node.Name);
 
-    private static ProblemHttpResult None(string id) => TypedResults.Problem(Problems.NotFound("package exception", id));
+    private static ProblemHttpResult None(string id) => TypedResults.Problem(Problems.NotFound("hold", id));
 
 }
 

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Groups;
+using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Sources;
 using NannyOrleans.Protocol.Ids;
 
@@ -10,7 +11,8 @@ namespace NannyOrleans.Domain.Schedules;
 public static class ScheduleSight
 {
     // Other options can name hosts, storages, packages or scripts of any cluster.
-    private static readonly string[] ShownOptions = ["security_only", "restart_services", "autoremove", "start_stopped", "reboot", "drain"];
+    private static readonly string[] ShownOptions =
+        ["security_only", .. PatchOptions.Switches.Select(option => option.Field), "reboot", "drain"];
 
     /// <summary>Lists the clusters, and the machines outside Proxmox VE, in which a schedule selects something.</summary>
     /// <param name="schedule">The schedule.</param>

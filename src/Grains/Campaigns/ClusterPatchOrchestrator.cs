@@ -425,7 +425,7 @@ internal sealed partial class ClusterPatchOrchestrator(
         [LoggerMessage(2402, LogLevel.Information, "Cluster {Cluster}: campaign {Campaign} is {Status}: {Reason}", EventName = "CampaignIs")]
         public static partial void Is(ILogger logger, string cluster, JobId? campaign, CampaignStatus status, string? reason);
 
-        [LoggerMessage(2403, LogLevel.Error, "Cluster {Cluster}: the campaign could not read the cluster's state, trying again",
+        [LoggerMessage(2403, LogLevel.Error, "Cluster {Cluster}: the rolling update could not read its state, trying again",
             EventName = "CampaignNotLooked")]
         public static partial void NotLooked(ILogger logger, string cluster, Exception failure);
     }

@@ -142,6 +142,8 @@ internal sealed class HostPeer : IAsyncDisposable
     /// <summary>Says anything at all; returns when the server has answered, throws when it refused.</summary>
     public Task Call(string method, object? argument) => connection!.InvokeCoreAsync(method, [argument]).Within($"the answer to {method}");
 
+    public Task<Job> NextOfAnyKind() => jobs.Reader.ReadAsync().AsTask().Within($"a job for {Node}");
+
     public Task<PatchGuest> NextJob() => NextJob<PatchGuest>();
 
     public async Task<T> NextJob<T>()
