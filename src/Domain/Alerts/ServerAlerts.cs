@@ -69,12 +69,14 @@ public static class ServerAlerts
             return null;
         }
 
-        if (run is { Reason.Code: not ("frozen" or "paused" or "rejected") })
+        // What a freeze or a pause holds back waits for the next window, unless there is none.
+        var isOnce = OneTime.Parse(schedule.When) is not null;
+        if (run is { Reason.Code: not ("frozen" or "paused" or "rejected") } || (isOnce && run is { Reason.Code: "frozen" or "paused" }))
         {
             return OfRun("schedule-missed", AlertLevel.Warning, $"did not run: {run.Text}");
         }
 
-        if (run is { Reason: null, Succeeded: 0 } && run.Total > run.Postponed)
+        if (run is { Reason: null, Succeeded: 0 } && (isOnce || run.Total > run.Postponed))
         {
             return OfRun("schedule-missed", AlertLevel.Warning, $"succeeded on no machine: {run.Text}");
         }

@@ -56,6 +56,18 @@ public sealed class NamedCauseTests
         Assert.NotNull(PreviewOf(check, Holidays with { Schedules = [check.Name] }).FirstUnfrozen(Some.Noon).Before);
     }
 
+    [Theory]
+    [InlineData("frozen")]
+    [InlineData("paused")]
+    public void A_window_that_is_held_back_is_missed_when_it_is_the_only_one(string code)
+    {
+        var run = RunSummary.Of(Scheduled.Run(Web) with { Reason = new(code, "Not now."), EndedAt = Some.Noon });
+        var once = Scheduled.Daily with { When = OneTime.When(Some.Noon) };
+
+        Assert.Equal("schedule-ran", ServerAlerts.Of(Scheduled.Daily, run, Some.Noon)?.Kind);
+        Assert.Equal("schedule-missed", ServerAlerts.Of(once, run, Some.Noon)?.Kind);
+    }
+
     [Fact]
     public void The_alert_of_an_approval_names_the_machines_the_time_and_the_deadline()
     {
