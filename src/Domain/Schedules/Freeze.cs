@@ -65,7 +65,10 @@ public sealed record Freeze(string Name, IReadOnlyList<Period> Periods)
         return new(this, period.Start, new("frozen", $"Frozen until {EndInWords(period, now)} ({Name}).")) { Until = period.End };
     }
 
-    /// <summary>True when it is for a schedule. One that only checks changes nothing, so it is frozen only where it is named.</summary>
+    /// <summary>
+    /// True when it is for a schedule. One that only checks changes nothing, so it is frozen only where it is named, or when it starts
+    /// stopped containers.
+    /// </summary>
     public bool IsFor(Schedule schedule)
     {
         if (Schedules.Count > 0)
@@ -73,7 +76,7 @@ public sealed record Freeze(string Name, IReadOnlyList<Period> Periods)
             return Schedules.Contains(schedule.Name);
         }
 
-        return schedule.Action is not ScheduleAction.Check;
+        return schedule.Action is not ScheduleAction.Check || schedule.Patch.StartStopped;
     }
 
     /// <summary>A period for a person, such as "20 Dec to 2 Jan", or "until 2 Jan" when it has begun.</summary>

@@ -69,6 +69,14 @@ public sealed class NamedCauseTests
     }
 
     [Fact]
+    public void A_check_that_starts_stopped_containers_is_frozen()
+    {
+        var check = Scheduled.Daily with { Action = ScheduleAction.Check, Patch = Scheduled.Daily.Patch with { StartStopped = true } };
+
+        Assert.True(Holidays.IsFor(check));
+    }
+
+    [Fact]
     public void The_alert_of_an_approval_names_the_machines_the_time_and_the_deadline()
     {
         var stopped = new RunTarget("off", "off", Some.Key).Skip(new("not-running", "off is not running."));
