@@ -82,7 +82,8 @@ public static class PackageExceptions
         }
 
         // Who releases some packages of a rollback's hold says nothing of the others: each still ends with its next version.
-        if (names.ToHashSet().IsProperSubsetOf(before.PackageNames))
+        // The same names again change nothing, so that a request can be repeated.
+        if (names.ToHashSet().IsSubsetOf(before.PackageNames))
         {
             return before with { PackageNames = names, Versions = before.Versions?.IntersectBy(names, held => held.Key).ToDictionary() };
         }

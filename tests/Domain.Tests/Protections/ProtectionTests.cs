@@ -49,6 +49,8 @@ public sealed class ProtectionTests
         var hold = RollbackHolds.Of(Some.Operation(), [End(Some.Entry(1, PatchMode.Apply), "apply", web: "2")], [], Some.Noon)!;
         var rest = PackageExceptions.Change([hold], hold.Id, new(["web"], null, null), Some.Noon).Value!;
         Assert.True(rest is [{ IsOfRollback: true, PackageNames: ["web"], Versions.Count: 1 }]);
+        var again = PackageExceptions.Change(rest, hold.Id, new(["web"], null, null), Some.Noon).Value!;
+        Assert.True(again is [{ IsOfRollback: true, Versions.Count: 1 }]);
         var check = PatchEntries.Merge(Some.Entry(3).From(OperationOrigin.Automatic), rest).Value!;
         Assert.Empty(RollbackHolds.Release(rest, End(check, "dry-run", web: "3")));
 
