@@ -64,7 +64,7 @@ internal static class PlannedCampaigns
             return Problems.Invalid(new Dictionary<string, string[]> { [field] = [plan.Refusal!.Message] });
         }
 
-        var window = OneTime.Window(start.Value, order.WindowEnd, plan.Nodes.Count);
+        var window = OneTime.WindowFor(order, start.Value, plan.Nodes.Count);
         var ownerless = OneTime.RollingUpdate(PatchStart.NewId(now), found.Id, found.Name, order, window, now);
         var schedule = ownerless with { OwnerId = who.Id, Options = body.Value.AsOptions() };
         var book = await grains.Book().Get();
@@ -114,7 +114,12 @@ internal static class PlannedCampaigns
 
             var owner = await people.Of(schedule.OwnerId);
             var rights = owner is null ? null : new Rights(owner.Grants);
-            planned.Add(Waiting(schedule, await Obstacle(book, schedule, rights, grains, clock.GetUtcNow())));
+            var now = clock.GetUtcNow();
+            var waiting = Waiting(schedule, await Obstacle(book, schedule, rights, grains, now));
+
+            // A schedule that is switched off makes no run.
+            var isPassedOver = !schedule.Enabled && now >= waiting.WindowEnd;
+            planned.Add(isPassedOver ? waiting with { Status = PlannedStatus.NotStarted } : waiting);
         }
 
         return TypedResults.Ok<IEnumerable<PlannedCampaign>>(planned.OrderBy(campaign => campaign.StartAt));
@@ -154,7 +159,7 @@ internal static class PlannedCampaigns
     internal static async Task<CampaignPlan> WithFreezes(
         CampaignPlan plan, ClusterId cluster, DateTimeOffset? start, IGrainFactory grains, DateTimeOffset now)
     {
-        var window = OneTime.Window(start ?? now, plan.Order.WindowEnd, plan.Nodes.Count);
+        var window = OneTime.WindowFor(plan.Order, start ?? now, plan.Nodes.Count);
         var active = (await grains.Book().Get()).ActiveFreezes(new() { Action = ScheduleAction.Campaign }, window, now);
         return plan with { Freezes = await Freezes(active, cluster, window, isLater: start is not null, grains) };
     }

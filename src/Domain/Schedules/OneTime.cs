@@ -40,6 +40,20 @@ public static class OneTime
         return new(start, end ?? start.AddHours(hours));
     }
 
+    /// <summary>The <see cref="Window"/> of an order. Unless it names its end, the time for watching its canary is added.</summary>
+    public static Period WindowFor(CampaignOrder order, DateTimeOffset start, int hosts)
+    {
+        var window = Window(start, order.WindowEnd, hosts);
+        if (order.WindowEnd is not null || order.Canary is null)
+        {
+            return window;
+        }
+
+        var end = window.End.AddMinutes(Math.Ceiling(order.SoakSeconds / 60d));
+        var latest = start + LongestWindow;
+        return new(start, end < latest ? end : latest);
+    }
+
     /// <summary>The schedule of a rolling update that starts later, without its owner's id and its options as text.</summary>
     /// <param name="id">Its id.</param>
     /// <param name="cluster">The cluster.</param>

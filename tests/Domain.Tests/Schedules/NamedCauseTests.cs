@@ -1,8 +1,10 @@
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Alerts;
+using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Domain.Tests.Schedules;
 
@@ -74,6 +76,15 @@ public sealed class NamedCauseTests
         var check = Scheduled.Daily with { Action = ScheduleAction.Check, Patch = Scheduled.Daily.Patch with { StartStopped = true } };
 
         Assert.True(Holidays.IsFor(check));
+    }
+
+    [Fact]
+    public void The_window_of_a_later_rolling_update_has_room_for_watching_its_canary()
+    {
+        var order = new CampaignOrder(PatchMode.Apply, "admin") { SoakSeconds = 86400 };
+
+        Assert.Equal(Some.Noon.AddHours(4), OneTime.WindowFor(order, Some.Noon, 3).End);
+        Assert.Equal(Some.Noon.AddHours(28), OneTime.WindowFor(order with { Canary = Some.Pve1 }, Some.Noon, 3).End);
     }
 
     [Fact]
