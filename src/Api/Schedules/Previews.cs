@@ -76,7 +76,7 @@ internal sealed class Previews(
         // The list of runs names the freezes, so the machines are shown as they are without them.
         var unfrozen = new Preview(context with { Book = new() }, selection.Targets, groups.Rules, perHost);
         var members = fleet.DistinctBy(member => member.Target.Id).ToDictionary(member => member.Target.Id);
-        var machines = unfrozen.TargetsOf(unfrozen.Next!)
+        var machines = unfrozen.TargetsOf(unfrozen.Next ?? new Period(context.Now, context.Now + draft.Length))
             .Select(target => MachineOutlook.Of(target, members[target.Id], draft, groups.Protections));
         return new(MatchingMachines.Of([.. machines]), runs);
 

@@ -145,8 +145,17 @@ public sealed record ScheduleSpec : IAudited
         }
 
         var canFollow = await CanFollow(who, grains);
-        var hasComingWindow = OneTime.Parse(schedule.When) > now || Recurrence.Parse(schedule.When, zone)?.After(now).Any() is true;
-        errors.Check("when", hasComingWindow, $"It must be a time like {Recurrence.Examples}.");
+        if (OneTime.Parse(schedule.When) is { } only)
+        {
+            var isSwitchedOff = !schedule.Enabled && schedule.When == before?.When;
+            errors.Check("when", only > now || isSwitchedOff, "This time has passed. Choose a later one.");
+        }
+        else
+        {
+            var hasComingWindow = Recurrence.Parse(schedule.When, zone)?.After(now).Any() is true;
+            errors.Check("when", hasComingWindow, $"It must be a time like {Recurrence.Examples}.");
+        }
+
         errors.Check("at_end", AtEnd is null or "finish" or "cancel", "It must be finish or cancel.");
         errors.Check("follows.schedule", canFollow, "It must be the name of another schedule.");
         errors.Check(
