@@ -1,6 +1,7 @@
 using System.Reflection;
 using NannyOrleans.Api.Accounts;
 using NannyOrleans.Api.Notifications;
+using NannyOrleans.Api.Schedules;
 using NannyOrleans.Domain.Alerts;
 using NannyOrleans.Domain.Exceptions;
 using NannyOrleans.Domain.Schedules;
@@ -20,7 +21,7 @@ internal sealed record Stores(ScheduleBook Book, GroupsState Groups, AlertSettin
 /// </summary>
 internal sealed class Draft
 {
-    private Draft(Requester who, HttpContext http, Stores stored, FleetNames names)
+    private Draft(Requester who, HttpContext http, Stores stored, FleetNames names, IReadOnlySet<string> seenSchedules)
     {
         Who = who;
         Services = http.RequestServices;
@@ -28,6 +29,7 @@ internal sealed class Draft
         Stored = stored;
         Planned = stored;
         Names = names;
+        SeenSchedules = seenSchedules;
         Grains = Proxy.Of<IGrainFactory>(GetGrain);
     }
 
@@ -41,6 +43,9 @@ internal sealed class Draft
     public string Dashboard { get; }
 
     public FleetNames Names { get; }
+
+    /// <summary>The names of the stored schedules that the caller sees, whole or in part.</summary>
+    public IReadOnlySet<string> SeenSchedules { get; }
 
     /// <summary>What is stored.</summary>
     public Stores Stored { get; }
@@ -62,7 +67,10 @@ internal sealed class Draft
             await grains.GetGrain<IGroupsGrain>(0).All(),
             await grains.Alerting().Get(),
             await grains.GetGrain<IPackageExceptionsGrain>(0).All());
-        return new(who, http, stored, await FleetNames.Read(grains, who.Sight));
+
+        // The previews are shared by all callers, so they get the stored book and never the draft.
+        var seenSchedules = await http.RequestServices.GetRequiredService<Previews>().NamesFor(who.Rights, stored.Book);
+        return new(who, http, stored, await FleetNames.Read(grains, who.Sight), seenSchedules);
     }
 
     private object? GetGrain(MethodInfo method, object?[]? arguments)

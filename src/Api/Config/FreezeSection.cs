@@ -26,8 +26,7 @@ internal sealed class FreezeSection(Draft draft) : Section(draft)
 
     /// <summary>True when the caller sees all that a freeze names.</summary>
     public static bool IsSeen(Freeze freeze, Draft draft) => draft.Who.Sight.Clusters is null
-        || (draft.Who.Rights.OnAll(freeze.Clusters).HasFlag(Powers.View)
-            && freeze.Schedules.All(name => draft.Who.Sees(draft.Stored.Book.Find(name))));
+        || (draft.Who.Rights.OnAll(freeze.Clusters).HasFlag(Powers.View) && freeze.Schedules.All(draft.SeenSchedules.Contains));
 
     public override Task<List<Thing>> Stored() =>
         Task.FromResult(Draft.Stored.Book.Freezes.Where(freeze => IsSeen(freeze, Draft)).Select(ThingOf).ToList());
@@ -109,7 +108,7 @@ internal sealed class FreezeSection(Draft draft) : Section(draft)
         if (stored?.Url is not null && hasOnlyAddress && spec.Address?.AbsoluteUri == stored.Url.AbsoluteUri)
         {
             var withoutAddress = spec with { Url = null, Until = "2999-01-01" };
-            var unread = await withoutAddress.Read(entry.Errors, entry.Key!, Who, Draft.Grains, await Seen(), Draft.Clock);
+            var unread = await withoutAddress.Read(entry.Errors, entry.Key!, Who, Draft.Grains, Seen(), Draft.Clock);
             unread = AsStored(unread with { Url = stored.Url }, stored, spec);
             if (entry.IsWrong || JsonNode.DeepEquals(ThingOf(unread).Fields, ThingOf(stored).Fields))
             {
@@ -117,7 +116,7 @@ internal sealed class FreezeSection(Draft draft) : Section(draft)
             }
         }
 
-        var freeze = await spec.Read(entry.Errors, entry.Key!, Who, Draft.Grains, await Seen(), Draft.Clock);
+        var freeze = await spec.Read(entry.Errors, entry.Key!, Who, Draft.Grains, Seen(), Draft.Clock);
         if (entry.Errors.Keys.SequenceEqual(["until"]) && await HasEnded(entry, spec, stored))
         {
             entry.Errors.Clear();
@@ -137,17 +136,12 @@ internal sealed class FreezeSection(Draft draft) : Section(draft)
     private async Task<bool> HasEnded(Entry entry, FreezeSpec spec, Freeze? stored)
     {
         var errors = new Dictionary<string, string[]>();
-        await spec.Read(errors, entry.Key!, Who, Draft.Grains, await Seen(), new LongAgo(Draft.Clock));
+        await spec.Read(errors, entry.Key!, Who, Draft.Grains, Seen(), new LongAgo(Draft.Clock));
         return errors.Count is 0 && (stored is null || (stored.KnownUntil is null && stored.Periods.All(period => period.End <= Now)));
     }
 
-    // The previews are shared by all callers, so they get the stored book and never the draft.
-    private async Task<HashSet<string>> Seen()
-    {
-        var seen = await Draft.Services.GetRequiredService<Previews>().NamesFor(Who.Rights, Draft.Stored.Book);
-        seen.UnionWith(Draft.Planned.Book.Schedules.Where(Who.Sees).Select(schedule => schedule.Name));
-        return seen;
-    }
+    private HashSet<string> Seen() =>
+        [.. Draft.SeenSchedules, .. Draft.Planned.Book.Schedules.Where(Who.Sees).Select(schedule => schedule.Name)];
 
     /// <summary>Takes from the stored freeze what differs only because it was saved at another time, or in other words.</summary>
     private Freeze AsStored(Freeze freeze, Freeze? stored, FreezeSpec spec)

@@ -44,7 +44,7 @@ internal sealed class GroupSection(Draft draft) : Section(draft)
 
         if (await Draft.Real.List(new(group.Members, Sort: null, Take: 0, Deleted: false), Who.Sight) is { Total: 0 })
         {
-            entry.Warnings.Add("It has no member now. Check the spelling of its tags, pools and filter.");
+            entry.Warnings.Add("It has no member now. Check the spelling of its tags, pools, names and filter.");
         }
 
         Plan(next.Value!);
@@ -69,7 +69,7 @@ internal sealed class GroupSection(Draft draft) : Section(draft)
 
         if (UsersOf(name).FirstOrDefault() is { } user)
         {
-            errors.IsRefused(new Refusal("in-use", $"{user} names it. Change that, or add the group to the file."));
+            errors.IsRefused(new Refusal("in-use", $"{user} uses it. Change that, or add the group to the file."));
             return null;
         }
 

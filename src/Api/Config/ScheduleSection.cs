@@ -7,6 +7,7 @@ using NannyOrleans.Api.Schedules;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Domain.Sources;
+using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Schedules;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
@@ -38,8 +39,9 @@ internal sealed class ScheduleSection(Draft draft) : Section(draft)
         var empty = await new ScheduleSpec().Read([], before: null, Who, Draft.Grains, Sources, Draft.Clock);
         Usual = Fields.Of([], ScheduleSpec.Of(empty) with { Action = null, TimeZone = null, Clusters = null });
 
-        // A rolling update that starts later is work, not a setting: it is neither exported nor removed.
-        return [.. Draft.Stored.Book.Schedules.Where(schedule => Who.Sees(schedule) && !OneTime.IsRollingUpdate(schedule)).Select(ThingOf)];
+        // What runs once, as a rolling update that starts later, is work and not a setting: it is neither exported nor removed.
+        var repeating = Draft.Stored.Book.Schedules.Where(schedule => OneTime.Parse(schedule.When) is null);
+        return [.. repeating.Where(Who.Sees).Select(ThingOf)];
     }
 
     public override JsonObject? Read(Shapes shapes, JsonNode? entry, string path)
@@ -67,6 +69,11 @@ internal sealed class ScheduleSection(Draft draft) : Section(draft)
     {
         var stored = before is null ? null : Draft.Stored.Book.Find(entry.Key!);
         var schedule = await entry.As<ScheduleSpec>().Read(entry.Errors, stored, Who, Draft.Grains, Sources, Draft.Clock);
+        if (OneTime.Parse(schedule.When) is not null)
+        {
+            entry.Errors["when"] = ["A schedule that runs only once does not belong in the file. Make it with nannyctl schedule set."];
+        }
+
         if (entry.IsWrong)
         {
             return null;
@@ -97,6 +104,12 @@ internal sealed class ScheduleSection(Draft draft) : Section(draft)
         }
 
         entry.Warnings.AddRange(ScheduleChecks.Doubts(schedule, await Draft.Real.NodesOf(schedule)));
+        if (schedule.Filter is not null
+            && await Draft.Real.List(new(schedule.Filter, Sort: null, Take: 0, Deleted: false), Who.Sight) is { Total: 0 })
+        {
+            entry.Warnings.Add("It selects no machine now. Check the spelling of its tags, pools, names and filter.");
+        }
+
         if (stored is not null && stored.OwnerId != schedule.OwnerId)
         {
             entry.Warnings.Add($"After this change it runs under your account, and no longer under that of {stored.Patch.RequestedBy}.");
@@ -137,7 +150,7 @@ internal sealed class ScheduleSection(Draft draft) : Section(draft)
         }
         else if (Planned.Freezes.Any(freeze => freeze.Schedules.Contains(schedule.Name) && FreezeSection.IsSeen(freeze, Draft)))
         {
-            refusal = new("in-use", "A freeze in the file names it. Change that, or add the schedule to the file.");
+            refusal = new("in-use", "A freeze in the file uses it. Change that, or add the schedule to the file.");
         }
 
         if (errors.IsRefused(Who.Refused(schedule.Clusters)) || errors.IsRefused(refusal))

@@ -81,7 +81,7 @@ internal sealed class TargetSection(Draft draft) : Section(draft)
     {
         if (Planned.Rules.FirstOrDefault(rule => rule.Value.Targets?.Contains(thing.Key) is true).Key is { } user)
         {
-            errors.IsRefused(new Refusal("in-use", $"Rule {user} names it. Change that, or add the target to the file."));
+            errors.IsRefused(new Refusal("in-use", $"Rule {user} uses it. Change that, or add the target to the file."));
             return null;
         }
 
