@@ -1,8 +1,10 @@
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Alerts;
+using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Domain.Tests.Schedules;
 
@@ -54,6 +56,35 @@ public sealed class NamedCauseTests
 
         Assert.Null(PreviewOf(check, Holidays).FirstUnfrozen(Some.Noon).Before);
         Assert.NotNull(PreviewOf(check, Holidays with { Schedules = [check.Name] }).FirstUnfrozen(Some.Noon).Before);
+    }
+
+    [Theory]
+    [InlineData("frozen")]
+    [InlineData("paused")]
+    public void A_window_that_is_held_back_is_missed_when_it_is_the_only_one(string code)
+    {
+        var run = RunSummary.Of(Scheduled.Run(Web) with { Reason = new(code, "Not now."), EndedAt = Some.Noon });
+        var once = Scheduled.Daily with { When = OneTime.When(Some.Noon) };
+
+        Assert.Equal("schedule-ran", ServerAlerts.Of(Scheduled.Daily, run, Some.Noon)?.Kind);
+        Assert.Equal("schedule-missed", ServerAlerts.Of(once, run, Some.Noon)?.Kind);
+    }
+
+    [Fact]
+    public void A_check_that_starts_stopped_containers_is_frozen()
+    {
+        var check = Scheduled.Daily with { Action = ScheduleAction.Check, Patch = Scheduled.Daily.Patch with { StartStopped = true } };
+
+        Assert.True(Holidays.IsFor(check));
+    }
+
+    [Fact]
+    public void The_window_of_a_later_rolling_update_has_room_for_watching_its_canary()
+    {
+        var order = new CampaignOrder(PatchMode.Apply, "admin") { SoakSeconds = 86400 };
+
+        Assert.Equal(Some.Noon.AddHours(4), OneTime.WindowFor(order, Some.Noon, 3).End);
+        Assert.Equal(Some.Noon.AddHours(28), OneTime.WindowFor(order with { Canary = Some.Pve1 }, Some.Noon, 3).End);
     }
 
     [Fact]
