@@ -128,6 +128,17 @@ public sealed class NeedsTests
     }
 
     [Fact]
+    public void A_rolling_update_that_runs_once_is_named_by_its_cluster_and_leads_to_its_list()
+    {
+        var once = Guests() with { Spec = new() { Action = "campaign", Clusters = [Home.Value], When = OneTime.When(Sunday) } };
+        var names = new Dictionary<string, string> { [Home.Value] = "home" };
+        var rows = new GlanceRows(TimeZoneInfo.Utc) { Schedules = [once with { NextUnfrozen = once.Next }], ClusterNames = names }.All();
+        Assert.Equal("/campaigns", Assert.Single(rows).Page);
+        Assert.StartsWith("Rolling update of home: ", rows[0].Detail);
+        Assert.Equal("Once, on Sunday 20 Dec 03:00", ScheduleWords.When(once.Spec, TimeZoneInfo.Utc));
+    }
+
+    [Fact]
     public void A_paused_schedule_has_no_next_run()
     {
         var paused = Guests() with { Notice = new("paused", "admin has paused all schedules.") };

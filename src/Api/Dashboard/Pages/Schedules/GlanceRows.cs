@@ -55,7 +55,7 @@ internal sealed class GlanceRows(TimeZoneInfo zone)
     {
         if (Main.Where(schedule => schedule.Last is not null).MaxBy(schedule => schedule.Last!.Start) is { Last: { } run } newest)
         {
-            yield return new(Time(run.Start), $"{newest.Name}: {run.Text}", "Last", ScheduleWords.PageOf(newest.Name))
+            yield return new(Time(run.Start), $"{NameOf(newest)}: {run.Text}", "Last", PageOf(newest))
             {
                 Mood = ScheduleWords.State(run).Mood,
             };
@@ -78,7 +78,8 @@ internal sealed class GlanceRows(TimeZoneInfo zone)
             yield return Busy($"Rolling update of {cluster}", CampaignWords.Now(campaign), $"/campaigns/{campaign.Cluster}/{campaign.Id}");
         }
 
-        foreach (var schedule in Main.Where(schedule => schedule.Current is { Status: RunStatus.Running }).Take(MostOfAKind))
+        var regular = Main.Where(schedule => !ScheduleWords.IsPlannedOnce(schedule));
+        foreach (var schedule in regular.Where(schedule => schedule.Current is { Status: RunStatus.Running }).Take(MostOfAKind))
         {
             yield return Busy(schedule.Name, schedule.Current!.Text, ScheduleWords.PageOf(schedule.Name));
         }
@@ -100,9 +101,9 @@ internal sealed class GlanceRows(TimeZoneInfo zone)
         var stopped = Schedules.Where(schedule => schedule is { Notice: not null, Next: not null });
         foreach (var alike in stopped.GroupBy(schedule => schedule.Notice!).Take(MostOfAKind))
         {
-            var page = alike.Count() is 1 ? ScheduleWords.PageOf(alike.First().Name) : "/schedules";
+            var page = alike.Count() is 1 ? PageOf(alike.First()) : "/schedules";
             var label = alike.Key.Code is "paused" ? "Paused" : "Stopped";
-            yield return new(string.Join(", ", alike.Select(schedule => schedule.Name)), alike.Key.Message, label, page)
+            yield return new(string.Join(", ", alike.Select(NameOf)), alike.Key.Message, label, page)
             {
                 Icon = Glyph.Pause,
                 Mood = Mood.Warning,
@@ -115,12 +116,12 @@ internal sealed class GlanceRows(TimeZoneInfo zone)
 
     private GlanceRow? OfNext(ScheduleView schedule)
     {
-        var page = ScheduleWords.PageOf(schedule.Name);
+        var page = PageOf(schedule);
         if (schedule.Current is { Status: RunStatus.AwaitingApproval or RunStatus.Ready or RunStatus.Planning } open)
         {
             var waits = open.Status is RunStatus.AwaitingApproval;
             var words = waits ? "waits for approval" : ScheduleWords.State(open).Word.ToLowerInvariant();
-            return Coming(open.Start, $"{schedule.Name}: {words}", page) with { Mood = waits ? Mood.Warning : Mood.Waiting };
+            return Coming(open.Start, $"{NameOf(schedule)}: {words}", page) with { Mood = waits ? Mood.Warning : Mood.Waiting };
         }
 
         if ((schedule.Frozen is null ? schedule.Next : schedule.NextUnfrozen) is not { } run)
@@ -131,7 +132,7 @@ internal sealed class GlanceRows(TimeZoneInfo zone)
         var partlyFrozen = run.Freeze is { } freeze ? $". {freeze.Text}" : null;
         var machines = Show.Count(run.Targets, run.Action is ScheduleAction.Campaign ? "host" : "machine");
         var skipped = run.Skipped is 0 ? null : $", {Show.Number(run.Skipped)} skipped";
-        return Coming(run.Start, $"{schedule.Name}: {machines}{skipped}{partlyFrozen}", page);
+        return Coming(run.Start, $"{NameOf(schedule)}: {machines}{skipped}{partlyFrozen}", page);
     }
 
     // One row for a freeze, at the first run that it skips.
@@ -151,6 +152,19 @@ internal sealed class GlanceRows(TimeZoneInfo zone)
         var what = batch.Mode is PatchMode.DryRun ? "Check" : "Install updates on";
         return Coming(batch.StartAt, $"{what} {Show.Count(batch.Total, "machine")}", $"/operations?batch={batch.Id}");
     }
+
+    private string NameOf(ScheduleView schedule)
+    {
+        if (ScheduleWords.IsPlannedOnce(schedule) && ClusterNames.TryGetValue(schedule.Spec.Clusters![0]!, out var cluster))
+        {
+            return $"Rolling update of {cluster}";
+        }
+
+        return schedule.Name;
+    }
+
+    private static string PageOf(ScheduleView schedule) =>
+        ScheduleWords.IsPlannedOnce(schedule) ? "/campaigns" : ScheduleWords.PageOf(schedule.Name);
 
     private GlanceRow Coming(DateTimeOffset start, string detail, string page) =>
         new(Time(start), detail, Next, page) { Icon = Glyph.Clock, At = start };

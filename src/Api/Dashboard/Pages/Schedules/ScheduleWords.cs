@@ -38,6 +38,11 @@ internal static class ScheduleWords
     /// <summary>Its times, such as "Every Sunday at 03:00", with their time zone where that is not the reader's.</summary>
     public static string When(ScheduleSpec spec, TimeZoneInfo? zone)
     {
+        if (OneTime.Parse(spec.When ?? string.Empty) is { } only)
+        {
+            return $"Once, on {Time(only, zone)}";
+        }
+
         var text = WhenChoice.Of(spec.When)?.Text ?? Show.Line(spec.When, 200);
         var sentence = $"{char.ToUpperInvariant(text[0])}{text[1..]}";
         return spec.TimeZone == (zone ?? TimeZoneInfo.Utc).Id ? sentence : $"{sentence} ({spec.TimeZone})";
@@ -130,6 +135,10 @@ internal static class ScheduleWords
         TargetStatus.Waiting => Mood.Waiting,
         _ => Mood.Neutral,
     };
+
+    /// <summary>True for a rolling update that was planned for later. It is stored as a schedule, and listed with its kind.</summary>
+    public static bool IsPlannedOnce(ScheduleView schedule) =>
+        schedule is { Partial: false, Spec: { Action: "campaign", Clusters.Count: 1, When: { } time } } && OneTime.Parse(time) is not null;
 
     private static string? Listed(string kind, IReadOnlyList<string?>? names) =>
         names is [_, ..] ? $"{kind}{string.Join(", ", names)}" : null;
