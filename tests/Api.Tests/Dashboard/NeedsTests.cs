@@ -1,5 +1,6 @@
 using NannyOrleans.Api.Dashboard.Pages.Alerts;
 using NannyOrleans.Api.Dashboard.Pages.Clusters;
+using NannyOrleans.Api.Dashboard.Pages.Patching;
 using NannyOrleans.Api.Dashboard.Pages.Schedules;
 using NannyOrleans.Api.Dashboard.Shell;
 using NannyOrleans.Api.PackageHolds;
@@ -9,6 +10,7 @@ using NannyOrleans.Domain.Agents;
 using NannyOrleans.Domain.Alerts;
 using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Schedules;
+using NannyOrleans.Domain.Updates;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
 
@@ -153,6 +155,16 @@ public sealed class NeedsTests
         Assert.Equal(
             [("2 up to date", Mood.Unknown), ("Not checked", Mood.Unknown), ("All supported", Mood.Good)],
             FleetWords.Facets(tally, new(2, 0, 1, 0, 0, 0)).Select(facet => (facet.Figure, facet.Mood)));
+    }
+
+    [Fact]
+    public void A_package_that_a_group_holds_is_not_selected()
+    {
+        var held = new PendingUpdate(Shop.Id, "shop", Home, "postgresql-15", "1", "2", false, null, "excluded", Sunday, Sunday);
+        var selection = new UpdateSelection();
+        selection.Take([held, held with { Package = "nginx" }], [], [new() { Name = "db", HeldPackages = ["postgresql-*"] }]);
+        Assert.Equal("nginx", Assert.Single(selection.Free).Package);
+        Assert.Equal("db", selection.GroupOf(held));
     }
 
     private static ScheduleView Guests()

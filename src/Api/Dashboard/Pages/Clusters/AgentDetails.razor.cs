@@ -5,6 +5,7 @@ using NannyOrleans.Api.Dashboard.Calls;
 using NannyOrleans.Api.Dashboard.Pages.Exceptions;
 using NannyOrleans.Api.Dashboard.Pages.Patching;
 using NannyOrleans.Api.Dashboard.Shell;
+using NannyOrleans.Api.Groups;
 using NannyOrleans.Api.PackageHolds;
 using NannyOrleans.Api.Patches;
 using NannyOrleans.Domain.Access;
@@ -20,7 +21,10 @@ namespace NannyOrleans.Api.Dashboard.Pages.Clusters;
 /// <summary>What a machine's page reads, and what its buttons do. Each machine needs an instance of its own.</summary>
 public partial class AgentDetails
 {
+    private static readonly TimeSpan GroupsStand = TimeSpan.FromSeconds(30);
+
     private readonly Reading<JsonDocument> found = new();
+    private readonly Reading<GroupView[]> groups = new();
     private readonly Reading<IReadOnlyList<PendingUpdate>> updates = new();
     private readonly Reading<IReadOnlyList<PatchView>> history = new();
     private readonly Reading<IReadOnlyList<ExceptionView>> holds = new();
@@ -89,7 +93,20 @@ public partial class AgentDetails
     private async Task ReadUpdates(string id)
     {
         await Task.WhenAll(Read(updates, $"/api/updates?agent_id={id}&per_page=1000"), Read(holds, $"{HoldRelease.Path}?agent_id={id}"));
-        selection.Take(updates.Value, holds.Value);
+        selection.Take(updates.Value, holds.Value, OwnGroups());
+
+        // Groups are costly to read in a large fleet: the first bytes do not wait for them, and not every sample reads them.
+        if (RendererInfo.IsInteractive && selection.Updates.Count > 0 && Clock.GetUtcNow() - groups.At > GroupsStand)
+        {
+            await Read(groups, "/api/groups");
+            selection.Take(updates.Value, holds.Value, OwnGroups());
+        }
+    }
+
+    private GroupSpec[] OwnGroups()
+    {
+        var holding = (groups.Value ?? []).Where(group => group.Spec.HeldPackages is [_, ..]);
+        return [.. holding.Where(group => AgentFilter.ParseStored(group.Filter).Test?.Invoke(row!) is true).Select(group => group.Spec)];
     }
 
     // Proxmox VE's own page of it is on any host of its cluster; the address of its own host is one that is known.

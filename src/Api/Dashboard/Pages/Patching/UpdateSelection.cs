@@ -1,3 +1,4 @@
+using NannyOrleans.Api.Groups;
 using NannyOrleans.Api.PackageHolds;
 using NannyOrleans.Domain.Exceptions;
 using NannyOrleans.Domain.Updates;
@@ -10,6 +11,7 @@ public sealed class UpdateSelection
 {
     private readonly HashSet<string> skipped = new(StringComparer.Ordinal);
     private Dictionary<string, ExceptionView?> holdOf = [];
+    private Dictionary<string, string?> groupOf = [];
     private bool isSecurityOnly;
 
     /// <summary>All pending updates.</summary>
@@ -34,13 +36,17 @@ public sealed class UpdateSelection
     public InstallChoice Choice => new([.. Free.Select(update => update.Package).Where(skipped.Contains)], isSecurityOnly);
 
     /// <summary>Takes what was read; null is what could not be. What is selected stays.</summary>
-    public void Take(IReadOnlyList<PendingUpdate>? updates, IReadOnlyList<ExceptionView>? holds)
+    /// <param name="updates">The machine's pending updates.</param>
+    /// <param name="holds">Its own holds.</param>
+    /// <param name="groups">The groups that it is a member of.</param>
+    public void Take(IReadOnlyList<PendingUpdate>? updates, IReadOnlyList<ExceptionView>? holds, IReadOnlyList<GroupSpec>? groups = null)
     {
         Updates = updates ?? [];
         Holds = [.. (holds ?? []).Where(hold => !hold.Expired)];
         string[] packages = [.. Updates.Select(update => update.Package).Distinct()];
         holdOf = packages.ToDictionary(
             package => package, package => Holds.FirstOrDefault(hold => HoldChecks.Covers(hold.PackageNames, package)));
+        groupOf = packages.ToDictionary(package => package, package => groups?.FirstOrDefault(group => IsHeldBy(group, package))?.Name);
         Free = [.. Updates.Where(IsFree)];
         OtherHolds =
         [
@@ -53,8 +59,12 @@ public sealed class UpdateSelection
     /// <summary>The hold that covers an update; null for none.</summary>
     public ExceptionView? HoldOf(PendingUpdate update) => holdOf.GetValueOrDefault(update.Package);
 
+    /// <summary>The name of a group that holds an update; null for none.</summary>
+    public string? GroupOf(PendingUpdate update) => groupOf.GetValueOrDefault(update.Package);
+
     /// <summary>Whether anything holds it. What the last check skipped for a hold is free as soon as that hold is released.</summary>
-    public bool IsHeld(PendingUpdate update) => update.Held is not (null or "excluded") || HoldOf(update) is not null;
+    public bool IsHeld(PendingUpdate update) =>
+        update.Held is not (null or "excluded") || HoldOf(update) is not null || GroupOf(update) is not null;
 
     /// <summary>Whether it can be selected. One installation has one source, and this one is of packages.</summary>
     public bool IsFree(PendingUpdate update) => !IsHeld(update) && update.Source == SourceName.Packages;
@@ -98,4 +108,7 @@ public sealed class UpdateSelection
         skipped.Clear();
         isSecurityOnly = true;
     }
+
+    private static bool IsHeldBy(GroupSpec group, string package) =>
+        group.HeldPackages is { } patterns && HoldChecks.Covers(patterns.OfType<string>(), package);
 }
