@@ -49,7 +49,7 @@ internal static class MenuPlaces
         Glyph.Bell,
         new("Open", "/alerts"),
         new("Ended", "/alerts?state=ended"),
-        new("Notifications", "/notifications"),
+        new("Notifications", "/notifications") { IsForAdministrators = true },
         new("Limits and mutes", "/limits"));
 
     private static readonly MenuPlace Automation = new(
