@@ -26,6 +26,10 @@ internal static class AlertWords
         ("sendmail", "sendmail", [("to", "To", "The packaged service can't run sendmail: there, use Mail with the server localhost")]),
     ];
 
+    /// <summary>How mail is encrypted on its way to the SMTP server.</summary>
+    public static readonly (string, string)[] Encryptions =
+        [("", "Required, as the port says"), ("starttls", "STARTTLS"), ("tls", "TLS"), ("none", "None")];
+
     private static (string, string, string?) To => ("to", "To", "Addresses, with commas");
 
     private static (string, string, string?) Hook => ("url", "Webhook address", null);

@@ -35,7 +35,7 @@ internal static class TileWords
             FacetCode.NotCovered => $"Not covered: {worst.Summary}",
             FacetCode.ReleaseEnded when row.Release is { } release => $"{release} has ended",
             FacetCode.NotChecked => WhyNotChecked(row, name),
-            _ => Capital(worst.Summary.Replace(" for security", " security", StringComparison.Ordinal)),
+            _ => MachineWords.Capital(worst.Summary.Replace(" for security", " security", StringComparison.Ordinal)),
         };
     }
 
@@ -51,6 +51,4 @@ internal static class TileWords
     };
 
     private static string KindOf(AgentRow row) => row is MachineRow { ProxmoxVmid: { } vmid } ? $"VM {vmid}" : AgentRows.KindOf(row);
-
-    private static string Capital(string text) => text is [var first, .. var rest] ? $"{char.ToUpperInvariant(first)}{rest}" : text;
 }
