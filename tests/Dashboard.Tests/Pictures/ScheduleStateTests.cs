@@ -17,7 +17,10 @@ public sealed class ScheduleStateTests
         var page = staged.Tab.Page;
 
         await staged.Tab.Visit("/schedules?new=true");
-        await Expect(page.GetByRole(AriaRole.Row, new() { Name = "pihole" })).ToContainTextAsync("Can't be snapshotted");
+
+        // A new schedule follows what is set under Protection: a snapshot, and no backup in its place.
+        await Expect(page.GetByRole(AriaRole.Row, new() { Name = "pihole" })).ToContainTextAsync("Skipped");
+        await Expect(page.GetByLabel("Snapshot first")).ToBeCheckedAsync();
         await Expect(page.GetByRole(AriaRole.Row, new() { Name = "minecraft" })).ToContainTextAsync("Skipped");
         await page.Locator("input[name=name]").FillAsync("Web on Sundays");
         await Field("Which machines").SelectOptionAsync("filter");
