@@ -1,5 +1,6 @@
 using NannyOrleans.Api.Dashboard.Pages.Alerts;
 using NannyOrleans.Api.Dashboard.Pages.Clusters;
+using NannyOrleans.Api.Dashboard.Pages.Patching;
 using NannyOrleans.Api.Dashboard.Pages.Schedules;
 using NannyOrleans.Api.Dashboard.Shell;
 using NannyOrleans.Api.PackageHolds;
@@ -9,6 +10,7 @@ using NannyOrleans.Domain.Agents;
 using NannyOrleans.Domain.Alerts;
 using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Schedules;
+using NannyOrleans.Domain.Updates;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
 
@@ -128,6 +130,17 @@ public sealed class NeedsTests
     }
 
     [Fact]
+    public void A_rolling_update_that_runs_once_is_named_by_its_cluster_and_leads_to_its_list()
+    {
+        var once = Guests() with { Spec = new() { Action = "campaign", Clusters = [Home.Value], When = OneTime.When(Sunday) } };
+        var names = new Dictionary<string, string> { [Home.Value] = "home" };
+        var rows = new GlanceRows(TimeZoneInfo.Utc) { Schedules = [once with { NextUnfrozen = once.Next }], ClusterNames = names }.All();
+        Assert.Equal("/campaigns", Assert.Single(rows).Page);
+        Assert.StartsWith("Rolling update of home: ", rows[0].Detail);
+        Assert.Equal("Once, on Sunday 20 Dec 03:00", ScheduleWords.When(once.Spec, TimeZoneInfo.Utc));
+    }
+
+    [Fact]
     public void A_paused_schedule_has_no_next_run()
     {
         var paused = Guests() with { Notice = new("paused", "admin has paused all schedules.") };
@@ -142,6 +155,16 @@ public sealed class NeedsTests
         Assert.Equal(
             [("2 up to date", Mood.Unknown), ("Not checked", Mood.Unknown), ("All supported", Mood.Good)],
             FleetWords.Facets(tally, new(2, 0, 1, 0, 0, 0)).Select(facet => (facet.Figure, facet.Mood)));
+    }
+
+    [Fact]
+    public void A_package_that_a_group_holds_is_not_selected()
+    {
+        var held = new PendingUpdate(Shop.Id, "shop", Home, "postgresql-15", "1", "2", false, null, "excluded", Sunday, Sunday);
+        var selection = new UpdateSelection();
+        selection.Take([held, held with { Package = "nginx" }], [], [new() { Name = "db", HeldPackages = ["postgresql-*"] }]);
+        Assert.Equal("nginx", Assert.Single(selection.Free).Package);
+        Assert.Equal("db", selection.GroupOf(held));
     }
 
     private static ScheduleView Guests()
