@@ -41,7 +41,7 @@ internal static class ComplianceCommands
             var listing = Listing.For(parsed);
             if (status.Rows.Count > 0 || !listing.IsTable)
             {
-                listing.Write(status.Columns, status.Rows, null);
+                listing.Write(ComplianceStatus.Columns, status.Rows, null);
             }
 
             listing.Say(status.Summary);

@@ -7,13 +7,16 @@ namespace NannyOrleans.Ctl.Compliance;
 /// <summary>The machines of a compliance report, and what a person and a script are told of them.</summary>
 internal sealed class ComplianceStatus
 {
-    private readonly ILookup<string?, JsonObject> updates;
+    private ComplianceStatus(IReadOnlyList<JsonObject> rows) => Rows = rows;
 
-    private ComplianceStatus(IReadOnlyList<JsonObject> rows, ILookup<string?, JsonObject> updates)
-    {
-        Rows = rows;
-        this.updates = updates;
-    }
+    public static Column[] Columns { get; } =
+    [
+        new("machine", row => row["machine"]!["name"]),
+        Column.Of("status") with { Words = row => StatusOf(row) is "unknown" ? "not checked" : StatusOf(row), IsState = true },
+        new("updates", row => Known(row, "open")) { Words = row => Listing.Plain(Known(row, "open")) ?? "?", Rank = 1 },
+        new("security", row => Known(row, "security")) { Words = row => Listing.Plain(Known(row, "security")) ?? "?", Rank = 2 },
+        new("why", Why) { Lines = 8, Least = 20 },
+    ];
 
     /// <summary>The machines, as the API has them.</summary>
     public IReadOnlyList<JsonObject> Rows { get; }
@@ -36,15 +39,6 @@ internal sealed class ComplianceStatus
         }
     }
 
-    public Column[] Columns =>
-    [
-        new("machine", row => row["machine"]!["name"]),
-        Column.Of("status") with { Words = row => StatusOf(row) is "unknown" ? "not checked" : StatusOf(row), IsState = true },
-        new("updates", row => Known(row, "open")) { Words = row => Listing.Plain(Known(row, "open")) ?? "?", Rank = 1 },
-        new("security", row => Known(row, "security")) { Words = row => Listing.Plain(Known(row, "security")) ?? "?", Rank = 2 },
-        new("why", row => Why(row)) { Lines = 3, Least = 20 },
-    ];
-
     /// <summary>Takes the machines from a report.</summary>
     /// <param name="report">The server's answer.</param>
     /// <param name="chosen">Only these machines; null for all. One that the report lacks is not checked.</param>
@@ -59,7 +53,7 @@ internal sealed class ComplianceStatus
             rows.InsertRange(0, wanted.Where(same => !reported.Contains(same.Key)).Select(same => Missing(same.First())));
         }
 
-        return new(rows, report["open"]!.AsArray().OfType<JsonObject>().ToLookup(update => Listing.Plain(update["machine"])));
+        return new(rows);
     }
 
     private static JsonObject Missing(Machine machine) => new()
@@ -72,44 +66,17 @@ internal sealed class ComplianceStatus
 
     private static string? StatusOf(JsonObject row) => Listing.Plain(row["status"]);
 
-    // A machine that was not checked has no open updates in the report, which is not the same as none.
-    private static JsonNode? Known(JsonObject row, string field) =>
-        row["machine"]!["unchecked"] is not null && (int?)row[field] is null or 0 ? null : row[field];
+    // Nothing found is not zero where nobody could check, or where no updates are published any more.
+    private static JsonNode? Known(JsonObject row, string field)
+    {
+        var machine = row["machine"]!;
+        var isBlind = machine["unchecked"] is not null || Listing.Plain(machine["facets"]?["release"]?["code"]) is "release-ended";
+        var isNone = (int?)row[field] is null or 0;
+        return isBlind && isNone ? null : row[field];
+    }
 
     private int Count(string status) => Rows.Count(row => StatusOf(row) == status);
 
-    private string? Why(JsonObject row)
-    {
-        if (StatusOf(row) is "compliant")
-        {
-            return null;
-        }
-
-        var machine = row["machine"]!;
-        var late = updates[IdOf(row)].Where(update => (bool?)update["overdue"] is true).MaxBy(update => (double?)update["days"]);
-        if (late is not null)
-        {
-            var allowed = (bool?)late["security"] is true ? machine["security_days"] : machine["other_days"];
-            return $"{late["package"]} is pending for {late["days"]} days; the limit is {allowed}";
-        }
-
-        if (StatusOf(row) is "overdue")
-        {
-            return "its release has ended";
-        }
-
-        if (Listing.Plain(machine["unchecked"]) is { } reason)
-        {
-            return reason;
-        }
-
-        var facets = (machine["facets"] as JsonObject ?? []).Select(named => named.Value).OfType<JsonObject>();
-        if (facets.FirstOrDefault(facet => Listing.Plain(facet["state"]) is "unknown") is { } unknown)
-        {
-            return Listing.Plain(unknown["reason"] ?? unknown["summary"]);
-        }
-
-        var doubtful = updates[IdOf(row)].FirstOrDefault(update => (bool?)update["may_be_overdue"] is true);
-        return doubtful is null ? "old code still runs; restart it" : $"{doubtful["package"]} may be an overdue security update";
-    }
+    // A server of an earlier release gives no reason.
+    private static JsonNode? Why(JsonObject row) => row["reason"] ?? row["machine"]!["unchecked"];
 }

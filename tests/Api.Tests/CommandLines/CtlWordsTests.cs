@@ -155,6 +155,17 @@ public sealed class CtlWordsTests
         Assert.Equal(3, ComplianceStatus.Of(report, [new(Read("""{"id":"0"}""")), new(Read("""{"id":"new"}"""))]).ExitCode);
     }
 
+    [Fact]
+    public void Compliance_gives_the_reason_of_the_server_and_no_zero_for_an_ended_release()
+    {
+        var row = Read("""
+            {"machine":{"name":"old","facets":{"release":{"code":"release-ended"}}},
+             "status":"overdue","open":0,"security":0,"reason":"Debian 10 gets no more updates."}
+            """);
+        var values = ComplianceStatus.Columns.Select(column => Listing.Plain(column.Value(row)) ?? "?");
+        Assert.Equal("old|overdue|?|?|Debian 10 gets no more updates.", string.Join('|', values));
+    }
+
     private static JsonObject Read(string json) => JsonNode.Parse(json)!.AsObject();
 
     // The cells of the only row, each of which may have several lines.
