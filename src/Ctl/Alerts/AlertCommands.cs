@@ -57,6 +57,17 @@ internal static class AlertCommands
 
     public static string IdOf(JsonObject alert) => Listing.Plain(alert["id"])!;
 
+    /// <summary>The alerts about some machines, and those about their clusters as a whole, such as a lost quorum.</summary>
+    public static IReadOnlyList<JsonObject> About(IReadOnlyList<Machine> machines, IReadOnlyList<JsonObject> alerts, ClusterNames names)
+    {
+        var ids = machines.SelectMany(machine => machine.Ids).ToHashSet();
+        var clusters = machines.Select(machine => Listing.Plain(machine.Row["proxmox_cluster"])).OfType<string>().ToHashSet();
+        return [.. alerts.Where(IsMeant)];
+
+        bool IsMeant(JsonObject alert) =>
+            Listing.Plain(alert["machine"]) is { } id ? ids.Contains(id) : clusters.Contains(names.Of(alert["cluster"]));
+    }
+
     public static Command Limits()
     {
         var fields = new BodyOptions();
@@ -95,8 +106,7 @@ internal static class AlertCommands
         if (machines.IsGiven(call.Parsed))
         {
             var chosen = await machines.Read(call.Parsed, call.Server, call.Cancellation);
-            var ids = chosen.SelectMany(machine => machine.Ids).ToHashSet();
-            rows = [.. rows.Where(alert => ids.Contains(Listing.Plain(alert["machine"]) ?? string.Empty))];
+            rows = About(chosen, rows, await ClusterNames.Read(call.Server, call.Cancellation));
         }
 
         var doubt = ended ? null : DoubtOf(await call.Get<JsonObject>("api/alerts/search"));
@@ -109,7 +119,7 @@ internal static class AlertCommands
 
         if (machines.IsGiven(call.Parsed))
         {
-            listing.Say("Alerts about several machines or a whole cluster are not in this list.");
+            listing.Say("This list has only the alerts about these machines and their clusters.");
         }
 
         if (doubt is not null)

@@ -156,6 +156,19 @@ public sealed class CtlWordsTests
     }
 
     [Fact]
+    public void The_alerts_of_a_machine_include_those_of_its_whole_cluster()
+    {
+        JsonObject[] alerts =
+        [
+            Read("""{"id":"own","cluster":"c1","machine":"web"}"""), Read("""{"id":"neighbour","cluster":"c1","machine":"db"}"""),
+            Read("""{"id":"quorum","cluster":"c1"}"""), Read("""{"id":"elsewhere","cluster":"c2"}"""), Read("""{"id":"server"}"""),
+        ];
+        var names = new ClusterNames(new Dictionary<string, string> { ["c1"] = "lab", ["c2"] = "office" });
+        var meant = AlertCommands.About([new(Read("""{"id":"web","proxmox_cluster":"lab"}"""))], alerts, names);
+        Assert.Equal("own quorum", string.Join(' ', meant.Select(AlertCommands.IdOf)));
+    }
+
+    [Fact]
     public void Compliance_gives_the_reason_of_the_server_and_no_zero_for_an_ended_release()
     {
         var row = Read("""
