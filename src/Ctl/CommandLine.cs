@@ -176,6 +176,13 @@ internal static class CommandLine
             throw CtlFailure.Usage("Use --context or --url, not both.");
         }
 
+        // The API and the settings file call a freeze's calendar url. Taken for the server, it would be sent this person's token.
+        var takesAddress = parsed.CommandResult.Command.Options.Any(option => option.Name is "--address");
+        if (takesAddress && url is not null && IsDocument(url))
+        {
+            throw CtlFailure.Usage("--url names the NannyOrleans server. For this address, use --address. Nothing was saved.");
+        }
+
         if (name is null || url is not null)
         {
             return new(url ?? Usual() ?? throw CtlFailure.Usage("NANNY_URL must begin with http:// or https://."), token);
@@ -190,6 +197,9 @@ internal static class CommandLine
     }
 
     private static Uri? Address(string text) => Uri.TryCreate(text, UriKind.Absolute, out var url) && url.Scheme is "http" or "https" ? url : null;
+
+    private static bool IsDocument(Uri url) =>
+        url.Query.Length > 0 || url.AbsolutePath.EndsWith(".ics", StringComparison.OrdinalIgnoreCase);
 
     private static Uri? Wrong(ArgumentResult result)
     {

@@ -19,6 +19,7 @@ internal static class TargetCommands
         matrix: an address, a secret and --to ROOM
         telegram: a secret and --to CHAT
         sendmail: --to
+        With a new address or mail server, give the secret again. It is not kept.
         """;
 
     private static readonly NamedThings Targets = new("target", under: "notifications/");
@@ -85,6 +86,13 @@ internal static class TargetCommands
 
         async Task<string?> Save(Invocation call, string name, string path, JsonObject spec, bool exists)
         {
+            // The server keeps these two when they are left out.
+            if ((call.Parsed.GetValue(Targets.Removed) ?? []).Any(removed => removed is "url" or "secret"))
+            {
+                throw CtlFailure.Usage(
+                    "--unset: the address and the secret can only be replaced. To remove one, delete the target and create it again.");
+            }
+
             if (address.Read(call.Parsed) is { } url)
             {
                 spec["url"] = call.Parsed.GetResult(plain) is null ? url : throw CtlFailure.Usage("Give the address only once.");

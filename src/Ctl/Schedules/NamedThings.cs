@@ -12,6 +12,13 @@ internal sealed class NamedThings(string kind, string under = "")
 {
     public string Path => $"api/{under}{kind}s";
 
+    /// <summary>The option <c>--unset</c> of its command <c>set</c>.</summary>
+    public Option<string[]> Removed { get; } = new("--unset")
+    {
+        Description = "A field to remove, as list -o json names it.",
+        HelpName = "FIELD",
+    };
+
     /// <summary>True where the server answers for each name, and knows several names for one thing.</summary>
     public bool AllExist { get; init; }
 
@@ -58,14 +65,13 @@ internal sealed class NamedThings(string kind, string under = "")
     /// </summary>
     public Command Set(BodyOptions fields, Func<Invocation, string, string, JsonObject, bool, Task<string?>> save, params Option[] more)
     {
-        var unset = new Option<string[]>("--unset") { Description = "A field to remove, as list -o json names it.", HelpName = "FIELD" };
         var command = About("set", $"Create a {kind}, or change what is given of it.", async (call, name, path) =>
         {
             var known = await Find(call, name, path);
             var spec = known?["spec"]!.DeepClone().AsObject() ?? [];
-            Unset(spec, name, call.Parsed.GetValue(unset) ?? []);
+            Unset(spec, name, call.Parsed.GetValue(Removed) ?? []);
             return await save(call, name, path, fields.Read(call.Parsed, spec), known is not null);
-        }, [.. more, unset]);
+        }, [.. more, Removed]);
         return fields.AddTo(command);
     }
 

@@ -46,6 +46,7 @@ public sealed partial class CtlTerminalTests
         said += await Run(fleet, 2, $"notification target set hook --secret-env {Secret}");
         said += await Run(fleet, 2, $"notification target set hook --secret {Secret}");
         said += await Run(fleet, 2, $"notification target set hook --url {world.Web}");
+        said += await Run(fleet, 2, "notification target set hook --unset secret");
         Assert.DoesNotContain(Secret, said);
         world.Break();
         Assert.Contains("did not reach hook", await Run(fleet, 1, "notification target test hook"));

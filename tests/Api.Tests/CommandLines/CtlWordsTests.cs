@@ -41,6 +41,13 @@ public sealed class CtlWordsTests
     public void What_is_right_is_no_typo(string typed) => Assert.Empty(WrongUsage.Of(Root.Parse(typed)));
 
     [Fact]
+    public void A_calendar_is_not_taken_for_the_server()
+    {
+        var parsed = Root.Parse("freeze set holidays --url http://127.0.0.1:1/holidays.ics");
+        Assert.Contains("use --address", Assert.Throws<CtlFailure>(() => CommandLine.ServerOf(parsed)).Message);
+    }
+
+    [Fact]
     public void Each_command_that_chooses_machines_takes_a_tag_and_completes_it()
     {
         var choosing = All(Root).Where(command => command.Options.Any(option => option.Name is "--on")
