@@ -33,7 +33,7 @@ internal static class ApplyCommand
         var command = new Command(
             "apply",
             "Make the settings as a YAML file says. Secrets come from the environment, as ${NAME}. A wrong file changes nothing. "
-            + "Exit code 3: only a part was stored; apply the file again. To install updates, use nannyctl patch.")
+            + "Exit code 3: only a part was stored; apply the file again. To install updates, use nannyctl install.")
         {
             FileName, DryRun, Prune, Consent.Yes,
         };
@@ -44,7 +44,7 @@ internal static class ApplyCommand
     private static async Task<int> Run(ParseResult parsed, NannyServer server, CancellationToken cancellation)
     {
         var path = parsed.GetValue(FileName)
-            ?? throw CtlFailure.Usage("Name the file: nannyctl apply -f FILE. To install updates, use nannyctl patch.");
+            ?? throw CtlFailure.Usage("Name the file: nannyctl apply -f FILE. To install updates, use nannyctl install.");
         var name = path is StandardInput ? "(standard input)" : path;
         var file = YamlFile.Read(await ReadBytes(path, cancellation));
         if (file.Document is null)

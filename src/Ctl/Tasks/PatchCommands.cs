@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
+using NannyOrleans.Ctl.Campaigns;
 using NannyOrleans.Ctl.Listings;
 using NannyOrleans.Ctl.Machines;
 using NannyOrleans.Ctl.Protections;
@@ -81,7 +82,7 @@ internal static class PatchCommands
         };
         var later = new Option<string?>("--at")
         {
-            Description = $"Start later, within 30 days, and install what is pending then: {Times.Typable}.",
+            Description = $"Start later, within 30 days, and install what is pending then: 03:00 for the next such time, {Times.Typable}.",
             HelpName = "TIME",
         };
         var command = updates.AddToInstallation(machines.AddTo(new(name, description)));
@@ -96,7 +97,9 @@ internal static class PatchCommands
             var (chosen, progress) = (await machines.Read(parsed, server, cancellation), TaskWait.OnStandardError());
             if (parsed.GetValue(later) is { } time)
             {
-                var start = Times.Typed(time, TimeProvider.System.GetUtcNow()) ?? throw Times.Wrong(later.Name, time);
+                var now = TimeProvider.System.GetUtcNow();
+                var start = LaterCommands.Read(time, now, TimeZoneInfo.Local) ?? Times.Typed(time, now)
+                    ?? throw Times.Wrong(later.Name, time);
                 await KnownNames.WarnOfPackages(server, updates.Named(parsed), chosen, cancellation);
                 return await PlannedTasks.Plan(new(server, parsed, cancellation), updates.InstallLater(parsed, chosen, start), chosen);
             }

@@ -37,7 +37,14 @@ internal static class WrongUsage
     private static Option? OptionOf(Command command, string field)
     {
         var name = field.Split('[')[0];
-        var spelled = $"--{name.Replace('_', '-')}";
+        var spelled = name switch
+        {
+            "content" or "calendar" => "--file",
+            "start_at" => "--at",
+            "exclusions" => "--exclude",
+            "packages" => "--only",
+            _ => $"--{name.Replace('_', '-')}",
+        };
         return command.Options.FirstOrDefault(option => BodyOptions.FieldOf(option) == name)
             ?? command.Options.FirstOrDefault(option => option.Name == spelled || $"{option.Name}s" == spelled);
     }
@@ -63,7 +70,9 @@ internal static class WrongUsage
 
         if (unknown.FirstOrDefault(word => word.StartsWith('-')) is not { } withValue)
         {
-            return $"Too many arguments: '{first}'. Put a text with spaces in quotes.";
+            var wantsFile = command.Arguments.Count is 0 && command.Options.Any(one => one.Name is "--file");
+            var cure = wantsFile ? "Name a file with --file." : "Put a text with spaces in quotes.";
+            return $"Too many arguments: '{first}'. {cure}";
         }
 
         var option = withValue.Split('=', ':')[0];

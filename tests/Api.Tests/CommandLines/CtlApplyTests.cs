@@ -234,7 +234,7 @@ public sealed class CtlApplyTests(SharedServer shared) : IDisposable
         Assert.Equal(1, await piped.Exit());
         Assert.StartsWith("This server is too old", piped.Log);
         Assert.Equal(
-            (2, "Name the file: nannyctl apply -f FILE. To install updates, use nannyctl patch."),
+            (2, "Name the file: nannyctl apply -f FILE. To install updates, use nannyctl install."),
             await Run(older.Url, shared.Admin, [], "apply"));
         Assert.Equal((2, "/none.yaml: There is no such file."), await Run(older.Url, shared.Admin, [], "apply", "-f", "/none.yaml"));
     }

@@ -27,6 +27,7 @@ public sealed class CtlWordsTests
     [InlineData("login --tag x", "Unknown option '--tag'.", "nannyctl login")]
     [InlineData("status -o xml", "--output: 'xml' is not one of table, json, yaml, csv.", "nannyctl status")]
     [InlineData("task --limit many", "--limit: 'many' is not a whole number.", "nannyctl task")]
+    [InlineData("apply nanny.yaml", "Too many arguments: 'nanny.yaml'. Name a file with --file.", "nannyctl apply")]
     [InlineData("rollback", "GUEST is missing. Its name or number.", "nannyctl rollback")]
     [InlineData(
         "notification target set a --secret=hunter2", "Unknown option '--secret'. Did you mean --secret-env?",
