@@ -27,6 +27,7 @@ public sealed class CtlWordsTests
     [InlineData("login --tag x", "Unknown option '--tag'.", "nannyctl login")]
     [InlineData("status -o xml", "--output: 'xml' is not one of table, json, yaml, csv.", "nannyctl status")]
     [InlineData("task --limit many", "--limit: 'many' is not a whole number.", "nannyctl task")]
+    [InlineData("apply nanny.yaml", "Too many arguments: 'nanny.yaml'. Name a file with --file.", "nannyctl apply")]
     [InlineData("rollback", "GUEST is missing. Its name or number.", "nannyctl rollback")]
     [InlineData(
         "notification target set a --secret=hunter2", "Unknown option '--secret'. Did you mean --secret-env?",
@@ -39,6 +40,13 @@ public sealed class CtlWordsTests
     [InlineData("notification target set a --to -100123")]
     [InlineData("compliance report - --format csv")]
     public void What_is_right_is_no_typo(string typed) => Assert.Empty(WrongUsage.Of(Root.Parse(typed)));
+
+    [Fact]
+    public void A_calendar_is_not_taken_for_the_server()
+    {
+        var parsed = Root.Parse("freeze set holidays --url http://127.0.0.1:1/holidays.ics");
+        Assert.Contains("use --address", Assert.Throws<CtlFailure>(() => CommandLine.ServerOf(parsed)).Message);
+    }
 
     [Fact]
     public void Each_command_that_chooses_machines_takes_a_tag_and_completes_it()
@@ -153,6 +161,30 @@ public sealed class CtlWordsTests
         var report = Read($$"""{"open":[],"machines":[{{string.Join(',', machines)}}]}""");
         Assert.Equal(code, ComplianceStatus.Of(report, null).ExitCode);
         Assert.Equal(3, ComplianceStatus.Of(report, [new(Read("""{"id":"0"}""")), new(Read("""{"id":"new"}"""))]).ExitCode);
+    }
+
+    [Fact]
+    public void The_alerts_of_a_machine_include_those_of_its_whole_cluster()
+    {
+        JsonObject[] alerts =
+        [
+            Read("""{"id":"own","cluster":"c1","machine":"web"}"""), Read("""{"id":"neighbour","cluster":"c1","machine":"db"}"""),
+            Read("""{"id":"quorum","cluster":"c1"}"""), Read("""{"id":"elsewhere","cluster":"c2"}"""), Read("""{"id":"server"}"""),
+        ];
+        var names = new ClusterNames(new Dictionary<string, string> { ["c1"] = "lab", ["c2"] = "office" });
+        var meant = AlertCommands.About([new(Read("""{"id":"web","proxmox_cluster":"lab"}"""))], alerts, names);
+        Assert.Equal("own quorum", string.Join(' ', meant.Select(AlertCommands.IdOf)));
+    }
+
+    [Fact]
+    public void Compliance_gives_the_reason_of_the_server_and_no_zero_for_an_ended_release()
+    {
+        var row = Read("""
+            {"machine":{"name":"old","facets":{"release":{"code":"release-ended"}}},
+             "status":"overdue","open":0,"security":0,"reason":"Debian 10 gets no more updates."}
+            """);
+        var values = ComplianceStatus.Columns.Select(column => Listing.Plain(column.Value(row)) ?? "?");
+        Assert.Equal("old|overdue|?|?|Debian 10 gets no more updates.", string.Join('|', values));
     }
 
     private static JsonObject Read(string json) => JsonNode.Parse(json)!.AsObject();
