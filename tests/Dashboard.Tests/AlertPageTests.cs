@@ -39,17 +39,21 @@ public sealed class AlertPageTests(Installation installation)
         await server.Send(HttpMethod.Post, "/api/schedules",
             JsonNode.Parse("""{"name":"s","action":"patch-guests","when":"0 0 29 2 *"}"""));
         await server.Send(HttpMethod.Post, "/api/schedules/s/runs");
+        await tab.Become(Look.Light); // on a phone the menu is closed
         await Follow("Open");
         await Click("Mark as seen");
         await Click("Mute…");
-        await Fill("Until", $"{DateTime.UtcNow.AddDays(3):yyyy-MM-dd}");
+        var lastDay = DateTime.UtcNow.AddDays(3);
+        await Fill("Until", $"{lastDay:yyyy-MM-dd}");
         await Fill("Reason", "expected");
         await Click("Save mute");
         await Expect(page.GetByRole(AriaRole.Region, new() { Name = "Muted" }))
             .ToContainTextAsync("Seen by admin. Muted: expected");
         await DashboardPageTests.Inspect(tab, "alerts", Look.Light, Look.DarkPhone);
 
+        await tab.Become(Look.Light);
         await Follow("Limits and mutes");
+        await Expect(page.GetByText(FormattableString.Invariant($"until {lastDay:d MMM yyyy}: expected"))).ToBeVisibleAsync();
         await Click("Edit");
         await Fill("Security updates, days", "123");
         await Click("Save limit");

@@ -27,9 +27,9 @@ public sealed class JourneyTests(Installation installation)
         await Expect(lab).ToContainTextAsync("Quorum: 3 of 3 votes, 2 needed");
         await Expect(tab.Page.GetByRole(AriaRole.Region, new() { Name = "Fleet", Exact = true })).ToContainTextAsync("3 hosts");
         await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Sign out" }).ClickAsync();
-        await Expect(tab.Page).ToHaveTitleAsync("NannyOrleans: Sign in");
+        await Expect(tab.Page).ToHaveTitleAsync("Sign in · NannyOrleans");
         await tab.VisitStill("/");
-        await Expect(tab.Page).ToHaveTitleAsync("NannyOrleans: Sign in");
+        await Expect(tab.Page).ToHaveTitleAsync("Sign in · NannyOrleans");
     });
 
     [Fact]
@@ -93,10 +93,10 @@ public sealed class JourneyTests(Installation installation)
         await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Install 3 updates" }).ClickAsync();
 
         // While the package that takes its time is configured.
-        await Expect(tab.Page.Locator("h1 + p .chip")).ToContainTextAsync("running");
+        await Expect(tab.Page.Locator("h1 + .chip")).ToContainTextAsync("running");
         await Expect(tab.Page.GetByRole(AriaRole.Log)).ToContainTextAsync("Setting up lab-");
-        await Expect(tab.Page.Locator("h1 + p .chip")).ToContainTextAsync("running");
-        await Expect(tab.Page.Locator("h1 + p .chip")).ToContainTextAsync("succeeded");
+        await Expect(tab.Page.Locator("h1 + .chip")).ToContainTextAsync("running");
+        await Expect(tab.Page.Locator("h1 + .chip")).ToContainTextAsync("succeeded");
         var after = new Dictionary<string, string>(LabCluster.New) { ["lab-db"] = LabCluster.Old["lab-db"] };
         Assert.Equal(after, await installation.Lab.Versions(vmid));
         await tab.Visit($"/guests/lxc-{vmid}");

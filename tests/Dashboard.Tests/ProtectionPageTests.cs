@@ -17,7 +17,7 @@ public sealed class ProtectionPageTests(Installation installation, ProtectionLab
         await Chromium.SignIn(page.Context, new(lab.Server.Url), "admin", Server.Password);
         await tab.Visit($"/agents/{vmid}");
         await Click("Change…");
-        await page.GetByLabel("Roll back by itself").SelectOptionAsync("never");
+        await page.GetByLabel("Roll back automatically").SelectOptionAsync("never");
         await Click("Add probe");
         await page.GetByLabel("TCP port").FillAsync("8080");
         await DashboardPageTests.Inspect(tab, "protection-form", Look.Light);

@@ -29,7 +29,7 @@ internal static class AlertSettingEndpoints
         alerts.MapPut("/mutes/{name}", PutMute).NeedsEverywhere(Powers.Operate).WithName("PutMute")
             .WithSummary("Mute alerts until a date, with a reason. They are listed, but not sent.");
         alerts.MapDelete("/mutes/{name}", DeleteMute).NeedsEverywhere(Powers.Operate).WithName("DeleteMute")
-            .WithSummary("End a mute early.");
+            .WithSummary("End a mute before its last day.");
         alerts.MapGet("/limits", Limits).Needs(Powers.View).WithName("ListLimits")
             .WithSummary("List the limits of alerts and the days allowed for updates, for all and for groups.");
         alerts.MapPut("/limits/{scope}", PutLimits).NeedsEverywhere(Powers.Operate).WithName("PutLimits")

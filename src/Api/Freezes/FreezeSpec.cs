@@ -104,7 +104,8 @@ internal sealed record FreezeSpec : IAudited
 
     /// <summary>The freeze that this is. It is of no use if there are errors.</summary>
     public async Task<Freeze> Read(
-        Dictionary<string, string[]> errors, string name, Requester who, IGrainFactory grains, IReadOnlySet<string> seen, TimeProvider clock)
+        Dictionary<string, string[]> errors, string name, Requester who, IGrainFactory grains, IReadOnlySet<string> seen,
+        TimeProvider clock)
     {
         var book = await grains.Book().Get();
         var before = book.Freezes.FirstOrDefault(kept => kept.Name == name);

@@ -144,7 +144,7 @@ public sealed partial class AgentPageTests(SharedServer shared)
     public async Task A_field_that_there_is_none_of_is_named_with_those_there_are(string fields)
     {
         var said = (await shared.Admin.Get($"/api/agents?fields={fields}")).NamesField("fields");
-        Assert.StartsWith("Unknown field 'colour'; known are id, ", said, StringComparison.Ordinal);
+        Assert.StartsWith("Unknown field 'colour'; the fields are id, ", said, StringComparison.Ordinal);
         Assert.All((string[])["name", "hostname", "kernel", "disks", "proxmox_vm"], name => Assert.Matches($" {name}[,.]", said));
     }
 

@@ -43,7 +43,8 @@ public sealed class EveryPageTests
         {
             await staged.Tab.Visit(path);
             await Expect(staged.Tab.Page.GetByRole(AriaRole.Progressbar, new() { Name = "Reading" })).ToHaveCountAsync(0);
-            var name = path is "/" ? "overview" : string.Concat(path[1..].Select(letter => char.IsAsciiLetterOrDigit(letter) ? letter : '-'));
+            var letters = path[1..].Select(letter => char.IsAsciiLetterOrDigit(letter) ? letter : '-');
+            var name = path is "/" ? "overview" : string.Concat(letters);
             foreach (var look in new[] { Look.NarrowPhone, Wide, Look.Dark, Look.Light })
             {
                 await staged.TakePicture($"{scene}/{name}", look, wholePage: true);

@@ -83,6 +83,7 @@ internal static class Scenes
     {
         await fleet.Send("PUT", "/api/protections/default", """{"method":"snapshot"}""");
         await fleet.Send("POST", "/api/schedules", """{"name":"Guests","action":"patch-guests","when":"Sunday 03:00","time_zone":"UTC"}""");
-        await fleet.Send("POST", "/api/schedules", """{"name":"Hosts","action":"campaign","when":"first Saturday 04:00","time_zone":"UTC"}""");
+        await fleet.Send("POST", "/api/schedules",
+            """{"name":"Hosts","action":"campaign","when":"first Saturday 04:00","time_zone":"UTC"}""");
     }
 }

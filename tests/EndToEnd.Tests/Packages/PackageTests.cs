@@ -77,7 +77,8 @@ public sealed partial class PackageTests(Releases releases) : IClassFixture<Rele
         var key = await machine.Succeed($"sha256sum </opt/releases/{Releases.Old}/repo/key.gpg");
         string[] lines =
         [
-            .. Releases.Lines.Select(line => line.Split('#')[0].Replace("https://nanny.example.com", url).Replace("FINGERPRINT", key[..64])),
+            .. Releases.Lines
+                .Select(line => line.Split('#')[0].Replace("https://nanny.example.com", url).Replace("FINGERPRINT", key[..64])),
         ];
         Assert.Equal(5, lines.Length);
         var clock = Stopwatch.StartNew();

@@ -17,7 +17,7 @@ public sealed class AftercareTests(ProtectionLab lab)
         Assert.Contains(healthy, lab.Snapshots(vmid));
         Assert.Contains($"snapshot {healthy} is kept", $"{next["warnings"]}");
         Assert.Equal("probe-failed", (string?)(await lab.Server.Get($"/api/agents/{vmid}"))["update_failure"]?["code"]);
-        Assert.Contains("is still marked as worse. port 8080 stopped answering", await lab.Ctl("probe", $"{vmid}"));
+        Assert.Contains("is still marked as worse. tcp port 8080: gone", await lab.Ctl("probe", $"{vmid}"));
         await lab.Points(vmid, points => points.Any(point => (bool)point!["kept"]!));
 
         Assert.Contains("is accepted as it is", await lab.Ctl("accept", $"{vmid}", "--yes"));

@@ -22,7 +22,7 @@ public sealed class SnapshotTests(ProtectionLab lab)
     public async Task A_backup_stands_in_for_a_snapshot_and_only_a_verified_one_is_used_again()
     {
         var vmid = await lab.Guest("local", breaks: null);
-        Assert.Contains("type dir", $"{(await lab.Server.Get($"/api/protections/{vmid}"))["no_snapshot"]}");
+        Assert.Contains("(dir) can't take snapshots", $"{(await lab.Server.Get($"/api/protections/{vmid}"))["no_snapshot"]}");
         Assert.StartsWith("nas:backup/", await Backup("""{"method":"snapshot-or-backup"}"""));
         Assert.Equal(await Backup("""{"method":"backup","storage":"pbs"}"""), await Backup("""{"method":"backup"}"""));
         Assert.Equal(2, lab.Tasks("vzdump", vmid));

@@ -42,7 +42,8 @@ internal static class MenuPlaces
         new("Tree", "/topology"),
         new("Graph", "/topology?view=graph"));
 
-    public static readonly MenuPlace RollingUpdates = new("Rolling updates", Glyph.Rolling, new MenuPage("All", "/campaigns", "/campaigns/"));
+    public static readonly MenuPlace RollingUpdates =
+        new("Rolling updates", Glyph.Rolling, new MenuPage("All", "/campaigns", "/campaigns/"));
 
     public static readonly MenuPlace Alerts = new(
         "Alerts",

@@ -34,9 +34,6 @@ internal static class AlertWords
 
     private static (string, string, string?) Hook => ("url", "Webhook address", null);
 
-    public static string Of(AlertSelector some) =>
-        (List(string.Empty, some.Kinds) ?? "All alerts") + List(" of ", some.Clusters) + List(" in ", some.Groups);
-
     public static string OfRule(NotificationRule rule)
     {
         var what = rule.Severity switch

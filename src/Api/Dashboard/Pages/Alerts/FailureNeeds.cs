@@ -3,6 +3,7 @@ using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Agents;
 using NannyOrleans.Domain.Operations;
+using NannyOrleans.Domain.Targets;
 using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Api.Dashboard.Pages.Alerts;
@@ -56,7 +57,8 @@ internal static class FailureNeeds
     {
         var mayHelp = FailureAdvice.For(failure).Help is FailureHelp.TryAgain or FailureHelp.CheckAgain
             && failure.Code is not (JobCode.NoProtection or JobCode.RolledBack or JobCode.ProbeFailed);
-        if (!mayHelp || !rights.Anywhere.HasFlag(Powers.Operate))
+        var powers = Targets.ClusterOf(machine.Id) is { } cluster ? rights.On(cluster) : rights.Anywhere;
+        if (!mayHelp || !powers.HasFlag(Powers.Operate))
         {
             return row;
         }

@@ -119,7 +119,7 @@ public partial class CampaignStart
                 return $"Time zone: {Wall.Id}.";
             }
 
-            var end = CampaignWords.Clock(OneTime.Window(start, plan.Order.WindowEnd, plan.Nodes.Count).End, start, Zone);
+            var end = CampaignWords.Clock(OneTime.WindowFor(plan.Order, start, plan.Nodes.Count).End, start, Zone);
             return $"Time zone: {Wall.Id}. Freezes, your rights and the cluster are checked then. Its window closes {end}.";
         }
     }
