@@ -27,7 +27,7 @@ public sealed class AgentPageDrawnTests
         await using var pages = DrawnPages.With(client);
         var page = WebUtility.HtmlDecode(await pages.Draw<AgentDetails>(new Dictionary<string, object?> { ["Id"] = "c0123456789abcdef-lxc-100" }));
         Assert.Empty(pages.Thrown);
-        Assert.Equal(isSaid, page.Contains("The operating system (Odd Linux 3) was not recognised", StringComparison.Ordinal));
+        Assert.Equal(isSaid, page.Contains("Its operating system (Odd Linux 3) was not recognised", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -51,7 +51,7 @@ public sealed class AgentPageDrawnTests
         });
         await using var pages = DrawnPages.With(client);
         var page = WebUtility.HtmlDecode(await pages.Draw<UpdatesPage>());
-        Assert.Contains("other updates not known (app: No answer.)", page, StringComparison.Ordinal);
+        Assert.Contains("other updates not checked (app: No answer.)", page, StringComparison.Ordinal);
         Assert.DoesNotContain("up to date", page, StringComparison.Ordinal);
     }
 }

@@ -21,7 +21,7 @@ public sealed class OperationPageTests
         var page = WebUtility.HtmlDecode(await pages.Draw<OperationDetail>(new Dictionary<string, object?> { ["Id"] = "01X" }));
         Assert.Empty(pages.Thrown);
         Assert.Contains("Migration to pve1 of", page, StringComparison.Ordinal);
-        Assert.Contains("ERROR: can't migrate?[2J\nmigration aborted\n", page, StringComparison.Ordinal);
+        Assert.Contains("<div>ERROR: can't migrate?[2J</div><div>migration aborted</div>", page, StringComparison.Ordinal);
         Assert.DoesNotContain("There is no task", page, StringComparison.Ordinal);
     }
 }

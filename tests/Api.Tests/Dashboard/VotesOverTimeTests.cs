@@ -20,8 +20,8 @@ public sealed class VotesOverTimeTests
         var votes = VotesOverTime.Of([At(0, 3), Else(1), At(5, 2), At(8, 3)], Noon.AddMinutes(10));
         Assert.Equal((3, 3), (votes.Spans.Count, votes.Most));
         Assert.Equal([0, 1, 2, 3], votes.Ticks);
-        Assert.Equal("M40 14H414V72.7H638.4V14H788", votes.Online);
-        Assert.Equal("M40 72.7H414V72.7H638.4V72.7H788", votes.Quorum);
+        Assert.Equal("M40 14H564V46H878.4V14H1088", votes.Online);
+        Assert.Equal("M40 46H564V46H878.4V46H1088", votes.Quorum);
         Assert.Equal((2, true), (votes.Fewest!.Votes.Online, votes.Fewest.IsQuorate));
         Assert.Empty(votes.Unknown);
     }
@@ -30,8 +30,8 @@ public sealed class VotesOverTimeTests
     public void Where_nobody_could_tell_the_line_is_broken()
     {
         var votes = VotesOverTime.Of([At(0, 3), At(5, null), At(8, 1)], Noon.AddMinutes(10));
-        Assert.Equal("M40 14H414M638.4 131.3H788", votes.Online);
-        Assert.Equal([(414, 224.4)], votes.Unknown.Select(one => (one.X, Math.Round(one.Width, 1))));
+        Assert.Equal("M40 14H564M878.4 78H1088", votes.Online);
+        Assert.Equal([(564, 314.4)], votes.Unknown.Select(one => (one.X, Math.Round(one.Width, 1))));
         Assert.Equal([true, null, false], votes.Spans.Select(span => span.IsQuorate));
         Assert.Equal(1, votes.Fewest!.Votes.Online);
     }

@@ -77,8 +77,8 @@ public sealed class RefusalWordsTests(SharedServer shared)
             .Saying(("Accept", "text/html,application/xhtml+xml,*/*;q=0.8"));
         var page = (await browser.Get("/no/such/page")).Is(404);
         Assert.Equal("text/html", page.ContentType);
-        Assert.Contains("<h1>Page not found</h1>", page.Body, StringComparison.Ordinal);
-        Assert.Matches("<a [^>]*href=\"/\"[^>]*>Overview", page.Body);
+        Assert.Matches("<h1><bdi[^>]*>Page not found<", page.Body);
+        Assert.Matches("<a [^>]*href=\"/\"[^>]*>Go to the Overview", page.Body);
         // it is drawn as the others are
         Assert.Contains("script-src 'self'", page.Header("Content-Security-Policy"), StringComparison.Ordinal);
 

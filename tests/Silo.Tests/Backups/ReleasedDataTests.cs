@@ -85,11 +85,16 @@ public sealed partial class ReleasedDataTests(SharedPostgres postgres) : IDispos
     [GeneratedRegex(@"^alerts \w+\.cure$")]
     private static partial Regex Advice();
 
+    /// <summary>A run's counts as a sentence for people, which says "updated" where 990dc8d said "patched".</summary>
+    [GeneratedRegex(@"^schedules\S* \S+\.text$")]
+    private static partial Regex RunInWords();
+
     /// <summary>What is not there any more or says something else. There may be more than there was.</summary>
     private static IEnumerable<string> Lost(JsonNode? then, JsonNode? now, string path) => (then, now) switch
     {
         _ when OfThisMoment().IsMatch(path) => [],
         (JsonValue, JsonValue) when Advice().IsMatch(path) => [],
+        (JsonValue, JsonValue) when RunInWords().IsMatch(path) && $"{then}".Replace(" patched", " updated") == $"{now}" => [],
         (JsonObject fields, JsonObject others) => fields.SelectMany(field => others.ContainsKey(field.Key)
             ? Lost(field.Value, others[field.Key], $"{path}.{field.Key}")
             : [$"{path}.{field.Key} is gone"]),
