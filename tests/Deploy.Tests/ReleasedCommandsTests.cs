@@ -50,7 +50,9 @@ public sealed partial class ReleasedCommandsTests
             if (Usage().Match(line) is { Success: true } usage)
             {
                 command = usage.Groups["command"].Value;
-                yield return $"{command}: {usage.Groups["arguments"].Value.Trim()}";
+
+                // Nobody types the word that stands for a value.
+                yield return $"{command}: {usage.Groups["arguments"].Value.Trim().Replace("<NODE>", "<HOST>", StringComparison.Ordinal)}";
             }
 
             if (Option().Match(line) is { Success: true } option)

@@ -21,6 +21,7 @@ public sealed class ManualPicturesTests
         await staged.TakePicture("manual/first-run", Look.Light);
 
         await Scenes.Automate(staged.Fleet);
+        await StagedPast.Write(staged.DataPath);
         await page.Context.AddCookiesAsync([new() { Name = "nanny_start", Value = "hidden", Url = $"{staged.Url}" }]);
         await Show(tab, "/", "nextcloud");
         await Expect(page.GetByRole(AriaRole.Region, new() { Name = "Needs you" }).GetByRole(AriaRole.Listitem)).ToHaveCountAsync(0);

@@ -17,6 +17,8 @@ internal sealed class StagedServer : IAsyncDisposable
 
     public Uri Url => server.Url;
 
+    public string DataPath => data.Path;
+
     public Caller Admin { get; private set; } = null!;
 
     /// <summary>It has no host until the test stages some.</summary>
