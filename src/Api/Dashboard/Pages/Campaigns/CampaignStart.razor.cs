@@ -32,7 +32,7 @@ public partial class CampaignStart
     private ApiProblem? problem;
     private ApiProblem? stale;
     private string? planned;
-    private IReadOnlyList<(string Cluster, string Why)> refused = [];
+    private List<(string Cluster, string Why)> refused = [];
 
     /// <inheritdoc/>
     protected override IEnumerable<Topic> Topics =>

@@ -1,4 +1,3 @@
-using NannyOrleans.Api.Dashboard.Shell;
 using NannyOrleans.Domain.Agents;
 using NannyOrleans.Domain.Verdicts;
 using NannyOrleans.Protocol.Jobs;
