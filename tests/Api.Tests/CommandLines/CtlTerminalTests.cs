@@ -3,7 +3,6 @@ using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using NannyOrleans.Api.Tests.Alerts;
 using NannyOrleans.Api.Tests.Schedules;
-using NannyOrleans.Api.Tests.Support;
 using NannyOrleans.Ctl;
 using static NannyOrleans.Api.Tests.Schedules.SimulatedFleet;
 
