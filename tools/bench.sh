@@ -49,4 +49,4 @@ get_node_exporter() {
         dpkg -x prometheus-node-exporter_*.deb .) || stop "The Debian package prometheus-node-exporter could not be fetched."
 }
 
-figure_line='^figure [^ ]+ [0-9.]+ [^ ]+ target (<|<=|>|>=|=) [0-9.]+ (met|missed)$'
+figure_line='^figure [^ ]+ -?[0-9.]+ [^ ]+ target (<|<=|>|>=|=) [0-9.]+ (met|missed)$'

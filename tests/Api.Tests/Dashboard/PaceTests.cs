@@ -32,10 +32,13 @@ public sealed class PaceTests
     public void Pages_count_for_as_long_as_they_have_news_to_read()
     {
         var (pace, took) = (new Pace(), TimeSpan.FromMilliseconds(100));
-        var places = Enumerable.Range(0, 10).Select(_ => pace.Join()).ToArray();
-        Assert.Equal(TimeSpan.FromMilliseconds(1_800), pace.RestAfter(took, hadNews: false));
+        var tab = new object();
+        using var page = pace.Join(tab);
+        using var menu = pace.Join(tab);
+        var places = Enumerable.Range(0, 9).Select(_ => pace.Join(new())).ToArray();
+        Assert.Equal(TimeSpan.FromMilliseconds(1_800), pace.RestOf(tab, took, hadNews: false));
         Array.ForEach(places, place => place.Dispose());
-        Assert.Equal(TimeSpan.FromMilliseconds(25), pace.RestAfter(took, hadNews: false));
+        Assert.Equal(TimeSpan.FromMilliseconds(25), pace.RestOf(tab, took, hadNews: false));
     }
 
     [Theory]

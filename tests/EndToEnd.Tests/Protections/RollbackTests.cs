@@ -240,6 +240,7 @@ public sealed class RollbackTests(ProtectionLab lab)
         Assert.Equal((1, 1), (lab.Tasks("qmsnapshot", 202), lab.Tasks("qmrollback", 202)));
 
         // The lab's rollback does not reach this machine, so the unit fails just the same: that clears the update.
+        await lab.Server.Until(() => lab.Server.Get("/api/packages/exceptions"), holds => !$"{holds}".Contains("\"shop\""), "no hold");
         Assert.Empty(PatchingTests.Texts((await lab.Ends(lab.Start(202), null))["exclusions"]));
         await lab.Server.Until(() => Task.FromResult(lab.Snapshots(202)), all => all.Length is 1, "the needless snapshot to go");
     }

@@ -168,12 +168,12 @@ public abstract class LivePage : ComponentBase, IDisposable
         }
 
         isResting = true;
-        using var place = Pace.Join();
+        using var place = Pace.Join(Client);
         try
         {
             while (isBehind && !isReading)
             {
-                if (Pace.RestAfter(took, hadNews) - Clock.GetElapsedTime(readAt) is { Ticks: > 0 } left)
+                if (Pace.RestOf(Client, took, hadNews) - Clock.GetElapsedTime(readAt) is { Ticks: > 0 } left)
                 {
                     await Task.Delay(left, Clock, gone);
                 }
