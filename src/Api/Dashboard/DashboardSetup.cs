@@ -1,5 +1,6 @@
 using Microsoft.AspNetCore.Components.Endpoints;
 using Microsoft.AspNetCore.Components.Server;
+using Microsoft.AspNetCore.Components.Server.Circuits;
 using Microsoft.AspNetCore.Diagnostics;
 using MudBlazor;
 using MudBlazor.Services;
@@ -29,6 +30,8 @@ internal static class DashboardSetup
         builder.Services.AddSingleton<ApiPipeline>();
         builder.Services.AddSingleton<OpenPages>();
         builder.Services.AddSingleton<Pace>();
+        builder.Services.AddScoped<TabConnection>();
+        builder.Services.AddScoped<CircuitHandler>(services => services.GetRequiredService<TabConnection>());
         builder.Services.AddScoped<IDashboardClient, DashboardClient>();
     }
 

@@ -29,6 +29,21 @@ public sealed class PaceTests
         Assert.Equal(TimeSpan.FromMilliseconds(rest), Pace.RestAfter(TimeSpan.FromMilliseconds(took), hadNews, pages));
 
     [Fact]
+    public async Task A_tab_that_has_gone_reads_nothing_and_catches_up_once_when_it_is_back()
+    {
+        var tab = new TabConnection();
+        var told = 0;
+        var news = new Action(() => told++);
+        tab.Tell(news);
+        await tab.OnConnectionDownAsync(null!, TestContext.Current.CancellationToken);
+        tab.Tell(news);
+        tab.Tell(news);
+        Assert.Equal(1, told);
+        await tab.OnConnectionUpAsync(null!, TestContext.Current.CancellationToken);
+        Assert.Equal(2, told);
+    }
+
+    [Fact]
     public void Pages_count_for_as_long_as_they_have_news_to_read()
     {
         var (pace, took) = (new Pace(), TimeSpan.FromMilliseconds(100));

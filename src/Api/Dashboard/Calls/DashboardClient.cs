@@ -14,6 +14,7 @@ internal sealed class DashboardClient : IDashboardClient, IDisposable
 {
     private readonly ApiPipeline api;
     private readonly ChangeFeed feed;
+    private readonly TabConnection tab;
     private readonly AuthenticationStateProvider who;
     private readonly NavigationManager navigation;
     private readonly PersistentComponentState state;
@@ -28,8 +29,10 @@ internal sealed class DashboardClient : IDashboardClient, IDisposable
     private (Task<ApiAnswer> Answer, long AskedAt)? session;
 
     public DashboardClient(
-        ApiPipeline api, ChangeFeed feed, AuthenticationStateProvider who, NavigationManager navigation, PersistentComponentState state, IHttpContextAccessor current, TimeProvider clock)
+        ApiPipeline api, ChangeFeed feed, AuthenticationStateProvider who, NavigationManager navigation, PersistentComponentState state,
+        IHttpContextAccessor current, TimeProvider clock, TabConnection tab)
     {
+        this.tab = tab;
         (this.api, this.feed, this.who, this.navigation, this.state, this.clock) = (api, feed, who, navigation, state, clock);
         (gone, firstAddress) = (left.Token, navigation.Uri);
 
@@ -77,7 +80,8 @@ internal sealed class DashboardClient : IDashboardClient, IDisposable
     public FeedHealth Health => feed.Health;
 
     /// <inheritdoc/>
-    public IDisposable Listen(IReadOnlyList<Topic> topics, Action news) => feed.Listen(_ => news(), [.. topics.Select(topic => topic.Change)]);
+    public IDisposable Listen(IReadOnlyList<Topic> topics, Action news) =>
+        feed.Listen(_ => tab.Tell(news), [.. topics.Select(topic => topic.Change)]);
 
     /// <summary>Nothing goes on for a page that is left.</summary>
     public void Dispose()
