@@ -143,7 +143,11 @@ internal static class CampaignCommands
             ];
             var (listing, campaigns) = (Listing.For(parsed),
                 await server.Get<IReadOnlyList<JsonObject>>(named is null ? "api/campaigns" : PathOf(named), cancellation));
-            listing.Write(columns, campaigns, none: null);
+
+            // A person reads names before ids. Programs keep the order of the columns that they know.
+            Column[] forPeople =
+                [.. columns.Where(column => column.Name is "cluster"), .. columns.Skip(1).Where(column => column.Name is not "cluster"), columns[0]];
+            listing.Write(listing.IsTable ? forPeople : columns, campaigns, none: null);
             foreach (var halted in campaigns.Where(campaign => listing.IsTable && Listing.Plain(campaign["status"]) is "halted"))
             {
                 listing.Say($"{Listing.Plain(halted["id"])}: {Listing.Plain(halted["reason"])}"); // a cell may have cut that off
