@@ -20,6 +20,7 @@ public sealed class ProtectionPageTests(Installation installation, ProtectionLab
         await page.GetByLabel("Roll back automatically").SelectOptionAsync("never");
         await Click("Add probe");
         await page.GetByLabel("TCP port").FillAsync("8080");
+        await lab.Send(HttpMethod.Put, "groups/unrelated", """{"tags":["unrelated"]}"""); // news must not empty the form
         await DashboardPageTests.Inspect(tab, "protection-form", Look.Light);
         await Click("Save protection");
         await Expect(page.GetByRole(AriaRole.Listitem).Filter(new() { HasText = "Only a person rolls back" }))
