@@ -64,7 +64,7 @@ public sealed class ServiceRestartTests(SharedServer shared)
         var seen = new TaskSeen(JsonNode.Parse(task.Body)!.AsObject());
         var (page, said) = (await Page(task), string.Join(' ', [seen.Trouble, .. Notes(task)]));
         Assert.Equal(("security-left-open", 1), (seen.Why, seen.UnknownUpdates));
-        Assert.Contains("not known", page);
+        Assert.Contains("Its repository does not say", page);
         Assert.All(["Add the security archive.", "browser", "/etc/a.dpkg-dist", "Services were not restarted"], text =>
         {
             Assert.Contains(text, said);
