@@ -24,7 +24,7 @@ internal sealed class BaseSystems(string cache, string? mirror, Action<string> s
         .. PlannedGuest.Families.Except(["apt"]),
         .. PveRelease.All.Select(release => Host + release.Name),
         Systemd,
-        ServicesLayer.Name,
+        .. DebianLayer.All.Select(layer => layer.Name),
         ThinPool,
         Receivers,
         .. DebianSystem.Releases,
@@ -54,7 +54,7 @@ internal sealed class BaseSystems(string cache, string? mirror, Action<string> s
 
         var lab = await new BaseRootfs(systems, mirror).Ready(cancellationToken);
         if (name is Lab) { return lab; }
-        if (name is ServicesLayer.Name) { return $"{new ServicesLayer(lab).Ready()}/upper:{lab}"; }
+        if (DebianLayer.All.FirstOrDefault(layer => layer.Name == name) is { } packages) { return packages.Over(lab); }
         var above = name.StartsWith(Host, StringComparison.Ordinal)
             ? new HostLayer(lab).Ready(PveRelease.Of(name[Host.Length..]))
             : new FamilyLayer(lab).Ready(name);

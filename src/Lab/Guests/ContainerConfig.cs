@@ -21,6 +21,13 @@ internal enum ContainerNetwork
 /// <summary>The file LXC starts a container from, made anew at each start from the guest's conf as Proxmox VE does.</summary>
 internal static class ContainerConfig
 {
+    // What Proxmox VE's feature "nesting" gives: an engine inside may mount proc and sysfs only where they are seen whole.
+    private const string Nesting = """
+        lxc.mount.auto = proc:rw sys:rw cgroup:rw:force
+        lxc.mount.entry = proc dev/.lxc/proc proc create=dir,optional 0 0
+        lxc.mount.entry = sys dev/.lxc/sys sysfs create=dir,optional 0 0
+        """;
+
     public static string Generate(LabDirectory directory, int vmid, GuestConf conf, ContainerNetwork network)
     {
         var container = directory.Container(vmid);
@@ -67,8 +74,13 @@ internal static class ContainerConfig
 
     private static string Init(string container)
     {
-        var below = $"{container}/base";
-        if (File.Exists(below) && File.ReadAllText(below).Contains($"layer-{ServicesLayer.Name}", StringComparison.Ordinal))
+        var below = File.Exists($"{container}/base") ? File.ReadAllText($"{container}/base") : "";
+        if (DebianLayer.Docker.IsIn(below))
+        {
+            return $"{Nesting}\nlxc.init.cmd = /usr/bin/tini -- /usr/local/sbin/lab-docker-init";
+        }
+
+        if (DebianLayer.Services.IsIn(below))
         {
             return "lxc.mount.auto = cgroup:mixed\nlxc.signal.halt = SIGRTMIN+3\nlxc.init.cmd = /lib/systemd/systemd";
         }

@@ -128,7 +128,12 @@ internal sealed class Containers(LabDirectory directory) : IGuests
         var below = guest.Family is "apt" ? baseDirectory : $"{new FamilyLayer(baseDirectory).Ready(guest.Family)}/upper:{baseDirectory}";
         if (guest.HasSystemd)
         {
-            below = $"{new ServicesLayer(baseDirectory).Ready()}/upper:{baseDirectory}";
+            below = DebianLayer.Services.Over(baseDirectory);
+        }
+
+        if (guest.HasDocker)
+        {
+            below = DebianLayer.Docker.Over(baseDirectory);
         }
 
         LabDirectory.Replace($"{container}/base", below);
