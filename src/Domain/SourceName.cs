@@ -6,6 +6,15 @@ public static class SourceName
     /// <summary>The system's package manager. It is meant wherever no source is named.</summary>
     public const string Packages = "packages";
 
+    /// <summary>The images of Docker Compose's projects.</summary>
+    public const string Compose = "compose";
+
+    /// <summary>The images of Podman's units.</summary>
+    public const string Podman = "podman";
+
+    /// <summary>Applications that a command or a helper script updates.</summary>
+    public const string Application = "application";
+
     /// <summary>True when an item is written as all sources but packages write theirs, such as <c>compose:nginx</c>.</summary>
     public static bool IsPrefixOf(string source, string? item) => item?.StartsWith($"{source}:", StringComparison.Ordinal) is true;
 }

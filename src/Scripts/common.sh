@@ -223,7 +223,7 @@ add_exclusions() {
         pattern=${left%%,*}
         left=${left#*,}
         case $pattern in
-            [!A-Za-z0-9*]* | *[!A-Za-z0-9+._@:*-]* | '')
+            [!A-Za-z0-9*]* | *[!A-Za-z0-9+._@:*${more_name_letters:-}-]* | '')
                 fail invalid-argument "Not a package name or glob: $pattern" 2
                 ;;
         esac

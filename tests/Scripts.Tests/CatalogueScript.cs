@@ -5,13 +5,22 @@ internal static class CatalogueScript
 {
     private static readonly string Directory = Path.Combine(AppContext.BaseDirectory, "Scripts");
 
-    /// <summary>Those there are.</summary>
+    private static readonly string[] OtherSources = ["application", "compose", "podman"];
+
+    /// <summary>Those of package managers.</summary>
     public static IEnumerable<string> Families =>
-        System.IO.Directory.GetFiles(Directory, "*-update.sh").Select(file => Path.GetFileName(file)[..^"-update.sh".Length]).Order(StringComparer.Ordinal);
+        System.IO.Directory.GetFiles(Directory, "*-update.sh").Select(file => Path.GetFileName(file)[..^"-update.sh".Length])
+            .Except(OtherSources).Order(StringComparer.Ordinal);
 
     /// <summary>One of them.</summary>
     public static string Of(string family)
     {
+        if (OtherSources.Contains(family))
+        {
+            var registry = family is "application" ? "" : Part("registry.sh");
+            return Part("common.sh") + Part("applications.sh") + registry + Part($"{family}-update.sh");
+        }
+
         var shared = family switch
         {
             "apt" => Part("apt-sources.sh") + Part("apt-install.sh") + Part("apt-security.sh") + Part("apt-removals.sh"),

@@ -42,6 +42,7 @@ internal static class PatchResult
         { StartedAt: null } or { Code: JobCode.NotStarted or JobCode.NeverRan or JobCode.ContainerNotRunning } => PatchEffect.Nothing,
         { Code: JobCode.NoShell } => PatchEffect.Nothing,
         { Outcome: JobOutcome.Interrupted } => PatchEffect.Broken,
+        _ when SaidEffect(report) is { } said => said,
         _ when HasOnlyRestarted(report) => PatchEffect.Restarted,
         { Outcome: JobOutcome.Succeeded } when Count(report, "packages") + Count(report, "removed") is 0 => PatchEffect.Nothing,
         { Outcome: JobOutcome.Failed } when Count(report, "packages") > 0 && Count(report, "failed") > 0 => PatchEffect.Broken,
@@ -49,20 +50,27 @@ internal static class PatchResult
         _ => PatchEffect.Changed,
     };
 
+    // The lists of an application's script prove nothing: its command may change much, and leave the version as it was.
+    private static PatchEffect? SaidEffect(JobReport report) => Member(report, "effect") switch
+    {
+        { ValueKind: JsonValueKind.String } said when said.ValueEquals("nothing") => PatchEffect.Nothing,
+        { ValueKind: JsonValueKind.String } said when said.ValueEquals("changed") => PatchEffect.Changed,
+        { ValueKind: JsonValueKind.String } said when said.ValueEquals("broken") => PatchEffect.Broken,
+        _ => null,
+    };
+
     private static bool HasOnlyRestarted(JobReport report) => Count(report, "packages") + Count(report, "removed") is 0
         && (Count(report, "services_restarted") > 0 || Count(report, "services_failed") > 0);
 
-    private static int? Count(JobReport report, string list)
+    private static int? Count(JobReport report, string list) =>
+        Member(report, list) is { ValueKind: JsonValueKind.Array } all ? all.GetArrayLength() : null;
+
+    private static JsonElement? Member(JobReport report, string name)
     {
         try
         {
             using var document = JsonDocument.Parse(report.StandardOutput);
-            if (LenientJson.Property(document.RootElement, list) is { ValueKind: JsonValueKind.Array } all)
-            {
-                return all.GetArrayLength();
-            }
-
-            return null;
+            return LenientJson.Property(document.RootElement, name)?.Clone();
         }
         catch (Exception e) when (e is JsonException or ArgumentException or InvalidOperationException)
         {

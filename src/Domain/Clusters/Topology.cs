@@ -240,6 +240,10 @@ public sealed record NodeView(
     [JsonIgnore]
     public MachineUpdates Updates => new(Patches, OtherSources);
 
+    /// <summary>What an administrator lets run on a machine; null for a host, and where nothing is set.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public GuestAccess? Access { get; init; }
+
     /// <summary>Whether it is up to date itself; null without an agent.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public UpdateStatus? UpdateStatus { get; init; }
@@ -349,6 +353,10 @@ public sealed record GuestView(
     /// <summary>Whether a person has allowed a VM to be patched through its QEMU guest agent; off unless somebody has.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool AgentlessVm { get; init; }
+
+    /// <summary>What an administrator lets run in it; null where nothing is set.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public GuestAccess? Access { get; init; }
 
     /// <summary>Tags, Proxmox's and a person's, sorted.</summary>
     public IReadOnlyList<string> Tags { get; init; } = [];

@@ -63,6 +63,14 @@ public sealed record PatchState(JobId Operation, DateTimeOffset At, int? Pending
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public SystemSeen? System { get; init; }
 
+    /// <summary>Of packages: the other sources that the machine has; null when no run has looked for them.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? SourcesSeen { get; init; }
+
+    /// <summary>Of another source: all its items, as the last run that came to its end found them; null when none has.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<ApplicationSeen>? Applications { get; init; }
+
     /// <summary>The source of these updates.</summary>
     public string Source { get; init; } = SourceName.Packages;
 

@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Releases;
 using NannyOrleans.Protocol.Jobs;
 
@@ -62,6 +63,14 @@ public sealed record PatchFindings(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public SystemSeen? System { get; init; }
 
+    /// <summary>The sources beside packages that the machine has; null when the script does not say.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? SourcesSeen { get; init; }
+
+    /// <summary>All items of a source beside packages; null when the script does not say.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<ApplicationSeen>? Applications { get; init; }
+
     /// <summary>Packages a document may name; a longer one is refused as unreadable.</summary>
     public const int MaxPackages = 20_000;
 
@@ -96,7 +105,8 @@ public sealed record PatchFindings(
         var whole = document is { Packages.Count: <= MaxPackages, KeptBack.Count: <= MaxPackages, Held.Count: <= MaxPackages, Removed.Count: <= MaxPackages, Failed.Count: <= MaxPackages }
             && document.KeptBack.Concat(document.Removed).Concat(document.Failed).All(name => name is { Length: > 0 })
             && document.Packages.All(package => package is { Name.Length: > 0, To.Length: > 0 })
-            && document.Held.All(held => held is { Name.Length: > 0 });
+            && document.Held.All(held => held is { Name.Length: > 0 })
+            && document.Applications is null or { Count: <= ApplicationSeen.MaxCount };
         return whole ? Of(document, mode, error: null) : null;
     }
 
@@ -110,7 +120,7 @@ public sealed record PatchFindings(
         }
 
         var names = found.Packages.Select(package => package?.Name).Concat(found.Held.Select(held => held?.Name))
-            .Concat(found.KeptBack).Concat(found.Failed);
+            .Concat(found.KeptBack).Concat(found.Failed).Concat((found.Applications ?? []).Select(item => item.Name));
         return names.All(name => SourceName.IsPrefixOf(source, name)) ? found : null;
     }
 
@@ -127,7 +137,24 @@ public sealed record PatchFindings(
         NewConfigFiles = Names(document.NewConfigFiles),
         KeptBackSecurity = Names(document.KeptBackSecurity),
         System = Sound(document.System),
+        SourcesSeen = Names(document.SourcesSeen),
+        Applications = document.Applications?.Take(ApplicationSeen.MaxCount).Select(Sound).ToArray(),
     };
+
+    // An item without a name gets one that is of no source, which makes its document unreadable.
+    private static ApplicationSeen Sound(ApplicationSeen? item)
+    {
+        return new(Cut(item?.Name ?? string.Empty, LongestName), item?.State ?? ApplicationState.Unknown)
+        {
+            Installed = Short(item?.Installed, LongestName),
+            Newest = Short(item?.Newest, LongestName),
+            Origin = Short(item?.Origin, LongestGap),
+            LeftAlone = Short(item?.LeftAlone, LongestName),
+            Reason = Short(item?.Reason, LongestGap),
+        };
+
+        static string? Short(string? text, int longest) => text is null ? null : Cut(text, longest);
+    }
 
     private static string[]? Names(IReadOnlyList<string?>? names) =>
         names?.OfType<string>().Take(MostNames).Select(name => Cut(name, LongestName)).ToArray();
@@ -236,7 +263,9 @@ internal sealed record ScriptDocument(
     IReadOnlyList<string>? SecurityLeftOpen,
     IReadOnlyList<string>? NewConfigFiles,
     IReadOnlyList<string>? KeptBackSecurity,
-    SystemSeen? System);
+    SystemSeen? System,
+    IReadOnlyList<string>? SourcesSeen,
+    IReadOnlyList<ApplicationSeen?>? Applications);
 
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower)]
 [JsonSerializable(typeof(ScriptDocument))]

@@ -5,7 +5,8 @@ namespace NannyOrleans.Domain.Sources;
 public sealed class UpdateSources(IEnumerable<IUpdateSource> added)
 {
     /// <summary>All of them, packages first.</summary>
-    public IReadOnlyList<IUpdateSource> All { get; } = [new Packages(), .. added];
+    public IReadOnlyList<IUpdateSource> All { get; } =
+        [new Packages(), new ComposeImages(), new PodmanImages(), new CommandApplications(), .. added];
 
     /// <summary>Finds a source by its name, or says which there are.</summary>
     public Outcome<IUpdateSource> Find(string name)

@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using NannyOrleans.Domain.Clusters;
+using NannyOrleans.Domain.Guests;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
 
@@ -16,6 +17,10 @@ public sealed record Target(ClusterId Cluster, string ClusterName, NodeView Node
     /// <summary>True for a Proxmox VE host.</summary>
     [JsonIgnore]
     public bool IsHost => Guest is null && Machine is null;
+
+    /// <summary>What an administrator lets run in it; null for a host, and where nothing is set.</summary>
+    [JsonIgnore]
+    public GuestAccess? Access => Guest is null ? Node.Access : Guest.Access;
 
     /// <summary>Why it gets no work: several nodes claim its number, or that of the VM around it. Null when they do not.</summary>
     [JsonIgnore]

@@ -130,6 +130,8 @@ public static partial class UpdateLedger
                 OldServices = found.ServicesToRestart,
                 NewConfigFiles = found.NewConfigFiles,
                 System = found.System,
+                SourcesSeen = found.SourcesSeen,
+                Applications = found.Applications,
             };
         }
 
@@ -140,7 +142,15 @@ public static partial class UpdateLedger
             oldServices = ended.Findings?.ServicesToRestart ?? oldServices;
         }
 
-        return summary with { Gaps = known?.Gaps, OldServices = oldServices, NewConfigFiles = known?.NewConfigFiles, System = known?.System };
+        return summary with
+        {
+            Gaps = known?.Gaps,
+            OldServices = oldServices,
+            NewConfigFiles = known?.NewConfigFiles,
+            System = known?.System,
+            SourcesSeen = known?.SourcesSeen,
+            Applications = known?.Applications,
+        };
     }
 
     // A package can get an ordinary update while a higher version, the fix, is held.

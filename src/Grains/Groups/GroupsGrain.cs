@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Groups;
+using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Settings;
 using NannyOrleans.Grains.Changes;
@@ -63,6 +64,10 @@ public sealed record GroupsState
 
     /// <summary>The protections by scope.</summary>
     public IReadOnlyDictionary<string, Protection> Protections { get; init; } = new Dictionary<string, Protection>();
+
+    /// <summary>What may run inside guests, by scope; null when nothing is set.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyDictionary<string, GuestSettings>? GuestSettings { get; init; }
 
     /// <summary>The groups with their filters parsed, once for all callers in a process.</summary>
     [JsonIgnore]
@@ -136,5 +141,7 @@ internal sealed class GroupsGrain(
         stored.State.Protections.Where(entry => entry.Key != scope).ToDictionary();
 
     private Task Store(IReadOnlyList<Group> groups, IReadOnlyDictionary<string, Protection> protections) =>
-        stored.Replace(new() { Groups = groups, Protections = protections }, this, changes, new(ChangeKind.Schedules));
+        stored.Replace(
+            new() { Groups = groups, Protections = protections, GuestSettings = stored.State.GuestSettings },
+            this, changes, new(ChangeKind.Schedules));
 }

@@ -24,11 +24,17 @@ public static class Capability
     /// <summary>Running the commands of probes. Not in <see cref="All"/>: the agent's configuration has to allow it.</summary>
     public const string ProbeCommands = "probe-commands";
 
+    /// <summary>Scripts in stages, applications, and commands around an update.</summary>
+    public const string Applications = "applications";
+
+    /// <summary>Running unsigned commands in guests. Not in <see cref="All"/>: the agent's configuration has to allow it.</summary>
+    public const string UpdateCommands = "update-commands";
+
     /// <summary>The most names in one list.</summary>
     public const int MaxCount = 200;
 
     /// <summary>All that an agent of this release can do.</summary>
-    public static IReadOnlyList<string> All { get; } = [Protection, Mail, TakeDown, Aftercare, Rollbacks, ServiceRestarts];
+    public static IReadOnlyList<string> All { get; } = [Protection, Mail, TakeDown, Aftercare, Rollbacks, ServiceRestarts, Applications];
 
     /// <summary>True when the agent of an inventory can do something. Older agents say that in two flags.</summary>
     public static bool Has(Inventory? inventory, string capability)

@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using NannyOrleans.Protocol.Applications;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Protections;
 
@@ -105,6 +106,29 @@ public abstract record PatchJob(JobId Id, int TimeoutSeconds, PatchMode Mode, IR
     /// <summary>Whether a dry run names the services that a restart would not leave alone. An older agent passes it over.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool ListsRestarts { get; init; }
+
+    /// <summary>
+    /// Whether the script of a protected update runs three times, with <c>NANNY_STAGE</c>: <c>fetch</c> before the snapshot,
+    /// <c>install</c> after it, and <c>tidy</c> when the probes have passed.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool HasStages { get; init; }
+
+    /// <summary>Whether an administrator lets unsigned commands run in the guest. The agent's configuration must allow them, too.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool AllowsCommands { get; init; }
+
+    /// <summary>The command before an installation and its snapshot; null for none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public UpdateCommand? CommandBefore { get; init; }
+
+    /// <summary>The command after an installation; null for none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public UpdateCommand? CommandAfter { get; init; }
+
+    /// <summary>What the server knows of the guest's applications; null for a job of another source.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<ApplicationOrder>? Applications { get; init; }
 }
 
 /// <summary>Patches a container, by one <c>pct exec</c>.</summary>

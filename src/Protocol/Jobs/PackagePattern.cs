@@ -36,7 +36,7 @@ public static class PackagePattern
 
     /// <summary>True for <c>name=version</c>, with a version of the characters that Debian's policy allows.</summary>
     public static bool IsPin(string? text) => text?.Split('=') is [var name, { Length: > 0 and <= MaxLength } version]
-        && IsName(name) && version.All(c => char.IsAsciiLetterOrDigit(c) || c is '+' or '-' or '.' or '~' or ':');
+        && IsItem(name) && version.All(c => char.IsAsciiLetterOrDigit(c) || c is '+' or '-' or '.' or '~' or ':');
 
     /// <summary>Whether <paramref name="text"/> is a package name or glob. It may not start with a hyphen: that would be an option.</summary>
     public static bool IsValid(string? text) =>

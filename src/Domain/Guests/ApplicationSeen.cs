@@ -1,0 +1,74 @@
+using System.Text.Json.Serialization;
+using NannyOrleans.Protocol;
+
+namespace NannyOrleans.Domain.Guests;
+
+/// <summary>One item of a source beside packages, as its script has found it: also when there is nothing to install.</summary>
+/// <param name="Name">Such as <c>compose:shop/web</c> or <c>application:uptimekuma</c>.</param>
+/// <param name="State">Whether there is a newer version.</param>
+public sealed record ApplicationSeen(string Name, ApplicationState State)
+{
+    /// <summary>The most items of one source on one machine.</summary>
+    public const int MaxCount = 1000;
+
+    /// <summary>The version or digest that runs; null when not known.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Installed { get; init; }
+
+    /// <summary>The newest version or digest; null when not known.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Newest { get; init; }
+
+    /// <summary>Its image with the tag, or the address of its helper script; null for neither. A guest may say anything.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Origin { get; init; }
+
+    /// <summary>The code of the reason why it is not updated from here, such as <c>files-differ</c>; null when it can be.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? LeftAlone { get; init; }
+
+    /// <summary>Cause and cure in whole sentences; null where the state says all.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Reason { get; init; }
+}
+
+/// <summary>Whether an application has a newer version.</summary>
+[JsonConverter(typeof(WireEnumConverter<ApplicationState>))]
+public enum ApplicationState
+{
+    /// <summary>Nobody can tell; its reason says why.</summary>
+    [JsonStringEnumMemberName("unknown")]
+    Unknown,
+
+    /// <summary>It is the newest version, or the newest build of its tag.</summary>
+    [JsonStringEnumMemberName("current")]
+    Current,
+
+    /// <summary>There is a newer one.</summary>
+    [JsonStringEnumMemberName("newer")]
+    Newer,
+
+    /// <summary>Its image was built on the machine, so no registry has it.</summary>
+    [JsonStringEnumMemberName("built-locally")]
+    BuiltLocally,
+
+    /// <summary>A person has named its image by a digest.</summary>
+    [JsonStringEnumMemberName("pinned")]
+    Pinned,
+
+    /// <summary>Swarm, Kubernetes or another updater takes care of it.</summary>
+    [JsonStringEnumMemberName("managed")]
+    Managed,
+
+    /// <summary>Its registry has answered 401 or 403.</summary>
+    [JsonStringEnumMemberName("unauthorized")]
+    Unauthorized,
+
+    /// <summary>Its registry has answered 429, or has too few requests left.</summary>
+    [JsonStringEnumMemberName("rate-limited")]
+    RateLimited,
+
+    /// <summary>Its registry has not answered.</summary>
+    [JsonStringEnumMemberName("no-answer")]
+    NoAnswer,
+}
