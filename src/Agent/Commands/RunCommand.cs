@@ -132,7 +132,10 @@ internal static partial class RunCommand
         var journal = new JobJournal(host, clock);
         using var scripts = new ScriptCache(servers, tokens, host, new ScriptTrust(host, config.CustomScripts));
         NodeName? node = whyMachine is null ? credentials.Node : null;
-        var patches = new PatchHandler(host, node, terminal.Reads, scripts, clock, loggers.CreateLogger<PatchHandler>());
+        var patches = new PatchHandler(host, node, terminal.Reads, scripts, clock, loggers.CreateLogger<PatchHandler>())
+        {
+            RunsUpdateCommands = config.UpdateCommands,
+        };
         var vms = new PatchVmHandler(host, patches, clock, loggers.CreateLogger<PatchVmHandler>());
         var pve = node is { } name ? new PveNode(host, name, terminal.Reads, clock, stopping) : null;
         using var protections = new ProtectionHandler(host, pve, patches, vms, clock)
@@ -169,6 +172,7 @@ internal static partial class RunCommand
             : new MachineInventory(host, credentials.Node, credentials.Cluster, ThisAgent.Version, config.GuestDiscoveryInterval, clock))
         {
             RunsCommands = config.CustomScripts,
+            RunsUpdateCommands = config.UpdateCommands,
         };
         var sampler = new MetricsSampler(host, node, config.MetricsInterval, clock);
         var metrics = new MetricsReports(sampler.Sample, config.MetricsInterval, clock, loggers.CreateLogger<MetricsReports>());

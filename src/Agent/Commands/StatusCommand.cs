@@ -25,6 +25,10 @@ internal static class StatusCommand
         var path = host.At(Path.GetFullPath(configPath));
         var config = Read(() => AgentConfig.Load(path), out var wrong);
         Say("config", config is null ? wrong! : $"{path}, api_url {ServerUrl.Text(config.ApiUrls, ", ")}");
+        if (config is { UpdateCommands: true })
+        {
+            Say("commands", "allowed in updates (update_commands: true)");
+        }
 
         var isMachine = false;
         try

@@ -18,6 +18,9 @@ internal sealed record AgentConfig(IReadOnlyList<Uri> ApiUrls, bool? ProxmoxMode
     /// <summary><c>custom_scripts</c>: whether scripts that the server's administrators added may run here; false when absent.</summary>
     public bool CustomScripts { get; init; }
 
+    /// <summary><c>update_commands</c>: whether unsigned commands and helper scripts may run in guests; false when absent.</summary>
+    public bool UpdateCommands { get; init; }
+
     /// <summary><c>mail_without_server</c>: whether root is mailed after a day without a server; null when absent.</summary>
     public bool? MailWithoutServer { get; init; }
 
@@ -52,6 +55,7 @@ internal sealed record AgentConfig(IReadOnlyList<Uri> ApiUrls, bool? ProxmoxMode
         IReadOnlyList<Uri> apiUrls = [];
         bool? proxmoxMode = null, customScripts = null;
         bool? mailWithoutServer = null;
+        bool? updateCommands = null;
         var probe = ContainerProbe.LxcAttach;
         TimeSpan discovery = TimeSpan.FromSeconds(300), metrics = TimeSpan.FromSeconds(30);
         foreach (var (key, value, at) in Entries(path, new TypedText(text, Keys), problems))
@@ -65,6 +69,7 @@ internal sealed record AgentConfig(IReadOnlyList<Uri> ApiUrls, bool? ProxmoxMode
                 "guest_discovery_interval" => TypedValue.Time(value, 10, 86400, ref discovery),
                 "metrics_interval" => TypedValue.Time(value, 5, 3600, ref metrics),
                 "mail_without_server" => TypedValue.Boolean(value, out mailWithoutServer),
+                "update_commands" => TypedValue.Boolean(value, out updateCommands),
                 "container_probe" => Probe(value, out probe),
                 _ => TypedValue.Boolean(value, out customScripts),
             };
@@ -79,7 +84,18 @@ internal sealed record AgentConfig(IReadOnlyList<Uri> ApiUrls, bool? ProxmoxMode
             problems.Add($"{path}:1:1: api_url: is required, such as https://nanny.example.com");
         }
 
-        return problems.Count is 0 ? new(apiUrls, proxmoxMode, discovery, metrics) { ContainerProbe = probe, CustomScripts = customScripts ?? false, MailWithoutServer = mailWithoutServer } : throw new ConfigException(problems);
+        if (problems.Count > 0)
+        {
+            throw new ConfigException(problems);
+        }
+
+        return new(apiUrls, proxmoxMode, discovery, metrics)
+        {
+            ContainerProbe = probe,
+            CustomScripts = customScripts ?? false,
+            UpdateCommands = updateCommands ?? false,
+            MailWithoutServer = mailWithoutServer,
+        };
     }
 
     // YamlDotNet's event stream, not its deserializer: that one needs reflection, and its errors do not name a key's place.
@@ -197,7 +213,11 @@ internal sealed record AgentConfig(IReadOnlyList<Uri> ApiUrls, bool? ProxmoxMode
         return probe is ContainerProbe.Pct || TypedValue.IsName(text, "lxc-attach") ? null : $"'{PlainText.Of(text, 80)}' is neither lxc-attach nor pct";
     }
 
-    private static readonly string[] Keys = ["api_url", "proxmox_mode", "guest_discovery_interval", "metrics_interval", "container_probe", "custom_scripts", "mail_without_server"];
+    private static readonly string[] Keys =
+    [
+        "api_url", "proxmox_mode", "guest_discovery_interval", "metrics_interval", "container_probe", "custom_scripts",
+        "mail_without_server", "update_commands",
+    ];
 }
 
 /// <summary>The configuration cannot be used. The message has a line for each thing that is wrong.</summary>

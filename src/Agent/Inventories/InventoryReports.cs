@@ -30,7 +30,19 @@ internal sealed class InventoryReports(IInventories inventories)
     /// <summary>Whether the agent's configuration allows probes that run a command.</summary>
     public bool RunsCommands { get; init; }
 
-    private IReadOnlyList<string> Capabilities => RunsCommands ? [.. Capability.All, Capability.ProbeCommands] : Capability.All;
+    /// <summary>Whether the agent's configuration allows unsigned commands in updates.</summary>
+    public bool RunsUpdateCommands { get; init; }
+
+    private List<string> Capabilities
+    {
+        get
+        {
+            List<string> all = [.. Capability.All];
+            all.AddRange(RunsCommands ? [Capability.ProbeCommands] : []);
+            all.AddRange(RunsUpdateCommands ? [Capability.UpdateCommands] : []);
+            return all;
+        }
+    }
 
     /// <summary>The next report is whole: a new connection, or somebody asked.</summary>
     public void BeginAnew() => (said, saidFingerprint, underWay, underWayGuests) = (null, null, null, null);

@@ -39,13 +39,36 @@ internal static class PatchChecks
     /// <summary>Why the job is not for this kind of machine; null when it is.</summary>
     /// <param name="job">The job.</param>
     /// <param name="isHost">Whether this machine is a Proxmox VE host.</param>
-    public static Cause? Unsupported(PatchJob job, bool isHost)
+    /// <param name="runsUpdateCommands">Whether the agent's configuration says <c>update_commands: true</c>.</param>
+    public static Cause? Unsupported(PatchJob job, bool isHost, bool runsUpdateCommands = false)
     {
         if (isHost && job is { Target: null, RestartServices: not null })
         {
             return new(
                 JobCode.UnsupportedJob,
                 "no service is restarted on a Proxmox VE host, since that can fence it or stop its guests; restart the host instead");
+        }
+
+        if (job is { CommandBefore: null, CommandAfter: null })
+        {
+            return null;
+        }
+
+        if (isHost && job.Target is null)
+        {
+            return new(JobCode.UnsupportedJob, "no command runs before or after the update of a Proxmox VE host");
+        }
+
+        if (!job.AllowsCommands)
+        {
+            return new(JobCode.CommandsNotAllowed, "a command is set to run before or after this update, but commands are not allowed");
+        }
+
+        if (!runsUpdateCommands)
+        {
+            return new(
+                JobCode.CommandsNotAllowed,
+                "a command is set to run before or after this update, and this agent's configuration does not say update_commands: true");
         }
 
         return null;
@@ -85,7 +108,8 @@ internal static class PatchChecks
     /// </summary>
     /// <param name="job">The job.</param>
     /// <param name="isHost">Whether this machine is a Proxmox VE host.</param>
-    public static IReadOnlyList<string> Command(PatchJob job, bool isHost)
+    /// <param name="runsUpdateCommands">Whether the agent's configuration says <c>update_commands: true</c>.</param>
+    public static IReadOnlyList<string> Command(PatchJob job, bool isHost, bool runsUpdateCommands = false)
     {
         // Not every Linux has ionice; there the I/O priority follows from the niceness.
         List<string> command = job.Gentle ? ["nice", "-n", "19"] : [];
@@ -95,7 +119,7 @@ internal static class PatchChecks
         [
             "env", "-i", "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "HOME=/root", "LANG=C.UTF-8",
             .. job.Versions is { Count: > 0 } pins ? [$"NANNY_VERSIONS={string.Join(',', pins)}"] : Array.Empty<string>(),
-            .. Variables(job),
+            .. Variables(job, mayRunCommands: runsUpdateCommands && job.AllowsCommands && !(isHost && job.Target is null)),
             "timeout", "-k", "10", job.TimeoutSeconds.ToString(CultureInfo.InvariantCulture),
             "sh",
         ]);
@@ -134,7 +158,7 @@ internal static class PatchChecks
     }
 
     // Variables and not options: a custom script that does not know them passes them over.
-    private static IEnumerable<string> Variables(PatchJob job)
+    private static IEnumerable<string> Variables(PatchJob job, bool mayRunCommands)
     {
         if (job.RestartServices is { } restart)
         {

@@ -16,8 +16,12 @@ internal sealed partial class PatchHandler(Host host, NodeName? node, BoundedRea
     /// <summary>Starts and stops containers that run for their patch alone.</summary>
     public StoppedContainers Stopped { get; } = new(host, clock, logger);
 
+    /// <summary>Whether the agent's configuration says <c>update_commands: true</c>.</summary>
+    public bool RunsUpdateCommands { get; init; }
+
     /// <summary>What comes before the job begins.</summary>
-    public PatchPreparation Preparation => field ??= new(host, node, reads, scripts, Stopped, clock, logger);
+    public PatchPreparation Preparation =>
+        field ??= new(host, node, reads, scripts, Stopped, clock, logger) { RunsUpdateCommands = RunsUpdateCommands };
 
     /// <summary>How long a job that was asked to end may take to do so before it is killed: a package manager in the middle of a package needs a while.</summary>
     public TimeSpan Grace { get; init; } = TimeSpan.FromSeconds(60);
@@ -52,7 +56,8 @@ internal sealed partial class PatchHandler(Host host, NodeName? node, BoundedRea
             // Durable before anything runs: after this line the job is never started again, whatever happens.
             var started = entry.Start(host.BootId());
             Log.Starting(logger, entry.Id, job.Target?.ToString() ?? "this machine");
-            if (await entry.Run.Start(host, script, PatchChecks.Command(job, node is not null), job.Script.Sha256) is { } problem)
+            var command = PatchChecks.Command(job, node is not null, RunsUpdateCommands);
+            if (await entry.Run.Start(host, script, command, job.Script.Sha256) is { } problem)
             {
                 var left = await Stopped.StopAgain(job, entry, stopping);
                 entry.Fail(new(JobCode.NotStarted, $"could not be started: {problem}"), warning: left);

@@ -15,6 +15,9 @@ namespace NannyOrleans.Agent.Jobs;
 internal sealed partial class PatchPreparation(
     Host host, NodeName? node, BoundedReads reads, ScriptCache scripts, StoppedContainers stopped, TimeProvider clock, ILogger logger)
 {
+    /// <summary>Whether the agent's configuration says <c>update_commands: true</c>.</summary>
+    public bool RunsUpdateCommands { get; init; }
+
     // No script and no refusal: it was cancelled meanwhile.
     public async Task<(Cause? Refusal, string? Script)> Run(
         PatchJob job, JournalEntry entry, JobProgress progress, CancellationToken stopping)
@@ -38,7 +41,7 @@ internal sealed partial class PatchPreparation(
             return (wrong, null);
         }
 
-        if (PatchChecks.Unsupported(job, isHost: node is not null) is { } unsupported)
+        if (PatchChecks.Unsupported(job, isHost: node is not null, RunsUpdateCommands) is { } unsupported)
         {
             return (unsupported, null);
         }

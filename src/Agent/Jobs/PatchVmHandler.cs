@@ -41,7 +41,8 @@ internal sealed partial class PatchVmHandler(Host host, PatchHandler patches, Ti
             Log.Starting(logger, entry.Id, job.Vmid);
 
             // Whatever it says, the VM is asked next: an answer that was lost says nothing of what was done.
-            var (said, problem) = await Exec(job, VmRun.Start, [VmRun.Systemd, job.Script.Sha256, .. PatchChecks.Command(job, isHost: false)], stopping, script);
+            var command = PatchChecks.Command(job, isHost: false, patches.RunsUpdateCommands);
+            var (said, problem) = await Exec(job, VmRun.Start, [VmRun.Systemd, job.Script.Sha256, .. command], stopping, script);
             notStarted = said?.Trim() is "damaged" ? new(JobCode.ScriptRefused, "the script arrived incomplete") : problem;
         }
 

@@ -78,6 +78,15 @@ public static class JobCode
     /// <summary>Proxmox VE's, Ceph's or the system's own command refused or failed; the message has its words.</summary>
     public const string CommandFailed = "command-failed";
 
+    /// <summary>It needs an unsigned command, and the server's settings or the agent's configuration do not allow that.</summary>
+    public const string CommandsNotAllowed = "commands-not-allowed";
+
+    /// <summary>The command before the update has failed, so nothing was installed.</summary>
+    public const string CommandBeforeFailed = "command-before-failed";
+
+    /// <summary>The command after the update has failed.</summary>
+    public const string CommandAfterFailed = "command-after-failed";
+
     /// <summary>It was killed from outside, perhaps for want of memory.</summary>
     public const string Killed = "killed";
 

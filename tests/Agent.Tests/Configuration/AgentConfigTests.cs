@@ -108,6 +108,18 @@ public sealed class AgentConfigTests
         Assert.Equal(on, AgentConfig.Parse("c", $"api_url: https://x\n{line}").CustomScripts);
 
     [Theory]
+    [InlineData("", false, false)]
+    [InlineData("custom_scripts: true\n", false, true)]
+    [InlineData(";update_commands: true\n", false, false)]
+    [InlineData("update_commands: true\n", true, false)]
+    [InlineData("Update-Commands: yes\n", true, false)]
+    public void Update_commands_have_a_switch_of_their_own(string line, bool commands, bool scripts)
+    {
+        var config = AgentConfig.Parse("c", $"api_url: https://x\n{line}");
+        Assert.Equal((commands, scripts), (config.UpdateCommands, config.CustomScripts));
+    }
+
+    [Theory]
     [InlineData("", "c:1:1: api_url: is required, such as https://nanny.example.com")]
     [InlineData("proxmox_mode: true\n", "c:1:1: api_url: is required, such as https://nanny.example.com")]
     [InlineData("api_url: nanny.example.com\n", "c:1:10: api_url: 'nanny.example.com' does not begin with https:// or http://; write https://nanny.example.com, or http://nanny.example.com if it has no certificate")]
@@ -123,7 +135,7 @@ public sealed class AgentConfigTests
     [InlineData("api_url: https://x\nmetrics_interval: 30 parsecs\n", "c:2:19: metrics_interval: '30 parsecs' is no time from 5 to 3600 seconds, such as 5 or 5s")]
     [InlineData("api_url: https://x\nmetrics_interval: 2h\n", "c:2:19: metrics_interval: '2h' is no time from 5 to 3600 seconds, such as 5 or 5s")]
     [InlineData("api_url: https://x\nmetrics_interval: 02:00\n", "c:2:19: metrics_interval: '02:00' is no time from 5 to 3600 seconds, such as 5 or 5s")]
-    [InlineData("api_url: https://x\napi_key: 1\n", "c:2:10: api_key: there is no such key; the keys are api_url, proxmox_mode, guest_discovery_interval, metrics_interval, container_probe, custom_scripts, mail_without_server")]
+    [InlineData("api_url: https://x\napi_key: 1\n", "c:2:10: api_key: there is no such key; the keys are api_url, proxmox_mode, guest_discovery_interval, metrics_interval, container_probe, custom_scripts, mail_without_server, update_commands")]
     [InlineData("api_url: https://x\ncustom_scripts: some\n", "c:2:17: custom_scripts: 'some' is neither true nor false")]
     [InlineData("api_url: https://x\ncontainer_probe: lxc\n", "c:2:18: container_probe: 'lxc' is neither lxc-attach nor pct")]
     [InlineData("api_url: https://x, y\n", "c:1:10: api_url: 'y' does not begin with https:// or http://; write https://y, or http://y if it has no certificate")]
