@@ -151,6 +151,9 @@ public sealed record PatchView : PatchOptions
     /// <summary>New versions of configuration files that a person has changed; null for none.</summary>
     public IReadOnlyList<string>? NewConfigFiles { get; init; }
 
+    /// <summary>The address of the helper script that it may run; null for none. Command lines are only in the audit log.</summary>
+    public string? HelperScript { get; init; }
+
     /// <summary>Whether the target is a Proxmox VE host, whose services are never restarted one by one.</summary>
     public bool OnHost { get; init; }
 
@@ -175,7 +178,8 @@ public sealed record PatchView : PatchOptions
         var found = operation is { Findings: { Error: null } whole, IsServiceRestart: false } ? whole : null;
         var (dryRun, isUndone) = (operation.Mode is PatchMode.DryRun, operation.Evidence is { RolledBack: true });
         var changed = dryRun || operation.IsServiceRestart ? null : operation.Findings?.Packages.OfType<PackageChange>().ToArray();
-        string[] more = [.. new[] { operation.Warning, Unprotected(operation), ServiceRestarts.NotDone(operation) }.OfType<string>()];
+        string?[] said = [operation.Warning, Unprotected(operation), ServiceRestarts.NotDone(operation), ApplicationRun.Warning(operation)];
+        string[] more = [.. said.OfType<string>()];
         var lasting = isUndone ? null : operation.Findings; // a rollback restarts the guest, and takes the new files away
         var oldServices = operation.Findings?.ServicesToRestart;
         if (isUndone && oldServices is not null)
@@ -230,6 +234,7 @@ public sealed record PatchView : PatchOptions
             Gaps = operation.Findings?.Gaps,
             SecurityLeftOpen = operation.Findings?.SecurityLeftOpen,
             NewConfigFiles = lasting?.NewConfigFiles,
+            HelperScript = operation.Applications?.Orders.FirstOrDefault(order => order.Address is not null)?.Address,
             OnHost = operation.IsOfHost,
             Reason = operation.Reason,
             Diagnosis = OperationTarget.ChecksAfter(operation)?.Value,

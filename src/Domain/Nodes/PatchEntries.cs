@@ -30,6 +30,7 @@ public static class PatchEntries
                 Exclusions = order.Exclusions,
                 Script = script,
                 Plan = order.Plan?.Operation,
+                Applications = ApplicationRun.Following(order.Plan),
                 Batch = order.Batch,
                 Campaign = order.Campaign,
                 RequestedBy = order.RequestedBy,

@@ -149,7 +149,7 @@ public static class OperationMachine
     {
         var isSame = known.Exclusions.SequenceEqual(prepared.Exclusions) && known.Exceptions?.Count == prepared.Exceptions?.Count
             && known.Protection == prepared.Protection && known.Script == prepared.Script && known.Node == prepared.Node
-            && known.ServiceOrder == prepared.ServiceOrder;
+            && known.ServiceOrder == prepared.ServiceOrder && known.Applications == prepared.Applications;
         if (isSame || known.Status is not OperationStatus.Pending || known.LeftNodes is not null || prepared.LeftNodes is not null)
         {
             return known;
@@ -163,6 +163,7 @@ public static class OperationMachine
             Exceptions = prepared.Exceptions,
             Protection = prepared.Protection,
             ServiceOrder = prepared.ServiceOrder,
+            Applications = prepared.Applications,
         };
     }
 

@@ -103,6 +103,10 @@ public sealed record OperationRecord : PatchOptions
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public JobId? Plan { get; init; }
 
+    /// <summary>The addresses and commands that it may run; null for another source, and for a routine check.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ApplicationRun? Applications { get; init; }
+
     /// <summary>The batch it is part of; null when it was asked for alone.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public JobId? Batch { get; init; }

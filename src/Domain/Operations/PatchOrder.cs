@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using NannyOrleans.Domain.Guests;
+using NannyOrleans.Protocol.Applications;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
@@ -116,6 +117,10 @@ public sealed record PatchOrder : PatchOptions
 /// <param name="Fingerprint">What it listed, as <see cref="PlanFingerprint"/>.</param>
 public sealed record PinnedPlan(JobId Operation, string Fingerprint)
 {
+    /// <summary>The applications that it has shown as due, with their addresses; null for another source.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<ApplicationOrder>? Applications { get; init; }
+
     /// <summary>The plan that a dry run is for a target, or why it is none.</summary>
     /// <param name="id">The dry run's id as it was given.</param>
     /// <param name="run">The operation of that id; null when there is none.</param>
@@ -129,6 +134,9 @@ public sealed record PinnedPlan(JobId Operation, string Fingerprint)
         _ when !run.Status.IsFinal() => new Refusal("plan-not-ended", $"Check {id} has not ended yet."),
         { Status: not OperationStatus.Succeeded } or { Findings: null } =>
             new Refusal("plan-failed", $"Check {id} did not succeed, so it has no list of packages."),
-        _ => new PinnedPlan(id, PlanFingerprint.Of(run.Findings.Packages.Select(package => (package.Name, package.To)), run.Findings.Removed)),
+        _ => new PinnedPlan(id, PlanFingerprint.Of(run.Findings.Packages.Select(package => (package.Name, package.To)), run.Findings.Removed))
+        {
+            Applications = ApplicationRun.PlannedBy(run),
+        },
     };
 }

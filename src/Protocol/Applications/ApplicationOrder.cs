@@ -36,6 +36,11 @@ public sealed record ApplicationOrder(string Name)
     public static bool IsName(string? text) =>
         text is { Length: > 0 and <= 64 } && char.IsAsciiLetterOrDigit(text[0])
         && text.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '.' or '_' or '-');
+
+    /// <summary>True for an HTTP or HTTPS address of up to 300 letters, digits and <c>. _ ~ : / @ % + * -</c>.</summary>
+    public static bool IsAddress(string? text) => text is { Length: <= 300 }
+        && (text.StartsWith("https://", StringComparison.Ordinal) || text.StartsWith("http://", StringComparison.Ordinal))
+        && text.All(letter => char.IsAsciiLetterOrDigit(letter) || "._~:/@%+*-".Contains(letter, StringComparison.Ordinal));
 }
 
 /// <summary>The newest version of an application, or of one of its parts.</summary>
@@ -44,4 +49,15 @@ public sealed record ApplicationOrder(string Name)
 /// For a helper script the name of the file below <c>/root</c> that has the installed version, without its dot; else null. The first
 /// part is the application itself.
 /// </param>
-public sealed record NewestVersion(string Version, string? Part = null);
+public sealed record NewestVersion(string Version, string? Part = null)
+{
+    /// <summary>The most parts of one application.</summary>
+    public const int MaxCount = 20;
+
+    /// <summary>True for up to <see cref="MaxCount"/> versions that are written as described, with names for their parts.</summary>
+    public static bool AreSound(IReadOnlyList<NewestVersion?> versions) => versions.Count <= MaxCount && versions.All(IsSound);
+
+    private static bool IsSound(NewestVersion? newest) => newest is { Version.Length: > 0 and <= 64 }
+        && newest.Version.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '.' or '_' or '+' or '~' or '-')
+        && (newest.Part is null || ApplicationOrder.IsName(newest.Part));
+}

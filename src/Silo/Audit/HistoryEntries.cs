@@ -55,6 +55,7 @@ internal static class HistoryEntries
         operation.Campaign is { } campaign ? $", campaign {campaign}" : string.Empty,
         operation is { Batch: null, Campaign: null } ? string.Empty : $", asked for by {operation.RequestedBy}",
         operation.Plan is { } plan ? $", plan {plan}" : string.Empty,
+        operation.Applications?.ForAudit(),
         operation.Forced ? ", forced" : string.Empty,
         operation.Reason is { } reason ? $", reason: {reason}" : string.Empty);
 

@@ -1,0 +1,16 @@
+using NannyOrleans.Protocol.Applications;
+
+namespace NannyOrleans.Domain.Protections;
+
+/// <summary>What the forges have answered.</summary>
+/// <param name="ByAddress">The answers, by the address of a helper script or by an application's repository as it is set.</param>
+public sealed record ForgeAnswers(IReadOnlyDictionary<string, ForgeAnswer> ByAddress)
+{
+    /// <summary>No forge was asked.</summary>
+    public static ForgeAnswers None { get; } = new(new Dictionary<string, ForgeAnswer>());
+}
+
+/// <summary>The newest versions of one application, or why they are not known.</summary>
+/// <param name="Newest">See <see cref="ApplicationOrder.Newest"/>.</param>
+/// <param name="WhyNoNewest">See <see cref="ApplicationOrder.WhyNoNewest"/>.</param>
+public sealed record ForgeAnswer(IReadOnlyList<NewestVersion>? Newest, string? WhyNoNewest);
