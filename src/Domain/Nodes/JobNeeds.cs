@@ -25,7 +25,7 @@ public static class JobNeeds
     {
         if (All.FirstOrDefault(need => need.IsOf(job) && !Capability.Has(inventory, need.Capability)) is not { } unmet)
         {
-            return null;
+            return ApplicationNeeds.Unmet(job, node, inventory);
         }
 
         return new(unmet.Code, $"The agent of {node} is too old for {unmet.What}. Upgrade it first.");

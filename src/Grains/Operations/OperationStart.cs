@@ -91,7 +91,8 @@ public static class OperationStart
 
         // The VM around a machine is hidden from who does not see its cluster. Its protection holds all the same, and as it is set.
         var asked = order.Protection;
-        if (target.Machine is { Vm: null } && order.Mode is PatchMode.Apply && (rules.Groups.Protections.Count > 0 || asked is not null)
+        var mayBeProtected = order.Mode is PatchMode.Apply && (rules.Groups.Protections.Count > 0 || asked is not null);
+        if (target.Machine is { Vm: null } && (mayBeProtected || order.Source is SourceName.Application)
             && await grains.Find(target.Id, Sight.All) is [{ Machine.Vm: not null } whole])
         {
             target = whole;
@@ -116,7 +117,9 @@ public static class OperationStart
     {
         var entry = waited.AsAsked();
         var rules = await settings.For(ExceptionTarget.Of(entry.Operation));
-        if (rules.Groups is { Groups: [], Protections.Count: 0 } && entry.Operation is { Protection: null, IsServiceRestart: false })
+        var isOfApplications = ApplicationRules.IsOfApplications(entry.Operation);
+        if (rules.Groups is { Groups: [], Protections.Count: 0 } && entry.Operation is { Protection: null, IsServiceRestart: false }
+            && !isOfApplications)
         {
             return PatchEntries.Merge(entry.WithServiceRestart(byGroup: false, never: []), rules.Holds);
         }
@@ -129,6 +132,11 @@ public static class OperationStart
         if (await grains.HasUnreadNode([entry.Operation.Cluster]))
         {
             return null;
+        }
+
+        if (isOfApplications)
+        {
+            return ApplicationRules.Gone(entry.Operation);
         }
 
         // Its host was registered again, or the guest is gone, which its agent will say. It keeps what it had.
@@ -164,7 +172,14 @@ public static class OperationStart
         var groups = await grains.GroupsOf(rules.Groups.Rules, target);
         var never = ProtectionScopes.NeverRestarted(rules.Groups.Protections, target, groups);
         entry = entry.WithServiceRestart(rules.Groups.Rules.RestartsServices(groups), never);
-        var guarded = ProtectionScopes.Apply(entry, target, rules.Groups.Protections, groups);
+        var guestSettings = GuestScopes.Of(rules.Groups.GuestSettings, target, groups);
+        var ordered = ApplicationRules.Apply(entry, target, guestSettings, rules.Groups.Protections, groups, ForgeAnswers.None);
+        if (ordered.IsRefused)
+        {
+            return ordered;
+        }
+
+        var guarded = ProtectionScopes.Apply(ordered.Value, target, rules.Groups.Protections, groups);
         if (guarded.IsRefused)
         {
             return guarded;
