@@ -27,6 +27,7 @@ begin_applications() {
     : >"$work/done"
     : >"$work/wanted"
     effect=nothing # or changed, or broken: what this run has done to the machine. The agent probes and rolls back by it
+    lists_items=1  # emptied by a run that has not looked at all items: its document then has no list of them
     members=       # more members of the document, each with a comma before it
 
     # An agent runs a protected update in stages: "fetch" before the snapshot, "install" after it, and "tidy" when the probes have passed.
@@ -73,7 +74,8 @@ finish() {
     listing=$mode
     if [ "$stage" = fetch ] || [ "${2:-}" = plan-changed ]; then listing=dry-run; fi
     # shellcheck disable=SC2016 # awk's fields, not the shell's
-    LC_ALL=C awk -F '\t' -v mode="$mode" -v listing="$listing" -v family="$family" -v effect="$effect" "$json_functions"'
+    LC_ALL=C awk -F '\t' -v mode="$mode" -v listing="$listing" -v family="$family" -v effect="$effect" -v lists_items="$lists_items" \
+        "$json_functions"'
         function add(list, text) { return list (list == "" ? "" : ",") text }
         function member(name, text) { return text == "" ? "" : ",\"" name "\":" quote(text) }
         function change() { return "{\"name\":" quote($1) member("from", $2) member("to", $3) ",\"security\":false" member("origin", $5) "}" }
@@ -96,7 +98,8 @@ finish() {
             printf "{\"family\":%s,\"mode\":%s,\"packages\":[%s],\"kept_back\":[%s],\"held\":[%s],\"removed\":[],\"failed\":[%s]", \
                 quote(family), quote(mode), packages, kept, held, failed
             printf ",\"reboot_required\":false,\"services_to_restart\":null,\"warnings\":[%s]", warnings
-            printf ",\"applications\":[%s],\"effect\":%s", items, quote(effect)
+            if (lists_items) printf ",\"applications\":[%s]", items
+            printf ",\"effect\":%s", quote(effect)
         }' "$work/done" "$work/plan" "$work/held" "$work/kept" "$work/warnings" "$work/items" >"$work/document" \
         || fail no-space 'The result cannot be written to the temporary directory.'
     printf '%s' "$members" >>"$work/document"

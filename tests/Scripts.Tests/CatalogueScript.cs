@@ -18,7 +18,8 @@ internal static class CatalogueScript
         if (OtherSources.Contains(family))
         {
             var registry = family is "application" ? "" : Part("registry.sh");
-            return Part("common.sh") + Part("applications.sh") + registry + Part($"{family}-update.sh");
+            var own = family is "compose" ? Part("compose-containers.sh") + Part("compose-files.sh") + Part("compose-install.sh") : "";
+            return Part("common.sh") + Part("applications.sh") + registry + own + Part($"{family}-update.sh");
         }
 
         var shared = family switch

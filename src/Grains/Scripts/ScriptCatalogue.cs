@@ -21,7 +21,9 @@ public static class ScriptCatalogue
     {
         "apt-update.sh" => ["common.sh", "services.sh", "apt-sources.sh", "apt-install.sh", "apt-security.sh", "apt-removals.sh", name],
         "dnf-update.sh" or "zypper-update.sh" => ["common.sh", "services.sh", "rpm.sh", name],
-        "compose-update.sh" or "podman-update.sh" => ["common.sh", "applications.sh", "registry.sh", name],
+        "compose-update.sh" =>
+            ["common.sh", "applications.sh", "registry.sh", "compose-containers.sh", "compose-files.sh", "compose-install.sh", name],
+        "podman-update.sh" => ["common.sh", "applications.sh", "registry.sh", name],
         "application-update.sh" => ["common.sh", "applications.sh", name],
         _ => ["common.sh", "services.sh", name],
     };

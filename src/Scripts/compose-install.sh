@@ -1,0 +1,367 @@
+# shellcheck shell=sh disable=SC2154,SC2034 # the parts of a script share their variables
+# Pulls images, makes services again with them, and removes what they have replaced.
+#
+# What one stage leaves for the next, or for the run after a kill, is in the directory $state. A rollback takes it back with all else.
+#   unused   ids of images that were replaced, or that were pulled for an update: see tidy
+#   refused  the lines of "refused" that the stage "fetch" has found
+#   begun    the lines of "containers" of the services that are being made again: see recall_unfinished
+#   lent     a tag, the image that it names for a moment, and the image that it gets back
+
+steps='^[0-9a-f]+: (pulling|waiting|download|verifying|extracting|pull complete|already exists)|(creat|recreat|start|stopp)(e|ed|ing) *$'
+marks='error|failed|denied'
+causes='registry-rate-limited toomanyrequests|too many requests|rate limit
+registry-unauthorized unauthorized|authentication required|access denied|denied:|forbidden|no basic auth credentials
+image-gone manifest unknown|manifest for .* not found|no matching manifest|: not found
+engine-down cannot connect to the docker daemon|failed to connect to the docker api
+registry-no-answer dial tcp|no such host|timeout|deadline exceeded|connection re(fused|set)|x509|tls:|unexpected eof|status: 50[0-9]'
+
+# keep NAME: stores standard input as that file of the state, whole or not at all.
+keep() { mkdir -p "$state" && cat >"$state/$1.new" && mv -f "$state/$1.new" "$state/$1" && { sync "$state/$1" "$state" 2>/dev/null || :; }; }
+
+fail_of_state() { fail no-space "Nothing can be written to $state. Free some space: \"df -h\" and \"df -i\" show what is full."; }
+
+# may_go ID...: notes images for tidy.
+may_go() { { cat "$state/unused" 2>/dev/null; printf '%s\n' "$@"; } | sort -u | keep unused; }
+
+# Sets repository: the reference without its tag. A registry's port is no tag.
+find_repository() {
+    repository=${reference%%@*}
+    case ${repository##*/} in *:*) repository=${repository%:*} ;; esac
+}
+
+# Pulls the plan by digest. No tag moves, so a person's next "up" does not install what was refused or rolled back.
+fetch_images() {
+    : >"$work/same"
+    while IFS=$tab read -r planned _ digest _ <&4; do
+        take_service "$planned"
+        find_repository
+        if [ -z "$(image_id "$repository@$digest")" ]; then
+            [ "$stage" != install ] || fail image-gone "The image $repository@$digest was pulled for this update, and is gone. Start the update again."
+            pull_image
+        fi
+        pulled=$(image_id "$repository@$digest") || fail_of_engine
+        [ "$pulled" = "$images" ] && ! grep -qxF "$name" "$work/unfinished" || continue
+
+        # The index has changed for another platform.
+        remember_same_image "$reference" "$digest" "$pulled"
+        note_item "$name" current "$digest" "$digest" "$reference"
+        printf '%s\n' "$name" >>"$work/same"
+    done 4<"$work/plan"
+    beyond "$work/same" "$work/plan" >"$work/rest" && mv "$work/rest" "$work/plan"
+    need_room
+}
+
+pull_image() {
+    describe_image "${images%% *}"
+    require_room_for_image
+    printf 'nanny-patch: pulling %s for %s\n' "$repository@$digest" "$name" >&2
+    if logged end docker pull ${platform:+--platform "$platform"} -- "$repository@$digest"; then
+        may_go "$(image_id "$repository@$digest")" || fail_of_state
+        return
+    fi
+    explain pull-failed
+    case $cause in
+        registry-rate-limited) cure='Try again later, or sign in with "docker login" as root for a higher limit.' ;;
+        registry-unauthorized) cure='Sign in to the registry with "docker login" as root.' ;;
+        registry-no-answer) cure="Check this machine's network, and the proxy of the Docker engine." ;;
+        image-gone) cure='The registry no longer has this image. Check for updates again.' ;;
+        *) cure= ;;
+    esac
+    fail "$cause" "$reference cannot be pulled for $name. Nothing was installed. $because${cure:+ $cure}"
+}
+
+# The new image is taken to be as large as the old one. Its packed layers take half as much again until they are unpacked.
+require_room_for_image() {
+    store=$(engine_says info --format '{{.Driver}} {{.DockerRootDir}}') || fail_of_engine
+    case $store in overlayfs\ *) [ ! -d /var/lib/containerd ] || store='containerd /var/lib/containerd' ;; esac
+    store=${store#* }
+    free=$(df -Pk "$store" | awk 'NR == 2 { print $4 }')
+    case $free in '' | *[!0-9]*) fail compose-failed "df cannot say how much space is free in $store." ;; esac
+    needed=$((size * 3 / 2048 + 51200))
+    [ "$free" -lt "$needed" ] || return 0
+    fail no-space "$store has $((free / 1024)) MiB free; about $((needed / 1024)) are needed for $reference. \"docker system df\" shows what takes the space."
+}
+
+# A run that was killed may have left a service between two containers, which looks as if a person had stopped it. The services of that run
+# then count as they were before it, so that they are listed and installed again. Writes unfinished with their names.
+recall_unfinished() {
+    : >"$work/unfinished"
+    [ -s "$state/begun" ] || return 0
+    awk -F '\t' -v names="$work/unfinished" "$container_fields"'
+        { is_service = container() }
+        part == "begun" { before[item] = before[item] $0 "\n"; next }
+        part == "ids" { exists[id] = 1; next }
+        !is_service || !(item in before) { print; next }
+        {
+            now[item] = now[item] $0 "\n"
+            if (status == "created") is_cut = 1
+            for (i = split(namespaces " " volumes_from, word, "[ :]"); i > 0; i--) if (runs && length(word[i]) == 64 && !(word[i] in exists)) is_cut = 1
+        }
+        END { for (item in now) { printf "%s", is_cut ? before[item] : now[item]; if (is_cut) print item > names } }' \
+        part=begun "$state/begun" part=ids "$work/containers" part=now "$work/containers" >"$work/recalled"
+    mv "$work/recalled" "$work/containers"
+    [ ! -s "$work/unfinished" ] || warn "An update was cut off at: $(names_in "$work/unfinished"). The next installation completes it."
+}
+
+names_in() { cut -f 1 "$1" | sort -u | head -n 20 | tr '\n' ' ' | sed 's/ $//; s/ /, /g'; }
+
+# Writes order: name and "update", "follow" or "restart", each service after those that it needs. One that follows is bound to a container
+# that goes, and is made again with the image that it has.
+order_services() {
+    awk -F '\t' -v OFS='\t' '
+        function visit(name,   i) {
+            if (visited[name]++) return
+            for (i = 1; i <= edges; i++) if (from[i] == name) visit(to[i])
+            if (name in role) print name, role[name]
+        }
+        function edge(how) { from[++edges] = $1; to[edges] = $NF; kind[edges] = how }
+        FILENAME ~ /\/plan$/ { role[$1] = "update"; next }
+        FILENAME ~ /\/shares$/ { edge("shares"); next }
+        FILENAME ~ /\/facts$/ { if ($2 == "needs" || $2 == "restarts-with") edge($2); next }
+        FILENAME ~ /\/alone$/ { is_alone[$1] = 1; next }
+        { sub(/\037.*/, ""); names[++count] = $0; runs[$0] = 1 }
+        END {
+            for (round = 1; round <= count; round++) for (i = 1; i <= edges; i++) {
+                if (kind[i] == "shares" && to[i] in role && !(from[i] in role)) role[from[i]] = "follow"
+            }
+            for (i = 1; i <= edges; i++) {
+                if (kind[i] != "restarts-with" || !(to[i] in role) || role[to[i]] == "restart") continue
+                if (from[i] in runs && !(from[i] in role) && !(from[i] in is_alone)) role[from[i]] = "restart"
+            }
+            for (i = 1; i <= count; i++) visit(names[i])
+        }' "$work/plan" "$work/shares" "$work/facts" "$work/alone" "$work/services" >"$work/order"
+}
+
+# is_related LIST WHAT NAMES: true when the list has a line of this service, with WHAT, that ends with one of the names in the file NAMES.
+is_related() {
+    awk -F '\t' -v name="$name" -v what="$2" 'FILENAME == ARGV[1] { names[$1] = 1; next }
+        $1 == name && (what == "" || $2 == what) && $NF in names { found = 1 } END { exit !found }' "$3" "$work/$1"
+}
+
+# One service at a time: two may have the same tag and get different images. After a failure, and when told to stop, only those go on that
+# are bound to a container which is gone.
+install_services() {
+    order_services
+    for list in made watched tried; do : >"$work/$list"; done
+    need_room
+    go_on
+    awk -F '\t' "$container_fields"'FILENAME ~ /\/order$/ { if ($2 != "restart") goes[$1] = 1; next } container() && item in goes' \
+        "$work/order" "$work/containers" | keep begun || fail_of_state
+    is_installing=1
+    last_project=
+    while IFS=$tab read -r next role <&4; do
+        take_service "$next"
+        if is_related shares '' "$work/made"; then
+            [ -z "$failure$stopping" ] || role=follow
+        else
+            [ "$role" != follow ] || continue
+            if [ "$project" != "$last_project" ] || is_related facts awaits "$work/watched"; then wait_for_services; fi
+            [ -z "$failure$stopping" ] || continue
+        fi
+        last_project=$project
+        if [ "$role" = restart ]; then restart_service; else make_service; fi
+    done 4<"$work/order"
+    wait_for_services
+    rm -f "$state/begun"
+
+    # What was not tried has not failed, and is not to be held.
+    among "$work/tried" "$work/plan" >"$work/rest" && mv "$work/rest" "$work/plan"
+}
+
+# note_failure CODE MESSAGE: the first one is the run's.
+note_failure() { [ -n "$failure" ] || failure=$1 failure_message=$2; }
+
+# containers_now: prints number, id and status of the containers that the service has now.
+containers_now() {
+    engine_says ps --all --no-trunc --filter "label=com.docker.compose.project=$project" --filter "label=com.docker.compose.service=$service" \
+        --filter label=com.docker.compose.oneoff=False --format '{{.Label "com.docker.compose.container-number"}} {{.ID}} {{.State}}'
+}
+
+make_service() {
+    find_repository
+    tagged=$(image_id "$reference")
+    if [ "$role" = update ]; then
+        printf '%s\n' "$name" >>"$work/tried"
+        digest=$(awk -F '\t' -v name="$name" '$1 == name { print $3 }' "$work/plan")
+        target=$(image_id "$repository@$digest")
+    else
+        target=${images%% *}
+    fi
+    printf 'nanny-patch: making %s again with %s\n' "$name" "$target" >&2
+    if ! point_tag; then
+        explain compose-failed
+        [ "$role" = update ] || effect=broken
+        note_failure "$cause" "The tag $reference cannot be set for $name. $because"
+        return
+    fi
+
+    # Compose makes the new container before it removes the old one. Where a kill has left both, the new one's name is in the way.
+    containers_now >"$work/old"
+    awk '{ count[$1]++ } $3 == "created" { spare[$1] = $2 } END { for (number in spare) if (count[number] > 1) print spare[number] }' \
+        "$work/old" >"$work/spare"
+    while read -r spare; do engine_says rm "$spare" >/dev/null; done <"$work/spare"
+
+    user=$(awk -F '\t' -v name="$name" '$1 == name { print $2 }' "$work/homes")
+    home=$(awk -F '\t' -v name="$name" '$1 == name { print $3 }' "$work/homes")
+    compose 'do' "$files" up --detach --no-deps --no-build --pull never --force-recreate --scale "$service=$scale" -- "$service"
+    made=$?
+    if [ "$made" -ne 0 ]; then
+        explain compose-failed
+        case $cause in registry-* | image-gone) cause=compose-failed ;; esac # no registry was asked
+        note_failure "$cause" "Compose cannot start $name with its new container. $because"
+        if containers_now >"$work/new" && cmp -s "$work/old" "$work/new" && [ "$role" = update ]; then
+            return_tag
+            return
+        fi
+        effect=broken
+    fi
+    [ "$effect" = broken ] || effect=changed
+    printf '%s\n' "$name" >>"$work/made"
+    if [ "$role" = update ]; then
+        rm -f "$state/lent"
+        awk -F '\t' -v name="$name" '$1 == name' "$work/plan" >>"$work/done"
+        note_installed
+    else
+        return_tag
+    fi
+    [ "$made" -ne 0 ] || watch_service
+}
+
+# Lets the service's tag name the image that it is to get.
+point_tag() {
+    [ -n "$target" ] || return 1
+    # shellcheck disable=SC2086 # ids
+    [ "$role" != update ] || may_go $images $tagged 2>"$work/log" || return 1
+    [ "$tagged" != "$target" ] || return 0
+    if [ -n "$tagged" ]; then printf '%s %s %s %s\n' "$reference" "$target" "$tagged" "$role" | keep lent 2>"$work/log" || return 1; fi
+    engine_says tag -- "$target" "$reference"
+}
+
+# return_tag [ROLE]: gives a tag its image back, unless somebody has moved it since. With ROLE only one that was moved for such a service.
+return_tag() {
+    [ -f "$state/lent" ] && read -r lent_tag lent_to lent_from lent_for <"$state/lent" || return 0
+    if [ "${1:-$lent_for}" = "$lent_for" ] && [ "$(image_id "$lent_tag")" = "$lent_to" ]; then
+        engine_says tag -- "$lent_from" "$lent_tag" || warn "The tag $lent_tag could not be set back. Run \"docker tag $lent_from $lent_tag\"."
+    fi
+    rm -f "$state/lent"
+}
+
+# A digest that was asked for need not be the newest one.
+note_installed() {
+    newest=$(awk -F '\t' -v name="$name" '$1 == name { print $2 }' "$work/newest")
+    if [ "$newest" = "$digest" ]; then
+        note_item "$name" current "$digest" "$digest" "$reference"
+    elif [ -n "$newest" ]; then
+        note_item "$name" newer "$digest" "$newest" "$reference"
+    else
+        note_item "$name" unknown "$digest" '' "$reference" '' 'The registry was not asked after the update. Check for updates.'
+    fi
+}
+
+# For "depends_on" with "restart: true".
+restart_service() {
+    is_related facts restarts-with "$work/made" || return 0
+    printf 'nanny-patch: restarting %s, as its file asks\n' "$name" >&2
+    # shellcheck disable=SC2046 # ids
+    if logged wait timeout 900 docker restart $(containers_now | awk '$3 == "running" || $3 == "restarting" { print $2 }'); then
+        watch_service
+        return
+    fi
+    explain compose-failed
+    effect=broken
+    note_failure compose-failed "$name cannot be restarted after the update of a service that it depends on. $because"
+}
+
+# Adds the service's containers to watched: name, id, the image that it must have. Replicas that were stopped are stopped again.
+watch_service() {
+    containers_now >"$work/new" || fail_of_engine
+    if [ ! -s "$work/new" ]; then
+        effect=broken
+        note_failure compose-failed "$name has no container after the update. Run \"docker compose up -d\" in $directory."
+    fi
+    expected=
+    [ "$role" = restart ] || expected=$target
+    while read -r number container _; do
+        case "$idle " in
+            *" $number "*) engine_says stop "$container" >/dev/null || warn "Replica $number of $name was stopped before the update, and runs now." ;;
+            *) [ "$condition" = unwell ] || printf '%s\t%s\t%s\n' "$name" "$container" "$expected" >>"$work/watched" ;;
+        esac
+    done <"$work/new"
+    [ "$condition" != unwell ] || warn "$name was unhealthy or kept restarting before the update, so its health was not waited for."
+}
+
+# Waits until each watched container is healthy. One without a health check, or that has restarted, must run for some seconds on end.
+wait_for_services() {
+    [ -s "$work/watched" ] && [ -z "$failure" ] || return 0
+    printf 'nanny-patch: waiting for %s\n' "$(names_in "$work/watched")" >&2
+    seconds
+    began=$now
+    : >"$work/looks"
+    while :; do
+        list_containers "$work/now"
+        seconds
+        judge_containers >"$work/judged"
+        IFS=$tab read -r judgement culprit words <"$work/judged" || judgement=bad culprit='A container' words='cannot be looked at.'
+        case $judgement in
+            good) break ;;
+            bad)
+                effect=broken
+                note_failure unhealthy "$culprit $words"
+                break
+                ;;
+        esac
+        [ -z "$stopping" ] || break
+        sleep 0.5
+    done
+    : >"$work/watched"
+}
+
+# Prints "good", "wait", or "bad" with a name and what is wrong. "looks" has when each container was first seen with each count of restarts.
+judge_containers() {
+    awk -F '\t' -v OFS='\t' -v now="$now" -v waited="$((now - began))" -v limit="$health_timeout" -v steady="$steady_seconds" \
+        -v looks="$work/looks" "$container_fields"'
+        function bad(words) { if (verdict == "") verdict = "bad" OFS watched[id] OFS words " \"docker logs " own_name "\" may say why." }
+        FILENAME ~ /\/looks$/ { since[$1, $2] = $3; next }
+        FILENAME ~ /\/watched$/ { watched[$2] = $1; expected[$2] = $3; next }
+        !container() || !(id in watched) { next }
+        {
+            found[id] = 1
+            if (!((id, restarts) in since)) { since[id, restarts] = now; print id, restarts, now >> looks }
+            split(health_seconds, time, " ")
+            its_limit = limit + (time[1] + time[2] > 1500 ? 1500 : int(time[1] + time[2]))
+            is_steady = now - since[id, restarts] >= steady || health == "healthy" && restarts == 0
+            if (expected[id] != "" && image != expected[id]) bad("runs another image than the one that was planned.")
+            else if (!runs) bad("has stopped after the update.")
+            else if (restarts >= 3) bad("keeps restarting after the update.")
+            else if (health == "unhealthy" && status == "running") bad("is unhealthy after the update.")
+            else if (status == "running" && health != "starting" && is_steady) next
+            else if (waited >= its_limit) bad("is not healthy " its_limit " seconds after the update.")
+            waits = 1
+        }
+        END {
+            for (id in watched) if (!(id in found) && verdict == "") verdict = "bad" OFS watched[id] OFS "has lost its container after the update."
+            print verdict != "" ? verdict : waits ? "wait" : "good"
+        }' "$work/looks" "$work/watched" "$work/now"
+}
+
+# Removes the noted images that have no tag and no container. One that a container still has stays noted. Nothing is pruned or forced.
+tidy() {
+    [ -s "$state/unused" ] || return 0
+    list_containers "$work/now"
+    cut -f 6 "$work/now" >"$work/in-use"
+    : >"$work/still"
+    while read -r unused <&4; do
+        case $unused in sha256:?*) ;; *) continue ;; esac
+        if ! tags=$(engine_says image inspect --format '{{range .RepoTags}}{{println .}}{{end}}' -- "$unused"); then
+            grep -qi 'no such image' "$work/log" || echo "$unused" >>"$work/still"
+        elif printf '%s\n' "$tags" | grep -v @ | grep -q .; then
+            continue
+        elif [ -n "$stopping" ] || grep -qxF "$unused" "$work/in-use"; then
+            echo "$unused" >>"$work/still"
+        elif ! engine_says image rm --no-prune -- "$unused"; then
+            explain compose-failed
+            warn "The replaced image $unused could not be removed. $because"
+        fi
+    done 4<"$state/unused"
+    if [ -s "$work/still" ]; then keep unused <"$work/still"; else rm -f "$state/unused"; fi
+}

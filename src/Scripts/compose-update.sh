@@ -1,0 +1,153 @@
+# shellcheck shell=sh disable=SC2154,SC2034 # the parts of a script share their variables
+# The images of Docker Compose's projects. An item is compose:PROJECT/SERVICE, or compose:_/NAME for a container outside a project.
+#
+#   newest   name, digest: what the registry has, where it was asked
+#   refused  name, reason: services with an update whose files differ from what runs
+
+tab='	'
+unit=$(printf '\037') # parts fields that "read" must not run together when they are empty
+
+main() {
+    begin_applications compose "$@"
+    engine=docker
+    failure=
+    is_installing=
+    # Tests set these; nobody else has a reason to.
+    state=${NANNY_STATE_DIRECTORY:-/var/lib/nanny-patch}/compose
+    case ${NANNY_HEALTH_TIMEOUT:-} in '' | *[!0-9]*) health_timeout=300 ;; *) health_timeout=$NANNY_HEALTH_TIMEOUT ;; esac
+    case ${NANNY_STEADY_SECONDS:-} in '' | *[!0-9]*) steady_seconds=10 ;; *) steady_seconds=$NANNY_STEADY_SECONDS ;; esac
+    [ -z "$security_only" ] || fail unsupported-option 'Images do not say which of their updates are security updates. Install all updates instead.' 2
+    if cut -f 2 "$work/wanted" | grep -qvE '^sha256:[0-9a-f]{64}$'; then fail invalid-argument 'A version of an image is not a sha256: digest.' 2; fi
+    for list in newest refused services; do : >"$work/$list"; done
+
+    # The stage "fetch" has compared the plan with the approved one, and has asked the registries.
+    case $stage in install | tidy) wanted_plan='' lists_items='' ;; esac
+    if ! find_engine; then
+        make_plan
+        end_run
+    fi
+    if [ "$mode" = apply ] && [ "$stage" = tidy ]; then
+        tidy
+        end_run
+    fi
+
+    list_containers "$work/containers"
+    recall_unfinished
+    list_services
+    look_at_projects
+    while read_service <&4; do
+        go_on
+        check_service
+    done 4<"$work/services"
+    make_plan
+    [ "$mode" = apply ] || end_run
+
+    find_refused
+    fetch_images
+    if [ "$stage" = fetch ] && [ -s "$work/plan" ]; then
+        keep refused <"$work/refused" || fail_of_state
+        end_run
+    fi
+    if [ "$stage" != fetch ]; then
+        return_tag follow
+        [ ! -s "$work/plan" ] || install_services
+        rm -f "$state/refused"
+    fi
+    if [ -z "$stage$failure$stopping" ]; then tidy; fi
+    if [ -s "$work/refused" ]; then
+        note_failure files-differ "Not updated: $(names_in "$work/refused"). $(cut -f 2 "$work/refused" | uniq | head -n 3 | tr '\n' ' ' | sed 's/ $//')"
+    fi
+    end_run
+}
+
+# Once a service is being made again, a run that is told to stop goes on to a state that it can name.
+go_on() { [ -z "$stopping" ] || [ -n "${is_installing:-}" ] || fail stopped 'Told to stop before anything was installed.' 143; }
+
+end_run() {
+    go_on
+    finish_registry
+    [ -z "$stopping" ] || [ "$effect" = broken ] || finish 143 stopped 'Told to stop; the services that were begun were made again first.'
+    [ -z "$failure" ] || finish 100 "$failure" "$failure_message"
+    finish 0
+}
+
+# describe_image ID: sets platform, size in bytes and repo_digests.
+describe_image() {
+    format='{{.Os}}/{{.Architecture}}{{with .Variant}}/{{.}}{{end}} {{.Size}} {{len .RepoTags}} {{join .RepoDigests ","}}'
+    said=$(engine_says image inspect --format "$format" -- "$1") || grep -qi 'no such image' "$work/log" || fail_of_engine
+    # shellcheck disable=SC2086 # words
+    set -- "$1" $said
+    platform=${2:-} size=${3:-0} repo_digests=${5:-}
+    case $size in *[!0-9]*) size=0 ;; esac
+    [ -z "$repo_digests" ] && [ "${4:-0}" = 0 ] || return 0
+
+    # The store of containerd forgets where an image came from when its tag moves on. An image's id is its digest there.
+    # shellcheck disable=SC2046 # words
+    set -- "$1" $(engine_says image inspect --format "$format" -- "$reference")
+    find_repository
+    [ -z "${5:-}" ] || platform=${platform:-$2} repo_digests=$repository@$1
+}
+
+# Notes the service that was read last as an item.
+check_service() {
+    alone=$(awk -F '\t' -v name="$name" '$1 == name { print $2 " " $3; exit }' "$work/alone")
+    left_alone=${alone%% *} why=${alone#* }
+    if [ -n "$owner" ]; then
+        note_item "$name" managed '' '' "$reference" "$left_alone" "$why"
+        return
+    fi
+    if grep -qxF "$name${tab}built$tab" "$work/facts"; then
+        note_item "$name" built-locally '' '' "$reference" '' 'Its Compose file builds its image, or never pulls it. Build it again to update it.'
+        return
+    fi
+    wanted=$(wanted_version "$name")
+    [ "$stage" != install ] || [ -n "$wanted" ] || return 0
+
+    # Of replicas with different images, the first one that is behind counts.
+    for running in $images; do
+        describe_image "$running"
+        if [ "$stage" = install ]; then look_without_registry; else ask_registry "$reference" "$running" "$platform" "$repo_digests"; fi
+        [ "$image_state" = current ] || break
+    done
+    [ -z "$image_newest" ] || printf '%s\t%s\n' "$name" "$image_newest" >>"$work/newest"
+    [ -z "$wanted" ] || [ "$stage" = install ] || aim_at_wanted
+    [ "$stage" != install ] || image_newest=$wanted
+    note_item "$name" "$image_state" "$image_installed" "$image_newest" "$reference" "$left_alone" "$image_reason${image_reason:+${why:+ }}$why"
+    case $mode:$image_state in
+        apply:unknown | apply:unauthorized | apply:rate-limited | apply:no-answer) warn "$name was not checked, and is not updated. $image_reason" ;;
+    esac
+}
+
+look_without_registry() {
+    image_state=newer image_newest='' image_reason='' image_installed=
+    find_repository
+    case ,$repo_digests in
+        *",$repository@"*) image_installed=,$repo_digests image_installed=${image_installed#*",$repository@"} ;;
+        *@*) image_installed=${repo_digests#*@} ;;
+    esac
+    image_installed=${image_installed%%,*}
+    case $repo_digests, in *"@$wanted,"*) image_state=current ;; esac
+    case $reference in *@*) image_state=pinned ;; esac
+}
+
+# The digest that was listed or approved is installed, wherever the tag is now. A service that runs the newest one does not go back to it.
+aim_at_wanted() {
+    case $image_state in current | pinned | built-locally) return ;; esac
+    case $repo_digests, in
+        *"@$wanted,"*) [ -n "$left_alone" ] || left_alone=version-asked why='It runs the image that was asked for.' ;;
+        *) image_state=newer image_newest=$wanted image_reason= ;;
+    esac
+}
+
+# Writes refused. What a person holds or skips is not refused.
+find_refused() {
+    awk -F '\t' -v OFS='\t' '$2 == "files-differ" && !seen[$1]++ { print $1, $3 }' "$work/alone" >"$work/differing"
+    among "$work/kept" "$work/differing" >"$work/refused"
+    [ "$stage" = install ] || return 0
+    [ ! -f "$state/refused" ] || among "$state/refused" "$work/differing" >>"$work/refused"
+    cut -d "$unit" -f 1 "$work/services" >"$work/running"
+    { beyond "$work/running" "$work/wanted"; beyond "$work/differing" "$work/kept"; } >"$work/missed"
+    [ ! -s "$work/missed" ] || warn "Not updated, since they were stopped or changed after their images were pulled: $(names_in "$work/missed")."
+}
+
+{ main "$@" </dev/null; exit; }
