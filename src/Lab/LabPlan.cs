@@ -50,8 +50,8 @@ public sealed record PlannedGuest(
     /// <summary>True for a Debian container that boots with systemd, and has nginx, PostgreSQL, ssh and cron.</summary>
     public bool HasSystemd { get; init; }
 
-    /// <summary>True for a Debian container in which a Docker engine and a registry run.</summary>
-    public bool HasDocker { get; init; }
+    /// <summary><c>docker</c> or <c>podman</c> for a Debian container in which that engine and a registry run; else null.</summary>
+    public string? Engine { get; init; }
 
     /// <summary>True for an application container: its conf has an <c>entrypoint</c>, as if it was made from an OCI image.</summary>
     public bool IsImage { get; init; }
@@ -63,7 +63,7 @@ public sealed record PlannedGuest(
     public string OsType => Family switch { "dnf" => "centos", "zypper" => "opensuse", "pacman" => "archlinux", _ => "debian" };
 
     /// <summary>
-    /// Reads a line <c>guest VMID KIND HOST on|off NAME [family=FAMILY] [privileged] [systemd|docker] [image|bare-image]</c>
+    /// Reads a line <c>guest VMID KIND HOST on|off NAME [family=FAMILY] [privileged] [systemd|docker|podman] [image|bare-image]</c>
     /// without its first word.
     /// </summary>
     public static PlannedGuest Parse(string value)
@@ -76,13 +76,13 @@ public sealed record PlannedGuest(
             {
                 ["privileged"] => guest with { IsPrivileged = true },
                 ["systemd"] => guest with { HasSystemd = true },
-                ["docker"] => guest with { HasDocker = true },
+                ["docker" or "podman"] => guest with { Engine = word },
                 ["image"] => guest with { IsImage = true },
                 ["bare-image"] => guest with { IsImage = true, HasNoShell = true },
                 ["family", var family] when Families.Contains(family) => guest with { Family = family },
                 _ => throw new LabFailure(
                     $"`{word}` in a line `guest`: family= takes one of {string.Join(' ', Families)}; "
-                    + "other words are privileged, systemd, docker, image and bare-image"),
+                    + "other words are privileged, systemd, docker, podman, image and bare-image"),
             };
         }
 
@@ -91,9 +91,9 @@ public sealed record PlannedGuest(
             throw new LabFailure($"guest {guest.Vmid}: only a container of the family apt can have systemd");
         }
 
-        if (guest is { HasDocker: true } and not { Kind: "lxc", Family: "apt", HasSystemd: false })
+        if (guest is { Engine: not null } and not { Kind: "lxc", Family: "apt", HasSystemd: false })
         {
-            throw new LabFailure($"guest {guest.Vmid}: only a container of the family apt without systemd can have docker");
+            throw new LabFailure($"guest {guest.Vmid}: {guest.Engine} needs a container of the family apt without the word systemd");
         }
 
         if (guest is { IsImage: true, HasSystemd: true } or { IsImage: true, Kind: not "lxc" })
@@ -107,7 +107,7 @@ public sealed record PlannedGuest(
     /// <summary>The line's words after <c>guest</c>.</summary>
     public string Format() => string.Create(CultureInfo.InvariantCulture,
         $"{Vmid} {Kind} {Node} {(IsWanted ? "on" : "off")} {Name}{(Family is "apt" ? "" : $" family={Family}")}{(IsPrivileged ? " privileged" : "")}")
-        + (HasSystemd ? " systemd" : "") + (HasDocker ? " docker" : "")
+        + (HasSystemd ? " systemd" : "") + (Engine is null ? "" : $" {Engine}")
         + this switch { { HasNoShell: true } => " bare-image", { IsImage: true } => " image", _ => "" };
 }
 

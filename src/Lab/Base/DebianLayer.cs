@@ -11,7 +11,10 @@ internal sealed record DebianLayer(string Name)
     /// <summary>Docker's engine, Compose and a registry.</summary>
     public static DebianLayer Docker { get; } = new("docker");
 
-    public static IReadOnlyList<DebianLayer> All { get; } = [Services, Docker];
+    /// <summary>systemd, Podman and a registry.</summary>
+    public static DebianLayer Podman { get; } = new("podman");
+
+    public static IReadOnlyList<DebianLayer> All { get; } = [Services, Docker, Podman];
 
     /// <summary>The layer and its base, as overlayfs takes them. Its first making fetches packages from this machine's mirror.</summary>
     public string Over(string baseDirectory)

@@ -21,6 +21,8 @@ internal enum ContainerNetwork
 /// <summary>The file LXC starts a container from, made anew at each start from the guest's conf as Proxmox VE does.</summary>
 internal static class ContainerConfig
 {
+    private const string Systemd = "lxc.signal.halt = SIGRTMIN+3\nlxc.init.cmd = /lib/systemd/systemd";
+
     // What Proxmox VE's feature "nesting" gives: an engine inside may mount proc and sysfs only where they are seen whole.
     private const string Nesting = """
         lxc.mount.auto = proc:rw sys:rw cgroup:rw:force
@@ -80,9 +82,14 @@ internal static class ContainerConfig
             return $"{Nesting}\nlxc.init.cmd = /usr/bin/tini -- /usr/local/sbin/lab-docker-init";
         }
 
+        if (DebianLayer.Podman.IsIn(below))
+        {
+            return $"{Nesting}\n{Systemd}";
+        }
+
         if (DebianLayer.Services.IsIn(below))
         {
-            return "lxc.mount.auto = cgroup:mixed\nlxc.signal.halt = SIGRTMIN+3\nlxc.init.cmd = /lib/systemd/systemd";
+            return $"lxc.mount.auto = cgroup:mixed\n{Systemd}";
         }
 
         var program = File.Exists($"{container}/upper/lab-init") ? "/bin/sh /lab-init" : "/bin/sleep infinity";

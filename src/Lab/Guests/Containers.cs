@@ -131,9 +131,9 @@ internal sealed class Containers(LabDirectory directory) : IGuests
             below = DebianLayer.Services.Over(baseDirectory);
         }
 
-        if (guest.HasDocker)
+        if (guest.Engine is { } engine)
         {
-            below = DebianLayer.Docker.Over(baseDirectory);
+            below = new DebianLayer(engine).Over(baseDirectory);
         }
 
         LabDirectory.Replace($"{container}/base", below);
