@@ -37,6 +37,13 @@ internal sealed record GuestLook(
             units[unit.Name] = unit;
         }
 
+        // Of the replicas of a Swarm's service, one that is well stands for all.
+        var containers = Facts(rows, "@container").Select(fields => EngineContainers.Parse(fields, units)).OfType<UnitSeen>();
+        foreach (var container in containers.OrderBy(container => container.Runs).ToArray())
+        {
+            units[container.Name] = container;
+        }
+
         var probes = rows.Select(row => ProbeOf(row, commands)).OfType<ProbeResult>().ToList();
         var ofUnits = units.Values.Select(unit => unit.ToProbe()).OfType<ProbeResult>();
         probes.AddRange(ofUnits.OrderBy(probe => probe.Name, StringComparer.Ordinal));
@@ -49,7 +56,9 @@ internal sealed record GuestLook(
     public static bool IsPort(ProbeResult probe) =>
         probe.Name.StartsWith("tcp port ", StringComparison.Ordinal) || probe.Name.StartsWith("udp port ", StringComparison.Ordinal);
 
-    public static bool IsUnit(ProbeResult probe) => probe.Name.StartsWith("unit ", StringComparison.Ordinal);
+    public static bool IsUnit(ProbeResult probe) => probe.Name.StartsWith("unit ", StringComparison.Ordinal) || IsContainer(probe);
+
+    public static bool IsContainer(ProbeResult probe) => probe.Name.StartsWith(ProbeResult.Container, StringComparison.Ordinal);
 
     /// <summary>Lists the services that run with another process than before.</summary>
     public UnitSeen[] StartedSince(IReadOnlyList<ProbeResult> before)
@@ -78,6 +87,11 @@ internal sealed record GuestLook(
         if (row is ["@route", var from])
         {
             return new(ProbeScript.Route) { Kind = from is "dhcp" ? ProbeKind.Outside : null };
+        }
+
+        if (row is ["@engine", var silence, var run])
+        {
+            return new(ProbeScript.Docker, ProblemOf(silence)) { Run = PlainText.Of(run, 32) };
         }
 
         if (row is ["@dns", var unresolved, var settings, var server])

@@ -66,7 +66,8 @@ internal static class LaterVerdict
 
     // A configured probe always has a result, unless a person has taken it out of the protection.
     private static bool WasDeleted(ProbeResult probe) =>
-        probe.Problem is ProbeFindings.Gone && !GuestLook.IsUnit(probe) && !GuestLook.IsPort(probe) && probe.Name is not ProbeScript.Route;
+        probe.Problem is ProbeFindings.Gone && !GuestLook.IsUnit(probe) && !GuestLook.IsPort(probe)
+        && probe.Name is not (ProbeScript.Route or ProbeScript.Docker);
 
     private static bool IsInQuestion(string name, ProtectionOrder order)
     {

@@ -55,6 +55,12 @@ internal sealed class ProbeFindings(IReadOnlyList<ProbeResult> before, GuestLook
             }
         }
 
+        // The process that holds a container's port is its engine's, and goes on running.
+        if (findings.Exists(finding => GuestLook.IsContainer(finding.Probe) && finding.Weight is Weight.Evidence or Weight.Unsteady))
+        {
+            findings = findings.ConvertAll(finding => IsLatePort(finding) ? finding with { Weight = Weight.Unsteady } : finding);
+        }
+
         // A proxy answers so for a service that is starting, and for one that has failed.
         if (findings.Exists(finding => GuestLook.IsUnit(finding.Probe) && finding.Weight is Weight.Evidence or Weight.Unsteady))
         {
@@ -90,6 +96,8 @@ internal sealed class ProbeFindings(IReadOnlyList<ProbeResult> before, GuestLook
         probes.DistinctBy(probe => probe.Name).ToDictionary(probe => probe.Name);
 
     private static bool IsUnavailable(string? problem) => problem is "status 502" or "status 503" or "status 504";
+
+    private static bool IsLatePort(Finding finding) => GuestLook.IsPort(finding.Probe) && finding.Weight is Weight.Starting;
 
     private static Finding Found(ProbeResult probe, string problem, Weight weight) => new(new(probe.Name, problem), weight);
 
@@ -144,7 +152,8 @@ internal sealed class ProbeFindings(IReadOnlyList<ProbeResult> before, GuestLook
         var isNew = unit.Age < steadyAfter || unit.IsStarting;
         if (unit.Restarts > 0 && isNew && unit.IsStartedSince(old))
         {
-            return Found(old, "it has ended, and systemd had to restart it", Weight.Unsteady);
+            var keeper = unit.IsContainer ? "its engine" : "systemd";
+            return Found(old, $"it has ended, and {keeper} had to restart it", Weight.Unsteady);
         }
 
         return unit.IsStarting ? Found(old, "it is still starting", Weight.Starting) : null;
@@ -169,6 +178,13 @@ internal sealed class ProbeFindings(IReadOnlyList<ProbeResult> before, GuestLook
 
     private Finding? Missing(ProbeResult old)
     {
+        if (GuestLook.IsContainer(old))
+        {
+            var engine = present.GetValueOrDefault(ProbeScript.Docker);
+            var isEngineNew = booted || engine?.Run != earlier.GetValueOrDefault(ProbeScript.Docker)?.Run;
+            return EngineContainers.Stopped(old, look.Units.GetValueOrDefault(old.Name), isEngineNew);
+        }
+
         if (GuestLook.IsUnit(old))
         {
             return MissingUnit(old);
@@ -235,6 +251,12 @@ internal sealed class ProbeFindings(IReadOnlyList<ProbeResult> before, GuestLook
             return Found(old, Gone, Weight.Doubt);
         }
 
+        // It may be the port of a container that has stopped or ended as it may. That container's probe is the one to say so.
+        if (old.Owner is "unit docker.service" or "process docker-proxy" && HasStoppedContainer())
+        {
+            return null;
+        }
+
         if (old.Owner is not { } owner)
         {
             return Found(old, Gone, Weight.Evidence);
@@ -258,6 +280,8 @@ internal sealed class ProbeFindings(IReadOnlyList<ProbeResult> before, GuestLook
         // Its unit has ended as it may, and nothing starts such a unit at a boot.
         return booted || unit.Kind is null ? null : Found(old, Gone, Weight.Doubt);
     }
+
+    private bool HasStoppedContainer() => earlier.Values.Any(probe => GuestLook.IsContainer(probe) && !present.ContainsKey(probe.Name));
 
     private bool IsPickedInstead(ProbeResult port, ProbeResult old) =>
         port.Kind is ProbeKind.Picked && port.Owner == old.Owner && !earlier.ContainsKey(port.Name);

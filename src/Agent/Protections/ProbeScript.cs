@@ -15,9 +15,13 @@ internal static class ProbeScript
     /// <summary>The probe that the guest has a default route.</summary>
     public const string Route = "default route";
 
+    /// <summary>The probe that Docker's engine runs and answers.</summary>
+    public const string Docker = "Docker engine";
+
     // It prints a line for each probe: its name and, after a tab, its problem. A line that begins with @ has facts, which GuestLook reads.
     // Left out is what comes and goes by itself: units of one connection, of a login or of one command, and ports of the usual ephemeral
     // range, of DHCP clients and of forwarded displays. The arguments are the configured commands.
+    // An engine is asked only while it runs: a question would start it. A container has the name of its service, which outlives it.
     public const string Text = """
         exec </dev/null 2>/dev/null
         export PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin LC_ALL=C
@@ -44,14 +48,15 @@ internal static class ProbeScript
             "$(awk '$1 == "nameserver" { print $2; exit }' /etc/resolv.conf)"
         fields=Id,Type,ActiveState,SubState,Result,UnitFileState,TriggeredBy,ConditionResult,ConditionTimestampMonotonic
         fields=$fields,NRestarts,InvocationID,MainPID,RemainAfterExit,Accept,Transient,LoadState
-        [ ! -d /run/systemd/system ] ||
-        { systemctl show --all -p "$fields" '*.service' '*.socket' '*.timer' || echo Id=unread; } | awk -F = '
+        started='
             function started(pid,  file, line, words) {
                 file = "/proc/" pid "/stat"
                 if ((getline line <file) <= 0) return ""
                 close(file); sub(/.*\) /, "", line); split(line, words, " ")
                 return words[20]
-            }
+            }'
+        [ ! -d /run/systemd/system ] ||
+        { systemctl show --all -p "$fields" '*.service' '*.socket' '*.timer' || echo Id=unread; } | awk -F = "$started"'
             function unit(  since, age, skipped) {
                 if (is["Id"] == "unread") print "@unread"
                 if (is["Accept"] == "yes") accepts[is["Id"]] = 1
@@ -77,6 +82,34 @@ internal static class ProbeScript
                     if (id !~ /^(user|user-runtime-dir|[a-z-]*getty)[@.]/) print "@unit\t" id "\t" lines[id]
                 }
             }'
+        containers() {
+            ids=$(timeout 15 "$1" ps -aq) || return
+            [ -n "$ids" ] || return 0
+            format='{{.Name}}|{{.State.Status}}|{{if .State.Health}}{{.State.Health.Status}}{{end}}|{{.State.ExitCode}}|{{.RestartCount}}'
+            format="$format|{{.State.StartedAt}}|{{.State.Pid}}|{{.HostConfig.RestartPolicy.Name}}|{{.HostConfig.AutoRemove}}"
+            for label in com.docker.compose.project com.docker.compose.service com.docker.compose.container-number \
+                com.docker.compose.oneoff com.docker.swarm.service.name io.kubernetes.pod.name PODMAN_SYSTEMD_UNIT; do
+                format="$format|{{printf \"%q\" (index .Config.Labels \"$label\")}}"
+            done
+            found=$(timeout 15 "$1" container inspect -f "$format" $ids) || [ -n "$found" ] || return
+            printf '%s\n' "$found" | awk -F '|' -v OFS='\t' "$started"'
+                NR == 1 { now = started("self") }
+                { gsub(/["\t]/, ""); sub(/^\//, "") }
+                NF != 16 || $13 == "True" || $15 != "" || ($9 == "true" && $10 $16 == "") || ($14 != "" && $2 != "running") { next }
+                $10 != "" { $1 = $10 "-" $11 "-" $12 }
+                $14 != "" { $1 = $14 }
+                $14 $16 != "" { $8 = "always" }
+                { since = started($7 + 0); gsub(/[^0-9]/, "", $6) }
+                { print "@container", $1, $2, $3, $4, $5, $6, $7, (since == "" ? 0 : int((now - since) / 100)), $8, $16 }'
+        }
+        PATH=$PATH:/snap/bin
+        engine=$(grep -lx dockerd /proc/[0-9]*/comm | cut -d / -f 3 | sort -n | head -n 1)
+        if [ -n "$engine" ] && [ -S /var/run/docker.sock ] && command -v docker >/dev/null; then
+            silence=
+            DOCKER_HOST=unix:///var/run/docker.sock containers docker || silence='it does not answer'
+            printf '@engine\t%s\t%s\n' "$silence" "$engine/$(cut -d ' ' -f 22 "/proc/$engine/stat")"
+        fi
+        if grep -qx conmon /proc/[0-9]*/comm && command -v podman >/dev/null; then containers podman; fi
         printf '@range\t%s\n' "$(cat /proc/sys/net/ipv4/ip_local_port_range)"
         {
             cat /proc/net/tcp /proc/net/tcp6 | awk '$4 == "0A" && sub(/.*:/, "", $2) && $2 ~ /^[0-7]/ { print "tcp", $2, $10 }'

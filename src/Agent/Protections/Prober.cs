@@ -117,7 +117,7 @@ internal sealed class Prober(Host host, PveGuest? guest, ProtectionOrder order, 
     private async Task<GuestLook> Inside(GuestType? type)
     {
         Probe[] commands = [.. configured.Where(probe => probe.Command is not null)];
-        var seconds = 70 + (11 * commands.Length);
+        var seconds = 130 + (11 * commands.Length);
         string[] script = ["sh", "-c", ProbeScript.Text, "probes", .. commands.Select(probe => probe.Command!)];
         string[] command = type switch
         {

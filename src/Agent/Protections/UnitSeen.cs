@@ -3,7 +3,7 @@ using NannyOrleans.Protocol.Protections;
 
 namespace NannyOrleans.Agent.Protections;
 
-/// <summary>A systemd unit as the probes' script lists it.</summary>
+/// <summary>A systemd unit, or a container of Docker or Podman, as the probes' script lists it.</summary>
 internal sealed record UnitSeen
 {
     // A unit that systemd has restarted so shortly before an update was not well then.
@@ -46,6 +46,8 @@ internal sealed record UnitSeen
     public bool IsOneShot => Type is "oneshot";
 
     public bool IsEnabled => FileState.StartsWith("enabled", StringComparison.Ordinal) || FileState is "generated";
+
+    public bool IsContainer => Name.StartsWith(ProbeResult.Container, StringComparison.Ordinal);
 
     public bool IsTimer => Name.EndsWith(".timer", StringComparison.Ordinal);
 
@@ -107,7 +109,7 @@ internal sealed record UnitSeen
         }
 
         var problem = HasFailed ? $"failed: {Result}" : null;
-        var run = Name.EndsWith(".service", StringComparison.Ordinal) && !IsOneShot ? Run : null;
+        var run = IsContainer || (Name.EndsWith(".service", StringComparison.Ordinal) && !IsOneShot) ? Run : null;
         return new(Name, problem) { Kind = Kind(), Run = run };
     }
 

@@ -62,6 +62,9 @@ public sealed record ProbeResult(string Name, string? Problem = null)
     /// <summary>The probe that the guest runs and takes commands. When it fails, the others say nothing.</summary>
     public const string Guest = "guest";
 
+    /// <summary>What the name of the probe of a container of Docker or Podman begins with.</summary>
+    public const string Container = "container ";
+
     /// <summary>What to expect of it; null for a probe that stays as it is unless somebody changes the guest.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ProbeKind? Kind { get; init; }
@@ -94,6 +97,10 @@ public sealed record ProbeResult(string Name, string? Problem = null)
         (["udp", "port", var port], Gone) => $"UDP port {port} was closed",
         (["unit", var unit], Gone) => $"{unit} stopped running",
         (["unit", var unit], { } problem) when problem.StartsWith("failed", StringComparison.Ordinal) => $"{unit} {problem}",
+        (["container", _], Gone) => $"{failed.Name} stopped running",
+        (["container", _], "failed: unhealthy") => $"{failed.Name} is unhealthy",
+        (["container", _], { } problem) when problem.StartsWith("failed", StringComparison.Ordinal) => $"{failed.Name} {problem}",
+        (["Docker", "engine"], Gone) => "the Docker engine stopped running",
         (["default", "route"], Gone) => "the default route is gone",
         ([Guest], var problem) => $"the machine does not answer ({problem})",
         _ => $"{failed.Name}: {failed.Problem}",

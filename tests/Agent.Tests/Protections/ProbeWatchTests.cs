@@ -13,6 +13,11 @@ public sealed class ProbeWatchTests
     private static readonly string Names = "@dns\t\tsettings\t192.0.2.53\n";
     private static readonly string NoNames = "@dns\tmirror.example is not resolved\tsettings\t192.0.2.53\n";
 
+    private static readonly string Engine = "@engine\t\t100/1\n";
+    private static readonly string NewEngine = "@engine\t\t200/9\n";
+    private static readonly string Docker = Engine + Container(run: "1");
+    private static readonly string Published = Unit(id: "docker.service", run: "old") + Port(8080, "docker.service");
+
     public static TheoryData<string, string, string, string> Changes => new()
     {
         { "a unit fails at its start", Old, Unit("failed", "exit-code"), "evidence" },
@@ -42,6 +47,23 @@ public sealed class ProbeWatchTests
         { "a login's forwarded port goes", Port(5000, "../user.slice/session-3.scope"), string.Empty, "well" },
         { "it was restarting before", Unit(run: "old", restarts: 9, age: 3), Unit("failed", "exit-code"), "doubt" },
         { "it had failed before", Unit("failed", "exit-code", run: "old"), Unit("failed", "exit-code"), "well" },
+        { "a container comes back with its engine", Docker, NewEngine + Container(), "well" },
+        { "a new runc starts no container", Docker, NewEngine + Container("exited", run: "1", code: 128), "evidence" },
+        { "the engine does not start", Docker, string.Empty, "evidence" },
+        { "the engine does not answer", Docker, "@engine\tit does not answer\t200/9\n", "evidence" },
+        { "a new container is unhealthy", Docker, Engine + Container(health: "unhealthy"), "evidence" },
+        { "it restarts again and again", Docker, Engine + Container("restarting", code: 1), "evidence" },
+        { "it is gone", Docker, Engine, "evidence" },
+        { "its port is gone with it", Docker + Published, Engine + Container("exited") + Unit(id: "docker.service"), "evidence" },
+        { "so it is as it crashes", Docker + Published, Engine + Container("restarting") + Unit(id: "docker.service"), "evidence" },
+        { "it never ends starting", Docker, Engine + Container(health: "starting"), "doubt" },
+        { "the old container turns unhealthy", Docker, Engine + Container(health: "unhealthy", run: "1"), "doubt" },
+        { "it was unhealthy before", Engine + Container(health: "unhealthy", run: "1"), Engine + Container(health: "unhealthy"), "well" },
+        { "it was stopped before", Engine + Container("exited", run: "1"), NewEngine + Container("exited", run: "1"), "well" },
+        { "a job ends", Engine + Container(policy: "no"), Engine + Container("exited", policy: "no"), "well" },
+        { "a timer's container ends", Unit(triggeredBy: "shop.timer") + Container(keeper: "shop.service"), string.Empty, "well" },
+        { "no policy starts it again", Engine + Container(policy: "no"), NewEngine + Container("exited", policy: "no"), "doubt" },
+        { "a new one ends", Engine + Container(run: "1", policy: "no"), Engine + Container("exited", policy: "no"), "evidence" },
     };
 
     [Theory]
@@ -114,6 +136,18 @@ public sealed class ProbeWatchTests
     }
 
     [Fact]
+    public void A_new_container_is_waited_for_until_it_is_healthy_and_gets_a_second_look()
+    {
+        var (seconds, outcome) = Watch(Docker, seconds => Engine + Container(health: seconds < 100 ? "starting" : "healthy"));
+        Assert.Equal((101, "well"), (seconds, Verdict(outcome)));
+        Assert.Equal(["container shop-web-1"], outcome.Restarted);
+
+        var order = new ProtectionOrder(new(), "admin") { Before = Look(Docker).Probes, Look = new(outcome.Restarted, IsWorse: false) };
+        var later = LaterVerdict.Of(order, Look(Engine + Container(health: "unhealthy")));
+        Assert.Equal("container shop-web-1 is unhealthy", ProbeResult.Summary(later.Failed));
+    }
+
+    [Fact]
     public void A_service_that_converts_its_data_for_five_minutes_is_waited_for() =>
         Assert.Equal("well", Verdict(Watch(Old, seconds => Unit(age: seconds) + (seconds < 300 ? string.Empty : Port(8080))).Outcome));
 
@@ -174,6 +208,10 @@ public sealed class ProbeWatchTests
     };
 
     private static GuestLook Look(string lines) => GuestLook.Parse($"guest\n@range\t20000\t30000\n{lines}end\n", []);
+
+    private static string Container(
+        string status = "running", string health = "healthy", string run = "2", int code = 0, string policy = "always", string keeper = "") =>
+        $"@container\tshop-web-1\t{status}\t{health}\t{code}\t0\t{run}\t7\t60\t{policy}\t{keeper}\n";
 
     private static string Port(int port, string unit = "shop.service") => $"@port\ttcp\t{port:X4}\tshop\t0::/system.slice/{unit}\n";
 
