@@ -122,7 +122,7 @@ build_tests() {
     if has Agent Chaos Dashboard Demo EndToEnd Lab Scripts; then systems+=(lab); fi
     if has Chaos Dashboard Demo EndToEnd Lab; then systems+=(host-9.2); fi
     if has EndToEnd Lab Scripts; then systems+=(dnf zypper pacman); fi
-    if has EndToEnd; then systems+=(systemd); fi
+    if has EndToEnd; then systems+=(systemd docker); fi
     if has EndToEnd && [[ $size == long ]]; then systems+=(services); fi
     if has Scripts; then systems+=(bookworm); fi
     if needs_thin_pool; then systems+=(thin-pool); fi

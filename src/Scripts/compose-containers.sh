@@ -35,7 +35,7 @@ container_format() {
         '{{.Image}}' '{{printf "%q" .Config.Image}}'
     for key in project service container-number config-hash oneoff version project.working_dir project.config_files \
         project.environment_file; do
-        printf '{{printf "%%q" (index .Config.Labels "com.docker.compose.%s")}}\t' "$key"
+        printf '%s%s")}}\t' '{{printf "%q" (index .Config.Labels "com.docker.compose.' "$key"
     done
     printf '%s\t' '{{.HostConfig.NetworkMode}} {{.HostConfig.PidMode}} {{.HostConfig.IpcMode}}' \
         '{{range .HostConfig.VolumesFrom}}{{.}} {{end}}' \

@@ -156,7 +156,7 @@ compare_files() {
         return 1
     fi
     read_rendered
-    compose ask - config --no-consistency --hash '*' <"$work/resolved" >"$work/hashes"
+    compose ask - config --no-consistency --no-normalize --hash '*' <"$work/resolved" >"$work/hashes"
     different=$(different_services)
     if [ -n "$different" ]; then
         compose ask "$files" --profile '*' config --hash '*' </dev/null >>"$work/hashes"

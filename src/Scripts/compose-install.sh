@@ -40,7 +40,7 @@ fetch_images() {
             pull_image
         fi
         pulled=$(image_id "$repository@$digest") || fail_of_engine
-        [ "$pulled" = "$images" ] && ! grep -qxF "$name" "$work/unfinished" || continue
+        if [ "$pulled" != "$images" ] || grep -qxF "$name" "$work/unfinished"; then continue; fi
 
         # The index has changed for another platform.
         remember_same_image "$reference" "$digest" "$pulled"
@@ -210,7 +210,7 @@ make_service() {
         case $cause in registry-* | image-gone) cause=compose-failed ;; esac # no registry was asked
         note_failure "$cause" "Compose cannot start $name with its new container. $because"
         if containers_now >"$work/new" && cmp -s "$work/old" "$work/new" && [ "$role" = update ]; then
-            return_tag
+            return_tag "$role"
             return
         fi
         effect=broken
@@ -222,7 +222,7 @@ make_service() {
         awk -F '\t' -v name="$name" '$1 == name' "$work/plan" >>"$work/done"
         note_installed
     else
-        return_tag
+        return_tag "$role"
     fi
     [ "$made" -ne 0 ] || watch_service
 }
@@ -237,10 +237,10 @@ point_tag() {
     engine_says tag -- "$target" "$reference"
 }
 
-# return_tag [ROLE]: gives a tag its image back, unless somebody has moved it since. With ROLE only one that was moved for such a service.
+# return_tag ROLE: gives the tag that was moved for such a service its image back, unless somebody has moved it since.
 return_tag() {
     [ -f "$state/lent" ] && read -r lent_tag lent_to lent_from lent_for <"$state/lent" || return 0
-    if [ "${1:-$lent_for}" = "$lent_for" ] && [ "$(image_id "$lent_tag")" = "$lent_to" ]; then
+    if [ "$1" = "$lent_for" ] && [ "$(image_id "$lent_tag")" = "$lent_to" ]; then
         engine_says tag -- "$lent_from" "$lent_tag" || warn "The tag $lent_tag could not be set back. Run \"docker tag $lent_from $lent_tag\"."
     fi
     rm -f "$state/lent"

@@ -71,21 +71,18 @@ end_run() {
     finish 0
 }
 
-# describe_image ID: sets platform, size in bytes and repo_digests.
+# describe_image ID: sets platform, size in bytes and repo_digests. The store of containerd may have forgotten an image whose tag has moved on.
 describe_image() {
-    format='{{.Os}}/{{.Architecture}}{{with .Variant}}/{{.}}{{end}} {{.Size}} {{len .RepoTags}} {{join .RepoDigests ","}}'
-    said=$(engine_says image inspect --format "$format" -- "$1") || grep -qi 'no such image' "$work/log" || fail_of_engine
+    format='{{.Os}}/{{.Architecture}}{{with .Variant}}/{{.}}{{end}} {{.Size}} {{join .RepoDigests ","}}'
+    if ! said=$(engine_says image inspect --format "$format" -- "$1"); then
+        grep -qi 'no such image' "$work/log" || fail_of_engine
+        said=$(engine_says image inspect --format "$format" -- "$reference")
+        said=${said% *}
+    fi
     # shellcheck disable=SC2086 # words
-    set -- "$1" $said
-    platform=${2:-} size=${3:-0} repo_digests=${5:-}
+    set -- $said
+    platform=${1:-} size=${2:-0} repo_digests=${3:-}
     case $size in *[!0-9]*) size=0 ;; esac
-    [ -z "$repo_digests" ] && [ "${4:-0}" = 0 ] || return 0
-
-    # The store of containerd forgets where an image came from when its tag moves on. An image's id is its digest there.
-    # shellcheck disable=SC2046 # words
-    set -- "$1" $(engine_says image inspect --format "$format" -- "$reference")
-    find_repository
-    [ -z "${5:-}" ] || platform=${platform:-$2} repo_digests=$repository@$1
 }
 
 # Notes the service that was read last as an item.

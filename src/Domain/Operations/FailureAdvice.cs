@@ -72,6 +72,20 @@ public sealed partial record FailureAdvice(string Cause, string Cure, FailureHel
         ["release-mismatch"] = new("has a repository of a later release than the installed one",
             "Write the installed release, such as bookworm, in the file that the message names."),
         ["repository-inconsistent"] = new("reached its package repository while that was being updated", "Try again in an hour."),
+        ["engine-down"] = new(
+            "has a container engine that does not answer", "Start the engine. For Docker, journalctl -u docker says why it does not run."),
+        ["files-differ"] = new(
+            "has a Compose project whose files differ from what runs", "Run docker compose up -d in the project's directory, or undo the change."),
+        ["unhealthy"] = new(
+            "has a container that is not healthy after its update", "Read the container's log. The task's output names the container."),
+        ["registry-unauthorized"] = new(
+            "may not pull an image from its registry", "Sign in there as root: docker login."),
+        ["registry-rate-limited"] = new(
+            "has reached the limit of a registry for pulls", "Try again later, or sign in with docker login for a higher limit."),
+        ["registry-no-answer"] = new(
+            "can't reach the registry of an image", "Check its network, and the proxy of its container engine."),
+        ["image-gone"] = new(
+            "can't get the image that was listed", "Check it for updates again.", FailureHelp.CheckAgain),
         ["subscription-required"] = new("uses Proxmox VE's enterprise repository without a subscription",
             "Add the subscription, or use the no-subscription repository."),
         ["clock"] = new("has a wrong clock, or a repository whose data has expired", "Set the clock there: timedatectl."),

@@ -12,6 +12,9 @@ public sealed class ProtectionLab : IAsyncLifetime
     internal static readonly int Many =
         int.Parse(Environment.GetEnvironmentVariable("NANNY_PROTECTED_GUESTS") ?? "6", CultureInfo.InvariantCulture);
 
+    /// <summary>The first of four containers with Docker, which are off.</summary>
+    internal const int FirstWithDocker = 150;
+
     private const int First = 300;
 
     private const string Storages = """
@@ -104,6 +107,7 @@ public sealed class ProtectionLab : IAsyncLifetime
             .. Enumerable.Range(1, 3).Select(at => $"host {at} pve{at} 10.97.0.1{at}"),
             .. Enumerable.Range(First, 70 + Many).Select(vmid => $"guest {vmid} lxc pve1 off web-{vmid}"),
             .. WithSystemd.Select(vmid => $"guest {vmid} lxc pve1 off systemd-{vmid} systemd"),
+            .. Enumerable.Range(FirstWithDocker, 4).Select(vmid => $"guest {vmid} lxc pve1 off docker-{vmid} docker"),
             "guest 201 qemu pve1 off by-guest-agent", "guest 202 qemu pve1 off by-own-agent",
         ]);
         await Lab.Verb("up", "--plan", directory.PathOf("plan"));
