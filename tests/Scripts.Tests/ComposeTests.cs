@@ -1,0 +1,191 @@
+using System.Text.Json.Nodes;
+
+namespace NannyOrleans.Scripts.Tests;
+
+/// <summary>The rules of compose-update.sh, against a made-up <c>docker</c>. The end-to-end tests have the real one.</summary>
+public sealed class ComposeTests : IDisposable
+{
+    private const string Web = "compose:shop/web";
+
+    // It answers from the files beside it, and notes each call.
+    private const string Docker = """
+        #!/bin/sh
+        cd "${0%/*}"; echo "$*" >>calls; for last; do :; done
+        [ ! -e down ] || { echo 'Cannot connect to the Docker daemon' >&2; exit 1; }
+        case $* in
+            ps*) cut -f 1 containers ;;
+            'container inspect'*.Args*) cat updater ;;
+            'container inspect'*) cat containers ;;
+            'compose version'*) echo 2.26.1 ;;
+            compose*--hash*) echo 'web same' ;;
+            compose*config*) printf 'services:\n  web:\n    image: shop:1\n' ;;
+            'image inspect'*.Os*) echo "linux/amd64 $(cat size) shop@sha256:old" ;;
+            'image inspect'*.RepoTags*) [ "$last" != sha256:tagged ] || echo other:1 ;;
+            'image inspect'*) cat pulled ;;
+            info*) echo "overlay2 $PWD" ;;
+            pull*) [ ! -e refusal ] || { cat refusal; exit 1; }; echo sha256:new >pulled ;;
+        esac
+        """;
+
+    private static readonly string Newest = $"sha256:{new string('b', 64)}";
+
+    private readonly string directory = Directory.CreateTempSubdirectory("compose ").FullName;
+
+    public ComposeTests()
+    {
+        Write("docker", Docker);
+        Write("dockerd", "");
+        Write("compose.yml", "");
+        Write("size", "1000");
+        Write("containers", Container("web"));
+    }
+
+    public void Dispose() => Directory.Delete(directory, recursive: true);
+
+    [Fact]
+    public async Task What_can_not_be_updated_from_here_is_listed_with_the_reason()
+    {
+        Write("containers", string.Concat(
+            Container("web"),
+            Container("stopped", status: "exited"),
+            Container("once", isOneOff: true),
+            Container("web", project: "edited", hash: "other"),
+            Container("web", project: "lost", file: "gone.yml"),
+            Container("web", project: "old", version: "1.29.2"),
+            Container("web", project: "frozen", status: "paused"),
+            Container("built", hash: ""),
+            Container("task", hash: "", label: "com.docker.swarm.service.name=stack_db"),
+            Container("web", project: "vpn"),
+            Container("rider", hash: "", network: "container:vpn-web")));
+
+        var document = await Run("", "--dry-run");
+
+        Assert.Equal(
+            [
+                "_/shop-built no-project", "_/shop-rider no-project", "_/stack_db swarm", "edited/web files-differ", "frozen/web paused",
+                "lost/web files-missing", "old/web compose-v1", "shop/web ", "vpn/web shared",
+            ],
+            document["applications"]!.AsArray().Select(item => $"{item!["name"]} {item["left_alone"]}"["compose:".Length..])
+                .Order(StringComparer.Ordinal));
+        Assert.Equal(Web, (string?)Assert.Single(document["packages"]!.AsArray())!["name"]);
+        Assert.DoesNotContain("pull", Calls());
+    }
+
+    [Theory]
+    [InlineData("", "", "managed")]
+    [InlineData("", "com.centurylinklabs.watchtower.enable=false", "newer")]
+    [InlineData("argument \"--label-enable\"", "", "newer")]
+    [InlineData("variable \"WATCHTOWER_SCOPE=a\"", "com.centurylinklabs.watchtower.scope=a", "managed", Traits = [TestSize.Trait, TestSize.Long])]
+    [InlineData("argument \"--scope\"\nargument \"a\"", "", "newer", Traits = [TestSize.Trait, TestSize.Long])]
+    [InlineData("variable \"WATCHTOWER_MONITOR_ONLY=true\"", "", "newer", Traits = [TestSize.Trait, TestSize.Long])]
+    public async Task Watchtower_keeps_what_it_updates(string settings, string label, string state)
+    {
+        Write("updater", settings);
+        Write("containers", Container("web", label: label) + Container("tower", hash: "", label: "com.centurylinklabs.watchtower=true"));
+
+        var items = (await Run("", "--dry-run"))["applications"]!.AsArray();
+
+        Assert.Equal(state, (string?)items.Single(item => (string?)item!["name"] is Web)!["state"]);
+    }
+
+    [Fact]
+    public async Task An_engine_that_does_not_answer_is_a_failure_and_no_empty_list()
+    {
+        Write("down", "");
+        Assert.Equal("engine-down", Code(await Run("", "--dry-run")));
+    }
+
+    [Fact]
+    public async Task The_digest_that_was_asked_for_is_pulled_and_no_tag_moves()
+    {
+        var wanted = $"sha256:{new string('c', 64)}";
+
+        var document = await Run($"NANNY_STAGE=fetch NANNY_VERSIONS={Web}={wanted}");
+
+        Assert.Equal(wanted, (string?)document["packages"]![0]!["to"]);
+        Assert.Equal("nothing", (string?)document["effect"]);
+        Assert.Contains($"pull --platform linux/amd64 -- shop@{wanted}\n", Calls());
+        Assert.DoesNotMatch("(?m)^tag | up ", Calls());
+    }
+
+    [Theory]
+    [InlineData("refusal", "Error response from daemon: toomanyrequests: You have reached your pull rate limit", "registry-rate-limited")]
+    [InlineData("refusal", "Error response from daemon: unauthorized: authentication required", "registry-unauthorized")]
+    [InlineData("size", "900000000000000000", "no-space")]
+    public async Task A_pull_that_can_not_be_done_names_its_cause(string file, string content, string code)
+    {
+        Write(file, content);
+        Assert.Equal(code, Code(await Run("NANNY_STAGE=fetch")));
+    }
+
+    [Fact]
+    public async Task A_pull_that_gives_the_running_image_is_no_update()
+    {
+        Write("pulled", "sha256:running");
+
+        var document = await Run("NANNY_STAGE=fetch");
+
+        Assert.Empty(document["packages"]!.AsArray());
+        Assert.Equal("current", (string?)document["applications"]![0]!["state"]);
+    }
+
+    [Fact]
+    public async Task A_service_that_a_killed_update_has_left_without_a_running_container_is_listed_again()
+    {
+        Write("compose/begun", Container("web"));
+        Write("containers", Container("web", status: "created"));
+        Assert.Single((await Run("", "--dry-run"))["packages"]!.AsArray());
+
+        Write("containers", Container("web", status: "exited")); // a person has stopped it since
+        Assert.Empty((await Run("", "--dry-run"))["packages"]!.AsArray());
+    }
+
+    [Fact]
+    public async Task Only_a_replaced_image_without_a_tag_and_without_a_container_is_removed()
+    {
+        Write("containers", Container("web", status: "exited"));
+        Write("compose/unused", "sha256:replaced\nsha256:running\nsha256:tagged\n");
+
+        await Run("NANNY_STAGE=tidy");
+
+        Assert.Equal(["image rm --no-prune -- sha256:replaced"], Calls().Split('\n').Where(call => call.Contains(" rm ")));
+    }
+
+    private static string? Code(JsonNode document) => (string?)document["error"]?["code"];
+
+    private string Container(
+        string service, string project = "shop", string status = "running", string hash = "same", string file = "compose.yml",
+        string version = "2.26.1", string network = "none", string label = "", bool isOneOff = false)
+    {
+        string[] fields =
+        [
+            $"id-{project}-{service}", $"\"/{project}-{service}\"", status, "", "0", "sha256:running", "\"shop:1\"", project, service, "1", hash,
+            $"{isOneOff}", version, $"\"{directory}\"", $"\"{directory}/{file}\"", "\"\"", network, "", "", "", label,
+        ];
+        return string.Join('\t', fields) + "\n";
+    }
+
+    private string Calls() => File.ReadAllText(Path.Combine(directory, "calls"));
+
+    private void Write(string name, string content)
+    {
+        var path = Path.Combine(directory, name);
+        Directory.CreateDirectory(Path.GetDirectoryName(path)!);
+        File.WriteAllText(path, content);
+    }
+
+    // What a registry says has tests of its own: here each tag has a newer image.
+    private async Task<JsonNode> Run(string variables, params string[] arguments)
+    {
+        var script = CatalogueScript.Of("compose");
+        var registry = $"ask_registry() {{ image_state=newer image_installed=sha256:old image_newest={Newest} image_reason=; }}\n";
+        Write("script", script.Insert(script.LastIndexOf("{ main", StringComparison.Ordinal), registry));
+        var start = $"""
+            chmod +x "$0/docker" "$0/dockerd"
+            PATH="$0:$PATH" NANNY_STATE_DIRECTORY="$0" registry_root="$0" {variables} sh -s -- "$@" <"$0/script"
+            """;
+        var result = await Command.Run("sh", ["-c", start, directory, .. arguments]);
+        Assert.True(result.Output is not "", result.Errors);
+        return JsonNode.Parse(result.Output)!;
+    }
+}
