@@ -15,6 +15,9 @@ public static class SourceName
     /// <summary>Applications that a command or a helper script updates.</summary>
     public const string Application = "application";
 
+    /// <summary>True for the sources whose versions are digests of images.</summary>
+    public static bool IsOfImages(string source) => source is Compose or Podman;
+
     /// <summary>True when an item is written as all sources but packages write theirs, such as <c>compose:nginx</c>.</summary>
     public static bool IsPrefixOf(string source, string? item) => item?.StartsWith($"{source}:", StringComparison.Ordinal) is true;
 }
