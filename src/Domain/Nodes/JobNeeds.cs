@@ -11,6 +11,8 @@ public static class JobNeeds
     [
         new(Capability.Protection, "snapshots, backups and probes", JobCode.NoProtection,
             job => job is ProtectionJob || job.Protection?.Policy.IsRequired() is true),
+        new(Capability.Applications, "the names and digests of images", JobCode.UnsupportedJob,
+            job => job is PatchJob patch && patch.Exclusions.Concat(patch.Versions ?? []).Any(name => name.Contains('/'))),
         new(Capability.Mail, "mail", JobCode.NoProtection, job => job is MailRoot),
         new(Capability.Aftercare, "probes some time after an update", JobCode.UnsupportedJob,
             job => job is SettleSnapshots || job.Protection?.Look is not null),

@@ -14,6 +14,9 @@ public static class NamedPackages
     /// <summary>True for an exclusion that names a wanted package.</summary>
     public static bool IsNamed(string exclusion) => exclusion.StartsWith(Mark, StringComparison.Ordinal);
 
+    /// <summary>The exclusion that names a wanted package.</summary>
+    public static string Of(string name) => Mark + name;
+
     /// <summary>The packages that exclusions limit an update to; null when they do not.</summary>
     public static IReadOnlyList<string>? In(IEnumerable<string> exclusions)
     {
@@ -29,7 +32,8 @@ public static class NamedPackages
         // A long list is for many machines. It must leave room for this one's holds.
         var isLong = order.Packages!.Count > PackagePattern.MaxCount / 2;
         var names = isLong ? pending : order.Packages;
-        string[] named = [.. names.Select(name => Mark + name).Where(PackagePattern.IsValid)];
+        Func<string, bool> isValid = order.Source is SourceName.Packages ? PackagePattern.IsValid : PackagePattern.IsOfAnySource;
+        string[] named = [.. names.Select(Of).Where(isValid)];
         string[] exclusions = [.. order.Exclusions.Where(exclusion => !IsNamed(exclusion)).Union(named)];
         if (named is [] || exclusions.Length > PackagePattern.MaxCount)
         {

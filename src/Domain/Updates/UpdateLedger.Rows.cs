@@ -24,7 +24,7 @@ public enum RowChange
 // The row of each update.
 public static partial class UpdateLedger
 {
-    private const string KeptBack = "kept-back";
+    internal const string KeptBack = "kept-back";
     private const int MostRows = 5_000; // an upgrade to the next release of a distribution is half of that
     private const int LongestName = 256; // no package manager has longer ones, and an index takes no text of any length
     private const int MostCves = 200;

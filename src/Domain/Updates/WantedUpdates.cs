@@ -10,7 +10,7 @@ public static class WantedUpdates
     /// <param name="order">The order.</param>
     /// <param name="name">The target's name.</param>
     /// <param name="pending">The updates of its last check.</param>
-    /// <param name="script">The script that runs. Any but our own for packages only gets the other updates of that check excluded.</param>
+    /// <param name="script">The script that runs. Any but our own only gets the other updates of that check excluded.</param>
     public static Outcome<PatchOrder> Narrow(
         this PatchOrder order, string name, IReadOnlyList<PendingUpdate> pending, ScriptReference script)
     {
@@ -20,7 +20,7 @@ public static class WantedUpdates
             return new Refusal("not-pending", $"The last check of {name} lists none of these packages. Check it for updates first.");
         }
 
-        if (order.Source is SourceName.Packages && script.Signer is ScriptSigner.Catalogue)
+        if (script.Signer is ScriptSigner.Catalogue)
         {
             return NamedPackages.Narrow(order, isWanted[true].Select(one => one.Package));
         }

@@ -89,6 +89,14 @@ public static class OperationStart
             order = narrowed.Value;
         }
 
+        var pinned = await grains.PinDigests(order, target);
+        if (pinned.IsRefused)
+        {
+            return pinned.Refusal;
+        }
+
+        order = pinned.Value;
+
         // The VM around a machine is hidden from who does not see its cluster. Its protection holds all the same, and as it is set.
         var asked = order.Protection;
         if (target.Machine is { Vm: null } && order.Mode is PatchMode.Apply && (rules.Groups.Protections.Count > 0 || asked is not null)

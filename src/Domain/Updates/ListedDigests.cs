@@ -1,0 +1,96 @@
+using NannyOrleans.Domain.Guests;
+using NannyOrleans.Domain.Operations;
+using NannyOrleans.Protocol.Jobs;
+
+namespace NannyOrleans.Domain.Updates;
+
+/// <summary>
+/// Holds an installation of images to the digests that were approved or listed. A tag moves at any time, and what it names by then has
+/// been seen by nobody.
+/// </summary>
+public static class ListedDigests
+{
+    /// <summary>True for an order that is held to digests.</summary>
+    public static bool AreFor(PatchOrder order) =>
+        order is { Mode: PatchMode.Apply, ServicesOnly: false } && SourceName.IsOfImages(order.Source);
+
+    /// <summary>The order for the digests of its plan, and for no other image.</summary>
+    /// <param name="order">An order with a plan.</param>
+    /// <param name="plan">The plan's dry run; null when it is gone.</param>
+    public static Outcome<PatchOrder> OfPlan(PatchOrder order, OperationRecord? plan)
+    {
+        if (plan?.Findings is not { } listed)
+        {
+            return new Refusal("plan-not-found", $"The list of check {order.Plan?.Operation} is gone. Check for updates again.");
+        }
+
+        // Without one of its images it would be another plan.
+        if (listed.Packages.FirstOrDefault(image => !CanPin(image.Name, image.To)) is { } unfit)
+        {
+            return new Refusal(
+                "too-many-exclusions",
+                $"The name {unfit.Name} is too long or has unusual characters, so it can't be installed from a list. "
+                + "Rename it, or skip it in the check.");
+        }
+
+        return Pin(order, listed.Packages.Select(image => (image.Name, image.To)));
+    }
+
+    /// <summary>The order for the digests of the last check, and for no other image. Without such a list the script makes its own.</summary>
+    /// <param name="order">An order without a plan.</param>
+    /// <param name="known">What is known of the machine in the order's source; null when nothing is.</param>
+    /// <param name="pending">What its last check has listed, and is not installed yet.</param>
+    public static Outcome<PatchOrder> OfLastCheck(PatchOrder order, PatchState? known, IReadOnlyList<PendingUpdate> pending)
+    {
+        var wasNeverChecked = pending is [] && known?.Applications is null;
+
+        // Where nothing checks between two installations, a schedule would otherwise never install again.
+        var isUsedUp = known is { Applied: true } && order.Packages is null && pending.All(update => update.Held is not null);
+        if (wasNeverChecked || isUsedUp)
+        {
+            return order;
+        }
+
+        var listed = new List<(string Name, string Digest)>();
+        foreach (var update in pending)
+        {
+            var digest = update.Available;
+            if (update.Held is UpdateLedger.KeptBack)
+            {
+                // Its row has the name alone, or the digest of an earlier check.
+                digest = known?.Applications?.FirstOrDefault(item => item.Name == update.Package)?.Newest;
+            }
+
+            if (digest is not null && CanPin(update.Package, digest))
+            {
+                listed.Add((update.Package, digest));
+            }
+        }
+
+        return Pin(order, listed);
+    }
+
+    private static bool CanPin(string name, string digest) =>
+        PackagePattern.IsPin($"{name}={digest}") && PackagePattern.IsItem(NamedPackages.Of(name));
+
+    private static Outcome<PatchOrder> Pin(PatchOrder order, IEnumerable<(string Name, string Digest)> listed)
+    {
+        var named = NamedPackages.In(order.Exclusions);
+        var wanted = listed.Where(image => named is null || named.Contains(image.Name)).DistinctBy(image => image.Name).ToArray();
+        var skipped = order.Exclusions.Where(exclusion => !NamedPackages.IsNamed(exclusion));
+        if (wanted is [])
+        {
+            return order with { Versions = null, Exclusions = [.. skipped.Union([$"{order.Source}:*"])] };
+        }
+
+        string[] exclusions = [.. skipped, .. wanted.Select(image => NamedPackages.Of(image.Name))];
+        if (exclusions.Length > PackagePattern.MaxCount)
+        {
+            return new Refusal(
+                "too-many-exclusions",
+                $"One task can install and skip {PackagePattern.MaxCount} images together. Name some of them, and install the others next.");
+        }
+
+        return order with { Versions = [.. wanted.Select(image => $"{image.Name}={image.Digest}")], Exclusions = exclusions };
+    }
+}
