@@ -1,5 +1,6 @@
 using System.Globalization;
 using NannyOrleans.Agent.Proxmox;
+using NannyOrleans.Protocol.Applications;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
@@ -25,6 +26,8 @@ internal static class PatchChecks
         _ when job.Script.Sha256 is not { Length: 64 } hash || !hash.All(char.IsAsciiHexDigitLower) => $"the SHA-256 of {job.Script.Name} is not 64 hex digits",
         { Versions: { } pins } when pins.Count > PackagePattern.MaxCount || !pins.All(PackagePattern.IsPin) =>
             $"the versions are not up to {PackagePattern.MaxCount} of the form name=version",
+        { Manifests: { } facts } when !ManifestFact.AreValid(facts) =>
+            $"the manifests are not up to {ManifestFact.MaxCount} of the form digest:platform:digest",
         { RestartServices: not null, Mode: PatchMode.DryRun } => "a check for updates restarts no service",
         { RestartServices: not null } or { NeverRestart: not null } when !AreServices(NeverRestarted(job)) =>
             $"the services that are never restarted are not up to {ServiceRestart.MaxNever} names",
@@ -139,6 +142,11 @@ internal static class PatchChecks
         if (job.RestartServices is { } restart)
         {
             yield return restart.Alone ? "NANNY_RESTART_SERVICES=alone" : "NANNY_RESTART_SERVICES=after";
+        }
+
+        if (job.Manifests is [_, ..] facts)
+        {
+            yield return $"NANNY_MANIFESTS={string.Join(',', facts)}";
         }
 
         if (job.ListsRestarts)

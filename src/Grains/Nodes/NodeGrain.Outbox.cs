@@ -150,7 +150,12 @@ internal sealed partial class NodeGrain
                     continue;
                 }
 
-                job = await WithAftercare(cleared);
+                if (await WithManifests(await WithAftercare(cleared), cleared) is not { } ready)
+                {
+                    continue;
+                }
+
+                job = ready;
 
                 // Opened here, too: a crash between storing the job and opening its operation is mended before anything runs.
                 if (entry.Job.Id != opened)
@@ -255,6 +260,7 @@ internal sealed partial class NodeGrain
 
         var taken = new TakenReport(operation);
         Log.Ended(logger, this.GetPrimaryKeyString(), report.Id, operation.Status);
+        await ShareManifests(operation, report);
         await AfterLaterLook(entry, operation);
         if (operation.Vmid is { } vmid)
         {

@@ -81,6 +81,10 @@ public abstract record PatchJob(JobId Id, int TimeoutSeconds, PatchMode Mode, IR
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? Versions { get; init; }
 
+    /// <summary>What other machines have read from registries, as <see cref="ManifestFact"/>s; null for none. It only saves requests.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? Manifests { get; init; }
+
     /// <summary>Whether nobody waits for it: it gets what processor and disk others leave.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Gentle { get; init; }

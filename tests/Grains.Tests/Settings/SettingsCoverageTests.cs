@@ -32,7 +32,7 @@ public sealed class SettingsCoverageTests
     [
         "AgentUpgrades", "BatchState", "CampaignState", "CustomScriptsState", "Delivery", "FleetState", "GroupLine", "GuestState",
         "HeldOperations", "NodeInventory", "NodeState", "ScheduleState", "ScriptContentState", "UnfinishedBatchesState",
-        "KnownRollbacks", "RestoreState",
+        "KnownManifests", "KnownRollbacks", "RestoreState",
     ];
 
     [Fact]

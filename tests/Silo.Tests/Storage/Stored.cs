@@ -10,6 +10,7 @@ using NannyOrleans.Domain.Notifications;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Schedules;
+using NannyOrleans.Domain.Updates;
 using NannyOrleans.Domain.Upgrades;
 using NannyOrleans.Grains.Batches;
 using NannyOrleans.Grains.Exceptions;
@@ -251,6 +252,7 @@ internal static class Stored
             IsResumed = true,
             Heard = ["c0123456789abcdef/pve1"],
         },
+        ["manifests"] = new KnownManifests { Facts = [new("nginx", $"{new string('a', 64)}:linux/amd64:{new string('b', 64)}")] },
         ["known-rollbacks"] = new KnownRollbacks { Jobs = [JobId.Parse("01M83HW1FS84TGPXTCYJ45S8G9")] },
         ["operation-state"] = new OperationState { Operation = Running },
         ["operation-record"] = Whole with
