@@ -41,6 +41,16 @@ public sealed class PatchChecksTests
     public void A_good_job_is_taken() => Assert.Null(PatchChecks.Refusal(Good));
 
     [Fact]
+    public void Facts_of_manifests_reach_the_script_only_in_their_form()
+    {
+        var fact = $"{new string('a', 64)}:linux/arm/v7:-";
+
+        Assert.Null(PatchChecks.Refusal(Good with { Manifests = [fact] }));
+        Assert.Contains($"NANNY_MANIFESTS={fact}", PatchChecks.Command(Good with { Manifests = [fact] }, isHost: true));
+        Assert.NotNull(PatchChecks.Refusal(Good with { Manifests = [$"{fact} x"] }));
+    }
+
+    [Fact]
     public void Services_are_restarted_by_variables_and_never_on_a_host()
     {
         var ofGuest = Good with { RestartServices = new(["db", "pg@*"]) };

@@ -1,0 +1,181 @@
+using System.Collections.Concurrent;
+using System.Text.Json;
+using Microsoft.Extensions.DependencyInjection;
+using NannyOrleans.Domain;
+using NannyOrleans.Domain.Operations;
+using NannyOrleans.Grains.Operations;
+using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Protocol.Inventories;
+using NannyOrleans.Protocol.Jobs;
+using NannyOrleans.Tests.Registry;
+
+namespace NannyOrleans.Scenarios.Tests;
+
+/// <summary>What checks of images cost at a registry, and which digests an installation gets. The checks run the real registry.sh.</summary>
+public sealed class ImageDigestTests : IAsyncLifetime
+{
+    private readonly CountingRegistry registry = new();
+    private readonly ConcurrentQueue<string> states = [];
+    private readonly ConcurrentQueue<Task> scripts = [];
+    private readonly ConcurrentQueue<PatchJob> installations = [];
+    private ImageMachine machine = null!;
+    private InProcessFleet fleet = null!;
+    private PushedImage[] running = [];
+
+    public async ValueTask InitializeAsync()
+    {
+        machine = new(registry);
+        fleet = await InProcessFleet.Start();
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await fleet.DisposeAsync();
+        machine.Dispose();
+        registry.Dispose();
+    }
+
+    [Fact]
+    public async Task One_guest_reads_the_manifests_for_all_hosts_and_an_installation_gets_the_listed_digest()
+    {
+        var guests = await AddGuests(hosts: 2, guests: 2, images: 1);
+        var listed = registry.Push("image0", "two");
+
+        var checks = await CheckAll(guests, "newer");
+        Assert.Equal(2, registry.Pulls);
+
+        registry.Push("image0", "three");
+        var install = new PatchOrder(PatchMode.Apply, [], "admin") { Source = SourceName.Compose };
+        await fleet.End((await Start(guests[0], install)).Value!.Id);
+        var plan = await fleet.End(checks[1]);
+        await fleet.End((await Start(guests[1], install.HeldTo(plan.Id, plan, plan.Target).Value!)).Value!.Id);
+        Assert.Equal(2, installations.Count);
+        Assert.All(installations, job =>
+        {
+            Assert.Equal([$"compose:shop/0={listed.Index}"], job.Versions);
+            Assert.Equal(["only::compose:shop/0"], job.Exclusions);
+            Assert.True(job.HasStages);
+        });
+
+        fleet.Agents[1].Host.Capabilities = null;
+        await fleet.ConnectHosts();
+        var refused = await Start(guests[1], install.HeldTo(plan.Id, plan, plan.Target).Value!);
+        Assert.EndsWith("Upgrade it first.", refused.Refusal?.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    [Long]
+    public async Task A_hundred_guests_with_ten_images_stay_within_the_limit_of_Docker_Hub()
+    {
+        var guests = await AddGuests(hosts: 5, guests: 100, images: 10);
+        var figures = new List<string>();
+
+        await Measure("all current", "current", pulls: 0);
+        Rebuild("one", arm: "second");
+        await Measure("another platform rebuilt", "current", pulls: 20);
+        Rebuild("two", arm: "second");
+        await Measure("all ten new", "newer", pulls: 20);
+
+        var report = string.Join('\n', figures);
+        TestContext.Current.TestOutputHelper!.WriteLine(report);
+        await File.WriteAllTextAsync(Path.Combine(AppContext.BaseDirectory, "registry-requests.txt"), report);
+
+        void Rebuild(string amd64, string arm)
+        {
+            for (var index = 0; index < running.Length; index++)
+            {
+                registry.Push($"image{index}", amd64, arm);
+            }
+        }
+
+        async Task Measure(string what, string state, int pulls)
+        {
+            await fleet.SetClockTo(fleet.Now.AddHours(1));
+            registry.Requests.Clear();
+            var before = registry.Pulls;
+            await CheckAll(guests, state);
+            var heads = registry.Requests.Count(request => request.Method is "HEAD");
+            var tokens = registry.Requests.Count(request => request.IsForToken);
+            figures.Add($"{what}: {heads} HEAD, {tokens} tokens, {registry.Pulls - before} GET");
+            Assert.Equal(pulls, registry.Pulls - before);
+        }
+    }
+
+    private static JobReport Succeeded(Job job, string document) =>
+        new(job.Id, JobOutcome.Succeeded, null) { StartedAt = InProcessFleet.Noon, StandardOutput = document };
+
+    private static string NothingPending(PatchMode mode) =>
+        $$"""{"mode":{{JsonSerializer.Serialize(mode)}},"packages":[],"kept_back":[],"held":[],"removed":[],"failed":[]""";
+
+    private async Task<string[]> AddGuests(int hosts, int guests, int images)
+    {
+        string[] names = [.. Enumerable.Range(0, guests).Select(index => $"shop{index}")];
+        running = [.. Enumerable.Range(0, images).Select(index => registry.Push($"image{index}", "one"))];
+        await fleet.AddCluster(hosts, [.. names.Select(name => Guest(name))]);
+        foreach (var agent in fleet.Agents)
+        {
+            agent.Host.Capabilities = [Capability.Protection, Capability.Applications];
+            agent.Instead = job => job is PatchJob patch ? Run(patch) : null;
+        }
+
+        await fleet.ConnectHosts();
+        await fleet.Batch(PatchMode.DryRun);
+        return names;
+    }
+
+    private async Task<JobReport> Run(PatchJob job)
+    {
+        if (job.Script.Name is not "compose-update.sh")
+        {
+            return Succeeded(job, NothingPending(job.Mode) + ""","sources_seen":["compose"]}""");
+        }
+
+        if (job.Mode is PatchMode.Apply)
+        {
+            installations.Enqueue(job);
+            return Succeeded(job, NothingPending(job.Mode) + "}");
+        }
+
+        var checking = machine.Check(running.Select(image => image.Pulled), job.Manifests);
+        scripts.Enqueue(checking);
+        var check = await checking;
+        Array.ForEach(check.States, states.Enqueue);
+        return Succeeded(job, check.Document);
+    }
+
+    private async Task<Outcome<OperationRecord>> Start(string guest, PatchOrder order)
+    {
+        var settings = fleet.Services.GetRequiredService<PatchSettings>();
+        var entry = await fleet.Grains.PreparePatch(settings, fleet.NewId(), await fleet.Machine(guest), order, fleet.Now);
+        Assert.Null(entry.Refusal);
+        return await fleet.Grains.Queue(entry.Value!);
+    }
+
+    // All are queued at once, so each host runs as many as it may. The clock stands while scripts run.
+    private async Task<JobId[]> CheckAll(string[] guests, string state)
+    {
+        states.Clear();
+        var order = new PatchOrder(PatchMode.DryRun, [], "admin") { Source = SourceName.Compose };
+        var started = await Task.WhenAll(guests.Select(guest => Start(guest, order)));
+        JobId[] checks = [.. started.Select(check => check.Value!.Id)];
+        while (states.Count < guests.Length * running.Length)
+        {
+            var next = await fleet.Until(() => Task.FromResult(scripts.FirstOrDefault()), script => script is not null, "a check to start");
+            await next!;
+            scripts.TryDequeue(out _);
+            if (scripts.IsEmpty)
+            {
+                await fleet.Pass(InProcessFleet.Step);
+            }
+        }
+
+        foreach (var check in checks)
+        {
+            Assert.Null((await fleet.End(check)).Failure);
+        }
+
+        scripts.Clear();
+        Assert.Equal([state], states.Distinct());
+        return checks;
+    }
+}
