@@ -59,7 +59,7 @@ internal static class CommandLine
         foreach (var command in (IEnumerable<Command>)
         [
             StatusCommand.Build(), UpdateCommands.Build(), .. PatchCommands.Build(), .. HoldCommands.Build(), MachineCommands.Build(),
-            TaskCommands.Build(), RestartCommand.Build(),
+            ApplicationCommands.Build(), TaskCommands.Build(), RestartCommand.Build(),
             DiagnoseCommand.Build(), CampaignCommands.Build(), HostCommands.Build(), PeopleCommands.Build(), TokenCommands.Build(),
             AuditCommand.Build(), .. LoginCommands.Build(),
             ProtectionCommands.Build(), RollbackCommand.Build(), AftercareCommands.Probe(), AftercareCommands.Accept(),

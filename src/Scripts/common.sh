@@ -581,6 +581,22 @@ is_container() {
         || case " $(tr '\000' ' ' </proc/1/environ)" in *' container='*) true ;; *) false ;; esac
 }
 
+# Prints the sources of updates beside packages that this system has, as members of a JSON list. Files are looked at; none is run.
+sources_seen() {
+    [ -z "$host" ] && ! has_program pveversion || return 0
+    seen=
+    # Docker's client alone is no engine. The snap has both, and shows only the client.
+    if has_program dockerd || [ -L /snap/bin/docker ] || [ -L /var/lib/snapd/snap/bin/docker ]; then seen=$seen,'"compose"'; fi
+    if has_program podman; then seen=$seen,'"podman"'; fi
+    if [ -f /usr/bin/update ] && head -c 8192 /usr/bin/update 2>/dev/null | LC_ALL=C grep -Eq '/ct/[A-Za-z0-9._-]+[.]sh'; then
+        seen=$seen,'"application"'
+    fi
+    printf '%s' "${seen#,}"
+}
+
+# has_program NAME: also in /usr/local, which the PATH of "pct exec" lacks.
+has_program() { (PATH=$PATH:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin && command -v "$1" >/dev/null); }
+
 # matched FILE: prints the lines of FILE whose first field is one of the excluded names.
 matched() {
     LC_ALL=C awk -F '\t' '
@@ -702,7 +718,7 @@ finish() {
         }' "$work/cves" "$work/plan" "$work/held" "$work/kept" "$work/warnings" "$work/autoremovals" "$work/gaps" "$work/left-open" \
         "$work/open" "$work/new-configs" "$os_release" "$work/before" "$work/after" >"$work/document" \
         || fail no-space 'The result cannot be written to the temporary directory.'
-    printf '%s' "$services_members" >>"$work/document"
+    printf '%s,"sources_seen":[%s]' "$services_members" "$(sources_seen)" >>"$work/document"
     read -r status <"$work/result" || fail no-space 'The result cannot be written to the temporary directory.'
     [ "$status" -eq 0 ] || status=100 # a package manager's own codes are its own
     [ -z "$service_failure" ] || status=100 cause=service-failed because=$service_failure

@@ -1,6 +1,8 @@
 using System.Globalization;
+using Microsoft.AspNetCore.Http.HttpResults;
 using NannyOrleans.Api.Accounts;
 using NannyOrleans.Domain.Access;
+using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Updates;
 using NannyOrleans.Grains.Updates;
 
@@ -18,6 +20,20 @@ internal static class UpdateEndpoints
         updates.MapGet("/packages", Packages).WithName("ListUpdatePackages")
             .WithSummary("List packages with pending updates and how many machines lack each, security updates first, 100 a page. The total is in X-Total-Count.")
             .Produces<IEnumerable<PendingPackage>>().ProducesValidationProblem();
+        routes.MapGroup("/api/applications").Needs(Powers.View).WithTags("Updates").MapGet("/", Applications).WithName("ListApplications")
+            .WithSummary("List images and applications with their states, by machine and name, 100 a page. The total is in X-Total-Count.")
+            .Produces<IEnumerable<ApplicationRow>>().ProducesValidationProblem();
+    }
+
+    /// <param name="request">What is asked for.</param>
+    /// <param name="http">Gets the header.</param>
+    /// <param name="who">Who asks.</param>
+    /// <param name="grains">The control plane.</param>
+    internal static async Task<IResult> Applications(
+        [AsParameters] ApplicationListRequest request, HttpContext http, Requester who, IGrainFactory grains)
+    {
+        var (page, problem) = await request.Read(http, who, grains);
+        return page is null ? problem! : WithTotal(page, http);
     }
 
     /// <param name="request">What is asked for.</param>
@@ -44,7 +60,11 @@ internal static class UpdateEndpoints
             return problem!;
         }
 
-        var page = await list(query);
+        return WithTotal(await list(query), http);
+    }
+
+    private static Ok<IReadOnlyList<T>> WithTotal<T>(PendingPage<T> page, HttpContext http)
+    {
         http.Response.Headers["X-Total-Count"] = page.Total.ToString(CultureInfo.InvariantCulture);
         return TypedResults.Ok(page.Items);
     }

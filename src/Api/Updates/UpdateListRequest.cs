@@ -55,9 +55,13 @@ internal sealed record UpdateListRequest
     public string? PerPage { get; init; }
 
     /// <summary>The query this is, or the answer that says why it is none.</summary>
-    public async Task<(PendingQuery? Query, IResult? Problem)> Read(HttpContext http, Requester who, IGrainFactory grains)
+    public Task<(PendingQuery? Query, IResult? Problem)> Read(HttpContext http, Requester who, IGrainFactory grains) =>
+        Read(QueryFields.Odd(http.Request.Query.Keys, Names), http, who, grains);
+
+    /// <summary>The same for a list with more fields, whose errors are known.</summary>
+    public async Task<(PendingQuery? Query, IResult? Problem)> Read(
+        Dictionary<string, string[]> errors, HttpContext http, Requester who, IGrainFactory grains)
     {
-        var errors = QueryFields.Odd(http.Request.Query.Keys, Names);
         if (Security is not (null or "" or "true" or "false"))
         {
             errors["security"] = ["It must be true or false."];

@@ -45,14 +45,16 @@ public static class UpdateChecks
     /// <param name="now">The server's clock.</param>
     /// <param name="time">The time of day where the server is.</param>
     /// <param name="source">The source of updates.</param>
+    /// <param name="wanted">The ids of machines that are due whenever they were checked.</param>
     public static IReadOnlyList<GuestView> Due(
         NodeView node, CheckRhythm rhythm, IReadOnlyDictionary<Vmid, DateTimeOffset> askAgainAt, DateTimeOffset now, TimeOnly time,
-        string source = SourceName.Packages) =>
+        string source = SourceName.Packages, IReadOnlySet<string>? wanted = null) =>
         node is not { Status: NodeStatus.Online, Host.RunningTasks: [] } ? [] :
         [
             .. (node.Guests ?? [])
                 .Where(guest => CanBeLookedAt(guest) && askAgainAt.GetValueOrDefault(guest.Vmid) <= now)
-                .Where(guest => IsDue(node, guest.Updates.Of(source), rhythm, now, time) || HasUnseenStart(guest, source))
+                .Where(guest => IsDue(node, guest.Updates.Of(source), rhythm, now, time) || HasUnseenStart(guest, source)
+                    || HasOtherSettings(guest.Updates, guest.Access, source) || wanted?.Contains(guest.Id) is true)
                 .OrderBy(guest => askAgainAt.GetValueOrDefault(guest.Vmid)).ThenBy(guest => guest.Updates.Of(source)?.Operation.Time)
                 .ThenBy(guest => guest.Vmid)
                 .Take(NodeMachine.ChecksAtOnce),
@@ -68,11 +70,23 @@ public static class UpdateChecks
     /// <param name="now">The server's clock.</param>
     /// <param name="time">The time of day where the server is.</param>
     /// <param name="source">The source of updates.</param>
+    /// <param name="wanted">The ids of machines that are due whenever they were checked.</param>
     public static bool IsDue(
         NodeView node, bool isMachine, CheckRhythm rhythm, DateTimeOffset askAgainAt, DateTimeOffset now, TimeOnly time,
-        string source = SourceName.Packages) =>
+        string source = SourceName.Packages, IReadOnlySet<string>? wanted = null) =>
         node is { Agent: not null, Status: NodeStatus.Online } && (isMachine || node.Host?.RunningTasks is []) && askAgainAt <= now
-        && (IsDue(node, node.Updates.Of(source), rhythm, now, time) || HasUnseenStart(node, source));
+        && (IsDue(node, node.Updates.Of(source), rhythm, now, time) || HasUnseenStart(node, source)
+            || HasOtherSettings(node.Updates, node.Access, source) || wanted?.Contains(node.Agent.Value.Value) is true);
+
+    /// <summary>True when what has ended makes a check of images or applications due, so that it need not wait for a report.</summary>
+    public static bool MayBringCheck(PatchState ended) =>
+        ended.SourcesSeen is [_, ..] || (ended.Applied && MachineSources.IsOfApplications(ended.Source));
+
+    private static bool HasOtherSettings(MachineUpdates updates, GuestAccess? access, string source) =>
+        updates.Of(source)?.CheckedWith != MachineSources.MarkOf(access, source);
+
+    private static bool IsOfSilentRegistry(ApplicationSeen item) =>
+        item is { State: ApplicationState.RateLimited or ApplicationState.NoAnswer, Accepted: null };
 
     // A stopped one is not started for it, a locked one is being worked on, and what is inside a VM is a machine of its own.
     private static bool CanBeLookedAt(GuestView guest) =>
@@ -94,6 +108,7 @@ public static class UpdateChecks
     {
         null or { Applied: true } or { RestartedBy: not null } => true,
         { Failure: not null } => now - known.Operation.Time >= AfterFailure,
+        { Applications: { } items } when now - known.Operation.Time >= AfterFailure && items.Any(IsOfSilentRegistry) => true,
         _ => rhythm.IsDue(now - known.Operation.Time, time, PlaceOf(node)), // by the server's clock: a host's may be of another year
     };
 

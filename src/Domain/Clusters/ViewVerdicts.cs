@@ -30,16 +30,21 @@ public static class ViewVerdicts
             return node;
         }
 
+        node = node with { OtherSources = MachineSources.Present(node.Updates, node.Access) };
         var packages = found is UpdateStatus.Unknown ? new PackageFacts(null, WhyUnknown(node)) : new(UpdateStatuses.PendingOn(node));
-        packages = WithLedger(packages, node.Updates, now, standsFor) with
+        packages = packages with
         {
+            Worse = WorseOf(node.Patches),
             Security = UpdateStatuses.SecurityOn(node),
             Gaps = node.Gaps,
             IsBeforeFirstCheck = node.Patches is null,
         };
         var pveVersion = isMachine ? null : node.PveVersion ?? string.Empty;
         var release = SystemSeen.ReleaseOf(node.Host, pveVersion, node.Patches?.System);
-        var facts = new MachineFacts(packages, RestartOf(node, isMachine, now, standsFor), release, node.PaidSupportUntil);
+        var facts = new MachineFacts(packages, RestartOf(node, isMachine, now, standsFor), release, node.PaidSupportUntil)
+        {
+            Applications = ViewApplications.Of(node, isMachine, now, standsFor).Facts(),
+        };
         var judged = Standing.Of(facts, DateOnly.FromDateTime(now.UtcDateTime));
         return node with { UpdateStatus = Honest(found, judged), Standing = judged };
     }
@@ -57,14 +62,19 @@ public static class ViewVerdicts
             return isInUse ? guest with { Standing = new(guest.IsImage ? OfImage : WithoutAgent) } : guest;
         }
 
+        guest = guest with { OtherSources = MachineSources.Present(guest.Updates, guest.Access) };
         var packages = found is UpdateStatus.Unknown ? new PackageFacts(null, WhyUnknown(guest)) : new(guest.Patches!.Pending);
-        packages = WithLedger(packages, guest.Updates, now, standsFor) with
+        packages = packages with
         {
+            Worse = WorseOf(guest.Patches),
             Security = guest.Patches?.Security,
             Gaps = guest.Patches?.Gaps ?? [],
         };
         var release = SystemSeen.ReleaseOf(guest.Seen, guest.Patches?.System);
-        var facts = new MachineFacts(packages, RestartOf(guest, now, standsFor), release, guest.PaidSupportUntil);
+        var facts = new MachineFacts(packages, RestartOf(guest, now, standsFor), release, guest.PaidSupportUntil)
+        {
+            Applications = ViewApplications.Of(guest, now, standsFor).Facts(),
+        };
         var judged = Standing.Of(facts, DateOnly.FromDateTime(now.UtcDateTime));
         return guest with { UpdateStatus = Honest(found, judged), Standing = judged };
     }
@@ -81,6 +91,13 @@ public static class ViewVerdicts
         _ => WhyUnknown(guest.Patches),
     };
 
+    /// <summary>What fails since an update of one source; null when nothing does.</summary>
+    internal static string? WorseOf(PatchState? summary)
+    {
+        var ofService = summary?.FailedInstall?.Failure is { Code: ServiceRestarts.ServiceFailed } failure ? failure.Message : null;
+        return summary?.Care?.Problem ?? ofService;
+    }
+
     private static string WhyUnknown(PatchState? known) => known switch
     {
         null => "it was never checked",
@@ -91,26 +108,6 @@ public static class ViewVerdicts
     // An empty list from the wrong or from dead sources is no answer.
     private static UpdateStatus Honest(UpdateStatus found, Standing judged) =>
         found is UpdateStatus.UpToDate && judged.IsCutOff ? UpdateStatus.Unknown : found;
-
-    private static PackageFacts WithLedger(PackageFacts packages, MachineUpdates updates, DateTimeOffset now, TimeSpan standsFor)
-    {
-        var old = updates.OtherSources?.FirstOrDefault(source => now - source.At > standsFor);
-        var whyUnknown = updates.WhyOthersAreUnknown()?.Message;
-        if (old is not null)
-        {
-            whyUnknown ??= $"{old.Source}: it was not checked lately.";
-        }
-
-        return packages with
-        {
-            Others = updates.OtherSources?.Sum(source => source.Pending) ?? 0,
-            WhyOthersUnknown = whyUnknown,
-            Worse = updates.Care?.Problem ?? FailedService(updates),
-        };
-    }
-
-    private static string? FailedService(MachineUpdates updates) =>
-        updates.InstallFailure is { Code: ServiceRestarts.ServiceFailed } failure ? failure.Message : null;
 
     private static RestartFacts RestartOf(NodeView node, bool isMachine, DateTimeOffset now, TimeSpan standsFor)
     {

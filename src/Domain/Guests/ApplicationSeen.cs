@@ -30,6 +30,23 @@ public sealed record ApplicationSeen(string Name, ApplicationState State)
     /// <summary>Cause and cure in whole sentences; null where the state says all.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Reason { get; init; }
+
+    /// <summary>True when a hold covers it. The server says this and what follows, not the script.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Held { get; init; }
+
+    /// <summary>The reason of the hold by which a person accepts that its state is not known; null when nobody does.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Accepted { get; init; }
+
+    /// <summary>True when its state is not known now, and an earlier check has found a version that it still lacks.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool WasNewer { get; init; }
+
+    /// <summary>True when nobody can tell whether it has a newer version, and nobody has chosen that.</summary>
+    [JsonIgnore]
+    public bool IsUnknown =>
+        State is not (ApplicationState.Current or ApplicationState.Newer or ApplicationState.Pinned or ApplicationState.Managed);
 }
 
 /// <summary>Whether an application has a newer version.</summary>

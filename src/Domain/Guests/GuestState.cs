@@ -67,9 +67,21 @@ public sealed record PatchState(JobId Operation, DateTimeOffset At, int? Pending
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? SourcesSeen { get; init; }
 
-    /// <summary>Of another source: all its items, as the last run that came to its end found them; null when none has.</summary>
+    /// <summary>Of another source: all items of its last check, with what installations have changed since; null when none has a list.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<ApplicationSeen>? Applications { get; init; }
+
+    /// <summary>When that check ended, by the host's clock; null when there was none, or a rollback or failure has made its list wrong.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DateTimeOffset? ListedAt { get; init; }
+
+    /// <summary>Of another source: true when the check of packages had seen it at the time of this.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool WasSeen { get; init; }
+
+    /// <summary>Of applications: the <see cref="MachineSources.MarkOf">mark of the settings</see> of the last check; null for none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? CheckedWith { get; init; }
 
     /// <summary>The source of these updates.</summary>
     public string Source { get; init; } = SourceName.Packages;

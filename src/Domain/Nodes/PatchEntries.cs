@@ -86,8 +86,11 @@ public static class PatchEntries
         OutboxEntry entry, IReadOnlyList<ExceptionRecord> own, params IEnumerable<PackageExceptionApplied> ofGroups)
     {
         List<PackageExceptionApplied> holding =
-            [.. own.Select(one => new PackageExceptionApplied(one.Id.Value, one.PackageNames, one.Reason) { Versions = one.Versions }),
-                .. ofGroups];
+            [.. own.Select(one => new PackageExceptionApplied(one.Id.Value, one.PackageNames, one.Reason)
+            {
+                Versions = one.Versions,
+                IsOfRollback = one.IsOfRollback,
+            }), .. ofGroups];
         if (holding.Count is 0 || entry.Operation.IsServiceRestart || entry.Job is not PatchJob job)
         {
             return entry;

@@ -99,6 +99,10 @@ public sealed record OperationRecord : PatchOptions
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<PackageExceptionApplied>? Exceptions { get; init; }
 
+    /// <summary>Of applications: the <see cref="MachineSources.MarkOf">mark of the settings</see> that it was asked for with.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? CheckedWith { get; init; }
+
     /// <summary>The dry run it was approved from; null when it was not.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public JobId? Plan { get; init; }
@@ -266,6 +270,10 @@ public sealed record PackageExceptionApplied(string Id, IReadOnlyList<string> Pa
     /// <summary>The versions that were rolled back; null for a person's exception.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyDictionary<string, string>? Versions { get; init; }
+
+    /// <summary>True when a rollback has made it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsOfRollback { get; init; }
 }
 
 /// <summary>How far an operation is.</summary>

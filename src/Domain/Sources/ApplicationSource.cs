@@ -14,10 +14,10 @@ public abstract class ApplicationSource : IUpdateSource
     public bool IsCheckedDaily => true;
 
     /// <inheritdoc/>
-    public virtual bool IsOn(Target machine)
+    public bool IsOn(Target machine)
     {
         var updates = machine.Guest?.Updates ?? machine.Node.Updates;
-        return !machine.IsHost && updates.Patches?.SourcesSeen?.Contains(Name) is true;
+        return !machine.IsHost && MachineSources.Has(updates, machine.Access, Name);
     }
 
     /// <inheritdoc/>
@@ -58,9 +58,6 @@ public sealed class CommandApplications : ApplicationSource
 {
     /// <inheritdoc/>
     public override string Name => SourceName.Application;
-
-    /// <inheritdoc/>
-    public override bool IsOn(Target machine) => base.IsOn(machine) || machine.Access is { Applications: [_, ..] };
 
     /// <inheritdoc/>
     public override bool CanPin(PatchRoute route) => false;

@@ -1,3 +1,4 @@
+using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Protocol.Jobs;
 
@@ -93,7 +94,18 @@ public static partial class UpdateLedger
             pending.Add(update with { Since = exposure.Since });
         }
 
-        exposures.AddRange(open.Values.Select(gone => gone with { Until = now }));
+        // An update is not over because its registry is silent, or its container is stopped.
+        var items = ByName(check.Findings.Applications);
+        foreach (var missing in open.Values)
+        {
+            var lasts = items.TryGetValue(missing.Package, out var item) && IsUnanswered(item, missing.Installed);
+            exposures.Add(lasts ? missing : missing with { Until = now });
+            if (lasts && pendingBefore.TryGetValue(missing.Package, out var update))
+            {
+                pending.Add(update with { CheckedAt = now });
+            }
+        }
+
         return new(pending, exposures);
     }
 
@@ -126,9 +138,17 @@ public static partial class UpdateLedger
         });
         var keptBack = found.KeptBack.Select(
             name => row with { Package = StorableText.Of(name), Security = waiting.Contains(name), Held = KeptBack });
-        return offered.Concat(held).Concat(keptBack)
+        var items = ByName(found.Applications);
+        return offered.Concat(held.Concat(keptBack).Select(update => WithVersionsOf(items.GetValueOrDefault(update.Package), update)))
             .Where(update => update.Package.Length <= LongestName).DistinctBy(update => update.Package).Take(MostRows);
     }
+
+    private static PendingUpdate WithVersionsOf(ApplicationSeen? item, PendingUpdate update) => update with
+    {
+        Installed = update.Installed ?? StorableText.Of(item?.Installed),
+        Available = update.Available ?? StorableText.Of(item?.Newest),
+        Origin = update.Origin ?? StorableText.Of(item?.Origin),
+    };
 
     // Of what is held back the package manager may say the name alone: the rest is then as it was seen last.
     private static PendingUpdate WithKnownVersions(PendingUpdate listed, PendingUpdate? known)

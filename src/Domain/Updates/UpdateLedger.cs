@@ -25,9 +25,12 @@ public static partial class UpdateLedger
         var updates = known;
         foreach (var source in sources)
         {
-            if (Summarize(known.Of(source), ended, source) is { } summary)
+            var isRemoved = MachineSources.IsRemoved(known, source);
+            var before = isRemoved ? MachineSources.WithoutItems(known.Of(source)!) : known.Of(source);
+            if (Summarize(before, ended, source) is { } summary)
             {
-                updates = updates.With(summary with { Source = source });
+                var wasSeen = MachineSources.IsOfApplications(source) && MachineSources.IsSeen(known, source);
+                updates = updates.With(summary with { Source = source, WasSeen = wasSeen });
             }
         }
 
@@ -55,7 +58,7 @@ public static partial class UpdateLedger
             return false;
         }
 
-        var lacksNothing = known is { Pending: 0, Trouble: null } && MarkOf(known).ReportedAt > failedAt;
+        var lacksNothing = known is { Pending: 0, Trouble: null } && !HasUnansweredUpdate(known) && MarkOf(known).ReportedAt > failedAt;
         return lacksNothing || known.InstalledAt > failedAt;
     }
 
@@ -113,6 +116,11 @@ public static partial class UpdateLedger
         }
 
         summary = WithFindings(summary, known, ended);
+        if (source is not SourceName.Packages)
+        {
+            summary = WithApplications(summary, known, ended);
+        }
+
         var mark = NextMark(last, ended);
         var isGoodInstallation = ended is { Mode: PatchMode.Apply, Status: OperationStatus.Succeeded };
         return summary with { Last = mark, Aftercare = care, InstalledAt = isGoodInstallation ? mark.ReportedAt : known?.InstalledAt };
@@ -130,8 +138,7 @@ public static partial class UpdateLedger
                 OldServices = found.ServicesToRestart,
                 NewConfigFiles = found.NewConfigFiles,
                 System = found.System,
-                SourcesSeen = found.SourcesSeen,
-                Applications = found.Applications,
+                SourcesSeen = found.SourcesSeen?.Where(MachineSources.IsOfApplications).Distinct().ToArray(),
             };
         }
 
@@ -149,7 +156,6 @@ public static partial class UpdateLedger
             NewConfigFiles = known?.NewConfigFiles,
             System = known?.System,
             SourcesSeen = known?.SourcesSeen,
-            Applications = known?.Applications,
         };
     }
 
@@ -242,7 +248,8 @@ public static partial class UpdateLedger
         }
 
         // A person who checks a machine has seen its failure.
-        if (check.Origin is OperationOrigin.Person || summary.Pending is 0)
+        var lacksNothing = summary.Pending is 0 && !HasUnansweredUpdate(WithApplications(summary, known, check));
+        if (check.Origin is OperationOrigin.Person || lacksNothing)
         {
             return summary;
         }

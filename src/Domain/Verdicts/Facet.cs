@@ -20,9 +20,13 @@ public sealed record Facet(FacetState State, string Code, string Summary, string
 /// <param name="Release">Whether its release still gets updates.</param>
 public sealed record Facets(Facet Packages, Facet Restart, Facet Release)
 {
+    /// <summary>Whether its images and applications have newer versions.</summary>
+    public Facet Applications { get; init => field = value ?? field; } = ApplicationVerdict.NotLookedFor;
+
     /// <summary>All of them with their names for a person, in the order in which they are shown.</summary>
     [JsonIgnore]
-    public IReadOnlyList<(string Name, Facet Facet)> All => [("Packages", Packages), ("Restart", Restart), ("Release", Release)];
+    public IReadOnlyList<(string Name, Facet Facet)> All =>
+        [("Packages", Packages), ("Applications", Applications), ("Restart", Restart), ("Release", Release)];
 
     /// <summary>The worst of them. Where none applies, nothing says that the machine is fine.</summary>
     [JsonIgnore]
@@ -30,10 +34,12 @@ public sealed record Facets(Facet Packages, Facet Restart, Facet Release)
     {
         get
         {
-            var worst = (FacetState)Math.Max((int)Packages.State, Math.Max((int)Restart.State, (int)Release.State));
+            var worst = Worse(Worse(Packages.State, Applications.State), Worse(Restart.State, Release.State));
             return worst < FacetState.Fine ? FacetState.Unknown : worst;
         }
     }
+
+    private static FacetState Worse(FacetState one, FacetState other) => one > other ? one : other;
 }
 
 /// <summary>The state of a facet, from the best to the worst. A verdict is one of the last four.</summary>

@@ -21,6 +21,18 @@ public static class FacetCode
     /// <summary>An update has left it worse.</summary>
     public const string Worse = "worse";
 
+    /// <summary>Each image is the newest build of its tag, and each application has its newest version.</summary>
+    public const string Newest = "newest";
+
+    /// <summary>All its images and applications are pinned, managed by another program, or accepted as not known.</summary>
+    public const string NotCompared = "not-compared";
+
+    /// <summary>It has no images or applications that are checked.</summary>
+    public const string NoApplications = "no-applications";
+
+    /// <summary>Its last check does not say whether it has any.</summary>
+    public const string NotLookedFor = "not-looked-for";
+
     /// <summary>No old code runs.</summary>
     public const string Current = "current";
 

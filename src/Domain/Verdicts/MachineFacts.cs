@@ -10,6 +10,9 @@ namespace NannyOrleans.Domain.Verdicts;
 /// <param name="PaidUntil">The last day of paid support that a person has recorded; null for none.</param>
 public sealed record MachineFacts(PackageFacts Packages, RestartFacts Restart, ReleaseSupport? Release, DateOnly? PaidUntil = null)
 {
+    /// <summary>Its images and applications.</summary>
+    public ApplicationFacts Applications { get; init; } = ApplicationFacts.NotLookedFor;
+
     /// <summary>The last day with updates, paid or not; null when none is known.</summary>
     public DateOnly? LastDayOn(DateOnly today)
     {
@@ -35,12 +38,6 @@ public sealed record PackageFacts(int? Pending, string? WhyUnknown = null)
 
     /// <summary>Why fixes can't arrive; empty when they can.</summary>
     public IReadOnlyList<Refusal> Gaps { get; init; } = [];
-
-    /// <summary>Pending updates of other sources.</summary>
-    public int Others { get; init; }
-
-    /// <summary>Why those of another source are not known; null when they are.</summary>
-    public string? WhyOthersUnknown { get; init; }
 
     /// <summary>What fails since an update; null when nothing does.</summary>
     public string? Worse { get; init; }

@@ -21,12 +21,15 @@ public static class MachineVerdict
     public static Facets Of(MachineFacts facts, DateOnly today)
     {
         var release = OfRelease(facts, today);
-        return new(OfPackages(facts.Packages, release), OfRestart(facts.Restart), release);
+        return new(OfPackages(facts.Packages, release), OfRestart(facts.Restart), release)
+        {
+            Applications = ApplicationVerdict.Of(facts.Applications),
+        };
     }
 
     /// <summary>The facets of a guest that nobody can look into, or is allowed to.</summary>
     public static Facets NotCovered(string summary, string reason) =>
-        new(new(FacetState.Unknown, FacetCode.NotCovered, summary, reason), NotLookedAt, NotLookedAt);
+        new(new(FacetState.Unknown, FacetCode.NotCovered, summary, reason), NotLookedAt, NotLookedAt) { Applications = NotLookedAt };
 
     private static Facet OfPackages(PackageFacts facts, Facet release)
     {
@@ -42,7 +45,7 @@ public static class MachineVerdict
             return new(FacetState.NeedsWork, FacetCode.Pending, $"at least {PendingWords(facts)}", reason.TrimEnd());
         }
 
-        if (facts.Pending > 0 || facts.Others > 0)
+        if (facts.Pending > 0)
         {
             return new(FacetState.NeedsWork, FacetCode.Pending, PendingWords(facts), gaps);
         }
@@ -62,17 +65,12 @@ public static class MachineVerdict
             return new(FacetState.Unknown, FacetCode.ReleaseEnded, "gets no updates", "Nothing is pending, because its release has ended.");
         }
 
-        if (facts.WhyOthersUnknown is { } why)
-        {
-            return new(FacetState.Unknown, FacetCode.NotChecked, "other updates not checked", why);
-        }
-
         return UpToDate;
     }
 
     private static string PendingWords(PackageFacts facts)
     {
-        var words = Count((facts.Pending ?? 0) + facts.Others, "update");
+        var words = Count(facts.Pending ?? 0, "update");
         return facts.Security > 0 ? $"{words}, {facts.Security} for security" : words;
     }
 

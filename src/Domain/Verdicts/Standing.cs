@@ -26,6 +26,14 @@ public sealed record Standing(Facets Facets)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? Gaps { get; init; }
 
+    /// <summary>What is not known of its images and applications, with cause and cure; null when all is.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? ApplicationsUnknown { get; init; }
+
+    /// <summary>Those that are pinned, managed or accepted, in whole sentences; null for none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? ApplicationsRemark { get; init; }
+
     /// <summary>True when an empty list of updates is no answer: fixes can't arrive, or none are published any more.</summary>
     [JsonIgnore]
     public bool IsCutOff => Gaps is not null || Facets.Release.Code is FacetCode.ReleaseEnded;
@@ -41,5 +49,7 @@ public sealed record Standing(Facets Facets)
         OldServices = facts.Restart.Runs is true ? facts.Restart.OldCode?.Services : null,
         OldSince = facts.Restart.OldSince,
         Gaps = facts.Packages.Gaps is [] ? null : [.. facts.Packages.Gaps.Select(gap => gap.Code)],
+        ApplicationsUnknown = ApplicationVerdict.WhyUnknown(facts.Applications),
+        ApplicationsRemark = ApplicationVerdict.Remark(facts.Applications),
     };
 }

@@ -127,6 +127,7 @@ internal sealed partial class ClusterGrain(
         LookForUpdates(node);
         AskForDueLooks();
         _ = ForgetUpdatesOfDeleted(node);
+        _ = ForgetRemovedSources(node);
     }
 
     public Task RecordMetrics(NodeName node, NodeMetrics metrics)
@@ -149,7 +150,7 @@ internal sealed partial class ClusterGrain(
         if (!ReferenceEquals(index.RecordPatch(vmid, patches), index))
         {
             await Store(index => index.RecordPatch(vmid, patches));
-            LookAtNextGuest(vmid, patches.Source);
+            LookAtNextGuest(vmid, patches);
             if (patches.Aftercare is not null)
             {
                 AskForDueLooks();
@@ -405,5 +406,8 @@ internal sealed partial class ClusterGrain(
 
         [LoggerMessage(1203, LogLevel.Warning, "Node {Node}: pending updates of deleted guests could not be dropped: {Reason}")]
         public static partial void NotForgotten(ILogger logger, NodeName node, string reason);
+
+        [LoggerMessage(1209, LogLevel.Warning, "{Target}: pending updates of the removed source {Source} could not be dropped: {Reason}")]
+        public static partial void SourceNotForgotten(ILogger logger, string target, string source, string reason);
     }
 }

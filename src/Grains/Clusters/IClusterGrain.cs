@@ -129,6 +129,25 @@ public interface IClusterGrain : IGrainWithStringKey
     [AlwaysInterleave]
     [Alias("HasUnreadNode")]
     Task<bool> HasUnreadNode();
+
+    /// <summary>Counts the images and applications of each machine that has any.</summary>
+    [AlwaysInterleave]
+    [Alias("CountApplications")]
+    Task<IReadOnlyList<ApplicationCount>> CountApplications(ApplicationQuery query, IReadOnlyList<MachineLink> machines);
+
+    /// <summary>Lists images and applications, by machine and name.</summary>
+    [AlwaysInterleave]
+    [Alias("ListApplications")]
+    Task<IReadOnlyList<ApplicationRow>> ListApplications(ApplicationQuery query, IReadOnlyList<MachineLink> machines);
+
+    /// <summary>
+    /// Makes the automatic check of one source of a machine due now. It is not stored: after a restart the next daily check does the same.
+    /// Nothing happens where automatic checks are off, or the machine does not have the source.
+    /// </summary>
+    /// <param name="machine">The machine's id in the API.</param>
+    /// <param name="source">The source.</param>
+    [Alias("CheckSoon")]
+    Task CheckSoon(string machine, string source);
 }
 
 /// <summary>What a campaign decides from.</summary>

@@ -2,6 +2,7 @@ using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Agents;
 using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Targets;
+using NannyOrleans.Domain.Updates;
 using NannyOrleans.Grains.Clusters;
 using NannyOrleans.Protocol.Ids;
 
@@ -97,6 +98,20 @@ public static class FleetReading
         }
 
         return query.Merge(pages);
+    }
+
+    /// <summary>A page of the images and applications of some clusters and machines. All count theirs, and only the page is sent.</summary>
+    public static async Task<PendingPage<ApplicationRow>> ListApplications(
+        this IGrainFactory grains, ApplicationQuery query, IReadOnlyList<ClusterId> part)
+    {
+        var links = (await grains.WithLinks(part)).ToDictionary(cluster => cluster.Id, cluster => cluster.Links);
+        var counted = await Task.WhenAll(part.Select(id => grains.Cluster(id).CountApplications(query, LinksOf(id))));
+        var counts = counted.SelectMany(ofCluster => ofCluster).ToArray();
+        var rows = await Task.WhenAll(ApplicationRows.Parts(counts, query.Skip, query.Take).Select(page =>
+            grains.Cluster(page.Key).ListApplications(query with { Skip = page.Value.Skip, Take = page.Value.Take }, LinksOf(page.Key))));
+        return new(counts.Sum(machine => machine.Count), ApplicationRows.Merge(rows));
+
+        IReadOnlyList<MachineLink> LinksOf(ClusterId id) => links.GetValueOrDefault(id) ?? [];
     }
 
     /// <summary>Names the clusters and machines in which a filter selects anything.</summary>

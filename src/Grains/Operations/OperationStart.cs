@@ -1,9 +1,11 @@
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Exceptions;
+using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Protections;
+using NannyOrleans.Domain.Sources;
 using NannyOrleans.Domain.Targets;
 using NannyOrleans.Domain.Updates;
 using NannyOrleans.Grains.Fleet;
@@ -49,9 +51,9 @@ public static class OperationStart
             return source.Refusal;
         }
 
-        if (!source.Value.IsOn(target))
+        if (SourceRequests.Refused(source.Value, target, route.Value.Name, order.Origin) is { } notThere)
         {
-            return new Refusal("source-not-there", $"{route.Value.Name} has no updates of source {order.Source}.");
+            return notThere;
         }
 
         // The run has selected it earlier, perhaps before another run's update ended.
@@ -99,6 +101,7 @@ public static class OperationStart
         }
 
         var entry = order.At(id, target.Cluster, route.Value, script.Value, now);
+        entry = entry with { Operation = entry.Operation with { CheckedWith = MachineSources.MarkOf(target.Access, order.Source) } };
         var ready = await grains.AddRules(entry with { Asked = new(order.Exclusions, order.Protection) }, target, rules);
 
         // Who has required a snapshot of a hidden VM must not get an update without one.

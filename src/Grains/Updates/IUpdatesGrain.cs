@@ -18,6 +18,10 @@ public interface IUpdatesGrain : IGrainWithIntegerKey
     [Alias("Forget")]
     Task Forget(IReadOnlyList<string> machines);
 
+    /// <summary>Drops the updates of a source that a machine does not have any more, and ends their exposures. Idempotent.</summary>
+    [Alias("ForgetSource")]
+    Task ForgetSource(string machine, string source);
+
     /// <inheritdoc cref="IPendingUpdates.Packages"/>
     [Alias("Packages")]
     Task<PendingPage<PendingPackage>> Packages(PendingQuery query);
@@ -32,6 +36,9 @@ public interface IPendingUpdates
     /// <summary>Drops the updates of machines that are gone, by their ids. Idempotent.</summary>
     Task Forget(IReadOnlyList<string> machines);
 
+    /// <inheritdoc cref="IUpdatesGrain.ForgetSource"/>
+    Task ForgetSource(string machine, string source, DateTimeOffset now);
+
     /// <summary>By package: security updates first, then what most machines lack.</summary>
     Task<PendingPage<PendingPackage>> Packages(PendingQuery query);
 }
@@ -39,11 +46,13 @@ public interface IPendingUpdates
 [Reentrant]
 [StatelessWorker]
 [GrainType("updates")]
-internal sealed class UpdatesGrain(IPendingUpdates updates) : Grain, IUpdatesGrain
+internal sealed class UpdatesGrain(IPendingUpdates updates, TimeProvider clock) : Grain, IUpdatesGrain
 {
     public Task<PendingPage<PendingUpdate>> List(PendingQuery query) => updates.List(query);
 
     public Task Forget(IReadOnlyList<string> machines) => updates.Forget(machines);
+
+    public Task ForgetSource(string machine, string source) => updates.ForgetSource(machine, source, clock.GetUtcNow());
 
     public Task<PendingPage<PendingPackage>> Packages(PendingQuery query) => updates.Packages(query);
 }

@@ -21,6 +21,14 @@ internal sealed class PendingUpdates(IDbContextFactory<HistoryDb> databases) : I
         await database.PendingUpdates.Where(row => machines.Contains(row.Target)).ExecuteDeleteAsync();
     }
 
+    public async Task ForgetSource(string machine, string source, DateTimeOffset now)
+    {
+        await using var database = await databases.CreateDbContextAsync();
+        await database.Exposures.Where(row => row.Target == machine && row.Source == source && row.Until == null)
+            .ExecuteUpdateAsync(set => set.SetProperty(row => row.Until, now.ToUnixTimeMilliseconds()));
+        await database.PendingUpdates.Where(row => row.Target == machine && row.Source == source).ExecuteDeleteAsync();
+    }
+
     public async Task<PendingPage<PendingUpdate>> List(PendingQuery query)
     {
         await using var database = await databases.CreateDbContextAsync();

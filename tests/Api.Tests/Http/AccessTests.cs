@@ -67,6 +67,7 @@ public sealed class AccessTests(SharedServer shared)
         ["DELETE /api/packages/exceptions/{id}"] = "operate",
         ["POST /api/patches"] = "operate",
         ["GET /api/patches"] = "view",
+        ["GET /api/applications"] = "view",
         ["GET /api/updates"] = "view",
         ["GET /api/updates/packages"] = "view",
         ["GET /api/patches/{id}"] = "view",

@@ -29,7 +29,8 @@ public sealed class MachineVerdictTests
     public void What_does_not_apply_or_is_switched_off_does_not_colour_the_verdict()
     {
         var facets = MachineVerdict.Of(Fine with { Release = new("Arch Linux", ReleaseTerm.Rolling), Restart = new(false, true, null) }, Today);
-        Assert.Equal([FacetState.Fine, FacetState.NotApplicable, FacetState.NotApplicable], facets.All.Select(named => named.Facet.State));
+        Assert.Equal(
+            [FacetState.Fine, FacetState.Off, FacetState.NotApplicable, FacetState.NotApplicable], facets.All.Select(named => named.Facet.State));
         Assert.Equal(FacetState.Fine, facets.Verdict);
 
         var off = new Facet(FacetState.Off, "off", "off");
@@ -42,8 +43,8 @@ public sealed class MachineVerdictTests
     {
         PackageFacts[] badPackages =
         [
-            new(null, "it was never checked"), new(1), new(0) { Gaps = [new("no-security-archive", "Add it.")] }, new(0) { Others = 1 },
-            new(0) { WhyOthersUnknown = "app: no answer" }, new(0) { Worse = "unit web: failed" },
+            new(null, "it was never checked"), new(1), new(0) { Gaps = [new("no-security-archive", "Add it.")] },
+            new(0) { Worse = "unit web: failed" },
         ];
         RestartFacts[] badRestarts =
         [

@@ -1,0 +1,63 @@
+namespace NannyOrleans.Domain.Guests;
+
+/// <summary>Decides which sources of applications a guest or machine has. A Proxmox VE host has none.</summary>
+public static class MachineSources
+{
+    /// <summary>The sources that a check of packages looks for, in the order in which they are shown and checked.</summary>
+    public static IReadOnlyList<string> OfApplications { get; } = [SourceName.Compose, SourceName.Podman, SourceName.Application];
+
+    /// <summary>True for one of <see cref="OfApplications"/>.</summary>
+    public static bool IsOfApplications(string? source) => source is SourceName.Compose or SourceName.Podman or SourceName.Application;
+
+    /// <summary>True when the last check of packages has seen the source, an administrator has set it, or its own list has items.</summary>
+    public static bool Has(MachineUpdates updates, GuestAccess? access, string source)
+    {
+        if (IsSeen(updates, source) || (source is SourceName.Application && access is { Applications: [_, ..] }))
+        {
+            return true;
+        }
+
+        return updates.Of(source) is { Applications: [_, ..] } && !IsRemoved(updates, source);
+    }
+
+    /// <summary>True when the last check of packages has seen the source.</summary>
+    public static bool IsSeen(MachineUpdates updates, string source) => updates.Patches?.SourcesSeen?.Contains(source) is true;
+
+    /// <summary>True when the list of a source is from before its program was removed, such as Docker.</summary>
+    public static bool IsRemoved(MachineUpdates updates, string source) =>
+        updates.Patches?.SourcesSeen?.Contains(source) is false && updates.Of(source) is { WasSeen: true };
+
+    /// <summary>The other sources as they are shown. Of one that the machine does not have, only an update that made it worse stays.</summary>
+    public static IReadOnlyList<PatchState>? Present(MachineUpdates updates, GuestAccess? access)
+    {
+        if (updates.OtherSources is null || updates.OtherSources.All(IsThere))
+        {
+            return updates.OtherSources;
+        }
+
+        PatchState[] present =
+        [
+            .. updates.OtherSources.Where(IsThere),
+            .. updates.OtherSources.Where(summary => !IsThere(summary) && summary.Care is not null).Select(WithoutItems),
+        ];
+        return present is [] ? null : present;
+
+        bool IsThere(PatchState summary) => !IsOfApplications(summary.Source) || Has(updates, access, summary.Source);
+    }
+
+    /// <summary>A text that changes with those settings that a check of a source depends on; null when none is set.</summary>
+    public static string? MarkOf(GuestAccess? access, string source)
+    {
+        if (source is not SourceName.Application || access is null or { AllowsCommands: false, AsksForges: false, Applications: [] })
+        {
+            return null;
+        }
+
+        var names = string.Join(',', access.Applications.Order(StringComparer.Ordinal));
+        return $"{(access.AllowsCommands ? "commands" : null)}/{(access.AsksForges ? "forges" : null)}/{names}";
+    }
+
+    /// <summary>What is left of a source that a machine does not have any more.</summary>
+    public static PatchState WithoutItems(PatchState summary) =>
+        summary with { Pending = 0, Security = 0, Failure = null, FailedInstall = null, Applications = [] };
+}

@@ -1,0 +1,32 @@
+using NannyOrleans.Domain.Operations;
+using NannyOrleans.Domain.Targets;
+using NannyOrleans.Domain.Verdicts;
+
+namespace NannyOrleans.Domain.Sources;
+
+/// <summary>Decides whether a source may be checked or installed on a machine.</summary>
+public static class SourceRequests
+{
+    private const string NotThere = "source-not-there";
+
+    /// <summary>Why not; null when it may. A person may know of Docker or an application before any check has seen it.</summary>
+    /// <param name="source">The source.</param>
+    /// <param name="machine">The machine.</param>
+    /// <param name="name">Its name.</param>
+    /// <param name="origin">The way in which it is asked for.</param>
+    public static Refusal? Refused(IUpdateSource source, Target machine, string name, OperationOrigin origin)
+    {
+        if (source is ApplicationSource && machine.IsHost)
+        {
+            var what = ApplicationWords.OfSource(source.Name);
+            return new(NotThere, $"{name} is a Proxmox VE host, where {what} are never checked or updated. Name a guest instead.");
+        }
+
+        if (source.IsOn(machine) || (source is ApplicationSource && origin is OperationOrigin.Person))
+        {
+            return null;
+        }
+
+        return new(NotThere, $"{name} has no updates of source {source.Name}.");
+    }
+}

@@ -1,0 +1,148 @@
+using NannyOrleans.Domain.Exceptions;
+using NannyOrleans.Domain.Guests;
+using NannyOrleans.Domain.Operations;
+using NannyOrleans.Protocol.Jobs;
+
+namespace NannyOrleans.Domain.Updates;
+
+// The items of a source beside packages.
+public static partial class UpdateLedger
+{
+    // A cluster stores the lists of all its guests as one state, and a guest may say anything.
+    private const int MostTextOfItems = 64 * 1024;
+    private const int LongestTextBeyond = 100;
+    private const int LongestAcceptance = 200;
+
+    private static PatchState WithApplications(PatchState summary, PatchState? known, OperationRecord ended)
+    {
+        var isOwn = ended is { Kind: OperationKind.Patch, IsServiceRestart: false };
+        var kept = summary with
+        {
+            Applications = known?.Applications,
+            ListedAt = known?.ListedAt,
+            CheckedWith = isOwn && ended.Mode is PatchMode.DryRun ? ended.CheckedWith : known?.CheckedWith,
+        };
+        if (ended is { Kind: OperationKind.Rollback, Status: OperationStatus.Succeeded })
+        {
+            return kept with { ListedAt = null };
+        }
+
+        if (isOwn && ended is { Mode: PatchMode.DryRun, Failure: null, Findings.Applications: { } listed })
+        {
+            var before = ByName(known?.Applications);
+            var items = listed.DistinctBy(item => item.Name).Select(item => WithEarlierNews(item, before.GetValueOrDefault(item.Name)));
+            return kept with { Applications = Bounded(items.Select(item => WithHolds(item, ended))), ListedAt = ended.CompletedAt };
+        }
+
+        if (isOwn && ended is { Mode: PatchMode.DryRun, Failure: null })
+        {
+            return kept with { Applications = null, ListedAt = null }; // a script that only counts
+        }
+
+        if (!isOwn || ended is not { Mode: PatchMode.Apply, StartedAt: not null } || ended.Evidence is { RolledBack: true })
+        {
+            return kept;
+        }
+
+        // Nobody knows what an installation has left that did not come to its end.
+        if (InstalledBy(ended) is not { } found)
+        {
+            return kept with { ListedAt = null };
+        }
+
+        if (known?.Applications is null && found.Applications is null)
+        {
+            return kept;
+        }
+
+        var merged = Bounded(Merged(known?.Applications ?? [], found).Select(item => WithHolds(item, ended)));
+        var newer = merged.Count(item => item.State is ApplicationState.Newer);
+        return kept with { Applications = merged, Pending = kept.Pending < newer ? newer : kept.Pending };
+    }
+
+    // An installation may list only what it has touched, and asks no registry about the rest.
+    private static IEnumerable<ApplicationSeen> Merged(IReadOnlyList<ApplicationSeen> known, PatchFindings found)
+    {
+        var listed = ByName(found.Applications);
+        var changes = found.Packages.DistinctBy(change => change.Name).ToDictionary(change => change.Name);
+        var failed = found.Failed.ToHashSet();
+        return known.Select(After).UnionBy(listed.Values, item => item.Name);
+
+        ApplicationSeen After(ApplicationSeen before)
+        {
+            var now = listed.GetValueOrDefault(before.Name);
+            if (changes.TryGetValue(before.Name, out var change) && !failed.Contains(before.Name))
+            {
+                return AfterChange(before, now, change);
+            }
+
+            var isNews = now is { State: ApplicationState.Newer } || (now?.Installed is not null && now.Installed != before.Installed);
+            return isNews ? now! : before;
+        }
+    }
+
+    private static ApplicationSeen AfterChange(ApplicationSeen before, ApplicationSeen? listed, PackageChange change)
+    {
+        if (listed is { State: ApplicationState.Newer })
+        {
+            return listed;
+        }
+
+        var installed = listed?.Installed ?? change.To;
+        var after = new ApplicationSeen(before.Name, ApplicationState.Current) { Installed = installed, Origin = before.Origin };
+        if (installed == before.Newest)
+        {
+            return after with { Newest = installed };
+        }
+
+        // A ring installs what was tested, which may not be the newest any more.
+        return after with { State = ApplicationState.Unknown, Reason = "It was not checked since its update. Check it for updates." };
+    }
+
+    // A registry that is silent today does not take back the newer image that it had yesterday.
+    private static ApplicationSeen WithEarlierNews(ApplicationSeen item, ApplicationSeen? before)
+    {
+        var wasNewer = before is { State: ApplicationState.Newer } or { WasNewer: true };
+        return wasNewer && IsUnanswered(item, before!.Installed) ? item with { WasNewer = true, Newest = item.Newest ?? before.Newest } : item;
+    }
+
+    private static bool HasUnansweredUpdate(PatchState summary) => summary.Applications?.Any(item => item.WasNewer) is true;
+
+    // True when an item has no answer now, and nothing says that it has left a version.
+    private static bool IsUnanswered(ApplicationSeen item, string? installedBefore)
+    {
+        var isSame = item.Installed is null || installedBefore is null || item.Installed == installedBefore;
+        return isSame && item is { IsUnknown: true, State: not ApplicationState.BuiltLocally };
+    }
+
+    // Only a person's hold that names the source accepts an item: one for "*" is about something else.
+    private static ApplicationSeen WithHolds(ApplicationSeen item, OperationRecord ended)
+    {
+        var holds = (ended.Exceptions ?? []).Where(hold => HoldChecks.Covers(hold.PackageNames, item.Name))
+            .Where(hold => hold.Versions?.GetValueOrDefault(item.Name) is not { } undone || undone == item.Newest).ToArray();
+        var accepting = holds.FirstOrDefault(hold => hold is { IsOfRollback: false, Versions: null }
+            && !string.IsNullOrWhiteSpace(hold.Reason)
+            && HoldChecks.Covers(hold.PackageNames.Where(name => SourceName.IsPrefixOf(ended.Source, name)), item.Name));
+        var canBeAccepted = item is { IsUnknown: true, WasNewer: false, State: not ApplicationState.RateLimited };
+        return item with { Held = holds is not [], Accepted = canBeAccepted ? Cut(accepting?.Reason, LongestAcceptance) : null };
+    }
+
+    private static ApplicationSeen[] Bounded(IEnumerable<ApplicationSeen> items)
+    {
+        var bounded = new List<ApplicationSeen>();
+        var length = 0;
+        foreach (var item in items.Take(ApplicationSeen.MaxCount))
+        {
+            length += (item.Reason?.Length ?? 0) + (item.Origin?.Length ?? 0);
+            var isBeyond = length > MostTextOfItems;
+            bounded.Add(isBeyond ? item with { Reason = null, Origin = Cut(item.Origin, LongestTextBeyond) } : item);
+        }
+
+        return [.. bounded];
+    }
+
+    private static Dictionary<string, ApplicationSeen> ByName(IReadOnlyList<ApplicationSeen>? items) =>
+        (items ?? []).DistinctBy(item => item.Name).ToDictionary(item => item.Name);
+
+    private static string? Cut(string? text, int longest) => text?.Length > longest ? PrintableText.Of(text[..longest]) : text;
+}
