@@ -92,7 +92,7 @@ internal static class MachineCommands
     private static string Why(JsonObject row, IEnumerable<JsonObject> facets)
     {
         var causes = facets.Where(facet => Listing.Plain(facet["state"]) is "needs-work" or "urgent" or "unknown")
-            .Where(facet => Listing.Plain(facet["code"]) is not "pending");
+            .Where(facet => Listing.Plain(facet["code"]) is not "pending" || facet == row["facets"]!["applications"]);
         var words = causes.Select(facet => Listing.Plain(facet["summary"]));
         if (row["gaps"] is not null)
         {

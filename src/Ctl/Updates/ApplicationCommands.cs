@@ -38,8 +38,10 @@ internal static class ApplicationCommands
     }
 
     /// <summary>A column of versions. A table has 12 digits of a digest.</summary>
-    public static Column Version(string field) =>
-        new(field, row => row[field]) { Words = row => DigestText.Shorten(Listing.Plain(row[field]) ?? string.Empty) };
+    public static Column Version(string name, string? field = null) => new(name, row => row[field ?? name])
+    {
+        Words = row => Listing.Plain(row[field ?? name]) is { } version ? DigestText.Shorten(version) : null,
+    };
 
     private static Command List(string name, string description)
     {

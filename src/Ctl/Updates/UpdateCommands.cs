@@ -15,15 +15,15 @@ internal static class UpdateCommands
 
     private static readonly Column[] Packages =
     [
-        new("package", row => row["package"]), new("version", row => row["available"]),
+        new("package", row => row["package"]), ApplicationCommands.Version("version", "available"),
         new("kind", row => Kind(row)) { Title = string.Empty, Words = KindWords, IsState = true }, new("machines", row => row["machines"]),
         new("since", row => row["since"]) { Time = TimeForm.Day, Rank = 1 },
     ];
 
     private static readonly Column[] ByMachine =
     [
-        new("machine", row => row["name"]), new("package", row => row["package"]), new("installed", row => row["installed"]) { Rank = 2 },
-        new("available", row => row["available"]),
+        new("machine", row => row["name"]), new("package", row => row["package"]),
+        ApplicationCommands.Version("installed") with { Rank = 2 }, ApplicationCommands.Version("available"),
         new("kind", row => Kind(row)) { Title = string.Empty, Words = KindWords, IsState = true }, new("since", row => row["since"])
         {
             Time = TimeForm.Day,

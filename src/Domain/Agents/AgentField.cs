@@ -76,6 +76,7 @@ internal sealed record AgentField(FieldKind Kind, Func<AgentRow, object?> Read)
         ["verdict"] = Text(row => row.Verdict),
         ["packages_state"] = Text(row => row.PackagesState),
         ["restart_state"] = Text(row => row.RestartState),
+        ["applications_state"] = Text(row => row.ApplicationsState),
         ["release_state"] = Text(row => row.ReleaseState),
         ["gaps"] = new(FieldKind.List, row => row.Gaps),
         ["services_to_restart"] = new(FieldKind.List, row => row.ServicesToRestart),

@@ -150,6 +150,9 @@ public abstract record AgentRow
     /// <summary>The state of the facet Packages.</summary>
     public string? PackagesState => FacetStates.Spell(Facets?.Packages.State);
 
+    /// <summary>The state of the facet Applications.</summary>
+    public string? ApplicationsState => FacetStates.Spell(Facets?.Applications.State);
+
     /// <summary>The state of the facet Restart.</summary>
     public string? RestartState => FacetStates.Spell(Facets?.Restart.State);
 
@@ -262,9 +265,9 @@ public abstract record AgentRow
             UptimeSeconds = metrics?.UptimeSeconds,
             PendingUpdates = node.PendingUpdates,
             SecurityUpdates = Standing.Shown(UpdateStatuses.SecurityOn(node), node.Standing),
-            OtherUpdates = node.Updates.SumOfOthers(source => source.Pending),
+            OtherUpdates = OthersPending(node.Updates, node.Standing),
             OtherSecurityUpdates = node.Updates.SumOfOthers(source => source.Security),
-            OtherUpdateFailure = node.Updates.WhyOthersAreUnknown(),
+            OtherUpdateFailure = WhyOthersAreUnknown(node.Updates, node.Standing),
             UpdateStatus = Spell(node.UpdateStatus),
             UpdatesAt = UpdateStatuses.CountedAt(node),
             UpdateFailure = node.Updates.Trouble?.Failure,
@@ -281,6 +284,21 @@ public abstract record AgentRow
             Tags = node.Tags,
             Notes = node.Notes,
         });
+    }
+
+    /// <summary>The pending updates of other sources. None is not zero while an image or application is not known.</summary>
+    protected static int? OthersPending(MachineUpdates updates, Standing? standing)
+    {
+        var pending = updates.SumOfOthers(source => source.Pending);
+        return pending is 0 && standing?.ApplicationsUnknown is not null ? null : pending;
+    }
+
+    /// <summary>Why they are not all known; null when they are, or no other source is known.</summary>
+    protected static Refusal? WhyOthersAreUnknown(MachineUpdates updates, Standing? standing)
+    {
+        var hasLooked = updates.OtherSources is not null || updates.Patches?.SourcesSeen is not null;
+        var ofItems = hasLooked && standing?.ApplicationsUnknown is { } why ? new Refusal(FacetCode.NotChecked, why) : null;
+        return updates.WhyOthersAreUnknown() ?? ofItems;
     }
 
     /// <summary>A family as the guide spells it; null when none is known.</summary>

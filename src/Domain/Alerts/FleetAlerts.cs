@@ -22,6 +22,9 @@ public sealed class FleetAlerts(ClusterView cluster, Roster roster, AlertSetting
     private const int RestartingMinutes = 60;
     private const int UncheckedMinutes = 6 * 60;
 
+    // A registry that is silent gets a second try first.
+    private const int UncheckedApplicationsMinutes = 8 * 60;
+
     /// <summary>How long alerts and digests wait for an unread node: without its guests' groups, rules and mutes miss them.</summary>
     public static readonly TimeSpan WaitForUnread = TimeSpan.FromMinutes(2);
 
@@ -118,9 +121,13 @@ public sealed class FleetAlerts(ClusterView cluster, Roster roster, AlertSetting
         var notChecked = roster.Machines
             .Where(machine => machine.Unchecked is not (null or Roster.NotRunning or Roster.NoAgent or Roster.OfImage or Roster.NoFixes));
         var unknown = Of("unchecked", AlertLevel.Warning, string.Empty, "updates could not be checked");
+        var ofApplications = Of("unchecked", AlertLevel.Warning, "applications", "images or applications could not be checked");
         return
         [
             .. Together(notChecked, unknown with { AfterMinutes = UncheckedMinutes }),
+            .. Together(
+                roster.Machines.Where(machine => machine.ApplicationsUnknown is not null),
+                ofApplications with { AfterMinutes = UncheckedApplicationsMinutes }),
             .. Together(lateSecurity, Of("overdue", AlertLevel.Warning, "security", "security updates are overdue")),
             .. Together(lateOthers, Of("overdue", AlertLevel.Info, "other", "updates are overdue")),
         ];
@@ -150,7 +157,7 @@ public sealed class FleetAlerts(ClusterView cluster, Roster roster, AlertSetting
     public Alert OfFailure(FailedTask task)
     {
         var machine = Machines.GetValueOrDefault(task.Machine);
-        var text = FailureAdvice.Line(machine?.Name ?? task.Machine, new(task.Code, task.Message));
+        var text = FailureAdvice.Line(machine?.Name ?? task.Machine, new(task.Code, Digests.Short(task.Message)));
         var alert = task.Source switch
         {
             null => Of("task-failed", AlertLevel.Error, task.Operation, text),
@@ -228,8 +235,16 @@ public sealed class FleetAlerts(ClusterView cluster, Roster roster, AlertSetting
     // An alert of data format 2 has neither a source nor the time of its failure.
     private bool IsWellAgain(Alert failure)
     {
-        var known = Ledgers.GetValueOrDefault(failure.Machine!)?.Of(failure.Source ?? SourceName.Packages);
-        return UpdateLedger.IsWellSince(known, failure.FailedAt ?? failure.BeganAt);
+        var ledger = Ledgers.GetValueOrDefault(failure.Machine!);
+        var known = ledger?.Of(failure.Source ?? SourceName.Packages);
+        var failedAt = failure.FailedAt ?? failure.BeganAt;
+        if (known is null && MachineSources.IsOfApplications(failure.Source))
+        {
+            // A later check of its packages has not seen the source: Docker was removed.
+            return ledger?.Patches?.SourcesSeen?.Contains(failure.Source) is false && UpdateLedger.HasHeardOf(ledger.Patches, failedAt);
+        }
+
+        return UpdateLedger.IsWellSince(known, failedAt);
     }
 
     private bool IsOfUnknownStorage(Alert alert) =>

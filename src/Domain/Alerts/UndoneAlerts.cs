@@ -22,12 +22,18 @@ public static partial class UndoneAlerts
         // The hold of a rollback has the id of its task.
         var hold = holds.FirstOrDefault(candidate => candidate.Id.Value == alert.Operation && !candidate.IsExpired(now));
         var cause = HoldSentence().Replace(alert.Text, string.Empty);
+        var noun = alert.Source switch
+        {
+            SourceName.Compose or SourceName.Podman => "image",
+            SourceName.Application => "application",
+            _ => "package",
+        };
         var sentence = hold?.PackageNames switch
         {
             null or [] => null,
-            ["*"] => "All packages are held.",
-            [_] => "1 package is held.",
-            var names => $"{names.Count} packages are held.",
+            [var name] when name.EndsWith('*') => $"All {noun}s are held.",
+            [_] => $"1 {noun} is held.",
+            var names => $"{names.Count} {noun}s are held.",
         };
         return alert with { Text = sentence is null ? cause : $"{Message.Line(cause, LongestCause)} {sentence}" };
     }
@@ -35,6 +41,6 @@ public static partial class UndoneAlerts
     /// <summary>True when an alert says that packages are held.</summary>
     public static bool HasHolds(Alert alert) => alert.Code is JobCode.RolledBack && HoldSentence().IsMatch(alert.Text);
 
-    [GeneratedRegex(@" (All|[0-9]{1,6}) (package is|packages are) held\.$")]
+    [GeneratedRegex(@" (All|[0-9]{1,6}) (package|image|application)( is|s are) held\.$")]
     private static partial Regex HoldSentence();
 }

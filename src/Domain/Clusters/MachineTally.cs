@@ -22,6 +22,9 @@ public sealed record MachineTally(
     private static readonly VerdictCounts Nobody = new(0, 0, 0, 0);
     private static readonly MachineTally None = new(0, 0, 0, 0, 0, Nobody, Nobody, Nobody);
 
+    /// <summary>The machines by the state of their images and applications. One without any is in none of the counts.</summary>
+    public VerdictCounts Applications { get; init; } = Nobody;
+
     /// <summary>The pending updates that are known to be for security.</summary>
     public long SecurityUpdates { get; init; }
 
@@ -58,6 +61,7 @@ public sealed record MachineTally(
             VerdictCounts.Of(facets.Select(machine => machine.Restart.State)),
             VerdictCounts.Of(facets.Select(machine => machine.Release.State)))
         {
+            Applications = VerdictCounts.Of(facets.Select(machine => machine.Applications.State)),
             SecurityUpdates = ofHosts.GetValueOrDefault() + ofGuests.GetValueOrDefault(),
             WithoutSnapshot = covered.Count(guest => guest.Seen.NoSnapshot is not null),
             CheckedAt = checks.Where(check => check?.Pending is not null).Max(check => check?.At),
@@ -91,6 +95,7 @@ public sealed record MachineTally(
         VerdictCounts.Sum([Restart, other.Restart])!,
         VerdictCounts.Sum([Release, other.Release])!)
     {
+        Applications = VerdictCounts.Sum([Applications, other.Applications])!,
         SecurityUpdates = SecurityUpdates + other.SecurityUpdates,
         WithoutSnapshot = WithoutSnapshot + other.WithoutSnapshot,
         CheckedAt = new[] { CheckedAt, other.CheckedAt }.Max(),

@@ -35,7 +35,13 @@ internal static class ComplianceReasons
             yield return $"Its updates are not known: {why}.";
         }
 
-        foreach (var (name, facet) in machine.Facets?.All ?? [])
+        // Also where a newer image, which is not overdue yet, gives the facet another state.
+        if (machine.ApplicationsUnknown is { } ofApplications)
+        {
+            yield return ofApplications;
+        }
+
+        foreach (var (name, facet) in (machine.Facets?.All ?? []).Where(named => named.Name is not nameof(Facets.Applications)))
         {
             // Only a gap in the repositories adds something to the sentence above.
             var isSaid = machine.Unchecked is not null && facet == machine.Facets!.Packages && facet.Code is not FacetCode.NoFixes;

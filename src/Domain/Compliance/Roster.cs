@@ -92,6 +92,8 @@ public sealed record Roster(
                 Os = standing?.Release,
                 Facets = standing?.Facets,
                 Gaps = standing?.Gaps,
+                ApplicationsUnknown = why is null ? standing?.ApplicationsUnknown : null,
+                ApplicationsRemark = standing?.ApplicationsRemark,
                 OldCodeStartedAt = standing?.OldSince,
             };
         }
@@ -115,7 +117,13 @@ public sealed record Roster(
     /// <summary>This roster for a later day on which the server did not look.</summary>
     public Roster Stale() => this with
     {
-        Machines = [.. Machines.Select(machine => machine with { Unchecked = "the server did not look that day", Facets = null })],
+        Machines = [.. Machines.Select(machine => machine with
+        {
+            Unchecked = "the server did not look that day",
+            Facets = null,
+            ApplicationsUnknown = null,
+            ApplicationsRemark = null,
+        })],
     };
 
     private static string? WhyUnchecked(NodeView node, DateTimeOffset now)
@@ -175,6 +183,14 @@ public sealed record RosterMachine(string Id, string Name, IReadOnlyList<string>
     /// <summary>The codes of the reasons why fixes can't arrive; null when they can.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? Gaps { get; init; }
+
+    /// <summary>What is not known of its images and applications; null when all is, or its packages are not known either.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? ApplicationsUnknown { get; init; }
+
+    /// <summary>Those that are pinned, managed or accepted, in whole sentences; null for none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? ApplicationsRemark { get; init; }
 
     /// <summary>See <see cref="RestartFacts.OldSince"/>.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]

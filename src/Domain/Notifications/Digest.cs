@@ -101,6 +101,12 @@ public static class Digest
         yield return $"Machines: {verdicts.Fine} fine, {verdicts.NeedsWork} with work to do, {verdicts.Urgent} urgent, "
             + $"{verdicts.Unknown} not checked.";
 
+        var withNewer = machines.Where(machine => machine.Facets?.Applications.Code is FacetCode.Pending).Select(machine => machine.Name);
+        if (withNewer.ToArray() is [_, ..] behind)
+        {
+            yield return $"Images or applications have newer versions on {Some(behind)}.";
+        }
+
         // Repositories without fixes are among what is not checked.
         var notRestarted = VerdictAlerts.OfOldCode(machines.Where(machine => machine.Facets?.Restart.NeedsWork is true));
         foreach (var found in VerdictAlerts.OfReleases(machines).Prepend(notRestarted))
@@ -119,6 +125,11 @@ public static class Digest
         {
             var names = sameReason.Select(machine => machine.Name).ToArray();
             yield return $"Not checked, because {sameReason.Key}: {Some(names)}.";
+        }
+
+        if (machines.Where(machine => machine.ApplicationsUnknown is not null).Select(machine => machine.Name).ToArray() is [_, ..] unknown)
+        {
+            yield return $"Images or applications are not checked on {Some(unknown)}.";
         }
     }
 

@@ -67,7 +67,18 @@ internal static class FleetWords
 
     /// <summary>The figures of each facet, in the order of the marks.</summary>
     public static FleetFacet[] Facets(MachineTally tally, PatchCounts patches) =>
-        [OfPackages(tally, patches), OfRestart(tally.Restart), OfRelease(tally.Release)];
+        [OfPackages(tally, patches), OfApplications(tally.Applications), OfRestart(tally.Restart), OfRelease(tally.Release)];
+
+    private static FleetFacet OfApplications(VerdictCounts counts)
+    {
+        var facet = new FleetFacet("Applications", Glyph.Package, Worst(counts), "/guests?state=applications");
+        if (counts.NeedsWork is 0)
+        {
+            return WithoutWork(facet, counts, "Nothing newer", "with nothing newer");
+        }
+
+        return facet with { Figure = Show.Count(counts.NeedsWork, "machine needs work", "machines need work"), Detail = NotChecked(counts) };
+    }
 
     private static FleetFacet OfPackages(MachineTally tally, PatchCounts patches)
     {

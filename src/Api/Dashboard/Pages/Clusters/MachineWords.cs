@@ -32,6 +32,7 @@ internal static class MachineWords
         var worst = facets.All.Select(named => named.Facet).MaxBy(facet => facet.State)!;
         return worst.Code switch
         {
+            FacetCode.Pending when worst == facets.Applications => $"Its applications need work: {worst.Summary}.",
             FacetCode.Pending => $"It lacks {worst.Summary}.",
             FacetCode.Worse => "It is worse since an update.",
             FacetCode.RestartNeeded => "It needs a restart.",

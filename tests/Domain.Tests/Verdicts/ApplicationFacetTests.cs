@@ -1,0 +1,138 @@
+using NannyOrleans.Domain.Clusters;
+using NannyOrleans.Domain.Guests;
+using NannyOrleans.Domain.Operations;
+using NannyOrleans.Domain.Updates;
+using NannyOrleans.Domain.Verdicts;
+using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Protocol.Jobs;
+
+namespace NannyOrleans.Domain.Tests.Verdicts;
+
+public sealed class ApplicationFacetTests
+{
+    private static readonly DateTimeOffset Noon = new(2026, 11, 23, 12, 0, 0, TimeSpan.Zero);
+    private static readonly ApplicationSeen Db = new("compose:shop/db", ApplicationState.Current) { Installed = "1", Newest = "1" };
+    private static readonly ApplicationSeen Web = new("compose:shop/web", ApplicationState.Newer) { Installed = "1", Newest = "2" };
+    private MachineUpdates known = new(null, null);
+    private int minutes;
+
+    [Theory]
+    [InlineData(ApplicationState.Current, FacetState.Fine, "1 image is the newest build of its tag")]
+    [InlineData(ApplicationState.Newer, FacetState.NeedsWork, "1 newer image")]
+    [InlineData(ApplicationState.Pinned, FacetState.NotApplicable, "1 pinned")]
+    [InlineData(ApplicationState.Managed, FacetState.NotApplicable, "1 managed elsewhere")]
+    [InlineData(ApplicationState.BuiltLocally, FacetState.Unknown, "1 image not checked")]
+    [InlineData(ApplicationState.Unauthorized, FacetState.Unknown, "1 image not checked")]
+    [InlineData(ApplicationState.RateLimited, FacetState.Unknown, "1 image not checked")]
+    [InlineData(ApplicationState.NoAnswer, FacetState.Unknown, "1 image not checked")]
+    [InlineData(ApplicationState.Unknown, FacetState.Unknown, "1 image not checked")]
+    public void Only_an_image_that_was_compared_is_fine(ApplicationState item, FacetState state, string summary)
+    {
+        Take(Sees("compose"), Check(Web with { State = item }));
+        Assert.Equal((state, summary), (Judged().State, Judged().Summary));
+    }
+
+    [Fact]
+    public void What_was_not_checked_lately_is_unknown_and_what_was_not_looked_for_is_no_blocker()
+    {
+        Assert.Equal(FacetState.Unknown, Judged().State);
+        Take(Sees(null));
+        Assert.Equal(FacetCode.NotLookedFor, Judged().Code);
+        Take(Sees("compose"));
+        Assert.Contains("never checked", Judged().Reason, StringComparison.Ordinal);
+        Take(Check(Db));
+        Assert.Equal((FacetState.Fine, FacetState.Unknown), (Judged().State, Judged(days: 3).State));
+    }
+
+    [Theory]
+    [InlineData("compose:shop/web", "built by our CI", false, FacetState.Fine)]
+    [InlineData("compose:shop/web", null, false, FacetState.Unknown)]
+    [InlineData("*", "frozen", false, FacetState.Unknown)]
+    [InlineData("compose:*", "undone", true, FacetState.Unknown)]
+    public void A_persons_hold_with_a_reason_accepts_an_item(string name, string? reason, bool isOfRollback, FacetState state)
+    {
+        var sees = Sees("compose");
+        var check = Check(Db, Web with { State = ApplicationState.BuiltLocally });
+        Take(sees, check with { Exceptions = [new("hold", [name], reason) { IsOfRollback = isOfRollback }] });
+        Assert.Equal(state, Judged().State);
+        Assert.Contains(Web.Name, Judged().Reason, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void The_list_survives_an_installation_that_lists_a_part_and_is_in_doubt_after_a_rollback()
+    {
+        Take(Sees("compose"), Check(Db, Web));
+        var installation = Check(Web) with { Mode = PatchMode.Apply };
+        Take(installation with { Findings = installation.Findings! with { Applications = [] } });
+        Assert.Equal("2 images are the newest builds of their tags", Judged().Summary);
+
+        Take(Sees(null) with { Kind = OperationKind.Rollback, Mode = null, Findings = null });
+        Assert.Equal((FacetState.Unknown, 2), (Judged().State, known.Of("compose")!.Applications!.Count));
+    }
+
+    [Fact]
+    public void A_source_that_a_person_has_checked_is_there_and_one_whose_engine_was_removed_is_not()
+    {
+        Take(Sees(), Check(Web));
+        Assert.True(MachineSources.Has(known, null, "compose"));
+        Take(Sees("compose"), Check(Web), Sees());
+        Assert.False(MachineSources.Has(known, null, "compose"));
+        Assert.Null(MachineSources.Present(known, null));
+    }
+
+    [Fact]
+    public void A_silent_registry_closes_no_exposure()
+    {
+        var first = UpdateLedger.TakeList(new([], []), Check(Web), Noon);
+        var silent = UpdateLedger.TakeList(first, Check(Web with { State = ApplicationState.NoAnswer }), Noon.AddDays(1));
+        Assert.Equal((Noon, null), (Assert.Single(silent.Pending).Since, Assert.Single(silent.Exposures).Until));
+        var current = UpdateLedger.TakeList(silent, Check(Web with { State = ApplicationState.Current }), Noon.AddDays(2));
+        Assert.NotNull(Assert.Single(current.Exposures).Until);
+    }
+
+    [Fact]
+    public void A_page_takes_its_part_of_each_cluster()
+    {
+        var one = ClusterId.Parse("c0123456789abcdef");
+        var other = ClusterId.Parse("cfedcba9876543210");
+        var parts = ApplicationRows.Parts([new(one, "1", "a", 3), new(one, "3", "c", 9), new(other, "2", "b", 2)], skip: 2, take: 5);
+        Assert.Equal(((2, 3), (0, 2)), (parts[one], parts[other]));
+    }
+
+    [Fact]
+    public void A_person_reads_12_digits_of_a_digest() => Assert.Equal(
+        "aaaaaaaaaaaa → web@sha256:bbbbbbbbbbbb", Digests.Short($"sha256:{new string('a', 64)} → web@sha256:{new string('b', 64)}"));
+
+    private void Take(params OperationRecord[] ended) => known = ended.Aggregate(known, UpdateLedger.Take);
+
+    private Facet Judged(int days = 0) =>
+        ApplicationVerdict.Of(new ViewApplications(known, null, Noon.AddDays(days), TimeSpan.FromDays(2)).Facts());
+
+    private OperationRecord Check(params ApplicationSeen[] items)
+    {
+        var check = Sees(null);
+        var newer = items.Where(item => item.State is ApplicationState.Newer);
+        PackageChange[] plan = [.. newer.Select(item => new PackageChange(item.Name, item.Installed, item.Newest!, false, null))];
+        return check with { Source = "compose", Findings = check.Findings! with { Packages = plan, Applications = items } };
+    }
+
+    private OperationRecord Sees(params string[]? sources)
+    {
+        var at = Noon.AddMinutes(++minutes);
+        return new()
+        {
+            Id = JobId.Parse($"01J{minutes:D23}"),
+            Cluster = ClusterId.Parse("c0123456789abcdef"),
+            Vmid = new(100),
+            Name = "shop",
+            Node = NodeName.Parse("pve1"),
+            Mode = PatchMode.DryRun,
+            RequestedBy = "ann",
+            CreatedAt = at,
+            StartedAt = at,
+            CompletedAt = at,
+            Status = OperationStatus.Succeeded,
+            Findings = new(PatchMode.DryRun, [], [], [], [], [], false, [], null) { SourcesSeen = sources },
+        };
+    }
+}
