@@ -104,6 +104,10 @@ internal sealed record BatchView(
     IReadOnlyDictionary<string, int> Counts,
     IReadOnlyList<BatchTargetView> Targets)
 {
+    /// <summary>The number of its machines, where each has a target for each of its sources; absent otherwise.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public int? Machines { get; init; }
+
     /// <summary>When the batch starts; null for at once.</summary>
     public DateTimeOffset? StartAt { get; init; }
 
@@ -125,9 +129,11 @@ internal sealed record BatchView(
                 BatchTargetView.Of(target, status) with { WaitingFor = progress.Waits?.GetValueOrDefault(target.Operation) }),
         ];
         return new(
-            batch.Id!.Value.Value, batch.Order!.Mode, batch.Order.Exclusions, batch.Order.RequestedBy, batch.CreatedAt, progress.IsDone, batch.Cancelled, targets.Length,
+            batch.Id!.Value.Value, batch.Order!.Mode, batch.Order.AskedExclusions(), batch.Order.RequestedBy, batch.CreatedAt,
+            progress.IsDone, batch.Cancelled, targets.Length,
             targets.CountBy(target => target.Status).OrderBy(count => count.Key, StringComparer.Ordinal).ToDictionary(), targets)
         {
+            Machines = batch.NamesSources ? BatchSources.ByMachine(batch).Count() : null,
             StartAt = batch.Order.StartAt,
             ServicesOnly = batch.Order.ServicesOnly,
         };
@@ -141,8 +147,12 @@ internal sealed record BatchView(
 /// <param name="Refusal">Why there is no operation; null otherwise.</param>
 internal sealed record BatchTargetView(string AgentId, string? OperationId, string Status, Refusal? Refusal)
 {
-    /// <summary>The group that the target waits for; null when none.</summary>
+    /// <summary>The group or earlier source that the target waits for; null when none.</summary>
     public string? WaitingFor { get; init; }
+
+    /// <summary>The source that this task is for; absent where the request has one <c>source</c>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Source { get; init; }
 
     /// <summary>The view of a target and its operation's status.</summary>
     public static BatchTargetView Of(BatchTarget target, OperationStatus? status) => new(
@@ -154,5 +164,8 @@ internal sealed record BatchTargetView(string AgentId, string? OperationId, stri
             BatchStep.Waiting => "waiting",
             _ => status?.ToString().ToLowerInvariant() ?? "dropped",
         },
-        target.Refusal);
+        target.Refusal)
+    {
+        Source = target.Source,
+    };
 }

@@ -2,6 +2,7 @@ using System.Text.Json;
 using NannyOrleans.Api.Audit;
 using NannyOrleans.Api.Http;
 using NannyOrleans.Api.Patches;
+using NannyOrleans.Domain;
 using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
@@ -67,6 +68,12 @@ internal record CampaignRequest(string? Mode) : IAudited
     /// <summary>Whether the update of each guest restarts its services that run old code. No service of a host is restarted.</summary>
     public bool RestartServices { get; init; }
 
+    /// <summary>Only <c>packages</c>: a rolling update installs no other source, on hosts or guests.</summary>
+    public string? Source { get; init; }
+
+    /// <summary>The same as a list.</summary>
+    public IReadOnlyList<string?>? Sources { get; init; }
+
     /// <summary>For each node the dry run it is approved from.</summary>
     public IReadOnlyDictionary<string, string?>? Plans { get; init; }
 
@@ -105,6 +112,12 @@ internal record CampaignRequest(string? Mode) : IAudited
         {
             errors["guest_tag"] = [guests is GuestsFirst.Tagged
                 ? "It is missing: the tag of the guests that are updated first." : "It goes with guests \"tagged\" alone."];
+        }
+
+        if (Source is not (null or SourceName.Packages) || Sources is not (null or [SourceName.Packages]))
+        {
+            errors[Sources is null ? "source" : "sources"] =
+                ["A rolling update installs packages alone. For images and applications, give the guests a schedule of their own."];
         }
 
         return errors.Count > 0 ? (null, errors) : (order, errors);

@@ -3,6 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using NannyOrleans.Api.PackageHolds;
 using NannyOrleans.Domain.Exceptions;
+using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Targets;
 using NannyOrleans.Grains.Exceptions;
 using NannyOrleans.Grains.Operations;
@@ -216,9 +217,9 @@ internal sealed class HoldSection(Draft draft) : Section(draft)
     /// <summary>A hold's fields beside its machine.</summary>
     private sealed record HoldEntry(IReadOnlyList<string>? Packages = null, string? Reason = null, string? ExpiresAt = null)
     {
-        public bool HasPackagesOf(ExceptionRecord hold) => hold.PackageNames.ToHashSet().SetEquals(Packages ?? []);
+        public bool HasPackagesOf(ExceptionRecord hold) => hold.PackageNames.ToHashSet().SetEquals(Names());
 
-        public bool HasAllOf(ExceptionRecord hold) => hold.PackageNames.ToHashSet().IsSubsetOf(Packages ?? []);
+        public bool HasAllOf(ExceptionRecord hold) => hold.PackageNames.ToHashSet().IsSubsetOf(Names());
 
         public string? Why() => string.IsNullOrWhiteSpace(Reason) ? null : Reason.Trim();
 
@@ -234,5 +235,7 @@ internal sealed class HoldSection(Draft draft) : Section(draft)
 
             return fields.Deserialize<ExceptionRequest>(Fields.Json)!;
         }
+
+        private IEnumerable<string> Names() => (Packages ?? []).Select(name => SourcePatterns.Read(name ?? string.Empty));
     }
 }

@@ -5,6 +5,7 @@ using NannyOrleans.Api.Schedules;
 using NannyOrleans.Domain.Agents;
 using NannyOrleans.Domain.Batches;
 using NannyOrleans.Domain.Groups;
+using NannyOrleans.Domain.Operations;
 using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Api.Groups;
@@ -73,7 +74,7 @@ public sealed record GroupSpec : IAudited
             Chosen = chosen,
             Tags = errors.ReadTexts("tags", Tags),
             Pools = errors.ReadTexts("pools", Pools),
-            HeldPackages = errors.ReadTexts("held_packages", HeldPackages),
+            HeldPackages = [.. errors.ReadTexts("held_packages", HeldPackages).Select(SourcePatterns.Read).Distinct()],
             MaxUnavailable = errors.ReadNumber("max_unavailable", MaxUnavailable, 1, BatchState.MaxTargets),
             After = errors.ReadTexts("after", After),
             StopAfterFailures = errors.ReadNumber("stop_after_failures", StopAfterFailures, 1, BatchState.MaxTargets),

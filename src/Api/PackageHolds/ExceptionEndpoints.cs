@@ -59,6 +59,11 @@ internal static class ExceptionEndpoints
         }
 
         var doubt = HoldChecks.Doubt(name, asked.PackageNames!, held, await grains.PendingOn(target));
+        if (body.Value.Understood() is { } understood)
+        {
+            doubt = $"{understood} {doubt}".TrimEnd();
+        }
+
         var added = await Exceptions(grains).Add(new()
         {
             Id = ExceptionId.Parse(Ulid.NewUlid(now).ToString()),

@@ -1,8 +1,10 @@
 using System.Text.Json;
 using NannyOrleans.Api.Audit;
 using NannyOrleans.Api.Http;
+using NannyOrleans.Api.Patches;
 using NannyOrleans.Domain.Exceptions;
 using NannyOrleans.Domain.Guests;
+using NannyOrleans.Domain.Operations;
 using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Api.PackageHolds;
@@ -14,6 +16,9 @@ internal sealed record ExceptionRequest : IAudited
 
     /// <summary>The longest reason, in characters.</summary>
     public const int MaxReason = 1000;
+
+    /// <summary>How the items of other sources than packages are written.</summary>
+    public const string OtherItems = "An image is compose:PROJECT/SERVICE or podman:UNIT/CONTAINER, an application is application:NAME.";
 
     /// <summary>The host, guest or machine, by its id or any short form of it: a text. Only in POST.</summary>
     public JsonElement AgentId { get; init; }
@@ -62,6 +67,25 @@ internal sealed record ExceptionRequest : IAudited
         return errors.Count is 0 ? (change, errors) : (null, errors);
     }
 
+    /// <summary>Says which names of a valid request are held under another name than was typed; null when none is.</summary>
+    public string? Understood()
+    {
+        if (PackageNames.ValueKind is not JsonValueKind.Array)
+        {
+            return null;
+        }
+
+        var changed = PackageNames.EnumerateArray().Select(name => Text(name)!).Where(name => SourcePatterns.Read(name) != name).ToArray();
+        if (changed is [])
+        {
+            return null;
+        }
+
+        var held = $"It holds {string.Join(", ", changed.Take(3).Select(SourcePatterns.Read))}.";
+        var namesVersion = changed.Any(name => name.Contains('=') || name.Contains("@sha256:", StringComparison.Ordinal));
+        return namesVersion ? $"{held} Your hold has no version: what runs now stays until you release it." : held;
+    }
+
     /// <summary>The text of the end; null when it has none.</summary>
     public string? EndText() => ExpiresAt.ValueKind is JsonValueKind.String ? Text(ExpiresAt) : null;
 
@@ -84,16 +108,17 @@ internal sealed record ExceptionRequest : IAudited
             return null;
         }
 
-        string?[] names = [.. PackageNames.EnumerateArray().Select(name => name.ValueKind is JsonValueKind.String ? Text(name) : null)];
+        var typed = PackageNames.EnumerateArray().Select(name => name.ValueKind is JsonValueKind.String ? Text(name) : null);
+        string[] names = [.. typed.Select(name => SourcePatterns.Read(name ?? string.Empty))];
         for (var i = 0; i < names.Length && errors.Count < 20; i++)
         {
             if (!PackagePattern.IsOfAnySource(names[i]))
             {
-                errors[$"package_names[{i}]"] = ["It must be a package name, or a glob with *, of letters, digits and + - . _ @ : at most 128 long."];
+                errors[$"package_names[{i}]"] = [$"{PatchRequest.WrongPattern} {OtherItems}"];
             }
         }
 
-        return errors.Count is 0 ? [.. names.OfType<string>().Distinct(StringComparer.Ordinal)] : null;
+        return errors.Count is 0 ? [.. names.Distinct(StringComparer.Ordinal)] : null;
     }
 
     private Change<string?>? ReadReason(Dictionary<string, string[]> errors)

@@ -7,6 +7,7 @@ using NannyOrleans.Domain.Agents;
 using NannyOrleans.Domain.Batches;
 using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Operations;
+using NannyOrleans.Domain.Sources;
 using NannyOrleans.Domain.Targets;
 using NannyOrleans.Grains.Batches;
 using NannyOrleans.Grains.Fleet;
@@ -22,8 +23,10 @@ internal static class BatchStart
     private const int Few = 10;
 
     /// <summary>Starts the batch, or says with a validation problem or another why not.</summary>
-    public static async Task<(BatchView? Batch, IResult? Problem)> Start(PatchRequest request, JobId id, PatchOrder order, Requester who, IGrainFactory grains, DateTimeOffset now)
+    public static async Task<(BatchView? Batch, IResult? Problem)> Start(
+        PatchRequest request, JobId id, PatchOrder order, Requester who, IGrainFactory grains, UpdateSources sources, DateTimeOffset now)
     {
+        var tasks = new SourceTasks(grains, sources, now);
         var known = request.AgentIds is { Count: <= Few } ? [] : Places(await grains.ReadTopology(Sight.All), who);
         List<BatchTarget> targets;
         if (request.Filter is { } filter)
@@ -55,16 +58,31 @@ internal static class BatchStart
         }
         else
         {
-            targets = [];
+            var named = new List<(BatchTarget Target, JobId[] Plans)>();
             foreach (var typed in request.AgentIds!.OfType<string>().DistinctBy(text => text.Trim(), StringComparer.Ordinal))
             {
                 var text = typed.Trim();
                 var target = known.TryGetValue(text, out var place) ? Target(text, place, now) : await Resolve(text, who, grains, now);
-                targets.Add(target with { Plan = request.PlanOf(typed) });
+                named.Add((target, request.PlansOf(typed)));
             }
 
             // Two forms of one id are one target.
-            targets = [.. targets.DistinctBy(target => (target.AgentId, target.Step))];
+            targets = [];
+            foreach (var (target, plans) in named.DistinctBy(machine => (machine.Target.AgentId, machine.Target.Step)))
+            {
+                targets.AddRange(plans is [] ? [target] : await tasks.OfPlans(target, plans, request.Sources));
+            }
+        }
+
+        if (request is { Sources: not null, Plans: null })
+        {
+            targets = await tasks.OfSources(targets, order);
+        }
+
+        if (targets.Count > BatchState.MaxTargets)
+        {
+            var tooMany = $"These machines would get {targets.Count} tasks; the limit is {BatchState.MaxTargets}. Split the request.";
+            return (null, Problems.Invalid(new Dictionary<string, string[]> { ["sources"] = [tooMany] }));
         }
 
         if (order.Protection is not null && who.Reach.Clusters is not null)
@@ -77,7 +95,8 @@ internal static class BatchStart
             }
         }
 
-        var batch = new BatchState { Id = id, Order = order, CreatedAt = now, Targets = targets };
+        var batch = new BatchState { Id = id, Order = order.Guarded(), CreatedAt = now, Targets = targets };
+        batch = batch with { TakesTurns = batch.NamesSources };
         try
         {
             await grains.GetGrain<IBatchGrain>(id.Value).Start(batch);

@@ -18,7 +18,7 @@ internal static class PatchEndpoints
         var patches = routes.MapGroup("/api/patches").WithTags("Patches");
         patches.MapPost("/", Start).Needs(Powers.Operate).WithName("StartPatch")
             .WithSummary(
-                "Check for updates or install them on one machine. With agent_ids or a filter it does so on many, and returns a batch.")
+                "Check for updates or install them on one machine. With agent_ids, a filter or several sources it returns a batch.")
             .AnswersOneOf(StatusCodes.Status202Accepted, typeof(PatchView), typeof(BatchView));
         patches.MapGet("/", List).Needs(Powers.View).WithName("ListPatches")
             .WithSummary("List update tasks, running and ended, newest first, 100 a page. The total is in X-Total-Count.")
@@ -43,7 +43,7 @@ internal static class PatchEndpoints
         }
 
         notice.SayTime("start_at", body.Value.StartAt, clock.GetUtcNow());
-        return await StartChecked(body.Value, who, grains, settings, log, clock);
+        return await StartChecked(body.Value.Resolved(settings.Sources), who, grains, settings, log, clock);
     }
 
     /// <summary>Starts what a request without errors asks for.</summary>
@@ -55,7 +55,7 @@ internal static class PatchEndpoints
         if (request.IsBatch)
         {
             var (batch, wrong) = await BatchStart.Start(
-                request, id, request.BatchOrder(who.Name, clock.GetUtcNow()), who, grains, clock.GetUtcNow());
+                request, id, request.BatchOrder(who.Name, clock.GetUtcNow()), who, grains, settings.Sources, clock.GetUtcNow());
             return batch is not null
                 ? TypedResults.Accepted($"{BatchEndpoints.Path}/{id}", batch)
                 : wrong is ProblemHttpResult failed ? failed : (ValidationProblem)wrong!;

@@ -34,6 +34,8 @@ internal sealed record PatchRequest(string? AgentId = null, [property: Required]
     /// <summary>Whether it is for many targets.</summary>
     internal bool IsBatch => AgentIds is not null || Filter is not null;
 
+    private const int MostPlans = 10;
+
     private bool exclusionsGiven;
 
     /// <summary>
@@ -59,6 +61,12 @@ internal sealed record PatchRequest(string? AgentId = null, [property: Required]
     /// <summary>The source of the updates. Absent: as the plan, or <c>packages</c>.</summary>
     public string? Source { get; init; }
 
+    /// <summary>
+    /// Instead of <c>source</c>: several, such as <c>packages</c> and <c>compose</c>, or <c>applications</c> or <c>all</c>. Each machine
+    /// gets a task for each of them that it has, packages first.
+    /// </summary>
+    public IReadOnlyList<string?>? Sources { get; init; }
+
     /// <summary>Only security updates. Absent: as the plan, or all.</summary>
     public bool? SecurityOnly { get; init; }
 
@@ -81,7 +89,8 @@ internal sealed record PatchRequest(string? AgentId = null, [property: Required]
     public string? Plan { get; init; }
 
     /// <summary>
-    /// The same for a batch: for each of <c>agent_ids</c> its dry run. Each target is installed with the options of its dry run.
+    /// The same for a batch: for each of <c>agent_ids</c> its dry run, or those of several sources with commas between. Each target is
+    /// installed with the options of its dry run.
     /// </summary>
     public IReadOnlyDictionary<string, string?>? Plans { get; init; }
 
@@ -97,17 +106,53 @@ internal sealed record PatchRequest(string? AgentId = null, [property: Required]
     /// <summary>The dry run that <see cref="Plan"/> names; null without one.</summary>
     internal JobId? DryRun => JobId.TryParse(Plan, null, out var run) ? run : null;
 
-    /// <summary>The dry run that <see cref="Plans"/> names for one of <see cref="AgentIds"/>; null without one.</summary>
-    internal JobId? PlanOf(string target) => JobId.TryParse(Plans?.GetValueOrDefault(target), null, out var run) ? run : null;
+    /// <summary>The dry runs that <see cref="Plans"/> names for one of <see cref="AgentIds"/>; none when any of them is no id.</summary>
+    internal JobId[] PlansOf(string target)
+    {
+        var texts = Plans?.GetValueOrDefault(target)?.Split(',', StringSplitOptions.TrimEntries) ?? [];
+        if (texts.Length > MostPlans || !texts.All(text => JobId.TryParse(text, null, out _)))
+        {
+            return [];
+        }
 
-    /// <summary>The order this is, of a request without <see cref="Errors"/>. What is left out is as in the plan.</summary>
+        return [.. texts.Select(text => JobId.Parse(text)).Distinct()];
+    }
+
+    /// <summary>
+    /// A request without <see cref="Errors"/> with the names of its sources. One machine with several sources is a batch. With
+    /// <see cref="Sources"/> left, machines get only the sources that they have.
+    /// </summary>
+    internal PatchRequest Resolved(UpdateSources sources)
+    {
+        if (Source is null && Sources is null)
+        {
+            return this;
+        }
+
+        string[] names = [.. Chosen(sources).Value!.Select(source => source.Name)];
+        if (names.Length is 1 && (Sources is null || !IsBatch))
+        {
+            return this with { Source = names[0], Sources = null };
+        }
+
+        return this with { Source = names[0], Sources = names, AgentId = null, AgentIds = IsBatch ? AgentIds : [AgentId] };
+    }
+
+    /// <summary>The order this is, of a <see cref="Resolved"/> request. What is left out is as in the plan.</summary>
     /// <param name="requestedBy">Who asks.</param>
     /// <param name="run">The plan's dry run; null without one.</param>
     /// <param name="plan">What that listed; null without one.</param>
-    internal PatchOrder Order(string requestedBy, OperationRecord? run, PinnedPlan? plan) =>
-        FixedOrder ?? new(ModeOf(Mode)!.Value, ExclusionsWith(run?.Exclusions ?? []), requestedBy)
+    internal PatchOrder Order(string requestedBy, OperationRecord? run, PinnedPlan? plan)
+    {
+        if (FixedOrder is not null)
+        {
+            return FixedOrder;
+        }
+
+        var order = new PatchOrder(ModeOf(Mode)!.Value, ExclusionsWith(run?.Exclusions ?? []), requestedBy)
         {
             Source = Source ?? run?.Source ?? SourceName.Packages,
+            Sources = Sources is { Count: > 1 } ? [.. Sources.OfType<string>()] : null,
             SecurityOnly = SecurityOnly ?? run?.SecurityOnly ?? false,
             Autoremove = Autoremove ?? run?.Autoremove ?? false,
             StartStopped = StartStopped,
@@ -119,6 +164,8 @@ internal sealed record PatchRequest(string? AgentId = null, [property: Required]
             Versions = run?.Versions,
             Packages = Packages?.OfType<string>().ToArray(),
         };
+        return order.Sources is null ? order.For(order.Source) : order;
+    }
 
     /// <summary>The order of a batch, with its start if it starts later.</summary>
     internal PatchOrder BatchOrder(string requestedBy, DateTimeOffset now)
@@ -178,14 +225,14 @@ internal sealed record PatchRequest(string? AgentId = null, [property: Required]
             errors["start_at"] = ["It must be a time within the next 30 days."];
         }
 
-        var source = sources.Find(Source ?? SourceName.Packages);
-        if (source.IsRefused)
+        var chosen = Chosen(sources);
+        if (chosen.IsRefused)
         {
-            errors["source"] = [source.Refusal.Message];
+            errors[Sources is null ? "source" : "sources"] = [chosen.Refusal.Message];
         }
-        else if (Packages is { Count: 0 or > PackagePattern.MaxCount } || Packages?.All(source.Value.IsItem) is false)
+        else
         {
-            errors["packages"] = [$"It must be 1 to {PackagePattern.MaxCount} package names, without globs."];
+            CheckSources(errors, chosen.Value);
         }
 
         if (Protection is { Probes: [_, ..] })
@@ -215,10 +262,14 @@ internal sealed record PatchRequest(string? AgentId = null, [property: Required]
 
         for (var i = 0; i < exclusions.Count && errors.Count < 20; i++)
         {
-            var isOfSource = Source is not (null or SourceName.Packages) && PackagePattern.IsOfAnySource(exclusions[i]);
-            if (!isOfSource && !PackagePattern.IsValid(exclusions[i]))
+            var name = SourcePatterns.Read(exclusions[i] ?? string.Empty);
+            if (!PackagePattern.IsOfAnySource(name))
             {
                 errors[$"exclusions[{i}]"] = [WrongPattern];
+            }
+            else if (chosen.Value is [{ Name: SourceName.Packages }] && !PackagePattern.IsValid(name))
+            {
+                errors[$"exclusions[{i}]"] = ["It is no package, and packages are the only source here. Add its source, or remove it."];
             }
         }
 
@@ -234,9 +285,40 @@ internal sealed record PatchRequest(string? AgentId = null, [property: Required]
         }
     }
 
+    private Outcome<IUpdateSource[]> Chosen(UpdateSources sources)
+    {
+        if (Source is not null && Sources is not null)
+        {
+            return new Refusal("unknown-source", "There may be only one of source and sources. Name all of them in sources.");
+        }
+
+        return sources.Read(Sources ?? [Source ?? SourceName.Packages]);
+    }
+
+    private void CheckSources(Dictionary<string, string[]> errors, IUpdateSource[] chosen)
+    {
+        if (Packages is { Count: 0 or > PackagePattern.MaxCount } || Packages?.All(IsItem) is false)
+        {
+            errors["packages"] = [$"It must be 1 to {PackagePattern.MaxCount} package names, without globs."];
+        }
+
+        if (SecurityOnly is true && chosen[0].Name is not SourceName.Packages)
+        {
+            errors["security_only"] = ["Only packages are marked as security updates. Remove this option, or add the source packages."];
+        }
+
+        if (Plan is not null && chosen.Length > 1)
+        {
+            errors["plan"] = ["A check is of one source. For several, use agent_ids and plans, with commas between a machine's checks."];
+        }
+
+        bool IsItem(string? name) =>
+            chosen.Any(source => source.IsItem(name) && (chosen is [_] || SourcePatterns.IsFor(name!, source.Name)));
+    }
+
     // Exclusions of the request replace those of its plan, but not the packages that the plan is limited to.
     private IReadOnlyList<string> ExclusionsWith(IReadOnlyList<string> ofPlan) =>
-        exclusionsGiven ? [.. Exclusions!.OfType<string>().Union(ofPlan.Where(NamedPackages.IsNamed))] : ofPlan;
+        exclusionsGiven ? [.. Exclusions!.OfType<string>().Select(SourcePatterns.Read).Union(ofPlan.Where(NamedPackages.IsNamed))] : ofPlan;
 
     private static PatchMode? ModeOf(string? mode) => mode switch { "dry-run" => PatchMode.DryRun, "apply" => PatchMode.Apply, _ => null };
 
@@ -253,7 +335,7 @@ internal sealed record PatchRequest(string? AgentId = null, [property: Required]
             return "Plans are for mode apply with agent_ids.";
         }
 
-        if (AgentIds.OfType<string>().Any(target => PlanOf(target) is null) || Plans.Keys.Except(AgentIds).Any())
+        if (AgentIds.OfType<string>().Any(target => PlansOf(target) is []) || Plans.Keys.Except(AgentIds).Any())
         {
             return "It must have the operation_id of a check for updates for each of agent_ids, written the same way, and nothing else.";
         }

@@ -77,7 +77,8 @@ internal sealed class Previews(
         var unfrozen = new Preview(context with { Book = new() }, selection.Targets, groups.Rules, perHost);
         var members = fleet.DistinctBy(member => member.Target.Id).ToDictionary(member => member.Target.Id);
         var machines = unfrozen.TargetsOf(unfrozen.Next ?? new Period(context.Now, context.Now + draft.Length))
-            .Select(target => MachineOutlook.Of(target, members[target.Id], draft, groups.Protections));
+            .GroupBy(target => target.Id)
+            .Select(tasks => MachineOutlook.Of([.. tasks], members[tasks.Key], draft, groups.Protections));
         return new(MatchingMachines.Of([.. machines]), runs) { Understood = UnderstoodTimes.Of(draft, context.Now) };
 
         static (string, string) Members(Group group) => (group.Name, group.Members);
@@ -168,15 +169,15 @@ internal sealed class Previews(
     private Selection SelectionOf(
         Schedule schedule, IReadOnlyList<FleetMember> fleet, IReadOnlyDictionary<string, Protection> scopes, Durations durations)
     {
-        var source = sources.Find(schedule.Patch.Source);
-        if (source.IsRefused)
+        var chosen = sources.Of(schedule.Patch);
+        if (chosen.IsRefused)
         {
             return new([], [], []);
         }
 
         var protection = new RunProtection(schedule, fleet, scopes);
-        var targets = protection.Skip(RunTargets.Of(schedule, source.Value, fleet, durations));
-        return new(targets, protection.Gaps(targets), ScheduleSight.Reached(schedule, targets, source.Value, fleet, durations));
+        var targets = protection.Skip(RunTargets.Of(schedule, chosen.Value, fleet, durations));
+        return new(targets, protection.Gaps(targets), ScheduleSight.Reached(schedule, targets, chosen.Value, fleet, durations));
     }
 
     private sealed record Selection(RunTarget[] Targets, ProtectionGap[] Gaps, HashSet<ClusterId> Reached);

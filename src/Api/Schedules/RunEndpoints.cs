@@ -115,16 +115,23 @@ internal static class RunEndpoints
 
         async Task<PlannedMachine> PlanOf(RunTarget target)
         {
-            var unknown = new PlannedMachine(target.Id, target.Name, target.Plan!.Value, Packages: null, Removed: []);
+            var unknown = new PlannedMachine(target.Id, target.Name, target.Plan!.Value, Packages: null, Removed: [])
+            {
+                Source = target.Source,
+            };
             var maySee = who.Sees(run.Schedule) || who.Sight.Sees(target.Via.Cluster);
-            if (!maySee || await grains.GetGrain<IOperationGrain>(unknown.Plan.Value).Get() is not { Findings: { } findings })
+            if (!maySee || await grains.GetGrain<IOperationGrain>(unknown.Plan.Value).Get() is not { Findings: { } findings } check)
             {
                 return unknown;
             }
 
-            var packages = findings.Packages
-                .Select(package => new PlannedPackage(package.Name, package.From, package.To, package.Security));
-            return unknown with { Packages = [.. packages], Removed = findings.Removed };
+            var packages = findings.Packages.Select(package => new PlannedPackage(package.Name, package.From, package.To, package.Security)
+            {
+                Origin = check.Source is SourceName.Packages ? null : RingVersions.OriginOf(package, findings),
+            });
+            var unversioned = RunPlans.WithoutVersion(check)
+                .Select(item => new PlannedPackage(item.Name, item.Installed, PlannedPackage.Unknown, false) { Origin = item.Origin });
+            return unknown with { Packages = [.. packages, .. unversioned], Removed = findings.Removed };
         }
     }
 

@@ -82,7 +82,7 @@ public sealed record ScheduleView(
 public sealed record RunView(RunSummary Run, IReadOnlyList<RunTargetView> Targets);
 
 /// <summary>A page of a run's plan.</summary>
-/// <param name="Total">The number of machines that the plan is for.</param>
+/// <param name="Total">The number of machines that the plan is for. A machine is there once for each of its sources.</param>
 /// <param name="Machines">Up to 25 of them, in the order of their start.</param>
 public sealed record RunPlanView(int Total, IReadOnlyList<PlannedMachine> Machines);
 
@@ -93,16 +93,29 @@ public sealed record RunPlanView(int Total, IReadOnlyList<PlannedMachine> Machin
 /// <param name="Packages">The packages that are installed; null when that check is gone, or is not the caller's to see.</param>
 /// <param name="Removed">The packages that are removed.</param>
 public sealed record PlannedMachine(
-    string AgentId, string Name, JobId Plan, IReadOnlyList<PlannedPackage>? Packages, IReadOnlyList<string> Removed);
+    string AgentId, string Name, JobId Plan, IReadOnlyList<PlannedPackage>? Packages, IReadOnlyList<string> Removed)
+{
+    /// <summary>The source of this part of its plan; absent in a schedule of packages alone.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Source { get; init; }
+}
 
 /// <summary>A package of a plan.</summary>
 /// <param name="Name">Its name.</param>
 /// <param name="From">The installed version; null for a new package.</param>
 /// <param name="To">The version that is installed.</param>
 /// <param name="Security">Whether it is a security update.</param>
-public sealed record PlannedPackage(string Name, string? From, string To, bool Security);
+public sealed record PlannedPackage(string Name, string? From, string To, bool Security)
+{
+    /// <summary>What <see cref="To"/> is for an application that is run although its newest version is not known.</summary>
+    public const string Unknown = "unknown";
 
-/// <summary>One machine of a run.</summary>
+    /// <summary>The image with its tag, or the address of a helper script; absent for a package.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Origin { get; init; }
+}
+
+/// <summary>One machine of a run, or one source of it.</summary>
 /// <param name="AgentId">Its id.</param>
 /// <param name="Name">Its name.</param>
 /// <param name="Cluster">Its cluster.</param>
@@ -110,6 +123,10 @@ public sealed record PlannedPackage(string Name, string? From, string To, bool S
 /// <param name="Reason">The reason why it waits, was skipped, or failed.</param>
 public sealed record RunTargetView(string AgentId, string Name, ClusterId Cluster, TargetStatus Status, Refusal? Reason)
 {
+    /// <summary>The source that this task is for; absent in a schedule of packages alone.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Source { get; init; }
+
     /// <summary>Its operation; null while there is none.</summary>
     public JobId? OperationId { get; init; }
 
@@ -131,6 +148,7 @@ public sealed record RunTargetView(string AgentId, string Name, ClusterId Cluste
         var isCampaign = schedule.Campaign is not null && (target.Plan is not null || !schedule.NeedsPlan);
         return new(target.Id, target.Name, target.Via.Cluster, target.Status, target.Reason)
         {
+            Source = target.Source,
             OperationId = isCampaign ? null : work,
             CampaignId = isCampaign ? work : null,
             Plan = target.Plan,

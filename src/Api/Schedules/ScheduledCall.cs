@@ -75,8 +75,22 @@ internal static class ScheduledCall
             return (schedule, errors);
         }
 
-        var order = request.Order(schedule.Patch.RequestedBy, null, null);
-        return (schedule with { Patch = order }, errors);
+        var order = request.Resolved(sources).Order(schedule.Patch.RequestedBy, null, null);
+        return (schedule with { Patch = order.Guarded(), Options = WithSources(schedule.Options, request, order) }, errors);
+    }
+
+    // A word such as "all" is not kept: saved again on a later release, it would add that release's sources.
+    private static string WithSources(string typed, PatchRequest request, PatchOrder order)
+    {
+        if (request.Sources is null && (request.Source is null || (request.Source == order.Source && order.Sources is null)))
+        {
+            return typed;
+        }
+
+        var options = JsonSerializer.Deserialize<Dictionary<string, JsonElement>>(typed)!
+            .ExceptBy(["source", "sources"], option => option.Key, StringComparer.OrdinalIgnoreCase).ToDictionary();
+        options["sources"] = JsonSerializer.SerializeToElement(order.SourceNames());
+        return JsonSerializer.Serialize(options);
     }
 
     private static (Schedule, IReadOnlyDictionary<string, string[]>) Reboot(Schedule schedule, RebootRequest request)

@@ -59,14 +59,15 @@ public static class BatchMachine
     {
         var order = batch.Order!;
         var isMixed = target.Via is not null || target.Plan is not null;
-        return order with
+        var ofTarget = order with
         {
             Batch = batch.Alone is null ? batch.Id : null,
             StartBy = target.StartBy ?? order.StartBy,
             StartStopped = order.StartStopped && (!isMixed || found.Guest?.Type is GuestType.Lxc),
             Exclusions = [.. order.Exclusions.Union(target.Pins?.Excluded ?? [])],
-            Versions = target.Pins?.Versions ?? order.Versions,
+            Versions = target.Pins?.Versions is [_, ..] pinned ? pinned : order.Versions,
         };
+        return ofTarget.For(target.Source ?? order.Source);
     }
 
     /// <summary>The place of one update or restart in the line of its groups.</summary>
@@ -80,7 +81,7 @@ public static class BatchMachine
         {
             Id = operation.Id,
             Alone = operation,
-            Order = order,
+            Order = order.Guarded(),
             Restart = operation.Kind is OperationKind.Reboot ? operation.Reason ?? string.Empty : null,
             CreatedAt = operation.CreatedAt,
             TakesTurns = true,

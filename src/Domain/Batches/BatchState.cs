@@ -43,6 +43,10 @@ public sealed record BatchState
     [JsonIgnore]
     public bool Disturbs => Order?.Mode is PatchMode.Apply || Restart is not null;
 
+    /// <summary>True when its machines may have several targets, one for each source: see <see cref="BatchSources"/>.</summary>
+    [JsonIgnore]
+    public bool NamesSources => Targets.Any(target => target.Source is not null);
+
     /// <summary>All targets, in the order they were asked for.</summary>
     public IReadOnlyList<BatchTarget> Targets { get; init; } = [];
 }
@@ -51,13 +55,13 @@ public sealed record BatchState
 /// <param name="Id">The batch.</param>
 /// <param name="Mode">List or install.</param>
 /// <param name="StartAt">When the batch starts.</param>
-/// <param name="Total">The number of its targets.</param>
+/// <param name="Total">The number of its machines.</param>
 /// <param name="Clusters">Their clusters.</param>
 public sealed record PlannedBatch(JobId Id, PatchMode Mode, DateTimeOffset StartAt, int Total, IReadOnlyList<ClusterId> Clusters)
 {
     /// <summary>Sums up a batch that has a start time.</summary>
     public static PlannedBatch Of(BatchState batch) => new(
-        batch.Id!.Value, batch.Order!.Mode, batch.Order.StartAt!.Value, batch.Targets.Count,
+        batch.Id!.Value, batch.Order!.Mode, batch.Order.StartAt!.Value, BatchSources.ByMachine(batch).Count(),
         [.. batch.Targets.Select(target => target.Cluster).OfType<ClusterId>().Distinct()]);
 }
 
@@ -95,6 +99,10 @@ public sealed record BatchTarget(
     /// <summary>The limits that a ring sets for its dry run; null for none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public Pins? Pins { get; init; }
+
+    /// <summary>The source that this task is for; null for the one source of the order.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Source { get; init; }
 }
 
 /// <summary>How far the start of one target is.</summary>

@@ -30,7 +30,8 @@ public static class BatchTurns
         }
 
         var failed = batch.Targets.Where(target => StatusOf(target, statuses) is OperationStatus.Failed or OperationStatus.Interrupted)
-            .Where(target => onlyLeftOpen?.Contains(target.Operation) is not true);
+            .Where(target => onlyLeftOpen?.Contains(target.Operation) is not true)
+            .DistinctBy(target => target.AgentId);
         var late = batch.Targets.Where(target => target.Refusal?.Code is JobCode.TooLate);
         var stops = rules.Stops(failed.SelectMany(GroupsOf), late.SelectMany(GroupsOf));
         return Refuse(batch, statuses, target => stops(GroupsOf(target)));
@@ -62,12 +63,16 @@ public static class BatchTurns
         return BatchMachine.Tried(batch, news);
     }
 
-    /// <summary>Lists the batch's unended work on members of groups.</summary>
+    /// <summary>
+    /// Lists the batch's unended work on members of groups. A machine has one ticket, with the id of its first task, until its last task
+    /// has ended: so it counts once, and keeps its room between its sources.
+    /// </summary>
     public static Ticket[] Tickets(BatchState batch, IReadOnlyDictionary<string, OperationStatus> statuses) =>
     [
-        .. from target in batch.Targets
-           where batch.Disturbs && target.Groups is { Count: > 0 } && (target.Step is BatchStep.Waiting || IsAlive(target, statuses))
-           select new Ticket(target.Operation, target.Machine ?? target.AgentId, target.Groups!)
+        .. from tasks in BatchSources.ByMachine(batch)
+           from target in tasks.Where(task => BatchSources.IsUnended(task, statuses)).Take(1)
+           where batch.Disturbs && target.Groups is { Count: > 0 }
+           select new Ticket(tasks[0].Operation, target.Machine ?? target.AgentId, target.Groups!)
            {
                IsStarted = IsAlive(target, statuses),
                StartBy = StartBy(batch, target),

@@ -1,4 +1,5 @@
 using System.IO.Enumeration;
+using NannyOrleans.Domain.Operations;
 using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Domain.Exceptions;
@@ -6,9 +7,13 @@ namespace NannyOrleans.Domain.Exceptions;
 /// <summary>Finds, when a hold is saved, what would otherwise show only at the next update.</summary>
 public static class HoldChecks
 {
-    /// <summary>True when a name or glob of a list matches a package.</summary>
-    public static bool Covers(IEnumerable<string> patterns, string package) =>
-        patterns.Any(pattern => FileSystemName.MatchesSimpleExpression(pattern, package, ignoreCase: false));
+    /// <summary>True when a name or glob of a list matches a package or item. A pattern of packages matches no other item.</summary>
+    public static bool Covers(IEnumerable<string> patterns, string package)
+    {
+        var source = SourcePatterns.SourceOf(package);
+        return patterns.Any(pattern => FileSystemName.MatchesSimpleExpression(pattern, package, ignoreCase: false)
+            && (source is SourceName.Packages ? SourcePatterns.SourceOf(pattern) == source : SourcePatterns.IsFor(pattern, source)));
+    }
 
     /// <summary>Refuses a change after which a machine holds more than an update can leave out. One that holds less is allowed.</summary>
     /// <param name="machine">Its name.</param>

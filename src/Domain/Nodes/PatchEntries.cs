@@ -60,7 +60,7 @@ public static class PatchEntries
         // A list that is cut would have services restarted that must not be.
         var spared = never.Count > ServiceRestart.MaxNever ? ["*"] : never;
         ServiceRestart? wanted = null;
-        if (operation.RestartServices || byGroup)
+        if (operation.Source is SourceName.Packages && (operation.RestartServices || byGroup))
         {
             wanted = new(spared) { Alone = operation.ServicesOnly };
         }
@@ -88,17 +88,15 @@ public static class PatchEntries
         List<PackageExceptionApplied> holding =
             [.. own.Select(one => new PackageExceptionApplied(one.Id.Value, one.PackageNames, one.Reason) { Versions = one.Versions }),
                 .. ofGroups];
+        var source = entry.Operation.Source;
+        holding.RemoveAll(hold => !hold.PackageNames.Any(name => SourcePatterns.IsFor(name, source)));
         if (holding.Count is 0 || entry.Operation.IsServiceRestart || entry.Job is not PatchJob job)
         {
             return entry;
         }
 
-        var excluded = holding.Where(one => one.Versions is null || !entry.Operation.IsCheck).SelectMany(one => one.PackageNames);
-        if (entry.Operation.Source is SourceName.Packages)
-        {
-            excluded = excluded.Where(PackagePattern.IsValid); // an older agent refuses a job with another source's names
-        }
-
+        var excluded = holding.Where(one => one.Versions is null || !entry.Operation.IsCheck).SelectMany(one => one.PackageNames)
+            .Where(name => SourcePatterns.IsFor(name, source));
         string[] exclusions = [.. job.Exclusions.Concat(excluded).Distinct(StringComparer.Ordinal)];
         return exclusions.Length > PackagePattern.MaxCount
             ? new Refusal("too-many-exclusions", $"With its holds, {exclusions.Length} packages would be held or skipped; the limit is {PackagePattern.MaxCount}. Combine some of them with a pattern, such as php*.")

@@ -1,4 +1,5 @@
 using System.Globalization;
+using NannyOrleans.Domain.Operations;
 
 namespace NannyOrleans.Domain.Schedules;
 
@@ -11,7 +12,9 @@ public static class ApprovalWords
     public static string Of(Schedule schedule, RunSummary run)
     {
         var zone = TimeZoneInfo.FindSystemTimeZoneById(schedule.TimeZone);
-        return $"waits for approval to update {Machines(run)}. Its window opens on {Time(run.Start)} ({schedule.TimeZone}). "
+        var sources = schedule.Patch.SourceNames();
+        var what = sources is [SourceName.Packages] ? Machines(run) : $"{Machines(run)} (sources: {string.Join(", ", sources)})";
+        return $"waits for approval to update {what}. Its window opens on {Time(run.Start)} ({schedule.TimeZone}). "
             + $"Without approval by {Time(run.End)} the run is skipped";
 
         string Time(DateTimeOffset instant) =>

@@ -54,6 +54,9 @@ public sealed record Durations(IReadOnlyDictionary<string, Estimate> Known, Esti
         }
     }
 
+    /// <summary>Names a target's work of one source. Each source has its own times, also for a kind of targets.</summary>
+    public static string KeyOf(string target, string? source) => source is null or SourceName.Packages ? target : $"{source}:{target}";
+
     /// <summary>The estimate of a target, else that of its kind.</summary>
     public Estimate For(string target) => Known.GetValueOrDefault(target) ?? Known.GetValueOrDefault(KindOf(target)) ?? Assumed;
 
@@ -72,7 +75,7 @@ public sealed record Durations(IReadOnlyDictionary<string, Estimate> Known, Esti
             obeyed = new GroupRules([]);
         }
 
-        var stages = targets.GroupBy(target => obeyed.Before(target.Groups).Count());
+        var stages = RunMachines.Of(targets).GroupBy(target => obeyed.Before(target.Groups).Count());
         return TimeSpan.FromSeconds(stages.Sum(stage => SecondsOfStage(stage, obeyed, perHost)));
     }
 
@@ -98,12 +101,13 @@ public sealed record Durations(IReadOnlyDictionary<string, Estimate> Known, Esti
 
     private static string KindOf(string target)
     {
-        var parts = target.Split('-');
+        var source = target[..(target.IndexOf(':') + 1)];
+        var parts = target[source.Length..].Split('-');
         if (parts is [_, "lxc" or "qemu", _])
         {
-            return parts[1];
+            return source + parts[1];
         }
 
-        return "other";
+        return $"{source}other";
     }
 }

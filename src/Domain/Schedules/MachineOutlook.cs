@@ -17,12 +17,46 @@ public sealed record MachineOutlook(string Id, string Name, OutlookKind Kind, st
     /// <summary>A member of a group, with its updates.</summary>
     public static MachineOutlook Of(FleetMember member) => new(member.Target.Id, member.Name, OutlookKind.Plain, Pending(member.Rows[0]));
 
-    /// <summary>A target of a schedule.</summary>
-    /// <param name="target">The target, skipped if it would be.</param>
+    /// <summary>A machine of a schedule.</summary>
+    /// <param name="tasks">Its targets, one for each of its sources, skipped if they would be.</param>
     /// <param name="member">The machine that it is.</param>
     /// <param name="schedule">The schedule.</param>
     /// <param name="scopes">The protections by scope.</param>
-    public static MachineOutlook Of(RunTarget target, FleetMember member, Schedule schedule, IReadOnlyDictionary<string, Protection> scopes)
+    public static MachineOutlook Of(
+        IReadOnlyList<RunTarget> tasks, FleetMember member, Schedule schedule, IReadOnlyDictionary<string, Protection> scopes)
+    {
+        var target = RunMachines.Of(tasks)[0];
+        var outlook = Of(target, string.Join(" · ", tasks.Where(task => task.IsOpen).Select(PendingOf)), member, schedule, scopes);
+        if (!target.IsOpen || tasks.FirstOrDefault(task => !task.IsOpen) is not { } skipped)
+        {
+            return outlook;
+        }
+
+        return outlook with
+        {
+            Kind = outlook.Kind is OutlookKind.Urgent ? OutlookKind.Urgent : OutlookKind.Warning,
+            Text = $"{outlook.Text} · {skipped.Source} is skipped: {skipped.Reason!.Message.TrimEnd('.')}",
+        };
+
+        string PendingOf(RunTarget task)
+        {
+            if (task.Source is null or SourceName.Packages)
+            {
+                return Pending(member.Rows[0]);
+            }
+
+            var updates = member.Target.Guest?.Updates ?? member.Target.Node.Updates;
+            return updates.Of(task.Source) switch
+            {
+                { Pending: > 0 } known => $"{task.Source}: {known.Pending} pending",
+                { Pending: 0, Gaps: null or [] } => $"{task.Source}: no update known",
+                _ => $"{task.Source}: not checked",
+            };
+        }
+    }
+
+    private static MachineOutlook Of(
+        RunTarget target, string pending, FleetMember member, Schedule schedule, IReadOnlyDictionary<string, Protection> scopes)
     {
         var row = member.Rows[0];
         var isUpdate = schedule.Action is ScheduleAction.PatchGuests or ScheduleAction.PatchMachines;
@@ -57,17 +91,22 @@ public sealed record MachineOutlook(string Id, string Name, OutlookKind Kind, st
 
         if (!isUpdate || member.Guest is not { } guest)
         {
-            return Says(OutlookKind.Plain, Pending(row));
+            return Says(OutlookKind.Plain, pending);
         }
 
         var method = schedule.Patch.Protection?.Method ?? ProtectionScopes.Of(scopes, guest.Id, member.Groups).Method;
+        if (target.Source is SourceName.Application)
+        {
+            method ??= ProtectionMethod.SnapshotOrBackup;
+        }
+
         return method switch
         {
             ProtectionMethod.SnapshotOrBackup when guest.Guest?.Seen.NoSnapshot is not null =>
                 Says(OutlookKind.Warning, "Can't be snapshotted: a backup is used"),
-            ProtectionMethod.Snapshot or ProtectionMethod.SnapshotOrBackup => Says(OutlookKind.Snapshot, $"Snapshot · {Pending(row)}"),
-            ProtectionMethod.Backup => Says(OutlookKind.Backup, $"Backup · {Pending(row)}"),
-            _ => Says(OutlookKind.Plain, $"No snapshot · {Pending(row)}"),
+            ProtectionMethod.Snapshot or ProtectionMethod.SnapshotOrBackup => Says(OutlookKind.Snapshot, $"Snapshot · {pending}"),
+            ProtectionMethod.Backup => Says(OutlookKind.Backup, $"Backup · {pending}"),
+            _ => Says(OutlookKind.Plain, $"No snapshot · {pending}"),
         };
 
         MachineOutlook Says(OutlookKind kind, string text) => new(target.Id, target.Name, kind, text);

@@ -213,12 +213,22 @@ public sealed class Preview(ScheduleContext context, IReadOnlyList<RunTarget> ta
         var open = all.Where(target => target.IsOpen).ToArray();
         var skipped = all.Where(target => !target.IsOpen).ToArray();
         var takes = Durations.Forecast(context.Schedule.Action, open, rules, perHost);
+        var machines = RunMachines.Of(all).ToLookup(machine => machine.IsOpen);
 
         var notes = new List<string>();
-        var withoutGap = skipped.Where(target => target.Reason!.Code is not JobCode.NoProtection);
+        var inGaps = Gaps.Select(gap => gap.Message).ToHashSet();
+        var withoutGap = skipped.Where(target => target.Reason!.Code is not JobCode.NoProtection
+            || (target.Source is SourceName.Application && !inGaps.Contains(target.Reason.Message)));
+        var working = open.Select(target => target.Id).ToHashSet();
         foreach (var sameReason in withoutGap.GroupBy(target => target.Reason!.Code))
         {
-            notes.Add($"Skips {Named([.. sameReason])}: {sameReason.First().Reason!.Message}");
+            var what = Named([.. sameReason]);
+            if (sameReason.Any(target => working.Contains(target.Id)))
+            {
+                what = $"the source {string.Join(" and ", sameReason.Select(target => target.Source).Distinct())} on {what}";
+            }
+
+            notes.Add($"Skips {what}: {sameReason.First().Reason!.Message}");
         }
 
         notes.AddRange(Gaps.Take(MostGapsNoted).Select(gap => gap.Message));
@@ -234,10 +244,10 @@ public sealed class Preview(ScheduleContext context, IReadOnlyList<RunTarget> ta
 
         return new(context.Schedule.Name, context.Schedule.Action, window.Start, window.End)
         {
-            Targets = open.Length,
-            Names = [.. open.Take(10).Select(target => target.Name)],
+            Targets = machines[true].Count(),
+            Names = [.. machines[true].Take(10).Select(target => target.Name)],
             Minutes = (int)Math.Ceiling(takes.TotalMinutes),
-            Skipped = skipped.Length,
+            Skipped = machines[false].Count(),
             Notes = [.. notes],
             Freeze = FreezeOf(window, freezes, all),
         };
@@ -290,8 +300,9 @@ public sealed class Preview(ScheduleContext context, IReadOnlyList<RunTarget> ta
         }
     }
 
-    private static string Named(RunTarget[] some)
+    private static string Named(RunTarget[] tasks)
     {
+        var some = RunMachines.Of(tasks);
         if (some.Length is 1)
         {
             return some[0].Name;

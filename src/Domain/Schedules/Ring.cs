@@ -100,7 +100,7 @@ public sealed record Ring(string Schedule, int Days = 3, int MaxFailures = 0)
 
 /// <summary>A version of a package on one distribution.</summary>
 /// <param name="System">See <see cref="RunTarget.System"/>.</param>
-/// <param name="Name">The package.</param>
+/// <param name="Name">The package, or the image: see <see cref="RingVersions"/>.</param>
 /// <param name="Version">The version.</param>
 public sealed record PackageVersion(string System, string Name, string Version);
 
@@ -125,7 +125,7 @@ public sealed record RingResult(DateTimeOffset At, IReadOnlyList<string> Failed,
         var installed = InstalledByTarget(run, operations);
         var failed = run.Targets.Where(target => HasFailed(target) || IsInDoubt(target));
         var versions = installed.SelectMany(ofTarget => ofTarget).Distinct().Take(MostKept);
-        var trial = new RingResult(run.EndedAt!.Value, [.. failed.Select(target => target.Id)], [.. versions]);
+        var trial = new RingResult(run.EndedAt!.Value, [.. failed.Select(target => target.Id).Distinct()], [.. versions]);
         if (trial.Installed is [] && (!IsOne(run) || failedBefore.SetEquals(trial.Failed)))
         {
             return trials;
@@ -136,13 +136,13 @@ public sealed record RingResult(DateTimeOffset At, IReadOnlyList<string> Failed,
         // Also in doubt: a machine that has gone down since its last update, and a host that is updated and not restarted.
         bool IsInDoubt(RunTarget target)
         {
-            if (target.Status is not TargetStatus.Skipped)
+            if (target.Status is not TargetStatus.Skipped || RunMachines.IsNotAllowed(target))
             {
                 return false;
             }
 
             var hasGoneDown = patched.Contains(target.Id) && IsDown(target);
-            return failedBefore.Contains(target.Id) || installed.Contains(target.Id) || hasGoneDown;
+            return failedBefore.Contains(target.Id) || installed.Contains((target.Id, target.Source)) || hasGoneDown;
         }
     }
 
@@ -165,16 +165,17 @@ public sealed record RingResult(DateTimeOffset At, IReadOnlyList<string> Failed,
         return trials[^1].Failed;
     }
 
-    private static ILookup<string, PackageVersion> InstalledByTarget(ScheduleRun run, IReadOnlyList<OperationRecord> operations)
+    private static ILookup<(string Id, string? Source), PackageVersion> InstalledByTarget(
+        ScheduleRun run, IReadOnlyList<OperationRecord> operations)
     {
         var installations =
             from target in run.Targets
             join operation in operations on target.Id equals operation.Target
             where operation is { Mode: PatchMode.Apply, Status: OperationStatus.Succeeded } or { HasOnlyLeftOpen: true }
-            from package in operation.Findings?.Packages ?? []
-            where PackagePattern.IsItem(package.Name) && package.To.Length <= PackagePattern.MaxLength
-            select (target.Id, Version: new PackageVersion(target.System, package.Name, package.To));
-        return installations.ToLookup(installation => installation.Id, installation => installation.Version);
+            where target.Source is null || target.Source == operation.Source
+            from version in RingVersions.InstalledBy(operation, target.System)
+            select (Task: (target.Id, target.Source), Version: version);
+        return installations.ToLookup(installation => installation.Task, installation => installation.Version);
     }
 
     private static List<RingResult> NewestWithin(IReadOnlyList<RingResult> trials, int limit)

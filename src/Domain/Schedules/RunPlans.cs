@@ -1,4 +1,6 @@
 using NannyOrleans.Domain.Batches;
+using NannyOrleans.Domain.Exceptions;
+using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
@@ -21,6 +23,7 @@ public static class RunPlans
     {
         if (!run.Schedule.NeedsPlan || run.Open.All(target => target.Plan is not null))
         {
+            run = WithoutSourcesAfterFailure(run);
             var isAsked = run.Schedule.ApprovalLead is not null && run.Open.Any();
             return run with { Status = isAsked ? RunStatus.AwaitingApproval : RunStatus.Ready, Batch = null };
         }
@@ -55,7 +58,7 @@ public static class RunPlans
     {
         var resultOf = RunWork.Results(batch, operations);
         var dryRuns = operations.ToDictionary(operation => operation.Id);
-        var versions = tested?.ToLookup(version => (version.System, version.Name), version => version.Version);
+        var versions = tested is null ? null : new RingVersions(tested);
         return run.WithOpen(Planned);
 
         RunTarget Planned(RunTarget target)
@@ -71,13 +74,13 @@ public static class RunPlans
                 return dryRun;
             }
 
-            var listed = dryRuns[target.Work!.Value].Findings!;
+            var check = dryRuns[target.Work!.Value];
+            var listed = check.Findings!;
+            var unversioned = WithoutVersion(check);
             if (versions is not null)
             {
-                var untested = listed.Packages
-                    .Where(package => !versions[(target.System, package.Name)].Contains(package.To))
-                    .Select(package => (package.Name, Tested: versions[(target.System, package.Name)].LastOrDefault()))
-                    .ToArray();
+                (string Name, string? Tested)[] untested =
+                    [.. versions.Untested(check, target.System), .. unversioned.Select(item => (item.Name, (string?)null))];
                 if (untested is not [])
                 {
                     return Narrowed(target, untested, run.Round);
@@ -85,14 +88,14 @@ public static class RunPlans
             }
 
             // A host without updates may still need its restart.
-            var planned = target with { Plan = target.Work, Work = null, Packages = listed.Packages.Count };
-            if (listed is not { Packages: [], Removed: [] } || run.Schedule.Campaign is not null)
+            var planned = target with { Plan = target.Work, Work = null, Packages = listed.Packages.Count + unversioned.Length };
+            if (planned.Packages > 0 || listed.Removed is not [] || run.Schedule.Campaign is not null)
             {
                 return planned;
             }
 
             // After an update by hand, for example. What a restart leaves alone would be work for ever.
-            if (listed.ServicesRestartable is [_, ..] && dryRuns[target.Work.Value].ServiceOrder is not null)
+            if (listed.ServicesRestartable is [_, ..] && check.ServiceOrder is not null)
             {
                 return planned;
             }
@@ -110,6 +113,46 @@ public static class RunPlans
 
             return planned with { Status = TargetStatus.Succeeded };
         }
+    }
+
+    /// <summary>Lists the applications of a check that an installation runs although nobody knows their newest version.</summary>
+    public static ApplicationSeen[] WithoutVersion(OperationRecord check)
+    {
+        if (check is not { Source: SourceName.Application, Findings: { Applications: { } items } found })
+        {
+            return [];
+        }
+
+        var listed = found.Packages.Select(package => package.Name).Concat(found.Held.Select(held => held.Name)).ToHashSet();
+        var only = NamedPackages.In(check.Exclusions);
+        return
+        [
+            .. items.Where(item => item is { State: ApplicationState.Unknown, LeftAlone: null } && !listed.Contains(item.Name))
+                .Where(item => !HoldChecks.Covers(check.Exclusions, item.Name) && only?.Contains(item.Name) is not false),
+        ];
+    }
+
+    // As in a run without a plan, where the installation itself would have failed.
+    private static ScheduleRun WithoutSourcesAfterFailure(ScheduleRun run)
+    {
+        if (run.Schedule.Patch.Sources is null)
+        {
+            return run;
+        }
+
+        var failed = new Dictionary<string, string?>();
+        var targets = new List<RunTarget>();
+        foreach (var target in run.Targets)
+        {
+            var isStopped = failed.TryGetValue(target.Id, out var source) && target.IsOpen;
+            targets.Add(isStopped ? target.Skip(BatchSources.After(source, target.Source)) : target);
+            if (target.Status is TargetStatus.Failed)
+            {
+                failed.TryAdd(target.Id, target.Source);
+            }
+        }
+
+        return run with { Targets = targets };
     }
 
     private static RunTarget Narrowed(RunTarget target, IEnumerable<(string Name, string? Tested)> untested, int round)

@@ -25,7 +25,19 @@ public sealed class RunProtection(Schedule schedule, IReadOnlyList<FleetMember> 
             }
         }
 
-        return [.. targets.Select(target => target.IsOpen ? target.Skip(refusals.GetValueOrDefault(target.Id)) : target)];
+        var members = updated.ToLookup(member => member.Target.Id);
+        return [.. targets.Select(target => target.IsOpen ? target.Skip(RefusalOf(target)) : target)];
+
+        Refusal? RefusalOf(RunTarget target)
+        {
+            if (refusals.TryGetValue(target.Id, out var refusal))
+            {
+                return refusal;
+            }
+
+            var member = members[target.Id].FirstOrDefault();
+            return target.Source is SourceName.Application && member is not null ? OfApplications(member) : null;
+        }
     }
 
     /// <summary>Lists the gaps of the targets; for a rolling update, those of the guests that it updates before them.</summary>
@@ -49,5 +61,25 @@ public sealed class RunProtection(Schedule schedule, IReadOnlyList<FleetMember> 
             .Select(guest => guest.Target)
             .ToHashSet();
         return fleet.Where(member => guests.Contains(member.Target.Id)).Gaps(scopes, order.Protection);
+    }
+
+    // They always need a snapshot or backup, also where packages are updated without one.
+    private Refusal? OfApplications(FleetMember member)
+    {
+        const string Why = "An application is only updated after a snapshot or backup";
+        var asked = schedule.Patch.Protection ?? new();
+        var ofScopes = member.Guest is { } guest ? ProtectionScopes.Of(scopes, guest.Id, member.Groups) : new();
+        var method = asked.Method ?? ofScopes.Method ?? ProtectionMethod.SnapshotOrBackup;
+        if (method is ProtectionMethod.None)
+        {
+            return new(JobCode.NoProtection, $"{Why}, and {member.Name} has the method none. Choose another method for it.");
+        }
+
+        if (member.Gap(scopes, asked with { Method = method, Need = ProtectionNeed.Required }) is { } gap)
+        {
+            return new(JobCode.NoProtection, $"{Why}, and {member.Name} can't have one: {gap.Cause}.");
+        }
+
+        return null;
     }
 }

@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using NannyOrleans.Domain.Operations;
 using NannyOrleans.Protocol.Ids;
 
 namespace NannyOrleans.Domain.Schedules;
@@ -12,7 +13,7 @@ public sealed record RunSummary(JobId Id, RunStatus Status, DateTimeOffset Start
 {
     private const int MostNamed = 5;
 
-    /// <summary>The number of its targets.</summary>
+    /// <summary>The number of its machines. One with several sources counts once, by the task that has come off worst.</summary>
     public int Total { get; init; }
 
     /// <summary>The number that have succeeded.</summary>
@@ -25,8 +26,8 @@ public sealed record RunSummary(JobId Id, RunStatus Status, DateTimeOffset Start
     public int Skipped { get; init; }
 
     /// <summary>
-    /// The number of those that were skipped on purpose: for a freeze or pause, since a ring has tested none of their updates, or
-    /// since only a rolling update restarts a host.
+    /// The number of those that were skipped on purpose: for a freeze or pause, since a ring has tested none of their updates,
+    /// since only a rolling update restarts a host, or since their applications may not be updated.
     /// </summary>
     public int Postponed { get; init; }
 
@@ -53,23 +54,24 @@ public sealed record RunSummary(JobId Id, RunStatus Status, DateTimeOffset Start
     /// <summary>Sums up a run.</summary>
     public static RunSummary Of(ScheduleRun run)
     {
-        var counts = run.Targets.CountBy(target => target.Status).ToDictionary();
+        var machines = RunMachines.Of(run.Targets);
+        var counts = machines.CountBy(machine => machine.Status).ToDictionary();
         string[]? askedFor = null;
         if (run.Status is RunStatus.AwaitingApproval)
         {
-            askedFor = [.. run.Open.Take(MostNamed).Select(target => target.Name)];
+            askedFor = [.. run.Open.DistinctBy(target => target.Id).Take(MostNamed).Select(target => target.Name)];
         }
 
         return new(run.Id, run.Status, run.Window.Start, run.Window.End)
         {
             AskedFor = askedFor,
-            Total = run.Targets.Count,
+            Total = machines.Length,
             Succeeded = counts.GetValueOrDefault(TargetStatus.Succeeded),
             Failed = counts.GetValueOrDefault(TargetStatus.Failed),
             Skipped = counts.GetValueOrDefault(TargetStatus.Skipped),
-            Postponed = run.Targets.Count(target => IsOnPurpose(target.Reason)),
+            Postponed = machines.Count(RunMachines.IsOnPurpose),
             Reason = run.Reason,
-            Cause = CauseOf(run),
+            Cause = CauseOf(run, machines),
             AnsweredBy = run.AnsweredBy,
             EndedAt = run.EndedAt,
             Text = Describe(),
@@ -82,8 +84,31 @@ public sealed record RunSummary(JobId Id, RunStatus Status, DateTimeOffset Start
                 return "waiting for hosts to report";
             }
 
-            var parts = counts.OrderBy(count => count.Key).Select(count => $"{count.Value} {Called(count.Key)}");
-            return run.Reason?.Message ?? string.Join(", ", parts.DefaultIfEmpty("no machines"));
+            if (run.Reason is { } reason)
+            {
+                return reason.Message;
+            }
+
+            var sources = run.Targets.Where(target => target.Source is not null).ToLookup(target => target.Source!);
+            if (sources.Count is 0)
+            {
+                return Counted(machines);
+            }
+
+            if (sources.Count is 1)
+            {
+                return $"{Counted(machines)} ({sources.First().Key})";
+            }
+
+            var each = run.Schedule.Patch.SourceNames().Where(sources.Contains).Select(source => $"{source}: {Counted(sources[source])}");
+            return $"{Counted(machines)} ({string.Join("; ", each)})";
+        }
+
+        string Counted(IEnumerable<RunTarget> targets)
+        {
+            var parts = targets.CountBy(target => target.Status).OrderBy(count => count.Key)
+                .Select(count => $"{count.Value} {Called(count.Key)}");
+            return string.Join(", ", parts.DefaultIfEmpty("no machines"));
         }
 
         string Called(TargetStatus status) => (status, run.Schedule.Action) switch
@@ -95,16 +120,14 @@ public sealed record RunSummary(JobId Id, RunStatus Status, DateTimeOffset Start
         };
     }
 
-    private static bool IsOnPurpose(Refusal? reason) => reason?.Code is "frozen" or "paused" or RunPlans.NotTestedYet or RunTargets.IsHost;
-
-    private static Refusal? CauseOf(ScheduleRun run)
+    private static Refusal? CauseOf(ScheduleRun run, RunTarget[] machines)
     {
-        if (run.EndedAt is null || run.Reason is not null || run.Targets.Any(target => target.Status is TargetStatus.Succeeded))
+        if (run.EndedAt is null || run.Reason is not null || machines.Any(machine => machine.Status is TargetStatus.Succeeded))
         {
             return null;
         }
 
-        var reasons = run.Targets.Select(target => target.Reason).OfType<Refusal>().Where(reason => !IsOnPurpose(reason));
+        var reasons = machines.Where(machine => !RunMachines.IsOnPurpose(machine)).Select(machine => machine.Reason).OfType<Refusal>();
         return reasons.GroupBy(reason => reason.Code).MaxBy(alike => alike.Count())?.First();
     }
 }

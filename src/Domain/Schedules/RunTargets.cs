@@ -1,6 +1,7 @@
 using NannyOrleans.Domain.Agents;
 using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Nodes;
+using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Sources;
 using NannyOrleans.Domain.Targets;
@@ -19,8 +20,15 @@ public static class RunTargets
     /// <summary>The code with which a host is listed in place of its guests, while those are not known.</summary>
     public const string NodeUnread = "node-unread";
 
-    /// <summary>Lists a schedule's targets. One that can't be worked on is skipped, with the reason.</summary>
-    public static RunTarget[] Of(Schedule schedule, IUpdateSource source, IReadOnlyList<FleetMember> fleet, Durations durations)
+    /// <summary>Lists the targets of a schedule with one source.</summary>
+    public static RunTarget[] Of(Schedule schedule, IUpdateSource source, IReadOnlyList<FleetMember> fleet, Durations durations) =>
+        Of(schedule, [source], fleet, durations);
+
+    /// <summary>
+    /// Lists a schedule's targets: each machine once for each source that it has. One that can't be worked on is skipped, with the reason.
+    /// </summary>
+    public static RunTarget[] Of(
+        Schedule schedule, IReadOnlyList<IUpdateSource> sources, IReadOnlyList<FleetMember> fleet, Durations durations)
     {
         var filter = FilterOf(schedule);
         var groupsByCluster = GroupsByCluster(fleet);
@@ -28,13 +36,14 @@ public static class RunTargets
         var unreadHosts = new List<RunTarget>();
         foreach (var member in fleet.Where(member => member.IsIn(schedule.Clusters)))
         {
-            var isSelected = IsMeant(schedule.Action, member) && source.IsOn(member.Target)
+            var isSelected = IsMeant(schedule.Action, member)
                 && (filter is null || member.Rows.Any(filter))
                 && (schedule.Groups is [] || schedule.Groups.Any(member.Groups.Contains));
             if (isSelected)
             {
                 var groups = schedule.Action is ScheduleAction.Campaign ? groupsByCluster[member.Home] : member.Groups;
-                targets.Add(TargetOf(schedule, source, member, durations) with { Groups = groups });
+                var present = sources.Where(source => source.IsOn(member.Target));
+                targets.AddRange(present.Select(source => TargetOf(schedule, source, member, durations) with { Groups = groups }));
             }
 
             if (schedule.Action is ScheduleAction.PatchGuests && member.Target is { IsHost: true, Node.Guests: null })
@@ -85,9 +94,10 @@ public static class RunTargets
         var machine = member.Target;
         var via = new NodeKey(machine.Cluster, machine.Node.Name);
         var route = PatchRoutes.Of(machine);
-        var durationKey = schedule.Action is ScheduleAction.Campaign ? via.ToString() : machine.Id;
+        var durationKey = schedule.Action is ScheduleAction.Campaign ? via.ToString() : Durations.KeyOf(machine.Id, source.Name);
         var target = new RunTarget(machine.Id, member.Name, via)
         {
+            Source = schedule.Patch.SourceNames() is [SourceName.Packages] ? null : source.Name,
             Vmid = machine.Guest?.Vmid,
             Around = machine.Machine?.Vm?.Cluster,
             Takes = durations.For(durationKey),
@@ -100,7 +110,26 @@ public static class RunTargets
         // A machine whose system is not known can still be restarted.
         var cannotPatch = schedule.Action is ScheduleAction.Reboot ? null : route.Refusal;
         var isWorse = schedule.Action is ScheduleAction.Check ? null : LaterLooks.CareOf(machine)?.LeftAlone(member.Name);
-        return target.Skip(isWorse ?? Unfit(schedule, machine) ?? cannotPatch);
+        return target.Skip(NotAllowed(schedule, source, member) ?? isWorse ?? Unfit(schedule, machine) ?? cannotPatch);
+    }
+
+    // Its installation would be refused in every run.
+    private static Refusal? NotAllowed(Schedule schedule, IUpdateSource source, FleetMember member)
+    {
+        if (source.Name is not SourceName.Application || schedule.Patch.Mode is not PatchMode.Apply)
+        {
+            return null;
+        }
+
+        if (member.Target.Access is not { AllowsCommands: true })
+        {
+            return new(
+                JobCode.CommandsNotAllowed,
+                $"Commands are not allowed in {member.Name}, so its applications are left out. "
+                + "An administrator can allow them in the guest settings: allow_commands.");
+        }
+
+        return null;
     }
 
     private static bool IsMeant(ScheduleAction action, FleetMember member) => action switch

@@ -146,7 +146,7 @@ public static class RunWork
     {
         NodeName? node = target.Vmid is null ? target.Via.Node : null;
         var step = target.Reason is null ? BatchStep.Waiting : BatchStep.Refused;
-        return new(target.Work!.Value, target.Id, target.Via.Cluster, target.Vmid, node, step, target.Reason)
+        var inBatch = new BatchTarget(target.Work!.Value, target.Id, target.Via.Cluster, target.Vmid, node, step, target.Reason)
         {
             Groups = target.Groups,
             Via = target.Via,
@@ -154,5 +154,6 @@ public static class RunWork
             Plan = target.Plan,
             Pins = target.Pins,
         };
+        return inBatch.For(target.Source);
     }
 }

@@ -1,5 +1,6 @@
 using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Domain.Exceptions;
+using NannyOrleans.Domain.Operations;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
 
@@ -40,15 +41,23 @@ public static class ScheduleChecks
                 + "Remove the method, or set need to if-possible.");
         }
 
-        if (patch.Packages?.All(package => HoldChecks.Covers(patch.Exclusions, package)) is true)
+        if (schedule.Action is ScheduleAction.PatchMachines && patch.SourceNames() is [SourceName.Application])
+        {
+            yield return (
+                "options.sources",
+                "An application is only updated after a snapshot or backup, and a machine outside Proxmox VE has none. Use patch-guests.");
+        }
+
+        if (patch.Packages?.All(package => HoldChecks.Covers(patch.AskedExclusions(), package)) is true)
         {
             yield return ("options.packages", "All of them are skipped (exclusions), so nothing would be installed.");
         }
 
         if (schedule.Follows is { } ring && book.Find(ring.Schedule) is { Patch.Mode: PatchMode.Apply } earlier
-            && earlier.Patch.Source != patch.Source)
+            && patch.SourceNames().Except(earlier.Patch.SourceNames()).FirstOrDefault() is { } untested)
         {
-            yield return ("follows.schedule", $"Its source is {earlier.Patch.Source}, so it tests nothing of {patch.Source}.");
+            var tested = string.Join(", ", earlier.Patch.SourceNames());
+            yield return ("follows.schedule", $"Its source is {tested}, so it tests nothing of {untested}. Add that source to it first.");
         }
 
         if (schedule.Campaign is { } order && FaultOfNodes(order, clusters) is { } fault)
@@ -80,6 +89,11 @@ public static class ScheduleChecks
         if (schedule.Patch.Mode is PatchMode.Apply && schedule.Patch.Exclusions.Contains("*"))
         {
             yield return "The pattern * skips every package, so nothing is installed.";
+        }
+
+        if (schedule.Patch is { SecurityOnly: true, Sources: not null })
+        {
+            yield return "security_only is about packages. The other sources get all their updates.";
         }
 
         if (schedule.Campaign is not { } order)

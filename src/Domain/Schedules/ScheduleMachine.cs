@@ -102,12 +102,12 @@ public static class ScheduleMachine
         var run = state.Run!;
         if (targets.Count > BatchState.MaxTargets)
         {
-            var tooMany =
-                new Refusal("too-many-targets", $"It selects {targets.Count} machines. The limit is {BatchState.MaxTargets}. Split it.");
+            var size = run.Schedule.Patch.Sources is null ? $"selects {targets.Count} machines" : $"has {targets.Count} tasks";
+            var tooMany = new Refusal("too-many-targets", $"It {size}. The limit is {BatchState.MaxTargets}. Split it.");
             return Refuse(state, tooMany, context.Now);
         }
 
-        var place = state.First.Index().ToDictionary(leftOut => leftOut.Item, leftOut => leftOut.Index);
+        var place = state.First.Distinct().Index().ToDictionary(leftOut => leftOut.Item, leftOut => leftOut.Index);
         var ordered = targets
             .OrderBy(target => place.GetValueOrDefault(target.Id, int.MaxValue))
             .Select(target => target with { IsFirst = place.ContainsKey(target.Id) });
@@ -155,7 +155,8 @@ public static class ScheduleMachine
         var first = state.First;
         if (ended.Targets.Count > 0)
         {
-            first = [.. ended.Targets.Where(target => target.Status is TargetStatus.Skipped).Select(target => target.Id)];
+            var skipped = ended.Targets.Where(target => target.Status is TargetStatus.Skipped && !RunMachines.IsNotAllowed(target));
+            first = [.. skipped.Select(target => target.Id).Distinct()];
         }
 
         return UseUp(state, run, now) with
@@ -285,7 +286,8 @@ public static class ScheduleMachine
             return WithoutClustersLackingCanary(run, campaign.Canary);
         }
 
-        var failedGroups = run.Targets.Where(target => target.Status is TargetStatus.Failed).SelectMany(target => target.Groups);
+        var failed = run.Targets.Where(target => target.Status is TargetStatus.Failed).DistinctBy(target => target.Id);
+        var failedGroups = failed.SelectMany(target => target.Groups);
         var lateGroups = run.Targets.Where(target => target.Reason?.Code is JobCode.TooLate).SelectMany(target => target.Groups);
         var stops = rules.Stops(failedGroups, lateGroups);
         if (run.Schedule.Action is ScheduleAction.Check)

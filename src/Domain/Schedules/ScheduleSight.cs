@@ -12,21 +12,22 @@ public static class ScheduleSight
 {
     // Other options can name hosts, storages, packages or scripts of any cluster.
     private static readonly string[] ShownOptions =
-        ["security_only", .. PatchOptions.Switches.Select(option => option.Field), "reboot", "drain"];
+        ["source", "sources", "security_only", .. PatchOptions.Switches.Select(option => option.Field), "reboot", "drain"];
 
     /// <summary>Lists the clusters, and the machines outside Proxmox VE, in which a schedule selects something.</summary>
     /// <param name="schedule">The schedule.</param>
     /// <param name="targets">Its targets as the fleet is now.</param>
-    /// <param name="source">Its source of updates.</param>
+    /// <param name="sources">Its sources of updates.</param>
     /// <param name="fleet">The fleet.</param>
     /// <param name="durations">The times that its work takes.</param>
     public static HashSet<ClusterId> Reached(
-        Schedule schedule, IEnumerable<RunTarget> targets, IUpdateSource source, IReadOnlyList<FleetMember> fleet, Durations durations)
+        Schedule schedule, IEnumerable<RunTarget> targets, IReadOnlyList<IUpdateSource> sources, IReadOnlyList<FleetMember> fleet,
+        Durations durations)
     {
         // It also reaches the machines that need no restart today.
         if (schedule.Action is ScheduleAction.Reboot)
         {
-            targets = RunTargets.Of(schedule with { Action = ScheduleAction.Check }, source, fleet, durations);
+            targets = RunTargets.Of(schedule with { Action = ScheduleAction.Check }, sources, fleet, durations);
         }
 
         var selected = targets.Where(target => IsSelected(target, schedule));

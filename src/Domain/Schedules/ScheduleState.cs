@@ -83,7 +83,7 @@ public sealed record ScheduleRun(JobId Id, Schedule Schedule, Period Window, Dat
     }
 }
 
-/// <summary>One machine of a run.</summary>
+/// <summary>One machine of a run, or one source of it: see <see cref="RunMachines"/>.</summary>
 /// <param name="Id">Its id in the API; of a VM with an agent inside, that agent's.</param>
 /// <param name="Name">Its name.</param>
 /// <param name="Via">The node whose agent does the work.</param>
@@ -96,6 +96,10 @@ public sealed record RunTarget(string Id, string Name, NodeKey Via)
     /// <summary>The cluster of the VM that a machine is inside; null for others.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ClusterId? Around { get; init; }
+
+    /// <summary>The source that this task is for; null in a schedule of packages alone.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Source { get; init; }
 
     /// <summary>Its distribution and release. A version is tested for this system alone.</summary>
     public string System { get; init; } = string.Empty;

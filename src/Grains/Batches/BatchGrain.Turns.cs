@@ -13,6 +13,7 @@ internal sealed partial class BatchGrain
 {
     private readonly HashSet<JobId> readFailures = [];
     private readonly HashSet<JobId> onlyLeftOpen = [];
+    private readonly HashSet<JobId> harmless = [];
     private Dictionary<JobId, string> waits = [];
 
     public async Task Withdraw(Dictionary<JobId, Refusal> reasons, bool alsoRunning)
@@ -41,7 +42,7 @@ internal sealed partial class BatchGrain
             targets.AddRange(await Task.WhenAll(some.Select(WithGroups)));
         }
 
-        var takesTurns = rules.TakesTurns(targets.SelectMany(target => target.Groups ?? []).Distinct());
+        var takesTurns = stored.State.NamesSources || rules.TakesTurns(targets.SelectMany(target => target.Groups ?? []).Distinct());
         await Store(stored.State with { Targets = targets, TakesTurns = takesTurns });
         return !targets.Any(IsUnplaced);
 
@@ -70,10 +71,12 @@ internal sealed partial class BatchGrain
         var id = stored.State.Id!.Value;
         var statuses = await Statuses();
         await ReadFailures(statuses, rules);
-        await Store(BatchTurns.Settle(stored.State, statuses, rules, waits, clock.GetUtcNow(), onlyLeftOpen));
+        var unstopped = BatchSources.StopAfterFailures(stored.State, statuses, harmless);
+        await Store(BatchTurns.Settle(unstopped, statuses, rules, waits, clock.GetUtcNow(), onlyLeftOpen));
         var tickets = BatchTurns.Tickets(stored.State, statuses);
         var ofGroups = await GrainFactory.AskForTurn(rules, id.Value, tickets);
-        waits = WithUnready(ofGroups);
+        var forTurns = BatchSources.Waits(stored.State, statuses, ofGroups);
+        waits = WithUnready(forTurns);
         await ShowAlone();
         if (tickets is [] && !BatchMachine.HasWaiting(stored.State))
         {
@@ -83,7 +86,7 @@ internal sealed partial class BatchGrain
 
         // A few at a time: requests of people share the databases with these.
         var tried = new Dictionary<JobId, Refusal?>();
-        var next = BatchTurns.Next(stored.State, statuses, ofGroups, nodes.Value.GuestJobsAtOnce);
+        var next = BatchTurns.Next(stored.State, statuses, forTurns, nodes.Value.GuestJobsAtOnce);
         foreach (var some in next.Chunk(InOrderAtOnce).TakeWhile(_ => tried.Count < PerTick))
         {
             var answers = await Task.WhenAll(some.Select(target => TryStart(target, statuses)));
@@ -103,7 +106,7 @@ internal sealed partial class BatchGrain
     // A status does not say why an operation has failed. An end never changes, so each is read once.
     private async Task ReadFailures(IReadOnlyDictionary<string, OperationStatus> statuses, GroupRules rules)
     {
-        if (rules.All.All(group => group.StopAfterFailures is null))
+        if (rules.All.All(group => group.StopAfterFailures is null) && !stored.State.NamesSources)
         {
             return;
         }
@@ -111,9 +114,15 @@ internal sealed partial class BatchGrain
         var failed = statuses.Where(status => status.Value is OperationStatus.Failed).Select(status => JobId.Parse(status.Key));
         foreach (var id in failed.Where(id => !readFailures.Contains(id)))
         {
-            if (await history.Find(id.Value) is { HasOnlyLeftOpen: true })
+            var operation = await history.Find(id.Value);
+            if (operation is { HasOnlyLeftOpen: true })
             {
                 onlyLeftOpen.Add(id);
+            }
+
+            if (operation is not null && BatchSources.IsHarmless(operation))
+            {
+                harmless.Add(id);
             }
 
             readFailures.Add(id);

@@ -5,6 +5,7 @@ using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Batches;
 using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Operations;
+using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Targets;
 using NannyOrleans.Grains.Changes;
 using NannyOrleans.Grains.Clusters;
@@ -278,6 +279,13 @@ internal sealed partial class BatchGrain(
         if (batch.Restart is { } reason)
         {
             return BatchMachine.Restart(target.Operation, found, order, reason, now);
+        }
+
+        // A person may update a machine that is worse, to fix it. If that has not helped, nothing more is installed on top.
+        if (batch.Disturbs && BatchSources.IsFurther(batch, target)
+            && LaterLooks.CareOf(await GrainFactory.Inside(found))?.LeftAlone(found.Guest?.Name ?? found.Node.Name.Value) is { } worse)
+        {
+            return worse;
         }
 
         var held = target.Plan is { } plan

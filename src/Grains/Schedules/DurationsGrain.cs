@@ -17,7 +17,9 @@ public interface IDurationsGrain : IGrainWithIntegerKey
 /// <summary>The times that operations took.</summary>
 public interface IOperationTimes
 {
-    /// <summary>Lists the patches of a mode, or without one the restarts, that have succeeded since a time.</summary>
+    /// <summary>
+    /// Lists the patches of a mode, or without one the restarts, that have succeeded since a time, by <see cref="Durations.KeyOf"/>.
+    /// </summary>
     Task<IEnumerable<(string Target, int Seconds)>> Since(DateTimeOffset since, PatchMode? mode);
 }
 

@@ -227,13 +227,13 @@ internal sealed class ScheduleGrain(
     {
         var fleet = await GrainFactory.ReadMembers(await GrainFactory.ReadGroups(), context.Schedule.Clusters);
         var durations = await GrainFactory.GetGrain<IDurationsGrain>(0).Of(context.Schedule.Action);
-        var source = sources.Find(context.Schedule.Patch.Source);
-        if (source.IsRefused)
+        var chosen = sources.Of(context.Schedule.Patch);
+        if (chosen.IsRefused)
         {
-            return ScheduleMachine.Refuse(State, source.Refusal, context.Now);
+            return ScheduleMachine.Refuse(State, chosen.Refusal, context.Now);
         }
 
-        var targets = RunTargets.Of(context.Schedule, source.Value, fleet, durations);
+        var targets = RunTargets.Of(context.Schedule, chosen.Value, fleet, durations);
         var scopes = (await GrainFactory.GetGrain<IGroupsGrain>(0).All()).Protections;
         return ScheduleMachine.Select(State, new RunProtection(context.Schedule, fleet, scopes).Skip(targets), context, NewId);
     }

@@ -172,6 +172,9 @@ internal sealed class OperationRow
     /// <summary>The time that it took; null unless it has succeeded.</summary>
     public int? Seconds { get; init; }
 
+    /// <summary>The source of a check or installation; null for packages.</summary>
+    public string? Source { get; init; }
+
     /// <summary>True once a search for alerts has taken its failure; else null.</summary>
     public bool? Searched { get; init; }
 

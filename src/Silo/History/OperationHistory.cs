@@ -193,10 +193,11 @@ internal sealed class OperationHistory(IDbContextFactory<HistoryDb> databases, H
         $"""
         INSERT INTO "operations" ("Id", "Kind", "Cluster", "Node", "Target", "Name", "Mode", "Batch", "RequestedBy", "Status", "Created",
             "Completed", "Record",
-            "Seconds")
+            "Seconds", "Source")
         VALUES ({operation.Id.Value}, {(operation.IsCheck ? Check : $"{operation.Kind}")}, {operation.Cluster.Value}, {operation.Node.Value}, {operation.Target}, {StorableText.Of(operation.Name)}, {operation.Mode?.ToString()},
             {operation.Batch?.Value}, {operation.RequestedBy}, {Shown(operation)}, {operation.CreatedAt.ToUnixTimeMilliseconds()}, {operation.CompletedAt?.ToUnixTimeMilliseconds()},
-            {JsonSerializer.Serialize(operation, Json)}, {OperationTimes.SecondsOf(operation)})
+            {JsonSerializer.Serialize(operation, Json)}, {OperationTimes.SecondsOf(operation)},
+            {(operation.Source is SourceName.Packages ? null : operation.Source)})
         ON CONFLICT ("Id") DO UPDATE SET "Status" = excluded."Status", "Completed" = excluded."Completed", "Record" = excluded."Record",
             "Seconds" = excluded."Seconds"
         WHERE "operations"."Completed" IS NULL AND {overAlive}

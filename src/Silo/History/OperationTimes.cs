@@ -1,5 +1,6 @@
 using Microsoft.EntityFrameworkCore;
 using NannyOrleans.Domain.Operations;
+using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Grains.Schedules;
 using NannyOrleans.Protocol.Jobs;
 
@@ -27,7 +28,8 @@ internal sealed class OperationTimes(IDbContextFactory<HistoryDb> databases) : I
         var rows = await database.Operations
             .Where(row => row.Kind == kind || (withChecks && row.Kind == OperationHistory.Check))
             .Where(row => row.Created >= from && row.Mode == name && row.Seconds != null)
-            .OrderByDescending(row => row.Created).Take(MostRead).Select(row => new { row.Target, row.Seconds }).ToListAsync();
-        return rows.Select(row => (row.Target, row.Seconds!.Value));
+            .OrderByDescending(row => row.Created).Take(MostRead)
+            .Select(row => new { row.Target, row.Source, row.Seconds }).ToListAsync();
+        return rows.Select(row => (Durations.KeyOf(row.Target, row.Source), row.Seconds!.Value));
     }
 }

@@ -332,6 +332,9 @@ namespace NannyOrleans.Silo.History.Migrations
                     b.Property<int?>("Seconds")
                         .HasColumnType("INTEGER");
 
+                    b.Property<string>("Source")
+                        .HasColumnType("TEXT");
+
                     b.Property<string>("Status")
                         .IsRequired()
                         .HasColumnType("TEXT");

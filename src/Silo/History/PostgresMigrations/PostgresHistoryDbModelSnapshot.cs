@@ -378,6 +378,9 @@ namespace NannyOrleans.Silo.History.PostgresMigrations
                     b.Property<int?>("Seconds")
                         .HasColumnType("integer");
 
+                    b.Property<string>("Source")
+                        .HasColumnType("text");
+
                     b.Property<string>("Status")
                         .IsRequired()
                         .HasColumnType("text")

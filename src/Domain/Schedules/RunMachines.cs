@@ -1,0 +1,38 @@
+using NannyOrleans.Protocol.Jobs;
+
+namespace NannyOrleans.Domain.Schedules;
+
+/// <summary>A run has a target for each source of a machine. What counts machines, or adds up their time, asks here.</summary>
+public static class RunMachines
+{
+    /// <summary>Gives one target for each machine: the one that says most about it, with the time of all its open ones.</summary>
+    public static RunTarget[] Of(IEnumerable<RunTarget> targets) =>
+    [
+        .. targets.GroupBy(target => target.Id).SelectMany(tasks => tasks.First().Source is null ? tasks.ToArray() : [Merged([.. tasks])]),
+    ];
+
+    /// <summary>True for applications that are left out since no administrator, or no agent, allows their commands.</summary>
+    public static bool IsNotAllowed(RunTarget target) =>
+        target is { Source: SourceName.Application, Status: TargetStatus.Skipped, Reason.Code: JobCode.CommandsNotAllowed };
+
+    /// <summary>True for a target that is skipped as people have set it up, and so needs nobody.</summary>
+    public static bool IsOnPurpose(RunTarget target) =>
+        target.Reason?.Code is "frozen" or "paused" or RunPlans.NotTestedYet or RunTargets.IsHost || IsNotAllowed(target);
+
+    private static RunTarget Merged(RunTarget[] tasks)
+    {
+        var open = tasks.Where(task => task.IsOpen).Select(task => task.Takes).ToArray();
+        var takes = new Estimate(open.Sum(time => time.UsualSeconds), open.Sum(time => time.LongSeconds));
+        return tasks.MinBy(Rank)! with { Takes = takes };
+    }
+
+    private static int Rank(RunTarget task) => task.Status switch
+    {
+        TargetStatus.Running => 0,
+        TargetStatus.Waiting => 1,
+        TargetStatus.Failed => 2,
+        TargetStatus.Skipped when !IsOnPurpose(task) => 3,
+        TargetStatus.Succeeded => 4,
+        _ => 5,
+    };
+}
