@@ -182,6 +182,7 @@ static WebApplication Build(string[] args)
     audited.MapFreezes();
     audited.MapGroups();
     audited.MapProtections();
+    audited.MapGuestSettings();
     audited.MapRollbacks();
     audited.MapAftercare();
     audited.MapAlerts();

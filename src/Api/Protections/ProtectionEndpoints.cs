@@ -9,7 +9,6 @@ using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Targets;
-using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.Operations;
 using NannyOrleans.Protocol;
@@ -43,9 +42,8 @@ internal static class ProtectionEndpoints
         var all = await grains.GetGrain<IGroupsGrain>(0).All();
         var seen = all.Protections
             .Where(scope => Targets.ClusterOf(scope.Key) is not { } cluster || who.Sight.Sees(cluster))
-            .OrderBy(scope => Targets.ClusterOf(scope.Key) is not null)
-            .ThenBy(scope => scope.Key, StringComparer.Ordinal);
-        var views = seen.Select(async scope => new ProtectionView(scope.Key, await NameOf(scope.Key, grains), scope.Value));
+            .WidestFirst();
+        var views = seen.Select(async scope => new ProtectionView(scope.Key, await grains.NameOfScope(scope.Key), scope.Value));
         return TypedResults.Ok(await Task.WhenAll(views));
     }
 
@@ -198,18 +196,12 @@ internal static class ProtectionEndpoints
     {
         var all = await grains.GetGrain<IGroupsGrain>(0).All();
         var own = new ProtectionView(scope, scope, all.Protections.GetValueOrDefault(scope) ?? new());
-        if (scope.StartsWith(ProtectionScopes.Group, StringComparison.Ordinal))
+        if (all.Rules.NoSuchGroup(scope) is { } missing)
         {
-            var group = scope[ProtectionScopes.Group.Length..];
-            if (all.Rules.Find(group) is null)
-            {
-                return (null, TypedResults.Problem(Problems.NotFound("group", group)));
-            }
-
-            return (own, null);
+            return (null, missing);
         }
 
-        if (scope is ProtectionScopes.Default)
+        if (ProtectionScopes.IsWide(scope))
         {
             return (own, null);
         }
@@ -271,22 +263,6 @@ internal static class ProtectionEndpoints
 
         errors[name] = [$"It must be {choices}."];
         return null;
-    }
-
-    private static async Task<string> NameOf(string scope, IGrainFactory grains)
-    {
-        if (Targets.ClusterOf(scope) is null)
-        {
-            return scope;
-        }
-
-        var found = await grains.Find(scope, Sight.All);
-        if (found is [{ Guest: { } guest }])
-        {
-            return guest.Name;
-        }
-
-        return scope;
     }
 }
 

@@ -14,10 +14,12 @@ public static class TopologyView
     /// <param name="index">What it knows.</param>
     /// <param name="links">Agents outside Proxmox VE, which may be inside one of its VMs.</param>
     /// <param name="now">The server's clock.</param>
-    public static ClusterView Of(ClusterId id, ClusterIndex index, IReadOnlyList<MachineLink> links, DateTimeOffset now)
+    /// <param name="access">The guest settings; null where there are none.</param>
+    public static ClusterView Of(
+        ClusterId id, ClusterIndex index, IReadOnlyList<MachineLink> links, DateTimeOffset now, IViewAccess? access = null)
     {
         var agents = VmAgents.Of(index, links);
-        NodeView[] nodes = [.. index.Stored.Nodes.Select(member => Node(id, index, member, agents, Freshness.Of(index, member, now)))];
+        NodeView[] nodes = [.. index.Stored.Nodes.Select(member => Node(id, index, member, agents, Freshness.Of(index, member, now), access))];
         return new(Overview(id, index, nodes, now), nodes);
     }
 
@@ -74,7 +76,10 @@ public static class TopologyView
     /// <param name="member">The node.</param>
     /// <param name="agents">The agents inside the cluster's VMs.</param>
     /// <param name="freshness">What of it stands for the present.</param>
-    public static NodeView Node(ClusterId cluster, ClusterIndex index, Member member, IReadOnlyDictionary<Vmid, AgentId> agents, Freshness freshness)
+    /// <param name="access">The guest settings; null where there are none.</param>
+    public static NodeView Node(
+        ClusterId cluster, ClusterIndex index, Member member, IReadOnlyDictionary<Vmid, AgentId> agents, Freshness freshness,
+        IViewAccess? access = null)
     {
         var known = index.Known.GetValueOrDefault(member.Node) ?? NodeKnown.Nothing;
         var metrics = freshness.Measured ? known.Metrics : null;
@@ -90,8 +95,7 @@ public static class TopologyView
                 .Select(guest => Guest(cluster, guest, notes.GetValueOrDefault(guest.Seen.Vmid), known,
                     measured[guest.Seen.Vmid].FirstOrDefault(), agents, freshness))
                         .Select(guest => WithClaimants(guest, claimants.GetValueOrDefault(guest.Vmid)))
-                        .Select(guest => SpareGuests.UnlessAlone(guest, index))
-                        .Select(guest => ViewVerdicts.Judge(guest, freshness.Hour, index.UpdatesStandFor))];
+                        .Select(guest => SpareGuests.UnlessAlone(guest, index))];
         var present = (guests ?? []).Where(guest => guest.DeletedAt is null).ToArray();
         var node = new NodeView(
             member.Node,
@@ -122,6 +126,10 @@ public static class TopologyView
             Patches = known.Inventory?.Patches,
             OtherSources = known.Inventory?.OtherSources,
         };
+        var name = index.Stored.Name ?? cluster.Value;
+        var judged = guests?.Select(guest => WithAccess(guest, access?.Of(cluster, name, node, guest)))
+            .Select(guest => ViewVerdicts.Judge(guest, freshness.Hour, index.UpdatesStandFor));
+        node = node with { Guests = judged?.ToArray(), Access = cluster.IsMachine ? access?.Of(cluster, name, node, guest: null) : null };
         return ViewVerdicts.Judge(node, cluster.IsMachine, freshness.Hour, index.UpdatesStandFor);
     }
 
@@ -180,6 +188,16 @@ public static class TopologyView
         var guests = nodes.SelectMany(node => node.Guests ?? []).Where(guest => guest.UpdateStatus is not null);
         var standings = nodes.Select(node => node.Standing).Concat(guests.Select(guest => guest.Standing));
         return standings.OfType<Standing>().Select(standing => standing.Facets.Verdict);
+    }
+
+    private static GuestView WithAccess(GuestView guest, GuestAccess? access)
+    {
+        if (access is null)
+        {
+            return guest.AgentlessVm ? guest with { Access = GuestAccess.OfFlag } : guest;
+        }
+
+        return guest with { Access = access, AgentlessVm = access.GuestAgent is not GuestAgentUse.Off };
     }
 
     private static GuestView WithClaimants(GuestView guest, IReadOnlyList<NodeName>? claimants) =>

@@ -12,7 +12,7 @@ namespace NannyOrleans.Domain.Groups;
 public sealed record FleetMember(Target Target, IReadOnlyList<AgentRow> Rows, IReadOnlyList<string> Groups)
 {
     /// <summary>Its name.</summary>
-    public string Name => Target.Guest?.Name ?? Target.Node.Hostname ?? Target.Node.Name.Value;
+    public string Name => NameOf(Target);
 
     /// <summary>The cluster that it runs in, or the machine that it is.</summary>
     public ClusterId Home => Target.Machine?.Vm?.Cluster ?? Target.Cluster;
@@ -25,6 +25,9 @@ public sealed record FleetMember(Target Target, IReadOnlyList<AgentRow> Rows, IR
 
     /// <summary>True when it is in one of these clusters, or none is named.</summary>
     public bool IsIn(IReadOnlyList<ClusterId> clusters) => clusters is [] || clusters.Contains(Home) || clusters.Contains(Target.Cluster);
+
+    /// <summary>What people call a host, guest or machine.</summary>
+    public static string NameOf(Target target) => target.Guest?.Name ?? target.Node.Hostname ?? target.Node.Name.Value;
 
     /// <summary>Lists all members, without templates, deleted guests and those that a restored one has replaced.</summary>
     public static IReadOnlyList<FleetMember> Of(Topology topology, GroupRules rules)

@@ -31,6 +31,11 @@ public sealed record GuestSettings
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public UpdateCommand? After { get; init; }
 
+    /// <summary>True when no field is set.</summary>
+    [JsonIgnore]
+    public bool IsEmpty => this is { GuestAgent: null, AllowCommands: null, AskForges: null, Before: null, After: null }
+        && Applications is null or [];
+
     /// <summary>The part of it that lists and pages may know.</summary>
     public GuestAccess Access() => new(GuestAgent ?? GuestAgentUse.Off, AllowCommands is true, AskForges is true)
     {
@@ -70,6 +75,13 @@ public sealed record Application(string Name, string VersionCommand, string Upda
 /// <param name="AsksForges">Whether forges are asked for the versions of its applications.</param>
 public sealed record GuestAccess(GuestAgentUse GuestAgent, bool AllowsCommands, bool AsksForges)
 {
+    /// <summary>That of a VM with <c>agentless_vm</c>, for which nothing else is set.</summary>
+    public static readonly GuestAccess OfFlag = new(GuestAgentUse.Updates, false, false) { GuestAgentByFlag = true };
+
+    /// <summary>True when <see cref="GuestAgent"/> comes from the VM's <c>agentless_vm</c>, and not from a scope.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool GuestAgentByFlag { get; init; }
+
     /// <summary>The names of the applications that are set for it.</summary>
     public IReadOnlyList<string> Applications { get; init; } = [];
 }

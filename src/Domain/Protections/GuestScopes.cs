@@ -1,5 +1,6 @@
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Targets;
+using NannyOrleans.Protocol.Inventories;
 
 namespace NannyOrleans.Domain.Protections;
 
@@ -14,7 +15,6 @@ public static class GuestScopes
             return new();
         }
 
-        var own = target.Guest?.Id ?? target.Machine?.Vm?.Guest ?? target.Id;
         var ofGroups = groups.Order(StringComparer.Ordinal)
             .Select(name => scopes.GetValueOrDefault(ProtectionScopes.Group + name)).OfType<GuestSettings>().ToArray();
 
@@ -26,7 +26,47 @@ public static class GuestScopes
             AskForges = ofGroups.Min(settings => settings.AskForges),
         };
         var ofAll = (scopes.GetValueOrDefault(ProtectionScopes.Default) ?? new()) with { AllowCommands = null };
-        GuestSettings?[] layers = [scopes.GetValueOrDefault(own), cautious, .. ofGroups, ofAll];
+        GuestSettings?[] layers = [.. Own(target).Select(scopes.GetValueOrDefault), cautious, .. ofGroups, ofAll];
         return layers.OfType<GuestSettings>().Aggregate((narrower, wider) => narrower.Over(wider));
+    }
+
+    /// <summary>
+    /// Names the scopes of a target itself. A machine inside a VM has the VM's, and then the one that it had before its VM was known.
+    /// </summary>
+    public static string[] Own(Target target) => target.Machine?.Vm is { } vm ? [vm.Guest, target.Id] : [target.Id];
+
+    /// <summary>Lists the scopes of a target that have settings, the narrowest first.</summary>
+    public static IEnumerable<(string Scope, GuestSettings Settings)> Layers(
+        IReadOnlyDictionary<string, GuestSettings>? scopes, Target target, IEnumerable<string> groups)
+    {
+        var ofGroups = groups.Order(StringComparer.Ordinal).Select(name => ProtectionScopes.Group + name);
+        foreach (var scope in Own(target).Concat(ofGroups).Append(ProtectionScopes.Default))
+        {
+            if (scopes?.GetValueOrDefault(scope) is { } settings)
+            {
+                yield return (scope, settings);
+            }
+        }
+    }
+
+    /// <summary>What the view of a target says; null where nothing is set.</summary>
+    /// <param name="scopes">The settings by scope.</param>
+    /// <param name="target">A target whose <see cref="Clusters.GuestView.AgentlessVm"/> is still the VM's own flag.</param>
+    /// <param name="groups">Its groups.</param>
+    public static GuestAccess? AccessOf(IReadOnlyDictionary<string, GuestSettings> scopes, Target target, IEnumerable<string> groups)
+    {
+        var settings = Of(scopes, target, groups);
+        if (target.Guest is { AgentlessVm: true } && scopes.GetValueOrDefault(target.Id)?.GuestAgent is null)
+        {
+            return settings.Access() with { GuestAgent = GuestAgentUse.Updates, GuestAgentByFlag = true };
+        }
+
+        // Work goes to the agent inside a VM where there is one, and that machine is judged in the VM's place.
+        if (target.Guest is not { Type: GuestType.Qemu, Agent: null })
+        {
+            settings = settings with { GuestAgent = target.Guest is { AgentlessVm: true } ? GuestAgentUse.Off : null };
+        }
+
+        return settings.IsEmpty ? null : settings.Access();
     }
 }

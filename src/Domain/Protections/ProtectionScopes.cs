@@ -19,6 +19,12 @@ public static class ProtectionScopes
     /// <summary>The most scopes.</summary>
     public const int MaxCount = 1000;
 
+    /// <summary>The name of the group that a scope stands for; null for any other scope.</summary>
+    public static string? GroupOf(string scope) => scope.StartsWith(Group, StringComparison.Ordinal) ? scope[Group.Length..] : null;
+
+    /// <summary>True for the scope of all guests, and for that of a group.</summary>
+    public static bool IsWide(string scope) => scope is Default || GroupOf(scope) is not null;
+
     /// <summary>Refuses more scopes than there may be.</summary>
     public static Refusal? TooMany(int count) =>
         count > MaxCount ? new("too-many-protections", $"There may be {MaxCount} at most. Set one for a group instead.") : null;

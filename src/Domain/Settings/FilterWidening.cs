@@ -1,14 +1,15 @@
 using System.Text.RegularExpressions;
+using NannyOrleans.Domain.Agents;
 
 namespace NannyOrleans.Domain.Settings;
 
 /// <summary>Has a filter treat a guest and its restored copy alike.</summary>
-internal static partial class FilterWidening
+internal static class FilterWidening
 {
     /// <summary>Extends each comparison with one id to a second id. Repeating it changes nothing.</summary>
     public static string Widen(string filter, string id, string otherId)
     {
-        return Comparison().Replace(filter, WidenOne);
+        return FilterParts.Comparison().Replace(filter, WidenOne);
 
         string WidenOne(Match comparison)
         {
@@ -24,8 +25,4 @@ internal static partial class FilterWidening
             return isWidened ? comparison.Value : widened;
         }
     }
-
-    // It matches every comparison with a text, so that nothing inside a text is taken for one.
-    [GeneratedRegex("""(?<field>\w+)\s*(?<sign>[=!<>~]{1,2})\s*(?:'(?<text>(?:[^'\\]|\\.)*)'|"(?<text>(?:[^"\\]|\\.)*)")""")]
-    private static partial Regex Comparison();
 }

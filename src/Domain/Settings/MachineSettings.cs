@@ -44,33 +44,20 @@ public static class MachineSettings
     /// Copies protections. What a successor has of its own goes first. A restored guest has none: an entry of its number is a
     /// deleted guest's.
     /// </summary>
-    public static Dictionary<string, Protection> Move(IReadOnlyDictionary<string, Protection> protections, SettingsMove move)
-    {
-        var moved = protections.ToDictionary();
-        foreach (var heir in move.Heirs)
-        {
-            if (heir.IsRestore)
-            {
-                moved.Remove(heir.To.Id);
-            }
+    public static Dictionary<string, Protection> Move(IReadOnlyDictionary<string, Protection> protections, SettingsMove move) =>
+        MoveScopes(protections, move, (own, inherited) => own.Over(inherited));
 
-            if (protections.TryGetValue(heir.From.Id, out var inherited))
-            {
-                moved[heir.To.Id] = moved.TryGetValue(heir.To.Id, out var own) ? own.Over(inherited) : inherited;
-            }
-        }
-
-        return moved;
-    }
+    /// <summary>Copies guest settings in the same way.</summary>
+    public static Dictionary<string, GuestSettings> Move(IReadOnlyDictionary<string, GuestSettings> settings, SettingsMove move) =>
+        MoveScopes(settings, move, (own, inherited) => own.Over(inherited));
 
     /// <summary>Drops protections.</summary>
-    public static Dictionary<string, Protection> Drop(IReadOnlyDictionary<string, Protection> protections, SettingsDrop drop)
-    {
-        var ids = drop.Machines.Select(machine => machine.Id).ToHashSet();
-        return protections.Where(scope => !ids.Contains(scope.Key) && !IsInCluster(scope.Key)).ToDictionary();
+    public static Dictionary<string, Protection> Drop(IReadOnlyDictionary<string, Protection> protections, SettingsDrop drop) =>
+        DropScopes(protections, drop);
 
-        bool IsInCluster(string scope) => drop.Cluster is not null && Targets.Targets.ClusterOf(scope) == drop.Cluster;
-    }
+    /// <summary>Drops guest settings.</summary>
+    public static Dictionary<string, GuestSettings> Drop(IReadOnlyDictionary<string, GuestSettings> settings, SettingsDrop drop) =>
+        DropScopes(settings, drop);
 
     /// <summary>Has the filters of groups name the successors.</summary>
     public static Group[] Move(IReadOnlyList<Group> groups, SettingsMove move) =>
@@ -115,6 +102,33 @@ public static class MachineSettings
         var mutes =
             settings.Mutes.Where(mute => !keyParts.Exists(part => mute.Value.Key?.Contains(part, StringComparison.Ordinal) is true));
         return settings with { Rules = DropSelectors(settings.Rules, drop), Mutes = DropSelectors(mutes, drop) };
+    }
+
+    private static Dictionary<string, T> MoveScopes<T>(IReadOnlyDictionary<string, T> scopes, SettingsMove move, Func<T, T, T> join)
+    {
+        var moved = scopes.ToDictionary();
+        foreach (var heir in move.Heirs)
+        {
+            if (heir.IsRestore)
+            {
+                moved.Remove(heir.To.Id);
+            }
+
+            if (scopes.TryGetValue(heir.From.Id, out var inherited))
+            {
+                moved[heir.To.Id] = moved.TryGetValue(heir.To.Id, out var own) ? join(own, inherited) : inherited;
+            }
+        }
+
+        return moved;
+    }
+
+    private static Dictionary<string, T> DropScopes<T>(IReadOnlyDictionary<string, T> scopes, SettingsDrop drop)
+    {
+        var ids = drop.Machines.Select(machine => machine.Id).ToHashSet();
+        return scopes.Where(scope => !ids.Contains(scope.Key) && !IsInCluster(scope.Key)).ToDictionary();
+
+        bool IsInCluster(string scope) => drop.Cluster is not null && Targets.Targets.ClusterOf(scope) == drop.Cluster;
     }
 
     private static bool IsCopy(ExceptionRecord own, ExceptionRecord hold) =>

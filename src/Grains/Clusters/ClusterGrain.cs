@@ -124,6 +124,7 @@ internal sealed partial class ClusterGrain(
             await GrainFactory.GetGrain<IAgentUpgradesGrain>(Id.Value).Resume();
         }
 
+        await KnowAccess();
         LookForUpdates(node);
         AskForDueLooks();
         _ = ForgetUpdatesOfDeleted(node);
@@ -171,7 +172,7 @@ internal sealed partial class ClusterGrain(
 
     public async Task<ClusterView> View(IReadOnlyList<MachineLink> machines)
     {
-        await Gather();
+        await GatherWithAccess();
         this.machines = machines;
         var nodes = Shown().Views;
         return new(TopologyView.Overview(Id, index, nodes, clock.GetUtcNow()), nodes);
@@ -179,13 +180,13 @@ internal sealed partial class ClusterGrain(
 
     public async Task<ClusterOverview> Overview()
     {
-        await Gather();
+        await GatherWithAccess();
         return TopologyView.Overview(Id, index, Shown().Views, clock.GetUtcNow());
     }
 
     public async Task<IReadOnlyList<Target>> Find(string text, IReadOnlyList<MachineLink>? machines)
     {
-        await Gather();
+        await GatherWithAccess();
         this.machines = machines ?? this.machines;
         if (Targets.ContainerOf(text) is { } container && container.Cluster == Id && index.Find(container.Vmid) is { } placed
             && index.Stored.Nodes.FirstOrDefault(member => member.Node == placed.Node) is { } parent)
@@ -202,7 +203,7 @@ internal sealed partial class ClusterGrain(
 
     public async Task<AgentPage> List(AgentQuery query, IReadOnlyList<MachineLink> machines)
     {
-        await Gather();
+        await GatherWithAccess();
         this.machines = machines;
         return query.Of(Shown().Rows);
     }

@@ -114,6 +114,16 @@ public interface IClusterGrain : IGrainWithStringKey
     [Alias("Linked")]
     Task<IReadOnlyList<LinkedVm>> Linked(IReadOnlyList<MachineLink> machines);
 
+    /// <summary>Finds the VMs that an agent is inside. It does not wait for the guest settings, so their access may be missing.</summary>
+    [AlwaysInterleave]
+    [Alias("VmsAround")]
+    Task<IReadOnlyList<Target>> VmsAround(AgentId agent, IReadOnlyList<MachineLink> machines);
+
+    /// <summary>Takes that guest settings, or groups that have some, have changed. Later views have the new ones.</summary>
+    [AlwaysInterleave]
+    [Alias("GuestSettingsChanged")]
+    Task GuestSettingsChanged();
+
     /// <summary>Its agents, and what says which agents are inside its VMs.</summary>
     [AlwaysInterleave]
     [Alias("Links")]

@@ -14,6 +14,9 @@ internal sealed class ShownNodes
     private IReadOnlyDictionary<Vmid, AgentId> agents = new Dictionary<Vmid, AgentId>();
     private (object Guests, object Notes, IReadOnlyList<MachineLink> Machines)? linked;
 
+    /// <summary>The guest settings; null where there are none, and while they are not known.</summary>
+    public IViewAccess? Access { get; set; }
+
     /// <summary>All nodes, and the rows of hosts and guests.</summary>
     public (IReadOnlyList<NodeView> Views, IEnumerable<AgentRow> Rows) Of(ClusterId cluster, ClusterIndex index, IReadOnlyList<MachineLink> machines, DateTimeOffset now)
     {
@@ -42,10 +45,12 @@ internal sealed class ShownNodes
         var from = new Source(member, index.Stored.Guests, index.Stored.Name, index.Known.GetValueOrDefault(member.Node), index.Guests.GetValueOrDefault(member.Node), agents, Freshness.Of(index, member, now))
         {
             Disputed = index.Stored.Disputed,
+            Access = Access,
         };
         if (!kept.TryGetValue(member.Node, out var known) || !known.From.IsSame(from))
         {
-            kept[member.Node] = known = new(from, TopologyView.Node(cluster, index, member, agents, from.Freshness), index.Stored.Name ?? cluster.Value);
+            var view = TopologyView.Node(cluster, index, member, agents, from.Freshness, Access);
+            kept[member.Node] = known = new(from, view, index.Stored.Name ?? cluster.Value);
         }
 
         return known;
@@ -86,9 +91,11 @@ internal sealed class ShownNodes
     {
         public IReadOnlyList<DisputedNumber>? Disputed { get; init; }
 
+        public IViewAccess? Access { get; init; }
+
         public bool IsSame(Source other) =>
             ReferenceEquals(Member, other.Member) && ReferenceEquals(Notes, other.Notes) && Name == other.Name && ReferenceEquals(Known, other.Known)
             && ReferenceEquals(Guests, other.Guests) && ReferenceEquals(Agents, other.Agents) && Freshness == other.Freshness
-            && ReferenceEquals(Disputed, other.Disputed);
+            && ReferenceEquals(Disputed, other.Disputed) && ReferenceEquals(Access, other.Access);
     }
 }

@@ -110,6 +110,10 @@ public static class FleetReading
         return [.. clusters.Where((_, at) => pages[at].Total > 0).Select(cluster => cluster.Id), .. machines.Select(machine => machine.Id)];
     }
 
+    /// <summary>Tells all clusters and machines that the guest settings have changed.</summary>
+    public static async Task TellGuestSettings(this IGrainFactory grains) =>
+        await Task.WhenAll((await grains.SeenClusters(Sight.All)).Select(id => grains.Cluster(id).GuestSettingsChanged()));
+
     /// <summary>The grain that knows the links between clusters and machines.</summary>
     public static IFleetLinksGrain Links(this IGrainFactory grains) => grains.GetGrain<IFleetLinksGrain>(0);
 

@@ -1,10 +1,12 @@
 using System.Text.Json.Serialization;
+using Microsoft.Extensions.Logging;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Settings;
 using NannyOrleans.Grains.Changes;
+using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Protections;
 using Orleans.Concurrency;
@@ -33,6 +35,10 @@ public interface IGroupsGrain : IGrainWithIntegerKey
     /// </summary>
     [Alias("Protect")]
     Task<Refusal?> Protect(string scope, Protection? protection);
+
+    /// <summary>Sets the guest settings of a scope, or with null removes them.</summary>
+    [Alias("SetGuestSettings")]
+    Task<Refusal?> SetGuestSettings(string scope, GuestSettings? settings);
 
     /// <summary>Takes its part of a <see cref="SettingsMove"/>. Idempotent.</summary>
     [Alias("MoveSettings")]
@@ -72,23 +78,37 @@ public sealed record GroupsState
     /// <summary>The groups with their filters parsed, once for all callers in a process.</summary>
     [JsonIgnore]
     public GroupRules Rules => field ??= new(Groups);
+
+    /// <summary>The same for the guest settings; null when nothing is set.</summary>
+    [JsonIgnore]
+    public GuestRules? GuestRules => GuestSettings is null ? null : field ??= new(GuestSettings, Groups);
 }
 
 [GrainType("groups")]
-internal sealed class GroupsGrain(
+internal sealed partial class GroupsGrain(
     [PersistentState("groups")] IPersistentState<GroupsState> stored,
     [PersistentState("line")] IPersistentState<GroupLine> line,
     Announcer changes,
-    TimeProvider clock) : Grain, IGroupsGrain
+    TimeProvider clock,
+    ILogger<GroupsGrain> logger) : Grain, IGroupsGrain
 {
+    // The line waits meanwhile. A cluster that answers later has still heard it.
+    private static readonly TimeSpan TellTimeout = TimeSpan.FromSeconds(5);
+
     public Task<GroupsState> All() => Task.FromResult(stored.State);
 
     public async Task<Refusal?> Put(Group group)
     {
+        var hasSettings = stored.State.GuestSettings?.ContainsKey(ProtectionScopes.Group + group.Name) is true;
+        if (hasSettings && GuestSettingsChecks.Refused(group) is { } unsteady)
+        {
+            return unsteady;
+        }
+
         var next = stored.State.Rules.With(group);
         if (!next.IsRefused)
         {
-            await Store(next.Value, stored.State.Protections);
+            await Store(next.Value, stored.State.Protections, stored.State.GuestSettings);
         }
 
         return next.Refusal;
@@ -101,13 +121,15 @@ internal sealed class GroupsGrain(
             return new("in-use", $"Group {later.Name} comes after {name}. Change that group first.");
         }
 
-        await Store([.. stored.State.Groups.Where(group => group.Name != name)], Without(ProtectionScopes.Group + name));
+        var scope = ProtectionScopes.Group + name;
+        Group[] staying = [.. stored.State.Groups.Where(group => group.Name != name)];
+        await Store(staying, Without(stored.State.Protections, scope), Without(stored.State.GuestSettings, scope));
         return null;
     }
 
     public async Task<Refusal?> Protect(string scope, Protection? protection)
     {
-        var next = Without(scope);
+        var next = Without(stored.State.Protections, scope);
         if (protection is not null)
         {
             next[scope] = protection;
@@ -117,15 +139,35 @@ internal sealed class GroupsGrain(
             }
         }
 
-        await Store(stored.State.Groups, next);
+        await Store(stored.State.Groups, next, stored.State.GuestSettings);
         return null;
     }
 
-    public Task MoveSettings(SettingsMove move) =>
-        Store(MachineSettings.Move(stored.State.Groups, move), MachineSettings.Move(stored.State.Protections, move));
+    public async Task<Refusal?> SetGuestSettings(string scope, GuestSettings? settings)
+    {
+        var next = Without(stored.State.GuestSettings, scope);
+        if (settings is { IsEmpty: false })
+        {
+            next[scope] = settings;
+            if (GuestSettingsChecks.Refused(next, scope, stored.State.Rules) is { } refusal)
+            {
+                return refusal;
+            }
+        }
 
-    public Task DropSettings(SettingsDrop drop) =>
-        Store(MachineSettings.Drop(stored.State.Groups, drop), MachineSettings.Drop(stored.State.Protections, drop));
+        await Store(stored.State.Groups, stored.State.Protections, next);
+        return null;
+    }
+
+    public Task MoveSettings(SettingsMove move) => Store(
+        MachineSettings.Move(stored.State.Groups, move),
+        MachineSettings.Move(stored.State.Protections, move),
+        stored.State.GuestSettings is { } settings ? MachineSettings.Move(settings, move) : null);
+
+    public Task DropSettings(SettingsDrop drop) => Store(
+        MachineSettings.Drop(stored.State.Groups, drop),
+        MachineSettings.Drop(stored.State.Protections, drop),
+        stored.State.GuestSettings is { } settings ? MachineSettings.Drop(settings, drop) : null);
 
     public async Task<Dictionary<JobId, string>> Admit(string owner, Ticket[] tickets, DownMember[]? down)
     {
@@ -137,11 +179,47 @@ internal sealed class GroupsGrain(
     public async Task<Dictionary<JobId, string>> Ask(string owner, Ticket[] tickets) =>
         await Admit(owner, tickets, await GrainFactory.ReadDown(stored.State.Rules, tickets));
 
-    private Dictionary<string, Protection> Without(string scope) =>
-        stored.State.Protections.Where(entry => entry.Key != scope).ToDictionary();
+    private static Dictionary<string, T> Without<T>(IReadOnlyDictionary<string, T>? scopes, string scope) =>
+        scopes?.Where(entry => entry.Key != scope).ToDictionary() ?? [];
 
-    private Task Store(IReadOnlyList<Group> groups, IReadOnlyDictionary<string, Protection> protections) =>
-        stored.Replace(
-            new() { Groups = groups, Protections = protections, GuestSettings = stored.State.GuestSettings },
-            this, changes, new(ChangeKind.Schedules));
+    private async Task Store(
+        IReadOnlyList<Group> groups, IReadOnlyDictionary<string, Protection> protections,
+        IReadOnlyDictionary<string, GuestSettings>? guestSettings)
+    {
+        var before = stored.State;
+        var next = new GroupsState
+        {
+            Groups = groups,
+            Protections = protections,
+            GuestSettings = guestSettings is { Count: > 0 } ? guestSettings : null,
+        };
+        try
+        {
+            await stored.Replace(next, this, changes, new(ChangeKind.Schedules));
+        }
+        finally
+        {
+            // Also after a failure: it may have landed, and a cluster may have read what was being written.
+            if (before.GuestSettings is not null || next.GuestSettings is not null)
+            {
+                await TellClusters();
+            }
+        }
+    }
+
+    // One that is not reached reads them again after some minutes.
+    private async Task TellClusters()
+    {
+        try
+        {
+            await GrainFactory.TellGuestSettings().WaitAsync(TellTimeout, clock);
+        }
+        catch (Exception failure)
+        {
+            LogNotTold(logger, failure.Message);
+        }
+    }
+
+    [LoggerMessage(1206, LogLevel.Warning, "Not all clusters could be told of changed guest settings: {Reason}")]
+    private static partial void LogNotTold(ILogger logger, string reason);
 }
