@@ -18,6 +18,7 @@ public sealed class ImageDigestTests : IAsyncLifetime
     private readonly ConcurrentQueue<string> states = [];
     private readonly ConcurrentQueue<Task> scripts = [];
     private readonly ConcurrentQueue<PatchJob> installations = [];
+    private readonly ConcurrentDictionary<JobId, Lazy<Task<JobReport>>> journal = [];
     private ImageMachine machine = null!;
     private InProcessFleet fleet = null!;
     private PushedImage[] running = [];
@@ -115,7 +116,7 @@ public sealed class ImageDigestTests : IAsyncLifetime
         foreach (var agent in fleet.Agents)
         {
             agent.Host.Capabilities = [Capability.Protection, Capability.Applications];
-            agent.Instead = job => job is PatchJob patch ? Run(patch) : null;
+            agent.Instead = job => job is PatchJob patch ? journal.GetOrAdd(job.Id, _ => new(() => Run(patch))).Value : null;
         }
 
         await fleet.ConnectHosts();
