@@ -10,7 +10,7 @@ internal static class EndReport
     public static JobReport Of(JournalEntry entry, JobEnd end)
     {
         var stdout = Kept(entry.Run.StandardOutput, StdoutLimit, StdoutEncodedLimit);
-        var stderr = Kept(entry.Run.StandardError, StderrLimit, StderrEncodedLimit);
+        var stderr = Kept(File.Exists(entry.Log) ? entry.Log : entry.Run.StandardError, StderrLimit, StderrEncodedLimit);
         return new(entry.Id, end.Outcome, end.Detail)
         {
             ExitCode = end.ExitCode,
@@ -23,6 +23,7 @@ internal static class EndReport
             Warning = end.Warning,
             Code = end.Code,
             Evidence = end.Evidence,
+            Commands = end.Commands,
         };
     }
 

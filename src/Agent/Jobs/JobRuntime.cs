@@ -415,7 +415,8 @@ internal sealed partial class JobRuntime(JobJournal journal, PatchHandler patche
     private Task Handled(JournalEntry entry, Job job, CancellationToken cancelled) => job switch
     {
         _ when entry.End is not null => Task.CompletedTask,
-        { Protection: not null } => Protections?.Run(job, entry, Progress(entry, cancelled), stopping) ?? Refuse(entry, job),
+        { Protection: not null } or PatchJob { CommandBefore: not null } or PatchJob { CommandAfter: not null } =>
+            Protections?.Run(job, entry, Progress(entry, cancelled), stopping) ?? Refuse(entry, job),
         PatchGuest or PatchHost => patches.Run((PatchJob)job, entry, Progress(entry, cancelled), stopping),
         PatchVm vm when Vms is not null => Vms.Run(vm, entry, Progress(entry, cancelled), stopping),
         RebootGuest reboot when GuestReboots is not null => GuestReboots.Run(reboot, entry, Progress(entry, cancelled), stopping),

@@ -34,6 +34,9 @@ internal sealed class JobSteps(Host host, JournalEntry entry, TimeProvider clock
     /// <summary>Whether the command of a step was ended by us, for its time limit or a cancel.</summary>
     public bool WasEnded(string step) => Has(EndOf(step));
 
+    /// <summary>Whether the host has booted since a run began.</summary>
+    public bool IsOfEarlierBoot(JobStart? started) => started?.BootId is { } then && host.BootId() is { } now && then != now;
+
     /// <summary>Throws a <see cref="TooLateException"/> when the time by which the job had to begin has come.</summary>
     public void ThrowIfTooLate() => entry.ThrowIfTooLate();
 

@@ -29,6 +29,7 @@ internal static class PatchChecks
         { RestartServices: not null } or { NeverRestart: not null } when !AreServices(NeverRestarted(job)) =>
             $"the services that are never restarted are not up to {ServiceRestart.MaxNever} names",
         { RestartServices.Alone: true, Plan: not null } => "a restart of services installs nothing, so it cannot follow a plan",
+        _ when UpdateCommandChecks.Wrong(job) is { } ofCommands => ofCommands,
         { Exclusions: null } => "the list of packages to skip is missing",
         { Exclusions.Count: > PackagePattern.MaxCount } => $"more than {PackagePattern.MaxCount} packages are held or skipped",
         _ when job.Exclusions.FirstOrDefault(pattern => !PackagePattern.IsOfAnySource(pattern)) is { } wrong =>
@@ -163,6 +164,11 @@ internal static class PatchChecks
         if (job.RestartServices is { } restart)
         {
             yield return restart.Alone ? "NANNY_RESTART_SERVICES=alone" : "NANNY_RESTART_SERVICES=after";
+        }
+
+        if (job.Stage is { } stage)
+        {
+            yield return $"NANNY_STAGE={stage}";
         }
 
         if (job.ListsRestarts)

@@ -53,6 +53,13 @@ internal sealed partial class PatchPreparation(
                 $"this machine is no Proxmox VE host and has no {what} {job.Target}; only the host that runs it can update it"), null);
         }
 
+        // A command waits for no lock: the one after an update must run also while a backup does.
+        if (entry.OwnScript is { } own)
+        {
+            wanted.ThrowIfCancellationRequested();
+            return (null, own);
+        }
+
         // From the first attempt: a job may have waited for hours behind another on its container.
         var began = clock.GetTimestamp();
         var said = string.Empty;

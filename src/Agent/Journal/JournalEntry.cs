@@ -3,6 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using NannyOrleans.Agent.Linux;
+using NannyOrleans.Protocol.Applications;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Protocol.Protections;
@@ -38,7 +39,19 @@ internal sealed record JobEnd(JobOutcome Outcome, string? Detail, int? ExitCode,
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public Evidence? Evidence { get; init; }
 
+    /// <summary>How the commands around it have ended; null when none was due.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<CommandRun>? Commands { get; init; }
+
+    /// <summary>Of the preparation of an update: what it leaves to the next job; null when the update ends with it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public HandOver? HandOver { get; init; }
 }
+
+/// <summary>What the preparation of an update leaves to the job that installs.</summary>
+/// <param name="Versions">What was downloaded, as <c>name=version</c>; null for an update without stages.</param>
+/// <param name="Log">What was printed.</param>
+internal sealed record HandOver(IReadOnlyList<string>? Versions, string Log);
 
 /// <summary><c>reported</c>: the server has stored the end.</summary>
 internal sealed record JobReported(DateTimeOffset At);
@@ -151,6 +164,9 @@ internal sealed class JournalEntry(JobId id, string directory, TimeProvider cloc
             },
             AgentJson.Default.JobEnd);
 
+    /// <summary>Puts an end on disk as it is.</summary>
+    public void Finish(JobEnd end) => Write(EndFile, end with { CompletedAt = clock.GetUtcNow() }, AgentJson.Default.JobEnd);
+
     /// <summary>Puts on disk that it has failed, and why.</summary>
     public void Fail(Cause cause, int? exitCode = null, string? warning = null) => Finish(JobOutcome.Failed, cause.Text, exitCode, warning: warning, code: cause.Code);
 
@@ -177,6 +193,38 @@ internal sealed class JournalEntry(JobId id, string directory, TimeProvider cloc
 
     /// <summary>The entry for the update within a protected job: its end is not the job's, and its container stays running.</summary>
     public JournalEntry AsStep() => new(id, directory, clock, isStep: true);
+
+    /// <summary>
+    /// The entry of one more run within this job, such as a command before its update. It has an id of its own, which names its systemd
+    /// unit and its directory in a VM.
+    /// </summary>
+    public JournalEntry Within(string name) => new(id.Derive(name), Path.Combine(Steps, $"{id}-{name}"), clock, isStep: true);
+
+    /// <summary>Makes the directory of an entry from <see cref="Within"/>, and puts its job there.</summary>
+    /// <param name="job">What it runs.</param>
+    /// <param name="script">Its <see cref="OwnScript"/>; null for a script of the server.</param>
+    public void Open(Job job, byte[]? script)
+    {
+        DurableFile.MakeDirectory(directory);
+        if (script is not null)
+        {
+            DurableFile.Write(At("own-script"), script);
+        }
+
+        Receive(job);
+        var steps = Path.GetDirectoryName(directory)!;
+        DurableFile.SyncDirectory(steps);
+        DurableFile.SyncDirectory(Path.GetDirectoryName(steps)!);
+    }
+
+    /// <summary>The file of a script that the agent has written itself; null when the server has the script.</summary>
+    public string? OwnScript => File.Exists(At("own-script")) ? At("own-script") : null;
+
+    /// <summary>The end of another job of this host; null when it has none, or was never here.</summary>
+    public JobEnd? EndOf(JobId other) => new JournalEntry(other, Path.Combine(Path.GetDirectoryName(directory)!, other.Value), clock).End;
+
+    /// <summary>The file with what all runs of the job have printed. A job with one run has none.</summary>
+    public string Log => At("log");
 
     /// <summary>Whether a person wants the job ended.</summary>
     public bool IsCancelled => File.Exists(At("cancel"));

@@ -20,6 +20,12 @@ internal static class LaterVerdict
         findings.RemoveAll(finding => !IsInQuestion(finding.Probe.Name, order) || order.Policy.Ignores(finding.Probe.Name));
         findings.RemoveAll(finding => WasDeleted(finding.Probe));
         findings.AddRange(asked.Probes.Select(name => OfStart(name, order, look)).OfType<Finding>());
+        if (asked.Probes.Contains(UpdateVerdict.Application))
+        {
+            // The probes have passed while it was broken, so they can't show that it is well.
+            findings.Add(new(new(UpdateVerdict.Application, "its update did not finish; check it, then accept or roll back"), Weight.Doubt));
+        }
+
         if (findings is not [] || !asked.IsWorse)
         {
             return ProbeOutcome.Of(findings);

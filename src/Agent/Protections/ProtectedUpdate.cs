@@ -1,5 +1,6 @@
 using NannyOrleans.Agent.Jobs;
 using NannyOrleans.Agent.Journal;
+using NannyOrleans.Protocol.Applications;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Protocol.Protections;
 
@@ -16,7 +17,8 @@ internal interface IUpdateStep
 /// make the snapshot and roll back.
 /// </summary>
 internal sealed class ProtectedUpdate(
-    PatchJob job, JournalEntry entry, JobSteps journal, PveGuest? guest, GuestSaving? saving, Prober prober, JobProgress progress)
+    PatchJob job, JournalEntry entry, JobSteps journal, PveGuest? guest, GuestSaving? saving, Prober prober, UpdateRuns runs,
+    JobProgress progress)
 {
     private readonly List<string?> warnings = [];
 
@@ -54,39 +56,81 @@ internal sealed class ProtectedUpdate(
     /// <summary>What the steps have found so far.</summary>
     public Evidence Evidence { get; set; } = new();
 
+    /// <summary>Runs the scripts.</summary>
+    public UpdateRuns Runs => runs;
+
+    /// <summary>True when the script runs in stages. An update without a protection has no snapshot and no probes between them.</summary>
+    public bool HasStages => job.HasStages && !HasNoProtection;
+
+    /// <summary>False once a step before the snapshot has ended the update. A restarted agent finds that out again, step by step.</summary>
+    public bool GoesOn { get; set; } = true;
+
+    /// <summary>What was downloaded, as <c>name=version</c>; null for an update without stages.</summary>
+    public IReadOnlyList<string>? Fetched { get; set; }
+
+    /// <summary>How the commands have ended so far.</summary>
+    public List<CommandRun> Commands { get; } = [];
+
+    /// <summary>How long the command after the update has run. As the installation's time, it is added to the time for a rollback.</summary>
+    public TimeSpan TimeOfCommandAfter { get; set; }
+
+    /// <summary>The end of the job that has prepared this update; null when there is none.</summary>
+    public JobEnd? Preparation => entry.EndOf(UpdatePart.PreparationOf(job.Id));
+
+    /// <summary>How the installation and the command after it have ended.</summary>
+    public JobOutcome Outcome => WithCommandAfter(Installation.End!).Outcome;
+
     /// <summary>Runs all steps, and ends the job.</summary>
-    public async Task Run(PatchHandler patches, PatchVmHandler vms, CancellationToken stopping)
+    public async Task Run(PatchHandler patches, CancellationToken stopping)
     {
-        // Work that belongs to the update goes between Install and ProbeAfter: it is then probed, and rolled back, with the update.
-        // Services are restarted by the script, as the last part of Install.
-        IUpdateStep[] steps = [new ProbeBefore(patches), new Save(), new Install(patches, vms), new ProbeAfter(), new Judge()];
-        foreach (var step in steps)
+        runs.StartAfterBoot = StartAfterBoot;
+        IUpdateStep[] preparation = [new ProbeBefore(patches), new Fetch(), new CommandBefore()];
+        await Run(job.Part?.Step is UpdateStep.Install ? [new TakeOver()] : preparation, stopping);
+        if (job.Part?.Step is UpdateStep.Prepare && GoesOn)
         {
-            try
-            {
-                await step.Run(this, stopping);
-            }
-            catch (TooLateException late) when (Installation.End is null)
-            {
-                Installation.Fail(new(JobCode.TooLate, late.Message));
-            }
+            runs.Log.Save();
+            var ready = new JobEnd(JobOutcome.Succeeded, null, null, null, default) { HandOver = new(Fetched, runs.Log.Excerpt()) };
+            Finish(ready with { Evidence = Evidence });
+            return;
         }
 
-        var end = Installation.End!;
+        // Work that belongs to the update goes between Install and ProbeAfter: it is then probed, and rolled back, with the update.
+        // Services are restarted by the script, as the last part of Install.
+        await Run([new Save(), new Install(), new CommandAfter(), new ProbeAfter(), new Judge(), new Tidy()], stopping);
+        var end = WithCommandAfter(Installation.End!);
         if (Evidence.Verdict() is var (code, message))
         {
             end = end with { Outcome = JobOutcome.Failed, Code = code, Detail = message };
         }
 
+        var failures = Commands.Where(run => run.When is not CommandMoment.Before).Select(run => run.Failure()).OfType<string>();
+        warnings.AddRange(failures.Where(failure => end.Detail?.Contains(failure, StringComparison.Ordinal) is not true));
         warnings.Add(await patches.Stopped.StopAgain(job, entry, stopping));
-        var warning = string.Join("; ", warnings.OfType<string>().Distinct());
-        var evidence = HasNoProtection && Evidence.Failed is null ? null : Evidence;
-        entry.Finish(end.Outcome, end.Detail, end.ExitCode, warning: warning is "" ? null : warning, code: end.Code, evidence: evidence);
+        runs.Log.Save();
+        var saysNothing = (HasNoProtection || job.Part?.Step is UpdateStep.Prepare) && Evidence.Failed is null;
+        Finish(end with { Evidence = saysNothing ? null : Evidence });
     }
+
+    /// <summary>Ends the installation before it begins, as another run has ended.</summary>
+    public void EndEarly(JobEnd end)
+    {
+        GoesOn = false;
+        if (Installation.End is null)
+        {
+            Installation.Finish(end.Outcome, end.Detail, end.ExitCode, code: end.Code);
+        }
+    }
+
+    /// <summary>Notes the host's boot, for <see cref="StartAfterBoot"/>.</summary>
+    public Task NoteBoot() => journal.Once("boot", guest?.Node.Host.BootId() ?? string.Empty);
+
+    /// <summary>Adds a warning to the job's end; null adds none.</summary>
+    public void Warn(string? warning) => warnings.Add(warning);
 
     /// <summary>Ends the installation before it begins; without a cause, as cancelled.</summary>
     public void Refuse(Cause? cause)
     {
+        GoesOn = false;
         if (Installation.End is not null)
         {
             return;
@@ -134,5 +178,42 @@ internal sealed class ProtectedUpdate(
         {
             warnings.Add(failure.Message);
         }
+    }
+
+    private async Task Run(IUpdateStep[] steps, CancellationToken stopping)
+    {
+        foreach (var step in steps)
+        {
+            try
+            {
+                await step.Run(this, stopping);
+            }
+            catch (TooLateException late) when (Installation.End is null)
+            {
+                Refuse(new(JobCode.TooLate, late.Message));
+            }
+        }
+    }
+
+    private JobEnd WithCommandAfter(JobEnd end)
+    {
+        var run = Commands.Find(command => command.When is CommandMoment.After);
+        if (CommandVerdict.Of(job.CommandAfter, run, end.Outcome, end.Code, end.Detail) is not { } detail)
+        {
+            return end;
+        }
+
+        return end with { Outcome = JobOutcome.Failed, Code = JobCode.CommandAfterFailed, Detail = detail };
+    }
+
+    private void Finish(JobEnd end)
+    {
+        var warning = string.Join("; ", warnings.OfType<string>().Distinct());
+        entry.Finish(end with
+        {
+            StartedAt = runs.StartedAt,
+            Warning = warning is "" ? null : warning,
+            Commands = Commands is [] ? null : Commands,
+        });
     }
 }

@@ -7,7 +7,8 @@ using NannyOrleans.Protocol.Protections;
 namespace NannyOrleans.Agent.Protections;
 
 /// <summary>
-/// Carries out every job that has a <see cref="Job.Protection"/>. Without a <paramref name="node"/> there are probes alone.
+/// Carries out every job that has a <see cref="Job.Protection"/>, or commands around its update. Without a <paramref name="node"/>
+/// there are probes alone.
 /// </summary>
 internal sealed class ProtectionHandler(Host host, PveNode? node, PatchHandler patches, PatchVmHandler vms, TimeProvider clock)
     : IJobHandler<Job>, IDisposable
@@ -28,7 +29,9 @@ internal sealed class ProtectionHandler(Host host, PveNode? node, PatchHandler p
     /// <inheritdoc/>
     public async Task Run(Job job, JournalEntry entry, JobProgress progress, CancellationToken stopping)
     {
-        var order = job.Protection!;
+        // An update that has commands alone takes the same steps, without snapshot and probes.
+        var order = job.Protection ?? new(new(), string.Empty) { OnlyRestartedServices = true };
+        job = job with { Protection = order };
         var steps = new JobSteps(host, entry, clock, stopping);
         if (!steps.IsResumed && Refusal(job, order) is { } wrong)
         {
@@ -62,13 +65,18 @@ internal sealed class ProtectionHandler(Host host, PveNode? node, PatchHandler p
             await guest.UntilQuorate();
         }
 
+        var runs = new UpdateRuns(entry, steps, patches, vms, progress, clock, stopping);
         try
         {
-            if (job is PatchJob patch)
+            if (job is PatchJob { Part.Step: UpdateStep.Conclude } conclusion)
+            {
+                await OwedCommand.Conclude(conclusion, entry, runs);
+            }
+            else if (job is PatchJob patch)
             {
                 // A restart of services changes nothing that a snapshot could bring back.
                 var savingOfPatch = patch.RestartServices is { Alone: true } ? null : saving;
-                await new ProtectedUpdate(patch, entry, steps, guest, savingOfPatch, prober, progress).Run(patches, vms, stopping);
+                await new ProtectedUpdate(patch, entry, steps, guest, savingOfPatch, prober, runs, progress).Run(patches, stopping);
             }
             else if (job is Diagnose && order.Look is not null)
             {
@@ -82,7 +90,7 @@ internal sealed class ProtectionHandler(Host host, PveNode? node, PatchHandler p
             else if (entry.Started is not null || await Begin(job, guest!, entry, progress))
             {
                 progress.Running();
-                await Work(job, guest!, saving!, steps, entry, progress);
+                await Work(job, guest!, saving!, steps, runs, entry, progress);
             }
         }
         finally
@@ -183,7 +191,8 @@ internal sealed class ProtectionHandler(Host host, PveNode? node, PatchHandler p
         return by - clock.GetUtcNow() - TimeSpan.FromSeconds(5);
     }
 
-    private async Task Work(Job job, PveGuest guest, GuestSaving saving, JobSteps steps, JournalEntry entry, JobProgress progress)
+    private async Task Work(
+        Job job, PveGuest guest, GuestSaving saving, JobSteps steps, UpdateRuns runs, JournalEntry entry, JobProgress progress)
     {
         try
         {
@@ -202,11 +211,20 @@ internal sealed class ProtectionHandler(Host host, PveNode? node, PatchHandler p
 
             if (job is RollBackGuest back)
             {
-                var done = await GoBack(back, guest, steps, wasRunning);
-                var warning = await GuestAftercare.AfterRollback(guest, back.To, done);
+                var owed = new OwedCommand(back.Owed, runs);
+                var done = await GoBack(back, guest, steps, owed, wasRunning);
+                string?[] warnings = [owed.Warning(done), await GuestAftercare.AfterRollback(guest, back.To, done)];
+                var warning = string.Join("; ", warnings.OfType<string>());
                 var outcome = done.RolledBack ? JobOutcome.Succeeded : JobOutcome.Failed;
                 var code = done.RolledBack ? null : JobCode.RollbackFailed;
-                entry.Finish(outcome, done.NoRollback, warning: warning, code: code, evidence: done);
+                runs.Log.Save();
+                entry.Finish(new JobEnd(outcome, done.NoRollback, null, entry.Started?.At, default)
+                {
+                    Warning = warning is "" ? null : warning,
+                    Code = code,
+                    Evidence = done,
+                    Commands = owed.Ended is { } ended ? [ended] : null,
+                });
                 return;
             }
 
@@ -241,7 +259,7 @@ internal sealed class ProtectionHandler(Host host, PveNode? node, PatchHandler p
         }
     }
 
-    private Task<Evidence> GoBack(RollBackGuest job, PveGuest guest, JobSteps steps, bool wasRunning)
+    private Task<Evidence> GoBack(RollBackGuest job, PveGuest guest, JobSteps steps, OwedCommand owed, bool wasRunning)
     {
         if (RestorePoint.UpdateOf(job.To) is null)
         {
@@ -256,7 +274,11 @@ internal sealed class ProtectionHandler(Host host, PveNode? node, PatchHandler p
 
         return new GuestRollback(guest, steps).Run(job.To, job.StartBy, probe);
 
-        Task<ProbeResult[]> Probe(PveGuest which) =>
-            new Prober(host, which, job.Protection!, clock, guest.Node.Stopping).Worse(job.Protection!.Before ?? [], boots: true);
+        async Task<ProbeResult[]> Probe(PveGuest which)
+        {
+            await owed.Run(which);
+            var prober = new Prober(host, which, job.Protection!, clock, guest.Node.Stopping);
+            return await prober.Worse(job.Protection!.Before ?? [], boots: true);
+        }
     }
 }

@@ -1,4 +1,5 @@
 using NannyOrleans.Agent.Jobs;
+using NannyOrleans.Protocol.Applications;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Protocol.Protections;
 
@@ -13,6 +14,14 @@ internal sealed class ProbeBefore(PatchHandler patches) : IUpdateStep
     {
         if (!update.Journal.Has("before") && !await CanBegin(update, stopping))
         {
+            update.GoesOn = false;
+            return;
+        }
+
+        // It is here only for its commands.
+        if (update is { HasNoProtection: true, Job.RestartServices: null })
+        {
+            await update.Journal.Once("before", () => Task.FromResult(new Evidence()));
             return;
         }
 
@@ -52,12 +61,12 @@ internal sealed class Save : IUpdateStep
 {
     public async Task Run(ProtectedUpdate update, CancellationToken stopping)
     {
-        if (update.HasNoProtection || update.Evidence.Before is not { } before)
+        if (update.HasNoProtection || !update.GoesOn || update.Evidence.Before is not { } before)
         {
             return;
         }
 
-        await update.Journal.Once("boot", update.Guest?.Node.Host.BootId() ?? string.Empty);
+        await update.NoteBoot();
         var made = new Evidence();
         if (update.Saving is not null)
         {
@@ -90,24 +99,18 @@ internal sealed class Save : IUpdateStep
 }
 
 /// <summary>Runs the update's script.</summary>
-internal sealed class Install(PatchHandler patches, PatchVmHandler vms) : IUpdateStep
+internal sealed class Install : IUpdateStep
 {
-    public async Task Run(ProtectedUpdate update, CancellationToken stopping)
+    public Task Run(ProtectedUpdate update, CancellationToken stopping)
     {
-        if (update.Installation.End is not null)
+        var job = update.Job;
+        if (update.HasStages)
         {
-            return;
+            job = job with { Stage = "install", Versions = update.Fetched };
         }
 
-        await update.StartAfterBoot();
-        if (update.Job is PatchVm vm)
-        {
-            await vms.Run(vm, update.Installation, update.Progress, stopping);
-        }
-        else
-        {
-            await patches.Run(update.Job, update.Installation, update.Progress, stopping);
-        }
+        var hasOtherRuns = update.HasStages || job is not { CommandBefore: null, CommandAfter: null };
+        return update.Runs.Install(job, update.Installation, hasOtherRuns);
     }
 }
 
@@ -131,6 +134,14 @@ internal sealed class ProbeAfter : IUpdateStep
         {
             update.Evidence = await update.Journal.Once("after", () => Probe(update, effect, only));
         }
+        else if (update is { HasNoProtection: false, Commands: [_, ..], Evidence.Before: { } before })
+        {
+            update.Evidence = await update.Journal.Once("after", async () =>
+            {
+                var probed = await update.Prober.Watch(before, boots: await update.StartAfterBoot());
+                return UpdateVerdict.ProbedAfterCommands(update.Evidence, probed);
+            });
+        }
     }
 
     private static async Task<Evidence> Probe(ProtectedUpdate update, PatchEffect effect, IReadOnlySet<string>? only)
@@ -153,8 +164,11 @@ internal sealed class ProbeAfter : IUpdateStep
             stoppedBy = update.Guest?.StoppedBy(end.StartedAt);
         }
 
-        var evidence = UpdateVerdict.Probed(update.Evidence, effect, probed, end.Detail, stoppedBy);
-        return UpdateVerdict.WithDocument(evidence, effect, update.Report.StandardOutput, restarted, update.Job.Protection!);
+        var document = update.Report.StandardOutput;
+        var isOfPackages = update.Job is { Source: null, HasStages: false, Applications: null };
+        var detail = isOfPackages ? end.Detail : StageResult.Error(document) ?? end.Detail;
+        var evidence = UpdateVerdict.Probed(update.Evidence, effect, probed, detail, stoppedBy, isOfPackages);
+        return UpdateVerdict.WithDocument(evidence, effect, document, restarted, update.Job.Protection!);
     }
 }
 
@@ -164,7 +178,7 @@ internal sealed class Judge : IUpdateStep
     public async Task Run(ProtectedUpdate update, CancellationToken stopping)
     {
         var effect = update.Effect;
-        var sequel = UpdateVerdict.Decide(update.Evidence, effect, update.Installation.End!.Outcome, update.Job.Protection!.KeepsEarlier);
+        var sequel = UpdateVerdict.Decide(update.Evidence, effect, update.Outcome, update.Job.Protection!.KeepsEarlier);
         if (sequel is UpdateSequel.RollBack)
         {
             update.Evidence = update.Evidence.After(await RollBack(update));
@@ -202,13 +216,34 @@ internal sealed class Judge : IUpdateStep
         }
     }
 
-    private static Task<Evidence> RollBack(ProtectedUpdate update)
+    private static async Task<Evidence> RollBack(ProtectedUpdate update)
     {
         // Only an exit code has a time of its own: another end is as late as the agent that noticed it.
         var end = update.Installation.End!;
         var took = end.ExitCode is null ? null : end.CompletedAt - end.StartedAt;
         var snapshot = update.Evidence.Snapshot!;
-        return new GuestRollback(update.Guest!, update.Journal)
-            .Run(snapshot.Name, update.Policy.RollbackBy(snapshot, took), () => update.Prober.Worse(update.Evidence.Before!, boots: true));
+        var by = update.Policy.RollbackBy(snapshot, took) + update.TimeOfCommandAfter;
+        var back = await new GuestRollback(update.Guest!, update.Journal).Run(snapshot.Name, by, async () =>
+        {
+            await CommandAgain(update);
+            return await update.Prober.Worse(update.Evidence.Before!, boots: true);
+        });
+
+        // A guest whose tags or HA could not be put back is not probed.
+        if (back.RolledBack)
+        {
+            await CommandAgain(update);
+        }
+
+        return back;
+    }
+
+    // The snapshot has the state that the command before has left.
+    private static async Task CommandAgain(ProtectedUpdate update)
+    {
+        if (update.Job.CommandAfter is not null && !update.Commands.Exists(run => run.When is CommandMoment.AfterRollback))
+        {
+            update.Commands.Add((await update.Runs.After(update.Job, UpdateResult.RolledBack)).Run);
+        }
     }
 }

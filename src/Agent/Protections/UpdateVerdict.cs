@@ -25,6 +25,9 @@ internal enum UpdateSequel
 /// <summary>The decisions of a protected update. Its steps read the world, ask here, and act.</summary>
 internal static class UpdateVerdict
 {
+    /// <summary>Stands among the probes for an application that its own update has left broken. No look has a probe of this name.</summary>
+    public const string Application = "application";
+
     /// <summary>Says why a guest is not updated, by its probes before the update; null when it can be.</summary>
     public static Cause? CannotProbe(IReadOnlyList<ProbeResult> before, bool isVm)
     {
@@ -72,10 +75,17 @@ internal static class UpdateVerdict
     /// <param name="probed">What the probes after it came to.</param>
     /// <param name="detail">What the update said of its end.</param>
     /// <param name="stoppedBy">The user of Proxmox VE who has stopped the guest since the update began; null for none.</param>
-    public static Evidence Probed(Evidence saved, PatchEffect effect, ProbeOutcome probed, string? detail, string? stoppedBy)
+    /// <param name="isOfPackages">False for the update of an image or application.</param>
+    public static Evidence Probed(
+        Evidence saved, PatchEffect effect, ProbeOutcome probed, string? detail, string? stoppedBy, bool isOfPackages = true)
     {
         // A name server that is away is why such an update failed, and not its doing.
         ProbeResult[] failed = [.. probed.Failed.Where(probe => effect is not PatchEffect.Tried || probe.Name is not ProbeScript.Dns)];
+        if (failed is [] && effect is PatchEffect.Broken && !isOfPackages)
+        {
+            return saved with { Failed = [new(Application, PlainText.Of(detail ?? "its update did not finish", 600).TrimEnd('.'))] };
+        }
+
         var wasBroken = saved.Before!.Any(probe => probe is { Name: ProbeScript.Packages, Problem: not null });
         if (failed is [] && effect is PatchEffect.Broken && !wasBroken)
         {
@@ -90,6 +100,22 @@ internal static class UpdateVerdict
         var doubt = probed.Doubt ?? OtherCause(failed, stoppedBy);
         return saved with { Failed = failed, NoRollback = doubt ?? saved.NoRollback, InDoubt = doubt is not null };
     }
+
+    /// <summary>Adds what is worse after an update that has installed nothing, and whose commands have run.</summary>
+    public static Evidence ProbedAfterCommands(Evidence saved, ProbeOutcome probed)
+    {
+        if (probed.Failed is [])
+        {
+            return saved;
+        }
+
+        const string Reason = "nothing was installed, so check the commands before and after the update";
+        return saved with { Failed = probed.Failed, NoRollback = Reason, InDoubt = true };
+    }
+
+    /// <summary>True when what an update has replaced may be removed: all of it has succeeded, and the probes have passed.</summary>
+    public static bool MayTidy(Evidence evidence, PatchEffect effect, JobOutcome outcome) =>
+        outcome is JobOutcome.Succeeded && effect is PatchEffect.Changed && evidence.Failed is [];
 
     /// <summary>Adds what a script's document says of services to what the probes have found.</summary>
     /// <param name="probed">The evidence of the probes.</param>

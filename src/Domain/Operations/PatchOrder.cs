@@ -107,6 +107,11 @@ public sealed record PatchOrder : PatchOptions
                 new PatchGuest(id, TimeoutSeconds, vmid, Mode, Exclusions, script) { WaitSeconds = WaitSeconds },
             { Vmid: { } vmid } => new PatchVm(id, TimeoutSeconds, vmid, Mode, Exclusions, script) { WaitSeconds = WaitSeconds },
         };
+        job = job with
+        {
+            Source = Source is SourceName.Packages ? null : Source,
+            HasStages = Mode is PatchMode.Apply && Source is SourceName.Compose or SourceName.Podman,
+        };
         return For(job) with { Plan = Plan?.Fingerprint, StartBy = StartBy, Gentle = Origin is OperationOrigin.Automatic || IsScheduledCheck };
     }
 }

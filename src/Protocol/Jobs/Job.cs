@@ -114,6 +114,18 @@ public abstract record PatchJob(JobId Id, int TimeoutSeconds, PatchMode Mode, IR
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool HasStages { get; init; }
 
+    /// <summary>The <c>NANNY_STAGE</c> of one run of the script; null for a whole run. The agent sets it, and it is never sent.</summary>
+    [JsonIgnore]
+    public string? Stage { get; init; }
+
+    /// <summary>Which part of an update it is; null for a whole update.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public UpdatePart? Part { get; init; }
+
+    /// <summary>The source of its updates; null for packages.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Source { get; init; }
+
     /// <summary>Whether an administrator lets unsigned commands run in the guest. The agent's configuration must allow them, too.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool AllowsCommands { get; init; }

@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using NannyOrleans.Protocol.Applications;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Protections;
 
@@ -26,6 +27,10 @@ public sealed record JobReport(JobId Id, JobOutcome Outcome, string? Detail)
     /// <summary>What its protection did and found; null without one.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public Evidence? Evidence { get; init; }
+
+    /// <summary>How the commands around it have ended, in order; null when none was due.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<CommandRun>? Commands { get; init; }
 
     /// <summary>The script's exit code; null when it did not run to its end.</summary>
     public int? ExitCode { get; init; }

@@ -60,4 +60,8 @@ public sealed record RollBackGuest(JobId Id, int TimeoutSeconds, Vmid Vmid, stri
     /// <summary>What it takes back, for the agent to remember; null when the server knows of no package.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public UndonePackages? Undoes { get; init; }
+
+    /// <summary>What is to run in the guest afterwards; null when no command ran before its snapshot or backup.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public CommandOwed? Owed { get; init; }
 }

@@ -1,0 +1,86 @@
+using NannyOrleans.Protocol.Applications;
+using NannyOrleans.Protocol.Jobs;
+
+namespace NannyOrleans.Agent.Protections;
+
+/// <summary>Runs the command before the update. The snapshot then has what it leaves, such as a dump.</summary>
+internal sealed class CommandBefore : IUpdateStep
+{
+    public async Task Run(ProtectedUpdate update, CancellationToken stopping)
+    {
+        if (update.Job.CommandBefore is not { } command || !update.GoesOn)
+        {
+            return;
+        }
+
+        await update.NoteBoot();
+        var end = await update.Runs.Before(update.Job);
+        if (UpdateRuns.NeverBegan(end))
+        {
+            update.EndEarly(end);
+            return;
+        }
+
+        var run = UpdateRuns.Recorded(CommandMoment.Before, end);
+        update.Commands.Add(run);
+        if (run.Failure() is not { } failure)
+        {
+            return;
+        }
+
+        if (end.Outcome is JobOutcome.Cancelled)
+        {
+            update.EndEarly(end with { Detail = "cancelled during the command before the update; nothing was installed", ExitCode = null });
+        }
+        else if (command.OnFailure is CommandFailure.Warn)
+        {
+            update.Warn(failure);
+        }
+        else
+        {
+            update.Refuse(new(JobCode.CommandBeforeFailed, failure));
+        }
+    }
+}
+
+/// <summary>Runs the command after the update, however that has ended.</summary>
+internal sealed class CommandAfter : IUpdateStep
+{
+    public async Task Run(ProtectedUpdate update, CancellationToken stopping)
+    {
+        if (update.Job.CommandAfter is null || update.Installation.End is not { } end)
+        {
+            return;
+        }
+
+        var isDue = update.Job.CommandBefore is null ? !UpdateRuns.NeverBegan(end) : update.Commands is not [];
+        if (!isDue)
+        {
+            return;
+        }
+
+        var (run, took) = await update.Runs.After(update.Job, UpdateResult.Of(end.Outcome));
+        update.Commands.Add(run);
+        update.TimeOfCommandAfter = took;
+    }
+}
+
+/// <summary>Goes on with an update that an earlier job of this agent has prepared, before the VM's host made the snapshot.</summary>
+internal sealed class TakeOver : IUpdateStep
+{
+    public Task Run(ProtectedUpdate update, CancellationToken stopping)
+    {
+        if (update.Preparation is not { HandOver: { } handOver } prepared)
+        {
+            update.Refuse(new(JobCode.StateUnknown, "this agent has no record of the update's preparation, so nothing was installed"));
+            return Task.CompletedTask;
+        }
+
+        update.Evidence = prepared.Evidence!;
+        update.Fetched = handOver.Versions;
+        update.Commands.AddRange(prepared.Commands ?? []);
+        update.Warn(prepared.Warning);
+        update.Runs.Log.Add(handOver.Log);
+        return Task.CompletedTask;
+    }
+}

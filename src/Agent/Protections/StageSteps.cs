@@ -1,0 +1,92 @@
+using System.Text;
+using NannyOrleans.Agent.Jobs;
+using NannyOrleans.Agent.Journal;
+using NannyOrleans.Agent.Linux;
+using NannyOrleans.Protocol.Jobs;
+
+namespace NannyOrleans.Agent.Protections;
+
+/// <summary>Downloads what is to be installed, while the guest does its work and before the time for a rollback begins.</summary>
+internal sealed class Fetch : IUpdateStep
+{
+    public async Task Run(ProtectedUpdate update, CancellationToken stopping)
+    {
+        if (!update.HasStages || !update.GoesOn)
+        {
+            return;
+        }
+
+        await update.NoteBoot();
+        var run = await update.Runs.Stage(update.Job with { Stage = "fetch" }, "Download");
+        var end = run.End!;
+        var document = EndReport.Of(run, end).StandardOutput;
+        if (end.Outcome is not JobOutcome.Succeeded)
+        {
+            EndWith(update, Failure(end), StageResult.OfFailedFetch(document));
+            return;
+        }
+
+        var plan = StageResult.Plan(document);
+        if (plan is null)
+        {
+            update.Refuse(new(JobCode.ScriptFailed, "the script did not say what it has downloaded, so nothing was installed"));
+        }
+        else if (plan.Count > PackagePattern.MaxCount)
+        {
+            update.Refuse(new(JobCode.ScriptFailed, $"more than {PackagePattern.MaxCount} updates are pending; install them in parts"));
+        }
+        else if (plan is [])
+        {
+            EndWith(update, end, Encoding.UTF8.GetBytes(document));
+        }
+        else
+        {
+            update.Fetched = plan;
+        }
+    }
+
+    // It is known that nothing was installed, however the download has ended.
+    private static JobEnd Failure(JobEnd end)
+    {
+        if (end.Outcome is not JobOutcome.Interrupted)
+        {
+            return end;
+        }
+
+        return end with { Outcome = JobOutcome.Failed, Code = JobCode.Killed, Detail = "the download was interrupted; nothing was installed" };
+    }
+
+    private static void EndWith(ProtectedUpdate update, JobEnd end, byte[]? document)
+    {
+        if (update.Installation.End is null && document is not null)
+        {
+            DurableFile.Write(update.Installation.Run.StandardOutput, document);
+        }
+
+        update.EndEarly(end);
+    }
+}
+
+/// <summary>Removes what a good update has replaced. The snapshot still has it.</summary>
+internal sealed class Tidy : IUpdateStep
+{
+    public async Task Run(ProtectedUpdate update, CancellationToken stopping)
+    {
+        if (!update.HasStages || !UpdateVerdict.MayTidy(update.Evidence, update.Effect, update.Outcome))
+        {
+            return;
+        }
+
+        var run = await update.Runs.Stage(update.Job with { Stage = "tidy", Versions = update.Fetched, StartBy = null }, "Cleanup");
+        var end = run.End!;
+        var document = EndReport.Of(run, end).StandardOutput;
+        if (end.Outcome is not JobOutcome.Succeeded)
+        {
+            update.Warn($"what the update has replaced was not removed: {PlainText.Of(StageResult.Error(document) ?? end.Detail ?? "", 300)}");
+        }
+        else if (StageResult.Warnings(document) is [var first, ..])
+        {
+            update.Warn(PlainText.Of(first, 300));
+        }
+    }
+}
