@@ -11,7 +11,7 @@ using NannyOrleans.Tests.Registry;
 
 namespace NannyOrleans.Scenarios.Tests;
 
-/// <summary>What checks of images cost at a registry, and which digests an installation gets. The checks run the real registry.sh.</summary>
+/// <summary>What checks of images cost at a registry, and which digests an installation gets. The real registry.sh runs.</summary>
 public sealed class ImageDigestTests : IAsyncLifetime
 {
     private readonly CountingRegistry registry = new();

@@ -36,7 +36,7 @@ public static class ListedDigests
         return Pin(order, listed.Packages.Select(image => (image.Name, image.To)));
     }
 
-    /// <summary>The order for the digests of the last check, and for no other image. Without such a list the script makes its own.</summary>
+    /// <summary>The order for the digests of the last check, and for no other image. Without a list the script makes one.</summary>
     /// <param name="order">An order without a plan.</param>
     /// <param name="known">What is known of the machine in the order's source; null when nothing is.</param>
     /// <param name="pending">What its last check has listed, and is not installed yet.</param>
@@ -88,7 +88,7 @@ public static class ListedDigests
         {
             return new Refusal(
                 "too-many-exclusions",
-                $"One task can install and skip {PackagePattern.MaxCount} images together. Name some of them, and install the others next.");
+                $"One task can install and skip {PackagePattern.MaxCount} images together. Name some, and install the others next.");
         }
 
         return order with { Versions = [.. wanted.Select(image => $"{image.Name}={image.Digest}")], Exclusions = exclusions };

@@ -2,7 +2,7 @@ namespace NannyOrleans.Protocol.Applications;
 
 /// <summary>
 /// What a manifest of an image says, as <c>MANIFEST:PLATFORM:PART</c> with digests in bare hex digits. The part of an index is its manifest
-/// for that platform, or <see cref="NoPart"/>. An image's own manifest has the platform <see cref="Config"/>, and its part is the image's id.
+/// for that platform, or <see cref="NoPart"/>. An image's own manifest has the platform <see cref="Config"/>, and its part is its id.
 /// </summary>
 public static class ManifestFact
 {
@@ -20,7 +20,8 @@ public static class ManifestFact
 
     /// <summary>True for one fact.</summary>
     public static bool IsValid(string? fact) =>
-        fact?.Split(':') is [var manifest, var platform, var part] && IsHex(manifest) && IsPlatform(platform) && (part is NoPart || IsHex(part));
+        fact?.Split(':') is [var manifest, var platform, var part]
+        && IsHex(manifest) && IsPlatform(platform) && (part is NoPart || IsHex(part));
 
     /// <summary>True for the hex digits of a SHA-256.</summary>
     public static bool IsHex(string text) => text.Length is 64 && text.All(char.IsAsciiHexDigitLower);

@@ -81,7 +81,7 @@ public abstract record PatchJob(JobId Id, int TimeoutSeconds, PatchMode Mode, IR
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? Versions { get; init; }
 
-    /// <summary>What other machines have read from registries, as <see cref="ManifestFact"/>s; null for none. It only saves requests.</summary>
+    /// <summary>What other machines have read from registries, as <see cref="ManifestFact"/>s; null for none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? Manifests { get; init; }
 

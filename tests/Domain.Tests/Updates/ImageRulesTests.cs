@@ -98,5 +98,6 @@ public sealed class ImageRulesTests
         Assert.True(turns.TryBegin(Id(2), Web, Noon + ImageTurns.LongestWait));
     }
 
-    private static PendingUpdate Row(string name) => new("id", "shop", Cluster, name, "sha256:a", "sha256:b", false, null, null, Noon, Noon);
+    private static PendingUpdate Row(string name) =>
+        new("id", "shop", Cluster, name, "sha256:a", "sha256:b", false, null, null, Noon, Noon);
 }
