@@ -78,7 +78,9 @@ finish() {
         "$json_functions"'
         function add(list, text) { return list (list == "" ? "" : ",") text }
         function member(name, text) { return text == "" ? "" : ",\"" name "\":" quote(text) }
-        function change() { return "{\"name\":" quote($1) member("from", $2) member("to", $3) ",\"security\":false" member("origin", $5) "}" }
+        function change() {
+            return "{\"name\":" quote($1) member("from", $2) member("to", $3) ",\"security\":false" member("origin", $5) "}"
+        }
         FILENAME ~ /\/done$/ { is_done[$1] = 1; packages = add(packages, change()); next }
         FILENAME ~ /\/plan$/ {
             if (listing == "dry-run") packages = add(packages, change())

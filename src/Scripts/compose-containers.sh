@@ -38,8 +38,9 @@ container_format() {
         printf '%s%s")}}\t' '{{printf "%q" (index .Config.Labels "com.docker.compose.' "$key"
     done
     printf '%s\t' '{{.HostConfig.NetworkMode}} {{.HostConfig.PidMode}} {{.HostConfig.IpcMode}}' \
-        '{{range .HostConfig.VolumesFrom}}{{.}} {{end}}' \
-        '{{range .Mounts}}volume={{urlquery .Name}} {{end}}{{range $name, $_ := .NetworkSettings.Networks}}network={{urlquery $name}} {{end}}'
+        '{{range .HostConfig.VolumesFrom}}{{.}} {{end}}'
+    printf '%s%s\t' '{{range .Mounts}}volume={{urlquery .Name}} {{end}}' \
+        '{{range $name, $_ := .NetworkSettings.Networks}}network={{urlquery $name}} {{end}}'
     printf '%s' '{{with .Config.Healthcheck}}{{.StartPeriod.Seconds}} {{.Interval.Seconds}}{{end}}' \
         '{{range $key, $value := .Config.Labels}}{{if eq $key'
     printf ' "%s"' com.docker.swarm.service.name io.kubernetes.pod.name coolify.managed supervisor_managed wud.watch \
@@ -68,7 +69,8 @@ find_engine() {
 
     if ! command -v docker >/dev/null; then
         command -v dockerd >/dev/null || return 1
-        fail engine-down 'The Docker engine is installed, but the command "docker" is not. Install it: its package is docker-cli or docker-ce-cli.'
+        fail engine-down \
+            'The Docker engine is installed, but the command "docker" is not. Install it: its package is docker-cli or docker-ce-cli.'
     fi
     case $(engine_says --version) in [Pp]odman*) return 1 ;; esac
     engine_says ps --quiet >/dev/null && return
@@ -96,7 +98,10 @@ list_containers() {
     LC_ALL=C awk -F '\t' -v OFS='\t' '
         function unquoted(text,   out, at) {
             text = substr(text, 2, length(text) - 2)
-            while (match(text, /\\["\\]/)) { out = out substr(text, 1, RSTART - 1) substr(text, RSTART + 1, 1); text = substr(text, RSTART + 2) }
+            while (match(text, /\\["\\]/)) {
+                out = out substr(text, 1, RSTART - 1) substr(text, RSTART + 1, 1)
+                text = substr(text, RSTART + 2)
+            }
             return out text
         }
         NF == 0 { next }
@@ -107,7 +112,8 @@ list_containers() {
     need_room
 }
 
-# Writes updaters: for each running Watchtower and WUD its id, its kind, and one of its arguments or of the variables that say what it updates.
+# Writes updaters: for each running Watchtower and WUD its id, its kind, and one of its arguments or of the variables that say what it
+# updates.
 list_updaters() {
     awk -F '\t' "$container_fields"'
         !container() || status != "running" { next }
@@ -119,7 +125,8 @@ list_updaters() {
             || fail_of_engine
         printf '%s\t%s\tbegin\t\n' "$updater" "$kind"
         printf '%s\n' "$said" | awk -v OFS='\t' -v updater="$updater" -v kind="$kind" '
-            $1 == "argument" || /^variable "(WATCHTOWER_(LABEL_ENABLE|SCOPE|MONITOR_ONLY|DISABLE_CONTAINERS)=|WUD_(TRIGGER_DOCKER|WATCHER_))/ {
+            $1 == "argument" || /^variable "WATCHTOWER_(LABEL_ENABLE|SCOPE|MONITOR_ONLY|DISABLE_CONTAINERS)=/ ||
+            /^variable "WUD_(TRIGGER_DOCKER|WATCHER_)/ {
                 print updater, kind, $1, substr($0, 11, length($0) - 11)
             }'
     done <"$work/updater-ids" >"$work/updaters"
@@ -138,12 +145,16 @@ owner_functions='
         if (key ~ /^(WATCHTOWER_LABEL_ENABLE|--label-enable|-e)$/) wants_label[$1] = is_on(value)
         else if (key ~ /^(WATCHTOWER_MONITOR_ONLY|--monitor-only|-m)$/) only_looks[$1] = is_on(value)
         else if (key ~ /^(WATCHTOWER_SCOPE|--scope)$/) scope[$1] = value
-        else if (key ~ /^(WATCHTOWER_DISABLE_CONTAINERS|--disable-containers|-x)$/) { gsub(/,/, " ", value); spares[$1] = spares[$1] " " value " " }
+        else if (key ~ /^(WATCHTOWER_DISABLE_CONTAINERS|--disable-containers|-x)$/) {
+            gsub(/,/, " ", value); spares[$1] = spares[$1] " " value " "
+        }
         else if (key ~ /^WUD_WATCHER_.*_WATCHBYDEFAULT$/) wants_label[$1] = !is_on(value)
         else if (key ~ /^WUD_TRIGGER_DOCKER(COMPOSE)?_/) {
             split(key, word, "_"); trigger = $1 SUBSEP word[3] word[4]
             if (!(trigger in acts)) { acts[trigger] = 1; triggers[$1]++ }
-            if (acts[trigger] && (key ~ /_AUTO$/ && !is_on(value) || key ~ /_DRYRUN$/ && is_on(value))) { acts[trigger] = 0; triggers[$1]-- }
+            if (acts[trigger] && (key ~ /_AUTO$/ && !is_on(value) || key ~ /_DRYRUN$/ && is_on(value))) {
+                acts[trigger] = 0; triggers[$1]--
+            }
         }
         else if ($3 == "argument" && key in is_container) named[$1] = named[$1] " " key " "
     }
@@ -163,7 +174,9 @@ owner_functions='
         if ("io.kubernetes.pod.name" in label) return "Kubernetes"
         if ("coolify.managed" in label) return "Coolify"
         if ("supervisor_managed" in label || own_name == "hassio_supervisor") return "Home Assistant"
-        if (reference ~ /(^|\/)nextcloud(-releases)?\/(all-in-one|aio-)/ && (!in_project || reference ~ /all-in-one/)) return "Nextcloud AIO"
+        if (reference ~ /(^|\/)nextcloud(-releases)?\/(all-in-one|aio-)/ && (!in_project || reference ~ /all-in-one/)) {
+            return "Nextcloud AIO"
+        }
         for (updater in kind) if (kind[updater] == "WUD" ? wud_updates(updater) : watchtower_updates(updater)) return kind[updater]
         return ""
     }
@@ -188,7 +201,10 @@ list_services() {
         status == "paused" { condition[item] = "paused" }
         has_odd_name { condition[item] = "odd-name" }
         END {
-            for (i = 1; i <= count; i++) { item = items[i]; print item, line[item], images[item], scale[item], idle[item], condition[item], owners[item] }
+            for (i = 1; i <= count; i++) {
+                item = items[i]
+                print item, line[item], images[item], scale[item], idle[item], condition[item], owners[item]
+            }
         }' part=names "$work/containers" part=updaters "$work/updaters" part=containers "$work/containers" >"$work/services"
     need_room
 }

@@ -77,16 +77,19 @@ look_at_projects() {
     while read_service; do
         case $condition in
             paused) leave_alone "$name" paused 'It is paused. Let it go on with "docker unpause", or stop it.' ;;
-            odd-name) leave_alone "$name" odd-name 'Its name is too long, or has unusual characters. Give project and service shorter, plain names.' ;;
+            odd-name) leave_alone "$name" odd-name \
+                'Its name is too long, or has unusual characters. Give project and service shorter, plain names.' ;;
         esac
         if [ -n "$owner" ]; then
             leave_for_owner
         elif [ -z "$project" ]; then
-            leave_alone "$name" no-project 'It is in no Compose project, so nothing says how to make it again. Describe it in a Compose file.'
+            leave_alone "$name" no-project \
+                'It is in no Compose project, so nothing says how to make it again. Describe it in a Compose file.'
         fi
     done <"$work/services"
     list_shares
-    awk -F '\t' -v OFS='\t' '$2 == "job" { print $1, "job", "It is a job that other services wait for. It gets its new image when you run it again." }' \
+    awk -F '\t' -v OFS='\t' '$2 == "job" {
+        print $1, "job", "It is a job that other services wait for. It gets its new image when you run it again." }' \
         "$work/facts" >>"$work/alone"
     leave_shared_alone
     need_room
@@ -98,9 +101,10 @@ leave_for_owner() {
         Kubernetes) leave_alone "$name" kubernetes 'Kubernetes manages it. Update it there.' ;;
         Watchtower)
             leave_alone "$name" other-updater \
-                'Watchtower updates it. To update it from here, stop Watchtower or set the label com.centurylinklabs.watchtower.enable=false.'
+                'Watchtower updates it. To do that from here, stop it or set the label com.centurylinklabs.watchtower.enable=false.'
             ;;
-        WUD) leave_alone "$name" other-updater 'A trigger of WUD updates it. To update it from here, remove the trigger or set the label wud.watch=false.' ;;
+        WUD) leave_alone "$name" other-updater \
+            'A trigger of WUD updates it. To update it from here, remove the trigger or set the label wud.watch=false.' ;;
         *) leave_alone "$name" other-updater "$owner manages it. Update it there." ;;
     esac
 }
@@ -109,7 +113,8 @@ look_at_files() {
     missing=$(missing_file)
     case $made_by in
         1.*)
-            leave_all_alone compose-v1 "The old docker-compose $made_by has started it. Install Docker's Compose plugin, and run \"docker compose up -d\" once."
+            leave_all_alone compose-v1 \
+                "The old docker-compose $made_by has started it. Install Docker's Compose plugin, and run \"docker compose up -d\" once."
             return
             ;;
     esac
@@ -118,7 +123,8 @@ look_at_files() {
             /data/compose/*) leave_all_alone files-missing 'Its files are inside Portainer. Update it there.' ;;
             *)
                 leave_all_alone files-missing \
-                    "Not found on this machine: $missing. If a tool keeps the files, update it there. If they have moved, run \"docker compose up -d --force-recreate\" at the new place."
+                    "Not found on this machine: $missing. If a tool keeps the files, update it there. \
+If they have moved, run \"docker compose up -d --force-recreate\" at the new place."
                 ;;
         esac
         return
@@ -129,8 +135,8 @@ look_at_files() {
     fi
 
     project=$project directory=$directory files=$files env_files=$env_files awk -F "$unit" '
-        $2 == ENVIRON["project"] && $6 == ENVIRON["directory"] && $7 == ENVIRON["files"] && $8 == ENVIRON["env_files"] && $13 == "" { print $3 }' \
-        "$work/services" >"$work/chosen"
+        $2 == ENVIRON["project"] && $6 == ENVIRON["directory"] && $7 == ENVIRON["files"] && $8 == ENVIRON["env_files"] &&
+            $13 == "" { print $3 }' "$work/services" >"$work/chosen"
     home='' user=''
     compare_files && return
 
@@ -152,12 +158,19 @@ compare_files() {
     if ! compose ask "$files" config -- $(cat "$work/chosen") >"$work/rendered" </dev/null; then
         go_on
         explain files-differ
-        difference="Compose cannot read the files of $project as they are now. $because Correct them, and run \"docker compose up -d\" in $directory."
+        difference="Compose cannot read the files of $project as they are now. $because"
+        difference="$difference Correct them, and run \"docker compose up -d\" in $directory."
         return 1
     fi
     read_rendered
-    compose ask - config --no-consistency --no-normalize --hash '*' <"$work/resolved" >"$work/hashes"
+    hash_input <"$work/resolved" >"$work/hashes"
     different=$(different_services)
+    if [ -n "$different" ]; then
+        # Older versions hash depends_on too, which "up --no-deps" leaves out.
+        awk '/^[^ ]|^  [^ ]|^    [^ ]/ { skips = /^    depends_on:/ } !skips' "$work/resolved" >"$work/without-dependencies"
+        hash_input <"$work/without-dependencies" >>"$work/hashes"
+        different=$(different_services)
+    fi
     if [ -n "$different" ]; then
         compose ask "$files" --profile '*' config --hash '*' </dev/null >>"$work/hashes"
         different=$(different_services)
@@ -168,10 +181,16 @@ compare_files() {
     fi
     go_on
     difference="The files of $project differ from what runs, for: $different. An update would apply that change too."
-    case $compose_version in "$made_by"*) ;; *) difference="$difference The cause may be that Compose was $made_by then, and is $compose_version now." ;; esac
-    difference="$difference Run \"docker compose up -d\" in $directory, or undo the change. Variables from a shell belong into the file .env."
+    case $compose_version in
+        "$made_by"*) ;;
+        *) difference="$difference The cause may be that Compose was $made_by then, and is $compose_version now." ;;
+    esac
+    difference="$difference Run \"docker compose up -d\" in $directory, or undo the change."
+    difference="$difference Variables from a shell belong into the file .env."
     return 1
 }
+
+hash_input() { compose ask - --profile '*' config --no-consistency --no-normalize --hash '*'; }
 
 # Writes new-facts and resolved. "up" hashes a service after it has read its env_file and has put containers in the place of services.
 # "config --hash" does neither, so it gets a file in which both are done.
@@ -187,9 +206,10 @@ read_rendered() {
         /^[^ ]/ { section = key_of($0) }
         /^  [^ ]/ { entry = key_of($0); if (section == "services") entries[entry] = 1 }
         /^    [^ ]/ { key = key_of($0) }
-        (section == "volumes" || section == "networks") && /^    name: / { real[substr(section, 1, length(section) - 1) "=" entry] = value_of($0) }
+        (section == "volumes" || section == "networks") && /^    name: / {
+            real[substr(section, 1, length(section) - 1) "=" entry] = value_of($0)
+        }
         section != "services" || !/^    / { print; next }
-        key == "profiles" { next }
         /^    (build|image):/ { has[entry, key] = 1 }
         /^    pull_policy: (build|never)$/ { fact(entry, "built", "") }
         /^    (network_mode|pid|ipc): .?service:/ { $0 = "    " key ": container:" first[named(substr(value_of($0), 9))] }
@@ -255,7 +275,8 @@ leave_shared_alone() {
             for (round = 1; round <= count; round++) for (i = 1; i <= count; i++) {
                 if (!(bound[i] in is_alone) || to[i] in is_alone) continue
                 is_alone[to[i]] = 1
-                print to[i], "shared", bound[i] " uses its network or its processes, and cannot be made again from here. Update both yourself."
+                print to[i], "shared",
+                    bound[i] " uses its network or its processes, and cannot be made again from here. Update both yourself."
             }
         }' "$work/alone" "$work/shares" >"$work/shared"
     cat "$work/shared" >>"$work/alone"

@@ -16,7 +16,10 @@ engine-down cannot connect to the docker daemon|failed to connect to the docker 
 registry-no-answer dial tcp|no such host|timeout|deadline exceeded|connection re(fused|set)|x509|tls:|unexpected eof|status: 50[0-9]'
 
 # keep NAME: stores standard input as that file of the state, whole or not at all.
-keep() { mkdir -p "$state" && cat >"$state/$1.new" && mv -f "$state/$1.new" "$state/$1" && { sync "$state/$1" "$state" 2>/dev/null || :; }; }
+keep() {
+    mkdir -p "$state" && cat >"$state/$1.new" && mv -f "$state/$1.new" "$state/$1" || return
+    sync "$state/$1" "$state" 2>/dev/null || :
+}
 
 fail_of_state() { fail no-space "Nothing can be written to $state. Free some space: \"df -h\" and \"df -i\" show what is full."; }
 
@@ -36,7 +39,8 @@ fetch_images() {
         take_service "$planned"
         find_repository
         if [ -z "$(image_id "$repository@$digest")" ]; then
-            [ "$stage" != install ] || fail image-gone "The image $repository@$digest was pulled for this update, and is gone. Start the update again."
+            [ "$stage" != install ] || fail image-gone \
+                "The image $repository@$digest was pulled for this update, and is gone. Start the update again."
             pull_image
         fi
         pulled=$(image_id "$repository@$digest") || fail_of_engine
@@ -79,7 +83,8 @@ require_room_for_image() {
     case $free in '' | *[!0-9]*) fail compose-failed "df cannot say how much space is free in $store." ;; esac
     needed=$((size * 3 / 2048 + 51200))
     [ "$free" -lt "$needed" ] || return 0
-    fail no-space "$store has $((free / 1024)) MiB free; about $((needed / 1024)) are needed for $reference. \"docker system df\" shows what takes the space."
+    fail no-space "$store has $((free / 1024)) MiB free; about $((needed / 1024)) are needed for $reference. \
+\"docker system df\" shows what takes the space."
 }
 
 # A run that was killed may have left a service between two containers, which looks as if a person had stopped it. The services of that run
@@ -95,7 +100,9 @@ recall_unfinished() {
         {
             now[item] = now[item] $0 "\n"
             if (status == "created") is_cut = 1
-            for (i = split(namespaces " " volumes_from, word, "[ :]"); i > 0; i--) if (runs && length(word[i]) == 64 && !(word[i] in exists)) is_cut = 1
+            for (i = split(namespaces " " volumes_from, word, "[ :]"); i > 0; i--) {
+                if (length(word[i]) == 64 && !(word[i] in exists)) is_cut = 1
+            }
         }
         END { for (item in now) { printf "%s", is_cut ? before[item] : now[item]; if (is_cut) print item > names } }' \
         part=begun "$state/begun" part=ids "$work/containers" part=now "$work/containers" >"$work/recalled"
@@ -173,8 +180,9 @@ note_failure() { [ -n "$failure" ] || failure=$1 failure_message=$2; }
 
 # containers_now: prints number, id and status of the containers that the service has now.
 containers_now() {
-    engine_says ps --all --no-trunc --filter "label=com.docker.compose.project=$project" --filter "label=com.docker.compose.service=$service" \
-        --filter label=com.docker.compose.oneoff=False --format '{{.Label "com.docker.compose.container-number"}} {{.ID}} {{.State}}'
+    engine_says ps --all --no-trunc --filter "label=com.docker.compose.project=$project" \
+        --filter "label=com.docker.compose.service=$service" --filter label=com.docker.compose.oneoff=False \
+        --format '{{.Label "com.docker.compose.container-number"}} {{.ID}} {{.State}}'
 }
 
 make_service() {
@@ -241,7 +249,8 @@ point_tag() {
 return_tag() {
     [ -f "$state/lent" ] && read -r lent_tag lent_to lent_from lent_for <"$state/lent" || return 0
     if [ "$1" = "$lent_for" ] && [ "$(image_id "$lent_tag")" = "$lent_to" ]; then
-        engine_says tag -- "$lent_from" "$lent_tag" || warn "The tag $lent_tag could not be set back. Run \"docker tag $lent_from $lent_tag\"."
+        engine_says tag -- "$lent_from" "$lent_tag" || warn \
+            "The tag $lent_tag could not be set back. Run \"docker tag $lent_from $lent_tag\"."
     fi
     rm -f "$state/lent"
 }
@@ -283,7 +292,8 @@ watch_service() {
     [ "$role" = restart ] || expected=$target
     while read -r number container _; do
         case "$idle " in
-            *" $number "*) engine_says stop "$container" >/dev/null || warn "Replica $number of $name was stopped before the update, and runs now." ;;
+            *" $number "*) engine_says stop "$container" >/dev/null || warn \
+                "Replica $number of $name was stopped before the update, and runs now." ;;
             *) [ "$condition" = unwell ] || printf '%s\t%s\t%s\n' "$name" "$container" "$expected" >>"$work/watched" ;;
         esac
     done <"$work/new"
@@ -339,7 +349,9 @@ judge_containers() {
             waits = 1
         }
         END {
-            for (id in watched) if (!(id in found) && verdict == "") verdict = "bad" OFS watched[id] OFS "has lost its container after the update."
+            for (id in watched) if (!(id in found) && verdict == "") {
+                verdict = "bad" OFS watched[id] OFS "has lost its container after the update."
+            }
             print verdict != "" ? verdict : waits ? "wait" : "good"
         }' "$work/looks" "$work/watched" "$work/now"
 }

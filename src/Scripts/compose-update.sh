@@ -16,8 +16,11 @@ main() {
     state=${NANNY_STATE_DIRECTORY:-/var/lib/nanny-patch}/compose
     case ${NANNY_HEALTH_TIMEOUT:-} in '' | *[!0-9]*) health_timeout=300 ;; *) health_timeout=$NANNY_HEALTH_TIMEOUT ;; esac
     case ${NANNY_STEADY_SECONDS:-} in '' | *[!0-9]*) steady_seconds=10 ;; *) steady_seconds=$NANNY_STEADY_SECONDS ;; esac
-    [ -z "$security_only" ] || fail unsupported-option 'Images do not say which of their updates are security updates. Install all updates instead.' 2
-    if cut -f 2 "$work/wanted" | grep -qvE '^sha256:[0-9a-f]{64}$'; then fail invalid-argument 'A version of an image is not a sha256: digest.' 2; fi
+    [ -z "$security_only" ] || fail unsupported-option \
+        'Images do not say which of their updates are security updates. Install all updates instead.' 2
+    if cut -f 2 "$work/wanted" | grep -qvE '^sha256:[0-9a-f]{64}$'; then
+        fail invalid-argument 'A version of an image is not a sha256: digest.' 2
+    fi
     for list in newest refused services; do : >"$work/$list"; done
 
     # The stage "fetch" has compared the plan with the approved one, and has asked the registries.
@@ -55,7 +58,8 @@ main() {
     fi
     if [ -z "$stage$failure$stopping" ]; then tidy; fi
     if [ -s "$work/refused" ]; then
-        note_failure files-differ "Not updated: $(names_in "$work/refused"). $(cut -f 2 "$work/refused" | uniq | head -n 3 | tr '\n' ' ' | sed 's/ $//')"
+        note_failure files-differ \
+            "Not updated: $(names_in "$work/refused"). $(cut -f 2 "$work/refused" | uniq | head -n 3 | tr '\n' ' ' | sed 's/ $//')"
     fi
     end_run
 }
@@ -71,7 +75,8 @@ end_run() {
     finish 0
 }
 
-# describe_image ID: sets platform, size in bytes and repo_digests. The store of containerd may have forgotten an image whose tag has moved on.
+# describe_image ID: sets platform, size in bytes and repo_digests. The store of containerd may have forgotten an image whose tag has
+# moved on.
 describe_image() {
     format='{{.Os}}/{{.Architecture}}{{with .Variant}}/{{.}}{{end}} {{.Size}} {{join .RepoDigests ","}}'
     if ! said=$(engine_says image inspect --format "$format" -- "$1"); then
@@ -94,7 +99,8 @@ check_service() {
         return
     fi
     if grep -qxF "$name${tab}built$tab" "$work/facts"; then
-        note_item "$name" built-locally '' '' "$reference" '' 'Its Compose file builds its image, or never pulls it. Build it again to update it.'
+        note_item "$name" built-locally '' '' "$reference" '' \
+            'Its Compose file builds its image, or never pulls it. Build it again to update it.'
         return
     fi
     wanted=$(wanted_version "$name")
@@ -109,9 +115,11 @@ check_service() {
     [ -z "$image_newest" ] || printf '%s\t%s\n' "$name" "$image_newest" >>"$work/newest"
     [ -z "$wanted" ] || [ "$stage" = install ] || aim_at_wanted
     [ "$stage" != install ] || image_newest=$wanted
-    note_item "$name" "$image_state" "$image_installed" "$image_newest" "$reference" "$left_alone" "$image_reason${image_reason:+${why:+ }}$why"
+    note_item "$name" "$image_state" "$image_installed" "$image_newest" "$reference" "$left_alone" \
+        "$image_reason${image_reason:+${why:+ }}$why"
     case $mode:$image_state in
-        apply:unknown | apply:unauthorized | apply:rate-limited | apply:no-answer) warn "$name was not checked, and is not updated. $image_reason" ;;
+        apply:unknown | apply:unauthorized | apply:rate-limited | apply:no-answer) warn \
+            "$name was not checked, and is not updated. $image_reason" ;;
     esac
 }
 
@@ -144,7 +152,8 @@ find_refused() {
     [ ! -f "$state/refused" ] || among "$state/refused" "$work/differing" >>"$work/refused"
     cut -d "$unit" -f 1 "$work/services" >"$work/running"
     { beyond "$work/running" "$work/wanted"; beyond "$work/differing" "$work/kept"; } >"$work/missed"
-    [ ! -s "$work/missed" ] || warn "Not updated, since they were stopped or changed after their images were pulled: $(names_in "$work/missed")."
+    [ ! -s "$work/missed" ] || warn \
+        "Not updated, since they were stopped or changed after their images were pulled: $(names_in "$work/missed")."
 }
 
 { main "$@" </dev/null; exit; }

@@ -75,7 +75,8 @@ public sealed class ComposeTests : IDisposable
     [InlineData("", "", "managed")]
     [InlineData("", "com.centurylinklabs.watchtower.enable=false", "newer")]
     [InlineData("argument \"--label-enable\"", "", "newer")]
-    [InlineData("variable \"WATCHTOWER_SCOPE=a\"", "com.centurylinklabs.watchtower.scope=a", "managed", Traits = [TestSize.Trait, TestSize.Long])]
+    [InlineData("variable \"WATCHTOWER_SCOPE=a\"", "com.centurylinklabs.watchtower.scope=a", "managed",
+        Traits = [TestSize.Trait, TestSize.Long])]
     [InlineData("argument \"--scope\"\nargument \"a\"", "", "newer", Traits = [TestSize.Trait, TestSize.Long])]
     [InlineData("variable \"WATCHTOWER_MONITOR_ONLY=true\"", "", "newer", Traits = [TestSize.Trait, TestSize.Long])]
     public async Task Watchtower_keeps_what_it_updates(string settings, string label, string state)
@@ -159,8 +160,8 @@ public sealed class ComposeTests : IDisposable
     {
         string[] fields =
         [
-            $"id-{project}-{service}", $"\"/{project}-{service}\"", status, "", "0", "sha256:running", "\"shop:1\"", project, service, "1", hash,
-            $"{isOneOff}", version, $"\"{directory}\"", $"\"{directory}/{file}\"", "\"\"", network, "", "", "", label,
+            $"id-{project}-{service}", $"\"/{project}-{service}\"", status, "", "0", "sha256:running", "\"shop:1\"", project, service,
+            "1", hash, $"{isOneOff}", version, $"\"{directory}\"", $"\"{directory}/{file}\"", "\"\"", network, "", "", "", label,
         ];
         return string.Join('\t', fields) + "\n";
     }

@@ -45,7 +45,8 @@ public sealed class ComposeTests(ProtectionLab lab) : IClassFixture<ProtectionLa
         Assert.DoesNotContain("/blobs/", requests);
 
         await lab.Send(HttpMethod.Post, "schedules", $$$"""
-            {"name":"images","action":"patch-guests","filter":"name=='docker-{{{vmid}}}'","when":"0 0 29 2 *","options":{"source":"compose"}}
+            {"name":"images","action":"patch-guests","filter":"name=='docker-{{{vmid}}}'","when":"0 0 29 2 *",
+             "options":{"source":"compose"}}
             """);
         await RunSchedule(null);
         Assert.Equal("two\n1", await Shell("docker exec shop-web-1 busybox cat /version; docker images -q | wc -l"));
@@ -110,7 +111,8 @@ public sealed class ComposeTests(ProtectionLab lab) : IClassFixture<ProtectionLa
     [Long]
     public async Task An_image_without_a_health_check_that_keeps_restarting_is_rolled_back()
     {
-        await Begin(3, """services: {web: {image: "127.0.0.1:5000/shop:1", network_mode: none, restart: always}}""", "docker compose up -d");
+        await Begin(3, """services: {web: {image: "127.0.0.1:5000/shop:1", network_mode: none, restart: always}}""",
+            "docker compose up -d");
         await Push("two", "sleep 1; exit 1");
 
         await Run("apply", "rolled-back");
@@ -158,7 +160,9 @@ public sealed class ComposeTests(ProtectionLab lab) : IClassFixture<ProtectionLa
     {
         var run = await lab.Send(HttpMethod.Post, "schedules/images/runs", "{}");
         var ended = await lab.Server.Until(
-            () => lab.Server.Get($"/api/schedules/images/runs/{run["id"]}"), view => view["run"]!["ended_at"] is not null, "the run to end");
+            () => lab.Server.Get($"/api/schedules/images/runs/{run["id"]}"),
+            view => view["run"]!["ended_at"] is not null,
+            "the run to end");
         var target = Assert.Single(ended["targets"]!.AsArray())!;
         Assert.True(target["operation_id"] is not null, $"{target}");
         return await lab.Ends(Task.FromResult($"{target["operation_id"]}"), code);
