@@ -15,6 +15,9 @@ public sealed class ProtectionLab : IAsyncLifetime
     /// <summary>The first of four containers with Docker, which are off.</summary>
     internal const int FirstWithDocker = 150;
 
+    /// <summary>A container with Podman, which is off. Only long runs have it.</summary>
+    internal const int WithPodman = 160;
+
     private const int First = 300;
 
     private const string Storages = """
@@ -108,6 +111,7 @@ public sealed class ProtectionLab : IAsyncLifetime
             .. Enumerable.Range(First, 70 + Many).Select(vmid => $"guest {vmid} lxc pve1 off web-{vmid}"),
             .. WithSystemd.Select(vmid => $"guest {vmid} lxc pve1 off systemd-{vmid} systemd"),
             .. Enumerable.Range(FirstWithDocker, 4).Select(vmid => $"guest {vmid} lxc pve1 off docker-{vmid} docker"),
+            .. TestSize.Of<string[]>([], [$"guest {WithPodman} lxc pve1 off podman-{WithPodman} podman"]),
             "guest 201 qemu pve1 off by-guest-agent", "guest 202 qemu pve1 off by-own-agent",
         ]);
         await Lab.Verb("up", "--plan", directory.PathOf("plan"));

@@ -1,0 +1,239 @@
+# shellcheck shell=sh disable=SC2154,SC2034 # the parts of a script share their variables
+# The images of Podman's containers. An item is podman:UNIT/CONTAINER, or podman:_/CONTAINER outside a unit.
+#
+# It updates what "podman auto-update" would, and does not call that: it could neither hold one container nor install a listed digest.
+#
+#   containers   item, unit, auto-update label, reference, image id: those that run. A bar parts the fields, and a field may be empty
+
+tab='	'
+steps='^(copying|getting|writing|trying)'
+marks='error'
+causes='registry-rate-limited toomanyrequests|too many requests|rate limit
+registry-unauthorized unauthorized|authentication required|denied
+image-gone manifest unknown|no image found in
+registry-no-answer dial tcp|no such host|timeout|connection re(fused|set)|x509|tls:'
+
+main() {
+    begin_applications podman "$@"
+    : >"$work/containers"
+    engine=podman
+    export PODMAN_IGNORE_CGROUPSV1_WARNING=1
+    replaced=${NANNY_STATE_DIRECTORY:-/var/lib/nanny-patch}/podman-replaced
+    [ -z "$security_only" ] || fail unsupported-option \
+        'Images do not say which of their updates are security updates. Install all updates instead.' 2
+    if cut -f 2 "$work/wanted" | grep -qvE '^sha256:[0-9a-f]{64}$'; then
+        fail invalid-argument 'A version of an image is not a sha256: digest.' 2
+    fi
+
+    # The stage "fetch" has compared the plan with the approved one, and has asked the registries.
+    case $stage in install | tidy) wanted_plan='' lists_items='' ;; esac
+    if [ "$stage" != tidy ] && command -v podman >/dev/null; then
+        list_containers
+        while IFS='|' read -r name service policy reference running <&4; do check_container; done 4<"$work/containers"
+        note_rootless
+        make_plan
+    fi
+    if [ "$mode" = apply ]; then
+        [ ! -s "$work/plan" ] || leave_what_is_bound
+        [ ! -s "$work/plan" ] || fetch_images
+        if is_stage install && [ -s "$work/plan" ]; then restart_units; fi
+        if is_stage tidy; then tidy; fi
+    fi
+    finish_registry
+    finish 0
+}
+
+podman_says() { timeout 120 podman "$@" 2>"$work/log"; }
+
+fail_of_podman() {
+    explain engine-down
+    fail engine-down "Podman does not answer. $because"
+}
+
+list_containers() {
+    ids=$(podman_says ps --quiet) || fail_of_podman
+    [ -n "$ids" ] || return 0
+    format='{{.Name}}|{{.IsInfra}}|{{printf "%q" (index .Config.Labels "PODMAN_SYSTEMD_UNIT")}}'
+    format=$format'|{{printf "%q" (index .Config.Labels "io.containers.autoupdate")}}|{{.ImageName}}|{{.Image}}'
+    # shellcheck disable=SC2086 # ids
+    podman_says container inspect --format "$format" $ids >"$work/inspected" || fail_of_podman
+    awk -F '|' -v OFS='|' '
+        { gsub(/"/, "") }
+        $2 == "true" || $5 == "" { next }
+        NF != 6 || $3 !~ /^[A-Za-z0-9][A-Za-z0-9@._-]*[.]service$/ { $3 = "" }
+        { keeper = $3; sub(/[.]service$/, "", keeper) }
+        { print "podman:" (keeper == "" ? "_" : keeper) "/" $1, $3, $4, $5, $6 }
+    ' "$work/inspected" | sort >"$work/containers"
+}
+
+check_container() {
+    go_on
+    wanted=$(wanted_version "$name")
+    [ "$stage" != install ] || [ -n "$wanted" ] || return 0
+    left_alone='' why=''
+    if [ -z "$service" ] || { [ "$policy" != registry ] && [ "$policy" != image ]; }; then
+        left_alone=no-label why='Only containers of a systemd unit with AutoUpdate=registry are updated. Add that to its Quadlet file.'
+    elif systemctl is-active --quiet podman-auto-update.timer; then
+        note_item "$name" managed '' '' "$reference" managed \
+            'podman-auto-update.timer updates it. Disable that timer to update it from here.'
+        return
+    fi
+
+    said=$(podman_says image inspect --format '{{.Os}}/{{.Architecture}} {{join .RepoDigests ","}}' "$running") || fail_of_podman
+    digests=${said#* }
+    if [ "$stage" = install ]; then
+        image_state=newer image_reason='' image_installed=${digests#*@} image_installed=${image_installed%%,*}
+    else
+        ask_registry "$reference" "$running" "${said%% *}" "$digests"
+    fi
+
+    # The digest that was listed or approved is installed, wherever the tag is now.
+    case $image_state:$wanted in
+        current:* | pinned:* | built-locally:* | *:) ;;
+        *) image_state=newer image_newest=$wanted image_reason= ;;
+    esac
+    note_item "$name" "$image_state" "$image_installed" "$image_newest" "$reference" "$left_alone" "$image_reason${image_reason:+ }$why"
+}
+
+note_rootless() {
+    for process in $(set +f; grep -lx conmon /proc/[0-9]*/comm 2>/dev/null); do
+        awk '$1 == "Uid:" && $2 != 0 { print $2 }' "${process%/comm}/status" 2>/dev/null
+    done | sort -u >"$work/users"
+    while read -r user; do
+        note_item "podman:rootless/$user" unknown '' '' '' rootless \
+            "User $user runs containers without root. They are not checked. Run \"podman auto-update\" as that user."
+    done <"$work/users"
+}
+
+# take_container NAME: reads its line, and sets repository: the reference without its tag. A registry's port is no tag.
+take_container() {
+    item=$1 awk -F '|' '$1 == ENVIRON["item"]' "$work/containers" >"$work/one"
+    IFS='|' read -r name service policy reference running <"$work/one"
+    repository=${reference%%@*}
+    case ${repository##*/} in *:*) repository=${repository%:*} ;; esac
+}
+
+# A unit starts its container from the tag. So a tag does not move while a container that is held or left alone has it.
+leave_what_is_bound() {
+    cat "$work/held" "$work/kept" >"$work/staying"
+    tr '|' '\t' <"$work/containers" >"$work/table"
+    among "$work/staying" "$work/table" | cut -f 4 >"$work/tags"
+    awk -F '\t' 'FILENAME == ARGV[1] { stays[$1] = 1; next } $5 in stays { print $1 }' "$work/tags" "$work/plan" >"$work/bound"
+    while read -r name; do
+        warn "$name is not updated: a container with the same tag is held or left alone, and would get the image at its next start."
+    done <"$work/bound"
+    cat "$work/bound" >>"$work/kept"
+    beyond "$work/bound" "$work/plan" >"$work/rest" && mv "$work/rest" "$work/plan"
+}
+
+image_id() { podman_says image inspect --format '{{.Id}}' "$1"; }
+
+# Pulls the plan by digest. No tag moves, so a unit that restarts does not get what was refused or rolled back.
+fetch_images() {
+    : >"$work/same"
+    while IFS= read -r line <&4; do
+        take_container "${line%%"$tab"*}"
+        digest=$(printf '%s\n' "$line" | cut -f 3)
+        if ! pulled=$(image_id "$repository@$digest"); then
+            [ "$stage" != install ] || fail image-gone "The image that was pulled for $name is gone. Start the update again."
+            pull_image
+        fi
+        [ "$pulled" = "$running" ] || continue
+
+        # The index has changed for another platform.
+        remember_same_image "$reference" "$digest" "$pulled"
+        note_item "$name" current "$digest" "$digest" "$reference"
+        printf '%s\n' "$name" >>"$work/same"
+    done 4<"$work/plan"
+    beyond "$work/same" "$work/plan" >"$work/rest" && mv "$work/rest" "$work/plan"
+    need_room
+}
+
+# The new image is taken to be as large as the old one. Its packed layers take half as much again until they are unpacked.
+pull_image() {
+    { store=$(podman_says info --format '{{.Store.GraphRoot}}') && size=$(podman_says image inspect --format '{{.Size}}' "$running"); } \
+        || fail_of_podman
+    has_space "$store" $((size * 3 / 2048 + 51200)) "$(df -Pk "$store" | awk 'NR == 2 { print $4 }')"
+    if ! logged end podman pull "$repository@$digest"; then
+        explain pull-failed
+        fail "$cause" "$reference cannot be pulled for $name. Nothing was installed. $because"
+    fi
+    pulled=$(image_id "$repository@$digest") || fail_of_podman
+}
+
+restart_units() {
+    go_on
+    mkdir -p "${replaced%/*}"
+    among "$work/plan" "$work/table" | cut -f 2 | sort -u >"$work/units"
+    while read -r next <&4; do
+        [ -z "$stopping" ] || end_early 143 stopped 'Told to stop; the unit that was begun was restarted first.'
+        awk -F '\t' -v unit="$next" '$2 == unit { print $1 }' "$work/table" >"$work/members"
+        among "$work/members" "$work/plan" >"$work/batch"
+        restart_unit
+    done 4<"$work/units"
+}
+
+# What was not tried has not failed, and is not to be held.
+end_early() {
+    cp "$work/done" "$work/plan"
+    finish "$@"
+}
+
+restart_unit() {
+    : >"$work/expected"
+    while IFS= read -r line <&5; do
+        take_container "${line%%"$tab"*}"
+        digest=$(printf '%s\n' "$line" | cut -f 3)
+        if ! { pulled=$(image_id "$repository@$digest") && echo "$running" >>"$replaced" && podman_says tag "$pulled" "$reference"; }; then
+            explain podman-failed
+            end_early 100 "$cause" "The tag $reference cannot be set for $name. $because"
+        fi
+        printf '%s %s\n' "${name##*/}" "$pulled" >>"$work/expected"
+        note_item "$name" unknown "$digest" '' "$reference" '' 'The registry was not asked after the update. Check for updates.'
+    done 5<"$work/batch"
+
+    effect=broken
+    cat "$work/batch" >>"$work/done"
+    printf 'nanny-patch: restarting %s\n' "$next" >&2
+    timeout 900 systemctl restart "$next" 3>&- \
+        || end_early 100 unhealthy "$next does not start with its new image. \"journalctl -u $next\" may say why."
+    while read -r container image <&5; do wait_for_container; done 5<"$work/expected"
+    effect=changed
+}
+
+# One without a health check must run for ten seconds on end.
+wait_for_container() {
+    format='{{.Image}} {{.State.Status}} {{.State.Pid}} {{if .State.Health}}{{.State.Health.Status}}{{end}}'
+    seconds
+    began=$now steady_since=$now last=
+    problem='does not run well 300 seconds after the update.'
+    while [ $((now - began)) -lt 300 ]; do
+        look=$(podman_says container inspect --format "$format" "$container")
+        [ "$look" = "$last" ] || steady_since=$now last=$look
+        case $look in
+            "$image running "*' healthy') return ;;
+            "$image running "*' unhealthy') problem='is unhealthy after the update.'; break ;;
+            "$image running "*' starting') ;;
+            *) [ $((now - steady_since)) -lt 10 ] || case $look in
+                "$image running "*) return ;;
+                *' running '*) problem='runs another image than the planned one. Remove Pull= from its unit.'; break ;;
+                *) problem='has stopped after the update.'; break ;;
+            esac ;;
+        esac
+        sleep 0.5
+        seconds
+    done
+    end_early 100 unhealthy "$container $problem \"journalctl -u $next\" may say why."
+}
+
+# Removes the replaced images that have no tag. Podman refuses one that a container has, which stays noted. Nothing is pruned or forced.
+tidy() {
+    [ -s "$replaced" ] || return 0
+    sort -u "$replaced" | while read -r old; do
+        tags=$(podman_says image inspect --format '{{len .RepoTags}}' "$old") || continue
+        [ "$tags" != 0 ] || podman_says image rm --no-prune "$old" >&2 || echo "$old"
+    done >"$work/still"
+    if [ -s "$work/still" ]; then cp "$work/still" "$replaced"; else rm -f "$replaced"; fi
+}
+
+{ main "$@" </dev/null; exit; }
