@@ -32,6 +32,9 @@ internal static class Show
         return string.Create(CultureInfo.InvariantCulture, $"{rest.ToString(unit is 0 || rest >= 100 ? "0" : "0.0", CultureInfo.InvariantCulture)} {Units[unit]}");
     }
 
+    /// <summary>A version, with a digest cut to its first digits.</summary>
+    public static string Version(string? version) => version is null ? "–" : Line(Domain.Digests.Short(version), 120);
+
     /// <summary>Bytes a second.</summary>
     public static string Rate(double? bytes) => bytes is null ? Unknown : $"{Bytes(bytes)}/s";
 

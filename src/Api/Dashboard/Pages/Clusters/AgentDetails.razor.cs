@@ -92,14 +92,21 @@ public partial class AgentDetails
 
     private async Task ReadUpdates(string id)
     {
-        await Task.WhenAll(Read(updates, $"/api/updates?agent_id={id}&per_page=1000"), Read(holds, $"{HoldRelease.Path}?agent_id={id}"));
-        selection.Take(updates.Value, holds.Value, OwnGroups());
+        await Task.WhenAll(
+            Read(updates, $"/api/updates?agent_id={id}&per_page=1000"),
+            Read(holds, $"{HoldRelease.Path}?agent_id={id}"),
+            ReadApplications(id));
+
+        // Applications have a list of their own.
+        var listed = (applications.Value ?? []).Select(item => item.Name).ToHashSet();
+        var others = updates.Value?.Where(update => !listed.Contains(update.Package)).ToArray();
+        selection.Take(others, holds.Value, OwnGroups());
 
         // Groups are costly to read in a large fleet: the first bytes do not wait for them, and not every sample reads them.
-        if (RendererInfo.IsInteractive && selection.Updates.Count > 0 && Clock.GetUtcNow() - groups.At > GroupsStand)
+        if (RendererInfo.IsInteractive && selection.Updates.Count + listed.Count > 0 && Clock.GetUtcNow() - groups.At > GroupsStand)
         {
             await Read(groups, "/api/groups");
-            selection.Take(updates.Value, holds.Value, OwnGroups());
+            selection.Take(others, holds.Value, OwnGroups());
         }
     }
 

@@ -12,6 +12,7 @@ public sealed class UpdateSelection
     private readonly HashSet<string> skipped = new(StringComparer.Ordinal);
     private Dictionary<string, ExceptionView?> holdOf = [];
     private Dictionary<string, string?> groupOf = [];
+    private IReadOnlyList<GroupSpec> ownGroups = [];
     private bool isSecurityOnly;
 
     /// <summary>All pending updates.</summary>
@@ -42,6 +43,7 @@ public sealed class UpdateSelection
     public void Take(IReadOnlyList<PendingUpdate>? updates, IReadOnlyList<ExceptionView>? holds, IReadOnlyList<GroupSpec>? groups = null)
     {
         Updates = updates ?? [];
+        ownGroups = groups ?? [];
         Holds = [.. (holds ?? []).Where(hold => !hold.Expired)];
         string[] packages = [.. Updates.Select(update => update.Package).Distinct()];
         holdOf = packages.ToDictionary(
@@ -58,6 +60,12 @@ public sealed class UpdateSelection
 
     /// <summary>The hold that covers an update; null for none.</summary>
     public ExceptionView? HoldOf(PendingUpdate update) => holdOf.GetValueOrDefault(update.Package);
+
+    /// <summary>The hold that covers an item, with or without an update; null for none.</summary>
+    public ExceptionView? HoldOf(string item) => Holds.FirstOrDefault(hold => HoldChecks.Covers(hold.PackageNames, item));
+
+    /// <summary>Whether a hold or a group covers an item.</summary>
+    public bool IsHeld(string item) => HoldOf(item) is not null || ownGroups.Any(group => IsHeldBy(group, item));
 
     /// <summary>The name of a group that holds an update; null for none.</summary>
     public string? GroupOf(PendingUpdate update) => groupOf.GetValueOrDefault(update.Package);
