@@ -14,6 +14,7 @@ using NannyOrleans.Grains.Schedules;
 using NannyOrleans.Grains.Updates;
 using NannyOrleans.Silo.Audit;
 using NannyOrleans.Silo.Backups;
+using NannyOrleans.Silo.Forges;
 using NannyOrleans.Silo.Health;
 using NannyOrleans.Silo.History;
 using NannyOrleans.Silo.Notifications;
@@ -106,6 +107,7 @@ public static class SiloSetup
         builder.Services.AddHostedService<UnfinishedWork>(); // after the silo, which it asks
         builder.Services.AddHostedService<RebootWatch>();
         builder.Services.AddHostedService<FleetSurvey>();
+        builder.Services.AddSingleton(ForgeOptions.Read(builder.Configuration)).AddHostedService<ForgeVisits>();
         builder.Services.AddHostedService(provider => ActivatorUtilities.CreateInstance<OperationPruning>(provider, options));
     }
 

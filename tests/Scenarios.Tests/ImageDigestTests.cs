@@ -102,10 +102,10 @@ public sealed class ImageDigestTests : IAsyncLifetime
         }
     }
 
-    private static JobReport Succeeded(Job job, string document) =>
+    internal static JobReport Succeeded(Job job, string document) =>
         new(job.Id, JobOutcome.Succeeded, null) { StartedAt = InProcessFleet.Noon, StandardOutput = document };
 
-    private static string NothingPending(PatchMode mode) =>
+    internal static string NothingPending(PatchMode mode) =>
         $$"""{"mode":{{JsonSerializer.Serialize(mode)}},"packages":[],"kept_back":[],"held":[],"removed":[],"failed":[]""";
 
     private async Task<string[]> AddGuests(int hosts, int guests, int images)

@@ -9,6 +9,7 @@ using NannyOrleans.Domain.Sources;
 using NannyOrleans.Domain.Targets;
 using NannyOrleans.Domain.Updates;
 using NannyOrleans.Grains.Fleet;
+using NannyOrleans.Grains.Forges;
 using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.Nodes;
 using NannyOrleans.Grains.Scripts;
@@ -184,7 +185,13 @@ public static class OperationStart
         var never = ProtectionScopes.NeverRestarted(rules.Groups.Protections, target, groups);
         entry = entry.WithServiceRestart(rules.Groups.Rules.RestartsServices(groups), never);
         var guestSettings = GuestScopes.Of(rules.Groups.GuestSettings, target, groups);
-        var ordered = ApplicationRules.Apply(entry, target, guestSettings, rules.Groups.Protections, groups, ForgeAnswers.None);
+        var forges = ForgeAnswers.None;
+        if (ApplicationRules.AddressesToAsk(entry.Operation, target, guestSettings) is [_, ..] addresses)
+        {
+            forges = await grains.GetGrain<IForgesGrain>(0).Answers(addresses.ToArray(), guestSettings);
+        }
+
+        var ordered = ApplicationRules.Apply(entry, target, guestSettings, rules.Groups.Protections, groups, forges);
         if (ordered.IsRefused)
         {
             return ordered;

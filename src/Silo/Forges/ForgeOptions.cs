@@ -1,0 +1,41 @@
+using NannyOrleans.Silo.Settings;
+
+namespace NannyOrleans.Silo.Forges;
+
+/// <summary>Where the server reads the newest versions of applications. Section <c>Forges</c>.</summary>
+public sealed class ForgeOptions
+{
+    /// <summary>GitHub's API, or a proxy for it.</summary>
+    public string GitHubUrl { get; set; } = "https://api.github.com";
+
+    /// <summary>A token for it, without any permission. Default none: then at most 30 repositories are asked in an hour.</summary>
+    [Setting(SettingForm.Token)]
+    public string? GitHubToken { get; set; }
+
+    /// <summary>The servers from which helper scripts are read, with commas between them. A guest may name any address.</summary>
+    public string ScriptServers { get; set; } = "https://raw.githubusercontent.com,https://git.community-scripts.org";
+
+    /// <summary>Reads and checks the section.</summary>
+    /// <exception cref="CannotStartException">A value is wrong.</exception>
+    public static ForgeOptions Read(IConfiguration configuration)
+    {
+        var options = Section.Read<ForgeOptions>(configuration, "Forges");
+        if (Address(options.GitHubUrl) is null)
+        {
+            throw Section.Wrong("Forges:GitHubUrl", "It must be a whole address, such as https://api.github.com.");
+        }
+
+        if (options.Servers().Contains(null))
+        {
+            throw Section.Wrong("Forges:ScriptServers", "It must be addresses with commas between them, such as https://git.example.org.");
+        }
+
+        return options;
+    }
+
+    /// <summary>Reads an http or https address without user and password; null for any other text.</summary>
+    internal static Uri? Address(string text) =>
+        Uri.TryCreate(text, UriKind.Absolute, out var address) && address is { Scheme: "http" or "https", UserInfo: "" } ? address : null;
+
+    internal IEnumerable<Uri?> Servers() => ScriptServers.Split([',', ';', ' '], StringSplitOptions.RemoveEmptyEntries).Select(Address);
+}

@@ -1,0 +1,90 @@
+using System.Collections.Concurrent;
+using System.Text.Json;
+using Microsoft.Extensions.DependencyInjection;
+using NannyOrleans.Domain;
+using NannyOrleans.Domain.Operations;
+using NannyOrleans.Grains.Forges;
+using NannyOrleans.Grains.Groups;
+using NannyOrleans.Grains.Operations;
+using NannyOrleans.Protocol.Applications;
+using NannyOrleans.Protocol.Inventories;
+using NannyOrleans.Protocol.Jobs;
+using NannyOrleans.Silo.Forges;
+using NannyOrleans.Tests.Registry;
+
+namespace NannyOrleans.Scenarios.Tests;
+
+/// <summary>The server asks a forge on loopback for the versions of helper scripts' applications.</summary>
+public sealed class ForgeVisitTests
+{
+    private static readonly TimeSpan NextPass = TimeSpan.FromSeconds(122);
+
+    [Fact]
+    public async Task Nothing_is_asked_until_it_is_switched_on_and_then_once_for_all_guests_and_only_of_allowed_servers()
+    {
+        using var forge = new CountingRegistry { Instead = Answer };
+        using var stranger = new CountingRegistry { Instead = Answer };
+        await using var fleet = await InProcessFleet.Start();
+        var options = fleet.Services.GetRequiredService<ForgeOptions>();
+        options.GitHubUrl = options.ScriptServers = forge.Address;
+        await fleet.AddCluster(1, Guest("one"), Guest("two"), Guest("other"));
+        var otherVmid = (await fleet.Machine("other")).Guest!.Vmid;
+        var told = new ConcurrentDictionary<bool, ApplicationOrder?>();
+        fleet.Agents[0].Host.Capabilities = [Capability.Protection, Capability.Applications];
+        fleet.Agents[0].Instead = job => job is PatchJob patch ? Task.FromResult(Run(patch)) : null;
+        await fleet.ConnectHosts();
+
+        await CheckAll();
+        await fleet.Pass(NextPass);
+        Assert.Empty(forge.Requests);
+
+        await fleet.Grains.GetGrain<IGroupsGrain>(0).SetGuestSettings("default", new() { AskForges = true });
+        var forges = fleet.Grains.GetGrain<IForgesGrain>(0);
+        await fleet.Until(forges.All, book => book.Entries.Count > 0, "the first question");
+
+        // The clock stands while the forge answers.
+        await Answered().Within("the forge's answer");
+        await fleet.Pass(NextPass);
+        await CheckAll();
+
+        Assert.Equal([new NewestVersion("2.0", "shop")], told[false]!.Newest);
+        Assert.Contains("NANNY_Forges__ScriptServers", told[true]!.WhyNoNewest, StringComparison.Ordinal);
+        Assert.Equal(["/ct/shop.sh", "/repos/acme/shop/releases/latest"], forge.Requests.Select(request => request.Path));
+        Assert.Empty(stranger.Requests);
+
+        async Task Answered()
+        {
+            while (!(await forges.All()).Entries.Values.Any(entry => entry.Version is not null))
+            {
+                await Task.Delay(10, TestContext.Current.CancellationToken);
+            }
+        }
+
+        JobReport Run(PatchJob job)
+        {
+            var isOther = job.Target == otherVmid;
+            told[isOther] = job.Applications?.SingleOrDefault();
+            var item = new { name = "application:shop", state = "unknown", origin = $"{(isOther ? stranger : forge).Address}/ct/shop.sh" };
+            return ImageDigestTests.Succeeded(
+                job, $"{ImageDigestTests.NothingPending(job.Mode)},\"applications\":[{JsonSerializer.Serialize(item)}]}}");
+        }
+
+        async Task CheckAll()
+        {
+            var order = new PatchOrder(PatchMode.DryRun, [], "admin") { Source = SourceName.Application, Origin = OperationOrigin.Person };
+            var settings = fleet.Services.GetRequiredService<PatchSettings>();
+            foreach (var name in (string[])["one", "two", "other"])
+            {
+                var entry = await fleet.Grains.PreparePatch(settings, fleet.NewId(), await fleet.Machine(name), order, fleet.Now);
+                Assert.Null(entry.Refusal);
+                Assert.Null((await fleet.End((await fleet.Grains.Queue(entry.Value!)).Value!.Id)).Failure);
+            }
+        }
+    }
+
+    private static RegistryAnswer? Answer(RegistryRequest request) => request.Path switch
+    {
+        "/ct/shop.sh" => new(200, "#!/bin/bash\nif check_for_gh_release \"Shop\" \"acme/shop\"; then\n"),
+        _ => new(200, """{"tag_name":"v2.0"}"""),
+    };
+}
