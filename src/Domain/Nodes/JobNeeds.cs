@@ -11,6 +11,8 @@ public static class JobNeeds
     [
         new(Capability.Protection, "snapshots, backups and probes", JobCode.NoProtection,
             job => job is ProtectionJob || job.Protection?.Policy.IsRequired() is true),
+        new(Capability.Applications, "the names and digests of images", JobCode.UnsupportedJob,
+            job => job is PatchJob patch && patch.Exclusions.Concat(patch.Versions ?? []).Any(name => name.Contains('/'))),
         new(Capability.Mail, "mail", JobCode.NoProtection, job => job is MailRoot),
         new(Capability.Aftercare, "probes some time after an update", JobCode.UnsupportedJob,
             job => job is SettleSnapshots || job.Protection?.Look is not null),
@@ -25,7 +27,7 @@ public static class JobNeeds
     {
         if (All.FirstOrDefault(need => need.IsOf(job) && !Capability.Has(inventory, need.Capability)) is not { } unmet)
         {
-            return null;
+            return ApplicationNeeds.Unmet(job, node, inventory);
         }
 
         return new(unmet.Code, $"The agent of {node} is too old for {unmet.What}. Upgrade it first.");

@@ -99,9 +99,17 @@ public sealed record OperationRecord : PatchOptions
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<PackageExceptionApplied>? Exceptions { get; init; }
 
+    /// <summary>Of applications: the <see cref="MachineSources.MarkOf">mark of the settings</see> that it was asked for with.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? CheckedWith { get; init; }
+
     /// <summary>The dry run it was approved from; null when it was not.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public JobId? Plan { get; init; }
+
+    /// <summary>The addresses and commands that it may run; null for another source, and for a routine check.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ApplicationRun? Applications { get; init; }
 
     /// <summary>The batch it is part of; null when it was asked for alone.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
@@ -266,6 +274,10 @@ public sealed record PackageExceptionApplied(string Id, IReadOnlyList<string> Pa
     /// <summary>The versions that were rolled back; null for a person's exception.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyDictionary<string, string>? Versions { get; init; }
+
+    /// <summary>True when a rollback has made it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsOfRollback { get; init; }
 }
 
 /// <summary>How far an operation is.</summary>

@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using NannyOrleans.Domain.Guests;
+using NannyOrleans.Protocol.Applications;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
@@ -74,6 +75,12 @@ public sealed record PatchOrder : PatchOptions
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? Packages { get; init; }
 
+    /// <summary>
+    /// All sources of a batch or schedule that has several, beginning with <see cref="PatchOptions.Source"/>; null for that alone.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? Sources { get; init; }
+
     /// <summary>Why services are restarted; null when nobody said.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Reason { get; init; }
@@ -107,11 +114,8 @@ public sealed record PatchOrder : PatchOptions
                 new PatchGuest(id, TimeoutSeconds, vmid, Mode, Exclusions, script) { WaitSeconds = WaitSeconds },
             { Vmid: { } vmid } => new PatchVm(id, TimeoutSeconds, vmid, Mode, Exclusions, script) { WaitSeconds = WaitSeconds },
         };
-        job = job with
-        {
-            Source = Source is SourceName.Packages ? null : Source,
-            HasStages = Mode is PatchMode.Apply && Source is SourceName.Compose or SourceName.Podman,
-        };
+        job = job with { HasStages = Mode is PatchMode.Apply && SourceName.IsOfImages(Source) && !ServicesOnly };
+        job = job with { Source = Source is SourceName.Packages ? null : Source };
         return For(job) with { Plan = Plan?.Fingerprint, StartBy = StartBy, Gentle = Origin is OperationOrigin.Automatic || IsScheduledCheck };
     }
 }
@@ -121,6 +125,10 @@ public sealed record PatchOrder : PatchOptions
 /// <param name="Fingerprint">What it listed, as <see cref="PlanFingerprint"/>.</param>
 public sealed record PinnedPlan(JobId Operation, string Fingerprint)
 {
+    /// <summary>The applications that it has shown as due, with their addresses; null for another source.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<ApplicationOrder>? Applications { get; init; }
+
     /// <summary>The plan that a dry run is for a target, or why it is none.</summary>
     /// <param name="id">The dry run's id as it was given.</param>
     /// <param name="run">The operation of that id; null when there is none.</param>
@@ -134,6 +142,9 @@ public sealed record PinnedPlan(JobId Operation, string Fingerprint)
         _ when !run.Status.IsFinal() => new Refusal("plan-not-ended", $"Check {id} has not ended yet."),
         { Status: not OperationStatus.Succeeded } or { Findings: null } =>
             new Refusal("plan-failed", $"Check {id} did not succeed, so it has no list of packages."),
-        _ => new PinnedPlan(id, PlanFingerprint.Of(run.Findings.Packages.Select(package => (package.Name, package.To)), run.Findings.Removed)),
+        _ => new PinnedPlan(id, PlanFingerprint.Of(run.Findings.Packages.Select(package => (package.Name, package.To)), run.Findings.Removed))
+        {
+            Applications = ApplicationRun.PlannedBy(run),
+        },
     };
 }

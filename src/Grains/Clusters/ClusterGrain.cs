@@ -124,9 +124,11 @@ internal sealed partial class ClusterGrain(
             await GrainFactory.GetGrain<IAgentUpgradesGrain>(Id.Value).Resume();
         }
 
+        await KnowAccess();
         LookForUpdates(node);
         AskForDueLooks();
         _ = ForgetUpdatesOfDeleted(node);
+        _ = ForgetRemovedSources(node);
     }
 
     public Task RecordMetrics(NodeName node, NodeMetrics metrics)
@@ -149,7 +151,7 @@ internal sealed partial class ClusterGrain(
         if (!ReferenceEquals(index.RecordPatch(vmid, patches), index))
         {
             await Store(index => index.RecordPatch(vmid, patches));
-            LookAtNextGuest(vmid, patches.Source);
+            LookAtNextGuest(vmid, patches);
             if (patches.Aftercare is not null)
             {
                 AskForDueLooks();
@@ -171,7 +173,7 @@ internal sealed partial class ClusterGrain(
 
     public async Task<ClusterView> View(IReadOnlyList<MachineLink> machines)
     {
-        await Gather();
+        await GatherWithAccess();
         this.machines = machines;
         var nodes = Shown().Views;
         return new(TopologyView.Overview(Id, index, nodes, clock.GetUtcNow()), nodes);
@@ -179,13 +181,13 @@ internal sealed partial class ClusterGrain(
 
     public async Task<ClusterOverview> Overview()
     {
-        await Gather();
+        await GatherWithAccess();
         return TopologyView.Overview(Id, index, Shown().Views, clock.GetUtcNow());
     }
 
     public async Task<IReadOnlyList<Target>> Find(string text, IReadOnlyList<MachineLink>? machines)
     {
-        await Gather();
+        await GatherWithAccess();
         this.machines = machines ?? this.machines;
         if (Targets.ContainerOf(text) is { } container && container.Cluster == Id && index.Find(container.Vmid) is { } placed
             && index.Stored.Nodes.FirstOrDefault(member => member.Node == placed.Node) is { } parent)
@@ -202,7 +204,7 @@ internal sealed partial class ClusterGrain(
 
     public async Task<AgentPage> List(AgentQuery query, IReadOnlyList<MachineLink> machines)
     {
-        await Gather();
+        await GatherWithAccess();
         this.machines = machines;
         return query.Of(Shown().Rows);
     }
@@ -405,5 +407,8 @@ internal sealed partial class ClusterGrain(
 
         [LoggerMessage(1203, LogLevel.Warning, "Node {Node}: pending updates of deleted guests could not be dropped: {Reason}")]
         public static partial void NotForgotten(ILogger logger, NodeName node, string reason);
+
+        [LoggerMessage(1209, LogLevel.Warning, "{Target}: pending updates of the removed source {Source} could not be dropped: {Reason}")]
+        public static partial void SourceNotForgotten(ILogger logger, string target, string source, string reason);
     }
 }
