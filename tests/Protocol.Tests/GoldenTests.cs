@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
+using NannyOrleans.Protocol.Applications;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
@@ -65,6 +66,31 @@ public sealed class GoldenTests
         ["job.protect-guest.json"] = (typeof(Job), new ProtectGuest(Id, 900, new(100), Id)
         {
             Protection = new(new() { Method = ProtectionMethod.SnapshotOrBackup, Probes = [new() { Port = 22 }] }, "admin"),
+        }),
+        ["job.patch-host.steps.json"] = (typeof(Job), new PatchHost(Id, 900, PatchMode.Apply, [], Script)
+        {
+            Source = "compose",
+            HasStages = true,
+            Part = new(Id, UpdateStep.Conclude) { Result = UpdateResult.RolledBack },
+            AllowsCommands = true,
+            CommandBefore = new("systemctl stop queue") { TimeoutSeconds = 60, OnFailure = CommandFailure.Warn },
+            CommandAfter = new("systemctl start queue"),
+        }),
+        ["job.patch-host.applications.json"] = (typeof(Job), new PatchHost(Id, 900, PatchMode.Apply, [], Script)
+        {
+            Applications =
+            [
+                new("pihole") { VersionCommand = "pihole -v", UpdateCommand = "pihole -up", WhyNoNewest = "Forges are not asked." },
+                new("kuma") { Address = "https://example.invalid/kuma.sh", Newest = [new("2.0.1", "kuma")] },
+            ],
+        }),
+        ["job.roll-back-guest.owed.json"] = (typeof(Job), new RollBackGuest(Id, 900, new(100), RestorePoint.NameFor(Id))
+        {
+            Owed = new(Id, "packages") { Command = new("systemctl start queue") },
+        }),
+        ["job-report.commands.json"] = (typeof(JobReport), new JobReport(Id, JobOutcome.Failed, null)
+        {
+            Commands = [new(CommandMoment.Before, Succeeded: true), new(CommandMoment.AfterRollback, false) { ExitCode = 1, Problem = "no" }],
         }),
         ["job.prune-snapshots.json"] = (typeof(Job), new PruneSnapshots(Id, 900, new(100), Id, Changed: true)),
         ["job.look-again.json"] = (typeof(Job), new LookAgain(Id, 900, new(100), Id)),

@@ -151,6 +151,7 @@ internal sealed class UpdateRuns(
             NeverRestart = null,
             ListsRestarts = false,
             Applications = null,
+            Manifests = null,
             Source = null,
         };
         return await Attempt(name, alone, script, result is null ? progress.Cancelled : CancellationToken.None);

@@ -1,5 +1,6 @@
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Operations;
+using NannyOrleans.Protocol.Applications;
 using NannyOrleans.Protocol.Protections;
 
 namespace NannyOrleans.Api.Operations;
@@ -38,6 +39,9 @@ internal sealed record OperationView(
     /// <summary>What its protection did and found; null without one.</summary>
     public Evidence? Evidence { get; init; }
 
+    /// <summary>How the commands before and after it have ended, in order; null when none was due.</summary>
+    public IReadOnlyList<CommandRun>? Commands { get; init; }
+
     /// <summary>Its exit code; null when it has none.</summary>
     public int? ExitCode { get; init; }
 
@@ -73,6 +77,7 @@ internal sealed record OperationView(
         CancelRequested = operation.CancelRequested,
         ExitCode = operation.ExitCode,
         Evidence = operation.Evidence,
+        Commands = operation.Commands,
         Warning = operation.Warning,
         Stdout = output?.StandardOutput,
         Stderr = output?.StandardError,

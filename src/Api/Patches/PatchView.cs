@@ -1,6 +1,7 @@
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Targets;
+using NannyOrleans.Protocol.Applications;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Protocol.Protections;
 
@@ -163,6 +164,9 @@ public sealed record PatchView : PatchOptions
     /// <summary>What its protection did and found; null without one.</summary>
     public Evidence? Evidence { get; init; }
 
+    /// <summary>How the commands before and after it have ended, in order; null when none was due.</summary>
+    public IReadOnlyList<CommandRun>? Commands { get; init; }
+
     /// <summary>Of an apply on a host or machine: <c>name=version</c> of what it replaced, to go back to by hand.</summary>
     public IReadOnlyList<string>? PreviousVersions { get; init; }
 
@@ -210,6 +214,7 @@ public sealed record PatchView : PatchOptions
             PackagesHeld = found is null ? null : [.. found.Held.Select(held => held.Name)],
             Packages = isUndone ? changed : found?.Packages,
             Evidence = operation.Evidence,
+            Commands = operation.Commands,
             PreviousVersions = operation.Vmid is null ? changed?.Select(one => $"{one.Name}={one.From}").Where(PackagePattern.IsPin)
                 .ToArray() : null,
             PackagesKeptBack = found?.KeptBack,

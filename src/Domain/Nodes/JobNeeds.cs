@@ -13,6 +13,9 @@ public static class JobNeeds
             job => job is ProtectionJob || job.Protection?.Policy.IsRequired() is true),
         new(Capability.Applications, "the names and digests of images", JobCode.UnsupportedJob,
             job => job is PatchJob patch && patch.Exclusions.Concat(patch.Versions ?? []).Any(name => name.Contains('/'))),
+        new(Capability.Applications, "a protected update of images", JobCode.UnsupportedJob,
+            job => job is PatchJob { HasStages: true, Protection: not null }),
+        new(Capability.Applications, "commands before and after an update", JobCode.UnsupportedJob, HasCommands),
         new(Capability.Mail, "mail", JobCode.NoProtection, job => job is MailRoot),
         new(Capability.Aftercare, "probes some time after an update", JobCode.UnsupportedJob,
             job => job is SettleSnapshots || job.Protection?.Look is not null),
@@ -27,10 +30,25 @@ public static class JobNeeds
     {
         if (All.FirstOrDefault(need => need.IsOf(job) && !Capability.Has(inventory, need.Capability)) is not { } unmet)
         {
-            return ApplicationNeeds.Unmet(job, node, inventory);
+            return ApplicationNeeds.Unmet(job, node, inventory) ?? NotAllowed(job, node, inventory);
         }
 
         return new(unmet.Code, $"The agent of {node} is too old for {unmet.What}. Upgrade it first.");
+    }
+
+    /// <summary>True for an update with a command before or after it.</summary>
+    public static bool HasCommands(Job job) => job is PatchJob and not PatchJob { CommandBefore: null, CommandAfter: null };
+
+    private static Refusal? NotAllowed(Job job, NodeName node, Inventory? inventory)
+    {
+        if (!HasCommands(job) || Capability.Has(inventory, Capability.UpdateCommands))
+        {
+            return null;
+        }
+
+        return new(JobCode.CommandsNotAllowed,
+            $"A command is set to run before or after this update, and the agent of {node} does not allow that. "
+            + $"On {node}, set update_commands: true in /etc/nannyagent/config.yml and run: systemctl restart nannyagent");
     }
 
     private sealed record Need(string Capability, string What, string Code, Func<Job, bool> IsOf);

@@ -77,10 +77,17 @@ public sealed record OutboxEntry(Job Job, OperationRecord Operation, JobOutcome?
     /// <summary>The same work with another origin.</summary>
     public OutboxEntry From(OperationOrigin origin) => this with { Operation = Operation with { Origin = origin } };
 
-    /// <summary>The work as it was asked for, without the holds and the protection of that time.</summary>
+    /// <summary>The work as it was asked for, without the holds, the protection and the commands of that time.</summary>
     public OutboxEntry AsAsked() => this with
     {
-        Job = (PatchJob)Job with { Exclusions = Asked!.Exclusions, Protection = null },
+        Job = (PatchJob)Job with
+        {
+            Exclusions = Asked!.Exclusions,
+            Protection = null,
+            AllowsCommands = false,
+            CommandBefore = null,
+            CommandAfter = null,
+        },
         Operation = Operation with { Exclusions = Asked.Exclusions, Exceptions = null, Protection = Asked.Protection },
         Vm = null,
         Asked = null,

@@ -1,4 +1,5 @@
 using NannyOrleans.Domain.Guests;
+using NannyOrleans.Protocol.Applications;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Protocol.Protections;
 
@@ -78,6 +79,7 @@ public static class OperationMachine
             Findings = Kept(findings, operation),
             Diagnosis = WithServerChecks(diagnosis, operation),
             Evidence = evidence,
+            Commands = CommandRun.Sound(report.Commands),
             WaitingFor = null,
             Warning = Bounded(report.Warning),
             ExitCode = report.ExitCode,

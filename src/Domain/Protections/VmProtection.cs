@@ -2,6 +2,7 @@ using System.Text.Json.Serialization;
 using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Targets;
+using NannyOrleans.Protocol.Applications;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
@@ -30,9 +31,17 @@ public sealed record VmProtection(ClusterId Cluster, NodeName Node, Vmid Vmid)
     /// <summary>The update's end while it is being rolled back. The job is not sent any more: the rollback erases its journal.</summary>
     public JobReport? Failed { get; init; }
 
+    /// <summary>True once the VM's agent may have got the job that prepares the update. See <see cref="VmParts"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsPreparing { get; init; }
+
+    /// <summary>The update's end while another job runs the command after it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public JobReport? Ending { get; init; }
+
     /// <summary>True while the VM's agent must not get the job.</summary>
     [JsonIgnore]
-    public bool HoldsJob => Saved is null || Failed is not null;
+    public bool HoldsJob => Saved is null || Failed is not null || Ending is not null;
 
     /// <summary>The host's operation before the update.</summary>
     public OutboxEntry Save(OutboxEntry update, DateTimeOffset now)
@@ -47,9 +56,10 @@ public sealed record VmProtection(ClusterId Cluster, NodeName Node, Vmid Vmid)
     {
         var latest = now + HandOverTimeout;
         var startBy = update.Job.StartBy < latest ? update.Job.StartBy : latest;
+        var part = IsPreparing ? new UpdatePart(update.Job.Id, UpdateStep.Install) : null;
         return update with
         {
-            Job = update.Job with { StartBy = startBy },
+            Job = (PatchJob)update.Job with { StartBy = startBy, Part = part },
             Vm = this with { Saved = SavedBy(save, now) },
         };
     }
@@ -86,15 +96,19 @@ public sealed record VmProtection(ClusterId Cluster, NodeName Node, Vmid Vmid)
             return null;
         }
 
-        string lastErrors = new([.. end.StandardError.TakeLast(KeptErrors)]);
-        return this with { Failed = end with { StandardError = lastErrors } };
+        return this with { Failed = Shortened(end) };
     }
+
+    /// <summary>Keeps an end that has to wait for the command after the update.</summary>
+    public VmProtection Await(JobReport end) => this with { Ending = Shortened(end) };
 
     /// <summary>The host's rollback.</summary>
     public OutboxEntry RollBack(OutboxEntry update, DateTimeOffset now)
     {
         var seconds = (Failed!.CompletedAt - Failed.StartedAt)?.TotalSeconds ?? 0;
-        var limitedSeconds = Math.Clamp(seconds, 0, update.Job.TimeoutSeconds);
+        var after = (update.Job as PatchJob)?.CommandAfter;
+        var afterSeconds = after is null ? 0 : after.TimeoutSeconds ?? UpdateCommand.UsualSeconds;
+        var limitedSeconds = Math.Clamp(seconds, 0, update.Job.TimeoutSeconds + afterSeconds);
         TimeSpan? took = null;
         if (Failed.ExitCode is not null)
         {
@@ -173,6 +187,8 @@ public sealed record VmProtection(ClusterId Cluster, NodeName Node, Vmid Vmid)
         var job = new PruneSnapshots(update.Job.Id.Derive("prune"), Seconds, Vmid, update.Job.Id, changed);
         return OnHost(update, job, now);
     }
+
+    private static JobReport Shortened(JobReport end) => end with { StandardError = new([.. end.StandardError.TakeLast(KeptErrors)]) };
 
     private static Evidence SavedBy(OperationRecord save, DateTimeOffset now)
     {

@@ -240,6 +240,11 @@ internal sealed partial class NodeGrain
     // answer, says it again.
     private async Task<TakenReport> Take(OutboxEntry entry, JobReport report, AgentId? reporter)
     {
+        if (await WaitsForCommand(entry, report))
+        {
+            return new(null);
+        }
+
         Reporter.Is(report.Outcome.IsFinal() ? reporter : null); // only an end is audited, and each call copies this
         using var scope = OperationScope.Begin(logger, entry.Operation);
         using var reported = Traces.Reported(entry, report);

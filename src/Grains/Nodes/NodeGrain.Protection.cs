@@ -19,14 +19,20 @@ internal sealed partial class NodeGrain
     // A VM's node calls its host's in its turn. No host calls a VM's node, so the two can't wait for one another.
     private async Task ProtectVm()
     {
-        if (stored.State.Outbox.FirstOrDefault(one => one.Job is not Diagnose) is not { Asked: null, Vm: { HoldsJob: true } vm } entry
-            || (vm.Failed is null && Online is null))
+        var first = stored.State.Outbox.FirstOrDefault(one => one.Job is not Diagnose && !VmParts.IsPart(one.Job));
+        if (first is not { Asked: null, Vm: { HoldsJob: true } vm } entry || (vm is { Failed: null, Ending: null } && Online is null))
         {
             return;
         }
 
         SendSoon();
         var now = clock.GetUtcNow();
+        if (vm.Ending is { } ending)
+        {
+            await EndAfterCommand(entry, ending);
+            return;
+        }
+
         if (vm.Failed is not null)
         {
             var back = await Step(RememberedRollbacks.WithUndone(vm.RollBack(entry, now), entry, now));
@@ -40,9 +46,22 @@ internal sealed partial class NodeGrain
                 };
             }
 
+            // The snapshot has the state that the command before has left.
+            var runsCommand = back.Status is OperationStatus.Succeeded && entry.Job is PatchJob { CommandAfter: not null };
+            var concluded = runsCommand ? await Concluded(entry, UpdateResult.RolledBack) : null;
+            if (runsCommand && concluded is null)
+            {
+                return;
+            }
+
             var probed = back.Status is OperationStatus.Succeeded ? await Step(vm.Probe(entry, now)) : null;
             if (vm.End(back, probed, now) is { } end)
             {
+                if (concluded is not null)
+                {
+                    end = VmParts.WithConclusion(entry, end, concluded, await Operation(concluded.Id).GetOutput());
+                }
+
                 await Take(entry, end, entry.Agent);
                 await Discover(new(null)); // its next inventory tells the cluster
             }
@@ -50,6 +69,14 @@ internal sealed partial class NodeGrain
             return;
         }
 
+        if (await Prepared(entry) is { } prepared)
+        {
+            await SaveVm(prepared, prepared.Vm!, now);
+        }
+    }
+
+    private async Task SaveVm(OutboxEntry entry, VmProtection vm, DateTimeOffset now)
+    {
         var save = await Step(vm.Save(entry, now));
         var released = vm.After(entry, save, now);
         if (!save.Status.IsFinal())
@@ -129,11 +156,7 @@ internal sealed partial class NodeGrain
             await GrainFactory.GetGrain<IPackageExceptionsGrain>(0).Release(ended);
         }
 
-        if (entry is { CancelRequested: true, Vm: { Saved: null } vm } && vm.Save(entry, ended.CreatedAt).Operation is var save)
-        {
-            await GrainFactory.NodeOf(save).Cancel(save.Id);
-        }
-
+        await CancelSave(entry, ended.CreatedAt);
         if (entry.Vm?.Afterwards(entry, ended, keepsEarlier: Latest.Updates.Care is not null, clock.GetUtcNow()) is { } onHost)
         {
             await Step(onHost);
@@ -148,6 +171,14 @@ internal sealed partial class NodeGrain
         else if (ended.IsServiceRestart)
         {
             await Discover(new(null) { HostOnly = true });
+        }
+    }
+
+    private async Task CancelSave(OutboxEntry entry, DateTimeOffset now)
+    {
+        if (entry is { CancelRequested: true, Vm: { Saved: null } vm } && vm.Save(entry, now).Operation is var save)
+        {
+            await GrainFactory.NodeOf(save).Cancel(save.Id);
         }
     }
 

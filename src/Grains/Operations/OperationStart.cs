@@ -102,7 +102,8 @@ public static class OperationStart
         // The VM around a machine is hidden from who does not see its cluster. Its protection holds all the same, and as it is set.
         var asked = order.Protection;
         var mayBeProtected = order.Mode is PatchMode.Apply && (rules.Groups.Protections.Count > 0 || asked is not null);
-        if (target.Machine is { Vm: null } && (mayBeProtected || order.Source is SourceName.Application)
+        var mayHaveCommands = order.Mode is PatchMode.Apply && rules.Groups.GuestSettings is not null;
+        if (target.Machine is { Vm: null } && (mayBeProtected || mayHaveCommands || order.Source is SourceName.Application)
             && await grains.Find(target.Id, Sight.All) is [{ Machine.Vm: not null } whole])
         {
             target = whole;
@@ -130,7 +131,7 @@ public static class OperationStart
         var rules = await settings.For(ExceptionTarget.Of(entry.Operation));
         var isOfApplications = ApplicationRules.IsOfApplications(entry.Operation);
         if (rules.Groups is { Groups: [], Protections.Count: 0 } && entry.Operation is { Protection: null, IsServiceRestart: false }
-            && !isOfApplications)
+            && !isOfApplications && (rules.Groups.GuestSettings is null || entry.Operation.Mode is not PatchMode.Apply))
         {
             return PatchEntries.Merge(entry.WithServiceRestart(byGroup: false, never: []), rules.Holds);
         }
@@ -145,7 +146,7 @@ public static class OperationStart
             return null;
         }
 
-        if (isOfApplications)
+        if (isOfApplications || JobNeeds.HasCommands(waited.Job))
         {
             return ApplicationRules.Gone(entry.Operation);
         }
@@ -190,7 +191,13 @@ public static class OperationStart
             return ordered;
         }
 
-        var guarded = ProtectionScopes.Apply(ordered.Value, target, rules.Groups.Protections, groups);
+        var withCommands = UpdateCommands.Apply(ordered.Value, guestSettings);
+        if (withCommands.IsRefused)
+        {
+            return withCommands;
+        }
+
+        var guarded = ProtectionScopes.Apply(withCommands.Value, target, rules.Groups.Protections, groups);
         if (guarded.IsRefused)
         {
             return guarded;

@@ -5,6 +5,7 @@ using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Targets;
 using NannyOrleans.Grains.Clusters;
 using NannyOrleans.Grains.Fleet;
+using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.Operations;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
@@ -52,7 +53,10 @@ public static class RollbackRequests
             return refusal;
         }
 
-        var rollback = chosen.Prepare(id, target, requestedBy, now);
+        var all = await grains.GetGrain<IGroupsGrain>(0).All();
+        var settings = GuestScopes.Of(all.GuestSettings, target, await grains.GroupsOf(all.Rules, target));
+        var rollback = UpdateCommands.AfterRollback(
+            chosen.Prepare(id, target, requestedBy, now), chosen, settings, hasOwnAgent: inside.Machine is not null);
         return RememberedRollbacks.WithLostUpdate(rollback, chosen, inside, await grains.LastRestore().Get());
     }
 }

@@ -1,7 +1,7 @@
 namespace NannyOrleans.EndToEnd.Tests.Protections;
 
 [Collection(nameof(ProtectionLab))]
-public sealed class InterruptedProtectionTests(ProtectionLab lab)
+public sealed partial class InterruptedProtectionTests(ProtectionLab lab)
 {
     // One guest is held at each step. The snapshot is last: a host makes one at a time.
     private static readonly Row[] Table =

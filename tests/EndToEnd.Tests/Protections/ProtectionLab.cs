@@ -102,15 +102,15 @@ public sealed class ProtectionLab : IAsyncLifetime
         await File.WriteAllLinesAsync(directory.PathOf("plan"),
         [
             .. Enumerable.Range(1, 3).Select(at => $"host {at} pve{at} 10.97.0.1{at}"),
-            .. Enumerable.Range(First, 70 + Many).Select(vmid => $"guest {vmid} lxc pve1 off web-{vmid}"),
+            .. Enumerable.Range(First, 95 + Many).Select(vmid => $"guest {vmid} lxc pve1 off web-{vmid}"),
             .. WithSystemd.Select(vmid => $"guest {vmid} lxc pve1 off systemd-{vmid} systemd"),
-            "guest 201 qemu pve1 off by-guest-agent", "guest 202 qemu pve1 off by-own-agent",
+            "guest 201 qemu pve1 off by-guest-agent", "guest 202 qemu pve1 off by-own-agent", "guest 203 qemu pve1 off with-commands",
         ]);
         await Lab.Verb("up", "--plan", directory.PathOf("plan"));
         await CliWrap.Cli.Wrap(BuiltProgram.Of("Lab")).WithArguments(["write", "storage.cfg", "--dir", directory.PathOf("lab")])
             .WithStandardInputPipe(CliWrap.PipeSource.FromString(Storages)).ExecuteAsync();
         Server = await StartServer();
-        await Lab.Register("pve1", Server, more: "custom_scripts: true");
+        await Lab.Register("pve1", Server, more: "custom_scripts: true\nupdate_commands: true");
         Lab.StartAgent("pve1");
         await Server.Knows(hosts: 1, containers: 0);
         await Put("default", """{"method":"snapshot","tries":2,"settle_seconds":0}""");
