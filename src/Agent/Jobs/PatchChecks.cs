@@ -33,6 +33,7 @@ internal static class PatchChecks
             $"the services that are never restarted are not up to {ServiceRestart.MaxNever} names",
         { RestartServices.Alone: true, Plan: not null } => "a restart of services installs nothing, so it cannot follow a plan",
         _ when UpdateCommandChecks.Wrong(job) is { } ofCommands => ofCommands,
+        _ when ApplicationOrders.Wrong(job) is { } ofApplications => ofApplications,
         { Exclusions: null } => "the list of packages to skip is missing",
         { Exclusions.Count: > PackagePattern.MaxCount } => $"more than {PackagePattern.MaxCount} packages are held or skipped",
         _ when job.Exclusions.FirstOrDefault(pattern => !PackagePattern.IsOfAnySource(pattern)) is { } wrong =>
@@ -51,6 +52,11 @@ internal static class PatchChecks
             return new(
                 JobCode.UnsupportedJob,
                 "no service is restarted on a Proxmox VE host, since that can fence it or stop its guests; restart the host instead");
+        }
+
+        if (ApplicationOrders.Unsupported(job, isHost, runsUpdateCommands) is { } ofApplications)
+        {
+            return ofApplications;
         }
 
         if (job is { CommandBefore: null, CommandAfter: null })
@@ -177,6 +183,11 @@ internal static class PatchChecks
         if (job.Stage is { } stage)
         {
             yield return $"NANNY_STAGE={stage}";
+        }
+
+        foreach (var variable in ApplicationOrders.Variables(job, mayRunCommands))
+        {
+            yield return variable;
         }
 
         if (job.ListsRestarts)
