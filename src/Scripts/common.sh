@@ -588,7 +588,9 @@ sources_seen() {
     # Docker's client alone is no engine. The snap has both, and shows only the client.
     if has_program dockerd || [ -L /snap/bin/docker ] || [ -L /var/lib/snapd/snap/bin/docker ]; then seen=$seen,'"compose"'; fi
     if has_program podman; then seen=$seen,'"podman"'; fi
-    if [ -f /usr/bin/update ] && head -c 8192 /usr/bin/update 2>/dev/null | LC_ALL=C grep -Eq '/ct/[A-Za-z0-9._-]+[.]sh'; then
+    # shellcheck disable=SC2016 # newer helper scripts have a variable in their address
+    if [ -f /usr/bin/update ] \
+        && head -c 8192 /usr/bin/update 2>/dev/null | LC_ALL=C grep -Eq '/(ct|tools/addon)/[A-Za-z0-9._${}-]+[.]sh'; then
         seen=$seen,'"application"'
     fi
     printf '%s' "${seen#,}"
