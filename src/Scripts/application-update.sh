@@ -17,7 +17,8 @@ kept_directory=/var/lib/nanny-applications
 
 main() {
     begin_applications application "$@"
-    [ "$stage" != tidy ] || finish 0
+    # shellcheck disable=SC2034 # for finish
+    [ "$stage" != tidy ] || { lists_items=''; finish 0; }
     read_orders
     find_helper
     each_application list_application
@@ -504,11 +505,7 @@ remember_versions() {
     sync "$unfinished" "$kept_directory" 2>/dev/null || sync
 }
 
-stop_before_command() {
-    cause=no-space
-    cure
-    finish 100 no-space "$name was not updated: $1 $cure"
-}
+stop_before_command() { finish 100 no-space "$name was not updated: $1 Free some space: \"df -h\" shows what is full."; }
 
 # A helper script that finds its own version in the file does nothing, also when the build of that version has failed. So the files get
 # their earlier text back, and the next run builds again.

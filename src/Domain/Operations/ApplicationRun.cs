@@ -47,8 +47,8 @@ public sealed record ApplicationRun(IReadOnlyList<ApplicationOrder> Orders)
             return null;
         }
 
-        return $"{operation.Name} is a privileged container. Unsigned code that runs as root in it can take over the host {operation.Node}, "
-            + "and a rollback does not undo that. Restore a backup of it as an unprivileged container.";
+        return $"{operation.Name} is a privileged container. Unsigned code that runs as root in it can take over "
+            + $"the host {operation.Node}, and a rollback does not undo that. Restore a backup of it as an unprivileged container.";
     }
 
     /// <summary>Every address and command, as the end of a line of the audit log.</summary>

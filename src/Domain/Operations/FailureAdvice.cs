@@ -159,6 +159,21 @@ public sealed partial record FailureAdvice(string Cause, string Cure, FailureHel
         ["interrupted"] = Cut,
         ["no-protection"] = new("was not updated: a snapshot, backup or probe was not possible",
             "On its page, choose a backup or an update without protection. Or remove the cause: nannyctl diagnose shows how."),
+        ["not-updated"] = new("has an application whose update ended without updating it",
+            "Read the message: it has the cause and the end of the output."),
+        ["application-failed"] = new(
+            "has an application whose update has failed", "Read the task's output. Run the update by hand in the guest to see more."),
+        ["application-needs-person"] = new("has an application whose update asks a question",
+            "Run the update once by hand in the guest, or add the option for yes to its command.", FailureHelp.CheckAgain),
+        ["application-needs-resources"] = new(
+            "has fewer cores or less memory than its helper script wants", "Give it what the task's output names."),
+        ["application-disk-full"] = new(
+            "has a disk that is too full for its helper script", "Free space or make the disk larger, until 80 % or less is used."),
+        ["application-address-changed"] = new("names another helper script than its last check has shown",
+            "Check it for updates, and read the new address before you install.", FailureHelp.CheckAgain),
+        ["application-not-checked"] = new(
+            "has had no check that shows its helper script", "Check its applications for updates first.", FailureHelp.CheckAgain),
+        ["too-many-applications"] = new("has more than 20 applications in its guest settings", "Remove some of them."),
         ["rolled-back"] = new("was rolled back after a failed update",
             "Find the cause before you install this update again. The machine's page shows whether packages are held.",
             FailureHelp.CheckAgain),

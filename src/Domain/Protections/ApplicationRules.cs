@@ -113,10 +113,10 @@ public static class ApplicationRules
     /// <summary>True for a check or installation of the source <c>application</c>.</summary>
     public static bool IsOfApplications(OperationRecord operation) => operation is { Source: SourceName.Application, Mode: not null };
 
-    /// <summary>Why work that has waited does not go when its machine is not found any more, so that its permission can't be read.</summary>
+    /// <summary>Refuses work that has waited, and whose machine is not found any more: its permission can't be read.</summary>
     public static Refusal Gone(OperationRecord operation) => new(
         JobCode.CommandsNotAllowed,
-        $"{operation.Name} is not found any more, so it is not known whether commands may run in it. Start the task again.");
+        $"{operation.Name} is not found any more, so its permission for commands is not known. Start the task again.");
 
     private static ApplicationOrder[] OrdersOf(OperationRecord operation, Target target, GuestSettings settings, ForgeAnswers forges)
     {
@@ -194,11 +194,11 @@ public static class ApplicationRules
         if (LastCheckOf(target) is null)
         {
             return new(NotChecked,
-                $"No check has shown the helper script of {name} yet, so its address is not known. Check its applications for updates first.");
+                $"No check has shown the helper script of {name} yet. Check its applications for updates first.");
         }
 
         return new(NotThere,
-            $"The last check has found no helper script in {name}, and the guest settings give it no application. Add one, or check again.");
+            $"The last check found no helper script in {name}, and its guest settings have no application. Add one, or check again.");
     }
 
     private static Outcome<Protection> ProtectionOf(
@@ -208,7 +208,7 @@ public static class ApplicationRules
         if ((target.Guest?.Id ?? target.Machine?.Vm?.Guest) is not { } guest)
         {
             return new Refusal(JobCode.NoProtection,
-                $"{Why}, and {operation.Name} is in no known VM. If it is a VM, register its host. Otherwise update the application by hand.");
+                $"{Why}, and {operation.Name} is in no known VM. If it is a VM, register its host. Otherwise update it by hand.");
         }
 
         var asked = operation.Protection ?? new();

@@ -157,6 +157,15 @@ internal static class Stored
         Autoremove = true,
         StartStopped = true,
         Plan = JobId.Parse("01M83HW1FS84TGPXTCYJ45S8GB"),
+        Applications = new(
+        [
+            new("wiki") { Address = "https://scripts.example/ct/wiki.sh" },
+            new("shop") { VersionCommand = "shop --version", UpdateCommand = "shop upgrade" },
+        ])
+        {
+            Approved = [new("shop")],
+            IsPrivileged = true,
+        },
         Batch = JobId.Parse("01M83HW1FS84TGPXTCYJ45S8GC"),
         Campaign = JobId.Parse("01M83HW1FS84TGPXTCYJ45S8GH"),
         Reason = "A new kernel.",

@@ -1,0 +1,252 @@
+using System.Text;
+using System.Text.Json.Nodes;
+
+namespace NannyOrleans.Scripts.Tests;
+
+/// <summary>The script of applications. Its helper script is a file that a stand-in for curl prints.</summary>
+public sealed class ApplicationTests
+{
+    private const string Address = "https://scripts.example/main/ct/wiki.sh";
+    private const string Entry = $"bash -c \"$(curl -fsSL {Address})\"\n";
+    private const string Newer = $"wiki,{Address},,,my-wiki=2.0,";
+    private const string NoNewest = $"wiki,{Address},,,,";
+
+    [Theory]
+    [InlineData("""
+        #!/usr/bin/env bash
+        # https://old.example/ct/other.sh
+        export UPDATE_SCRIPT_NAME="wiki"
+        export BASE="${BASE:-https://me:secret@scripts.example/main}"
+        first="$(curl -fsSL "${BASE}/misc/update.sh" 2>/dev/null)"; touch /ran
+        bash -c "$(curl -fsSL "${BASE}/ct/${UPDATE_SCRIPT_NAME}.sh")"
+        """, "https://***@scripts.example/main/ct/wiki.sh")]
+    [InlineData(Entry, Address, Traits = [TestSize.Trait, TestSize.Long])]
+    [InlineData($"set -a; [ -f /etc/proxy.sh ] && . /etc/proxy.sh; set +a; {Entry}", Address, Traits = [TestSize.Trait, TestSize.Long])]
+    [InlineData($"bash -c \"$(wget -qLO - {Address}?token=secret)\"\r\n", Address, Traits = [TestSize.Trait, TestSize.Long])]
+    [InlineData("curl https://a.example/tools/addon/wiki.sh | bash", "https://a.example/tools/addon/wiki.sh",
+        Traits = [TestSize.Trait, TestSize.Long])]
+    [InlineData($"#!/bin/sh\n# was: {Entry}apt-get update\n", null, Traits = [TestSize.Trait, TestSize.Long])]
+    [InlineData("bash -c \"$(curl -fsSL https://a.example/$(id)/ct/wiki.sh)\"", null, Traits = [TestSize.Trait, TestSize.Long])]
+    public async Task A_check_reads_the_address_and_runs_nothing(string file, string? address)
+    {
+        await using var machine = await WithHelper("touch /ran");
+        machine.Write("/usr/bin/update", file);
+        machine.Write("/root/.db-password", "12.34\n");
+
+        var found = await Run(machine, [], "--dry-run");
+
+        var items = found["applications"]!.AsArray().Select(item => $"{item!["origin"]} {item["state"]} {item["installed"]}");
+        Assert.Equal(address is null ? [] : [$"{address} unknown 1.0"], items);
+        await machine.Succeed("test ! -e /ran && test ! -e /var/lib/nanny-applications");
+    }
+
+    [Theory]
+    [InlineData("1.10", "1.9", "current")]
+    [InlineData("1.1", "1.10", "newer", Traits = [TestSize.Trait, TestSize.Long])]
+    [InlineData("v2.0", "2.0.0", "current", Traits = [TestSize.Trait, TestSize.Long])]
+    [InlineData("2.0-rc2", "2.0", "newer", Traits = [TestSize.Trait, TestSize.Long])]
+    [InlineData("2.0", "2.0-rc2", "current", Traits = [TestSize.Trait, TestSize.Long])]
+    [InlineData("version/2031.6.1", "2031.10.0", "newer", Traits = [TestSize.Trait, TestSize.Long])]
+    [InlineData("release-2.6.1-tag", "2.6.1", "current", Traits = [TestSize.Trait, TestSize.Long])]
+    [InlineData("9fceb02", "1a2b3c4", "newer", Traits = [TestSize.Trait, TestSize.Long])]
+    [InlineData("", "2.0", "unknown", Traits = [TestSize.Trait, TestSize.Long])]
+    public async Task A_version_file_is_compared_with_the_newest_release(string installed, string newest, string state)
+    {
+        await using var machine = await WithHelper("");
+        machine.Write("/root/.my-wiki", installed);
+
+        Assert.Equal(state, State(await Run(machine, [$"wiki,{Address},,,my-wiki={newest},"], "--dry-run")));
+    }
+
+    [Long]
+    [Fact]
+    public async Task Parts_older_version_files_and_scripts_of_a_bare_system_are_told_apart()
+    {
+        await using var machine = await WithHelper("echo 3.1 >/root/.web");
+        machine.Write("/root/.web", "3.0\n");
+        string[] parts = [$"wiki,{Address},,,my-wiki=1.0/web=3.1,"];
+        Assert.Equal("3.0 3.1", Change(await Run(machine, parts)));
+
+        var mixed = await Run(machine, [$"wiki,{Address},,,my-wiki=0.9/web=3.2,"]);
+        Assert.Equal("would-downgrade nothing", $"{mixed["applications"]![0]!["left_alone"]} {mixed["effect"]}");
+
+        await machine.Succeed("rm /root/.my-wiki; echo v1.5 >/opt/Wiki_version.txt");
+        Assert.Equal("1.5 2.0", Change(await Run(machine, [Newer], "--dry-run")));
+
+        await machine.Succeed("rm /root/.web /opt/Wiki_version.txt; sed -i s/wiki/debian/ /usr/bin/update");
+        Assert.Equal("managed", State(await Run(machine, [], "--dry-run")));
+    }
+
+    [Theory]
+    [InlineData("printf 'Core version is v6.1.2 (Latest: v6.1.2)\\nFTL version is v6.2 (Latest: v6.3)\\n'", "newer 6.2")]
+    [InlineData("echo 1.2.3", "unknown 1.2.3", Traits = [TestSize.Trait, TestSize.Long])]
+    [InlineData("echo 'Warning: TLS 1.1 is old'; echo 'nginx version: nginx/1.22.1' >&2", "unknown 1.22.1",
+        Traits = [TestSize.Trait, TestSize.Long])]
+    [InlineData("echo '{\"version\":\"v4.5.6-rc1\",\"go\":\"1.22\"}'", "unknown 4.5.6-rc1", Traits = [TestSize.Trait, TestSize.Long])]
+    [InlineData("echo 'Shop build 42'", "unknown 42", Traits = [TestSize.Trait, TestSize.Long])]
+    [InlineData("echo 'Core version is N/A (Latest: v6.1.2)'", "unknown ", Traits = [TestSize.Trait, TestSize.Long])]
+    [InlineData("echo 'needs libc 2.38'; exit 1", "unknown ", Traits = [TestSize.Trait, TestSize.Long])]
+    public async Task The_version_is_taken_out_of_what_a_command_prints(string command, string expected)
+    {
+        await using var machine = await WithHelper("");
+
+        var item = Assert.Single((await Run(machine, [$"Wiki,,{Encoded(command)},,,"], "--dry-run"))["applications"]!.AsArray())!;
+
+        Assert.Equal($"application:Wiki {expected}", $"{item["name"]} {item["state"]} {item["installed"]}");
+    }
+
+    [Long]
+    [Fact]
+    public async Task A_version_command_has_a_time_limit()
+    {
+        await using var machine = await WithHelper("");
+        await using var command = Start(machine, [$"wiki,,{Encoded("echo 1.0; sleep 600")},,,"], ["--dry-run"], "NANNY_VERSION_TIMEOUT=1");
+
+        Assert.Contains("did not end within 1 seconds", (await command.End()).Output, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("echo Looking", Newer, "not-updated", "still at 1.0.*ends with: Looking")]
+    [InlineData("", NoNewest, "not-updated", "could not be downloaded", Traits = [TestSize.Trait, TestSize.Long])]
+    [InlineData("echo 'No Wiki Installation Found!'", NoNewest, "not-updated", "no installation", Traits = [TestSize.Trait, TestSize.Long])]
+    [InlineData("echo 'API rate limit exceeded'", Newer, "not-updated", "no answer from the forge",
+        Traits = [TestSize.Trait, TestSize.Long])]
+    [InlineData("echo Running; exit 75", Newer, "application-needs-person", "by hand", Traits = [TestSize.Trait, TestSize.Long])]
+    [InlineData("echo Running; exit 3", NoNewest, "application-failed", "exit code 3", Traits = [TestSize.Trait, TestSize.Long])]
+    public async Task An_update_that_leaves_the_version_as_it_was_fails_with_its_cause(
+        string script, string order, string code, string words)
+    {
+        await using var machine = await WithHelper(script);
+
+        var result = await Run(machine, [order]);
+
+        Assert.Equal($"{code} changed application:wiki", $"{result["error"]?["code"]} {result["effect"]} {result["failed"]![0]}");
+        Assert.Matches(words, $"{result["error"]!["message"]}");
+    }
+
+    [Fact]
+    public async Task A_build_that_fails_after_its_version_was_written_is_broken_and_is_built_again()
+    {
+        await using var machine = await WithHelper("grep 2.0 ~/.my-wiki && exit; clear && echo 2.0 >~/.my-wiki; test -e /builds");
+
+        var failed = await Run(machine, [Newer]);
+        Assert.Equal("application-failed broken 1.0 2.0", $"{failed["error"]?["code"]} {failed["effect"]} {Change(failed)}");
+
+        machine.Write("/builds", "");
+        var built = await Run(machine, [Newer]);
+        Assert.Equal(" changed 1.0 2.0 current", $"{built["error"]} {built["effect"]} {Change(built)} {State(built)}");
+    }
+
+    [Long]
+    [Theory]
+    [InlineData("TERM")]
+    [InlineData("KILL")]
+    public async Task An_update_that_is_ended_half_way_is_never_current(string signal)
+    {
+        await using var machine = await WithHelper("echo 2.0 >~/.my-wiki; test -e /yes && exit; echo 'Go on? [y/N]'; sleep 600");
+        await using var command = Start(machine, [Newer], []);
+        await command.HasSaid("Go on?");
+
+        await machine.Succeed($"kill -s {signal} -- -$(cat /run/patch.pid)");
+
+        Assert.Matches(signal is "TERM" ? "\"broken\".*\"stopped\".*waited for an answer" : "^$", (await command.End()).Output);
+        Assert.Equal(signal is "TERM" ? "newer" : "unknown", State(await Run(machine, [Newer], "--dry-run")));
+        machine.Write("/yes", "");
+        Assert.Equal("1.0 2.0", Change(await Run(machine, [Newer])));
+    }
+
+    [Long]
+    [Fact]
+    public async Task A_command_that_fails_after_its_version_has_changed_is_not_current_until_a_person_says_so()
+    {
+        await using var machine = await WithHelper("");
+        string[] order = [$"wiki,,{Encoded("cat ~/.my-wiki")},{Encoded("grep 2.0 ~/.my-wiki || ! echo 2.0 >~/.my-wiki")},=2.0,"];
+
+        Assert.Equal("broken", $"{(await Run(machine, order))["effect"]}");
+        Assert.Equal("unknown", State(await Run(machine, order, "--dry-run")));
+        Assert.Equal("not-updated", $"{(await Run(machine, order))["error"]?["code"]}");
+        await machine.Succeed("rm /var/lib/nanny-applications/wiki.unfinished");
+        Assert.Equal("current", State(await Run(machine, order, "--dry-run")));
+    }
+
+    [Fact]
+    public async Task A_service_that_the_command_starts_outlives_the_run_and_can_still_print()
+    {
+        await using var machine = await WithHelper("");
+        await machine.Succeed("mkfifo /ask /answer");
+        var update = "env >/seen; (read -r _ </ask; echo more; echo again; echo alive >/answer) & echo 2.0 >~/.my-wiki";
+
+        var result = await Run(machine, [$"wiki,,{Encoded("cat ~/.my-wiki")},{Encoded(update)},,"]);
+
+        Assert.Equal(" 1.0 2.0 unknown", $"{result["error"]} {Change(result)} {State(result)}");
+        Assert.Equal("alive", (await machine.Succeed("timeout 60 sh -c 'echo >/ask; cat /answer'")).Trim());
+        Assert.DoesNotContain("NANNY_APPLICATION_1", machine.Read("/seen"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Nothing_runs_from_another_address_against_a_hold_or_without_the_agents_word()
+    {
+        await using var machine = await WithHelper("touch /ran");
+
+        var moved = await Run(machine, [Newer.Replace("scripts.", "fork.", StringComparison.Ordinal)]);
+        var held = await Run(machine, [NoNewest], "--exclude", "application:wiki");
+        await using var unasked = Start(machine, [Newer], [], "NANNY_APPLICATION_COMMANDS=version");
+
+        Assert.Equal("application-address-changed nothing", $"{moved["error"]?["code"]} {moved["effect"]}");
+        Assert.Contains("held or skipped", $"{held["warnings"]}", StringComparison.Ordinal);
+        Assert.Contains("commands-not-allowed", (await unasked.End()).Output, StringComparison.Ordinal);
+        await machine.Succeed("test ! -e /ran");
+    }
+
+    [Long]
+    [Fact]
+    public async Task It_works_with_BusyBox()
+    {
+        Assert.SkipUnless(File.Exists("/usr/bin/busybox") || Environment.GetEnvironmentVariable("CI") is [_, ..], "BusyBox is missing.");
+        await using var machine = await WithHelper("echo 2.0 >~/.my-wiki; echo Done");
+        File.Copy("/usr/bin/busybox", machine.Outside("/usr/local/bin/busybox"));
+        await machine.Succeed("cd /usr/local/bin; for name in sh awk grep find head tr cut base64 timeout; do ln -s busybox $name; done");
+
+        var result = await Run(machine, [Newer, $"shop,,{Encoded("echo 'Shop v1.1 (latest: 1.1)'")},{Encoded("false")},,"]);
+
+        Assert.Equal(" 1.0 2.0 current", $"{result["error"]} {Change(result)} {result["applications"]![1]!["state"]}");
+    }
+
+    private static string State(JsonNode document) => $"{document["applications"]![0]!["state"]}";
+
+    private static string Change(JsonNode document)
+    {
+        Assert.True(document["packages"] is JsonArray { Count: 1 }, $"{document}");
+        return $"{document["packages"]![0]!["from"]} {document["packages"]![0]!["to"]}";
+    }
+
+    private static string Encoded(string command) => Convert.ToBase64String(Encoding.UTF8.GetBytes(command));
+
+    private static async Task<DebianMachine> WithHelper(string script)
+    {
+        var machine = await DebianMachine.Start();
+        machine.Write("/usr/bin/update", Entry);
+        machine.Write("/root/.my-wiki", "1.0\n");
+        machine.Write("/srv/wiki.sh", script);
+        machine.Write("/usr/bin/curl", "#!/bin/sh\ncat /srv/wiki.sh\n");
+        await machine.Succeed("chmod 755 /usr/bin/curl");
+        return machine;
+    }
+
+    private static Command Start(DebianMachine machine, string[] orders, string[] arguments, string more = "")
+    {
+        var variables = string.Join(' ', orders.Select((order, index) => $"'NANNY_APPLICATION_{index + 1}={order}'"));
+        var told = $"export NANNY_APPLICATION_COMMANDS=update NANNY_APPLICATIONS={orders.Length} {variables} {more}\n";
+        return machine.StartScript(told + CatalogueScript.Of("application"), arguments);
+    }
+
+    private static async Task<JsonNode> Run(DebianMachine machine, string[] orders, params string[] arguments)
+    {
+        await using var command = Start(machine, orders, arguments);
+        var result = await command.End();
+        Assert.True(result.Output.StartsWith('{'), result.Errors);
+        var document = JsonNode.Parse(result.Output)!;
+        Assert.Equal(document["error"] is null, result.ExitCode is 0);
+        return document;
+    }
+}
