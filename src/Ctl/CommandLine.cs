@@ -59,14 +59,14 @@ internal static class CommandLine
         foreach (var command in (IEnumerable<Command>)
         [
             StatusCommand.Build(), UpdateCommands.Build(), .. PatchCommands.Build(), .. HoldCommands.Build(), MachineCommands.Build(),
-            ApplicationCommands.Build(), TaskCommands.Build(), RestartCommand.Build(),
+            GuestSettingsCommands.AddTo(ApplicationCommands.Build()), TaskCommands.Build(), RestartCommand.Build(),
             DiagnoseCommand.Build(), CampaignCommands.Build(), HostCommands.Build(), PeopleCommands.Build(), TokenCommands.Build(),
             AuditCommand.Build(), .. LoginCommands.Build(),
             ProtectionCommands.Build(), RollbackCommand.Build(), AftercareCommands.Probe(), AftercareCommands.Accept(),
             AlertCommands.Alerts(), MuteCommands.Build(), AlertCommands.Limits(), NotificationCommands.Build(), ComplianceCommands.Build(),
             ClusterCommand.Build(), ScriptCommands.Build(), ServerCommand.Build(),
             ScheduleCommands.Build(), GroupCommands.Build(), FreezeCommands.Build(), LeavingCommands.Forget(), EditCommand.Build(),
-            ExportCommand.Build(), ApplyCommand.Build(),
+            .. GuestSettingsCommands.Build(), ExportCommand.Build(), ApplyCommand.Build(),
             CompletionCommand.Build(),
         ])
         {

@@ -15,8 +15,8 @@ internal static class ExportCommand
     {
         var command = new Command(
             "export",
-            "Write schedules, groups, freezes, protections, holds, limits, rules and targets as one YAML file, without secrets: "
-            + "nannyctl export > nanny.yaml");
+            "Write schedules, groups, freezes, protections, guest settings, holds, limits, rules and targets as one YAML file, without "
+            + "secrets: nannyctl export > nanny.yaml");
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
             var export = await OfNewServer(server.Get<Export>("api/config", cancellation));
@@ -24,6 +24,12 @@ internal static class ExportCommand
             // UTF-8, whatever the terminal's language is.
             await using var output = Console.OpenStandardOutput();
             await output.WriteAsync(Encoding.UTF8.GetBytes(YamlExport.Of(export.Document)), cancellation);
+            var guestSettings = (export.Document["guest_settings"] as JsonArray ?? []).OfType<JsonObject>();
+            if (guestSettings.Any(entry => (entry["applications"] ?? entry["before"] ?? entry["after"]) is not null))
+            {
+                Sentences.Warn("guest_settings has your commands as they are. Look for passwords in them before you share the file.");
+            }
+
             if (export.LeftOut.Count > 0)
             {
                 var sections = Safe.Line(string.Join(", ", export.LeftOut));
