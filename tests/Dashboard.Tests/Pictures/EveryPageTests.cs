@@ -17,10 +17,14 @@ public sealed class EveryPageTests
         "/campaigns", "/campaigns/new", "/schedules", "/schedules?new=true",
         "/calendar", "/groups", "/freezes", "/protection", "/alerts", "/notifications",
         "/limits", "/compliance", "/operations", "/settings", "/tokens", "/agents", "/scripts", "/people", "/audit", "/help",
+        "/settings/guests", "/settings/guests?scope=default",
     ];
 
     private static readonly string[] Things =
-        ["/clusters/home", "/nodes/home/pve1", "/agents/nextcloud", "/campaigns/new?cluster=home", "/schedules/Guests"];
+    [
+        "/clusters/home", "/nodes/home/pve1", "/agents/nextcloud", "/campaigns/new?cluster=home", "/schedules/Guests",
+        "/settings/guests?scope=nextcloud",
+    ];
 
     private static readonly Look Wide = new("wide", ColorScheme.Light, 2560, 1440);
 

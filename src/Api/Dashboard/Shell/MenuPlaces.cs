@@ -69,6 +69,7 @@ internal static class MenuPlaces
         new("Your account", "/tokens"),
         new("Agents", "/agents"),
         new("Scripts", "/scripts", "/scripts/"),
+        new("Guest settings", "/settings/guests") { IsForAdministrators = true },
         new("People", "/people", "/people/") { IsForAdministrators = true },
         new("Audit log", "/audit") { IsForAdministrators = true });
 
