@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Http.HttpResults;
 using NannyOrleans.Api.Accounts;
 using NannyOrleans.Api.Audit;
 using NannyOrleans.Api.Http;
+using NannyOrleans.Api.Protections;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Agents;
@@ -111,6 +112,11 @@ internal static class AgentEndpoints
             }
 
             change = change with { Agent = new(inside) };
+        }
+
+        if (await grains.RefusedMember(who, target, change) is { } guarded)
+        {
+            return guarded;
         }
 
         var cluster = grains.GetGrain<IClusterGrain>(target.Cluster.Value);

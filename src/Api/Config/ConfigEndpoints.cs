@@ -23,7 +23,7 @@ internal static class ConfigEndpoints
     {
         var config = routes.MapGroup("/api/config").WithTags("Configuration").WithMetadata(new RequestSizeLimitAttribute(MostBytes));
         config.MapGet("/", Export).Needs(Powers.View).WithName("ExportConfig")
-            .WithSummary("Get schedules, groups, freezes, protections, holds, limits, rules and targets as one document, without secrets.");
+            .WithSummary("Get schedules, groups, protections and the other settings as one document, without the secrets of targets.");
         config.MapPost("/plan", Plan).Needs(Powers.Operate).ThatChangesNothing().WithName("PlanConfig")
             .WithSummary("List what is wrong with a document, and what applying it would change. Changes nothing.");
         config.MapPost("/apply", Apply).Needs(Powers.Operate).WithName("ApplyConfig")
@@ -106,7 +106,7 @@ internal static class ConfigEndpoints
     private static AuditEntry EntryOf(Step step, HttpContext http, TimeProvider clock)
     {
         var fields = step.Change.Fields.Select(field => $"{field.Field}: {field.Before ?? "not set"} -> {field.After ?? "not set"}");
-        var detail = string.Concat(string.Join("; ", fields).EnumerateRunes().Take(Audited.MaxDetail / 2));
+        var detail = string.Concat((step.AuditDetail ?? string.Join("; ", fields)).EnumerateRunes().Take(Audited.MaxDetail / 2));
         return new(clock.GetUtcNow(), Audited.Actor(http.User), step.AuditAction, step.AuditTarget, "asked", detail)
         {
             Address = Audited.Address(http),

@@ -1,5 +1,6 @@
 using NannyOrleans.Api.Groups;
 using NannyOrleans.Api.PackageHolds;
+using NannyOrleans.Api.Protections;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Groups;
@@ -36,7 +37,12 @@ internal sealed class GroupSection(Draft draft) : Section(draft)
 
         var next = Planned.Rules.With(group);
         entry.IsRefused(next.Refusal);
-        entry.IsRefused(Who.Refused([]));
+        entry.IsRefused(Who.Refused([]) ?? await Draft.Real.RefusedMembers(Who, group.Name, group));
+        if (!entry.IsWrong && HasGuestSettings(group.Name))
+        {
+            entry.IsRefused(GuestSettingsChecks.Refused(group));
+        }
+
         if (entry.IsWrong || entry.IsRefused(await Draft.Grains.TooManyWith(group, Draft.Clock.GetUtcNow())))
         {
             return null;
@@ -87,10 +93,15 @@ internal sealed class GroupSection(Draft draft) : Section(draft)
         .. Draft.Planned.Book.Schedules.Where(schedule => schedule.Groups.Contains(name)).Select(schedule => $"Schedule {schedule.Name}"),
         .. Draft.Planned.Book.Freezes.Where(freeze => freeze.Groups.Contains(name)).Select(freeze => $"Freeze {freeze.Name}"),
         .. Planned.Protections.Keys.Where(scope => scope == ProtectionScopes.Group + name).Select(_ => "A protection"),
+        .. HasGuestSettings(name) ? ["A guest setting"] : Array.Empty<string>(),
         .. Draft.Planned.Alerts.UsersOf(name),
     ];
 
+    private bool HasGuestSettings(string name) => Planned.GuestSettings?.ContainsKey(ProtectionScopes.Group + name) is true;
+
     // A new state, since a copy would keep the rules that were made of the old groups.
-    private void Plan(IReadOnlyList<Group> groups) =>
-        Draft.Planned = Draft.Planned with { Groups = new() { Groups = groups, Protections = Planned.Protections } };
+    private void Plan(IReadOnlyList<Group> groups) => Draft.Planned = Draft.Planned with
+    {
+        Groups = new() { Groups = groups, Protections = Planned.Protections, GuestSettings = Planned.GuestSettings },
+    };
 }

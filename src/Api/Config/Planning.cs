@@ -15,7 +15,8 @@ internal sealed class Planning
     private const int MostGaps = 10;
 
     // What holds an update back is stored before the schedules that start one. Removals come last, in the opposite order.
-    private static readonly string[] WritingOrder = ["group", "protection", "hold", "freeze", "limit", "target", "rule", "schedule"];
+    private static readonly string[] WritingOrder =
+        ["group", "protection", "guest setting", "hold", "freeze", "limit", "target", "rule", "schedule"];
 
     private readonly List<ConfigRemark> problems = [];
     private readonly List<ConfigRemark> warnings = [];
@@ -40,7 +41,7 @@ internal sealed class Planning
     public static Section[] SectionsOf(Draft draft) =>
     [
         new GroupSection(draft), new ScheduleSection(draft), new FreezeSection(draft), new ProtectionSection(draft),
-        new HoldSection(draft), new LimitSection(draft), new TargetSection(draft), new RuleSection(draft),
+        new GuestSettingsSection(draft), new HoldSection(draft), new LimitSection(draft), new TargetSection(draft), new RuleSection(draft),
     ];
 
     public static async Task<Planning> Of(ConfigRequest request, Draft draft)

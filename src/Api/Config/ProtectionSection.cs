@@ -1,16 +1,14 @@
 using System.Text.Json;
-using System.Text.Json.Nodes;
 using NannyOrleans.Api.Protections;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Targets;
-using NannyOrleans.Grains.Groups;
 using NannyOrleans.Protocol.Protections;
 
 namespace NannyOrleans.Api.Config;
 
 /// <summary>The protections of a document: by <c>scope</c> for all guests or a group, by <c>machine</c> for one guest.</summary>
-internal sealed class ProtectionSection(Draft draft) : Section(draft)
+internal sealed class ProtectionSection(Draft draft) : ScopeSection(draft)
 {
     public override string Name => "protections";
 
@@ -28,32 +26,6 @@ internal sealed class ProtectionSection(Draft draft) : Section(draft)
     {
         var seen = Draft.Stored.Groups.Protections.Where(scope => IsSeen(scope.Key));
         return Task.FromResult(seen.Select(scope => ThingOf(scope.Key, scope.Value)).ToList());
-    }
-
-    public override async Task Identify(IReadOnlyList<Entry> entries)
-    {
-        foreach (var entry in entries)
-        {
-            var scope = entry.Text("scope");
-            var machine = entry.Text("machine");
-            if (scope is not null && (machine ?? entry.Text("cluster")) is not null)
-            {
-                entry.Errors["scope"] = ["Give either scope, or machine and cluster."];
-            }
-            else if (machine is not null)
-            {
-                entry.Key = await GuestOf(entry, machine);
-            }
-            else if (scope is ProtectionScopes.Default || IsOfGroup(scope))
-            {
-                entry.Key = scope;
-            }
-            else
-            {
-                entry.Errors["scope"] =
-                    ["It must be default, or group: and the name of a group, such as group:web. For one guest, use machine."];
-            }
-        }
     }
 
     public override Task<Step?> Put(Entry entry, Thing? before)
@@ -105,7 +77,7 @@ internal sealed class ProtectionSection(Draft draft) : Section(draft)
         }
     }
 
-    private async Task<string?> GuestOf(Entry entry, string machine)
+    protected override async Task<string?> ScopeOf(Entry entry, string machine)
     {
         // The protection of a guest that is gone is exported with its id.
         if (Targets.ClusterOf(machine) is not null && Draft.Stored.Groups.Protections.ContainsKey(machine) && IsSeen(machine))
@@ -128,20 +100,5 @@ internal sealed class ProtectionSection(Draft draft) : Section(draft)
         return guest?.Id;
     }
 
-    private bool IsOfGroup(string? scope) => Draft.Planned.Groups.Groups.Any(group => ProtectionScopes.Group + group.Name == scope);
-
-    private IGroupsGrain Grain() => Draft.Real.GetGrain<IGroupsGrain>(0);
-
     private bool IsSeen(string scope) => Targets.ClusterOf(scope) is { } cluster ? Who.Sight.Sees(cluster) : Who.Sight.Clusters is null;
-
-    private Thing ThingOf(string scope, Protection protection)
-    {
-        if (Targets.ClusterOf(scope) is null)
-        {
-            return new(scope, Fields.Of(new JsonObject { ["scope"] = scope }, protection));
-        }
-
-        var machine = Draft.Names.Machine(Draft.Names.WithId(scope), scope);
-        return new(scope, Thing.MachineOf(machine), Fields.Of(machine, protection));
-    }
 }

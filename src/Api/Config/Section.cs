@@ -123,7 +123,11 @@ internal sealed record Thing(string Key, string Name, JsonObject Fields)
 /// <param name="AuditAction">The action in the audit log, which is that of the single route.</param>
 /// <param name="AuditTarget">The target in the audit log.</param>
 /// <param name="Write">Stores it.</param>
-internal sealed record Step(ConfigChange Change, string AuditAction, string AuditTarget, Func<Task<Refusal?>> Write);
+internal sealed record Step(ConfigChange Change, string AuditAction, string AuditTarget, Func<Task<Refusal?>> Write)
+{
+    /// <summary>What the audit log says in the place of the changed fields, where those may have passwords in them.</summary>
+    public string? AuditDetail { get; init; }
+}
 
 /// <summary>One entry of a document, and what was found about it.</summary>
 /// <param name="path">Its JSON pointer.</param>

@@ -10,6 +10,7 @@ using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Agents;
 using NannyOrleans.Domain.Groups;
+using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Grains.Alerts;
@@ -85,6 +86,11 @@ internal static class GroupEndpoints
             return Problems.Invalid(errors);
         }
 
+        if (await grains.RefusedMembers(who, group.Name, group) is { } guarded)
+        {
+            return guarded;
+        }
+
         var refusal = await grains.TooManyWith(group, clock.GetUtcNow()) ?? await grains.GetGrain<IGroupsGrain>(0).Put(group);
         if (refusal is null && await grains.List(new(group.Members, Sort: null, Take: 0, Deleted: false), who.Sight) is { Total: 0 })
         {
@@ -114,7 +120,8 @@ internal static class GroupEndpoints
         return TypedResults.Ok(MatchingMachines.Of([.. members.Select(MachineOutlook.Of)]));
     }
 
-    internal static async Task<Results<NoContent, ProblemHttpResult>> Remove([Description(Named)] string name, IGrainFactory grains)
+    internal static async Task<Results<NoContent, ProblemHttpResult>> Remove(
+        [Description(Named)] string name, Requester who, IGrainFactory grains, AuditNote note)
     {
         if ((await grains.ReadGroups()).Find(name) is null)
         {
@@ -124,6 +131,17 @@ internal static class GroupEndpoints
         if (await FirstUserOf(name, grains) is { } user)
         {
             return TypedResults.Problem(new Refusal("in-use", $"{user} uses group {name}. Change that first.").ToProblem());
+        }
+
+        if (await grains.RefusedMembers(who, name, next: null) is { } guarded)
+        {
+            return guarded;
+        }
+
+        var settings = (await grains.GetGrain<IGroupsGrain>(0).All()).GuestSettings?.GetValueOrDefault(ProtectionScopes.Group + name);
+        if (settings is not null)
+        {
+            note.Detail = $"Its guest settings go with it: {string.Join("; ", GuestSettingsChanges.Of(settings, new()))}";
         }
 
         var refusal = await grains.GetGrain<IGroupsGrain>(0).Remove(name);

@@ -4,7 +4,6 @@ using Microsoft.AspNetCore.Http.HttpResults;
 using NannyOrleans.Api.Accounts;
 using NannyOrleans.Api.Audit;
 using NannyOrleans.Api.Http;
-using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Guests;
@@ -78,11 +77,6 @@ internal static class GuestSettingsEndpoints
             return Problems.Invalid(errors);
         }
 
-        if (found.Target?.Guest is { } guest && !settings.IsEmpty && GuestMachine.Deleted(guest) is { } deleted)
-        {
-            return deleted.ToResult()!;
-        }
-
         if (await Store(found, settings, grains, note, notice) is { } refused)
         {
             return refused;
@@ -133,19 +127,6 @@ internal static class GuestSettingsEndpoints
         }
     }
 
-    /// <summary>Refuses the scope of a host; null for any other target.</summary>
-    internal static Refusal? NotForHosts(Target target)
-    {
-        if (!target.IsHost)
-        {
-            return null;
-        }
-
-        return new(
-            "not-a-guest",
-            $"{FleetMember.NameOf(target)} is a Proxmox VE host, and these settings never apply to a host. Name a guest or a group.");
-    }
-
     private static async Task<ProblemHttpResult?> Store(
         FoundScope found, GuestSettings settings, IGrainFactory grains, AuditNote note, AnswerNotice notice)
     {
@@ -189,9 +170,9 @@ internal static class GuestSettingsEndpoints
             return isStored ? (new(scope, null, all), null) : (null, problem);
         }
 
-        if (NotForHosts(target) is { } host)
+        if (!isStored && GuestSettingsChecks.Refused(target) is { } refusal)
         {
-            return (null, host.ToResult());
+            return (null, refusal.ToResult());
         }
 
         return (new(isStored ? scope : GuestScopes.Own(target)[0], target, all), null);

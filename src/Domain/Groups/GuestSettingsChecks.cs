@@ -87,6 +87,19 @@ public static class GuestSettingsChecks
             + "have guest settings. Select its members by tags, pools or names.");
     }
 
+    /// <summary>Says why a target can't have settings: it is a host, or deleted. Null when it can.</summary>
+    public static Refusal? Refused(Target target)
+    {
+        if (!target.IsHost)
+        {
+            return target.Guest is { } guest ? GuestMachine.Deleted(guest) : null;
+        }
+
+        return new(
+            "not-a-guest",
+            $"{FleetMember.NameOf(target)} is a Proxmox VE host, and these settings never apply to a host. Name a guest or a group.");
+    }
+
     /// <summary>Says why the guest agent can't be allowed for a container or a machine outside Proxmox VE; else null.</summary>
     public static string? NeedsNoGuestAgent(Target target, GuestSettings settings)
     {

@@ -74,6 +74,29 @@ internal sealed partial class ClusterGrain
         }
     }
 
+    // The next guest of that number must not get its permission and its commands. After a failure the next report tries again.
+    private async Task DropSettingsOfDeleted()
+    {
+        foreach (var scope in guestRules?.OfDeleted(Id, index).ToArray() ?? [])
+        {
+            try
+            {
+                await GrainFactory.GetGrain<IGroupsGrain>(0).SetGuestSettings(scope, null).WaitAsync(FirstReadLimit, clock);
+                LogSettingsDropped(logger, scope);
+            }
+            catch (Exception failure)
+            {
+                LogSettingsNotDropped(logger, scope, failure.Message);
+                return;
+            }
+        }
+
+        if (AreSettingsOld)
+        {
+            await KnowAccess();
+        }
+    }
+
     // A machine has the scope and the groups of the VM around it, and nobody tells it when that gets another tag.
     private async Task<bool> HaveLinksChanged()
     {
@@ -136,4 +159,10 @@ internal sealed partial class ClusterGrain
 
     [LoggerMessage(1205, LogLevel.Warning, "Cluster {Cluster}: the guest settings can't be read, so they allow nothing now: {Reason}")]
     private static partial void LogSettingsNotRead(ILogger logger, ClusterId cluster, string reason);
+
+    [LoggerMessage(1207, LogLevel.Information, "Guest {Guest} was deleted, so its guest settings are removed")]
+    private static partial void LogSettingsDropped(ILogger logger, string guest);
+
+    [LoggerMessage(1208, LogLevel.Warning, "Guest {Guest} was deleted, but its guest settings could not be removed: {Reason}")]
+    private static partial void LogSettingsNotDropped(ILogger logger, string guest, string reason);
 }

@@ -125,6 +125,7 @@ internal sealed partial class ClusterGrain(
         }
 
         await KnowAccess();
+        await DropSettingsOfDeleted();
         LookForUpdates(node);
         AskForDueLooks();
         _ = ForgetUpdatesOfDeleted(node);

@@ -1,0 +1,103 @@
+using NannyOrleans.Api.Protections;
+using NannyOrleans.Domain.Access;
+using NannyOrleans.Domain.Groups;
+using NannyOrleans.Domain.Guests;
+using NannyOrleans.Domain.Protections;
+
+namespace NannyOrleans.Api.Config;
+
+/// <summary>The guest settings of a document. Their commands are in it as they are, and never in the audit log.</summary>
+internal sealed class GuestSettingsSection(Draft draft) : ScopeSection(draft)
+{
+    public override string Name => "guest_settings";
+
+    public override string Kind => "guest setting";
+
+    public override Powers ReadWith => Powers.Administer;
+
+    protected override Dictionary<string, Type> Shape { get; } = ShapeOf<GuestSettings>("scope", "machine", "cluster");
+
+    private IReadOnlyDictionary<string, GuestSettings> Kept => Draft.Stored.Groups.GuestSettings ?? new Dictionary<string, GuestSettings>();
+
+    public override Task<List<Thing>> Stored() => Task.FromResult(Kept.Select(scope => ThingOf(scope.Key, scope.Value)).ToList());
+
+    public override async Task<Step?> Put(Entry entry, Thing? before)
+    {
+        var scope = entry.Key!;
+        var settings = GuestSettingsChecks.Read(entry.As<GuestSettings>(), scope, entry.Errors);
+        var step = Change(before, ThingOf(scope, settings), "put-guest-settings", () => Grain().SetGuestSettings(scope, settings));
+        if (entry.IsWrong || step is null || (before is null && settings.IsEmpty))
+        {
+            return null;
+        }
+
+        var next = With(scope, settings);
+        await Draft.Grains.CheckGuestSettings(scope, Draft.Names.WithId(scope), settings, entry.Errors);
+        if (entry.IsWrong || (!settings.IsEmpty && entry.IsRefused(GuestSettingsChecks.Refused(next, scope, Draft.Planned.Groups.Rules))))
+        {
+            return null;
+        }
+
+        if (settings.AllowCommands is true && Kept.GetValueOrDefault(scope)?.AllowCommands is not true)
+        {
+            entry.Warnings.Add("This lets helper scripts and your commands run as root there. Nobody has signed or checked them.");
+        }
+
+        Plan(next);
+        return step with { AuditDetail = Changes(scope, settings) };
+    }
+
+    public override Step? Remove(Thing thing, Entry errors)
+    {
+        Plan(With(thing.Key, new()));
+        var step = Removal(thing, "delete-guest-settings", () => Grain().SetGuestSettings(thing.Key, null));
+        return step with { AuditDetail = Changes(thing.Key, new()) };
+    }
+
+    protected override Task<string?> ScopeOf(Entry entry, string machine)
+    {
+        // The settings of a machine that is gone are exported with its id.
+        if (!ProtectionScopes.IsWide(machine) && Kept.ContainsKey(machine))
+        {
+            return Task.FromResult<string?>(machine);
+        }
+
+        if (Draft.Names.Find(entry) is not { } target)
+        {
+            return Task.FromResult<string?>(null);
+        }
+
+        if (GuestSettingsChecks.Refused(target) is { } refusal)
+        {
+            entry.Errors["machine"] = [refusal.Message];
+            return Task.FromResult<string?>(null);
+        }
+
+        return Task.FromResult<string?>(GuestScopes.Own(target)[0]);
+    }
+
+    private string Changes(string scope, GuestSettings settings) =>
+        string.Join("; ", GuestSettingsChanges.Of(Kept.GetValueOrDefault(scope) ?? new(), settings));
+
+    private Dictionary<string, GuestSettings> With(string scope, GuestSettings settings)
+    {
+        var next = Draft.Planned.Groups.GuestSettings?.ToDictionary() ?? [];
+        next.Remove(scope);
+        if (!settings.IsEmpty)
+        {
+            next[scope] = settings;
+        }
+
+        return next;
+    }
+
+    // A new state, since a copy would keep the rules that were made of the old settings.
+    private void Plan(Dictionary<string, GuestSettings> next)
+    {
+        var planned = Draft.Planned.Groups;
+        Draft.Planned = Draft.Planned with
+        {
+            Groups = new() { Groups = planned.Groups, Protections = planned.Protections, GuestSettings = next },
+        };
+    }
+}

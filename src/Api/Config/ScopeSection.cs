@@ -1,0 +1,55 @@
+using System.Text.Json.Nodes;
+using NannyOrleans.Domain.Protections;
+using NannyOrleans.Grains.Groups;
+
+namespace NannyOrleans.Api.Config;
+
+/// <summary>Settings that are known by <c>scope</c> for all guests or a group, and by <c>machine</c> for one guest.</summary>
+internal abstract class ScopeSection(Draft draft) : Section(draft)
+{
+    public override async Task Identify(IReadOnlyList<Entry> entries)
+    {
+        foreach (var entry in entries)
+        {
+            var scope = entry.Text("scope");
+            var machine = entry.Text("machine");
+            if (scope is not null && (machine ?? entry.Text("cluster")) is not null)
+            {
+                entry.Errors["scope"] = ["Give either scope, or machine and cluster."];
+            }
+            else if (machine is not null)
+            {
+                entry.Key = await ScopeOf(entry, machine);
+            }
+            else if (scope is ProtectionScopes.Default || IsOfGroup(scope))
+            {
+                entry.Key = scope;
+            }
+            else
+            {
+                entry.Errors["scope"] =
+                    ["It must be default, or group: and the name of a group, such as group:web. For one guest, use machine."];
+            }
+        }
+    }
+
+    /// <summary>The scope of an entry's machine; null when an error says why it has none.</summary>
+    protected abstract Task<string?> ScopeOf(Entry entry, string machine);
+
+    protected IGroupsGrain Grain() => Draft.Real.GetGrain<IGroupsGrain>(0);
+
+    protected Thing ThingOf<T>(string scope, T settings)
+    {
+        if (ProtectionScopes.IsWide(scope))
+        {
+            return new(scope, Fields.Of(new JsonObject { ["scope"] = scope }, settings));
+        }
+
+        // The name of a machine inside a VM means the VM, which is another scope.
+        var target = Draft.Names.WithId(scope);
+        var machine = Draft.Names.Machine(target?.Machine?.Vm is null ? target : null, scope);
+        return new(scope, Thing.MachineOf(machine), Fields.Of(machine, settings));
+    }
+
+    private bool IsOfGroup(string? scope) => Draft.Planned.Groups.Groups.Any(group => ProtectionScopes.Group + group.Name == scope);
+}
