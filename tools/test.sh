@@ -92,7 +92,7 @@ read_test_options() {
 
 is_whole_run() { [[ $size != quick && -z $only$filter ]]; }
 
-# A long test of the agent boots Debian's kernel for amd64 under QEMU.
+# Long tests of the agent boot Debian's kernel for amd64 under QEMU.
 needs_thin_pool() { [[ $size == long && $(uname -m) == x86_64 ]] && has Agent; }
 
 # Long tests of the API send to Postfix and ntfy of Debian 13. They make that system themselves.
@@ -125,7 +125,7 @@ build_tests() {
     if has EndToEnd; then systems+=(systemd); fi
     if has EndToEnd && [[ $size == long ]]; then systems+=(services); fi
     if has Scripts; then systems+=(bookworm); fi
-    if needs_thin_pool; then systems+=(thin-pool); fi
+    if needs_thin_pool; then systems+=(thin-pool guest-agent); fi
     if [[ ${#systems[@]} -gt 0 ]]; then
         find_lab
         {

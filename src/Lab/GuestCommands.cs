@@ -50,10 +50,10 @@ internal static class GuestCommands
     private static Command Machine()
     {
         var vmid = Vmid();
-        var power = new Argument<string>("on|off|paused|deaf|silent");
-        power.AcceptOnlyFromAmong("on", "off", "paused", "deaf", "silent");
+        var power = new Argument<string>("on|off|paused|deaf|silent|strict");
+        power.AcceptOnlyFromAmong("on", "off", "paused", "deaf", "silent", "strict");
         var command = new Command("vm",
-            "Switch a VM on or off, pause it, let it ignore that it shall shut down, or stop the guest agent inside.") { vmid, power };
+            "Switch a VM on or off, pause it, let it ignore that it shall shut down, or stop or restrict its guest agent.") { vmid, power };
         command.SetAction((parsed, _) => CommandLine.Guarded(() =>
         {
             OnGuest(parsed).Machine(parsed.GetValue(vmid), parsed.GetValue(power)!);

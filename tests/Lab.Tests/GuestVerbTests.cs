@@ -49,8 +49,17 @@ public sealed class GuestVerbTests
         Assert.Equal("ubuntu", (string?)JsonNode.Parse(await lab.Must("pve1", "qm guest cmd 201 get-osinfo"))!["id"]);
         var second = JsonNode.Parse(await lab.Must("pve1", "qm agent 201 network-get-interfaces"))![1]!;
         Assert.Equal(("bc:24:11:00:00:c9", "ipv4"), ((string?)second["hardware-address"], (string?)second["ip-addresses"]![0]!["ip-address-type"]));
+
+        // Frozen and forbidden are refused in the same words, and `qm guest cmd` prints a refusal as its result.
+        var refused = (255, "Agent error: Command guest-exec has been disabled: the command is not allowed\n");
+        Assert.Equal("1\nfrozen\n", await lab.Must("pve1", "qm guest cmd 201 fsfreeze-freeze; qm guest cmd 201 fsfreeze-status"));
+        Assert.Equal(refused, await Said(lab, "qm guest exec 201 -- true"));
+        Assert.Equal("CommandNotFound", (string?)JsonNode.Parse(await lab.Must("pve1", "qm guest cmd 201 get-osinfo"))!["error"]!["class"]);
+        await Done(lab, "vm", "201", "strict");
+        Assert.Equal("1\nthawed\n", await lab.Must("pve1", "qm guest cmd 201 fsfreeze-thaw; qm guest cmd 201 fsfreeze-status"));
+        Assert.Equal(refused, await Said(lab, "qm guest exec 201 -- true"));
         await Done(lab, "vm", "201", "paused");
-        Assert.Equal((255, "VM 201 qga command 'guest-ping' failed - got timeout\n"), await Said(lab, "qm guest cmd 201 ping"));
+        Assert.Equal((255, "QEMU guest agent is not running\n"), await Said(lab, "qm guest cmd 201 ping"));
     }
 
     [Fact]

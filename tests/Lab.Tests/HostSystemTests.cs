@@ -176,7 +176,8 @@ public sealed class HostSystemTests
         await lab.Must("pve1", "qm start 201");
         // 0 whatever the command's code; text that is not ASCII comes encoded twice.
         Assert.Equal(
-            "{\n   \"err-data\" : \"e\\n\",\n   \"exitcode\" : 3,\n   \"exited\" : 1,\n   \"out-data\" : \"h\u00c3\u00a4\\n\"\n}\n",
+            "{\n   \"err-data\" : \"e\\n\",\n   \"err-truncated\" : 0,\n   \"exitcode\" : 3,\n   \"exited\" : 1,\n"
+            + "   \"out-data\" : \"h\u00c3\u00a4\\n\",\n   \"out-truncated\" : 0\n}\n",
             await lab.Must("pve1", "qm guest exec 201 -- sh -c 'echo h\u00e4; echo e >&2; exit 3'"));
         Assert.Equal(9, (int?)JsonNode.Parse(await lab.Must("pve1", "qm guest exec 201 -- sh -c 'kill -KILL $$'"))!["signal"]);
         Assert.Equal("4\n", (string?)JsonNode.Parse(await lab.Must("pve1", "echo 'apt-get -s upgrade | grep -c ^Inst' | qm guest exec 201 --pass-stdin 1 -- sh -s"))!["out-data"]);
@@ -187,11 +188,11 @@ public sealed class HostSystemTests
         var told = await lab.Must("pve1", $"until qm guest exec-status 201 {pid} | tee {lab.Directory}/told | grep -q exitcode; do :; done; cat {lab.Directory}/told").WaitAsync(Patience);
         File.Delete($"{lab.Directory}/told");
         Assert.Equal("gone\n", (string?)JsonNode.Parse(told)!["out-data"]);
-        Assert.Equal("Agent error: Invalid parameter 'pid'\n", (await lab.Run("pve1", $"qm guest exec-status 201 {pid}")).StandardError);
+        Assert.Equal("Agent error: PID ld does not exist\n", (await lab.Run("pve1", $"qm guest exec-status 201 {pid}")).StandardError);
 
         // Of each output the agent keeps 16 MiB.
         var flood = JsonNode.Parse(await lab.Must("pve1", "qm guest exec 201 -- sh -c 'head -c 16777217 /dev/zero | tr \\\\0 x; echo e >&2'"))!;
-        Assert.Equal((16 << 20, 1, null), (((string)flood["out-data"]!).Length, (int?)flood["out-truncated"], (int?)flood["err-truncated"]));
+        Assert.Equal((16 << 20, 1, 0), (((string)flood["out-data"]!).Length, (int?)flood["out-truncated"], (int?)flood["err-truncated"]));
 
         // A stopped agent answers nothing until it is started again, and the VM runs on.
         Assert.Equal(0, (await lab.Verb("vm", "201", "silent")).ExitCode);

@@ -86,7 +86,26 @@ internal sealed class Doctor(Host host, NodeName? node, BoundedReads reads, Time
         }
 
         var (answers, problem) = conf.QemuAgent is true && process.Status is GuestStatus.Running ? await GuestAgent(vmid, cancellationToken) : (null, null);
-        return VmChecks.Of(vmid, conf, process, tasks, answers, problem);
+        var obstacle = answers is true ? await GuestAgentObstacle(vmid, conf, cancellationToken) : null;
+        return VmChecks.Of(vmid, conf, process, tasks, answers, problem, obstacle);
+    }
+
+    // No command runs in the VM for this, so it needs no permission.
+    private async Task<Check?> GuestAgentObstacle(Vmid vmid, GuestConf conf, CancellationToken cancellationToken)
+    {
+        var channel = new GuestChannel(host, vmid, TimeProvider.System);
+        var forbids = await channel.ForbidsCommands(cancellationToken);
+        if (forbids && await channel.IsFrozen(cancellationToken))
+        {
+            return VmChecks.Frozen(vmid);
+        }
+
+        if (UncoveredSystem.Of(await channel.AskSystem(cancellationToken), conf.OsType) is { } uncovered)
+        {
+            return VmChecks.NotCovered(uncovered);
+        }
+
+        return forbids ? VmChecks.Forbidden : null;
     }
 
     private async Task<ContainerSeen> Container(Vmid vmid, ContainerSeen seen, CancellationToken cancellationToken)

@@ -24,6 +24,7 @@ internal sealed class InventoryCollector(Host host, NodeName node, BoundedReads 
     private readonly OldCodeSearch oldCode = new(host, config.GuestDiscoveryInterval, clock);
     private ContainerProbes? containers;
     private VmAddresses? vms;
+    private VmSystems? systems;
     private ClusterFacts? cluster;
     private PveHostFacts? facts;
     private TakeDownLook? takeDown;
@@ -32,6 +33,8 @@ internal sealed class InventoryCollector(Host host, NodeName node, BoundedReads 
     private ContainerProbes Containers => containers ??= new(host, config.ContainerProbe, starts, clock);
 
     private VmAddresses Vms => vms ??= new(host, calls, clock);
+
+    private VmSystems Systems => systems ??= new(calls, clock);
 
     /// <inheritdoc/>
     public async Task<CollectedInventory> Collect(CancellationToken cancellationToken)
@@ -70,7 +73,10 @@ internal sealed class InventoryCollector(Host host, NodeName node, BoundedReads 
         try
         {
             var outline = await reads.Read(host.At("/etc/pve"), () => PveOutline.Read(host, node), cancellationToken);
-            return outline is null ? null : outline + notes.Outline;
+
+            // A round asks one guest agent. While others wait for their first question, the next round comes soon.
+            var unasked = Vms.Unasked > 0 ? $" {Vms.Unasked} unasked" : null;
+            return outline is null ? null : outline + notes.Outline + unasked;
         }
         catch (UnreadableException)
         {
@@ -83,6 +89,7 @@ internal sealed class InventoryCollector(Host host, NodeName node, BoundedReads 
     {
         Containers.Forget(vmid);
         Vms.Forget(vmid);
+        Systems.Forget(vmid);
         oldCode.Forget(vmid);
     }
 
@@ -192,6 +199,7 @@ internal sealed class InventoryCollector(Host host, NodeName node, BoundedReads 
 
         await Containers.Look(enter, cancellationToken);
         await Vms.Look(ask, problems, cancellationToken);
+        await Systems.Look(ask.Where(Vms.Answers), present, cancellationToken);
         starts.Keep(present);
         var around = new Surroundings(
             ha,
@@ -239,7 +247,7 @@ internal sealed class InventoryCollector(Host host, NodeName node, BoundedReads 
         var addresses = !isOn ? null : type is GuestType.Lxc ? Containers.Addresses(vmid) : Vms.Of(vmid);
         return seen with
         {
-            Os = type is GuestType.Lxc ? Containers.Os(vmid) : null,
+            Os = type is GuestType.Lxc ? Containers.Os(vmid) : Systems.Of(vmid, conf),
             Cores = conf.Cores ?? (type is GuestType.Lxc && !conf.HasWrongCores ? machine.Cores : null),
             MemoryBytes = conf.MemoryBytes,
             SwapBytes = conf.SwapBytes,

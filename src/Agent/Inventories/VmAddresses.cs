@@ -20,6 +20,9 @@ internal sealed class VmAddresses(Host host, PveCalls calls, TimeProvider clock)
     /// <param name="Conf">Its configuration.</param>
     public sealed record Running(Vmid Vmid, ProcessStat? Process, GuestConf Conf);
 
+    /// <summary>How many guest agents were not asked yet since their VM's start.</summary>
+    public int Unasked { get; private set; }
+
     /// <summary>Looks at this round's VMs.</summary>
     public async Task Look(IReadOnlyList<Running> running, List<string> problems, CancellationToken cancellationToken)
     {
@@ -57,7 +60,12 @@ internal sealed class VmAddresses(Host host, PveCalls calls, TimeProvider clock)
         {
             await Ask(next, cancellationToken);
         }
+
+        Unasked = running.Count(vm => vm.Conf.QemuAgent is true && known[vm.Vmid].AskedAt is long.MinValue);
     }
+
+    /// <summary>True when a VM's guest agent has answered its last question, even if with a refusal.</summary>
+    public bool Answers(Running vm) => vm.Conf.QemuAgent is true && known.GetValueOrDefault(vm.Vmid) is { Answers: true };
 
     /// <summary>The addresses of a VM that runs; null when none is known.</summary>
     public IReadOnlyList<string>? Of(Vmid vmid) => known.GetValueOrDefault(vmid) is { } one
@@ -117,6 +125,7 @@ internal sealed class VmAddresses(Host host, PveCalls calls, TimeProvider clock)
         {
             var said = end.Problem is null ? QemuAgent.Addresses(end.Output, ContainerProbes.MostAddresses) : null;
             one.AskedAt = clock.GetTimestamp();
+            one.Answers = end.Problem is null;
             var news = said is not null && !(one.Said?.SequenceEqual(said) ?? false);
             one.Failures = news ? 1 : one.Failures + 1;
             one.Seen = news ? [] : one.Seen; // the agent's word is newer
@@ -141,8 +150,8 @@ internal sealed class VmAddresses(Host host, PveCalls calls, TimeProvider clock)
         return found;
     }
 
-    // 5 minutes (an agent may need 100 s after a start), then twice as long each time it has nothing new to say, up to 6 hours.
-    private static TimeSpan RetryAfter(int failures) => TimeSpan.FromMinutes(Math.Min(360, 5 << Math.Min(Math.Max(failures - 1, 0), 7)));
+    /// <summary>5 minutes (an agent may need 100 s after a start), then twice as long each time it says nothing new, up to 6 hours.</summary>
+    public static TimeSpan RetryAfter(int failures) => TimeSpan.FromMinutes(Math.Min(360, 5 << Math.Min(Math.Max(failures - 1, 0), 7)));
 
     private static readonly TimeSpan AskLimit = TimeSpan.FromSeconds(10);
     private const int OutputLimit = 1024 * 1024;
@@ -156,5 +165,6 @@ internal sealed class VmAddresses(Host host, PveCalls calls, TimeProvider clock)
         public List<string> Guessed = [];
         public long AskedAt = long.MinValue;
         public int Failures;
+        public bool Answers;
     }
 }

@@ -84,6 +84,11 @@ internal sealed partial class PatchPreparation(
                             ?? (guest.StartStopped ? await stopped.Start(guest, container!, ha, entry, wanted) : null);
                     }
 
+                    if (refusal is null && job is PatchVm inVm)
+                    {
+                        refusal = await VmShell.WhyUnworkable(host, inVm, entry, progress, clock, wanted);
+                    }
+
                     return refusal is null ? (null, script) : (refusal, null);
                 }
 

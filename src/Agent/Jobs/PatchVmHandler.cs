@@ -1,9 +1,7 @@
-using System.Globalization;
 using System.Text.Json;
 using Microsoft.Extensions.Logging;
 using NannyOrleans.Agent.Journal;
 using NannyOrleans.Agent.Linux;
-using NannyOrleans.Agent.Proxmox;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
 
@@ -15,8 +13,6 @@ namespace NannyOrleans.Agent.Jobs;
 /// </summary>
 internal sealed partial class PatchVmHandler(Host host, PatchHandler patches, TimeProvider clock, ILogger logger) : IJobHandler<PatchVm>
 {
-    private readonly Programs programs = new(host);
-
     /// <summary>How long after the start it is looked for the first time, and the shortest time between looks.</summary>
     public TimeSpan FirstPoll { get; init; } = TimeSpan.FromSeconds(2);
 
@@ -24,13 +20,11 @@ internal sealed partial class PatchVmHandler(Host host, PatchHandler patches, Ti
     public async Task Run(PatchVm job, JournalEntry entry, JobProgress progress, CancellationToken stopping)
     {
         Cause? notStarted = null;
+        var vm = new VmShell(host, job, new(host, job.Vmid, clock));
         if (entry.Started is not { } started)
         {
             var (refusal, script) = await patches.Preparation.Run(job, entry, progress, stopping);
-
-            // Asked before the start is noted: a VM that cannot be worked in is refused, not interrupted.
-            refusal ??= script is null ? null : await WhyUnworkable(job, progress, stopping);
-            if (script is null || refusal is not null || progress.Cancelled.IsCancellationRequested)
+            if (script is null || progress.Cancelled.IsCancellationRequested)
             {
                 entry.Finish(refusal is null ? JobOutcome.Cancelled : JobOutcome.Failed, refusal?.Text ?? "cancelled before it was started", code: refusal?.Code);
                 return;
@@ -42,12 +36,11 @@ internal sealed partial class PatchVmHandler(Host host, PatchHandler patches, Ti
 
             // Whatever it says, the VM is asked next: an answer that was lost says nothing of what was done.
             var command = PatchChecks.Command(job, isHost: false, patches.RunsUpdateCommands);
-            var (said, problem) = await Exec(job, VmRun.Start, [VmRun.Systemd, job.Script.Sha256, .. command], stopping, script);
-            notStarted = said?.Trim() is "damaged" ? new(JobCode.ScriptRefused, "the script arrived incomplete") : problem;
+            notStarted = await vm.Start(command, script, entry.Run.Input, stopping);
         }
 
         progress.Running();
-        var (end, exitCode) = await Watch(job, entry, started, notStarted, progress, stopping);
+        var (end, exitCode) = await Watch(vm, job, entry, started, notStarted, progress, stopping);
         entry.Finish(end.Outcome, end.Detail, exitCode, code: end.Code);
     }
 
@@ -62,7 +55,8 @@ internal sealed partial class PatchVmHandler(Host host, PatchHandler patches, Ti
         {
             for (var wait = FirstRetry; entry is { End.ExitCode: not null, Received.Job: PatchVm job }; wait *= 2)
             {
-                if ((await Exec(job, VmRun.Remove, [], stopping)).Problem is not { } problem)
+                var vm = new VmShell(host, job, new(host, job.Vmid, clock));
+                if ((await vm.Run(VmRun.Remove, [], stopping)).Problem is not { } problem)
                 {
                     break;
                 }
@@ -88,24 +82,12 @@ internal sealed partial class PatchVmHandler(Host host, PatchHandler patches, Ti
         }
     }
 
-    private async Task<Cause?> WhyUnworkable(PatchVm job, JobProgress progress, CancellationToken stopping)
-    {
-        using var wanted = CancellationTokenSource.CreateLinkedTokenSource(stopping, progress.Cancelled);
-        try
-        {
-            return (await Look(job, false, 0, 0, wanted.Token)).Problem;
-        }
-        catch (OperationCanceledException) when (!stopping.IsCancellationRequested)
-        {
-            return null;
-        }
-    }
-
     private async Task<(SeenEnd End, int? ExitCode)> Watch(
-        PatchVm job, JournalEntry entry, JobStart started, Cause? notStarted, JobProgress progress, CancellationToken stopping)
+        VmShell vm, PatchVm job, JournalEntry entry, JobStart started, Cause? notStarted, JobProgress progress, CancellationToken stopping)
     {
         var (began, late) = (clock.GetTimestamp(), TimeSpan.FromSeconds(job.TimeoutSeconds) + Late);
-        var (ending, since, forced) = ((SeenEnd?)null, 0L, false);
+        var (ending, since, forced) = ((SeenEnd?)null, TimeSpan.Zero, false);
+        var frozenBefore = vm.Frozen;
         using var tail = new OutputTail(entry.Id, entry.Run);
 
         // What an agent before this one had fetched may not have reached the disk: all of it is fetched again. That there was some is known.
@@ -114,19 +96,22 @@ internal sealed partial class PatchVmHandler(Host host, PatchHandler patches, Ti
         await using var stderr = new FetchedOutput(entry.Run.StandardError);
         while (true)
         {
-            var (seen, problem) = await Fetch(job, stdout, stderr, stopping);
+            var (seen, problem) = await Fetch(vm, stdout, stderr, stopping);
             tail.Read(progress.Output);
             spoke |= seen is { Out: > 0 } or { Err: > 0 };
-            var watched = clock.GetElapsedTime(began);
-            if (ending is null && (progress.Cancelled.IsCancellationRequested || seen?.Age > late || (seen is not null && watched > late)))
+
+            // While the VM is frozen nothing in it can begin, go on or end, so that time does not count.
+            var frozen = vm.Frozen - frozenBefore;
+            var watched = clock.GetElapsedTime(began) - frozen;
+            if (ending is null && (progress.Cancelled.IsCancellationRequested || seen?.Age - frozen > late || (seen is not null && watched > late)))
             {
                 // timeout(1) in the VM should have ended an overdue one. No wall clock is asked: one that is set must not kill a package manager.
                 ending = progress.Cancelled.IsCancellationRequested ? new(JobOutcome.Cancelled, "cancelled while it ran") : SeenEnd.Of(PatchVerdict.TimedOut(job));
-                since = clock.GetTimestamp();
+                since = watched;
                 Log.Ending(logger, entry.Id, ending.Detail!);
             }
 
-            var overdue = ending is not null && clock.GetElapsedTime(since) > patches.Grace;
+            var overdue = ending is not null && watched - since > patches.Grace;
             switch (seen)
             {
                 case { State: "ended" } when !stdout.IsWhole || !stderr.IsWhole:
@@ -134,9 +119,7 @@ internal sealed partial class PatchVmHandler(Host host, PatchHandler patches, Ti
                 case { State: "ended", ExitCode: { } code } when ending is not null && code is not 0:
                     return (ending.And(forced ? "it did not end when asked and was killed" : "it ended as asked"), code);
                 case { State: "ended", ExitCode: { } code }:
-                    return (PatchVerdict.Of(job, code, clock.GetUtcNow() - started.At, EndReport.Errors(entry)) is { } why
-                        ? SeenEnd.Of(why)
-                        : SeenEnd.Good, code);
+                    return (EndOf(PatchVerdict.Of(job, code, clock.GetUtcNow() - started.At, EndReport.Errors(entry)), frozen), code);
                 case { State: "prevented" }:
                     return (SeenEnd.Of(notStarted is null
                         ? new(JobCode.NotStarted, "could not be started in the VM")
@@ -147,12 +130,12 @@ internal sealed partial class PatchVmHandler(Host host, PatchHandler patches, Ti
                 case { State: "gone" }:
                     return (new(JobOutcome.Interrupted, Unknown), null);
                 case { State: "none" }: // the start was answered or given up before, so it will not come any more; should it, this claim is in its way
-                case { State: "claimed" } when clock.GetElapsedTime(began) > ClaimPatience:
-                    await Exec(job, VmRun.Prevent, [], stopping); // its answer may be lost, the claim is not: the next look tells
+                case { State: "claimed" } when watched > ClaimPatience:
+                    await vm.Run(VmRun.Prevent, [], stopping); // its answer may be lost, the claim is not: the next look tells
                     break;
                 case { State: "runs" } when ending is not null:
                     forced |= overdue;
-                    await Exec(job, VmRun.Signal, [forced ? "KILL" : "TERM"], stopping);
+                    await vm.Run(VmRun.Signal, [forced ? "KILL" : "TERM"], stopping);
                     break;
                 default:
                     break;
@@ -163,7 +146,7 @@ internal sealed partial class PatchVmHandler(Host host, PatchHandler patches, Ti
                 return (new(JobOutcome.Interrupted, $"{Unknown}: {problem.Text}"), null);
             }
 
-            if (ending is not null && clock.GetElapsedTime(since) > patches.Grace * 10)
+            if (ending is not null && watched - since > patches.Grace * 10)
             {
                 return (new(JobOutcome.Interrupted, $"{ending.Detail}, and it still runs although it was killed"), null); // a VM may say for ever that it runs
             }
@@ -172,11 +155,28 @@ internal sealed partial class PatchVmHandler(Host host, PatchHandler patches, Ti
         }
     }
 
+    // The VM's own clock has gone on.
+    private static SeenEnd EndOf(Cause? failure, TimeSpan frozen)
+    {
+        if (failure is null)
+        {
+            return SeenEnd.Good;
+        }
+
+        if (failure.Code is JobCode.Timeout && frozen > TimeSpan.Zero)
+        {
+            return SeenEnd.Of(failure).And($"the VM's file systems were frozen for {(long)frozen.TotalSeconds} s of that time");
+        }
+
+        return SeenEnd.Of(failure);
+    }
+
     /// <summary>Looks, and takes what is new of both outputs.</summary>
-    private async Task<(VmLook? Seen, Cause? Problem)> Fetch(PatchVm job, FetchedOutput stdout, FetchedOutput stderr, CancellationToken stopping)
+    private static async Task<(VmLook? Seen, Cause? Problem)> Fetch(
+        VmShell vm, FetchedOutput stdout, FetchedOutput stderr, CancellationToken stopping)
     {
         var (offset, length) = stdout.Wanted;
-        var (seen, problem) = await Look(job, false, offset, length, stopping);
+        var (seen, problem) = await vm.Look(false, offset, length, stopping);
         if (seen is null)
         {
             return (null, problem);
@@ -191,7 +191,7 @@ internal sealed partial class PatchVmHandler(Host host, PatchHandler patches, Ti
         }
 
         var state = seen;
-        (seen, problem) = await Look(job, true, offset, length, stopping);
+        (seen, problem) = await vm.Look(true, offset, length, stopping);
         if (seen is not null)
         {
             // What it says of the other output is newer than what was taken of that.
@@ -219,30 +219,7 @@ internal sealed partial class PatchVmHandler(Host host, PatchHandler patches, Ti
         }
     }
 
-    private async Task<(VmLook? Seen, Cause? Problem)> Look(PatchVm job, bool errors, long offset, int length, CancellationToken stopping)
-    {
-        var (output, problem) = await Exec(
-            job, VmRun.Look, [errors ? "err" : "out", offset.ToString(CultureInfo.InvariantCulture), length.ToString(CultureInfo.InvariantCulture)], stopping);
-        var seen = output is null ? null : VmRun.Parse(output, errors, offset, length);
-        return (seen, problem ?? (seen is null ? new(JobCode.CommandFailed, "the VM's answer cannot be read") : null));
-    }
-
-    private async Task<(string? Output, Cause? Problem)> Exec(PatchVm job, string script, IReadOnlyList<string> arguments, CancellationToken stopping, string? input = null)
-    {
-        List<string> command = ["guest", "exec", job.Vmid.ToString(), "--timeout", "60", "--pass-stdin", input is null ? "0" : "1", "--", "sh", "-c", script, "nanny", VmRun.Folder, job.Id.ToString()];
-        command.AddRange(arguments);
-        var end = await programs.Run("qm", command, ExecLimit, OutputLimit, stopping, "qm guest exec", input);
-        return end switch
-        {
-            { Problem: null } => GuestExec.Read(end.Output),
-            { ExitCode: null } => (null, new(JobCode.CommandFailed, end.Problem)),
-            _ => (null, GuestExec.Refusal(end.Error)),
-        };
-    }
-
     private const string Unknown = "the task was started in the VM, its end is unknown";
-    private const int OutputLimit = 1024 * 1024;
-    private static readonly TimeSpan ExecLimit = TimeSpan.FromSeconds(90);
     private static readonly TimeSpan Late = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan LastPoll = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan ClaimPatience = TimeSpan.FromSeconds(30);

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text;
 
 namespace NannyOrleans.Agent.Jobs;
 
@@ -13,6 +14,24 @@ internal static class VmRun
 
     /// <summary>Where systemd shows that it is the VM's init.</summary>
     public const string Systemd = "/run/systemd/system";
+
+    /// <summary>
+    /// Tries whether a job could be started: FOLDER. Says <c>ready</c> or <c>confined</c>, or fails. SELinux keeps what the guest agent
+    /// starts from nearly everything.
+    /// </summary>
+    public const string Ready = """
+        if mkdir -p -m 700 "$1" && mkdir -p "$1/try.$$" && rmdir "$1/try.$$"; then
+          echo ready
+        elif grep -qs :virt_qemu_ga_t: /proc/self/attr/current; then
+          echo confined
+        else
+          exit 1
+        fi
+        """;
+
+    /// <summary>The COMMAND of <see cref="Start"/> for an input that <see cref="Pack"/> has made.</summary>
+    public static readonly IReadOnlyList<string> Unpack =
+        ["sh", "-c", "head -n 1 script | base64 -d >command && tail -n +2 script >rest && mv rest script && . ./command"];
 
     /// <summary>
     /// Claims the job and starts it: FOLDER JOB SYSTEMD SHA256 COMMAND..., which runs in the directory, where standard input is kept as
@@ -132,6 +151,16 @@ internal static class VmRun
     public const string Remove = """
         rm -rf -- "$1/$2"
         """;
+
+    /// <summary>
+    /// Makes the first line of a job's input, before its script: the command. As arguments its words would be written to the VM's log
+    /// by the guest agent, and systemd would replace what looks like a variable in them.
+    /// </summary>
+    public static byte[] Pack(IEnumerable<string> command)
+    {
+        var words = command.Select(word => $"'{word.Replace("'", @"'\''", StringComparison.Ordinal)}'");
+        return Encoding.ASCII.GetBytes($"{Convert.ToBase64String(Encoding.UTF8.GetBytes($"exec {string.Join(' ', words)}\n"))}\n");
+    }
 
     /// <summary>Reads what <see cref="Look"/> said.</summary>
     /// <param name="output">Its output.</param>

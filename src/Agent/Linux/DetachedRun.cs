@@ -18,6 +18,9 @@ internal sealed partial class DetachedRun(string directory)
     /// <summary>What the program wrote to standard error. Absent until it runs.</summary>
     public string StandardError => Path.Combine(directory, "stderr");
 
+    /// <summary>The file for an input that is made for this run alone.</summary>
+    public string Input => Path.Combine(directory, "input");
+
     /// <summary>The directory that exists once the program is about to run, or never will.</summary>
     public string Claim => Path.Combine(directory, "claimed");
 

@@ -182,6 +182,7 @@ internal sealed class GuestSaving(PveGuest guest, JobId update, ProtectionOrder 
 
         using var wanted = CancellationTokenSource.CreateLinkedTokenSource(node.Stopping, progress.Cancelled);
         await room.UntilEnough(node, file.Storages, cost, progress.WaitsFor, wanted.Token);
+        await new GuestThaw(guest).UntilOthersHaveThawed(progress.WaitsFor, wanted.Token);
         ThrowIfNotWanted(progress);
 
         // Also with keep_days 0 a person has a day to roll a failed update back.
@@ -218,7 +219,7 @@ internal sealed class GuestSaving(PveGuest guest, JobId update, ProtectionOrder 
             // vzdump cleans up when it is asked to end. Its lock stays when it had to be killed.
             if (steps.WasEnded("backup") && (await guest.Read()).Conf.Lock is "backup" or "snapshot")
             {
-                await new GuestThaw(guest).Run(name, problem);
+                await new GuestThaw(guest).Run(name, problem, wasBackup: true);
                 await guest.Unlock("backup", "snapshot");
             }
 

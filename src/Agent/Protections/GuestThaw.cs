@@ -1,3 +1,5 @@
+using NannyOrleans.Agent.Jobs;
+using NannyOrleans.Agent.Proxmox;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Protections;
 
@@ -10,17 +12,34 @@ internal sealed class GuestThaw(PveGuest guest)
 
     private readonly PveNode node = guest.Node;
 
+    /// <summary>
+    /// Waits while another has frozen a VM, as a replication does without a lock. Older releases of Proxmox VE would thaw it at the end
+    /// of our snapshot.
+    /// </summary>
+    public async Task UntilOthersHaveThawed(Action<string> waitsFor, CancellationToken wanted)
+    {
+        var channel = new GuestChannel(node.Host, guest.Vmid, node.Clock) { WaitsFor = waitsFor };
+        if ((await guest.Read()).Conf.QemuAgent is true && !await channel.UntilThawed(wanted))
+        {
+            throw new StepException(GuestExec.Frozen.Text);
+        }
+    }
+
     /// <summary>Tries to thaw the guest, and leaves a note for a person: nobody knows for how long it stood still.</summary>
-    public async Task Run(string about, string reason)
+    /// <param name="about">The name of our snapshot.</param>
+    /// <param name="reason">Why it broke off.</param>
+    /// <param name="wasBackup">True when that was a backup, whose lock the guest still has.</param>
+    public async Task Run(string about, string reason, bool wasBackup = false)
     {
         node.Notes.Write(new(guest.Vmid, ProtectionNote.Frozen, about, $"it may be frozen: {reason}"));
         var file = await guest.Read();
+        var isLockedByAnother = !wasBackup && file.Conf.Lock is not null && file.HalfDone != about;
         if (file.Type is GuestType.Lxc)
         {
             // pct resume is something else: it restores a checkpoint.
             await node.Try(["lxc-unfreeze", "-n", $"{guest.Vmid}"], Limit);
         }
-        else if (file.Conf.QemuAgent is true)
+        else if (file.Conf.QemuAgent is true && !isLockedByAnother)
         {
             await node.Try(["qm", "guest", "cmd", $"{guest.Vmid}", "fsfreeze-thaw"], Limit);
         }

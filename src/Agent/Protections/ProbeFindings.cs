@@ -1,3 +1,4 @@
+using NannyOrleans.Agent.Proxmox;
 using NannyOrleans.Protocol.Protections;
 
 namespace NannyOrleans.Agent.Protections;
@@ -43,7 +44,7 @@ internal sealed class ProbeFindings(IReadOnlyList<ProbeResult> before, GuestLook
     {
         if (look.Probes is [{ Name: ProbeResult.Guest, Problem: not null } silent])
         {
-            return [new(silent, Weight.Evidence)];
+            return [new(silent, silent.Problem == GuestExec.Frozen.Text ? Weight.Doubt : Weight.Evidence)];
         }
 
         var findings = new List<Finding>();

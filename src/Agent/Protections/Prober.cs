@@ -17,6 +17,10 @@ internal sealed class Prober(Host host, PveGuest? guest, ProtectionOrder order, 
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(3);
 
     private readonly IReadOnlyList<Probe> configured = order.Policy.Probes ?? [];
+    private readonly GuestChannel? channel = guest is null ? null : new(host, guest.Vmid, clock);
+
+    // A VM that another's backup has frozen has had no time to become well.
+    private TimeSpan Frozen => channel?.Frozen ?? TimeSpan.Zero;
 
     public async Task<GuestLook> Look()
     {
@@ -59,12 +63,13 @@ internal sealed class Prober(Host host, PveGuest? guest, ProtectionOrder order, 
     public async Task<ProbeOutcome> Watch(IReadOnlyList<ProbeResult> before, bool boots = false, IReadOnlySet<string>? only = null)
     {
         var began = clock.GetTimestamp();
+        var frozenBefore = Frozen;
         var watch = new ProbeWatch(before, order, boots, only);
         await Task.Delay(TimeSpan.FromSeconds(order.Policy.SettleSeconds ?? 2), clock, stopping);
         while (true)
         {
             var look = await Look();
-            if (watch.Take(look, clock.GetElapsedTime(began)) is { } outcome)
+            if (watch.Take(look, clock.GetElapsedTime(began) - (Frozen - frozenBefore)) is { } outcome)
             {
                 return outcome;
             }
@@ -125,18 +130,15 @@ internal sealed class Prober(Host host, PveGuest? guest, ProtectionOrder order, 
             GuestType.Qemu => ["qm", "guest", "exec", $"{guest!.Vmid}", "--timeout", $"{seconds}", "--", .. script],
             _ => script,
         };
-        var end = await new Programs(host).RunApart(command[0], command[1..], TimeSpan.FromSeconds(seconds), 512 << 10, stopping, "probes");
-        if (end.Problem is { } reason)
-        {
-            throw new StepException(reason);
-        }
-
+        Task<ProgramEnd> Run() =>
+            new Programs(host).RunApart(command[0], command[1..], TimeSpan.FromSeconds(seconds), 512 << 10, stopping, "probes");
         if (type is not GuestType.Qemu)
         {
-            return GuestLook.Parse(end.Output, commands);
+            var end = await Run();
+            return end.Problem is { } reason ? throw new StepException(reason) : GuestLook.Parse(end.Output, commands);
         }
 
-        var (output, problem) = GuestExec.Read(end.Output);
+        var (output, problem) = await channel!.Exec(Run, stopping);
         if (problem is not null)
         {
             throw new StepException(problem.Text);

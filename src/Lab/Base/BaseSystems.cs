@@ -12,6 +12,9 @@ internal sealed class BaseSystems(string cache, string? mirror, Action<string> s
     /// <summary>A kernel and an initramfs with LVM, for QEMU: a directory with <c>vmlinuz</c> and <c>initrd</c>.</summary>
     private const string ThinPool = "thin-pool";
 
+    /// <summary>A VM with the QEMU guest agent: a directory with <c>vmlinuz</c>, <c>initrd</c> and <c>disk</c>.</summary>
+    private const string GuestAgent = "guest-agent";
+
     /// <summary>Debian with Postfix and ntfy, which receive notifications.</summary>
     private const string Receivers = "receivers";
 
@@ -26,6 +29,7 @@ internal sealed class BaseSystems(string cache, string? mirror, Action<string> s
         Systemd,
         .. DebianLayer.All.Select(layer => layer.Name),
         ThinPool,
+        GuestAgent,
         Receivers,
         .. DebianSystem.Releases,
     ];
@@ -54,6 +58,12 @@ internal sealed class BaseSystems(string cache, string? mirror, Action<string> s
 
         var lab = await new BaseRootfs(systems, mirror).Ready(cancellationToken);
         if (name is Lab) { return lab; }
+        if (name is GuestAgent)
+        {
+            string[] arguments = [mirror ?? DebianSystem.Mirror(), BaseRootfs.Release];
+            return $"{new Layer(cache, lab, say).Ready(GuestAgent, Resource.Text("layer/guest-agent.sh"), arguments)}/own";
+        }
+
         if (DebianLayer.All.FirstOrDefault(layer => layer.Name == name) is { } packages) { return packages.Over(lab); }
         var above = name.StartsWith(Host, StringComparison.Ordinal)
             ? new HostLayer(lab).Ready(PveRelease.Of(name[Host.Length..]))

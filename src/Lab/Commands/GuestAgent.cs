@@ -16,6 +16,18 @@ internal static class GuestAgent
             ("machine", "x86_64"), ("name", "Ubuntu"), ("pretty-name", "Ubuntu 24.04.3 LTS"), ("version", "24.04.3 LTS (Noble Numbat)"),
             ("version-id", "24.04"));
 
+    /// <summary>The words in which a command is refused: the same for a freeze as for the agent's configuration.</summary>
+    public static string Disabled(string command) => $"Command guest-{command} has been disabled: the command is not allowed";
+
+    /// <summary>What `qm guest cmd` prints of a refusal. It exits with 0.</summary>
+    public static JsonNode Refusal(string command) =>
+        PerlJson.Object(("error", PerlJson.Object(("class", "CommandNotFound"), ("desc", Disabled(command)))));
+
+    /// <summary>Of the agent's commands, those that run programs.</summary>
+    public static JsonNode Info(bool runsCommands) => PerlJson.Object(
+        ("supported_commands", new JsonArray(Command("guest-exec-status", runsCommands), Command("guest-exec", runsCommands))),
+        ("version", "8.2.2"));
+
     /// <summary>Loopback first, then one interface for each of the conf: here addresses are <c>ipv4</c>, where a container's say <c>inet</c>.</summary>
     public static JsonNode Interfaces(int vmid, GuestConf conf)
     {
@@ -30,6 +42,9 @@ internal static class GuestAgent
 
         return list;
     }
+
+    private static JsonObject Command(string name, bool enabled) =>
+        new() { ["enabled"] = enabled, ["name"] = name, ["success-response"] = true };
 
     private static JsonObject Interface(string name, string address, (string Ip, string Type, int Prefix)[] addresses) => PerlJson.Object(
         ("hardware-address", address),

@@ -151,7 +151,7 @@ internal sealed class Qm(LabHost host)
     {
         if (words is ["exec-status", var of, var number] && int.TryParse(of, CultureInfo.InvariantCulture, out var id) && int.TryParse(number, CultureInfo.InvariantCulture, out var known))
         {
-            return Unanswering(id) ?? Told(id, known) ?? Answer.Says(PerlJson.Pretty(PerlJson.Object(("exited", 0))));
+            return Unanswering(id) ?? Refusing(id, "exec-status") ?? Told(id, known) ?? Answer.Says(PerlJson.Pretty(PerlJson.Object(("exited", 0))));
         }
 
         if (words[0] is not "exec") { return Answer.Dies(255, "400 not enough arguments\nqm guest exec-status <vmid> <pid>"); }
@@ -165,7 +165,7 @@ internal sealed class Qm(LabHost host)
             return new Answer.Ends(255, "", $"400 Parameter verification failed.\nsynchronous: needs to be set to use 'timeout'\n{ExecSpec.Usage}\n");
         }
 
-        if (Unanswering(vmid) is { } no) { return no; }
+        if ((Unanswering(vmid) ?? Refusing(vmid, "exec")) is { } no) { return no; }
         if (host.Plan.IsSimulated) { return Answer.Dies(255, "nanny-lab: `qm guest exec` is not simulated: it needs root and LXC"); }
         var command = arguments.Rest.Select(i => given[i]).ToList();
         if (command.Count is 0) { return Answer.Dies(255, "400 not enough arguments\n" + ExecSpec.Usage); }
@@ -175,7 +175,7 @@ internal sealed class Qm(LabHost host)
             input = Path.GetTempFileName();
             using var file = File.Create(input);
             Console.OpenStandardInput().CopyTo(file);
-            if (file.Length > 1 << 20) { return Answer.Dies(255, "input too large"); }
+            if (file.Length > 1 << 20) { return Answer.Dies(255, "'input-data' (STDIN) is limited to 1 MiB, aborting"); }
         }
 
         var pid = new MachineInside(host.Directory, host.Plan, vmid).Exec(Machine(vmid), command, input);
@@ -185,7 +185,7 @@ internal sealed class Qm(LabHost host)
         var began = Environment.TickCount64;
         while (limit is 0 || Environment.TickCount64 - began < limit * 1000L)
         {
-            if (Told(vmid, pid, command[0]) is { } told) { return told; }
+            if ((Refusing(vmid, "exec-status") ?? Told(vmid, pid, command[0])) is { } told) { return told; }
             Thread.Sleep(20);
         }
 
@@ -197,7 +197,9 @@ internal sealed class Qm(LabHost host)
     /// <summary>The agent's answer about a command that has ended; null while it runs.</summary>
     private Answer? Told(int vmid, int pid, string program = "")
     {
-        if (new MachineInside(host.Directory, host.Plan, vmid).Ask(Machine(vmid), pid) is not { } seen) { return Answer.Dies(255, "Agent error: Invalid parameter 'pid'"); }
+        // "ld" is no mistake of the lab: the real agent does not print the number.
+        var seen = new MachineInside(host.Directory, host.Plan, vmid).Ask(Machine(vmid), pid);
+        if (seen is null) { return Answer.Dies(255, "Agent error: PID ld does not exist"); }
         if (seen.Failure is { } failure) { return Answer.Dies(255, $"Agent error: Failed to execute child process \u201c{program}\u201d ({failure})"); }
         if (!seen.HasExited) { return null; }
         var row = PerlJson.Object(("exited", 1));
@@ -207,7 +209,7 @@ internal sealed class Qm(LabHost host)
         foreach (var (name, text) in (ReadOnlySpan<(string, string)>)[("out", seen.Out), ("err", seen.Err)])
         {
             if (text.Length > 0) { row[$"{name}-data"] = text.Length > MostOutput ? text[..MostOutput] : text; }
-            if (text.Length > MostOutput) { row[$"{name}-truncated"] = 1; }
+            if (text.Length > 0) { row[$"{name}-truncated"] = text.Length > MostOutput ? 1 : 0; }
         }
 
         return Answer.Says(PerlJson.Pretty(row));
@@ -222,10 +224,17 @@ internal sealed class Qm(LabHost host)
         return new VirtualMachines(host.Directory, host.Plan).Status(vmid) switch
         {
             "stopped" => Answer.Dies(2, $"VM {vmid} is not running"),
-            "paused" => Answer.Dies(255, $"VM {vmid} qga command 'guest-ping' failed - got timeout"),
-            _ when IsSilent(vmid) => Answer.Dies(255, "QEMU guest agent is not running"),
+            var status when status is "paused" || IsSilent(vmid) => Answer.Dies(255, "QEMU guest agent is not running"),
             _ => null,
         };
+    }
+
+    /// <summary>Why the agent of a VM answers and runs no program; null when it does.</summary>
+    private Answer? Refusing(int vmid, string command)
+    {
+        var machines = new VirtualMachines(host.Directory, host.Plan);
+        var refuses = machines.IsFrozen(vmid) || machines.ForbidsCommands(vmid);
+        return refuses ? Answer.Dies(255, $"Agent error: {GuestAgent.Disabled(command)}") : null;
     }
 
     private static CommandSpec WithVmid(string name, params CommandOption[] options) =>
@@ -249,11 +258,18 @@ internal sealed class Qm(LabHost host)
         if (!HasAgent(conf)) { return Answer.Dies(255, "No QEMU guest agent configured"); }
         if (guest.Pid is null) { return Answer.Dies(2, $"VM {vmid} is not running"); }
         // A VM that is paused has an agent that cannot answer.
-        if (guest.Status is "paused") { return Answer.Dies(255, $"VM {vmid} qga command 'guest-ping' failed - got timeout"); }
-        if (IsSilent(vmid)) { return Answer.Dies(255, "QEMU guest agent is not running"); }
+        if (guest.Status is "paused" || IsSilent(vmid)) { return Answer.Dies(255, "QEMU guest agent is not running"); }
+        var machines = new VirtualMachines(host.Directory, host.Plan);
+        var wasFrozen = machines.IsFrozen(vmid);
+        if (words[0] is "fsfreeze-freeze" or "fsfreeze-thaw") { machines.Freeze(vmid, words[0] is "fsfreeze-freeze"); }
         return words[0] switch
         {
             "ping" => new Answer.Ends(0),
+            "info" => Answer.Says(PerlJson.Pretty(GuestAgent.Info(runsCommands: Refusing(vmid, "exec") is null))),
+            "fsfreeze-status" => Answer.Says(wasFrozen ? "frozen\n" : "thawed\n"),
+            "fsfreeze-thaw" => Answer.Says(wasFrozen ? "1\n" : "0\n"),
+            _ when wasFrozen => Answer.Says(PerlJson.Pretty(GuestAgent.Refusal(words[0]))),
+            "fsfreeze-freeze" => Answer.Says("1\n"),
             "get-osinfo" => Answer.Says(PerlJson.Pretty(GuestAgent.OsInfo(conf))),
             "network-get-interfaces" => Answer.Says(PerlJson.Pretty(GuestAgent.Interfaces(vmid, conf))),
             "get-host-name" => Answer.Says(PerlJson.Pretty(PerlJson.Object(("host-name", guest.Name)))),

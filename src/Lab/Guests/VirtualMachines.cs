@@ -23,6 +23,18 @@ internal sealed class VirtualMachines(LabDirectory directory, LabPlan plan)
     /// <summary>Whether the agent inside has been stopped.</summary>
     public bool IsSilent(int vmid) => File.Exists($"{Folder}/{vmid}.silent");
 
+    /// <summary>Whether the agent inside has frozen the file systems.</summary>
+    public bool IsFrozen(int vmid) => File.Exists($"{Folder}/{vmid}.frozen");
+
+    /// <summary>Whether the configuration of the agent inside forbids commands, as in the RHEL family.</summary>
+    public bool ForbidsCommands(int vmid) => File.Exists($"{Folder}/{vmid}.strict");
+
+    /// <summary>Lets the agent inside say that the file systems are frozen, or thawed. Programs in there go on.</summary>
+    public void Freeze(int vmid, bool frozen) => Mark($"{Folder}/{vmid}.frozen", frozen);
+
+    /// <summary>Lets the agent inside refuse commands, or run them again.</summary>
+    public void ForbidCommands(int vmid, bool forbidden) => Mark($"{Folder}/{vmid}.strict", forbidden);
+
     /// <summary>Those that are on, on whatever host.</summary>
     public IReadOnlySet<int> Running()
     {
@@ -39,6 +51,7 @@ internal sealed class VirtualMachines(LabDirectory directory, LabPlan plan)
         File.Delete($"{Folder}/{vmid}.paused");
         File.Delete($"{Folder}/{vmid}.deaf");
         File.Delete($"{Folder}/{vmid}.silent");
+        Freeze(vmid, frozen: false);
         var pidFile = PidFile(host, vmid);
         var id = vmid.ToString(CultureInfo.InvariantCulture);
         var pid = Placeholder.Start($"{Folder}/{vmid}.fifo", "/usr/bin/kvm",
@@ -91,6 +104,7 @@ internal sealed class VirtualMachines(LabDirectory directory, LabPlan plan)
         }
 
         foreach (var host in plan.Hosts) { File.Delete(PidFile(host.Name, vmid)); }
+        if (ForbidsCommands(vmid)) { ForbidCommands(vmid, forbidden: false); }
         foreach (var file in new[] { $"{Folder}/{vmid}", $"{Folder}/{vmid}.paused", $"{Folder}/{vmid}.deaf", $"{Folder}/{vmid}.silent", $"{Folder}/{vmid}.fifo" })
         {
             if (Directory.Exists(Folder)) { File.Delete(file); }
@@ -104,6 +118,12 @@ internal sealed class VirtualMachines(LabDirectory directory, LabPlan plan)
         {
             ControlGroups.Remove($"{directory.Tag}/qemu.slice/{vmid}.scope");
         }
+    }
+
+    private static void Mark(string file, bool isSet)
+    {
+        if (isSet) { File.WriteAllText(file, ""); }
+        else { File.Delete(file); }
     }
 
     private string PidFile(string host, int vmid) => $"{directory.Host(host)}/var/run/qemu-server/{vmid}.pid";

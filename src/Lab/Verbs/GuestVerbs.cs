@@ -11,7 +11,8 @@ internal sealed class GuestVerbs(LabDirectory directory, Action<string> say)
 {
     /// <summary>Switches a VM on or off, or stops its virtual CPUs or the agent inside.</summary>
     /// <param name="vmid">Which.</param>
-    /// <param name="wanted"><c>on</c>, <c>off</c>, <c>paused</c>, <c>deaf</c>: on, and it does not shut down when it is asked to; or <c>silent</c>: on, and its guest agent is stopped.</param>
+    /// <param name="wanted"><c>on</c>, <c>off</c>, <c>paused</c>, <c>deaf</c>: on, and it does not shut down when it is asked to;
+    /// <c>silent</c>: on, and its guest agent is stopped; or <c>strict</c>: on, and its guest agent runs no commands.</param>
     public void Machine(int vmid, string wanted) => With(vmid, (plan, guests, guest) =>
     {
         if (guest.Kind is not "qemu") { throw new LabFailure($"{vmid} is a container: use pct on {guest.Host}"); }
@@ -26,6 +27,7 @@ internal sealed class GuestVerbs(LabDirectory directory, Action<string> say)
             guests.Machines.Pause(vmid, wanted is "paused");
             if (wanted is "deaf") { guests.Machines.Deafen(vmid); }
             guests.Machines.Silence(vmid, wanted is "silent");
+            guests.Machines.ForbidCommands(vmid, wanted is "strict");
         }
 
         new ClusterFiles(directory, plan).Publish();

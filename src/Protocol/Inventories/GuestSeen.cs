@@ -171,6 +171,10 @@ public sealed record OsRelease(string Id, IReadOnlyList<string> IdLike, string? 
     /// <summary><c>SUPPORT_END</c>: the first day without support. Null when absent or no date.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DateOnly? SupportEnd { get; init; }
+
+    /// <summary>Of a VM: release and version of its kernel, which tell an appliance from the system that it is made of. Else null.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Kernel { get; init; }
 }
 
 /// <summary>The two kinds of guests, spelled as in Proxmox's ids and commands.</summary>

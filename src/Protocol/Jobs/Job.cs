@@ -175,6 +175,10 @@ public sealed record PatchVm(JobId Id, int TimeoutSeconds, Vmid Vmid, PatchMode 
     /// <summary>How long a locked VM is waited for before it has failed, 0 to 86400 seconds; not part of the timeout.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public int WaitSeconds { get; init; }
+
+    /// <summary>True when the VM is first asked for its system, and gets no command if that is not covered. It may be another by now.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool AsksSystem { get; init; }
 }
 
 /// <summary>Restarts a guest; done when it was seen to have started anew.</summary>

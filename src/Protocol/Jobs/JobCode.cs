@@ -36,6 +36,12 @@ public static class JobCode
     /// <summary>The VM's QEMU guest agent is there and does not run commands.</summary>
     public const string GuestExecForbidden = "guest-exec-forbidden";
 
+    /// <summary>The VM's file systems stay frozen, so its QEMU guest agent runs nothing.</summary>
+    public const string VmFrozen = "vm-frozen";
+
+    /// <summary>The VM runs a system that gets no command through its QEMU guest agent, such as Windows or an appliance.</summary>
+    public const string NotCovered = "not-covered";
+
     /// <summary>The guest is not on this node, and nothing was done: where it is now, it may be asked for.</summary>
     public const string NotOnNode = "not-on-node";
 

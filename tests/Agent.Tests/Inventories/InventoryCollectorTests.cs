@@ -327,7 +327,37 @@ public sealed class InventoryCollectorTests : IDisposable
         Assert.Equal(["10.0.0.33"], (await Collect()).Guests![1].Addresses!);
         clock.Advance(TimeSpan.FromDays(1));
         Assert.Equal(["10.0.0.33"], (await Collect()).Guests![1].Addresses!);
-        Assert.Equal("guest cmd 200 network-get-interfaces\nguest cmd 200 network-get-interfaces\n", host.Read("qm.calls"));
+        Assert.Equal(2, host.Read("qm.calls").Split('\n').Count(call => call is "guest cmd 200 network-get-interfaces"));
+    }
+
+    [Fact]
+    public async Task A_vms_system_is_asked_for_once_a_day_and_stays_while_the_vm_is_frozen_or_stopped()
+    {
+        const string Conf = "agent: 1\nsmbios1: uuid=5f0f2b1e-7f53-4c3e-9a55-0c7a5b1f2d1";
+        using (host.RunVm(200))
+        {
+            host.Vm(200, $"{Conf}0\n");
+            host.Command("qm", """echo "$4" >> $root/qm.calls; [ $4 = get-osinfo ] && cat $root/system || echo '[]'""");
+            host.Write("system", """{"id":"debian","version-id":"12","kernel-release":"6.1.0-9-amd64","kernel-version":"#1 SMP"}""");
+            await Collect();
+            var system = (await Collect()).Guests![1].Os!;
+            Assert.Equal(("debian", "12", "6.1.0-9-amd64 #1 SMP"), (system.Id, system.VersionId, system.Kernel));
+            clock.Advance(TimeSpan.FromHours(23));
+            await Collect();
+            Assert.Equal("network-get-interfaces\nget-osinfo\n", host.Read("qm.calls"));
+
+            host.Write("system", """{"error":{"class":"CommandNotFound","desc":"Command guest-get-osinfo has been disabled"}}""");
+            clock.Advance(TimeSpan.FromHours(1));
+            Assert.Equal("12", (await Collect()).Guests![1].Os?.VersionId);
+            host.Write("system", """{"id":"debian","version-id":"13"}""");
+            clock.Advance(TimeSpan.FromMinutes(5));
+            Assert.Equal("13", (await Collect()).Guests![1].Os?.VersionId);
+        }
+
+        File.Delete(host.Host.At("/var/run/qemu-server/200.pid"));
+        Assert.Equal("13", (await Collect()).Guests![1].Os?.VersionId);
+        host.Vm(200, $"{Conf}1\n");
+        Assert.Null((await Collect()).Guests![1].Os);
     }
 
     [Theory]
@@ -349,14 +379,14 @@ public sealed class InventoryCollectorTests : IDisposable
 
         host.ListGuests();
         host.Runs([.. Enumerable.Range(1000, count)]);
-        host.Command("qm", """echo "$*" >> $root/qm.calls; echo '[]'""");
+        host.Command("qm", """echo "$*" >> $root/qm.calls; [ $4 = get-osinfo ] && echo '{"id":"debian"}' || echo '[]'""");
         File.Delete(host.Host.At("/var/lib/pve-manager/pkgupdates"));
         var before = 0;
         for (var round = 0; round <= vms.Count; round++)
         {
             var inventory = await Collect();
             Assert.Equal(1 + count + vms.Count, inventory.Guests!.Count);
-            Assert.InRange(host.PveCalls() - before, round < vms.Count ? 1 : 0, round is 0 ? 3 : 1);
+            Assert.InRange(host.PveCalls() - before, round < vms.Count ? 1 : 0, 3);
             before = host.PveCalls();
         }
 

@@ -13,8 +13,18 @@ public sealed class PatchVmHandlerTests : IAsyncLifetime
     private const string Marker = "echo 'nanny-patch: started' >&2\n";
 
     // Its files: fails (what it says instead of an answer), fails.SCRIPT (only for that one), hangs (a pipe to wait for), age (the VM's word on it),
-    // always (its only answer).
+    // always (its only answer), frozen and frozen.SCRIPT (a freeze, which the question for it ends if "thaws" is there), system (get-osinfo),
+    // slow (the largest piece that comes through in time).
     private const string Qm = """
+        if [ "$2" = cmd ]; then
+          echo "$4" >>$root/asked
+          if [ "$4" = get-osinfo ]; then cat $root/system
+          elif ls $root/frozen* >/dev/null 2>&1; then echo frozen; [ ! -e $root/thaws ] || rm $root/frozen*
+          else echo thawed
+          fi
+          exit
+        fi
+        echo exec >>$root/asked
         while [ "$1" != -- ]; do shift; done
         script=$4 job=$7
         shift 7
@@ -27,6 +37,12 @@ public sealed class PatchVmHandlerTests : IAsyncLifetime
         esac
         [ ! -e $root/hangs ] || cat $root/hangs
         for fails in $root/fails $root/fails.$kind; do [ ! -f $fails ] || { cat $fails >&2; exit 255; }; done
+        if [ -e $root/frozen ] || [ -e $root/frozen.$kind ]; then
+          echo 'Agent error: Command guest-exec has been disabled: the command is not allowed' >&2; exit 255
+        fi
+        if [ "$kind" = look ] && [ -f $root/slow ] && [ $3 -gt $(cat $root/slow) ]; then
+          echo "VM 201 qga command 'guest-exec-status' failed - got timeout" >&2; exit 255
+        fi
         sh -c "$script" nanny $root/inside "$job" "$@" >$root/out.$$
         code=$?
         printf '{"exited":1,"exitcode":%s,"out-data":"' $code
@@ -112,6 +128,52 @@ public sealed class PatchVmHandlerTests : IAsyncLifetime
         Assert.Equal((JobOutcome.Failed, detail), (end.Outcome, end.Detail));
         Assert.Null(end.StartedAt);
         Assert.False(Has("starts"));
+    }
+
+    [Theory]
+    [InlineData("frozen")]
+    [InlineData("frozen.start")]
+    [InlineData("frozen.look")]
+    public async Task A_freeze_is_waited_for_and_never_thawed(string when)
+    {
+        host.Write(when, "");
+        host.Write("thaws", "");
+        var jobs = Runtime(clock: new HurriedClock());
+        jobs.Receive(Job(Marker + "echo done"));
+        var end = await End(jobs);
+        Assert.Equal((JobOutcome.Succeeded, "done\n"), (end.Outcome, end.StandardOutput));
+        Assert.Contains("fsfreeze-status", host.Read("asked"), StringComparison.Ordinal);
+        Assert.DoesNotContain("fsfreeze-thaw", host.Read("asked"), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("frozen", "vm-frozen")]
+    [InlineData("fails", "guest-exec-forbidden")]
+    public async Task A_freeze_that_stays_is_told_from_a_guest_agent_that_forbids_commands(string file, string code)
+    {
+        host.Write(file, "Agent error: Command guest-exec has been disabled: the command is not allowed");
+        var jobs = Runtime(clock: new HurriedClock());
+        jobs.Receive(Job(Marker));
+        var end = await End(jobs);
+        Assert.Equal((JobOutcome.Failed, code, null), (end.Outcome, end.Code, end.StartedAt));
+    }
+
+    [Fact]
+    public async Task A_VM_that_has_become_an_appliance_gets_no_command()
+    {
+        host.Write("system", """{"id":"debian","kernel-release":"6.6.44-production+truenas"}""");
+        var jobs = Runtime();
+        jobs.Receive(Job(Marker) with { AsksSystem = true });
+        Assert.Equal(("not-covered", "get-osinfo\n"), ((await End(jobs)).Code, host.Read("asked")));
+    }
+
+    [Fact]
+    public async Task A_VM_that_is_too_slow_for_large_answers_is_asked_for_smaller_ones()
+    {
+        host.Write("slow", "70000");
+        var jobs = Runtime();
+        jobs.Receive(Job(Marker + "head -c 100000 /dev/zero | tr '\\0' x"));
+        Assert.Equal(new string('x', 100000), (await End(jobs)).StandardOutput);
     }
 
     [Fact]
@@ -375,7 +437,7 @@ public sealed class PatchVmHandlerTests : IAsyncLifetime
 
     private JobRuntime Runtime(TimeSpan? grace = null, CancellationToken? until = null, TimeProvider? clock = null)
     {
-        var patches = new PatchHandler(host.Host, Credentials.Load(host.Host)!.Node, new(Eventually.Limit), scripts, TimeProvider.System, NullLogger.Instance) { Grace = grace ?? TimeSpan.FromSeconds(60) };
+        var patches = new PatchHandler(host.Host, Credentials.Load(host.Host)!.Node, new(Eventually.Limit), scripts, clock ?? TimeProvider.System, NullLogger.Instance) { Grace = grace ?? TimeSpan.FromSeconds(60) };
         var jobs = new JobRuntime(Journal(), patches, TimeProvider.System, NullLogger.Instance)
         {
             Vms = new PatchVmHandler(host.Host, patches, clock ?? TimeProvider.System, NullLogger.Instance) { FirstPoll = TimeSpan.FromMilliseconds(50) },

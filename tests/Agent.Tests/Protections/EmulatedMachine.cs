@@ -10,7 +10,17 @@ namespace NannyOrleans.Agent.Tests.Protections;
 /// Debian's own kernel with LVM under QEMU's software emulation. It has one empty disk with the volume group <c>pve</c>, and no network.
 /// Commands go in through a serial port.
 /// </summary>
-public sealed class EmulatedMachine : IAsyncLifetime
+public sealed class EmulatedMachine() : EmulatedSystem("thin-pool")
+{
+    protected override string[] Hardware(string system) =>
+        ["-no-reboot", "-m", "256", "-drive", "file=disk,format=raw,if=virtio,cache=unsafe"];
+
+    // Writes to a full pool fail after a second, not after a minute.
+    protected override Task Prepare() => Run("echo 1 >/sys/module/dm_thin_pool/parameters/no_space_timeout && vgcreate -s 1M pve /dev/vda");
+}
+
+/// <summary>A system of <c>nanny-lab bases</c> under QEMU's software emulation, with one processor and no network.</summary>
+public abstract class EmulatedSystem(string name) : IAsyncLifetime
 {
     private const string Qemu = "/usr/bin/qemu-system-x86_64";
 
@@ -36,10 +46,13 @@ public sealed class EmulatedMachine : IAsyncLifetime
     public static string? Missing =>
         Environment.IsPrivilegedProcess && File.Exists(Qemu) && RuntimeInformation.OSArchitecture is Architecture.X64
             ? null
-            : "A real thin pool needs root on amd64 and the Debian package qemu-system-x86.";
+            : "An emulated machine needs root on amd64 and the Debian package qemu-system-x86.";
 
     /// <summary>The program that runs its arguments as a line of shell in the machine. One may run at a time.</summary>
     public string Program => $"{directory}/run";
+
+    /// <summary>QEMU's working directory.</summary>
+    protected string Folder => directory!;
 
     public async ValueTask InitializeAsync()
     {
@@ -48,7 +61,7 @@ public sealed class EmulatedMachine : IAsyncLifetime
             return;
         }
 
-        var system = (await Cli.Wrap(BuiltProgram.Of("Lab")).WithArguments(["bases", "thin-pool"]).ExecuteBufferedAsync()).StandardOutput;
+        var system = (await Cli.Wrap(BuiltProgram.Of("Lab")).WithArguments(["bases", name]).ExecuteBufferedAsync()).StandardOutput;
         directory = Directory.CreateTempSubdirectory("nannyagent-qemu-").FullName;
         await File.WriteAllTextAsync(Program, Client);
         File.SetUnixFileMode(Program, UnixFileMode.UserRead | UnixFileMode.UserExecute);
@@ -56,16 +69,17 @@ public sealed class EmulatedMachine : IAsyncLifetime
             .ExecuteAsync();
         string[] arguments =
         [
-            "-accel", "tcg", "-nodefaults", "-nic", "none", "-display", "none", "-no-reboot", "-m", "256",
+            "-accel", "tcg", "-nodefaults", "-nic", "none", "-display", "none", .. Hardware(system.Trim()),
             "-kernel", $"{system.Trim()}/vmlinuz", "-initrd", $"{system.Trim()}/initrd", "-append", "console=ttyS0 quiet panic=-1",
-            "-drive", "file=disk,format=raw,if=virtio,cache=unsafe", "-serial", "file:console", "-serial", "pipe:port",
+            "-serial", "file:console", "-serial", "pipe:port",
         ];
         qemu = Process.Start(new ProcessStartInfo(Qemu, arguments) { WorkingDirectory = directory })!;
-        await Must([]);
-
-        // Writes to a full pool fail after a second, not after a minute.
-        await Run("echo 1 >/sys/module/dm_thin_pool/parameters/no_space_timeout && vgcreate -s 1M pve /dev/vda");
+        await Booted();
+        await Prepare();
     }
+
+    /// <summary>Waits for the machine's first word after a start.</summary>
+    public Task Booted() => Must([]);
 
     /// <summary>Runs a line of shell that must succeed, and gives what it printed.</summary>
     public Task<string> Run(string line) => Must([line]);
@@ -75,6 +89,7 @@ public sealed class EmulatedMachine : IAsyncLifetime
 
     public async ValueTask DisposeAsync()
     {
+        GC.SuppressFinalize(this);
         if (qemu is not null)
         {
             qemu.Kill();
@@ -87,6 +102,12 @@ public sealed class EmulatedMachine : IAsyncLifetime
             Directory.Delete(directory, recursive: true);
         }
     }
+
+    /// <summary>QEMU's arguments for memory, disks and devices.</summary>
+    protected abstract string[] Hardware(string system);
+
+    /// <summary>What is done once it has booted.</summary>
+    protected abstract Task Prepare();
 
     private async Task<string> Must(string[] line)
     {

@@ -8,6 +8,7 @@ namespace NannyOrleans.Agent.Tests.Protections;
 
 /// <summary>What the agent assumes of LVM-thin, tried on a real pool. LVM's commands are those of Proxmox VE's storage plugin.</summary>
 [Long]
+[Collection(nameof(EmulatedSystem))] // one QEMU at a time
 public sealed class RealThinPoolTests(EmulatedMachine machine) : IClassFixture<EmulatedMachine>
 {
     private const long MiB = 1 << 20;

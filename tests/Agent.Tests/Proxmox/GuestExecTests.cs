@@ -9,6 +9,8 @@ public sealed class GuestExecTests
     [InlineData("""{ "exitcode" : "0", "exited" : "1", "out-data" : "hello" }""", "hello")]
     [InlineData("""{ "exitcode" : 0, "exited" : true }""", "")]
     [InlineData("""{ "exitcode" : 0, "exited" : 1, "out-data" : "a", "out-truncated" : 0 }""", "a")]
+    [InlineData("""{ "exitcode" : 0, "exited" : 1, "out-data" : "h\u00c3\u00a4" }""", "h\u00e4")] // as qm encodes UTF-8
+    [InlineData("""{ "exitcode" : 0, "exited" : 1, "out-data" : "h\u00e4" }""", "h\u00e4")]
     public void A_command_that_ended_well_has_its_output(string json, string output) => Assert.Equal((output, null), GuestExec.Read(json));
 
     [Theory]
@@ -37,6 +39,7 @@ public sealed class GuestExecTests
     [InlineData("the VM is not running", "vm-not-running", "VM 200 is not running\n")]
     [InlineData("/etc/sysconfig/qemu-ga", "guest-exec-forbidden", "Agent error: Command guest-exec has been disabled: the command is not allowed\n")]
     [InlineData("/etc/sysconfig/qemu-ga", "guest-exec-forbidden", "Agent error: The command guest-exec has been disabled for this instance\n")]
+    [InlineData("has restarted", "guest-agent-silent", "Agent error: PID ld does not exist\n")]
     [InlineData("is not on this host", "not-on-node", "Configuration file 'nodes/pve1/qemu-server/200.conf' does not exist\n")]
     [InlineData("run in the VM: Agent error: \uFFFD[31m", "command-failed", "Agent error: \u001b[31m\n")]
     [InlineData("did not say why", "command-failed", " \n")]
