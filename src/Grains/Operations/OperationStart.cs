@@ -1,9 +1,11 @@
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Exceptions;
+using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Protections;
+using NannyOrleans.Domain.Sources;
 using NannyOrleans.Domain.Targets;
 using NannyOrleans.Domain.Updates;
 using NannyOrleans.Grains.Fleet;
@@ -49,9 +51,9 @@ public static class OperationStart
             return source.Refusal;
         }
 
-        if (!source.Value.IsOn(target))
+        if (SourceRequests.Refused(source.Value, target, route.Value.Name, order.Origin) is { } notThere)
         {
-            return new Refusal("source-not-there", $"{route.Value.Name} has no updates of source {order.Source}.");
+            return notThere;
         }
 
         // The run has selected it earlier, perhaps before another run's update ended.
@@ -89,9 +91,18 @@ public static class OperationStart
             order = narrowed.Value;
         }
 
+        var pinned = await grains.PinDigests(order, target);
+        if (pinned.IsRefused)
+        {
+            return pinned.Refusal;
+        }
+
+        order = pinned.Value;
+
         // The VM around a machine is hidden from who does not see its cluster. Its protection holds all the same, and as it is set.
         var asked = order.Protection;
-        if (target.Machine is { Vm: null } && order.Mode is PatchMode.Apply && (rules.Groups.Protections.Count > 0 || asked is not null)
+        var mayBeProtected = order.Mode is PatchMode.Apply && (rules.Groups.Protections.Count > 0 || asked is not null);
+        if (target.Machine is { Vm: null } && (mayBeProtected || order.Source is SourceName.Application)
             && await grains.Find(target.Id, Sight.All) is [{ Machine.Vm: not null } whole])
         {
             target = whole;
@@ -99,6 +110,7 @@ public static class OperationStart
         }
 
         var entry = order.At(id, target.Cluster, route.Value, script.Value, now);
+        entry = entry with { Operation = entry.Operation with { CheckedWith = MachineSources.MarkOf(target.Access, order.Source) } };
         var ready = await grains.AddRules(entry with { Asked = new(order.Exclusions, order.Protection) }, target, rules);
 
         // Who has required a snapshot of a hidden VM must not get an update without one.
@@ -116,7 +128,9 @@ public static class OperationStart
     {
         var entry = waited.AsAsked();
         var rules = await settings.For(ExceptionTarget.Of(entry.Operation));
-        if (rules.Groups is { Groups: [], Protections.Count: 0 } && entry.Operation is { Protection: null, IsServiceRestart: false })
+        var isOfApplications = ApplicationRules.IsOfApplications(entry.Operation);
+        if (rules.Groups is { Groups: [], Protections.Count: 0 } && entry.Operation is { Protection: null, IsServiceRestart: false }
+            && !isOfApplications)
         {
             return PatchEntries.Merge(entry.WithServiceRestart(byGroup: false, never: []), rules.Holds);
         }
@@ -129,6 +143,11 @@ public static class OperationStart
         if (await grains.HasUnreadNode([entry.Operation.Cluster]))
         {
             return null;
+        }
+
+        if (isOfApplications)
+        {
+            return ApplicationRules.Gone(entry.Operation);
         }
 
         // Its host was registered again, or the guest is gone, which its agent will say. It keeps what it had.
@@ -164,7 +183,14 @@ public static class OperationStart
         var groups = await grains.GroupsOf(rules.Groups.Rules, target);
         var never = ProtectionScopes.NeverRestarted(rules.Groups.Protections, target, groups);
         entry = entry.WithServiceRestart(rules.Groups.Rules.RestartsServices(groups), never);
-        var guarded = ProtectionScopes.Apply(entry, target, rules.Groups.Protections, groups);
+        var guestSettings = GuestScopes.Of(rules.Groups.GuestSettings, target, groups);
+        var ordered = ApplicationRules.Apply(entry, target, guestSettings, rules.Groups.Protections, groups, ForgeAnswers.None);
+        if (ordered.IsRefused)
+        {
+            return ordered;
+        }
+
+        var guarded = ProtectionScopes.Apply(ordered.Value, target, rules.Groups.Protections, groups);
         if (guarded.IsRefused)
         {
             return guarded;
