@@ -19,13 +19,12 @@ public sealed class VmPatchTests(Cluster cluster)
         await Running();
         var (status, refused) = await cluster.Server.Patch(Id, "apply");
         Assert.Equal((409, "requires-agent"), (status, (string?)refused["code"]));
-        Assert.Contains("agentless_vm", (string?)refused["detail"]);
-        Assert.Contains("risks of corruption or state inconsistency", (string?)refused["detail"]);
+        Assert.Contains("Install the agent in it, or allow its QEMU guest agent", (string?)refused["detail"]);
 
         try
         {
             await Allow("true");
-            Assert.Contains("not recommended", (string?)(await cluster.Agent(Id))["agentless_vm_warning"]);
+            Assert.Contains("An agent inside is recommended", (string?)(await cluster.Agent(Id))["agentless_vm_warning"]);
             var dryRun = await cluster.Server.PatchToEnd(Id, "dry-run");
             Assert.True((string?)dryRun["status"] is "succeeded", dryRun.ToJsonString());
             Assert.Equal(
@@ -82,6 +81,6 @@ public sealed class VmPatchTests(Cluster cluster)
         await cluster.Server.Until(() => cluster.Agent(Host), row => (string?)row["status"] is "online", $"{Host} to be online"); // another test may just have restarted it
     }
 
-    // What a VM runs is not discovered: whoever allows it says the family, too.
+    // As with earlier releases, whoever sets the flag says the family, too.
     private Task Allow(string allowed) => cluster.Server.PatchAgent(Id, $$"""{"agentless_vm":{{allowed}},"platform_family":{{(allowed is "true" ? "\"debian\"" : "null")}}}""");
 }

@@ -27,7 +27,7 @@ internal static class GapReading
             scopes = new Dictionary<string, Protection>(scopes) { [tried.Scope] = tried.Spec };
         }
 
-        if (scopes.Count is 0)
+        if (scopes.Count is 0 && all.GuestSettings is null)
         {
             return [];
         }

@@ -7,6 +7,7 @@ using NannyOrleans.Api.Audit;
 using NannyOrleans.Api.Http;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
+using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Targets;
 using NannyOrleans.Grains.Groups;
@@ -153,7 +154,8 @@ internal static class ProtectionEndpoints
         var inside = await grains.Inside(guest);
         var groups = await grains.GroupsOf(all.Rules, inside);
         var never = ProtectionScopes.NeverRestarted(all.Protections, guest, groups);
-        return ProtectionScopes.Of(all.Protections, guest.Id, groups) with { NeverRestart = never is [] ? null : never };
+        var merged = GuestAgents.WithSnapshot(ProtectionScopes.Of(all.Protections, guest.Id, groups), guest.Guest, guest.Node);
+        return merged with { NeverRestart = never is [] ? null : never };
     }
 
     /// <summary>The 403 for a person who may not make this change of a scope's protection; null when nothing is missing.</summary>

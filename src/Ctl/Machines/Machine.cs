@@ -50,7 +50,14 @@ internal sealed record Machine(JsonObject Row)
     /// outside.
     /// </summary>
     public bool CanBeUpdated => !IsTemplate
-        && (Text("proxmox_type") is not "qemu" || AgentInside is not null || Row["agentless_vm"]?.GetValue<bool>() is true);
+        && (Text("proxmox_type") is not "qemu" || AgentInside is not null || IsReachedThroughGuestAgent);
+
+    /// <summary>Whether it is a VM whose system gets no command, such as Windows.</summary>
+    public bool IsNotCovered => Text("not_covered") is not null;
+
+    // An older server says agentless_vm alone.
+    private bool IsReachedThroughGuestAgent =>
+        !IsNotCovered && (Text("guest_agent") is "checks" || Row["agentless_vm"]?.GetValue<bool>() is true);
 
     /// <summary>The short form of a guest's id, such as <c>lxc-100</c>; null of anything else.</summary>
     public string? ShortId => Text("proxmox_type") is { } type ? $"{type}-{Text("proxmox_vmid")}" : null;

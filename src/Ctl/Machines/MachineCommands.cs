@@ -106,7 +106,7 @@ internal static class MachineCommands
     {
         if (!new Machine(row).CanBeUpdated)
         {
-            return "no agent";
+            return new Machine(row).IsNotCovered ? "not covered" : "no agent";
         }
 
         if (row["update_image"]?.GetValue<bool>() is false)

@@ -103,6 +103,11 @@ internal static class StatusCommand
         Some("Old code still runs: ", status.OldCode);
         Some("Agent does not report: ", status.Silent);
         Some("VMs without an agent: ", status.WithoutAgent is 0 ? [] : [$"{status.WithoutAgent}"]);
+        if (status.WithoutAgent > 0)
+        {
+            listing.Say("  Install the agent in a Linux VM, or allow its QEMU guest agent: nannyctl guest-agent allow");
+        }
+
         Some("Containers from images, not updated: ", status.Images is 0 ? [] : [$"{status.Images}"]);
         Some("Rolling update: ",
             [.. campaigns.Select(campaign =>

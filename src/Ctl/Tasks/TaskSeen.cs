@@ -59,8 +59,8 @@ internal sealed record TaskSeen(JsonObject Row)
     /// <summary>Why it did not succeed, or what it waits for, in a word or two for a table.</summary>
     public string? Why => Listing.Plain(Row["failure"]?["code"]) ?? Text("waiting_for");
 
-    /// <summary>Whether nobody can expect it of this machine: a VM without an agent, or a template.</summary>
-    public bool IsOutOfReach => Listing.Plain(Row["failure"]?["code"]) is "requires-agent" or "template";
+    /// <summary>Whether nobody can expect it of this machine: a VM that is not updated from here, or a template.</summary>
+    public bool IsOutOfReach => Listing.Plain(Row["failure"]?["code"]) is "requires-agent" or "not-covered" or "checks-only" or "template";
 
     /// <summary>What it does, in a person's words.</summary>
     public string What => (Text("kind"), Text("mode")) switch
@@ -118,7 +118,8 @@ internal sealed record TaskSeen(JsonObject Row)
 
         if (tasks.Where(task => task.IsOutOfReach).Select(task => task.Name).ToArray() is { Length: > 0 } others)
         {
-            listing.Say($"Not updated: {string.Join(", ", others)}. Install the agent in a VM to update it.");
+            const string Cure = "Install the agent in a Linux VM, or allow updates through its QEMU guest agent.";
+            listing.Say($"Not updated: {string.Join(", ", others)}. {Cure}");
         }
     }
 

@@ -87,6 +87,8 @@ internal sealed record AgentField(FieldKind Kind, Func<AgentRow, object?> Read)
         ["entrypoint"] = Text(row => (row as GuestRow)?.Entrypoint),
         ["lock"] = Text(row => (row as GuestRow)?.Lock),
         ["agentless_vm"] = new(FieldKind.Flag, row => (row as GuestRow)?.AgentlessVm),
+        ["guest_agent"] = new(FieldKind.Text, row => (row as GuestRow)?.GuestAgent),
+        ["not_covered"] = new(FieldKind.Text, row => (row as GuestRow)?.NotCovered),
         ["template"] = new(FieldKind.Flag, row => (row as GuestRow)?.Template),
         ["unprivileged"] = new(FieldKind.Flag, row => (row as GuestRow)?.Unprivileged),
         ["onboot"] = new(FieldKind.Flag, row => (row as GuestRow)?.Onboot),

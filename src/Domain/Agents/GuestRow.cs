@@ -1,7 +1,6 @@
 using System.Text.Json.Serialization;
 using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Guests;
-using NannyOrleans.Domain.Targets;
 using NannyOrleans.Domain.Verdicts;
 using NannyOrleans.Protocol.Inventories;
 
@@ -36,9 +35,17 @@ public sealed record GuestRow : AgentRow
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public bool? AgentlessVm { get; init; }
 
-    /// <summary>What speaks against that; there only where it is allowed.</summary>
+    /// <summary>What is allowed through a VM's QEMU guest agent: <c>off</c>, <c>checks</c> or <c>updates</c>; null for a container.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    public string? AgentlessVmWarning => AgentlessVm is true ? GuestMachine.AgentlessVmWarning : null;
+    public string? GuestAgent { get; init; }
+
+    /// <summary>Why the system of a VM gets no command, such as Windows or an appliance; null for any other guest.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? NotCovered { get; init; }
+
+    /// <summary>What a person should know of updates through the guest agent; there only where it is allowed.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? AgentlessVmWarning => AgentlessVm is true ? GuestAgents.Warning : null;
 
     /// <summary>What a container that was made from an image runs; null for any other guest.</summary>
     public string? Entrypoint { get; init; }
@@ -87,7 +94,7 @@ public sealed record GuestRow : AgentRow
             Id = guest.Id,
             Name = guest.Name,
             OsType = guest.Type is GuestType.Lxc || guest.PlatformFamily is not Guests.PlatformFamily.Unknown || seen.OsType is "l24" or "l26" ? "linux"
-                : seen.OsType is ['w', ..] ? "windows"
+                : seen.OsType is ['w', ..] || seen.Os?.Id is "mswindows" ? "windows"
                 : "unknown",
             PlatformFamily = Spell(guest.PlatformFamily),
             ProxmoxRole = "guest",
@@ -98,7 +105,9 @@ public sealed record GuestRow : AgentRow
             ProxmoxParentHost = node.Agent?.Value,
             VmAgent = guest.Agent?.Value,
             ReplacedBy = guest.ReplacedBy?.ToString(),
-            AgentlessVm = guest.Type is GuestType.Qemu ? guest.AgentlessVm : null,
+            AgentlessVm = guest.Type is GuestType.Qemu ? GuestAgents.UseOf(guest) is GuestAgentUse.Updates : null,
+            GuestAgent = guest.Type is GuestType.Qemu ? GuestAgents.UseOf(guest).ToString().ToLowerInvariant() : null,
+            NotCovered = GuestAgents.Uncovered(guest)?.Reason,
             Status = guest.DeletedAt is not null ? "deleted" : guest.Status.ToString().ToLowerInvariant(),
             LastSeen = guest.LastSeen,
             IpAddress = guest.IpAddress,

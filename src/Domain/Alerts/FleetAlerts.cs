@@ -119,7 +119,8 @@ public sealed class FleetAlerts(ClusterView cluster, Roster roster, AlertSetting
         var lateSecurity = late.Where(updates => updates.Security).Select(updates => Machines[updates.Machine]).Distinct();
         var lateOthers = late.Where(updates => !updates.Security).Select(updates => Machines[updates.Machine]).Distinct();
         var notChecked = roster.Machines
-            .Where(machine => machine.Unchecked is not (null or Roster.NotRunning or Roster.NoAgent or Roster.OfImage or Roster.NoFixes));
+            .Where(machine => machine.Unchecked is not (null or Roster.NotRunning or Roster.NoAgent or Roster.OfImage or Roster.NoFixes))
+            .Where(machine => machine.Unchecked is not Roster.NoGuestAgent);
         var unknown = Of("unchecked", AlertLevel.Warning, string.Empty, "updates could not be checked");
         var ofApplications = Of("unchecked", AlertLevel.Warning, "applications", "images or applications could not be checked");
         return

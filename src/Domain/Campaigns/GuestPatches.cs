@@ -4,6 +4,7 @@ using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
+using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Domain.Campaigns;
 
@@ -52,10 +53,10 @@ public static class GuestPatches
                 new(guest.Vmid, guest.Type, guest.Name, null, $"It is updated as a whole, by itself ({update})."),
             _ when GuestSkips.IsSkipped(order, guest.Agent?.Value ?? guest.Id) =>
                 new(guest.Vmid, guest.Type, guest.Name, null, "A person has skipped it."),
-            { Type: GuestType.Lxc } or { Agent: null, AgentlessVm: true } => new GuestPatch(guest.Vmid, guest.Type, guest.Name, guest.Id, null),
             { Agent: { } agent } => new(guest.Vmid, guest.Type, guest.Name, agent.Value, null),
-            _ => new(guest.Vmid, guest.Type, guest.Name, null,
-                "It has no agent inside, and it is not allowed to update it from outside (agentless_vm)."),
+            _ when GuestAgents.LeftOut(guest, changes: order.Mode is PatchMode.Apply) is { } refusal =>
+                new(guest.Vmid, guest.Type, guest.Name, null, refusal.Message),
+            _ => new GuestPatch(guest.Vmid, guest.Type, guest.Name, guest.Id, null),
         }),
     ];
 

@@ -1,5 +1,4 @@
 using System.Text.Json.Serialization;
-using NannyOrleans.Protocol.Inventories;
 
 namespace NannyOrleans.Domain.Clusters;
 
@@ -46,7 +45,7 @@ public sealed record PatchCounts(int UpToDate, int Pending, int Unknown, int Unm
             {
                 Count(guest.UpdateStatus, guest.Patches?.Pending, guest.Patches?.Security, guest.RebootRequired);
                 images += guest is { IsImage: true, Standing: not null } ? 1 : 0;
-                unmanaged += guest is { DeletedAt: null, Template: false, Type: GuestType.Qemu, AgentlessVm: false, Agent: null } ? 1 : 0;
+                unmanaged += guest is { DeletedAt: null, Template: false, Agent: null } && !GuestAgents.IsCovered(guest) ? 1 : 0;
             }
         }
 

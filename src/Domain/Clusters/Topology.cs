@@ -350,7 +350,7 @@ public sealed record GuestView(
     /// <summary>The agent inside a VM; null when there is none that is known.</summary>
     public AgentId? Agent { get; init; }
 
-    /// <summary>Whether a person has allowed a VM to be patched through its QEMU guest agent; off unless somebody has.</summary>
+    /// <summary>Whether a VM's QEMU guest agent may be used. <see cref="GuestAgents"/> says for what, and whether it can be.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool AgentlessVm { get; init; }
 

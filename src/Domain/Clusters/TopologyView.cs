@@ -162,7 +162,7 @@ public static class TopologyView
             GuestIds.Of(cluster, seen.Type, seen.Vmid),
             seen,
             stale is not null ? GuestStatus.Unknown : Status(seen, fresh),
-            note?.Annotation?.PlatformFamily ?? PlatformFamilies.Of(seen.Os, seen.OsType),
+            note?.Annotation?.PlatformFamily ?? GuestAgents.FamilyOf(seen, note?.Patches),
             seen.Type is GuestType.Lxc ? GuestManagement.Agentless : agent is null ? GuestManagement.RequiresAgent : GuestManagement.Agent,
             stale ?? seen.Problem)
         {

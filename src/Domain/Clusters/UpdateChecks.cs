@@ -92,7 +92,7 @@ public static class UpdateChecks
     private static bool CanBeLookedAt(GuestView guest) =>
         guest is { DeletedAt: null, Template: false, Lock: null, Agent: null, Status: GuestStatus.Running }
             && guest is { ClaimedBy: null, ReplacedBy: null, IsImage: false }
-            && (guest.Type is GuestType.Lxc || guest.AgentlessVm);
+            && GuestAgents.TakesCommands(guest);
 
     private static bool HasUnseenStart(GuestView guest, string source) =>
         source is SourceName.Packages && IsUnseenSince(guest.Seen.StartedAt, guest.Patches, guest.Standing);

@@ -52,7 +52,7 @@ public static class UpdateStatuses
     /// container made from an image, a deleted one.
     /// </summary>
     public static UpdateStatus? Of(GuestView guest, DateTimeOffset now, TimeSpan standsFor) =>
-        guest is { DeletedAt: null, Template: false, ReplacedBy: null, IsImage: false } && (guest.Type is GuestType.Lxc || guest.AgentlessVm)
+        guest is { DeletedAt: null, Template: false, ReplacedBy: null, IsImage: false } && GuestAgents.IsCovered(guest)
             ? Of(guest.ClaimedBy is null ? guest.Patches?.Pending : null, guest.Patches?.At, now, standsFor)
             : null;
 

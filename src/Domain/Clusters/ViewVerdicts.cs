@@ -12,9 +12,6 @@ public static class ViewVerdicts
     /// <summary>Why the updates of a stopped guest are not known.</summary>
     public const string NotRunning = "it does not run";
 
-    private static readonly Facets WithoutAgent = MachineVerdict.NotCovered(
-        "no agent", "This VM can't be checked from outside. Install the agent in it.");
-
     private static readonly Facets OfImage = MachineVerdict.NotCovered(
         "made from an image", "It was made from an image, so its packages are not updated. Replace the image, or allow its updates.");
 
@@ -59,7 +56,7 @@ public static class ViewVerdicts
         {
             // A VM with an agent is judged as that agent's machine.
             var isInUse = guest is { DeletedAt: null, Template: false, ReplacedBy: null, Agent: null };
-            return isInUse ? guest with { Standing = new(guest.IsImage ? OfImage : WithoutAgent) } : guest;
+            return isInUse ? guest with { Standing = new(guest.IsImage ? OfImage : GuestAgents.NotCovered(guest)) } : guest;
         }
 
         guest = guest with { OtherSources = MachineSources.Present(guest.Updates, guest.Access) };
@@ -88,7 +85,7 @@ public static class ViewVerdicts
     {
         { ClaimedBy: not null } => $"it {FailureAdvice.Of(NumberClaims.Code).Cause}",
         { Status: GuestStatus.Stopped } => NotRunning,
-        _ => WhyUnknown(guest.Patches),
+        _ => GuestAgents.WhyUnknown(guest) ?? WhyUnknown(guest.Patches),
     };
 
     /// <summary>What fails since an update of one source; null when nothing does.</summary>

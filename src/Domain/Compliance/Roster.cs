@@ -23,6 +23,9 @@ public sealed record Roster(
     /// <summary>Why a VM or node is not checked.</summary>
     public const string NoAgent = "it has no agent";
 
+    /// <summary>Why a VM is not checked whose guest agent is allowed, and has never been of help.</summary>
+    public const string NoGuestAgent = "it has no agent, and its QEMU guest agent is off, silent or runs no commands";
+
     /// <summary>Why an application container is not checked.</summary>
     public const string OfImage = "it was made from an image";
 
@@ -148,6 +151,7 @@ public sealed record Roster(
         { UpdateStatus: null } => NoAgent,
         { Patches.Gaps: not null } => NoFixes,
         _ when WasChecked(guest.UpdateStatus, guest.Standing) => null,
+        _ when GuestAgents.IsNoAlert(guest) => NoGuestAgent,
         _ => ViewVerdicts.WhyUnknown(guest),
     };
 

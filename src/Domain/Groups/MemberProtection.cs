@@ -12,7 +12,7 @@ public static class MemberProtection
     /// <param name="asked">The fields of a request or schedule; null for none.</param>
     public static ProtectionGap? Gap(this FleetMember member, IReadOnlyDictionary<string, Protection> scopes, Protection? asked = null)
     {
-        if (scopes.Count is 0 && asked is null)
+        if (scopes.Count is 0 && asked is null && member.Target.Guest is not { AgentlessVm: true })
         {
             return null;
         }

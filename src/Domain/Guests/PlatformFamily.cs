@@ -62,6 +62,10 @@ public static class PlatformFamilies
     public static PlatformFamily OfId(string? id) => id?.ToLowerInvariant() switch
     {
         "debian" or "ubuntu" or "devuan" or "raspbian" or "kali" or "linuxmint" => PlatformFamily.Debian,
+
+        // A guest agent does not tell ID_LIKE.
+        "pop" or "zorin" or "elementary" or "neon" or "parrot" or "deepin" or "pureos" or "trisquel" or "tuxedo" => PlatformFamily.Debian,
+        "cloudlinux" or "eurolinux" or "miraclelinux" or "scientific" or "virtuozzo" => PlatformFamily.Rhel,
         "rhel" or "centos" or "rocky" or "almalinux" or "ol" or "fedora" or "amzn" or "openeuler" or "anolis" or "alinux" or "tencentos" or "opencloudos" => PlatformFamily.Rhel,
         "suse" or "opensuse" or "opensuse-leap" or "opensuse-tumbleweed" or "opensuse-slowroll" or "sles" or "sled" or "sles_sap" => PlatformFamily.Suse,
         "arch" or "archlinux" or "archarm" or "manjaro" or "endeavouros" or "cachyos" or "artix" or "garuda" => PlatformFamily.Arch,

@@ -34,7 +34,7 @@ public sealed partial record FailureAdvice(string Cause, string Cure, FailureHel
     private static readonly FailureAdvice NoAgent = new(
         "can't be reached: its host's agent is not connected", "Run on the host: systemctl status nannyagent.");
     private static readonly FailureAdvice NoInsideAgent = new(
-        "is a VM without an agent", "Install the agent inside it, or turn on its QEMU guest agent and allow updates through that.");
+        "is a VM without an agent", "Install the agent in it, or allow its QEMU guest agent in the guest settings.");
     private static readonly FailureAdvice NotKnown = new(
         "has an operating system that was not recognised", "Choose its OS family: \"Edit\" on its page.");
     private static readonly FailureAdvice Busy = new("is busy with a backup, snapshot or migration", "Wait until that has ended.");
@@ -136,9 +136,17 @@ public sealed partial record FailureAdvice(string Cause, string Cure, FailureHel
         ["unsupported-system"] = NotKnown,
         ["os-unread"] = new("has not reported its operating system yet", "Try again in a minute."),
         ["requires-agent"] = NoInsideAgent,
-        ["no-guest-agent"] = NoInsideAgent,
+        ["checks-only"] = new(
+            "may only be checked through its QEMU guest agent", "Install the agent in it, or allow updates in the guest settings."),
+        ["not-covered"] = new("runs a system that is not updated from here", "Update it with its own tools. Its page says more."),
+        ["no-guest-agent"] = new(
+            "has its QEMU guest agent switched off",
+            "Switch it on in the VM's options in Proxmox VE, and stop and start the VM. Or install the agent in the VM."),
+        ["vm-frozen"] = new(
+            "has frozen file systems", "Wait for its backup. If none runs, thaw them on its host: qm guest cmd VMID fsfreeze-thaw."),
         ["guest-agent-silent"] = new(
-            "has a QEMU guest agent that does not answer", "Check in the VM that it runs: systemctl status qemu-guest-agent."),
+            "has a QEMU guest agent that does not answer",
+            "Install qemu-guest-agent in the VM, and check that it runs: systemctl status qemu-guest-agent."),
         ["guest-exec-forbidden"] = new(
             "has a QEMU guest agent that is not allowed to run commands",
             "Allow guest-exec in its configuration, or install the agent inside."),

@@ -1,3 +1,4 @@
+using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Operations;
@@ -32,9 +33,12 @@ public static class LaterLooks
             return null;
         }
 
-        var hasNothingToDo = ShowsNothing(target, care) && !LacksKeptSnapshot(target, care);
+        var hasNothingToDo = (ShowsNothing(target, care) || NotAllowed(target) is not null) && !LacksKeptSnapshot(target, care);
         return hasNothingToDo ? null : care.LookAt;
     }
+
+    /// <summary>Why no probe may run in a VM any more; null for any other target.</summary>
+    public static Refusal? NotAllowed(Target target) => target.Guest is { } guest ? GuestAgents.Refused(guest, changes: false) : null;
 
     /// <summary>True for a guest that is worse and does not run. One that was well may have stopped by the update's fault.</summary>
     public static bool ShowsNothing(Target target, Aftercare care) => care.IsWorse && target.Guest is { Status: not GuestStatus.Running };

@@ -40,7 +40,7 @@ public static class ProtectionGaps
     /// <param name="vm">The VM around that machine; null when there is none.</param>
     public static ProtectionGap? Of(Protection ofScopes, Protection? asked, Target updated, Target? vm = null)
     {
-        var policy = asked?.Over(ofScopes) ?? ofScopes;
+        var policy = GuestAgents.WithSnapshot(asked?.Over(ofScopes) ?? ofScopes, updated.Guest, updated.Node);
         var outside = vm ?? updated;
         if (!IsUpdatedFromHere(updated) || Find(policy, updated, outside) is not { } obstacle)
         {
@@ -111,7 +111,7 @@ public static class ProtectionGaps
             return true;
         }
 
-        var isReachable = guest.Type is GuestType.Lxc || guest.AgentlessVm || guest.Agent is not null;
+        var isReachable = guest.Agent is not null || GuestAgents.LeftOut(guest, changes: true) is null;
         return isReachable && guest is { Template: false, DeletedAt: null, ReplacedBy: null, IsImage: false };
     }
 

@@ -1,7 +1,7 @@
+using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Targets;
-using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Protocol.Protections;
 
@@ -78,11 +78,12 @@ public static class ProtectionScopes
             policy = (policy ?? new()).Over(Of(scopes, guest, groups));
         }
 
-        if (operation.Mode is not PatchMode.Apply || policy is null)
+        if (operation.Mode is not PatchMode.Apply)
         {
             return entry;
         }
 
+        policy = GuestAgents.WithSnapshot(policy ?? new(), target.Guest, target.Node);
         if (!policy.Saves() && policy.Probes is null or [])
         {
             return entry;
@@ -123,7 +124,7 @@ public static class ProtectionScopes
     {
         // The server waits a quarter of an hour for a restart.
         const int MostTries = 10;
-        if (target.IsHost || target.Guest is { Type: GuestType.Qemu, AgentlessVm: false })
+        if (target.IsHost || (target.Guest is { } guest && !GuestAgents.TakesCommands(guest)))
         {
             return null;
         }

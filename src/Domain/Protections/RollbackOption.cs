@@ -67,7 +67,7 @@ public sealed record RollbackOption(RestorePoint Point, OperationRecord? Update,
     public OutboxEntry Prepare(JobId id, Target target, string requestedBy, DateTimeOffset now)
     {
         var guest = target.Guest!;
-        var isOutside = guest is { Type: GuestType.Qemu, AgentlessVm: false };
+        var isOutside = !GuestAgents.TakesCommands(guest);
         var order = new ProtectionOrder(Update?.Protection ?? new(), requestedBy)
         {
             Address = guest.IpAddress,

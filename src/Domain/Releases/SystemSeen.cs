@@ -14,7 +14,19 @@ public sealed record SystemSeen(
 {
     /// <summary>The release of a guest; null when nobody has read its system. What its host reads now goes before a check's word.</summary>
     public static ReleaseSupport? ReleaseOf(GuestSeen guest, SystemSeen? ofCheck) =>
-        ReleaseTable.Of(guest.Os ?? ofCheck?.AsOsRelease(), pveVersion: null, ofCheck?.BackupServer);
+        ReleaseTable.Of(Of(guest, ofCheck), pveVersion: null, ofCheck?.BackupServer);
+
+    /// <summary>The system of a guest. A guest agent does not tell the end of support, which a check of the same release has read.</summary>
+    public static OsRelease? Of(GuestSeen guest, SystemSeen? ofCheck)
+    {
+        var checkedSystem = ofCheck?.AsOsRelease();
+        if (guest is { Type: GuestType.Qemu, Os: { } said } && said.Id == checkedSystem?.Id && said.VersionId == checkedSystem.VersionId)
+        {
+            return said with { SupportEnd = checkedSystem.SupportEnd };
+        }
+
+        return guest.Os ?? checkedSystem;
+    }
 
     /// <summary>The release of a host or machine. Only a check tells of the Backup Server beside an older agent.</summary>
     public static ReleaseSupport? ReleaseOf(HostSeen? host, string? pveVersion, SystemSeen? ofCheck) =>

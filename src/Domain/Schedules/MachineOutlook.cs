@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using NannyOrleans.Domain.Agents;
+using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Verdicts;
@@ -66,7 +67,7 @@ public sealed record MachineOutlook(string Id, string Name, OutlookKind Kind, st
             var reason = target.Reason!;
             var cause = reason.Code switch
             {
-                "requires-agent" => "this VM has no agent",
+                GuestAgents.RequiresAgent when row is not GuestRow { NotCovered: not null } => "this VM has no agent",
                 "not-running" => "it is not running",
                 _ when gap?.Message == reason.Message => gap.Cause,
                 _ => reason.Message.TrimEnd('.'),
@@ -100,6 +101,7 @@ public sealed record MachineOutlook(string Id, string Name, OutlookKind Kind, st
             method ??= ProtectionMethod.SnapshotOrBackup;
         }
 
+        method ??= GuestAgents.WithSnapshot(new(), member.Target.Guest, member.Target.Node).Method;
         return method switch
         {
             ProtectionMethod.SnapshotOrBackup when guest.Guest?.Seen.NoSnapshot is not null =>

@@ -1,4 +1,5 @@
 using NannyOrleans.Domain.Agents;
+using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Operations;
@@ -109,6 +110,11 @@ public static class RunTargets
 
         // A machine whose system is not known can still be restarted.
         var cannotPatch = schedule.Action is ScheduleAction.Reboot ? null : route.Refusal;
+        if (schedule.Action is not ScheduleAction.Reboot && machine.Guest is { } guest)
+        {
+            cannotPatch ??= GuestAgents.LeftOut(guest, changes: schedule.Action is not ScheduleAction.Check);
+        }
+
         var isWorse = schedule.Action is ScheduleAction.Check ? null : LaterLooks.CareOf(machine)?.LeftAlone(member.Name);
         return target.Skip(NotAllowed(schedule, source, member) ?? isWorse ?? Unfit(schedule, machine) ?? cannotPatch);
     }

@@ -9,10 +9,6 @@ namespace NannyOrleans.Domain.Targets;
 /// <summary>The decisions about one guest.</summary>
 public static class GuestMachine
 {
-    /// <summary>What speaks against patching a VM from outside.</summary>
-    public const string AgentlessVmWarning =
-        "Updating a VM from outside is not recommended: there is no shell as in a container, and there are risks of corruption or state inconsistency. Install the agent inside the VM and update it like any other machine.";
-
     /// <summary>Says which family's script patches the guest and which node runs it, or why it can't be patched from outside.</summary>
     /// <param name="node">The node it is on.</param>
     /// <param name="guest">The guest as it is known.</param>
@@ -23,16 +19,14 @@ public static class GuestMachine
         { ReplacedBy: not null } => Replaced(guest)!,
         { IsImage: true } => ImageContainers.Refused(guest.Vmid, guest.Id),
         { Seen.HasNoShell: true } => ImageContainers.WithoutShell(guest.Vmid),
-        { Type: GuestType.Qemu, AgentlessVm: false } => new Refusal("requires-agent", $"VM {guest.Vmid} is not updated through its QEMU guest agent unless that is allowed for it (agentless_vm). {AgentlessVmWarning}"),
-        { Type: GuestType.Qemu, Seen.QemuAgent: false } => new Refusal(
-            "no-guest-agent", $"The QEMU guest agent of VM {guest.Vmid} is not switched on in its configuration, so the VM can't be updated through it."),
+        _ when GuestAgents.Refused(guest, changes: false) is { } refusal => refusal,
         { PlatformFamily: PlatformFamily.Unknown, Seen.Os: not { Id.Length: > 0 } } => new Refusal(
             "unknown-family", $"The distribution of {Called(guest)} is not known{(guest.Problem is { } why ? $" ({why})" : string.Empty)}. {PatchRoutes.FamilyCure(guest.Id)}"),
         _ => new PatchRoute(node, guest.Vmid, guest.Name, guest.PlatformFamily)
         {
             Type = guest.Type,
-            OsId = guest.Seen.Os?.Id,
-            OsVersion = guest.Seen.Os?.VersionId,
+            OsId = GuestAgents.SystemOf(guest.Seen, guest.Patches)?.Id,
+            OsVersion = GuestAgents.SystemOf(guest.Seen, guest.Patches)?.VersionId,
             Target = guest.Id,
             WholeUpdate = guest.PlatformFamily is PlatformFamily.Unknown && guest.Seen.Os is { } os ? WholeSystems.UpdateOf(os) : null,
         },

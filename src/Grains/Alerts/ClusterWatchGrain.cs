@@ -92,7 +92,7 @@ internal sealed class ClusterWatchGrain(IComplianceHistory history) : Grain, ICl
             .. alerts.OfVerdicts(search.Now),
         ];
 
-        if (!id.IsMachine && search.Groups.Protections.Count > 0)
+        if (!id.IsMachine && (search.Groups.Protections.Count > 0 || search.Groups.GuestSettings is not null))
         {
             var members = await GrainFactory.ReadMembers(search.Groups.Rules, [id]);
             present.AddRange(ProtectionAlerts.Of(id, members, search.Groups.Protections));

@@ -27,6 +27,11 @@ public static class AftercareStart
             return new Refusal(JobCode.ContainerNotRunning, $"{target.Guest!.Name} is not running, so it can't be probed.");
         }
 
+        if (LaterLooks.NotAllowed(target) is { } notAllowed)
+        {
+            return notAllowed;
+        }
+
         var update = await grains.GetGrain<IOperationGrain>(care.Update.Value).Get();
         if (update is not null && (target.Guest?.Id ?? target.Machine?.Vm?.Guest) is { } guest)
         {

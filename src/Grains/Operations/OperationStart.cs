@@ -1,5 +1,6 @@
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
+using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Exceptions;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Nodes;
@@ -126,6 +127,11 @@ public static class OperationStart
     /// <summary>Gives an update that has waited the holds and the protection of now. Null while its machine can't be read.</summary>
     public static async Task<Outcome<OutboxEntry>?> ReadRulesAgain(this IGrainFactory grains, PatchSettings settings, OutboxEntry waited)
     {
+        if (waited.Job is PatchVm)
+        {
+            return await grains.ReadRulesOfVm(settings, waited);
+        }
+
         var entry = waited.AsAsked();
         var rules = await settings.For(ExceptionTarget.Of(entry.Operation));
         var isOfApplications = ApplicationRules.IsOfApplications(entry.Operation);
@@ -177,9 +183,36 @@ public static class OperationStart
     public static INodeGrain NodeOf(this IGrainFactory grains, OperationRecord operation) =>
         grains.GetGrain<INodeGrain>(new NodeKey(operation.Cluster, operation.Node).ToString());
 
+    // Its permission may have been taken back, and one that can't be read is none.
+    private static async Task<Outcome<OutboxEntry>?> ReadRulesOfVm(this IGrainFactory grains, PatchSettings settings, OutboxEntry waited)
+    {
+        var operation = waited.Operation;
+        if (await grains.Find(operation.Target, Sight.All) is [var target])
+        {
+            return await grains.AddRules(waited.AsAsked(), target, await settings.For(ExceptionTarget.Of(operation)));
+        }
+
+        if (await grains.HasUnreadNode([operation.Cluster]))
+        {
+            return null;
+        }
+
+        return new Refusal(JobCode.NotOnNode, $"{operation.Name} is not known any more, so nothing is run in it.");
+    }
+
     private static async Task<Outcome<OutboxEntry>> AddRules(
         this IGrainFactory grains, OutboxEntry entry, Target target, PatchSettings.Answers rules)
     {
+        if (entry.Job is PatchVm job && target.Guest is { } vm)
+        {
+            if (GuestAgents.Refused(vm, changes: job.Mode is PatchMode.Apply) is { } notAllowed)
+            {
+                return notAllowed;
+            }
+
+            entry = entry with { Job = job with { AsksSystem = GuestAgents.AsksSystem(vm) } };
+        }
+
         var groups = await grains.GroupsOf(rules.Groups.Rules, target);
         var never = ProtectionScopes.NeverRestarted(rules.Groups.Protections, target, groups);
         entry = entry.WithServiceRestart(rules.Groups.Rules.RestartsServices(groups), never);

@@ -12,6 +12,7 @@ using NannyOrleans.Agent.Tests.Support;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Protocol.Protections;
+using Credentials = NannyOrleans.Agent.Connection.Credentials;
 
 namespace NannyOrleans.Agent.Tests.Jobs;
 

@@ -72,7 +72,7 @@ public sealed class CtlCommandTests(SharedServer shared) : IDisposable
         Assert.Contains("a-late: /var is full. Free some space. df -h and df -i show what is full.", patch.Lines);
         Assert.Matches(@"a-new .* up to date", patch.Log);
         Assert.Matches(@"a-vm .* skipped .* requires-agent", patch.Log);
-        Assert.Contains("Not updated: a-vm. Install the agent in a VM to update it.", patch.Lines);
+        Assert.Contains("Not updated: a-vm. Install the agent in a Linux VM, or allow updates through its QEMU guest agent.", patch.Lines);
         Assert.DoesNotContain("b-other", patch.Log, StringComparison.Ordinal);
         Assert.True(host.HasNoJob());
 

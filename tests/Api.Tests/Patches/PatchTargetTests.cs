@@ -61,7 +61,7 @@ public sealed class PatchTargetTests(SharedServer shared)
 
         var allowed = (await shared.Admin.Patch($"/api/agents/{id}", """{"agentless_vm":true}""")).Is(200);
         Assert.True(allowed.Json.GetProperty("agentless_vm").GetBoolean());
-        Assert.Contains("not recommended", allowed.Text("agentless_vm_warning"), StringComparison.Ordinal);
+        Assert.Contains("An agent inside is recommended", allowed.Text("agentless_vm_warning"), StringComparison.Ordinal);
         (await Order(Some.Order(id))).Is(202);
         var job = await host.NextJob<PatchVm>();
         Assert.Equal((vm.Vmid, 900), (job.Vmid, job.WaitSeconds));

@@ -77,11 +77,10 @@ public sealed class GuestTests
     }
 
     [Fact]
-    public void A_VM_that_is_not_patched_from_outside_says_what_would_allow_it_and_what_speaks_against_it()
+    public void A_VM_that_is_not_patched_from_outside_says_the_two_ways()
     {
         var why = Route(Container() with { Type = GuestType.Qemu }).Refusal!.Message;
-        Assert.Contains("unless that is allowed for it (agentless_vm)", why, StringComparison.Ordinal);
-        Assert.EndsWith(GuestMachine.AgentlessVmWarning, why, StringComparison.Ordinal);
+        Assert.EndsWith("Install the agent in it, or allow its QEMU guest agent in the guest settings.", why, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -58,7 +58,8 @@ internal static class AgentRows
         row is GuestRow ? $"/guests/{Uri.EscapeDataString(row.Id)}" : $"/agents/{Uri.EscapeDataString(row.Id)}";
 
     /// <summary>Whether anything can be done with it from here.</summary>
-    public static bool IsManaged(AgentRow row) => row is not GuestRow { ProxmoxType: "qemu", AgentlessVm: not true, VmAgent: null };
+    public static bool IsManaged(AgentRow row) =>
+        row is not (GuestRow { GuestAgent: "off", VmAgent: null } or GuestRow { NotCovered: not null });
 
     /// <summary>Rows from the first-th on, of those that a query selects: read by pages, which is how the API has them.</summary>
     /// <param name="client">The API.</param>

@@ -10,7 +10,8 @@ internal static class UpdateWords
     /// <summary>Why the list is empty. That is not always good news.</summary>
     public static string WhyNone(AgentRow row) => row switch
     {
-        GuestRow { ProxmoxType: "qemu", AgentlessVm: not true, VmAgent: null } => "Install the agent to update this VM.",
+        GuestRow { NotCovered: not null } => "Its system is not updated from here.",
+        GuestRow { GuestAgent: "off", VmAgent: null } => "Install the agent to update this VM, or allow its QEMU guest agent.",
         GuestRow { UpdateImage: false } => "It was made from an image, so it is not updated. “Edit…” can change that.",
         { UpdateStatus: null } => "Its updates are not checked here.",
         { UpdateStatus: "up-to-date", OtherUpdateStatus: "unknown" } => "No package updates. Other updates are not checked.",
