@@ -24,6 +24,9 @@ internal abstract class PlayedFleet
     /// <summary>What the probes of a protected update, or of a later look, find on the machine of this name.</summary>
     public Func<string, Job, Evidence?> Probes { get; set; } = (_, _) => null;
 
+    /// <summary>Plays a job of the machine of this name in the place of its packages; null leaves it to those.</summary>
+    public Func<string, Job, Task<JobReport>?> OtherSources { get; set; } = (_, _) => null;
+
     /// <summary>The services of all machines, and what scripts find beside packages.</summary>
     public PlayedServices OldCode { get; } = new();
 

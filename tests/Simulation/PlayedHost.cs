@@ -89,6 +89,11 @@ internal sealed class PlayedHost(PlayedFleet fleet, NodeKey key, int members, Gu
     private async Task<JobReport> RunWithServices(Job job)
     {
         var name = Guests.FirstOrDefault(guest => guest.Vmid == job.Target)?.Name ?? key.Node.Value;
+        if (fleet.OtherSources(name, job) is { } played)
+        {
+            return await played;
+        }
+
         return fleet.OldCode.After(name, job, await Run(job), canRestart: Capabilities?.Contains(Capability.ServiceRestarts) is true);
     }
 

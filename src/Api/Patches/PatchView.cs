@@ -1,5 +1,7 @@
 using NannyOrleans.Domain;
+using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Operations;
+using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Domain.Targets;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Protocol.Protections;
@@ -154,6 +156,9 @@ public sealed record PatchView : PatchOptions
     /// <summary>The address of the helper script that it may run; null for none. Command lines are only in the audit log.</summary>
     public string? HelperScript { get; init; }
 
+    /// <summary>Of a dry run: applications that an installation runs although their newest version is not known; null for none.</summary>
+    public IReadOnlyList<ApplicationSeen>? WithoutVersion { get; init; }
+
     /// <summary>Whether the target is a Proxmox VE host, whose services are never restarted one by one.</summary>
     public bool OnHost { get; init; }
 
@@ -235,6 +240,7 @@ public sealed record PatchView : PatchOptions
             SecurityLeftOpen = operation.Findings?.SecurityLeftOpen,
             NewConfigFiles = lasting?.NewConfigFiles,
             HelperScript = operation.Applications?.Orders.FirstOrDefault(order => order.Address is not null)?.Address,
+            WithoutVersion = dryRun && RunPlans.WithoutVersion(operation) is [_, ..] unversioned ? unversioned : null,
             OnHost = operation.IsOfHost,
             Reason = operation.Reason,
             Diagnosis = OperationTarget.ChecksAfter(operation)?.Value,

@@ -19,7 +19,8 @@ internal static class HoldCommands
     {
         var packages = CommandLine.WithoutOptions(new("PACKAGE")
         {
-            Description = "Packages, or quoted patterns such as 'postgresql-*'. Without any: lists held packages.",
+            Description = "Packages, quoted patterns such as 'postgresql-*', compose:PROJECT/SERVICE or application:NAME. "
+                + "Without any: lists held packages.",
             HelpName = "PACKAGE",
             Arity = ArgumentArity.ZeroOrMore,
         });
@@ -51,17 +52,18 @@ internal static class HoldCommands
 
             // A package without a pending update can be held too, so this is only a warning.
             var machines = await where.Read(parsed, server, cancellation);
-            await KnownNames.WarnOfPackages(server, names, machines, cancellation);
+            await KnownNames.WarnOfPackages(server, [.. names.Select(HeldNames.Read)], machines, cancellation);
             return await Several.Do(machines, machine => machine.Name, async machine =>
             {
-                await server.Post<JsonObject>(Path, new JsonObject
+                var hold = await server.Post<JsonObject>(Path, new JsonObject
                 {
                     ["agent_id"] = machine.Id,
                     ["package_names"] = new JsonArray([.. names.Select(name => JsonValue.Create(name))]),
                     ["reason"] = parsed.GetValue(reason),
                     ["expires_at"] = end is null ? null : Times.ForServer(end.At),
                 }, cancellation);
-                return $"{string.Join(", ", names)} held on {machine.Name}{(end is null ? string.Empty : $" until {end.InWords()}")}.";
+                var held = string.Join(", ", hold["package_names"] is null ? names : Names(hold));
+                return $"{held} held on {machine.Name}{(end is null ? string.Empty : $" until {end.InWords()}")}.";
             });
         }));
         return command;
@@ -83,8 +85,9 @@ internal static class HoldCommands
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
             Consent.MustBePossible(parsed);
-            var names = parsed.GetValue(packages)!;
             var all = await Held(server, parsed, where, cancellation);
+            var known = all.SelectMany(one => Names(one.Row)).ToHashSet();
+            string[] names = [.. parsed.GetValue(packages)!.Select(name => known.Contains(name) ? name : HeldNames.Read(name))];
             var held = all.Where(one => Names(one.Row).Intersect(names).Any()).ToArray();
             if (names.FirstOrDefault(name => !held.Any(one => Names(one.Row).Contains(name))) is { } unknown)
             {

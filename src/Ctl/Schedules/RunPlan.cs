@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using NannyOrleans.Ctl.Listings;
+using NannyOrleans.Ctl.Tasks;
 
 namespace NannyOrleans.Ctl.Schedules;
 
@@ -33,16 +34,9 @@ internal static class RunPlan
             plan = await call.Get<JsonObject>($"api/patches/{id}");
         }
 
-        var installed = (plan?["packages"]?.AsArray() ?? []).Select(package => Change(package!));
-        var removed = (plan?["packages_removed"]?.AsArray() ?? []).Select(package => $"{package} is removed");
-        var changes = installed.Concat(removed).DefaultIfEmpty("no packages");
-        return changes.Select(change => $"  {Safe.Line(change)}").Prepend(Safe.Line($"{target["name"]}:"));
-    }
-
-    private static string Change(JsonNode package)
-    {
-        var change = $"{package["name"]} {Listing.Plain(package["from"]) ?? "(new)"} -> {package["to"]}";
-        return Listing.Plain(package["security"]) is "true" ? $"{change} (security)" : change;
+        var check = new TaskSeen(plan ?? []);
+        var title = check.Source is null ? $"{target["name"]}:" : $"{target["name"]} ({check.Source}):";
+        return PlanLines.Of(check).DefaultIfEmpty("no packages").Select(change => $"  {Safe.Line(change)}").Prepend(Safe.Line(title));
     }
 
     private static string Time(JsonNode? value) => Times.Exact(Times.Read(value)!.Value, TimeForm.Minute);

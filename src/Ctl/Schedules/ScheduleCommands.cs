@@ -3,6 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using NannyOrleans.Ctl.Listings;
 using NannyOrleans.Ctl.Protections;
+using NannyOrleans.Ctl.Tasks;
 
 namespace NannyOrleans.Ctl.Schedules;
 
@@ -13,7 +14,8 @@ internal static class ScheduleCommands
     private static readonly Column Start = Column.Of("start") with { Time = TimeForm.Minute };
     private static readonly Column[] Machines =
     [
-        Column.Of("name"), Column.Of("status") with { IsState = true }, Column.Of("packages", 1), Column.Of("untested", 2),
+        Column.Of("name") with { Words = row => new TaskSeen(row).Title },
+        Column.Of("status") with { IsState = true }, Column.Of("packages", 1), Column.Of("untested", 2),
         new("reason", row => row["reason"]?["message"]),
     ];
 
@@ -68,6 +70,7 @@ internal static class ScheduleCommands
         fields.Text("--follows", "Install only what this other schedule has tested.", "SCHEDULE", "follows", "schedule");
         fields.Number("--after-days", "The days that a version must have run there; 3 without it.", "N", "follows", "days");
         fields.Number("--max-failures", "The most machines that may have failed there; 0 without it.", "N", "follows", "max_failures");
+        var sources = fields.List("--source", PatchOptions.SourceHelp, "SOURCE", "options", "sources");
         fields.Flag("--security", "Only security updates.", true, "options", "security_only");
         fields.Flag("--restart-services", "Restart the services that run old code; not on hosts.", true, "options", "restart_services");
         fields.List("--exclude", "A package or pattern to skip; may be repeated.", "PACKAGE", "options", "exclusions");
@@ -80,6 +83,11 @@ internal static class ScheduleCommands
         };
         return Schedules.Set(fields, async (call, name, path, spec, exists) =>
         {
+            if (call.Parsed.GetResult(sources) is { Implicit: false })
+            {
+                spec["options"]!.AsObject().Remove("source");
+            }
+
             foreach (var pair in (call.Parsed.GetValue(options) ?? []).Select(text => text.Split('=', 2)))
             {
                 spec["options"] ??= new JsonObject();

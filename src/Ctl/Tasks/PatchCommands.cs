@@ -5,6 +5,7 @@ using NannyOrleans.Ctl.Listings;
 using NannyOrleans.Ctl.Machines;
 using NannyOrleans.Ctl.Protections;
 using NannyOrleans.Ctl.Typos;
+using Spectre.Console;
 
 namespace NannyOrleans.Ctl.Tasks;
 
@@ -12,6 +13,8 @@ namespace NannyOrleans.Ctl.Tasks;
 internal static class PatchCommands
 {
     private static readonly Column Name = new("machine", row => row["name"]);
+
+    private static readonly Column Source = new("source", row => new TaskSeen(row).Source ?? "packages");
 
     private static readonly Column Updates = new("updates", row => new TaskSeen(row).Updates)
     {
@@ -61,11 +64,12 @@ internal static class PatchCommands
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
             var chosen = await machines.Read(parsed, server, cancellation);
-            var tasks = await Look(server, TaskWait.OnStandardError(), (ids, areContainers) => updates.Check(parsed, ids, areContainers),
+            var tasks = await Look(
+                server, TaskWait.OnStandardError(), (ids, areContainers) => updates.Check(parsed, ids, areContainers, chosen is [_]),
                 chosen, cancellation);
             await KnownNames.WarnOfPackages(server, updates.Named(parsed), chosen, cancellation);
             var listing = Listing.For(parsed);
-            listing.Write(Found, [.. tasks.Select(task => task.Row)], string.Empty);
+            listing.Write(WithSource(Found, tasks), [.. tasks.Select(task => task.Row)], string.Empty);
             TaskSeen.Explain(listing, tasks);
             return TaskSeen.ExitCode(tasks, task => task.IsGood);
         }));
@@ -99,13 +103,22 @@ internal static class PatchCommands
             }
 
             var checks = await Look(
-                server, progress, (ids, areContainers) => updates.Check(parsed, ids, areContainers), chosen, cancellation);
+                server, progress, (ids, areContainers) => updates.Check(parsed, ids, areContainers, chosen is [_]), chosen, cancellation);
             await KnownNames.WarnOfPackages(server, updates.Named(parsed), chosen, cancellation);
             var due = checks.Where(check => check is { IsGood: true, HasWork: true }).ToArray();
             if (due.Length > 0)
             {
                 // What will happen is no result: whoever reads json gets that alone.
-                new Listing(progress.Screen, OutputForm.Table, null).Write(Found, [.. checks.Select(check => check.Row)], string.Empty);
+                new Listing(progress.Screen, OutputForm.Table, null)
+                    .Write(WithSource(Found, checks), [.. checks.Select(check => check.Row)], string.Empty);
+                foreach (var check in due.Where(check => check.Source is not null))
+                {
+                    foreach (var line in PlanLines.Of(check))
+                    {
+                        progress.Screen.WriteLine(Safe.Line($"{check.Name}: {line}"));
+                    }
+                }
+
                 if (!Consent.IsGiven(parsed, Question(due)))
                 {
                     return ExitCodes.Failed;
@@ -115,21 +128,22 @@ internal static class PatchCommands
             IReadOnlyList<TaskSeen> ended = [];
             if (due.Length > 0)
             {
-                var order = updates.Install(parsed, due.ToDictionary(check => check.Machine, check => check.Id!));
-                var batch =
-                    await TaskBatch.Start(server, order, due.ToDictionary(check => check.Machine, check => check.Name), cancellation);
-                var what = $"Installing updates on {Sentences.Count(due.Length, "machine")}";
+                var byMachine = due.GroupBy(check => check.Machine).ToArray();
+                var plans = byMachine.ToDictionary(own => own.Key, own => string.Join(',', own.Select(check => check.Id)));
+                var names = byMachine.ToDictionary(own => own.Key, own => own.First().Name);
+                var batch = await TaskBatch.Start(server, updates.Install(parsed, plans), names, cancellation);
+                var what = $"Installing updates on {Sentences.Count(names.Count, "machine")}";
                 ended = await (parsed.GetValue(wait) ? batch.ToItsEnd(progress, what, cancellation) : batch.UntilBegun(cancellation));
             }
 
             var all = checks.Except(due).Concat(ended).OrderBy(task => task.Name, StringComparer.OrdinalIgnoreCase).ToArray();
             var listing = Listing.For(parsed);
-            listing.Write(Done, [.. all.Select(task => task.Row)], string.Empty);
+            listing.Write(WithSource(Done, all), [.. all.Select(task => task.Row)], string.Empty);
             TaskSeen.Explain(listing, all);
             await GapLines.AfterRefusals(server, listing, all, cancellation);
             if (all.FirstOrDefault(task => task is { Status: "failed", Id: not null, Why: not "no-protection" }) is { } failed)
             {
-                listing.Say($"To see the output of {failed.Name}: nannyctl task {failed.Id}");
+                listing.Say($"To see the output of {failed.Title}: nannyctl task {failed.Id}");
             }
 
             if (all.Any(task => !task.IsOver))
@@ -155,6 +169,12 @@ internal static class PatchCommands
             found.AddRange(await LookAtOnce(server, progress, ids => order(ids, kind.Key), [.. kind], cancellation));
         }
 
+        // A machine without the source is only named where no machine has it.
+        if (found.Exists(task => task.Why is not "source-not-there"))
+        {
+            found.RemoveAll(task => task.Why is "source-not-there");
+        }
+
         return [.. found.OrderBy(task => task.Name, StringComparer.OrdinalIgnoreCase)];
     }
 
@@ -173,9 +193,12 @@ internal static class PatchCommands
         return [.. checks, .. silent];
     }
 
+    private static Column[] WithSource(Column[] columns, IEnumerable<TaskSeen> tasks) =>
+        tasks.Any(task => task.Source is not null) ? [columns[0], Source, .. columns[1..]] : columns;
+
     private static string Question(TaskSeen[] due)
     {
-        var work = $"Install {Sentences.Count(due.Sum(check => check.Updates ?? 0), "update")}";
+        var work = $"Install {Sentences.Count(due.Sum(check => (check.Updates ?? 0) + check.WithoutVersion.Length), "update")}";
         var removals = due.Sum(check => check.Removals);
         if (removals > 0)
         {
@@ -187,7 +210,7 @@ internal static class PatchCommands
             work += " and restart the services that run old code";
         }
 
-        return $"{work} on {Sentences.Count(due.Length, "machine")}?";
+        return $"{work} on {Sentences.Count(due.DistinctBy(check => check.Machine).Count(), "machine")}?";
     }
 
     private static string SecurityWords(TaskSeen task) => task switch
@@ -208,6 +231,8 @@ internal static class PatchCommands
     private static string WithoutWork(TaskSeen check) => check switch
     {
         { LeavesOpen: true } => "security updates left open",
+        { Source: not null } when check.Row["gaps"] is JsonArray { Count: > 0 } => "not all checked",
+        { Source: not null } => "nothing to install",
         _ when check.Row["gaps"] is JsonArray { Count: > 0 } => "not checked: fixes can't arrive",
         { RunsOldCode: true } => "nothing to install",
         _ => "up to date",

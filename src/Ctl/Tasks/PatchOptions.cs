@@ -9,6 +9,10 @@ namespace NannyOrleans.Ctl.Tasks;
 /// <summary>Which updates are meant, as options and as the API's fields.</summary>
 internal sealed class PatchOptions
 {
+    /// <summary>The description of <c>--source</c>.</summary>
+    public const string SourceHelp =
+        "packages (the default), compose, podman, application, applications (those three) or all; may be repeated.";
+
     private readonly Option<bool> security = new("--security") { Description = "Only security updates.", Arity = ArgumentArity.Zero };
 
     private readonly Option<string[]> exclusions = new("--exclude", "--skip")
@@ -47,9 +51,9 @@ internal sealed class PatchOptions
         HelpName = "METHOD",
     };
 
-    private readonly Option<string?> source = new("--source")
+    private readonly Option<string[]> source = new("--source")
     {
-        Description = "The source of the updates. Default: packages.",
+        Description = SourceHelp,
         HelpName = "SOURCE",
     };
 
@@ -82,9 +86,14 @@ internal sealed class PatchOptions
     }
 
     /// <summary>The request for a check of many machines, all containers or none of them.</summary>
-    public JsonObject Check(ParseResult parsed, IEnumerable<string> machines, bool areContainers)
+    /// <param name="parsed">The command line.</param>
+    /// <param name="machines">Their ids.</param>
+    /// <param name="areContainers">Whether they are containers.</param>
+    /// <param name="isOneMachine">Whether the whole command is about one machine.</param>
+    public JsonObject Check(ParseResult parsed, IEnumerable<string> machines, bool areContainers, bool isOneMachine)
     {
         var check = PlainCheck(parsed, machines, areContainers);
+        AddSources(check, parsed.GetValue(source) ?? [], isOneMachine);
 
         // A server of an earlier release refuses the field. The installation takes it from its plan.
         if (parsed.GetValue(restartServices))
@@ -103,17 +112,29 @@ internal sealed class PatchOptions
     /// <summary>The request to install at a later time. It takes what is pending then, which a check of today can't list.</summary>
     public JsonObject InstallLater(ParseResult parsed, IReadOnlyList<Machine> machines, DateTimeOffset at)
     {
-        var order = Check(parsed, machines.Select(machine => machine.Id), machines.Any(machine => machine.IsContainer));
+        var order = Check(parsed, machines.Select(machine => machine.Id), machines.Any(machine => machine.IsContainer), machines is [_]);
         order["mode"] = "apply";
         order["start_at"] = Times.ForServer(at);
         return order;
+    }
+
+    // With source, a machine is asked although no check has found that source in it. With sources, it gets those that it has.
+    private static void AddSources(JsonObject order, string[] typed, bool isOneMachine)
+    {
+        if (typed is ["packages"] || (typed is [_] && isOneMachine))
+        {
+            order["source"] = typed[0];
+        }
+        else if (typed.Length > 0)
+        {
+            order["sources"] = new JsonArray([.. typed.Select(name => JsonValue.Create(name))]);
+        }
     }
 
     private JsonObject PlainCheck(ParseResult parsed, IEnumerable<string> machines, bool areContainers) => new()
     {
         ["agent_ids"] = new JsonArray([.. machines.Select(id => JsonValue.Create(id))]),
         ["mode"] = "dry-run",
-        ["source"] = parsed.GetValue(source),
         ["security_only"] = parsed.GetValue(security),
         ["exclusions"] = new JsonArray([.. (parsed.GetValue(exclusions) ?? []).Select(name => JsonValue.Create(name))]),
         ["autoremove"] = parsed.GetValue(autoremove),
@@ -126,7 +147,7 @@ internal sealed class PatchOptions
     /// its machines.
     /// </summary>
     /// <param name="parsed">The command line.</param>
-    /// <param name="checks">The id of each machine's check.</param>
+    /// <param name="checks">The ids of each machine's checks, with commas between.</param>
     public JsonObject Install(ParseResult parsed, IReadOnlyDictionary<string, string> checks) => new()
     {
         ["agent_ids"] = new JsonArray([.. checks.Keys.Select(id => JsonValue.Create(id))]),

@@ -53,6 +53,11 @@ internal sealed class TaskBatch(NannyServer server, string id, IReadOnlyDictiona
         var task =
             TaskSeen.Refused(machine, names.GetValueOrDefault(machine, machine), target["refusal"], Listing.Plain(target["status"])!);
         task.Row["operation_id"] = target["operation_id"]?.DeepClone();
+        if (target["source"] is { } source)
+        {
+            task.Row["source"] = source.DeepClone();
+        }
+
         if (target["waiting_for"] is { } reason)
         {
             task.Row["waiting_for"] = reason.DeepClone();

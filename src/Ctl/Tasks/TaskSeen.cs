@@ -16,6 +16,15 @@ internal sealed record TaskSeen(JsonObject Row)
 
     public string Name => Text("name") ?? Text("agent_id") ?? string.Empty;
 
+    /// <summary>Its source of updates; null for packages.</summary>
+    public string? Source => Text("source") is "packages" ? null : Text("source");
+
+    /// <summary>Its machine, with its source unless that is packages.</summary>
+    public string Title => Source is null ? Name : $"{Name} ({Source})";
+
+    /// <summary>The applications that an installation runs although their newest version is not known.</summary>
+    public JsonNode[] WithoutVersion => [.. (Row["without_version"] as JsonArray ?? []).OfType<JsonNode>()];
+
     /// <summary>The id of its machine.</summary>
     public string Machine => Text("agent_id") ?? string.Empty;
 
@@ -38,7 +47,7 @@ internal sealed record TaskSeen(JsonObject Row)
     public int Removals => (Row["packages_removed"] as JsonArray)?.Count ?? 0;
 
     /// <summary>Whether a check has found anything to do.</summary>
-    public bool HasWork => Updates > 0 || Removals > 0 || RestartsServices;
+    public bool HasWork => Updates > 0 || Removals > 0 || RestartsServices || WithoutVersion is not [];
 
     /// <summary>Whether a check has found services that its installation would restart.</summary>
     public bool RestartsServices => IsSet("restart_services") && RunsOldCode;
@@ -105,18 +114,18 @@ internal sealed record TaskSeen(JsonObject Row)
     {
         foreach (var task in tasks.Where(task => task is { Trouble: not null, IsOutOfReach: false }))
         {
-            listing.Say($"{task.Name}: {task.Trouble}");
+            listing.Say($"{task.Title}: {task.Trouble}");
         }
 
         foreach (var task in tasks)
         {
             foreach (var note in TaskNotes.Of(task))
             {
-                listing.Say($"{task.Name}: {note}");
+                listing.Say($"{task.Title}: {note}");
             }
         }
 
-        if (tasks.Where(task => task.IsOutOfReach).Select(task => task.Name).ToArray() is { Length: > 0 } others)
+        if (tasks.Where(task => task.IsOutOfReach).Select(task => task.Name).Distinct().ToArray() is { Length: > 0 } others)
         {
             listing.Say($"Not updated: {string.Join(", ", others)}. Install the agent in a VM to update it.");
         }

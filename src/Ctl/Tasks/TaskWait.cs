@@ -49,9 +49,9 @@ internal sealed class TaskWait(IAnsiConsole screen)
             var told = new HashSet<string>();
             return await Poll(look, tasks =>
             {
-                foreach (var task in tasks.Where(task => task.IsOver && told.Add(task.Id ?? task.Name)))
+                foreach (var task in tasks.Where(task => task.IsOver && told.Add(task.Id ?? task.Title)))
                 {
-                    Screen.WriteLine(Safe.Line($"{task.Name}: {task.StatusWords}"));
+                    Screen.WriteLine(Safe.Line($"{task.Title}: {task.StatusWords}"));
                 }
             }, cancellation);
         }
@@ -64,7 +64,8 @@ internal sealed class TaskWait(IAnsiConsole screen)
 
     // Who is waited for says why it takes so long.
     private static string Last(IReadOnlyList<TaskSeen> tasks) =>
-        tasks.Where(task => !task.IsOver).Select(task => task.Name).ToArray() is { Length: > 0 and <= 3 } few && tasks.Count > 1
+        tasks.Where(task => !task.IsOver).Select(task => task.Name).Distinct().ToArray() is { Length: > 0 and <= 3 } few
+        && tasks.Count > 1
         ? $", waiting for {string.Join(", ", few)}"
         : string.Empty;
 

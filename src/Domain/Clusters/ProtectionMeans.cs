@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using NannyOrleans.Protocol.Inventories;
 
 namespace NannyOrleans.Domain.Clusters;
@@ -8,6 +9,10 @@ namespace NannyOrleans.Domain.Clusters;
 /// <param name="BackupStorages">Its enabled storages that take backups; null when they are not known.</param>
 public sealed record ProtectionMeans(bool Protects, bool? RunsCommands, IReadOnlyList<string>? BackupStorages)
 {
+    /// <summary>True when its configuration allows the commands that update applications.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool RunsUpdateCommands { get; init; }
+
     /// <summary>Reads them from an inventory; null without one.</summary>
     public static ProtectionMeans? Of(Inventory? inventory)
     {
@@ -20,6 +25,9 @@ public sealed record ProtectionMeans(bool Protects, bool? RunsCommands, IReadOnl
         return new(
             Capability.Has(inventory, Capability.Protection),
             inventory.Capabilities?.Contains(Capability.ProbeCommands),
-            forBackups?.Select(storage => storage.Name).ToArray());
+            forBackups?.Select(storage => storage.Name).ToArray())
+        {
+            RunsUpdateCommands = Capability.Has(inventory, Capability.UpdateCommands),
+        };
     }
 }

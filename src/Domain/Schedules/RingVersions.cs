@@ -83,7 +83,7 @@ public sealed class RingVersions(IEnumerable<PackageVersion> tested)
         check.Findings!.Applications?.Any(item => item.Name == package.Name && item.State is ApplicationState.Unknown) is true
         && check.Source is SourceName.Application;
 
-    private static bool IsOfImages(OperationRecord operation) => operation.Source is SourceName.Compose or SourceName.Podman;
+    private static bool IsOfImages(OperationRecord operation) => SourceName.IsOfImages(operation.Source);
 
     // No image has a blank in its name.
     private static string Before(string image, string digest) => $"{image} before {digest}";

@@ -129,6 +129,15 @@ public static class RunTargets
                 + "An administrator can allow them in the guest settings: allow_commands.");
         }
 
+        var node = member.Target.Node;
+        if (node.Means is { RunsUpdateCommands: false })
+        {
+            return new(
+                JobCode.CommandsNotAllowed,
+                $"The agent of {node.Name} does not allow commands, so the applications of {member.Name} are left out. "
+                + "Set update_commands: true in its configuration.");
+        }
+
         return null;
     }
 

@@ -36,13 +36,49 @@ public sealed class ScheduledCallTests
         Assert.Equal(("Schedule s", OperationTarget.UsualRebootSeconds), (schedule.RestartReason, schedule.Patch.TimeoutSeconds));
     }
 
+    [Theory]
+    [InlineData("""{"sources":["Docker","packages"]}""", """{"sources":["packages","compose"]}""")]
+    [InlineData("""{"sources":["compose, podman"]}""", """{"sources":["compose","podman"]}""")]
+    [InlineData("""{"source":"applications"}""", """{"sources":["compose","podman","application"]}""")]
+    [InlineData("""{"sources":["all"]}""", """{"sources":["packages","compose","podman","application"]}""")]
+    [InlineData("""{"source":"compose"}""", """{"source":"compose"}""")]
+    [InlineData("{}", "{}")]
+    public void A_schedule_keeps_the_sources_that_its_words_mean_today(string typed, string kept)
+    {
+        var schedule = Read(ScheduleAction.PatchGuests, typed);
+        Assert.Equal(kept, schedule.Options);
+        Assert.Equal(JsonSerializer.Serialize(schedule.Patch), JsonSerializer.Serialize(Read(ScheduleAction.PatchGuests, kept).Patch));
+
+        // An older silo knows no source, and must not install packages for it.
+        Assert.Equal(typed is not "{}" && !kept.Contains("packages"), schedule.Patch.Exclusions.Contains("**"));
+    }
+
+    [Theory]
+    [InlineData(ScheduleAction.PatchGuests, """{"sources":[]}""", "sources", "at least one")]
+    [InlineData(ScheduleAction.PatchGuests, """{"sources":["snap"]}""", "sources", "This server has: packages, compose")]
+    [InlineData(ScheduleAction.PatchGuests, """{"source":"packages","sources":["all"]}""", "sources", "only one of")]
+    [InlineData(ScheduleAction.PatchGuests, """{"source":"docker","security_only":true}""", "security_only", "Only packages")]
+    [InlineData(ScheduleAction.PatchGuests, """{"exclusions":["compose:shop/web"]}""", "exclusions[0]", "Add its source")]
+    [InlineData(ScheduleAction.Campaign, """{"sources":["all"]}""", "sources", "packages alone")]
+    public void Sources_that_can_not_be_are_refused_with_words(ScheduleAction action, string options, string field, string words)
+    {
+        Dictionary<string, string[]> errors = [];
+        Read(action, options, errors);
+        Assert.Contains(words, Assert.Single(errors[$"options.{field}"]));
+    }
+
     private static Schedule Read(ScheduleAction action, string options)
     {
         Dictionary<string, string[]> errors = [];
-        var fields = JsonSerializer.Deserialize<Dictionary<string, JsonElement>>(options)!;
-        var empty = new Schedule { Name = "s", Action = action, Patch = new(PatchMode.DryRun, [], "admin") };
-        var schedule = ScheduledCall.Read(errors, fields, new UpdateSources([]), empty);
+        var schedule = Read(action, options, errors);
         Assert.Empty(errors);
         return schedule;
+    }
+
+    private static Schedule Read(ScheduleAction action, string options, Dictionary<string, string[]> errors)
+    {
+        var fields = JsonSerializer.Deserialize<Dictionary<string, JsonElement>>(options)!;
+        var empty = new Schedule { Name = "s", Action = action, Patch = new(PatchMode.DryRun, [], "admin") };
+        return ScheduledCall.Read(errors, fields, new UpdateSources([]), empty);
     }
 }

@@ -291,6 +291,7 @@ internal static class Stored
                     null)
                 {
                     Groups = ["db"], Machine = "web", Via = new(Cluster, Node), StartBy = Noon, Plan = Running.Id, Pins = new(["mc=1"], []),
+                    Source = "compose",
                 },
                 new(JobId.Parse("01M83HW1FS84TGPXTCYJ45S8GE"), "01M83HYC366EDV4QB830883JAT", Cluster, null, Node, BatchStep.Waiting, null),
                 new(JobId.Parse("01M83HW1FS84TGPXTCYJ45S8GF"), "nobody", null, null, null, BatchStep.Refused, new("not-found", "There is none.")),
@@ -482,7 +483,7 @@ internal static class Stored
                     {
                         Vmid = new(100), Around = Cluster, System = "debian 13", CanPin = true, Groups = ["db"], Takes = new(60, 90),
                         IsFirst = true, Status = TargetStatus.Skipped, Reason = new("frozen", "Frozen."), Work = Running.Id,
-                        StartBy = Noon, Plan = Running.Id, Packages = 2, Pins = new(["mc=1"], ["nginx"]),
+                        StartBy = Noon, Plan = Running.Id, Packages = 2, Pins = new(["mc=1"], ["nginx"]), Source = "compose",
                     },
                 ],
             },
@@ -526,7 +527,7 @@ internal static class Stored
         Id = Running.Id,
         Name = "hosts",
         Action = ScheduleAction.Campaign,
-        Patch = new(PatchMode.Apply, ["mc"], "admin"),
+        Patch = new(PatchMode.Apply, ["mc"], "admin") { Sources = ["packages", "compose"] },
         Campaign = new(PatchMode.Apply, "admin") { Scheduled = [new(Node, Noon, true)] },
         RestartReason = "Kernel",
         Options = """{"exclusions":["mc"]}""",

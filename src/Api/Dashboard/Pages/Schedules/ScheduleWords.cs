@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text.Json;
 using NannyOrleans.Api.Dashboard.Shell;
 using NannyOrleans.Api.Schedules;
+using NannyOrleans.Domain;
 using NannyOrleans.Domain.Schedules;
 
 namespace NannyOrleans.Api.Dashboard.Pages.Schedules;
@@ -13,6 +14,12 @@ internal static class ScheduleWords
     [
         ("patch-guests", "Update containers and VMs"), ("campaign", "Update hosts, one by one"),
         ("patch-machines", "Update other computers"), ("reboot", "Restart what needs it"), ("check", "Check for updates"),
+    ];
+
+    public static readonly (string Source, string Label)[] Sources =
+    [
+        (SourceName.Packages, "Packages"), (SourceName.Compose, "Docker Compose images"), (SourceName.Podman, "Podman images"),
+        (SourceName.Application, "Applications with an update command"),
     ];
 
     /// <summary>A time in a list, such as "Sun 20 Dec, 03:00".</summary>
@@ -71,6 +78,15 @@ internal static class ScheduleWords
     /// <summary>How it works, in a few words each.</summary>
     public static IEnumerable<string> How(ScheduleSpec spec)
     {
+        if (spec.Options?.GetValueOrDefault("sources") is { ValueKind: JsonValueKind.Array } sources)
+        {
+            yield return Show.Line(string.Join(" + ", sources.EnumerateArray()), 100);
+        }
+        else if (spec.Options?.GetValueOrDefault("source") is { ValueKind: JsonValueKind.String } source)
+        {
+            yield return Show.Line(source.GetString(), 100);
+        }
+
         if (IsOn("security_only"))
         {
             yield return "security updates only";

@@ -1,0 +1,156 @@
+using System.Collections.Concurrent;
+using System.Text.Json;
+using NannyOrleans.Domain;
+using NannyOrleans.Domain.Batches;
+using NannyOrleans.Domain.Groups;
+using NannyOrleans.Domain.Operations;
+using NannyOrleans.Domain.Schedules;
+using NannyOrleans.Grains.Groups;
+using NannyOrleans.Grains.Schedules;
+using NannyOrleans.Protocol.Inventories;
+using NannyOrleans.Protocol.Jobs;
+
+namespace NannyOrleans.Scenarios.Tests;
+
+/// <summary>Schedules with several sources.</summary>
+public sealed class SourceTests : IAsyncLifetime
+{
+    private const string LeapDay = "0 0 29 2 *";
+
+    // Each machine runs the image nginx, as the service of a project with the machine's name.
+    private readonly ConcurrentDictionary<string, string> running = [];
+    private readonly ConcurrentQueue<string> begun = [];
+    private string offered = Digest('2');
+    private InProcessFleet fleet = null!;
+
+    public async ValueTask InitializeAsync()
+    {
+        fleet = await InProcessFleet.Start();
+        fleet.Publish("openssl");
+        fleet.OtherSources = (name, job) => job is PatchJob { Script.Name: "compose-update.sh" or "application-update.sh" } patch
+            ? Task.FromResult(Play(name, patch))
+            : null;
+    }
+
+    public ValueTask DisposeAsync() => fleet.DisposeAsync();
+
+    [Fact]
+    public async Task A_machine_keeps_its_turn_for_all_its_sources_also_over_a_restart_and_a_failure_stops_the_rest()
+    {
+        await fleet.Add(new Group("db") { Tags = ["db"], MaxUnavailable = 1 });
+        await AddGuests(["a", "b", "c"], Guest("a", "db"), Guest("b", "db"), Guest("c", "db"), Guest("plain", "db"));
+        var release = new TaskCompletionSource<bool>();
+        fleet.AtWork = work =>
+        {
+            begun.Enqueue($"{work.Name} packages");
+            return work.Name is "b" ? Task.FromResult(false) : release.Task;
+        };
+        var schedule = await fleet.Add(With("nightly", SourceName.Packages, SourceName.Compose));
+        var run = await fleet.RunNow(schedule, RunStatus.Running);
+        await fleet.Until(() => Task.FromResult(begun.Count), count => count > 0, "the first task");
+        await fleet.Restart();
+        release.SetResult(true);
+
+        run = await fleet.Run(schedule, run.Window.Start);
+        Assert.Equal(["a packages", "a compose", "b packages", "c packages", "c compose", "plain packages"], begun);
+        Assert.Equal(["a", "a", "b no-space", $"b {BatchSources.Stopped}", "c", "c", "plain"], run.Ends());
+        Assert.Equal("3 updated, 1 failed (packages: 3 updated, 1 failed; compose: 2 updated, 1 skipped)", RunSummary.Of(run).Text);
+
+        var times = await fleet.Grains.GetGrain<IDurationsGrain>(0).Of(ScheduleAction.PatchGuests);
+        var machine = (await fleet.Machine("a")).Id;
+        Assert.Equal(40, times.For(Durations.KeyOf(machine, SourceName.Compose)).LongSeconds);
+        Assert.NotEqual(40, times.For(machine).LongSeconds);
+    }
+
+    [Fact]
+    public async Task A_ring_passes_a_digest_on_to_another_project_with_the_same_image()
+    {
+        await AddGuests(["test", "production"], Guest("test"), Guest("production"));
+        var test = await fleet.Add(With("test", SourceName.Compose) with { Filter = "name=='test'" });
+        var production = await fleet.Add(
+            With("production", SourceName.Compose) with { Filter = "name=='production'", Follows = new("test", Days: 1) });
+        await fleet.RunNow(test);
+        offered = Digest('3');
+        Assert.Equal(["production not-tested-yet"], (await fleet.RunNow(production)).Ends());
+
+        await fleet.SetClockTo(fleet.Now.AddDays(1));
+        Assert.Equal(["production"], (await fleet.RunNow(production)).Ends());
+        Assert.Equal(Digest('2'), running["production"]);
+        Assert.Empty(fleet.Done); // no package
+    }
+
+    [Fact]
+    public async Task Applications_are_left_out_where_they_are_not_allowed_and_one_without_a_known_version_is_planned_and_run()
+    {
+        fleet.OldCode.Findings["allowed"] = fleet.OldCode.Findings["other"] = """{"sources_seen":["application"]}""";
+        await AddGuests([], Guest("allowed"), Guest("other"));
+        var allowed = (await fleet.Machine("allowed")).Id;
+        Assert.Null(await fleet.Grains.GetGrain<IGroupsGrain>(0).SetGuestSettings(allowed, new() { AllowCommands = true }));
+        await fleet.Until(() => fleet.Machine("allowed"), machine => machine.Access?.AllowsCommands is true, "the permission");
+        var schedule = await fleet.Add(
+            With("nightly", SourceName.Packages, SourceName.Application) with { ApprovalLead = TimeSpan.FromHours(1) });
+
+        var run = await fleet.RunNow(schedule, RunStatus.AwaitingApproval);
+        Assert.Equal(["allowed", "other"], RunSummary.Of(run).AskedFor);
+        Assert.Null((await fleet.Grains.RunsOf(schedule).Answer(run.Id, isApproved: true, "admin")).Refusal);
+        run = await fleet.Run(schedule, run.Window.Start);
+
+        Assert.Equal(["allowed", "allowed", "other", $"other {JobCode.CommandsNotAllowed}"], run.Ends());
+        Assert.Equal(["allowed application"], begun);
+        Assert.Equal((2, 0), (RunSummary.Of(run).Succeeded, RunSummary.Of(run).Skipped));
+    }
+
+    private static string Digest(char digit) => $"sha256:{new string(digit, 64)}";
+
+    private Schedule With(string name, params string[] sources)
+    {
+        var order = new PatchOrder(PatchMode.Apply, [], "admin") { Source = sources[0], Sources = sources is [_] ? null : sources };
+        return fleet.Nightly(name) with { When = LeapDay, Patch = order.Guarded() };
+    }
+
+    private async Task AddGuests(string[] withCompose, params GuestSeen[] guests)
+    {
+        foreach (var name in withCompose)
+        {
+            fleet.OldCode.Findings[name] = """{"sources_seen":["compose"]}""";
+        }
+
+        await fleet.AddCluster(1, guests);
+        fleet.Agents[0].Host.Capabilities = [.. Capability.All, Capability.UpdateCommands];
+        await fleet.ConnectHosts();
+        await fleet.Batch(PatchMode.DryRun);
+    }
+
+    private JobReport Play(string machine, PatchJob job)
+    {
+        var source = job.Script.Name.Split('-')[0];
+        List<object> packages = [];
+        object[] applications = [new { name = "application:kuma", state = "unknown", origin = "https://example.org/ct/kuma.sh" }];
+        if (source is SourceName.Compose)
+        {
+            var name = $"compose:{machine}/web";
+            var from = running.GetValueOrDefault(machine, Digest('1'));
+            var to = job.Versions?.SingleOrDefault()?.Split('=')[1] ?? offered;
+            applications = [];
+            if (from != to && !Domain.Exceptions.HoldChecks.Covers(job.Exclusions, name))
+            {
+                packages.Add(new { name, from, to, origin = machine is "test" ? "nginx" : "docker.io/library/nginx:latest" });
+                running[machine] = job.Mode is PatchMode.Apply ? to : from;
+            }
+        }
+
+        if (job.Mode is PatchMode.Apply)
+        {
+            begun.Enqueue($"{machine} {source}");
+        }
+
+        string[] none = [];
+        var document = new { mode = job.Mode, packages, applications, kept_back = none, held = none, removed = none, failed = none };
+        return new(job.Id, JobOutcome.Succeeded, null)
+        {
+            StartedAt = fleet.Now.AddSeconds(-40),
+            CompletedAt = fleet.Now,
+            StandardOutput = JsonSerializer.Serialize(document),
+        };
+    }
+}
