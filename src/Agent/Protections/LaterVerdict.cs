@@ -20,6 +20,12 @@ internal static class LaterVerdict
         findings.RemoveAll(finding => !IsInQuestion(finding.Probe.Name, order) || order.Policy.Ignores(finding.Probe.Name));
         findings.RemoveAll(finding => WasDeleted(finding.Probe));
         findings.AddRange(asked.Probes.Select(name => OfStart(name, order, look)).OfType<Finding>());
+        if (asked.Probes.Contains(UpdateVerdict.Application))
+        {
+            // The probes have passed while it was broken, so they can't show that it is well.
+            findings.Add(new(new(UpdateVerdict.Application, "its update did not finish; check it, then accept or roll back"), Weight.Doubt));
+        }
+
         if (findings is not [] || !asked.IsWorse)
         {
             return ProbeOutcome.Of(findings);
@@ -66,7 +72,8 @@ internal static class LaterVerdict
 
     // A configured probe always has a result, unless a person has taken it out of the protection.
     private static bool WasDeleted(ProbeResult probe) =>
-        probe.Problem is ProbeFindings.Gone && !GuestLook.IsUnit(probe) && !GuestLook.IsPort(probe) && probe.Name is not ProbeScript.Route;
+        probe.Problem is ProbeFindings.Gone && !GuestLook.IsUnit(probe) && !GuestLook.IsPort(probe)
+        && probe.Name is not (ProbeScript.Route or ProbeScript.Docker);
 
     private static bool IsInQuestion(string name, ProtectionOrder order)
     {
