@@ -32,11 +32,13 @@ public sealed class SchedulePageTests(Installation installation)
         await Field("How often").SelectOptionAsync("day");
         await Expect(page.GetByText("(Release).")).ToBeVisibleAsync();
         await Field("Which updates").SelectOptionAsync("security");
+        await Field("Docker Compose images").CheckAsync();
         await Click("Save schedule");
         await Expect(page.GetByRole(AriaRole.Row, new() { Name = "tag nightly" })).ToContainTextAsync("Frozen until");
         var spec = (await installation.Server.Get("/api/schedules/new"))["spec"]!;
         Assert.Equal(("nightly", null, "daily at 03:00"), ($"{spec["tags"]![0]}", (string?)spec["filter"], $"{spec["when"]}"));
         Assert.True((bool?)spec["options"]!["security_only"]);
+        Assert.Equal("""["packages","compose"]""", spec["options"]!["sources"]!.ToJsonString());
 
         // Opening and saving changes nothing, also of what the choices do not offer.
         spec["when"] = "0 2 29 2 *";

@@ -116,7 +116,7 @@ public sealed class SourceTests : IAsyncLifetime
         }
 
         await fleet.AddCluster(1, guests);
-        fleet.Agents[0].Host.Capabilities = [.. Capability.All, Capability.UpdateCommands];
+        fleet.Agents[0].Host.Capabilities = [Capability.Protection, Capability.Applications, Capability.UpdateCommands];
         await fleet.ConnectHosts();
         await fleet.Batch(PatchMode.DryRun);
     }
