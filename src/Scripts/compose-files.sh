@@ -130,7 +130,8 @@ If they have moved, run \"docker compose up -d --force-recreate\" at the new pla
         return
     fi
     if [ -z "$compose_program" ]; then
-        leave_all_alone no-compose 'Docker Compose 2 or later is not installed for root. Install the package docker-compose-plugin, or docker-compose on Debian 13.'
+        leave_all_alone no-compose \
+            'Root has no Docker Compose 2 or later. Install the package docker-compose-plugin, or docker-compose on Debian 13.'
         return
     fi
 

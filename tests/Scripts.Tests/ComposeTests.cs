@@ -133,7 +133,7 @@ public sealed class ComposeTests : IDisposable
     [Fact]
     public async Task A_service_that_a_killed_update_has_left_without_a_running_container_is_listed_again()
     {
-        Write("compose/begun", Container("web"));
+        Write("compose/begun", Container("web").Replace("\"", "", StringComparison.Ordinal));
         Write("containers", Container("web", status: "created"));
         Assert.Single((await Run("", "--dry-run"))["packages"]!.AsArray());
 

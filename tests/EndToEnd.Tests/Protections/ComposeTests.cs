@@ -51,17 +51,17 @@ public sealed class ComposeTests(ProtectionLab lab) : IClassFixture<ProtectionLa
         await RunSchedule(null);
         Assert.Equal("two\n1", await Shell("docker exec shop-web-1 busybox cat /version; docker images -q | wc -l"));
 
-        var bad = await Push("bad", "echo lost >/data/orders");
+        await Push("bad", "echo lost >/data/orders");
         await RunSchedule("rolled-back");
-        await lab.Server.Until(() => lab.Server.Get("/api/packages/exceptions"), holds => $"{holds}".Contains(bad), "the hold");
+        await lab.Server.Until(() => lab.Server.Get("/api/packages/exceptions"), holds => $"{holds}".Contains(Web), "the hold");
         await Runs();
         Assert.Equal("kept", await Shell("cat /var/lib/docker/volumes/shop_data/_data/orders"));
         Assert.Equal("two", await Shell("docker run --rm --network none 127.0.0.1:5000/shop:1 busybox cat /version"));
 
         Assert.Contains(Web, $"{(await RunSchedule(null))["packages_held"]}");
         await Push("three");
-        await Run("dry-run", null);
-        await lab.Server.Until(() => lab.Server.Get("/api/packages/exceptions"), holds => !$"{holds}".Contains(bad), "the release");
+        await RunSchedule(null);
+        Assert.Equal("three", await Versions("web-1"));
     }
 
     [Fact]
