@@ -15,6 +15,7 @@ public sealed class SettingsCoverageTests
     [
         "AlertSettings.Mutes", "AlertSettings.Rules", "AlertSettings.Targets", "GroupsState.Groups", "GroupsState.Protections",
         "GuestNote.Annotation", "Member.Annotation", "PackageExceptionsState.Exceptions", "ScheduleBook.Freezes", "ScheduleBook.Schedules",
+        "GroupsState.GuestSettings",
     ];
 
     // No person sets these for one machine.

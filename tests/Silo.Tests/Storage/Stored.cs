@@ -417,6 +417,16 @@ internal static class Stored
                     StopAfterFailures = 2, RestartServices = true, Chosen = new([], [], ["db"]),
                 },
             ],
+            GuestSettings = new Dictionary<string, Domain.Guests.GuestSettings>
+            {
+                ["group:db"] = new()
+                {
+                    GuestAgent = Domain.Guests.GuestAgentUse.Checks, AllowCommands = true, AskForges = true,
+                    Applications = [new("pi-hole", "pihole -v", "pihole -up") { Repository = "https://github.com/pi-hole/pi-hole" }],
+                    Before = new("stop-queue") { TimeoutSeconds = 60, OnFailure = Protocol.Applications.CommandFailure.Warn },
+                    After = new("start-queue"),
+                },
+            },
         },
         ["group-line"] = new GroupLine { Claims = [new("single", [["db"]], [Turn])] },
         ["held-operations"] = new HeldOperations

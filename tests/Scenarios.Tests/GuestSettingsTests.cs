@@ -1,0 +1,124 @@
+using NannyOrleans.Domain.Groups;
+using NannyOrleans.Domain.Guests;
+using NannyOrleans.Domain.Settings;
+using NannyOrleans.Domain.Targets;
+using NannyOrleans.Grains.Clusters;
+using NannyOrleans.Grains.Groups;
+using NannyOrleans.Grains.Operations;
+using NannyOrleans.Protocol.Inventories;
+
+namespace NannyOrleans.Scenarios.Tests;
+
+/// <summary>The views say what an administrator allows.</summary>
+public sealed class GuestSettingsTests : IAsyncLifetime
+{
+    private static readonly GuestSettings Commands = new() { AllowCommands = true };
+
+    private InProcessFleet fleet = null!;
+
+    private IGroupsGrain Groups => fleet.Grains.GetGrain<IGroupsGrain>(0);
+
+    public async ValueTask InitializeAsync() => fleet = await InProcessFleet.Start();
+
+    public ValueTask DisposeAsync() => fleet.DisposeAsync();
+
+    [Fact]
+    public async Task A_change_of_settings_group_or_tags_shows_at_once_and_unread_settings_allow_nothing()
+    {
+        await fleet.AddCluster(1, Guest("shop", "web"), Guest("wiki"));
+        await fleet.Add(new Group("web") { Tags = ["web"] });
+        Assert.Null(await AccessOf("shop"));
+
+        await Set("group:web", Commands);
+        Assert.True((await AccessOf("shop"))!.AllowsCommands);
+        Assert.Null(await AccessOf("wiki"));
+
+        await Annotate("wiki", new(null, new(["web"]), null, null));
+        Assert.True((await AccessOf("wiki"))!.AllowsCommands);
+
+        fleet.Failing.Method = nameof(IGroupsGrain.All);
+        await Set("default", new() { AskForges = true });
+        Assert.Null(await AccessOf("wiki"));
+        fleet.Failing.Method = null;
+        await fleet.SetClockTo(fleet.Now.AddSeconds(11));
+        Assert.True(await AccessOf("wiki") is { AllowsCommands: true, AsksForges: true });
+
+        await fleet.Add(new Group("web") { Filter = "name=='shop'" });
+        Assert.False((await AccessOf("wiki"))!.AllowsCommands);
+        Assert.Equal("unsteady-group", (await Groups.Put(new("web") { Filter = "notes=='a'||pending_updates>0" }))?.Code);
+
+        await fleet.Restart();
+        Assert.True((await AccessOf("shop"))!.AllowsCommands);
+        await Groups.Remove("web");
+        await fleet.Add(new Group("web") { Tags = ["web"] });
+        Assert.False((await AccessOf("shop"))!.AllowsCommands);
+    }
+
+    [Fact]
+    public async Task A_VM_is_judged_with_its_permission_and_its_own_agent_gets_the_VMs_scope_and_groups()
+    {
+        var vm = Guest("vm") with { Type = GuestType.Qemu, SmbiosUuid = Guid.NewGuid().ToString() };
+        await fleet.AddCluster(1, vm);
+        var id = (await fleet.Machine("vm")).Id;
+        await Set("default", new() { GuestAgent = GuestAgentUse.Checks });
+        Assert.True((await fleet.Machine(id)).Guest is { AgentlessVm: true, UpdateStatus: not null, Access.GuestAgentByFlag: false });
+
+        await Annotate(id, new(null, null, null, null) { AgentlessVm = new(true) });
+        Assert.True(await AccessOf(id) is { GuestAgent: GuestAgentUse.Updates, GuestAgentByFlag: true });
+        await Set(id, new() { GuestAgent = GuestAgentUse.Off, AskForges = true });
+        Assert.False((await fleet.Machine(id)).Guest!.AgentlessVm);
+
+        await Annotate(id, new(null, null, null, null) { AgentlessVm = new(null) });
+        await Set(id, new() { AskForges = true });
+        await fleet.Add(new Group("web") { Tags = ["web"] });
+        await Set("group:web", Commands);
+        await fleet.AddAgentInside(vm);
+        Assert.False((await fleet.Machine(id)).Guest!.AgentlessVm);
+        Assert.True(await Inside() is { Machine: not null, Access: { AsksForges: true, AllowsCommands: false } });
+
+        await Annotate(id, new(null, new(["web"]), null, null));
+        Assert.True((await Inside()).Access!.AllowsCommands);
+
+        async Task<Target> Inside() => await fleet.Grains.Inside(await fleet.Machine(id));
+    }
+
+    [Fact]
+    public async Task Settings_follow_a_restored_guest_and_do_not_go_to_the_next_guest_of_a_number()
+    {
+        var (old, copy) = (Guest("old"), Guest("copy"));
+        var cluster = await fleet.AddCluster(1, old, copy);
+        var (from, to) = (await fleet.Machine("old"), await fleet.Machine("copy"));
+        var successor = MachineRef.Of(cluster, to.Guest!);
+        await Set(from.Id, Commands);
+        await Groups.MoveSettings(new([new(MachineRef.Of(cluster, from.Guest!), successor)], ClusterEnds: false));
+        Assert.True((await AccessOf("copy"))!.AllowsCommands);
+
+        fleet.Agents[0].Host.Guests = [old with { Type = GuestType.Qemu }, copy];
+        await fleet.ConnectHosts();
+        Assert.Equal([to.Id], (await Groups.All()).GuestSettings!.Keys);
+
+        var host = fleet.Agents[0].Host;
+        var says = host.Says;
+        host.Guests = [];
+        host.Says = inventory => says(inventory) with { Gone = [new(copy.Vmid, null, Deleted: true)] };
+        await fleet.ConnectHosts();
+        (host.Guests, host.Says) = ([copy], says);
+        await fleet.ConnectHosts();
+        Assert.Null(await AccessOf("copy"));
+
+        await Set(to.Id, Commands);
+        await Groups.DropSettings(new([successor]));
+        Assert.Null((await Groups.All()).GuestSettings);
+        Assert.Null(await AccessOf("copy"));
+    }
+
+    private async Task Set(string scope, GuestSettings settings) => Assert.Null(await Groups.SetGuestSettings(scope, settings));
+
+    private async Task<GuestAccess?> AccessOf(string name) => (await fleet.Machine(name)).Access;
+
+    private async Task Annotate(string name, AnnotationChange change)
+    {
+        var target = await fleet.Machine(name);
+        Assert.Null(await fleet.Grains.GetGrain<IClusterGrain>(target.Cluster.Value).AnnotateGuest(target.Guest!.Vmid, change));
+    }
+}
