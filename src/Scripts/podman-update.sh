@@ -17,6 +17,7 @@ main() {
     begin_applications podman "$@"
     : >"$work/containers"
     engine=podman
+    PATH=$PATH:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin # "pct exec" lacks /usr/local
     export PODMAN_IGNORE_CGROUPSV1_WARNING=1
     replaced=${NANNY_STATE_DIRECTORY:-/var/lib/nanny-patch}/podman-replaced
     [ -z "$security_only" ] || fail unsupported-option \
