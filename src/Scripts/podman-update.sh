@@ -80,7 +80,9 @@ check_container() {
         return
     fi
 
-    said=$(podman_says image inspect --format '{{.Os}}/{{.Architecture}} {{join .RepoDigests ","}}' "$running") || fail_of_podman
+    # An image loses its RepoDigests with its tag: after a pull by hand, or an update that was killed before the restart.
+    format='{{.Os}}/{{.Architecture}} {{if .RepoDigests}}{{join .RepoDigests ","}}{{else}}{{.Digest}}{{end}}'
+    said=$(podman_says image inspect --format "$format" "$running") || fail_of_podman
     digests=${said#* }
     if [ "$stage" = install ]; then
         image_state=newer image_reason='' image_installed=${digests#*@} image_installed=${image_installed%%,*}
