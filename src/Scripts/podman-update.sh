@@ -93,9 +93,22 @@ check_container() {
     # The digest that was listed or approved is installed, wherever the tag is now.
     case $image_state:$wanted in
         current:* | pinned:* | built-locally:* | *:) ;;
-        *) image_state=newer image_newest=$wanted image_reason= ;;
+        *) aim_at_wanted ;;
     esac
     note_item "$name" "$image_state" "$image_installed" "$image_newest" "$reference" "$left_alone" "$image_reason${image_reason:+ }$why"
+    case $mode:$image_state in
+        apply:unknown | apply:unauthorized | apply:rate-limited | apply:no-answer) warn \
+            "$name was not checked, and is not updated. $image_reason" ;;
+    esac
+}
+
+# A container that runs that digest already keeps the state that the registry gave it: the tag may have a newer one.
+aim_at_wanted() {
+    case $stage:$digests, in
+        install:*) image_newest=$wanted ;;
+        *"$wanted,"*) [ -n "$left_alone" ] || left_alone=version-asked why='It runs the image that was asked for.' ;;
+        *) image_state=newer image_newest=$wanted image_reason= ;;
+    esac
 }
 
 note_rootless() {
