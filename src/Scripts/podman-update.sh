@@ -6,6 +6,7 @@
 #   containers   item, unit, auto-update label, reference, image id: those that run. A bar parts the fields, and a field may be empty
 
 tab='	'
+health_format='{{if .State.Health}}{{.State.Health.Status}}{{end}}'
 steps='^(copying|getting|writing|trying)'
 marks='error'
 causes='registry-rate-limited toomanyrequests|too many requests|rate limit
@@ -78,6 +79,9 @@ check_container() {
         note_item "$name" managed '' '' "$reference" managed \
             'podman-auto-update.timer updates it. Disable that timer to update it from here.'
         return
+    elif ! systemctl is-active --quiet "$service"; then
+        # podman-compose labels every container with a unit, also where there is none.
+        left_alone=no-unit why="Its unit $service is not active, so nothing can restart it. Start the container with that unit."
     fi
 
     # An image loses its RepoDigests with its tag: after a pull by hand, or an update that was killed before the restart.
@@ -200,11 +204,16 @@ restart_unit() {
     while IFS= read -r line <&5; do
         take_container "${line%%"$tab"*}"
         digest=$(printf '%s\n' "$line" | cut -f 3)
+        if ! health=$(podman_says container inspect --format "$health_format" "${name##*/}"); then
+            explain podman-failed
+            end_early 100 "$cause" "$name cannot be looked at, so it was not updated. $because"
+        fi
+        [ "$health" != unhealthy ] || warn "$name was unhealthy before the update, so its health was not waited for."
         if ! { pulled=$(image_id "$repository@$digest") && echo "$running" >>"$replaced" && podman_says tag "$pulled" "$reference"; }; then
             explain podman-failed
             end_early 100 "$cause" "The tag $reference cannot be set for $name. $because"
         fi
-        printf '%s %s\n' "${name##*/}" "$pulled" >>"$work/expected"
+        printf '%s %s %s\n' "${name##*/}" "$pulled" "$health" >>"$work/expected"
         note_item "$name" unknown "$digest" '' "$reference" '' 'The registry was not asked after the update. Check for updates.'
     done 5<"$work/batch"
 
@@ -213,13 +222,14 @@ restart_unit() {
     printf 'nanny-patch: restarting %s\n' "$next" >&2
     timeout 900 systemctl restart "$next" 3>&- \
         || end_early 100 unhealthy "$next does not start with its new image. \"journalctl -u $next\" may say why."
-    while read -r container image <&5; do wait_for_container; done 5<"$work/expected"
+    while read -r container image health <&5; do wait_for_container; done 5<"$work/expected"
     effect=changed
 }
 
-# One without a health check must run for ten seconds on end.
+# One without a health check, or that was unhealthy before, must run for ten seconds on end.
 wait_for_container() {
-    format='{{.Image}} {{.State.Status}} {{.State.Pid}} {{if .State.Health}}{{.State.Health.Status}}{{end}}'
+    format='{{.Image}} {{.State.Status}} {{.State.Pid}} '
+    [ "$health" = unhealthy ] || format=$format$health_format
     seconds
     began=$now steady_since=$now last=
     problem='does not run well 300 seconds after the update.'
