@@ -46,7 +46,9 @@ internal static class EngineContainers
     public static Finding? Stopped(ProbeResult old, UnitSeen? now, bool isEngineNew)
     {
         var gone = new ProbeResult(old.Name, ProbeResult.Gone);
-        if (old.Kind is ProbeKind.Restless)
+
+        // One without a restart policy may be a job that its runner has removed. An engine that is down has its own probe.
+        if (old.Kind is ProbeKind.Restless || (now is null && old.Kind is ProbeKind.OnDemand))
         {
             return new(gone, Weight.Doubt);
         }

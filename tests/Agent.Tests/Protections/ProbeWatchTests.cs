@@ -61,6 +61,8 @@ public sealed class ProbeWatchTests
         { "it was unhealthy before", Engine + Container(health: "unhealthy", run: "1"), Engine + Container(health: "unhealthy"), "well" },
         { "it was stopped before", Engine + Container("exited", run: "1"), NewEngine + Container("exited", run: "1"), "well" },
         { "a job ends", Engine + Container(policy: "no"), Engine + Container("exited", policy: "no"), "well" },
+        { "a runner removes its job", Engine + Container(policy: "no"), Engine, "doubt" },
+        { "the engine of a job does not start", Engine + Container(policy: "no"), string.Empty, "evidence" },
         { "a timer's container ends", Unit(triggeredBy: "shop.timer") + Container(keeper: "shop.service"), string.Empty, "well" },
         { "no policy starts it again", Engine + Container(policy: "no"), NewEngine + Container("exited", policy: "no"), "doubt" },
         { "a new one ends", Engine + Container(run: "1", policy: "no"), Engine + Container("exited", policy: "no"), "evidence" },
