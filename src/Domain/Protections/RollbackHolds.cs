@@ -63,6 +63,41 @@ public static class RollbackHolds
         return next.SequenceEqual(known) ? known : next;
     }
 
+    /// <summary>
+    /// Moves the holds of images to the digests that a check has found for the same images. An index gets another digest also when only
+    /// another platform was rebuilt, and that must release nothing.
+    /// </summary>
+    /// <param name="known">All holds.</param>
+    /// <param name="check">The check.</param>
+    /// <param name="facts">What the manifests of its images say.</param>
+    public static IReadOnlyList<ExceptionRecord> FollowImages(
+        IReadOnlyList<ExceptionRecord> known, OperationRecord check, IReadOnlyList<string> facts)
+    {
+        if (check is not { Status: OperationStatus.Succeeded, Findings: { } found })
+        {
+            return known;
+        }
+
+        var target = ExceptionTarget.Of(check);
+        ExceptionRecord[] next = [.. known.Select(hold => hold.Target == target ? WithSameImages(hold, found, facts) : hold)];
+        return next.SequenceEqual(known) ? known : next;
+    }
+
+    private static ExceptionRecord WithSameImages(ExceptionRecord hold, PatchFindings found, IReadOnlyList<string> facts)
+    {
+        var moved = hold;
+        foreach (var image in found.Packages)
+        {
+            if (moved.Versions is { } versions && versions.TryGetValue(image.Name, out var held) && held != image.To
+                && KnownManifests.ShareAnImage(facts, held, image.To))
+            {
+                moved = moved with { Versions = new Dictionary<string, string>(versions) { [image.Name] = image.To } };
+            }
+        }
+
+        return moved;
+    }
+
     private static Dictionary<string, string> VersionsOf(IReadOnlyList<OperationRecord> undone, IReadOnlyList<PendingUpdate> pending)
     {
         var offered = pending.ToLookup(update => update.Package, update => update.Available);

@@ -25,6 +25,10 @@ public sealed record KnownManifests
         return string.Concat(name.Where(char.IsAsciiLetterOrDigit).Take(LongestName));
     }
 
+    /// <summary>True when the facts say that two digests have the same image for a platform.</summary>
+    public static bool ShareAnImage(IReadOnlyList<string> facts, string one, string other) =>
+        PartsOf(facts, one).Intersect(PartsOf(facts, other)).Any();
+
     /// <summary>Adds facts, and drops the oldest beyond the limit. The same instance when nothing is new.</summary>
     public KnownManifests With(IReadOnlyList<KnownManifest> read)
     {
@@ -61,4 +65,8 @@ public sealed record KnownManifests
 
         return facts;
     }
+
+    private static IEnumerable<string> PartsOf(IReadOnlyList<string> facts, string digest) => facts.Select(fact => fact.Split(':'))
+        .Where(fields => fields.Length is 3 && $"sha256:{fields[0]}" == digest && fields[2] is not ManifestFact.NoPart)
+        .Select(fields => fields[2]);
 }

@@ -3,7 +3,9 @@ using NannyOrleans.Domain.Exceptions;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Settings;
+using NannyOrleans.Domain.Updates;
 using NannyOrleans.Grains.Changes;
+using NannyOrleans.Grains.Updates;
 using NannyOrleans.Protocol.Ids;
 
 namespace NannyOrleans.Grains.Exceptions;
@@ -25,7 +27,17 @@ internal sealed class PackageExceptionsGrain([PersistentState("exceptions")] IPe
         return before;
     }
 
-    public Task Release(OperationRecord check) => Store(RollbackHolds.Release(stored.State.Exceptions, check));
+    public async Task Release(OperationRecord check)
+    {
+        IReadOnlyList<string> facts = [];
+        if (SourceName.IsOfImages(check.Source) && check.Findings is { Packages.Count: > 0 } found)
+        {
+            RunningImage[] images = [.. found.Packages.Select(image => new RunningImage(image.Origin ?? string.Empty, image.From))];
+            facts = await GrainFactory.GetGrain<IManifestsGrain>(0).Begin(new ImageJob(check.Id, TakesTurns: false, images)) ?? [];
+        }
+
+        await Store(RollbackHolds.Release(RollbackHolds.FollowImages(stored.State.Exceptions, check, facts), check));
+    }
 
     public async Task<Refusal?> MoveSettings(SettingsMove move)
     {

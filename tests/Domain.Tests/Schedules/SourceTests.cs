@@ -86,6 +86,21 @@ public sealed class SourceTests
         Assert.Empty(RollbackHolds.Release(holds, Listing("compose:shop/web", "nginx", "1", "3")));
     }
 
+    [Fact]
+    public void The_hold_stays_when_only_another_platform_was_rebuilt()
+    {
+        var undone = Listing("compose:shop/web", "nginx", "1", "2");
+        ExceptionRecord[] holds = [RollbackHolds.Of(undone, [undone], [], Some.Noon)!];
+        string[] facts = ["2:linux/amd64:bad", "3:linux/amd64:bad", "4:linux/amd64:good"];
+        var same = Listing("compose:shop/web", "nginx", "1", "3");
+        var rebuilt = Listing("compose:shop/web", "nginx", "1", "4");
+
+        var kept = RollbackHolds.Release(RollbackHolds.FollowImages(holds, same, facts), same);
+
+        Assert.Equal("sha256:3", Assert.Single(kept).Versions!["compose:shop/web"]);
+        Assert.Empty(RollbackHolds.Release(RollbackHolds.FollowImages(kept, rebuilt, facts), rebuilt));
+    }
+
     [Theory] // The test ring has gone from digest 1 to 2 of nginx:1, as compose:test/web.
     [InlineData("docker.io/library/nginx:1", "1", "2", "planned")]
     [InlineData("nginx:1", "1", "3", "compose:test/web=sha256:2")]
