@@ -12,7 +12,7 @@ public sealed class VerdictPageTests
     private const string Findings = """
         {"mode":"dry-run","packages":[{"name":"containerd.io","from":"1.7","to":"1.8","security":false,"security_unknown":true}],
         "kept_back":[],"held":[],"removed":[],"failed":[],"reboot_required":false,"new_config_files":["/etc/<b>.conf.dpkg-dist"],
-        "gaps":[{"code":"no-security-archive","message":"No security archive of Ubuntu is among the sources."}]}
+        "gaps":[{"code":"no-security-archive","message":"No security archive of Ubuntu is among the sources."}],"sources_seen":[]}
         """;
 
     [Fact]
@@ -48,7 +48,7 @@ public sealed class VerdictPageTests
         await main.GetByRole(AriaRole.Link, new() { Name = "shop" }).ClickAsync();
 
         await Expect(main.GetByRole(AriaRole.List, new() { Name = "Facets" }).GetByRole(AriaRole.Listitem))
-            .ToContainTextAsync(["No security archive", "cron, nginx", "No more security fixes come"]);
+            .ToContainTextAsync(["No security archive", "None found", "cron, nginx", "No more security fixes come"]);
         await Expect(main).ToContainTextAsync("/etc/<b>.conf.dpkg-dist");
         await Expect(main.GetByRole(AriaRole.Row, new() { Name = "containerd.io" })).ToContainTextAsync("May be security");
         await TakePicture("machine");

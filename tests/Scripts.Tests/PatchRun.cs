@@ -59,6 +59,7 @@ internal sealed record PatchDocument(string Family, string Mode)
     public IReadOnlyList<string> NewConfigFiles { get; init; } = [];
     public IReadOnlyList<string>? ServicesRestarted { get; init; }
     public IReadOnlyList<string>? ServicesFailed { get; init; }
+    public IReadOnlyList<string>? SourcesSeen { get; init; }
     public PatchError? Error { get; init; }
 
     /// <summary>The packages as <c>name from to</c>, in order of name.</summary>

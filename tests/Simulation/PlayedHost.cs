@@ -182,6 +182,7 @@ internal sealed class PlayedHost(PlayedFleet fleet, NodeKey key, int members, Gu
         held = Array.Empty<string>(),
         removed = Array.Empty<string>(),
         failed = Array.Empty<string>(),
+        sources_seen = Array.Empty<string>(),
         reboot_required = pending.ContainsKey("kernel"),
     });
 }

@@ -36,7 +36,11 @@ public sealed class AgentPageDrawnTests
         const string Row = """
             {"id":"c0123456789abcdef-lxc-100","name":"shop","os_type":"linux","status":"running","proxmox_role":"guest",
             "proxmox_type":"lxc","proxmox_vmid":"100","tags":[],"template":false,"update_status":"up-to-date","pending_updates":0,
-            "other_update_failure":{"code":"timeout","message":"app: No answer."}}
+            "other_update_failure":{"code":"timeout","message":"app: No answer."},
+            "facets":{"packages":{"state":"fine","code":"up-to-date","summary":"up to date","reason":null},
+            "applications":{"state":"unknown","code":"not-checked","summary":"applications not checked","reason":"No answer."},
+            "restart":{"state":"fine","code":"current","summary":"not needed","reason":null},
+            "release":{"state":"fine","code":"supported","summary":"Debian 13","reason":null}}}
             """;
         var client = new SaidClient(path =>
         {
@@ -51,7 +55,7 @@ public sealed class AgentPageDrawnTests
         });
         await using var pages = DrawnPages.With(client);
         var page = WebUtility.HtmlDecode(await pages.Draw<UpdatesPage>());
-        Assert.Contains("other updates not checked (app: No answer.)", page, StringComparison.Ordinal);
+        Assert.Contains("applications not checked", page, StringComparison.Ordinal);
         Assert.DoesNotContain("up to date", page, StringComparison.Ordinal);
     }
 }

@@ -137,6 +137,7 @@ public sealed class PrintedReportTests
             failed = none,
             reboot_required = false,
             services_to_restart = none,
+            sources_seen = none,
         };
         return host.Report(new(job.Id, JobOutcome.Succeeded, null)
         {

@@ -112,6 +112,7 @@ internal sealed class StagedFleet(Caller admin, Uri server) : IAsyncDisposable
                 failed = none,
                 reboot_required = false,
                 services_to_restart = none,
+                sources_seen = none,
             };
             await peer.Report(new(job.Id, JobOutcome.Succeeded, null)
             {

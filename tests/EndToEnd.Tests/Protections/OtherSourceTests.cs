@@ -24,7 +24,7 @@ public sealed class OtherSourceTests(ProtectionLab lab) : IClassFixture<Protecti
         await Check(bad);
         Assert.Equal(packages.Prepend(Item), await Pending(good));
         Assert.Matches($"{Item}.*bad", await lab.Ctl("updates", $"{bad}"));
-        Assert.Matches($"(?s)web-{bad}.*1 other update", await lab.Server.Page("/updates?security=true&tag=app"));
+        Assert.Matches($"(?s)web-{bad}.*1 application update", await lab.Server.Page("/updates?security=true&tag=app"));
         Assert.Contains(Item, await lab.Server.Page("/updates?by=package"));
         Assert.Equal(1, await OpenInCompliance(bad));
 
