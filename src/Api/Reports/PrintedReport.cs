@@ -162,10 +162,16 @@ internal sealed class PrintedReport(ComplianceReport report, ComplianceQuery que
     // What needs work without breaking a rule yet, such as a restart or a release that ends soon.
     private void WriteRemarks()
     {
+        // An auditor must also see the images and applications that do not count. A facet that needs work names them already.
+        var ofApplications = report.Machines.Select(judged => judged.Machine)
+            .Where(machine => machine.ApplicationsRemark is not null && machine.Facets?.Applications.Code is not FacetCode.Pending)
+            .Select(machine => (machine.Id, Text: machine.ApplicationsRemark));
         var remarks = report.Machines
             .SelectMany(judged => judged.Machine.Facets?.All ?? [], (judged, named) => (judged.Machine.Id, named.Facet))
             .Where(found => found.Facet is { NeedsWork: true, Reason: not null, Code: not FacetCode.ReleaseEnded })
-            .ToLookup(found => found.Facet.Reason, found => found.Id);
+            .Select(found => (found.Id, Text: found.Facet.Reason))
+            .Concat(ofApplications)
+            .ToLookup<(string Id, string? Text), string?, string>(found => found.Text, found => found.Id);
         if (remarks.Count > 0)
         {
             paper.Table<IGrouping<string?, string>>(

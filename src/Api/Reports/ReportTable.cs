@@ -18,7 +18,7 @@ internal sealed record ReportTable(string Title, string[] Columns, string?[][] R
             "Id", "Machine", "Status", "Pending", "Security", "Days exposed", "Days allowed", "Not checked", "Verdict", "Why",
             "Cluster", "Host", "OS", "Status reason",
         ];
-        string[] exposureColumns = ["Id", "Machine", "Package", "Version", "Kind", "CVE", "Since", "Days", "Status"];
+        string[] exposureColumns = ["Id", "Machine", "Package", "Version", "Kind", "CVE", "Since", "Days", "Status", "Source"];
         string[] holdColumns = ["Id", "Machine", "Package", "By", "Reason", "Until"];
         string[] installColumns = ["Id", "Machine", "At", "Status", "By", "Approved by", "Package", "Operation"];
         return
@@ -38,7 +38,7 @@ internal sealed record ReportTable(string Title, string[] Columns, string?[][] R
         ReportTable[] tables = [new("Report", ["Since", "At", "Seal", "Organisation", "By"], [about]), .. Of(report)];
 
         // The columns that came later stand last, so that the others keep their places.
-        string[] later = ["Verdict", "Why", "Cluster", "Host", "OS", "Status reason", "Organisation"];
+        string[] later = ["Verdict", "Why", "Cluster", "Host", "OS", "Status reason", "Organisation", "Source"];
         string[] columns = [.. tables.Skip(1).Concat(tables).SelectMany(table => table.Columns).Except(later), .. later];
         var rows = tables.SelectMany(table => table.Rows, (table, row) => SheetRow(table, row, columns));
         var withHeading = rows.Prepend(["Table", .. columns]);
@@ -111,6 +111,7 @@ internal sealed record ReportTable(string Title, string[] Columns, string?[][] R
         Time(exposure.Since),
         exposure.Days.ToString(CultureInfo.InvariantCulture),
         StatusOf(exposure),
+        exposure.Source,
     ];
 
     private static string KindOf(Exposure exposure) => exposure switch

@@ -73,7 +73,9 @@ public sealed record AlertKind(string Title, string Cure, bool IsEvent = false)
         [ProtectionAlerts.Kind] = new("Guests can't be protected, and are not updated",
             "On the guest's page, choose a backup or an update without protection."),
         ["unchecked"] = new("Updates could not be checked", "The page of each machine says why."),
-        ["overdue"] = new("Updates are overdue", "Install them, or allow more days for their group."),
+        ["overdue"] = new(
+            "Updates are overdue",
+            "Install them, or allow more days for their group. A schedule updates images and applications only if it has their source."),
         [VerdictAlerts.NoFixes] = new("Fixes can't arrive", "The page of each machine says which repository to add or change."),
         [VerdictAlerts.RestartNeeded] = new(
             "Updates need a restart to take effect", "Restart the services or the machine. The page of each machine says which."),

@@ -39,6 +39,7 @@ public sealed class ComplianceTests
         Assert.Matches("(?s)off,unknown,unknown,.*it does not run.*\"'=1\\+<b>\",compliant.*Held packages.*admin,\"'@old;'=2\"", csv);
         Assert.DoesNotMatch(",\"?[=+@-]", csv);
         Assert.StartsWith(ReleasedColumns, csv.TrimStart('\uFEFF'));
+        Assert.Matches("(?s),Organisation,Source\r\n.*No longer pending[^\r]*,packages\r\n", csv);
         var printed = (await fleet.Admin.Get($"{path}&format=html")).Body;
         Assert.Contains("&lt;b&gt;</td>", printed);
         Assert.Matches($"(?s)Example Ltd.*1 of 3 compliant.*it does not run.*Debian 12.*schedule of admin.*{report.Seal}", printed);
