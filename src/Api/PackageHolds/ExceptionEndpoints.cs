@@ -80,6 +80,7 @@ internal static class ExceptionEndpoints
             return TypedResults.Problem(added.Refusal.ToProblem());
         }
 
+        grains.CheckSourcesSoon(added.Value, added.Value.PackageNames);
         notice.Say(doubt);
         notice.SayTime("expires_at", body.Value.EndText(), now);
         return TypedResults.Created($"{Path}/{added.Value.Id}", ExceptionView.Of(added.Value, name, now) with { Notice = doubt });
@@ -161,6 +162,7 @@ internal static class ExceptionEndpoints
             return changed.Refusal.Code is PackageExceptions.Unknown ? None(id) : TypedResults.Problem(changed.Refusal.ToProblem());
         }
 
+        grains.CheckSourcesSoon(changed.Value, [.. found.PackageNames, .. changed.Value.PackageNames]);
         notice.SayTime("expires_at", body.Value.EndText(), now);
         return TypedResults.Ok(await ViewOf(changed.Value, grains, now));
     }
@@ -182,6 +184,7 @@ internal static class ExceptionEndpoints
             return None(id);
         }
 
+        grains.CheckSourcesSoon(gone, gone.PackageNames);
         note.Detail = $"{gone.AgentId}: {string.Join(", ", gone.PackageNames)}";
         return TypedResults.NoContent();
     }

@@ -2,7 +2,9 @@ using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Exceptions;
 using NannyOrleans.Domain.Groups;
+using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Targets;
+using NannyOrleans.Grains.Clusters;
 using NannyOrleans.Grains.Exceptions;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Groups;
@@ -95,6 +97,21 @@ internal static class HoldReading
         }
 
         return names;
+    }
+
+    /// <summary>
+    /// Makes the checks of those sources due whose items a hold names: only a check tells what is held or accepted. Nobody waits for
+    /// it, and after a failure the daily check does the same.
+    /// </summary>
+    public static void CheckSourcesSoon(this IGrainFactory grains, ExceptionRecord hold, IReadOnlyList<string> names)
+    {
+        foreach (var source in MachineSources.OfApplications)
+        {
+            if (names.Any(name => name.StartsWith('*') || SourceName.IsPrefixOf(source, name)))
+            {
+                grains.GetGrain<IClusterGrain>(hold.Target.Cluster.Value).CheckSoon(hold.AgentId, source).Ignore();
+            }
+        }
     }
 
     /// <summary>What a machine is called.</summary>

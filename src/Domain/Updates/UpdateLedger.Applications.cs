@@ -122,6 +122,7 @@ public static partial class UpdateLedger
             .Where(hold => hold.Versions?.GetValueOrDefault(item.Name) is not { } undone || undone == item.Newest).ToArray();
         var accepting = holds.FirstOrDefault(hold => hold is { IsOfRollback: false, Versions: null }
             && !string.IsNullOrWhiteSpace(hold.Reason)
+            && !hold.Id.StartsWith("group:", StringComparison.Ordinal) // the server writes its reason
             && HoldChecks.Covers(hold.PackageNames.Where(name => SourceName.IsPrefixOf(ended.Source, name)), item.Name));
         var canBeAccepted = item is { IsUnknown: true, WasNewer: false, State: not ApplicationState.RateLimited };
         return item with { Held = holds is not [], Accepted = canBeAccepted ? Cut(accepting?.Reason, LongestAcceptance) : null };

@@ -59,6 +59,15 @@ public sealed class ApplicationFacetTests
     }
 
     [Fact]
+    public void A_groups_hold_accepts_nothing()
+    {
+        var sees = Sees("compose");
+        var check = Check(Db, Web with { State = ApplicationState.NoAnswer });
+        Take(sees, check with { Exceptions = [new("group:shops", ["compose:*"], "Held for group shops")] });
+        Assert.Equal(FacetState.Unknown, Judged().State);
+    }
+
+    [Fact]
     public void The_list_survives_an_installation_that_lists_a_part_and_is_in_doubt_after_a_rollback()
     {
         Take(Sees("compose"), Check(Db, Web));
