@@ -35,6 +35,12 @@ internal sealed record FleetStatus(
     /// <summary>Names of machines whose release has ended.</summary>
     public IReadOnlyList<string> ReleaseEnded { get; init; } = [];
 
+    /// <summary>Names of machines whose images or applications need work.</summary>
+    public IReadOnlyList<string> ApplicationsOld { get; init; } = [];
+
+    /// <summary>Names of machines whose packages are known, and whose images or applications are not.</summary>
+    public IReadOnlyList<string> ApplicationsUnknown { get; init; } = [];
+
     /// <summary>The numbers.</summary>
     /// <param name="summary">What the server counts.</param>
     /// <param name="restartNeeded">Machines that need a restart.</param>
@@ -66,6 +72,8 @@ internal sealed record FleetStatus(
             NoFixes = [.. notFine.Where(machine => machine.Row["gaps"] is not null).Select(machine => machine.Name)],
             ReleaseEnds = Having("release", "release-ends"),
             ReleaseEnded = Having("release", "release-ended"),
+            ApplicationsOld = [.. Having("applications", "worse"), .. Having("applications", "pending")],
+            ApplicationsUnknown = [.. notFine.Where(HasUnknownApplications).Select(machine => machine.Name)],
         };
 
         string[] Having(string facet, string code) =>
@@ -101,11 +109,15 @@ internal sealed record FleetStatus(
             (0, 0) => "No machine is connected yet",
             (0, _) => $"{Machines(NotChecked)} not checked",
             (_, 0) when VerdictLine() is not null => "No package update is pending",
+            _ when ApplicationsOld.Count + ApplicationsUnknown.Count > 0 => $"{Machines(UpToDate)} without package updates, {unknown}",
             (1, 0) => "The only machine is up to date",
             (_, 0) => $"All {UpToDate} machines are up to date",
             _ => $"{Machines(UpToDate)} {(UpToDate is 1 ? "is" : "are")} up to date, {unknown}",
         };
     }
+
+    private static bool HasUnknownApplications(Machine machine) =>
+        (string?)machine.Row["applications_state"] is "unknown" && (string?)machine.Row["update_status"] is "up-to-date" or "pending";
 
     private static string Machines(long number) => number is 1 ? "1 machine" : $"{number} machines";
 }

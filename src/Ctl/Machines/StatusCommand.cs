@@ -25,7 +25,13 @@ internal static class StatusCommand
             if (summary["verdicts"] is JsonObject verdicts)
             {
                 const string NotFine = "gaps!=null||restart_state=='needs-work'||release_state=='needs-work'||release_state=='urgent'";
-                status = status.With(verdicts, [.. await Where(server, NotFine, cancellation)]);
+                var filter = NotFine;
+                if (summary["tally"]?["applications"] is not null) // an earlier server refuses this field
+                {
+                    filter += "||applications_state=='needs-work'||applications_state=='unknown'";
+                }
+
+                status = status.With(verdicts, [.. await Where(server, filter, cancellation)]);
             }
 
             var tasks = await TaskCommands.List(server, "per_page=1000&status=pending,running", cancellation);
@@ -73,6 +79,8 @@ internal static class StatusCommand
                 ["no_fixes"] = List(status.NoFixes),
                 ["release_ends"] = List(status.ReleaseEnds),
                 ["release_ended"] = List(status.ReleaseEnded),
+                ["applications_old"] = List(status.ApplicationsOld),
+                ["applications_unknown"] = List(status.ApplicationsUnknown),
             };
             if (!listing.Write(row))
             {
@@ -91,6 +99,8 @@ internal static class StatusCommand
         Some("Release has ended: ", status.ReleaseEnded);
         Some("Release ends soon: ", status.ReleaseEnds);
         Some("Fixes can't arrive: ", status.NoFixes);
+        Some("Images or applications need work: ", status.ApplicationsOld);
+        Some("Images or applications not checked: ", status.ApplicationsUnknown);
         Some("Last installation failed: ", setbacks.Failed);
         Some("Update undone: ", setbacks.RolledBack);
         Some("Rollback failed: ", setbacks.RollbackFailed);

@@ -151,6 +151,20 @@ public sealed class CtlPartsTests
         Assert.Throws<CtlFailure>(() => FleetStatus.Of(Read("""{"patches":null}"""), [], []));
     }
 
+    [Theory]
+    [InlineData("needs-work", "pending")]
+    [InlineData("unknown", "not-checked")]
+    public void A_machine_with_old_or_unknown_applications_is_not_called_up_to_date(string state, string code)
+    {
+        var shop = Read("""{"id":"a-lxc-1","name":"shop","proxmox_role":"guest","status":"running","update_status":"up-to-date"}""");
+        shop["applications_state"] = state;
+        shop["facets"] = new JsonObject { ["applications"] = new JsonObject { ["code"] = code } };
+        var status = FleetStatus.Of(Read("""{"patches":{"up_to_date":2,"unknown":1}}"""), [], [])
+            .With(Read("""{"fine":1,"unknown":2}"""), [new Machine(shop)]);
+        Assert.Equal("2 machines without package updates, 1 not checked", status.Summary());
+        Assert.Equal("shop", Assert.Single(status.ApplicationsOld.Concat(status.ApplicationsUnknown)));
+    }
+
     [Fact]
     public void Who_is_on_a_silent_host_can_be_asked_nothing()
     {
