@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# The demo: a lab, a server, agents, a patch and a campaign. A part of ./nanny.
+# The demo: a lab, a server, agents, a patch, a campaign and an application's update. A part of ./nanny.
 
 demo_projects=(src/{Agent/Agent,Api/Api,Ctl/Ctl,Lab/Lab}.csproj)
 
@@ -42,6 +42,8 @@ demo_command() {
     ask '/api/topology?format=text'
     demo_patch
     demo_campaign
+    demo_application
+    demo_status
 
     if [[ $demo_mode == --exit ]]; then
         say "Everything happened as shown ($((SECONDS - began)) s). Stopping and removing it"
@@ -83,7 +85,8 @@ demo_announce() {
     cat <<END
 This demo builds NannyOrleans and starts a server on this machine.
 Its cluster is a stand-in for Proxmox VE: three hosts, with $guests.
-It updates one container, then the whole cluster host by host. It takes $time.
+It updates one container, then the whole cluster host by host, then one application.
+It takes $time.
 END
 }
 
@@ -130,6 +133,7 @@ api_url: $url
 proxmox_mode: true
 guest_discovery_interval: 300  # Discover guests every 5 minutes
 metrics_interval: 30           # Report metrics every 30 seconds
+update_commands: true          # Update commands may run in guests for which an administrator allows them
 END
         on_host "$host" "${agent[@]}" --root "$demo/lab/hosts/$host" register --api-url "$url" >"$demo/register-$host.log" 2>&1 &
         pids+=($!)
@@ -182,12 +186,40 @@ demo_campaign() {
         stop "The campaign did not complete. What happened: $(ask "/api/clusters/$cluster/campaigns" | jq -c '.[0]')"
     say "The lab's referee, who counted the votes all the while and knows nothing of the campaign"
     "${lab[@]}" referee --dir "$demo/lab" || stop "The cluster lost quorum."
+}
+
+# A program that no package manager knows. It says which version is the newest, so nobody asks a forge.
+demo_application() {
+    say "An application in lxc-102-cache-server, updated by its own command after a snapshot"
+    if [[ ! -d $demo/lab/lxc/102 ]]; then
+        echo "Left out: it needs a real container."
+        return
+    fi
+    local inside=(lxc-attach -P "$demo/lab/lxc" -n 102 --) guest=lxc-102-cache-server before after
+    "${lab[@]}" conf 102 rootfs local-lvm:vm-102-disk-0,size=4G --dir "$demo/lab" >/dev/null # a storage that has snapshots
+    "${inside[@]}" sh -c 'echo 1.4.0 >/etc/shop.version; cat >/usr/local/bin/shop; chmod 755 /usr/local/bin/shop' <<'END'
+#!/bin/sh
+if [ "$1" = upgrade ]; then echo 1.5.0 >/etc/shop.version; else echo "shop version $(cat /etc/shop.version) (latest: 1.5.0)"; fi
+END
+    ask "/api/guest-settings/$guest" -X PUT -o /dev/null -H 'Content-Type: application/json' -d '{"allow_commands": true,
+        "applications": [{"name": "shop", "version_command": "shop --version", "update_command": "shop upgrade"}]}'
+    before=$("${inside[@]}" cat /etc/shop.version)
+    operation "{\"agent_id\": \"$guest\", \"mode\": \"dry-run\", \"source\": \"application\"}"
+    jq -c '{packages_to_upgrade}' <<<"$result"
+    operation "{\"agent_id\": \"$guest\", \"mode\": \"apply\", \"source\": \"application\", \"protection\": {\"settle_seconds\": 0}}"
+    jq '{status, updated: [.packages[] | "\(.name) (\(.from) → \(.to))"], snapshot_made: (.evidence.snapshot != null)}' <<<"$result"
+    after=$("${inside[@]}" cat /etc/shop.version)
+    echo "Read by lxc-attach beside the agent: $before before, $after after"
+    [[ $after == "$(jq -r '.packages[0].to' <<<"$result")" && $after != "$before" ]] || stop "The application was not updated."
+}
+
+demo_status() {
     say "What the first page says now"
     wait_for 120 "all machines to be checked" demo_checked
     NANNY_URL=$url NANNY_TOKEN=$token "${ctl[@]}" status
 }
 
-demo_checked() { ask /api/summary | jq -e '.patches.unknown == 0' >/dev/null; }
+demo_checked() { ask /api/summary | jq -e '.patches.unknown == 0 and .tally.applications.unknown == 0' >/dev/null; }
 
 # The versions of the demo's packages in container 100, without the agent: lines of NAME VERSION.
 versions() {
