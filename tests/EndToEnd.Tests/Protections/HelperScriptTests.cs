@@ -109,10 +109,11 @@ public sealed class HelperScriptTests
     private async Task IsRolledBackAndHeld(string script)
     {
         await Publish(script);
-        await Ends("apply", "rolled-back");
+        var undone = (await Ends("apply", "rolled-back"))["packages"]![0]!;
+        Assert.Equal("1.0 2.0", $"{undone["from"]} {undone["to"]}"); // the hold is of this version
         Assert.Equal("1.0\n", await lab.Inside(Vmid, "cat", "/root/.my-wiki"));
         var holds = await server.Until(() => server.Get("/api/packages/exceptions"), all => all.AsArray().Count > 0, "the hold");
-        Assert.Matches("\"application:wiki\": \"2.0\"", $"{holds}");
+        Assert.Equal("application:wiki", $"{holds[0]!["package_names"]![0]}");
 
         await server.Until(() => server.Get($"/api/agents/{Vmid}"), row => $"{row["status"]}" is "running", "the guest to run");
         Assert.Contains("held or skipped", $"{(await Ends("apply", null))["warnings"]}");
