@@ -44,10 +44,8 @@ public sealed class ComposeTests(ProtectionLab lab) : IClassFixture<ProtectionLa
         Assert.Contains("HEAD /v2/shop/manifests/1", requests);
         Assert.DoesNotContain("/blobs/", requests);
 
-        await lab.Send(HttpMethod.Post, "schedules", $$$"""
-            {"name":"images","action":"patch-guests","filter":"name=='docker-{{{vmid}}}'","when":"0 0 29 2 *",
-             "options":{"source":"compose"}}
-            """);
+        await AddSchedule("images", "patch-guests");
+        await AddSchedule("checks", "check");
         await RunSchedule(null);
         Assert.Equal("two\n1", await Shell("docker exec shop-web-1 busybox cat /version; docker images -q | wc -l"));
 
@@ -58,10 +56,11 @@ public sealed class ComposeTests(ProtectionLab lab) : IClassFixture<ProtectionLa
         Assert.Equal("kept", await Shell("cat /var/lib/docker/volumes/shop_data/_data/orders"));
         Assert.Equal("two", await Shell("docker run --rm --network none 127.0.0.1:5000/shop:1 busybox cat /version"));
 
+        await RunSchedule(null, "checks");
         Assert.Contains(Web, $"{(await RunSchedule(null))["packages_held"]}");
         await Push("three");
-        await RunSchedule(null);
-        Assert.Equal("three", await Versions("web-1"));
+        await RunSchedule(null, "checks");
+        await lab.Server.Until(() => lab.Server.Get("/api/packages/exceptions"), holds => !$"{holds}".Contains(Web), "the release");
     }
 
     [Fact]
@@ -156,11 +155,16 @@ public sealed class ComposeTests(ProtectionLab lab) : IClassFixture<ProtectionLa
         return lab.Ends(lab.Server.StartPatch(order), code);
     }
 
-    private async Task<JsonNode> RunSchedule(string? code)
+    private Task<JsonNode> AddSchedule(string name, string action) => lab.Send(HttpMethod.Post, "schedules", $$$"""
+        {"name":"{{{name}}}","action":"{{{action}}}","filter":"name=='docker-{{{vmid}}}'","when":"0 0 29 2 *",
+         "options":{"source":"compose"}}
+        """);
+
+    private async Task<JsonNode> RunSchedule(string? code, string name = "images")
     {
-        var run = await lab.Send(HttpMethod.Post, "schedules/images/runs", "{}");
+        var run = await lab.Send(HttpMethod.Post, $"schedules/{name}/runs", "{}");
         var ended = await lab.Server.Until(
-            () => lab.Server.Get($"/api/schedules/images/runs/{run["id"]}"),
+            () => lab.Server.Get($"/api/schedules/{name}/runs/{run["id"]}"),
             view => view["run"]!["ended_at"] is not null,
             "the run to end");
         var target = Assert.Single(ended["targets"]!.AsArray())!;
