@@ -57,12 +57,7 @@ public static class OrderSources
             return order;
         }
 
-        return order with
-        {
-            Exclusions = [.. order.Exclusions.Except([NoPackages])],
-            SecurityOnly = false,
-            Autoremove = false,
-            RestartServices = false,
-        };
+        var plain = (PatchOrder)order.WithoutOptionsOfPackages();
+        return plain with { Exclusions = [.. order.Exclusions.Except([NoPackages])] };
     }
 }

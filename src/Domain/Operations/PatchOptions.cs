@@ -50,6 +50,9 @@ public record PatchOptions
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? ApprovedBy { get; init; }
 
+    /// <summary>Takes off what only a package manager can do.</summary>
+    internal PatchOptions WithoutOptionsOfPackages() => this with { SecurityOnly = false, Autoremove = false, RestartServices = false };
+
     /// <summary>Adds the options with which a plan was made: with others, the plan would not be the same.</summary>
     protected PatchOptions WithOptionsOfPlan(PatchOptions plan) => this with
     {

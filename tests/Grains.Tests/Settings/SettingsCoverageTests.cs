@@ -33,7 +33,7 @@ public sealed class SettingsCoverageTests
     [
         "AgentUpgrades", "BatchState", "CampaignState", "CustomScriptsState", "Delivery", "FleetState", "GroupLine", "GuestState",
         "HeldOperations", "NodeInventory", "NodeState", "ScheduleState", "ScriptContentState", "UnfinishedBatchesState",
-        "KnownManifests", "KnownRollbacks", "RestoreState",
+        "ForgeBook", "KnownManifests", "KnownRollbacks", "RestoreState",
     ];
 
     [Fact]

@@ -3,6 +3,7 @@ using NannyOrleans.Domain.Alerts;
 using NannyOrleans.Domain.Batches;
 using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Domain.Clusters;
+using NannyOrleans.Domain.Forges;
 using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Nodes;
@@ -19,6 +20,7 @@ using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.Operations;
 using NannyOrleans.Grains.Requests;
 using NannyOrleans.Grains.Scripts;
+using NannyOrleans.Protocol.Applications;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
@@ -205,9 +207,24 @@ internal static class Stored
         OldServices = ["nginx"],
         NewConfigFiles = ["/etc/shop.conf.dpkg-dist"],
         System = new("debian", "13"),
+        SourcesSeen = ["compose"],
     };
 
-    private static readonly PatchState[] OtherSources = [new(Running.Id, Noon, 1, false, null) { Source = "app" }];
+    private static readonly PatchState[] OtherSources =
+    [
+        new(Running.Id, Noon, 1, false, null)
+        {
+            Source = "app", ListedAt = Noon, WasSeen = true, CheckedWith = "commands",
+            Applications =
+            [
+                new("app:shop/web", ApplicationState.Newer)
+                {
+                    Installed = "1", Newest = "2", Origin = "shop:1", LeftAlone = "files-differ", Reason = "Its files differ.",
+                    Held = true, Accepted = "known", WasNewer = true,
+                },
+            ],
+        },
+    ];
 
     private static readonly Annotation Said = new()
     {
@@ -261,7 +278,11 @@ internal static class Stored
             IsResumed = true,
             Heard = ["c0123456789abcdef/pve1"],
         },
-        ["manifests"] = new KnownManifests { Facts = [new("nginx", $"{new string('a', 64)}:linux/amd64:{new string('b', 64)}")] },
+        ["forge-book"] = new ForgeBook()
+            .Take("https://scripts.example/ct/wiki.sh", new(Parts: [new("wiki", new("https://github.com/a/b", "web-"), "1")]), Noon)
+            .Take("https://github.com/a/b", new("2.0"), Noon)
+            .Take("https://github.com/a/b", new(Problem: "It answers 500."), Noon),
+        ["known-manifests"] = new KnownManifests { Facts = [new("nginx", $"{new string('a', 64)}:linux/amd64:{new string('b', 64)}")] },
         ["known-rollbacks"] = new KnownRollbacks { Jobs = [JobId.Parse("01M83HW1FS84TGPXTCYJ45S8G9")] },
         ["operation-state"] = new OperationState { Operation = Running },
         ["operation-record"] = Whole with
@@ -269,6 +290,8 @@ internal static class Stored
             Versions = ["mc=1"],
             ApprovedBy = "boss",
             Source = "app",
+            CheckedWith = "commands",
+            Commands = [new(CommandMoment.Before, Succeeded: false) { ExitCode = 1, Problem = "It has failed." }],
             Origin = OperationOrigin.Schedule,
             IsScheduledCheck = true,
             ReportedAt = Noon.AddSeconds(4),
@@ -429,13 +452,13 @@ internal static class Stored
                     StopAfterFailures = 2, RestartServices = true, Chosen = new([], [], ["db"]),
                 },
             ],
-            GuestSettings = new Dictionary<string, Domain.Guests.GuestSettings>
+            GuestSettings = new Dictionary<string, GuestSettings>
             {
                 ["group:db"] = new()
                 {
-                    GuestAgent = Domain.Guests.GuestAgentUse.Checks, AllowCommands = true, AskForges = true,
+                    GuestAgent = GuestAgentUse.Checks, AllowCommands = true, AskForges = true,
                     Applications = [new("pi-hole", "pihole -v", "pihole -up") { Repository = "https://github.com/pi-hole/pi-hole" }],
-                    Before = new("stop-queue") { TimeoutSeconds = 60, OnFailure = Protocol.Applications.CommandFailure.Warn },
+                    Before = new("stop-queue") { TimeoutSeconds = 60, OnFailure = CommandFailure.Warn },
                     After = new("start-queue"),
                 },
             },
