@@ -33,7 +33,7 @@ internal sealed partial class ClusterGrain
 
     private async Task<ApplicationRows> Applications(IReadOnlyList<MachineLink> links)
     {
-        await Gather();
+        await GatherWithAccess();
         machines = links;
 
         // The hour, as for the facet: both turn old at the same moment.
