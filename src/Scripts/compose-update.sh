@@ -42,6 +42,7 @@ main() {
         go_on
         check_service
     done 4<"$work/services"
+    [ "$mode" = apply ] || note_stopped
     make_plan
     [ "$mode" = apply ] || end_run
 
@@ -121,6 +122,18 @@ check_service() {
         apply:unknown | apply:unauthorized | apply:rate-limited | apply:no-answer) warn \
             "$name was not checked, and is not updated. $image_reason" ;;
     esac
+}
+
+# Names what is stopped, so that the server does not take its pending update for done. A document has at most 1000 items.
+note_stopped() {
+    cut -d "$unit" -f 1 "$work/services" >"$work/running"
+    free_items=$((1000 - $(wc -l <"$work/items")))
+    awk -F '\t' -v OFS='\t' -v room="$free_items" "$container_fields"'
+        part == "running" { seen[$1] = 1; next }
+        container() && in_project == (part == "projects") && !seen[item]++ && room-- > 0 {
+            print item, "unknown", "", "", "", "container-stopped", ""
+        }' part=running "$work/running" part=projects "$work/containers" part=others "$work/containers" >>"$work/items"
+    need_room
 }
 
 look_without_registry() {

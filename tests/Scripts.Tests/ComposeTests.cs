@@ -63,7 +63,7 @@ public sealed class ComposeTests : IDisposable
         Assert.Equal(
             [
                 "_/shop-built no-project", "_/shop-rider no-project", "_/stack_db swarm", "edited/web files-differ", "frozen/web paused",
-                "lost/web files-missing", "old/web compose-v1", "shop/web ", "vpn/web shared",
+                "lost/web files-missing", "old/web compose-v1", "shop/stopped container-stopped", "shop/web ", "vpn/web shared",
             ],
             document["applications"]!.AsArray().Select(item => $"{item!["name"]} {item["left_alone"]}"["compose:".Length..])
                 .Order(StringComparer.Ordinal));

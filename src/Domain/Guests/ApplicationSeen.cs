@@ -11,6 +11,9 @@ public sealed record ApplicationSeen(string Name, ApplicationState State)
     /// <summary>The most items of one source on one machine.</summary>
     public const int MaxCount = 1000;
 
+    /// <summary>The <see cref="LeftAlone"/> of a container that does not run. It is kept only while it lacks a known update.</summary>
+    public const string ContainerStopped = "container-stopped";
+
     /// <summary>The version or digest that runs; null when not known.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Installed { get; init; }

@@ -30,7 +30,8 @@ public static partial class UpdateLedger
         if (isOwn && ended is { Mode: PatchMode.DryRun, Failure: null, Findings.Applications: { } listed })
         {
             var before = ByName(known?.Applications);
-            var items = listed.DistinctBy(item => item.Name).Select(item => WithEarlierNews(item, before.GetValueOrDefault(item.Name)));
+            var items = listed.DistinctBy(item => item.Name).Select(item => WithEarlierNews(item, before.GetValueOrDefault(item.Name)))
+                .Where(item => item.WasNewer || item.LeftAlone is not ApplicationSeen.ContainerStopped);
             return kept with { Applications = Bounded(items.Select(item => WithHolds(item, ended))), ListedAt = ended.CompletedAt };
         }
 

@@ -28,6 +28,8 @@ public static class ApplicationWords
 
         return item.State switch
         {
+            ApplicationState.Unknown when item.LeftAlone is ApplicationSeen.ContainerStopped =>
+                "It was stopped while it lacked a newer image. Start it and update it, or remove its container.",
             ApplicationState.Unknown => "Its newest version is not known.",
             ApplicationState.BuiltLocally => "Its image was built on the machine, so no registry has it. Build it again to update it.",
             ApplicationState.Unauthorized => "Its registry has refused the request. Sign in to the registry on the machine, as root.",

@@ -100,6 +100,19 @@ public sealed class ApplicationFacetTests
     }
 
     [Fact]
+    public void A_stopped_container_counts_only_while_it_lacks_an_update()
+    {
+        var stopped = new ApplicationSeen(Web.Name, ApplicationState.Unknown) { LeftAlone = ApplicationSeen.ContainerStopped };
+        Take(Sees("compose"), Check(Db, stopped));
+        Assert.Equal(FacetState.Fine, Judged().State);
+        Take(Check(Db, Web), Check(Db, stopped), Check(Db, stopped));
+        Assert.Equal(FacetState.Unknown, Judged().State);
+
+        var first = UpdateLedger.TakeList(new([], []), Check(Web), Noon);
+        Assert.Null(Assert.Single(UpdateLedger.TakeList(first, Check(stopped), Noon.AddDays(1)).Exposures).Until);
+    }
+
+    [Fact]
     public void A_page_takes_its_part_of_each_cluster()
     {
         var one = ClusterId.Parse("c0123456789abcdef");
