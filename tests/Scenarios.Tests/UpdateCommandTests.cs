@@ -50,13 +50,13 @@ public sealed class UpdateCommandTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("good", null, "Prepare, save, Install", "Before, After")]
-    [InlineData("before fails", "command-before-failed", "Prepare", "Before, After")]
+    [InlineData("good", null, "Prepare, save, Install", "Before, After", Traits = [TestSize.Trait, TestSize.Long])]
+    [InlineData("before fails", "command-before-failed", "Prepare", "Before, After", Traits = [TestSize.Trait, TestSize.Long])]
     [InlineData("no snapshot", "no-protection", "Prepare, save, Conclude failed", "Before, After")]
     [InlineData("worse", "rolled-back", "Prepare, save, Install, back, Conclude rolled-back, probes", "Before, After, AfterRollback")]
-    [InlineData("cancel", "cancelled", "Prepare, save, Conclude cancelled", "Before, After")]
+    [InlineData("cancel", "cancelled", "Prepare, save, Conclude cancelled", "Before, After", Traits = [TestSize.Trait, TestSize.Long])]
     [InlineData("cancel, after fails", "command-after-failed", "Prepare, save, Conclude cancelled", "Before, After")]
-    [InlineData("restart", "no-protection", "Prepare, save, Conclude failed", "Before, After")]
+    [InlineData("restart", "no-protection", "Prepare, save, Conclude failed", "Before, After", Traits = [TestSize.Trait, TestSize.Long])]
     public async Task The_command_after_runs_however_it_ends(string how, string? code, string jobs, string commands)
     {
         story = how;

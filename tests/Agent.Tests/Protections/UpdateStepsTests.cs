@@ -35,7 +35,7 @@ public sealed class UpdateStepsTests : IAsyncLifetime
     [InlineData("fail-before", JobCode.CommandBeforeFailed, "probes, fetch, before, after failed, probes", "")]
     [InlineData("fail-install", JobCode.ProbeFailed, $"{Installed}, after failed, probes", "broken")]
     [InlineData("fail-after", JobCode.CommandAfterFailed, $"{Installed}, after succeeded, probes", "changed")]
-    [InlineData("fail-tidy", null, Whole, "changed")]
+    [InlineData("fail-tidy", null, Whole, "changed", Traits = [TestSize.Trait, TestSize.Long])]
     public async Task Each_failure_has_its_end(string file, string? code, string trace, string document)
     {
         machine.Files.Write(file, string.Empty);
@@ -82,7 +82,7 @@ public sealed class UpdateStepsTests : IAsyncLifetime
 
     [Theory]
     [InlineData("fetch", "probes, fetch", Traits = [TestSize.Trait, TestSize.Long])]
-    [InlineData("before", "probes, fetch, before, after cancelled, probes")]
+    [InlineData("before", "probes, fetch, before, after cancelled, probes", Traits = [TestSize.Trait, TestSize.Long])]
     [InlineData("install", $"{Installed}, after cancelled, probes", Traits = [TestSize.Trait, TestSize.Long])]
     public async Task A_cancel_ends_the_step_and_the_command_after_still_runs(string step, string trace)
     {
@@ -112,7 +112,7 @@ public sealed class UpdateStepsTests : IAsyncLifetime
 
     [Theory]
     [Long] // a run of an earlier boot is waited for some seconds
-    [InlineData("fetch", null, $"probes, fetch, fetch, before, install app:web=2, after succeeded, probes, tidy app:web=2")]
+    [InlineData("fetch", null, "probes, fetch, fetch, before, install app:web=2, after succeeded, probes, tidy app:web=2")]
     [InlineData("before", JobCode.CommandBeforeFailed, "probes, fetch, before, after failed, probes")]
     [InlineData("install", JobCode.ProbeFailed, $"{Installed}, after failed, probes")]
     [InlineData("after", null, $"{Installed}, after succeeded, after succeeded, probes, tidy app:web=2")]
@@ -128,6 +128,7 @@ public sealed class UpdateStepsTests : IAsyncLifetime
     }
 
     [Fact]
+    [Long]
     public async Task A_command_has_no_input_and_a_clean_environment_and_what_it_leaves_behind_is_not_waited_for()
     {
         machine.Files.Write("hold-daemon", string.Empty);
@@ -157,7 +158,7 @@ public sealed class UpdateStepsTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData(true, Whole)]
+    [InlineData(true, Whole, Traits = [TestSize.Trait, TestSize.Long])]
     [InlineData(false, "probes, fetch, before, after failed")]
     public async Task An_update_in_several_jobs_runs_the_command_after_once(bool installs, string trace)
     {

@@ -105,8 +105,8 @@ public sealed partial class InterruptedProtectionTests
     public async Task Commands_run_in_a_VM_through_its_guest_agent_and_after_its_rollback()
     {
         Cluster.NeedContainers();
-        await lab.Lab.OnHost("pve1", "qm", "start", "203");
-        await lab.Server.Until(() => lab.Server.Get("/api/agents/203"), row => $"{row["status"]}" is "running", "the VM to run");
+        await lab.Lab.Verb("conf", "203", "scsi0", "thin:vm-203-disk-0,size=4G");
+        await lab.Lab.Verb("vm", "203", "on");
         await lab.Server.PatchAgent("203", """{"agentless_vm":true,"platform_family":"debian"}""");
         await InVm("printf %s \"$1\" >/step", Step);
         await lab.BreakVm(203);
@@ -140,12 +140,15 @@ public sealed partial class InterruptedProtectionTests
         var id = lab.Server.StartPatch(new() { ["agent_id"] = $"{vmid}", ["mode"] = "apply", ["source"] = "compose" });
         await id;
 
-        // The guest is stopped for a moment of its rollback.
-        const string Look = "pct exec $0 -- ls / 2>/dev/null || true";
-        await lab.Server.Until(
-            async () => isInside ? (await lab.Lab.OnHost("pve1", "sh", "-c", Look, $"{vmid}")).Contains("held") : File.Exists($"{pause}.reached"),
-            yes => yes, row.Step);
+        await lab.Server.Until(() => isInside ? IsHeld(vmid) : Task.FromResult(File.Exists($"{pause}.reached")), yes => yes, row.Step);
         return (row, vmid, id);
+    }
+
+    // The guest is stopped for a moment of its rollback, so pct may fail.
+    private async Task<bool> IsHeld(int vmid)
+    {
+        var pct = CliWrap.Cli.Wrap($"{lab.Lab.RootOf("pve1")}/usr/sbin/pct").WithArguments(["exec", $"{vmid}", "--", "test", "-e", "/held"]);
+        return (await pct.WithValidation(CliWrap.CommandResultValidation.None).ExecuteAsync()).IsSuccess;
     }
 
     private sealed record StepRow(string Step, string Trace, string AfterPowerCut);

@@ -19,6 +19,7 @@ using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.Operations;
 using NannyOrleans.Grains.Requests;
 using NannyOrleans.Grains.Scripts;
+using NannyOrleans.Protocol.Applications;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
@@ -273,6 +274,7 @@ internal static class Stored
                 Watched = ["unit nginx.service"],
                 RolledBack = true,
             },
+            Commands = [new(CommandMoment.After, Succeeded: false) { ExitCode = 1, Problem = "exit code 1" }],
             Follows = Whole.Id,
             Accepts = true,
         },
