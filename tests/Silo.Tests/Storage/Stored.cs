@@ -305,6 +305,7 @@ internal static class Stored
                 Watched = ["unit nginx.service"],
                 RolledBack = true,
             },
+            Commands = [new(CommandMoment.After, Succeeded: false) { ExitCode = 1, Problem = "exit code 1" }],
             Follows = Whole.Id,
             Accepts = true,
         },
