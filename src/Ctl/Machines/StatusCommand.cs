@@ -105,7 +105,7 @@ internal static class StatusCommand
         Some("VMs without an agent: ", status.WithoutAgent is 0 ? [] : [$"{status.WithoutAgent}"]);
         if (status.WithoutAgent > 0)
         {
-            listing.Say("  Install the agent in a Linux VM, or allow its QEMU guest agent: nannyctl guest-agent allow");
+            listing.Say("  Install the agent in a Linux VM, or allow QEMU guest agents: nannyctl guest-agent allow checks --all");
         }
 
         Some("Containers from images, not updated: ", status.Images is 0 ? [] : [$"{status.Images}"]);

@@ -1,0 +1,47 @@
+using Microsoft.Extensions.DependencyInjection;
+using NannyOrleans.Domain.Guests;
+using NannyOrleans.Domain.Operations;
+using NannyOrleans.Grains.Groups;
+using NannyOrleans.Grains.Operations;
+using NannyOrleans.Protocol.Inventories;
+using NannyOrleans.Protocol.Jobs;
+using NannyOrleans.Protocol.Protections;
+
+namespace NannyOrleans.Scenarios.Tests;
+
+public sealed class GuestAgentTests
+{
+    [Fact]
+    public async Task An_update_that_has_waited_has_its_snapshot_and_is_stopped_when_its_permission_is_taken_back()
+    {
+        await using var fleet = await InProcessFleet.Start();
+        var groups = fleet.Grains.GetGrain<IGroupsGrain>(0);
+        await fleet.AddCluster(1, Vm("kept"), Vm("taken"));
+        await groups.SetGuestSettings("default", new() { GuestAgent = GuestAgentUse.Updates });
+        fleet.HostsReport = false;
+        await fleet.Restart();
+        var kept = await fleet.Install("kept");
+        var taken = await fleet.Install("taken");
+        await groups.SetGuestSettings((await fleet.Machine("taken")).Id, new() { GuestAgent = GuestAgentUse.Checks });
+        fleet.HostsReport = true;
+        await fleet.ConnectHosts();
+
+        Assert.Equal("checks-only", (await fleet.End(taken)).Failure?.Code);
+        Assert.Equal(OperationStatus.Succeeded, (await fleet.End(kept)).Status);
+        var job = Assert.IsType<PatchVm>(Assert.Single(fleet.Done).Job);
+        Assert.Equal((true, ProtectionMethod.Snapshot), (job.AsksSystem, job.Protection?.Policy.Method));
+
+        Assert.Null(await Refusal(new(PatchMode.DryRun, [], "admin")));
+        Assert.Equal("checks-only", await Refusal(new(PatchMode.Apply, [], "admin")));
+        Assert.Equal("checks-only", await Refusal(new(PatchMode.Apply, [], "admin") { ServicesOnly = true }));
+
+        async Task<string?> Refusal(PatchOrder order)
+        {
+            var settings = fleet.Services.GetRequiredService<PatchSettings>();
+            return (await fleet.Grains.PreparePatch(settings, fleet.NewId(), await fleet.Machine("taken"), order, fleet.Now)).Refusal?.Code;
+        }
+    }
+
+    private static GuestSeen Vm(string name) =>
+        Guest(name) with { Type = GuestType.Qemu, OsType = "l26", QemuAgent = true, Os = new("debian", [], "13", null) };
+}
