@@ -7,8 +7,8 @@ using NannyOrleans.Protocol.Ids;
 namespace NannyOrleans.Agent.Protections;
 
 /// <summary>
-/// The script around a command before or after an update. It travels as an update script does, so the command is in no process list and
-/// no log of the host.
+/// The script around a command before or after an update. It travels as an update script does, so the command is no argument of pct, qm
+/// or a unit, and in no log of the host.
 /// </summary>
 internal static class CommandScript
 {
@@ -82,6 +82,19 @@ internal static class CommandScript
             done
         }
 
+        # Through a guest agent this script is a unit, and what stays in that is killed at its end: so the command gets a scope. It is no
+        # argument of systemd-run, which would log it and replace its variables.
+        start_command() {
+            if grep -qs '/nanny-[0-9A-Za-z]*[.]service$' /proc/self/cgroup && systemd-run --quiet --scope true >/dev/null 2>&1; then
+                NANNY_COMMAND=$1 setsid systemd-run --quiet --scope sh >&5 2>&5 4<&- 5>&- <<'END' &
+        set -- "$NANNY_COMMAND"; unset NANNY_COMMAND; exec sh -c "$1" </dev/null
+        END
+            else
+                $(command -v setsid) sh -c "$1" >&5 2>&5 4<&- 5>&- &
+            fi
+            command=$!
+        }
+
         # main SECONDS BOOTS COMMAND
         main() {
             exec </dev/null >&2
@@ -101,8 +114,7 @@ internal static class CommandScript
             [ -z "$ending" ] || exit 143
             seconds
             deadline=$((now + $1))
-            $(command -v setsid) sh -c "$3" >&5 2>&5 4<&- 5>&- &
-            command=$!
+            start_command "$3"
             follow &
             follower=$!
             [ -n "$ending" ] || wait $command
