@@ -601,8 +601,8 @@ judge_exit_0() {
         note_broken application-failed "The update of $name ended with exit code 0, but its version can't be read any more. $reason"
     elif has_gone_down; then
         note_broken application-failed "The update of $name installed a lower version than it had, $installed_before. $output"
-    elif [ "$state_before" = newer ] && [ "$state" = newer ] && [ "$installed" = "$installed_before" ]; then
-        note_not_updated "$name is still at $installed, and $newest is the newest version." \
+    elif is_still_behind; then
+        note_not_updated "$name is still at $installed, and ${newest:-$newest_before} is the newest version." \
             "${obstacle:-Its update ended with exit code 0. Run it by hand in the guest to see why it does nothing.}"
     elif [ -z "$is_changed" ] && [ -n "$was_unfinished" ]; then
         note_not_updated "$name is still at $installed, from an update that did not end well." \
@@ -612,6 +612,15 @@ judge_exit_0() {
     else
         note_success
     fi
+}
+
+# A version command that asks the network may know the newest version only before the update, or only after it.
+is_still_behind() {
+    case $state_before:$state in
+        newer:newer) [ "$installed" = "$installed_before" ] ;;
+        newer:unknown | unknown:newer) [ -z "$is_changed" ] && [ -z "$was_unfinished" ] ;;
+        *) return 1 ;;
+    esac
 }
 
 has_gone_down() {

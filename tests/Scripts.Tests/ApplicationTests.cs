@@ -124,6 +124,18 @@ public sealed class ApplicationTests
         Assert.Matches(words, $"{result["error"]!["message"]}");
     }
 
+    [Long]
+    [Fact]
+    public async Task An_update_that_does_nothing_fails_also_when_the_newest_version_is_not_printed_any_more()
+    {
+        await using var machine = await WithHelper("");
+        var version = "test -e /offline && echo 'Wiki v1.0 (Latest: N/A)' || echo 'Wiki v1.0 (Latest: v2.0)'";
+
+        var result = await Run(machine, [$"wiki,,{Encoded(version)},{Encoded("touch /offline")},,"]);
+
+        Assert.Equal("not-updated", $"{result["error"]?["code"]}");
+    }
+
     [Fact]
     public async Task A_build_that_fails_after_its_version_was_written_is_broken_and_is_built_again()
     {
