@@ -36,7 +36,7 @@ internal sealed class SourceTasks(IGrainFactory grains, UpdateSources sources, D
             tasks.AddRange(present.Select(source => TaskOf(target, source.Name)));
         }
 
-        if (tasks.Count > 0)
+        if (tasks.Exists(task => task.Step is not BatchStep.Refused))
         {
             return tasks;
         }
@@ -46,7 +46,7 @@ internal sealed class SourceTasks(IGrainFactory grains, UpdateSources sources, D
             BatchSources.NotThere,
             $"The last check of this machine's packages has not found the source {names}. A host never has it. "
             + "If it is new on a guest, check that guest for updates first.");
-        return [.. targets.Select(target => target with { Step = BatchStep.Refused, Refusal = none })];
+        return [.. targets.Select(target => target with { Step = BatchStep.Refused, Refusal = target.Refusal ?? none })];
     }
 
     /// <summary>A task for each plan of a machine, in the order of their sources.</summary>
