@@ -1,3 +1,4 @@
+using Microsoft.Extensions.DependencyInjection;
 using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Settings;
@@ -6,6 +7,7 @@ using NannyOrleans.Grains.Clusters;
 using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.Operations;
 using NannyOrleans.Protocol.Inventories;
+using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Scenarios.Tests;
 
@@ -80,6 +82,25 @@ public sealed class GuestSettingsTests : IAsyncLifetime
         Assert.True((await Inside()).Access!.AllowsCommands);
 
         async Task<Target> Inside() => await fleet.Grains.Inside(await fleet.Machine(id));
+    }
+
+    [Fact]
+    public async Task The_flag_of_a_VM_does_not_overrule_its_own_scope_while_its_cluster_has_no_settings()
+    {
+        var vm = Guest("vm") with { Type = GuestType.Qemu, OsType = "l26", QemuAgent = true, Os = new("debian", [], "13", null) };
+        await fleet.AddCluster(1, vm);
+        var id = (await fleet.Machine("vm")).Id;
+        await Annotate(id, new(null, null, null, null) { AgentlessVm = new(true) });
+
+        fleet.Failing.Method = nameof(IGroupsGrain.All);
+        await Set(id, new() { GuestAgent = GuestAgentUse.Checks });
+        var shown = await fleet.Machine(id);
+        fleet.Failing.Method = null;
+        Assert.Equal(GuestAgentUse.Updates, shown.Access!.GuestAgent);
+
+        var settings = fleet.Services.GetRequiredService<PatchSettings>();
+        var prepared = await fleet.Grains.PreparePatch(settings, fleet.NewId(), shown, new(PatchMode.Apply, [], "admin"), fleet.Now);
+        Assert.Equal("checks-only", prepared.Refusal?.Code);
     }
 
     [Fact]

@@ -1,3 +1,4 @@
+using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Targets;
 using NannyOrleans.Protocol.Inventories;
@@ -51,7 +52,7 @@ public static class GuestScopes
 
     /// <summary>What the view of a target says; null where nothing is set.</summary>
     /// <param name="scopes">The settings by scope.</param>
-    /// <param name="target">A target whose <see cref="Clusters.GuestView.AgentlessVm"/> is still the VM's own flag.</param>
+    /// <param name="target">A target whose <see cref="GuestView.AgentlessVm"/> is still the VM's own flag.</param>
     /// <param name="groups">Its groups.</param>
     public static GuestAccess? AccessOf(IReadOnlyDictionary<string, GuestSettings> scopes, Target target, IEnumerable<string> groups)
     {
@@ -68,5 +69,28 @@ public static class GuestScopes
         }
 
         return settings.IsEmpty ? null : settings.Access();
+    }
+
+    /// <summary>
+    /// Lowers the permission in a VM's view to what the settings say now. A cluster that can't read them shows the VM's flag alone, and
+    /// one that was not told of a change shows the old ones.
+    /// </summary>
+    /// <param name="vm">The VM as its cluster shows it.</param>
+    /// <param name="scopes">The settings by scope.</param>
+    /// <param name="merged">Those of all its scopes: see <see cref="Of"/>.</param>
+    public static GuestView Lowered(GuestView vm, IReadOnlyDictionary<string, GuestSettings>? scopes, GuestSettings merged)
+    {
+        if (vm.Access is not { } shown)
+        {
+            return vm;
+        }
+
+        var allowed = merged.GuestAgent ?? GuestAgentUse.Off;
+        if (shown.GuestAgentByFlag)
+        {
+            allowed = scopes?.GetValueOrDefault(vm.Id)?.GuestAgent ?? GuestAgentUse.Updates;
+        }
+
+        return allowed < shown.GuestAgent ? vm with { Access = shown with { GuestAgent = allowed } } : vm;
     }
 }

@@ -205,9 +205,12 @@ public static class OperationStart
     private static async Task<Outcome<OutboxEntry>> AddRules(
         this IGrainFactory grains, OutboxEntry entry, Target target, PatchSettings.Answers rules)
     {
+        var groups = await grains.GroupsOf(rules.Groups.Rules, target);
+        var guestSettings = GuestScopes.Of(rules.Groups.GuestSettings, target, groups);
         if (entry.Job is PatchVm job && target.Guest is { } vm)
         {
-            if (GuestAgents.Refused(vm, changes: job.Mode is PatchMode.Apply) is { } notAllowed)
+            var current = GuestScopes.Lowered(vm, rules.Groups.GuestSettings, guestSettings);
+            if (GuestAgents.Refused(current, changes: job.Mode is PatchMode.Apply) is { } notAllowed)
             {
                 return notAllowed;
             }
@@ -215,10 +218,8 @@ public static class OperationStart
             entry = entry with { Job = job with { AsksSystem = GuestAgents.AsksSystem(vm) } };
         }
 
-        var groups = await grains.GroupsOf(rules.Groups.Rules, target);
         var never = ProtectionScopes.NeverRestarted(rules.Groups.Protections, target, groups);
         entry = entry.WithServiceRestart(rules.Groups.Rules.RestartsServices(groups), never);
-        var guestSettings = GuestScopes.Of(rules.Groups.GuestSettings, target, groups);
         var forges = ForgeAnswers.None;
         if (ApplicationRules.AddressesToAsk(entry.Operation, target, guestSettings) is [_, ..] addresses)
         {
