@@ -66,7 +66,8 @@ internal static class CommandLine
         release.AcceptOnlyFromAmong([.. PveRelease.All.Select(r => r.Name)]);
         var plan = new Option<string?>("--plan")
         {
-            Description = "Hosts and guests from a file instead of counts: lines `host ID NAME IP [RELEASE] [votes=N]`, `guest VMID lxc|qemu HOST on|off NAME [family=apt|dnf|zypper|pacman] [systemd|docker|podman] "
+            Description = "Hosts and guests from a file instead of counts: lines `host ID NAME IP [RELEASE] [votes=N]`, "
+                + "`guest VMID lxc|qemu HOST on|off NAME [family=apt|dnf|zypper|pacman] [systemd|docker|podman] "
                 + "[image|bare-image]`, `ha VMID`, `qdevice IP`, `ceph HEALTH_OK|HEALTH_WARN|HEALTH_ERR`.",
             HelpName = "FILE",
         };

@@ -90,7 +90,11 @@ public sealed class GoldenTests
         }),
         ["job-report.commands.json"] = (typeof(JobReport), new JobReport(Id, JobOutcome.Failed, null)
         {
-            Commands = [new(CommandMoment.Before, Succeeded: true), new(CommandMoment.AfterRollback, false) { ExitCode = 1, Problem = "no" }],
+            Commands =
+            [
+                new(CommandMoment.Before, Succeeded: true),
+                new(CommandMoment.AfterRollback, false) { ExitCode = 1, Problem = "no" },
+            ],
         }),
         ["job.prune-snapshots.json"] = (typeof(Job), new PruneSnapshots(Id, 900, new(100), Id, Changed: true)),
         ["job.look-again.json"] = (typeof(Job), new LookAgain(Id, 900, new(100), Id)),

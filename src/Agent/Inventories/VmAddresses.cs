@@ -150,7 +150,9 @@ internal sealed class VmAddresses(Host host, PveCalls calls, TimeProvider clock)
         return found;
     }
 
-    /// <summary>5 minutes (an agent may need 100 s after a start), then twice as long each time it says nothing new, up to 6 hours.</summary>
+    /// <summary>
+    /// 5 minutes (an agent may need 100 s after a start), then twice as long each time it says nothing new, up to 6 hours.
+    /// </summary>
     public static TimeSpan RetryAfter(int failures) => TimeSpan.FromMinutes(Math.Min(360, 5 << Math.Min(Math.Max(failures - 1, 0), 7)));
 
     private static readonly TimeSpan AskLimit = TimeSpan.FromSeconds(10);

@@ -103,7 +103,9 @@ internal sealed partial class PatchVmHandler(Host host, PatchHandler patches, Ti
             // While the VM is frozen nothing in it can begin, go on or end, so that time does not count.
             var frozen = vm.Frozen - frozenBefore;
             var watched = clock.GetElapsedTime(began) - frozen;
-            if (ending is null && (progress.Cancelled.IsCancellationRequested || seen?.Age - frozen > late || (seen is not null && watched > late)))
+            var isOverdue = seen?.Age - frozen > late
+                || (seen is not null && watched > late);
+            if (ending is null && (progress.Cancelled.IsCancellationRequested || isOverdue))
             {
                 // timeout(1) in the VM should have ended an overdue one. No wall clock is asked: one that is set must not kill a package manager.
                 ending = progress.Cancelled.IsCancellationRequested ? new(JobOutcome.Cancelled, "cancelled while it ran") : SeenEnd.Of(PatchVerdict.TimedOut(job));

@@ -30,7 +30,9 @@ internal sealed class VmShell(Host host, PatchVm job, GuestChannel channel)
     /// <inheritdoc cref="GuestChannel.Frozen"/>
     public TimeSpan Frozen => channel.Frozen;
 
-    /// <summary>Says why nothing can be started in a VM; null when it can. Asked first, such a job is refused and not interrupted.</summary>
+    /// <summary>
+    /// Says why nothing can be started in a VM; null when it can. Asked first, such a job is refused and not interrupted.
+    /// </summary>
     public static async Task<Cause?> WhyUnworkable(
         Host host, PatchVm job, JournalEntry entry, JobProgress progress, TimeProvider clock, CancellationToken wanted)
     {

@@ -12,7 +12,9 @@ namespace NannyOrleans.Agent.Protections;
 /// </summary>
 internal static class CommandScript
 {
-    /// <summary>How much longer than its command the script may take: it waits for a guest that boots, and for what it has killed.</summary>
+    /// <summary>
+    /// How much longer than its command the script may take: it waits for a guest that boots, and for what it has killed.
+    /// </summary>
     public const int MoreSeconds = 90;
 
     // The command writes to a file of the guest, which is copied to the log. So a process that it leaves behind holds neither a pipe, whose
@@ -136,7 +138,8 @@ internal static class CommandScript
         }
 
         var seconds = SecondsOf(command).ToString(CultureInfo.InvariantCulture);
-        return Encoding.UTF8.GetBytes($"{Functions}\nexport {variables}\nmain {seconds} {(boots ? "yes" : "no")} {Quoted(command.Command)}\n");
+        var bootsWord = boots ? "yes" : "no";
+        return Encoding.UTF8.GetBytes($"{Functions}\nexport {variables}\nmain {seconds} {bootsWord} {Quoted(command.Command)}\n");
     }
 
     /// <summary>How long a command may run.</summary>

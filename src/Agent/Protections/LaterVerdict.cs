@@ -23,7 +23,8 @@ internal static class LaterVerdict
         if (asked.Probes.Contains(UpdateVerdict.Application))
         {
             // The probes have passed while it was broken, so they can't show that it is well.
-            findings.Add(new(new(UpdateVerdict.Application, "its update did not finish; check it, then accept or roll back"), Weight.Doubt));
+            var unfinished = "its update did not finish; check it, then accept or roll back";
+            findings.Add(new(new(UpdateVerdict.Application, unfinished), Weight.Doubt));
         }
 
         if (findings is not [] || !asked.IsWorse)

@@ -71,7 +71,9 @@ internal sealed class ProtectedUpdate(
     /// <summary>How the commands have ended so far.</summary>
     public List<CommandRun> Commands { get; } = [];
 
-    /// <summary>How long the command after the update has run. As the installation's time, it is added to the time for a rollback.</summary>
+    /// <summary>
+    /// How long the command after the update has run. As the installation's time, it is added to the time for a rollback.
+    /// </summary>
     public TimeSpan TimeOfCommandAfter { get; set; }
 
     /// <summary>The end of the job that has prepared this update; null when there is none.</summary>

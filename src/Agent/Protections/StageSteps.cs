@@ -53,7 +53,12 @@ internal sealed class Fetch : IUpdateStep
             return end;
         }
 
-        return end with { Outcome = JobOutcome.Failed, Code = JobCode.Killed, Detail = "the download was interrupted; nothing was installed" };
+        return end with
+        {
+            Outcome = JobOutcome.Failed,
+            Code = JobCode.Killed,
+            Detail = "the download was interrupted; nothing was installed",
+        };
     }
 
     private static void EndWith(ProtectedUpdate update, JobEnd end, byte[]? document)
@@ -82,7 +87,8 @@ internal sealed class Tidy : IUpdateStep
         var document = EndReport.Of(run, end).StandardOutput;
         if (end.Outcome is not JobOutcome.Succeeded)
         {
-            update.Warn($"what the update has replaced was not removed: {PlainText.Of(StageResult.Error(document) ?? end.Detail ?? "", 300)}");
+            var reason = PlainText.Of(StageResult.Error(document) ?? end.Detail ?? "", 300);
+            update.Warn($"what the update has replaced was not removed: {reason}");
         }
         else if (StageResult.Warnings(document) is [var first, ..])
         {

@@ -69,7 +69,9 @@ internal sealed class UpdateRuns(
         return run.End!;
     }
 
-    /// <summary>Runs the command after an update or its rollback. No cancel ends it, and it runs again when a crash has cut it off.</summary>
+    /// <summary>
+    /// Runs the command after an update or its rollback. No cancel ends it, and it runs again when a crash has cut it off.
+    /// </summary>
     /// <param name="job">The update.</param>
     /// <param name="result">One of <see cref="UpdateResult"/>.</param>
     public async Task<(CommandRun Run, TimeSpan Took)> After(PatchJob job, string result)

@@ -80,7 +80,8 @@ internal static class GuestExec
         _ when Says(error, "QEMU guest agent is not running") =>
             new(JobCode.GuestAgentSilent, "the QEMU guest agent is not running in the VM; install and start qemu-guest-agent there"),
         _ when Says(error, "got timeout") => TimedOut,
-        _ when Says(error, "guest-exec") && (Says(error, "disabled") || Says(error, "not been found") || Says(error, "not allowed")) => Forbidden,
+        _ when Says(error, "guest-exec")
+            && (Says(error, "disabled") || Says(error, "not been found") || Says(error, "not allowed")) => Forbidden,
         _ when Says(error, "Agent error: PID") || Says(error, "Invalid parameter 'pid'") =>
             new(JobCode.GuestAgentSilent, "the QEMU guest agent in the VM has restarted, and has lost the command"),
         _ when Says(error, "/qemu-server/") && Says(error, ".conf' does not exist") => new(JobCode.NotOnNode, "the VM is not on this host"),

@@ -79,7 +79,8 @@ internal static class QemuAgent
         && !address.Equals(IPAddress.Any) && !address.Equals(IPAddress.IPv6Any)
         && address.GetAddressBytes() is not [169, 254, _, _];
 
-    private static string? Field(JsonElement root, string name) => LenientJson.Text(root, name) is { } text ? PlainText.Of(text, 200) : null;
+    private static string? Field(JsonElement root, string name) =>
+        LenientJson.Text(root, name) is { } text ? PlainText.Of(text, 200) : null;
 
     private static T? Read<T>(string json, Func<JsonElement, T> read)
     {

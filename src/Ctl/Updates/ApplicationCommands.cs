@@ -80,7 +80,9 @@ internal static class ApplicationCommands
                 ("agent_id", isSelection ? null : named), ("state", string.Join(',', parsed.GetValue(state) ?? [])),
                 ("source", parsed.GetValue(source)), ("cluster", parsed.GetValue(cluster)),
             ];
-            var given = query.Where(one => !string.IsNullOrEmpty(one.Value)).Select(one => $"{one.Name}={Uri.EscapeDataString(one.Value!)}");
+            var given = query
+                .Where(filter => !string.IsNullOrEmpty(filter.Value))
+                .Select(filter => $"{filter.Name}={Uri.EscapeDataString(filter.Value!)}");
             var rows = await server.GetAll<JsonObject>($"api/applications?{string.Join('&', given)}", cancellation);
             if (isSelection)
             {

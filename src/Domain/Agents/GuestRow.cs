@@ -35,7 +35,9 @@ public sealed record GuestRow : AgentRow
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public bool? AgentlessVm { get; init; }
 
-    /// <summary>What is allowed through a VM's QEMU guest agent: <c>off</c>, <c>checks</c> or <c>updates</c>; null for a container.</summary>
+    /// <summary>
+    /// What is allowed through a VM's QEMU guest agent: <c>off</c>, <c>checks</c> or <c>updates</c>; null for a container.
+    /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? GuestAgent { get; init; }
 

@@ -70,7 +70,9 @@ public sealed record ApplicationCount(ClusterId Cluster, string AgentId, string 
 /// <param name="standsFor">For how long what a check has seen stands.</param>
 public sealed class ApplicationRows(ClusterId cluster, IReadOnlyList<NodeView> nodes, DateTimeOffset now, TimeSpan standsFor)
 {
-    /// <summary>Says which part of each cluster's rows is on a page of all of them. Rows are in the order of their machines' names.</summary>
+    /// <summary>
+    /// Says which part of each cluster's rows is on a page of all of them. Rows are in the order of their machines' names.
+    /// </summary>
     public static IReadOnlyDictionary<ClusterId, (int Skip, int Take)> Parts(IEnumerable<ApplicationCount> counts, int skip, int take)
     {
         var passed = new Dictionary<ClusterId, int>();
@@ -117,7 +119,8 @@ public sealed class ApplicationRows(ClusterId cluster, IReadOnlyList<NodeView> n
 
     private static IEnumerable<(PatchState Summary, ApplicationSeen Item)> Items(Listed machine, ApplicationQuery query)
     {
-        foreach (var summary in machine.Known.Updates.OtherSources!.Where(summary => query.Source is null || summary.Source == query.Source))
+        var summaries = machine.Known.Updates.OtherSources!.Where(summary => query.Source is null || summary.Source == query.Source);
+        foreach (var summary in summaries)
         {
             var why = machine.Known.WhyUnknown(summary.Source);
             foreach (var item in (summary.Applications ?? []).Where(item => query.Name is null || item.Name == query.Name))

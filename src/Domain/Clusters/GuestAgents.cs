@@ -36,7 +36,9 @@ public static class GuestAgents
         return guest.Access?.GuestAgent ?? (guest.AgentlessVm ? GuestAgentUse.Updates : GuestAgentUse.Off);
     }
 
-    /// <summary>The family of a guest that nobody has set. What a check has read counts while a VM's host does not know its system.</summary>
+    /// <summary>
+    /// The family of a guest that nobody has set. What a check has read counts while a VM's host does not know its system.
+    /// </summary>
     public static PlatformFamily FamilyOf(GuestSeen guest, PatchState? check)
     {
         if (guest.Type is GuestType.Qemu && UncoveredSystem.Of(guest.Os, guest.OsType) is not null)
@@ -107,7 +109,8 @@ public static class GuestAgents
         var use = UseOf(guest);
         if (Uncovered(guest) is { } uncovered)
         {
-            return new(use is GuestAgentUse.Off ? RequiresAgent : JobCode.NotCovered, $"VM {guest.Vmid} is not covered. {uncovered.Reason}");
+            var refusalCode = use is GuestAgentUse.Off ? RequiresAgent : JobCode.NotCovered;
+            return new(refusalCode, $"VM {guest.Vmid} is not covered. {uncovered.Reason}");
         }
 
         if (use is GuestAgentUse.Off)

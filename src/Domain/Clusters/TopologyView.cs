@@ -19,7 +19,10 @@ public static class TopologyView
         ClusterId id, ClusterIndex index, IReadOnlyList<MachineLink> links, DateTimeOffset now, IViewAccess? access = null)
     {
         var agents = VmAgents.Of(index, links);
-        NodeView[] nodes = [.. index.Stored.Nodes.Select(member => Node(id, index, member, agents, Freshness.Of(index, member, now), access))];
+        NodeView[] nodes =
+        [
+            .. index.Stored.Nodes.Select(member => Node(id, index, member, agents, Freshness.Of(index, member, now), access)),
+        ];
         return new(Overview(id, index, nodes, now), nodes);
     }
 

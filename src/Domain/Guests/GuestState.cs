@@ -67,11 +67,15 @@ public sealed record PatchState(JobId Operation, DateTimeOffset At, int? Pending
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? SourcesSeen { get; init; }
 
-    /// <summary>Of another source: all items of its last check, with what installations have changed since; null when none has a list.</summary>
+    /// <summary>
+    /// Of another source: all items of its last check, with what installations have changed since; null when none has a list.
+    /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<ApplicationSeen>? Applications { get; init; }
 
-    /// <summary>When that check ended, by the host's clock; null when there was none, or a rollback or failure has made its list wrong.</summary>
+    /// <summary>
+    /// When that check ended, by the host's clock; null when there was none, or a rollback or failure has made its list wrong.
+    /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DateTimeOffset? ListedAt { get; init; }
 
@@ -79,7 +83,9 @@ public sealed record PatchState(JobId Operation, DateTimeOffset At, int? Pending
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool WasSeen { get; init; }
 
-    /// <summary>Of applications: the <see cref="MachineSources.MarkOf">mark of the settings</see> of the last check; null for none.</summary>
+    /// <summary>
+    /// Of applications: the <see cref="MachineSources.MarkOf">mark of the settings</see> of the last check; null for none.
+    /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? CheckedWith { get; init; }
 

@@ -27,7 +27,9 @@ public static class MachineSources
     public static bool IsRemoved(MachineUpdates updates, string source) =>
         updates.Patches?.SourcesSeen?.Contains(source) is false && updates.Of(source) is { WasSeen: true };
 
-    /// <summary>The other sources as they are shown. Of one that the machine does not have, only an update that made it worse stays.</summary>
+    /// <summary>
+    /// The other sources as they are shown. Of one that the machine does not have, only an update that made it worse stays.
+    /// </summary>
     public static IReadOnlyList<PatchState>? Present(MachineUpdates updates, GuestAccess? access)
     {
         if (updates.OtherSources is null || updates.OtherSources.All(IsThere))

@@ -2,7 +2,9 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace NannyOrleans.Domain.Guests;
 
-/// <summary>A repository on a forge, such as GitHub, Codeberg, Forgejo or GitLab. It is written as <c>https://HOST/OWNER/NAME</c>.</summary>
+/// <summary>
+/// A repository on a forge, such as GitHub, Codeberg, Forgejo or GitLab. It is written as <c>https://HOST/OWNER/NAME</c>.
+/// </summary>
 /// <param name="Host">The forge's name in lower case, with its port unless that is 443.</param>
 /// <param name="Owner">The user or organization; on GitLab also a group with its subgroups, joined by slashes.</param>
 /// <param name="Name">The repository's name, without <c>.git</c>.</param>

@@ -75,7 +75,8 @@ public sealed partial record FailureAdvice(string Cause, string Cure, FailureHel
         ["engine-down"] = new(
             "has a container engine that does not answer", "Start the engine. For Docker, journalctl -u docker says why it does not run."),
         ["files-differ"] = new(
-            "has a Compose project whose files differ from what runs", "Run docker compose up -d in the project's directory, or undo the change."),
+            "has a Compose project whose files differ from what runs",
+            "Run docker compose up -d in the project's directory, or undo the change."),
         ["unhealthy"] = new(
             "has a container that is not healthy after its update", "Read the container's log. The task's output names the container."),
         ["registry-unauthorized"] = new(

@@ -145,7 +145,9 @@ public sealed record PinnedPlan(JobId Operation, string Fingerprint)
         _ when !run.Status.IsFinal() => new Refusal("plan-not-ended", $"Check {id} has not ended yet."),
         { Status: not OperationStatus.Succeeded } or { Findings: null } =>
             new Refusal("plan-failed", $"Check {id} did not succeed, so it has no list of packages."),
-        _ => new PinnedPlan(id, PlanFingerprint.Of(run.Findings.Packages.Select(package => (package.Name, package.To)), run.Findings.Removed))
+        _ => new PinnedPlan(
+            id,
+            PlanFingerprint.Of(run.Findings.Packages.Select(package => (package.Name, package.To)), run.Findings.Removed))
         {
             Applications = ApplicationRun.PlannedBy(run),
         },

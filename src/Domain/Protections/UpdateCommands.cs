@@ -10,7 +10,9 @@ namespace NannyOrleans.Domain.Protections;
 /// <summary>Which jobs get the commands before and after an update. The commands are in jobs alone, never in an operation.</summary>
 public static class UpdateCommands
 {
-    /// <summary>Gives an installation the commands of its guest, or refuses it where they may not run: it never goes without them.</summary>
+    /// <summary>
+    /// Gives an installation the commands of its guest, or refuses it where they may not run: it never goes without them.
+    /// </summary>
     public static Outcome<OutboxEntry> Apply(OutboxEntry entry, GuestSettings settings)
     {
         if (entry.Job is not PatchJob job || entry.Operation is not { Mode: PatchMode.Apply, IsOfHost: false }

@@ -13,7 +13,8 @@ namespace NannyOrleans.Domain.Protections;
 public static class VmParts
 {
     /// <summary>True for an update that has work to do before its snapshot.</summary>
-    public static bool NeedsPreparation(OutboxEntry update) => update.Job is PatchJob { HasStages: true } or PatchJob { CommandBefore: not null };
+    public static bool NeedsPreparation(OutboxEntry update) =>
+        update.Job is PatchJob { HasStages: true } or PatchJob { CommandBefore: not null };
 
     /// <summary>True for the jobs that are queued before an update that waits for them.</summary>
     public static bool IsPart(Job job) => job is PatchJob { Part.Step: UpdateStep.Prepare or UpdateStep.Conclude };
@@ -37,7 +38,9 @@ public static class VmParts
         return Inside(update, part, "Command after an update", now);
     }
 
-    /// <summary>Queues a part just before its update, which holds back all that comes after it. The same id again changes nothing.</summary>
+    /// <summary>
+    /// Queues a part just before its update, which holds back all that comes after it. The same id again changes nothing.
+    /// </summary>
     public static NodeState Enqueue(NodeState node, OutboxEntry part, OutboxEntry update)
     {
         if (NodeMachine.Find(node, part.Job.Id) is not null)

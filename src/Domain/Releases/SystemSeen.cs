@@ -16,7 +16,9 @@ public sealed record SystemSeen(
     public static ReleaseSupport? ReleaseOf(GuestSeen guest, SystemSeen? ofCheck) =>
         ReleaseTable.Of(Of(guest, ofCheck), pveVersion: null, ofCheck?.BackupServer);
 
-    /// <summary>The system of a guest. A guest agent does not tell the end of support, which a check of the same release has read.</summary>
+    /// <summary>
+    /// The system of a guest. A guest agent does not tell the end of support, which a check of the same release has read.
+    /// </summary>
     public static OsRelease? Of(GuestSeen guest, SystemSeen? ofCheck)
     {
         var checkedSystem = ofCheck?.AsOsRelease();

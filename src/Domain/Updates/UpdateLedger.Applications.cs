@@ -104,7 +104,12 @@ public static partial class UpdateLedger
     private static ApplicationSeen WithEarlierNews(ApplicationSeen item, ApplicationSeen? before)
     {
         var wasNewer = before is { State: ApplicationState.Newer } or { WasNewer: true };
-        return wasNewer && IsUnanswered(item, before!.Installed) ? item with { WasNewer = true, Newest = item.Newest ?? before.Newest } : item;
+        if (wasNewer && IsUnanswered(item, before!.Installed))
+        {
+            return item with { WasNewer = true, Newest = item.Newest ?? before.Newest };
+        }
+
+        return item;
     }
 
     private static bool HasUnansweredUpdate(PatchState summary) => summary.Applications?.Any(item => item.WasNewer) is true;

@@ -173,7 +173,8 @@ public static class ApplicationVerdict
     private static string? CurrentWords(ApplicationFacts facts)
     {
         var current = facts.Sources
-            .SelectMany(source => source.Items.Where(item => item.State is ApplicationState.Current), (source, _) => source.Source).ToArray();
+            .SelectMany(source => source.Items.Where(item => item.State is ApplicationState.Current), (source, _) => source.Source)
+            .ToArray();
         var images = current.Count(ApplicationWords.IsOfImages);
         var others = current.Length - images;
         var parts = new List<string>();

@@ -67,7 +67,8 @@ internal sealed partial class ClusterGrain
             var order = UpdateChecks.Order(now, source.Name);
             known.EndPauseOf(name, node.Updates.Of(source.Name));
             if (source.IsOn(itself)
-                && UpdateChecks.IsDue(node, Id.IsMachine, rhythm, known.Nodes.GetValueOrDefault(name), now, time, source.Name, known.Wanted))
+                && UpdateChecks.IsDue(
+                    node, Id.IsMachine, rhythm, known.Nodes.GetValueOrDefault(name), now, time, source.Name, known.Wanted))
             {
                 known.AskedAfter[name] = node.Updates.Of(source.Name)?.Last;
                 _ = LookForUpdates(known.Nodes, name, itself, order, now);

@@ -151,7 +151,10 @@ internal sealed class Qm(LabHost host)
     {
         if (words is ["exec-status", var of, var number] && int.TryParse(of, CultureInfo.InvariantCulture, out var id) && int.TryParse(number, CultureInfo.InvariantCulture, out var known))
         {
-            return Unanswering(id) ?? Refusing(id, "exec-status") ?? Told(id, known) ?? Answer.Says(PerlJson.Pretty(PerlJson.Object(("exited", 0))));
+            return Unanswering(id)
+                ?? Refusing(id, "exec-status")
+                ?? Told(id, known)
+                ?? Answer.Says(PerlJson.Pretty(PerlJson.Object(("exited", 0))));
         }
 
         if (words[0] is not "exec") { return Answer.Dies(255, "400 not enough arguments\nqm guest exec-status <vmid> <pid>"); }

@@ -24,7 +24,8 @@ public sealed record CommandRun(CommandMoment When, bool Succeeded)
     /// <summary>Drops what is missing, too long or too much; null when nothing is left. An agent may say anything.</summary>
     public static CommandRun[]? Sound(IReadOnlyList<CommandRun?>? runs)
     {
-        CommandRun[] sound = [.. (runs ?? []).OfType<CommandRun>().Where(run => run.Problem is not { Length: > MaxProblem }).Take(MaxCount)];
+        var shortRuns = (runs ?? []).OfType<CommandRun>().Where(run => run.Problem is not { Length: > MaxProblem });
+        CommandRun[] sound = [.. shortRuns.Take(MaxCount)];
         return sound is [] ? null : sound;
     }
 

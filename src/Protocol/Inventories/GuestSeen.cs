@@ -172,7 +172,9 @@ public sealed record OsRelease(string Id, IReadOnlyList<string> IdLike, string? 
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DateOnly? SupportEnd { get; init; }
 
-    /// <summary>Of a VM: release and version of its kernel, which tell an appliance from the system that it is made of. Else null.</summary>
+    /// <summary>
+    /// Of a VM: release and version of its kernel, which tell an appliance from the system that it is made of. Else null.
+    /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Kernel { get; init; }
 }

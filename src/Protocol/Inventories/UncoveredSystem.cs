@@ -1,6 +1,8 @@
 namespace NannyOrleans.Protocol.Inventories;
 
-/// <summary>A system in a VM that gets no command through its QEMU guest agent, whatever is allowed. Server and agent both ask here.</summary>
+/// <summary>
+/// A system in a VM that gets no command through its QEMU guest agent, whatever is allowed. Server and agent both ask here.
+/// </summary>
 /// <param name="Name">What it is, in a word or two.</param>
 /// <param name="Reason">Why, and how it is updated instead, in whole sentences.</param>
 public sealed record UncoveredSystem(string Name, string Reason)

@@ -192,7 +192,9 @@ public sealed record PatchVm(JobId Id, int TimeoutSeconds, Vmid Vmid, PatchMode 
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public int WaitSeconds { get; init; }
 
-    /// <summary>True when the VM is first asked for its system, and gets no command if that is not covered. It may be another by now.</summary>
+    /// <summary>
+    /// True when the VM is first asked for its system, and gets no command if that is not covered. It may be another by now.
+    /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool AsksSystem { get; init; }
 }

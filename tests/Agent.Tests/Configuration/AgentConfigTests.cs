@@ -135,7 +135,10 @@ public sealed class AgentConfigTests
     [InlineData("api_url: https://x\nmetrics_interval: 30 parsecs\n", "c:2:19: metrics_interval: '30 parsecs' is no time from 5 to 3600 seconds, such as 5 or 5s")]
     [InlineData("api_url: https://x\nmetrics_interval: 2h\n", "c:2:19: metrics_interval: '2h' is no time from 5 to 3600 seconds, such as 5 or 5s")]
     [InlineData("api_url: https://x\nmetrics_interval: 02:00\n", "c:2:19: metrics_interval: '02:00' is no time from 5 to 3600 seconds, such as 5 or 5s")]
-    [InlineData("api_url: https://x\napi_key: 1\n", "c:2:10: api_key: there is no such key; the keys are api_url, proxmox_mode, guest_discovery_interval, metrics_interval, container_probe, custom_scripts, mail_without_server, update_commands")]
+    [InlineData(
+        "api_url: https://x\napi_key: 1\n",
+        "c:2:10: api_key: there is no such key; the keys are api_url, proxmox_mode, guest_discovery_interval, metrics_interval, "
+            + "container_probe, custom_scripts, mail_without_server, update_commands")]
     [InlineData("api_url: https://x\ncustom_scripts: some\n", "c:2:17: custom_scripts: 'some' is neither true nor false")]
     [InlineData("api_url: https://x\ncontainer_probe: lxc\n", "c:2:18: container_probe: 'lxc' is neither lxc-attach nor pct")]
     [InlineData("api_url: https://x, y\n", "c:1:10: api_url: 'y' does not begin with https:// or http://; write https://y, or http://y if it has no certificate")]

@@ -13,7 +13,8 @@ public sealed class PatchVmHandlerTests : IAsyncLifetime
     private const string Marker = "echo 'nanny-patch: started' >&2\n";
 
     // Its files: fails (what it says instead of an answer), fails.SCRIPT (only for that one), hangs (a pipe to wait for), age (the VM's word on it),
-    // always (its only answer), frozen and frozen.SCRIPT (a freeze, which the question for it ends if "thaws" is there), system (get-osinfo),
+    // always (its only answer), frozen and frozen.SCRIPT (a freeze, which the question for it ends if "thaws" is there),
+    // system (get-osinfo),
     // slow (the largest piece that comes through in time).
     private const string Qm = """
         if [ "$2" = cmd ]; then
@@ -437,7 +438,11 @@ public sealed class PatchVmHandlerTests : IAsyncLifetime
 
     private JobRuntime Runtime(TimeSpan? grace = null, CancellationToken? until = null, TimeProvider? clock = null)
     {
-        var patches = new PatchHandler(host.Host, Credentials.Load(host.Host)!.Node, new(Eventually.Limit), scripts, clock ?? TimeProvider.System, NullLogger.Instance) { Grace = grace ?? TimeSpan.FromSeconds(60) };
+        var node = Credentials.Load(host.Host)!.Node;
+        var patches = new PatchHandler(host.Host, node, new(Eventually.Limit), scripts, clock ?? TimeProvider.System, NullLogger.Instance)
+        {
+            Grace = grace ?? TimeSpan.FromSeconds(60),
+        };
         var jobs = new JobRuntime(Journal(), patches, TimeProvider.System, NullLogger.Instance)
         {
             Vms = new PatchVmHandler(host.Host, patches, clock ?? TimeProvider.System, NullLogger.Instance) { FirstPoll = TimeSpan.FromMilliseconds(50) },

@@ -40,7 +40,9 @@ public sealed class GuestAgentVm() : EmulatedSystem("guest-agent")
     protected override Task Prepare() => Ask("ping");
 }
 
-/// <summary>Jobs through a real guest agent in a real VM. Only <c>qm</c> is a stand-in: its snapshot freezes, thaws, and saves nothing.</summary>
+/// <summary>
+/// Jobs through a real guest agent in a real VM. Only <c>qm</c> is a stand-in: its snapshot freezes, thaws, and saves nothing.
+/// </summary>
 [Long]
 [Collection(nameof(EmulatedSystem))]
 public sealed class RealGuestAgentTests(GuestAgentVm vm) : IClassFixture<GuestAgentVm>, IAsyncLifetime
@@ -268,7 +270,9 @@ public sealed class RealGuestAgentTests(GuestAgentVm vm) : IClassFixture<GuestAg
     }
 
     private static IEnumerable<string> Packages(JobReport report) =>
-        JsonNode.Parse(report.StandardOutput!)!["packages"]!.AsArray().Select(package => (string)package!["name"]!).Order(StringComparer.Ordinal);
+        JsonNode.Parse(report.StandardOutput!)!["packages"]!.AsArray()
+            .Select(package => (string)package!["name"]!)
+            .Order(StringComparer.Ordinal);
 
     private static PatchVm Protected(PatchVm job) =>
         job with { Mode = PatchMode.Apply, Protection = new(new() { Method = ProtectionMethod.Snapshot }, "admin") };

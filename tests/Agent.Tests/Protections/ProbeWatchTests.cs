@@ -212,7 +212,12 @@ public sealed class ProbeWatchTests
     private static GuestLook Look(string lines) => GuestLook.Parse($"guest\n@range\t20000\t30000\n{lines}end\n", []);
 
     private static string Container(
-        string status = "running", string health = "healthy", string run = "2", int code = 0, string policy = "always", string keeper = "") =>
+        string status = "running",
+        string health = "healthy",
+        string run = "2",
+        int code = 0,
+        string policy = "always",
+        string keeper = "") =>
         $"@container\tshop-web-1\t{status}\t{health}\t{code}\t0\t{run}\t7\t60\t{policy}\t{keeper}\n";
 
     private static string Port(int port, string unit = "shop.service") => $"@port\ttcp\t{port:X4}\tshop\t0::/system.slice/{unit}\n";

@@ -37,7 +37,8 @@ internal sealed class StepsMachine : IAsyncDisposable
             printf '@unit\tweb.service\tsimple\t%s\t\texit-code\tenabled\t\t0\t0\ta\t1\t60\tno\nend\n' $state
             """);
         RunningAgent.Register(Files, server);
-        tokens = new(new TokenEndpoint(server.Servers(http)), Files.Host, Credentials.Load(Files.Host)!, TimeProvider.System, NullLogger.Instance);
+        var tokenEndpoint = new TokenEndpoint(server.Servers(http));
+        tokens = new(tokenEndpoint, Files.Host, Credentials.Load(Files.Host)!, TimeProvider.System, NullLogger.Instance);
         scripts = new(server.Servers(http), tokens, Files.Host, new ScriptTrust(Files.Host, customScripts: false));
         Job = new PatchHost(JobId.Parse(RunningAgent.AgentUlid), 600, PatchMode.Apply, [], server.Script("app-update.sh", Script))
         {
@@ -92,7 +93,8 @@ internal sealed class StepsMachine : IAsyncDisposable
         };
         using var handler = new ProtectionHandler(Files.Host, null, patches, null!, clock);
         var entry = Entry(job);
-        await handler.Run(job, entry, new(() => { }, _ => { }, Live.Add, cancelled), stopping).WaitAsync(Eventually.Limit, default(CancellationToken));
+        await handler.Run(job, entry, new(() => { }, _ => { }, Live.Add, cancelled), stopping)
+            .WaitAsync(Eventually.Limit, default(CancellationToken));
         return EndReport.Of(entry, entry.End!);
     }
 

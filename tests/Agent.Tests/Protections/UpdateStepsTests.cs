@@ -21,7 +21,9 @@ public sealed class UpdateStepsTests : IAsyncLifetime
         var end = await machine.Run(machine.Job);
 
         Assert.Equal((JobOutcome.Succeeded, null, Whole), (end.Outcome, end.Warning, machine.Trace));
-        Assert.Matches("(?s)^== Download.*of fetch.*of before.*== Installation.*of install.*of after.*== Cleanup.*of tidy\n$", end.StandardError);
+        Assert.Matches(
+            "(?s)^== Download.*of fetch.*of before.*== Installation.*of install.*of after.*== Cleanup.*of tidy\n$",
+            end.StandardError);
         var live = machine.Live.Where(piece => piece.Channel is OutputChannel.StandardError).ToArray();
         Assert.Equal(end.StandardError, string.Concat(live.Select(piece => piece.Text)));
         Assert.Equal(live.SkipLast(1).Select(piece => piece.Offset + piece.Length), live.Skip(1).Select(piece => piece.Offset));
@@ -51,7 +53,8 @@ public sealed class UpdateStepsTests : IAsyncLifetime
     public async Task Without_a_protection_the_script_runs_once_and_a_command_may_only_warn()
     {
         machine.Files.Write("fail-before", string.Empty);
-        var job = machine.Job with { Protection = null, CommandBefore = machine.Job.CommandBefore! with { OnFailure = CommandFailure.Warn } };
+        var onlyWarning = machine.Job.CommandBefore! with { OnFailure = CommandFailure.Warn };
+        var job = machine.Job with { Protection = null, CommandBefore = onlyWarning };
         var end = await machine.Run(job);
 
         Assert.Equal((JobOutcome.Succeeded, null, "before, whole, after succeeded"), (end.Outcome, end.Evidence, machine.Trace));
@@ -172,7 +175,8 @@ public sealed class UpdateStepsTests : IAsyncLifetime
             Assert.Matches("(?s)of fetch.*of before.*of install", end.StandardError);
         }
 
-        await machine.Run(machine.Job with { Id = update.Derive("conclude"), Part = new(update, UpdateStep.Conclude) { Result = "failed" } });
+        var conclusion = machine.Job with { Id = update.Derive("conclude"), Part = new(update, UpdateStep.Conclude) { Result = "failed" } };
+        await machine.Run(conclusion);
         Assert.Equal(trace, machine.Trace);
     }
 

@@ -129,7 +129,9 @@ public sealed class GuestAgentTests
     {
         var report = Inventory(vm) with { Protects = true, Host = new() { RunningTasks = [] } };
         var index = Lab((Pve1, Taken(Pve1, report with { Cluster = new("lab", true, [new(Pve1, true, 1)]) })));
-        var rules = use is null ? null : new GuestRules(new Dictionary<string, GuestSettings> { ["default"] = new() { GuestAgent = use } }, []);
+        var rules = use is null
+            ? null
+            : new GuestRules(new Dictionary<string, GuestSettings> { ["default"] = new() { GuestAgent = use } }, []);
         return TopologyView.Of(Cluster, change?.Invoke(index) ?? index, [], Noon, rules);
     }
 
@@ -148,6 +150,7 @@ public sealed class GuestAgentTests
         return (Skipped(ScheduleAction.Check), Skipped(ScheduleAction.PatchGuests), isLookedAt, isAlert);
 
         string? Skipped(ScheduleAction action) =>
-            RunTargets.Of(Scheduled.Daily with { Action = action }, new Packages(), [MemberOf(view)], Durations.Of(action, []))[0].Reason?.Code;
+            RunTargets.Of(Scheduled.Daily with { Action = action }, new Packages(), [MemberOf(view)], Durations.Of(action, []))[0]
+                .Reason?.Code;
     }
 }

@@ -25,7 +25,8 @@ public sealed partial class InterruptedProtectionTests
         printf '"removed":[],"failed":[],"effect":"%s"}\n' $effect
         """;
 
-    private const string Around = """{"allow_commands":true,"before":{"command":"sh /step before"},"after":{"command":"sh /step $NANNY_RESULT"}}""";
+    private const string Around =
+        """{"allow_commands":true,"before":{"command":"sh /step before"},"after":{"command":"sh /step $NANNY_RESULT"}}""";
     private const string Good = "fetch before install succeeded tidy";
     private const string Undone = "fetch before rolled-back";
 
@@ -48,7 +49,8 @@ public sealed partial class InterruptedProtectionTests
     [InlineData("server")]
     public async Task Whatever_dies_in_a_stage_or_command_the_one_before_runs_once_and_the_one_after_runs(string victim)
     {
-        await lab.Send(HttpMethod.Post, "scripts", JsonSerializer.Serialize(new { name = "staged.sh", os_id = "compose", content = Staged }));
+        var stagedScript = JsonSerializer.Serialize(new { name = "staged.sh", os_id = "compose", content = Staged });
+        await lab.Send(HttpMethod.Post, "scripts", stagedScript);
         var held = new List<Task<(StepRow Row, int Vmid, Task<string> Id)>>();
         foreach (var row in Steps)
         {
@@ -147,7 +149,8 @@ public sealed partial class InterruptedProtectionTests
     // The guest is stopped for a moment of its rollback, so pct may fail.
     private async Task<bool> IsHeld(int vmid)
     {
-        var pct = CliWrap.Cli.Wrap($"{lab.Lab.RootOf("pve1")}/usr/sbin/pct").WithArguments(["exec", $"{vmid}", "--", "test", "-e", "/held"]);
+        var pct = CliWrap.Cli.Wrap($"{lab.Lab.RootOf("pve1")}/usr/sbin/pct")
+            .WithArguments(["exec", $"{vmid}", "--", "test", "-e", "/held"]);
         return (await pct.WithValidation(CliWrap.CommandResultValidation.None).ExecuteAsync()).IsSuccess;
     }
 

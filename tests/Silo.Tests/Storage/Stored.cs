@@ -61,7 +61,11 @@ internal static class Stored
 
     private static readonly HostSeen Hardware = new()
     {
-        Os = new("debian", ["linux"], "13", "Debian GNU/Linux 13 (trixie)") { SupportEnd = new(2030, 7, 1), Kernel = "6.12.9-amd64 #1 SMP" },
+        Os = new("debian", ["linux"], "13", "Debian GNU/Linux 13 (trixie)")
+        {
+            SupportEnd = new(2030, 7, 1),
+            Kernel = "6.12.9-amd64 #1 SMP",
+        },
         OldCode = new(["chrony"], []),
         BackupServerVersion = "4.1.0-1",
         RepositoryGaps = [new("proxmox-ve-missing", "Install it.")],

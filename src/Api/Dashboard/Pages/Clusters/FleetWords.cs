@@ -77,7 +77,8 @@ internal static class FleetWords
             return WithoutWork(facet, counts, "Nothing newer", "with nothing newer");
         }
 
-        return facet with { Figure = Show.Count(counts.NeedsWork, "machine needs work", "machines need work"), Detail = NotChecked(counts) };
+        var needingWork = Show.Count(counts.NeedsWork, "machine needs work", "machines need work");
+        return facet with { Figure = needingWork, Detail = NotChecked(counts) };
     }
 
     private static FleetFacet OfPackages(MachineTally tally, PatchCounts patches)
