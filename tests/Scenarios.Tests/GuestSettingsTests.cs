@@ -100,7 +100,8 @@ public sealed class GuestSettingsTests : IAsyncLifetime
         var host = fleet.Agents[0].Host;
         var says = host.Says;
         host.Guests = [];
-        host.Says = inventory => says(inventory) with { Gone = [new(copy.Vmid, null, Deleted: true)] };
+        var nowhere = new Dictionary<Protocol.Ids.NodeName, IReadOnlyList<Protocol.Ids.Vmid>>();
+        host.Says = inventory => inventory with { Cluster = inventory.Cluster! with { GuestsByNode = nowhere } };
         await fleet.ConnectHosts();
         (host.Guests, host.Says) = ([copy], says);
         await fleet.ConnectHosts();

@@ -11,7 +11,7 @@ public sealed class GuestSettingsTests(SharedServer shared)
     [Theory]
     [InlineData("""{"allow_commands":true}""", "allow_commands", "for a group or for one guest")]
     [InlineData("""{"guest_agent":"yes"}""", "guest_agent", "checks")]
-    [InlineData("""{"applications":[null]}""", "applications[0].update_command", "Give the command")]
+    [InlineData("""{"applications":[{"name":"a","version_command":"v"}]}""", "applications[0].update_command", "Give the command")]
     [InlineData($$"""{"applications":[{{Pihole}}},{{Pihole}}}]}""", "applications[1].name", "already")]
     [InlineData($$"""{"applications":[{{Pihole}},"repository":"pi-hole"}]}""", "applications[0].repository", "OWNER/NAME")]
     [InlineData("""{"before":{"command":"a\nb"}}""", "before.command", "one line")]
