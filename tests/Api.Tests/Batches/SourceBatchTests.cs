@@ -39,7 +39,7 @@ public sealed class SourceBatchTests
         var run = await fleet.RunNow("web", RunStatus.AwaitingApproval);
         Assert.Contains($"shop (compose):\n  {Line}", await fleet.Ctl("schedule", "show", "web"));
         Assert.Contains("nginx:1", (await fleet.Admin.Get($"/api/schedules/web/runs/{run.Run.Id}/plan")).Is(200).Body);
-        Assert.Matches(@"(?s)sources:.*packages.*compose", await fleet.Ctl("export"));
+        Assert.Matches(@"sources:\W+compose\W+packages", await fleet.Ctl("export"));
 
         Assert.Contains("compose:other/* held on shop", await fleet.Ctl("hold", "docker:other", "--on", "shop"));
         var installed = await fleet.Ctl("install", "--tag", "web", "--source", "packages,compose", "--security", "--yes");
