@@ -64,7 +64,7 @@ internal sealed class PaperWriter
             html.Append("<tr>");
             foreach (var column in columns)
             {
-                Element("td", Digests.Short(column.Cell(row)), column.ClassesOf?.Invoke(row) ?? column.Classes);
+                Element("td", Digests.Shorten(column.Cell(row)), column.ClassesOf?.Invoke(row) ?? column.Classes);
             }
 
             html.Append("</tr>\n");

@@ -76,7 +76,7 @@ internal static class ReportWords
     };
 
     public static string Versions(Exposure update) =>
-        update.Available is null ? "held, version not known" : Digests.Short($"{update.Installed} → {update.Available}".Trim());
+        update.Available is null ? "held, version not known" : Digests.Shorten($"{update.Installed} → {update.Available}".Trim());
 
     public static string StartedBy(InstallRecord install) => install.Origin switch
     {

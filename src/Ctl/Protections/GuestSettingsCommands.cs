@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
 using NannyOrleans.Ctl.Listings;
-using NannyOrleans.Ctl.Schedules;
 using NannyOrleans.Readers;
 
 namespace NannyOrleans.Ctl.Protections;

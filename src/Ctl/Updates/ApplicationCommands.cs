@@ -3,7 +3,6 @@ using System.Text.Json.Nodes;
 using NannyOrleans.Ctl.Completion;
 using NannyOrleans.Ctl.Listings;
 using NannyOrleans.Ctl.Machines;
-using NannyOrleans.Ctl.Typos;
 using NannyOrleans.Readers;
 
 namespace NannyOrleans.Ctl.Updates;

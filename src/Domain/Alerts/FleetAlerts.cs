@@ -158,7 +158,7 @@ public sealed class FleetAlerts(ClusterView cluster, Roster roster, AlertSetting
     public Alert OfFailure(FailedTask task)
     {
         var machine = Machines.GetValueOrDefault(task.Machine);
-        var text = FailureAdvice.Line(machine?.Name ?? task.Machine, new(task.Code, Digests.Short(task.Message)));
+        var text = FailureAdvice.Line(machine?.Name ?? task.Machine, new(task.Code, Digests.Shorten(task.Message)));
         var alert = task.Source switch
         {
             null => Of("task-failed", AlertLevel.Error, task.Operation, text),

@@ -95,7 +95,7 @@ public sealed record ViewApplications(MachineUpdates Updates, GuestAccess? Acces
         if (summary.Failure is { } failure)
         {
             var what = summary.Applied ? "installation" : "check";
-            return $"the last {what} has failed. {Digests.Short(failure.Message)}";
+            return $"the last {what} has failed. {Digests.Shorten(failure.Message)}";
         }
 
         var listedAt = summary.Applications is null ? summary.At : summary.ListedAt;

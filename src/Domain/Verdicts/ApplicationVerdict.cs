@@ -60,7 +60,7 @@ public static class ApplicationVerdict
     {
         if (facts.Worse is { } problem)
         {
-            return new(FacetState.NeedsWork, FacetCode.Worse, "worse since an update", Digests.Short(problem));
+            return new(FacetState.NeedsWork, FacetCode.Worse, "worse since an update", Digests.Shorten(problem));
         }
 
         var items = ItemsOf(facts);
@@ -230,6 +230,6 @@ public static class ApplicationVerdict
     private static string? Sentences(IEnumerable<string?> sentences)
     {
         var text = string.Join(' ', sentences.OfType<string>());
-        return text.Length is 0 ? null : Digests.Short(text);
+        return text.Length is 0 ? null : Digests.Shorten(text);
     }
 }

@@ -23,7 +23,7 @@ public static class ApplicationWords
     {
         if (!string.IsNullOrWhiteSpace(item.Reason))
         {
-            return Digests.Short(item.Reason);
+            return Digests.Shorten(item.Reason);
         }
 
         return item.State switch

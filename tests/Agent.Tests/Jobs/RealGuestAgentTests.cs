@@ -284,10 +284,10 @@ public sealed class RealGuestAgentTests(GuestAgentVm vm) : IClassFixture<GuestAg
         return new(like.Id, 3600, new(201), PatchMode.DryRun, [], like.Script) { AsksSystem = true, WaitSeconds = 600 };
     }
 
-    private Task Begin(PatchVm job)
+    private async Task Begin(PatchVm job)
     {
         jobs!.Receive(job);
-        return UntilItRuns();
+        await UntilItRuns();
     }
 
     private Task<string> UntilItRuns() => vm.Run("until [ -e /run/test/runs ]; do sleep 1; done");

@@ -123,7 +123,7 @@ public sealed class ApplicationFacetTests
 
     [Fact]
     public void A_person_reads_12_digits_of_a_digest() => Assert.Equal(
-        "aaaaaaaaaaaa → web@sha256:bbbbbbbbbbbb", Digests.Short($"sha256:{new string('a', 64)} → web@sha256:{new string('b', 64)}"));
+        "aaaaaaaaaaaa → web@sha256:bbbbbbbbbbbb", Digests.Shorten($"sha256:{new string('a', 64)} → web@sha256:{new string('b', 64)}"));
 
     private void Take(params OperationRecord[] ended) => known = ended.Aggregate(known, UpdateLedger.Take);
 

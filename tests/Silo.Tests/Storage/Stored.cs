@@ -295,7 +295,6 @@ internal static class Stored
             ApprovedBy = "boss",
             Source = "app",
             CheckedWith = "commands",
-            Commands = [new(CommandMoment.Before, Succeeded: false) { ExitCode = 1, Problem = "It has failed." }],
             Origin = OperationOrigin.Schedule,
             IsScheduledCheck = true,
             ReportedAt = Noon.AddSeconds(4),
@@ -461,7 +460,9 @@ internal static class Stored
             {
                 ["group:db"] = new()
                 {
-                    GuestAgent = GuestAgentUse.Checks, AllowCommands = true, AskForges = true,
+                    GuestAgent = GuestAgentUse.Checks,
+                    AllowCommands = true,
+                    AskForges = true,
                     Applications = [new("pi-hole", "pihole -v", "pihole -up") { Repository = "https://github.com/pi-hole/pi-hole" }],
                     Before = new("stop-queue") { TimeoutSeconds = 60, OnFailure = CommandFailure.Warn },
                     After = new("start-queue"),

@@ -33,7 +33,7 @@ internal static class Show
     }
 
     /// <summary>A version, with a digest cut to its first digits.</summary>
-    public static string Version(string? version) => version is null ? "–" : Line(Domain.Digests.Short(version), 120);
+    public static string Version(string? version) => version is null ? "–" : Line(Domain.Digests.Shorten(version), 120);
 
     /// <summary>Bytes a second.</summary>
     public static string Rate(double? bytes) => bytes is null ? Unknown : $"{Bytes(bytes)}/s";

@@ -1,7 +1,6 @@
 using NannyOrleans.Api.Dashboard.Calls;
 using NannyOrleans.Api.Dashboard.Pages.Patching;
 using NannyOrleans.Api.Dashboard.Shell;
-using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Agents;
 using NannyOrleans.Domain.Clusters;
