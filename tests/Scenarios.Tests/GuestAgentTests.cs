@@ -15,14 +15,13 @@ public sealed class GuestAgentTests
     public async Task An_update_that_has_waited_has_its_snapshot_and_is_stopped_when_its_permission_is_taken_back()
     {
         await using var fleet = await InProcessFleet.Start();
-        var groups = fleet.Grains.GetGrain<IGroupsGrain>(0);
         await fleet.AddCluster(1, Vm("kept"), Vm("taken"));
-        await groups.SetGuestSettings("default", new() { GuestAgent = GuestAgentUse.Updates });
+        await Groups().SetGuestSettings("default", new() { GuestAgent = GuestAgentUse.Updates });
         fleet.HostsReport = false;
         await fleet.Restart();
         var kept = await fleet.Install("kept");
         var taken = await fleet.Install("taken");
-        await groups.SetGuestSettings((await fleet.Machine("taken")).Id, new() { GuestAgent = GuestAgentUse.Checks });
+        await Groups().SetGuestSettings((await fleet.Machine("taken")).Id, new() { GuestAgent = GuestAgentUse.Checks });
         fleet.HostsReport = true;
         await fleet.ConnectHosts();
 
@@ -34,6 +33,8 @@ public sealed class GuestAgentTests
         Assert.Null(await Refusal(new(PatchMode.DryRun, [], "admin")));
         Assert.Equal("checks-only", await Refusal(new(PatchMode.Apply, [], "admin")));
         Assert.Equal("checks-only", await Refusal(new(PatchMode.Apply, [], "admin") { ServicesOnly = true }));
+
+        IGroupsGrain Groups() => fleet.Grains.GetGrain<IGroupsGrain>(0);
 
         async Task<string?> Refusal(PatchOrder order)
         {

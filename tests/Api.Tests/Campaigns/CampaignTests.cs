@@ -143,7 +143,7 @@ public sealed class CampaignTests(SharedServer shared)
         var plan = (await shared.Admin.PostLikeCurl($"{Path(host)}/plan", Order)).Is(200).Json.GetProperty("nodes")[0].GetProperty("patched_first");
         Assert.Equal(
             [(web.Vmid.Value, null), (vm.Vmid.Value, null),
-                (windows.Vmid.Value, $"VM {windows.Vmid} is not covered. It runs Windows, which is not updated from here. Use Windows Update.")],
+                (windows.Vmid.Value, $"VM {windows.Vmid} has no agent inside. Install the agent in it, or allow its QEMU guest agent in the guest settings.")],
             plan.EnumerateArray().Select(guest => (guest.GetProperty("vmid").GetInt32(), guest.GetProperty("reason").GetString())));
 
         var id = (await shared.Admin.PostLikeCurl(Path(host), Order)).Is(202).Text("id");
