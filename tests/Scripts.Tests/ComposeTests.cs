@@ -63,7 +63,7 @@ public sealed class ComposeTests : IDisposable
         Assert.Equal(
             [
                 "_/shop-built no-project", "_/shop-rider no-project", "_/stack_db swarm", "edited/web files-differ", "frozen/web paused",
-                "lost/web files-missing", "old/web compose-v1", "shop/web ", "vpn/web shared",
+                "lost/web files-missing", "old/web compose-v1", "shop/stopped container-stopped", "shop/web ", "vpn/web shared",
             ],
             document["applications"]!.AsArray().Select(item => $"{item!["name"]} {item["left_alone"]}"["compose:".Length..])
                 .Order(StringComparer.Ordinal));
@@ -133,7 +133,7 @@ public sealed class ComposeTests : IDisposable
     [Fact]
     public async Task A_service_that_a_killed_update_has_left_without_a_running_container_is_listed_again()
     {
-        Write("compose/begun", Container("web"));
+        Write("compose/begun", Container("web").Replace("\"", "", StringComparison.Ordinal));
         Write("containers", Container("web", status: "created"));
         Assert.Single((await Run("", "--dry-run"))["packages"]!.AsArray());
 

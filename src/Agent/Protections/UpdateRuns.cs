@@ -69,7 +69,9 @@ internal sealed class UpdateRuns(
         return run.End!;
     }
 
-    /// <summary>Runs the command after an update or its rollback. No cancel ends it, and it runs again when a crash has cut it off.</summary>
+    /// <summary>
+    /// Runs the command after an update or its rollback. No cancel ends it, and it runs again when a crash has cut it off.
+    /// </summary>
     /// <param name="job">The update.</param>
     /// <param name="result">One of <see cref="UpdateResult"/>.</param>
     public async Task<(CommandRun Run, TimeSpan Took)> After(PatchJob job, string result)
@@ -151,6 +153,7 @@ internal sealed class UpdateRuns(
             NeverRestart = null,
             ListsRestarts = false,
             Applications = null,
+            Manifests = null,
             Source = null,
         };
         return await Attempt(name, alone, script, result is null ? progress.Cancelled : CancellationToken.None);

@@ -1,6 +1,9 @@
 using NannyOrleans.Domain;
+using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Operations;
+using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Domain.Targets;
+using NannyOrleans.Protocol.Applications;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Protocol.Protections;
 
@@ -154,6 +157,9 @@ public sealed record PatchView : PatchOptions
     /// <summary>The address of the helper script that it may run; null for none. Command lines are only in the audit log.</summary>
     public string? HelperScript { get; init; }
 
+    /// <summary>Of a dry run: applications that an installation runs although their newest version is not known; null for none.</summary>
+    public IReadOnlyList<ApplicationSeen>? WithoutVersion { get; init; }
+
     /// <summary>Whether the target is a Proxmox VE host, whose services are never restarted one by one.</summary>
     public bool OnHost { get; init; }
 
@@ -162,6 +168,9 @@ public sealed record PatchView : PatchOptions
 
     /// <summary>What its protection did and found; null without one.</summary>
     public Evidence? Evidence { get; init; }
+
+    /// <summary>How the commands before and after it have ended, in order; null when none was due.</summary>
+    public IReadOnlyList<CommandRun>? Commands { get; init; }
 
     /// <summary>Of an apply on a host or machine: <c>name=version</c> of what it replaced, to go back to by hand.</summary>
     public IReadOnlyList<string>? PreviousVersions { get; init; }
@@ -210,6 +219,7 @@ public sealed record PatchView : PatchOptions
             PackagesHeld = found is null ? null : [.. found.Held.Select(held => held.Name)],
             Packages = isUndone ? changed : found?.Packages,
             Evidence = operation.Evidence,
+            Commands = operation.Commands,
             PreviousVersions = operation.Vmid is null ? changed?.Select(one => $"{one.Name}={one.From}").Where(PackagePattern.IsPin)
                 .ToArray() : null,
             PackagesKeptBack = found?.KeptBack,
@@ -235,6 +245,7 @@ public sealed record PatchView : PatchOptions
             SecurityLeftOpen = operation.Findings?.SecurityLeftOpen,
             NewConfigFiles = lasting?.NewConfigFiles,
             HelperScript = operation.Applications?.Orders.FirstOrDefault(order => order.Address is not null)?.Address,
+            WithoutVersion = dryRun && RunPlans.WithoutVersion(operation) is [_, ..] unversioned ? unversioned : null,
             OnHost = operation.IsOfHost,
             Reason = operation.Reason,
             Diagnosis = OperationTarget.ChecksAfter(operation)?.Value,

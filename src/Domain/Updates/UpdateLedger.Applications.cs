@@ -30,7 +30,8 @@ public static partial class UpdateLedger
         if (isOwn && ended is { Mode: PatchMode.DryRun, Failure: null, Findings.Applications: { } listed })
         {
             var before = ByName(known?.Applications);
-            var items = listed.DistinctBy(item => item.Name).Select(item => WithEarlierNews(item, before.GetValueOrDefault(item.Name)));
+            var items = listed.DistinctBy(item => item.Name).Select(item => WithEarlierNews(item, before.GetValueOrDefault(item.Name)))
+                .Where(item => item.WasNewer || item.LeftAlone is not ApplicationSeen.ContainerStopped);
             return kept with { Applications = Bounded(items.Select(item => WithHolds(item, ended))), ListedAt = ended.CompletedAt };
         }
 
@@ -103,7 +104,12 @@ public static partial class UpdateLedger
     private static ApplicationSeen WithEarlierNews(ApplicationSeen item, ApplicationSeen? before)
     {
         var wasNewer = before is { State: ApplicationState.Newer } or { WasNewer: true };
-        return wasNewer && IsUnanswered(item, before!.Installed) ? item with { WasNewer = true, Newest = item.Newest ?? before.Newest } : item;
+        if (wasNewer && IsUnanswered(item, before!.Installed))
+        {
+            return item with { WasNewer = true, Newest = item.Newest ?? before.Newest };
+        }
+
+        return item;
     }
 
     private static bool HasUnansweredUpdate(PatchState summary) => summary.Applications?.Any(item => item.WasNewer) is true;
@@ -122,6 +128,7 @@ public static partial class UpdateLedger
             .Where(hold => hold.Versions?.GetValueOrDefault(item.Name) is not { } undone || undone == item.Newest).ToArray();
         var accepting = holds.FirstOrDefault(hold => hold is { IsOfRollback: false, Versions: null }
             && !string.IsNullOrWhiteSpace(hold.Reason)
+            && !hold.Id.StartsWith("group:", StringComparison.Ordinal) // the server writes its reason
             && HoldChecks.Covers(hold.PackageNames.Where(name => SourceName.IsPrefixOf(ended.Source, name)), item.Name));
         var canBeAccepted = item is { IsUnknown: true, WasNewer: false, State: not ApplicationState.RateLimited };
         return item with { Held = holds is not [], Accepted = canBeAccepted ? Cut(accepting?.Reason, LongestAcceptance) : null };

@@ -60,7 +60,7 @@ public static class ApplicationVerdict
     {
         if (facts.Worse is { } problem)
         {
-            return new(FacetState.NeedsWork, FacetCode.Worse, "worse since an update", Digests.Short(problem));
+            return new(FacetState.NeedsWork, FacetCode.Worse, "worse since an update", Digests.Shorten(problem));
         }
 
         var items = ItemsOf(facts);
@@ -173,7 +173,8 @@ public static class ApplicationVerdict
     private static string? CurrentWords(ApplicationFacts facts)
     {
         var current = facts.Sources
-            .SelectMany(source => source.Items.Where(item => item.State is ApplicationState.Current), (source, _) => source.Source).ToArray();
+            .SelectMany(source => source.Items.Where(item => item.State is ApplicationState.Current), (source, _) => source.Source)
+            .ToArray();
         var images = current.Count(ApplicationWords.IsOfImages);
         var others = current.Length - images;
         var parts = new List<string>();
@@ -229,6 +230,6 @@ public static class ApplicationVerdict
     private static string? Sentences(IEnumerable<string?> sentences)
     {
         var text = string.Join(' ', sentences.OfType<string>());
-        return text.Length is 0 ? null : Digests.Short(text);
+        return text.Length is 0 ? null : Digests.Shorten(text);
     }
 }

@@ -10,6 +10,7 @@ using NannyOrleans.Domain.Sources;
 using NannyOrleans.Domain.Targets;
 using NannyOrleans.Domain.Updates;
 using NannyOrleans.Grains.Fleet;
+using NannyOrleans.Grains.Forges;
 using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.Nodes;
 using NannyOrleans.Grains.Scripts;
@@ -103,7 +104,8 @@ public static class OperationStart
         // The VM around a machine is hidden from who does not see its cluster. Its protection holds all the same, and as it is set.
         var asked = order.Protection;
         var mayBeProtected = order.Mode is PatchMode.Apply && (rules.Groups.Protections.Count > 0 || asked is not null);
-        if (target.Machine is { Vm: null } && (mayBeProtected || order.Source is SourceName.Application)
+        var mayHaveCommands = order.Mode is PatchMode.Apply && rules.Groups.GuestSettings is not null;
+        if (target.Machine is { Vm: null } && (mayBeProtected || mayHaveCommands || order.Source is SourceName.Application)
             && await grains.Find(target.Id, Sight.All) is [{ Machine.Vm: not null } whole])
         {
             target = whole;
@@ -136,7 +138,7 @@ public static class OperationStart
         var rules = await settings.For(ExceptionTarget.Of(entry.Operation));
         var isOfApplications = ApplicationRules.IsOfApplications(entry.Operation);
         if (rules.Groups is { Groups: [], Protections.Count: 0 } && entry.Operation is { Protection: null, IsServiceRestart: false }
-            && !isOfApplications)
+            && !isOfApplications && (rules.Groups.GuestSettings is null || entry.Operation.Mode is not PatchMode.Apply))
         {
             return PatchEntries.Merge(entry.WithServiceRestart(byGroup: false, never: []), rules.Holds);
         }
@@ -151,7 +153,7 @@ public static class OperationStart
             return null;
         }
 
-        if (isOfApplications)
+        if (isOfApplications || JobNeeds.HasCommands(waited.Job))
         {
             return ApplicationRules.Gone(entry.Operation);
         }
@@ -203,9 +205,12 @@ public static class OperationStart
     private static async Task<Outcome<OutboxEntry>> AddRules(
         this IGrainFactory grains, OutboxEntry entry, Target target, PatchSettings.Answers rules)
     {
+        var groups = await grains.GroupsOf(rules.Groups.Rules, target);
+        var guestSettings = GuestScopes.Of(rules.Groups.GuestSettings, target, groups);
         if (entry.Job is PatchVm job && target.Guest is { } vm)
         {
-            if (GuestAgents.Refused(vm, changes: job.Mode is PatchMode.Apply) is { } notAllowed)
+            var current = GuestScopes.Lowered(vm, rules.Groups.GuestSettings, guestSettings);
+            if (GuestAgents.Refused(current, changes: job.Mode is PatchMode.Apply) is { } notAllowed)
             {
                 return notAllowed;
             }
@@ -213,17 +218,27 @@ public static class OperationStart
             entry = entry with { Job = job with { AsksSystem = GuestAgents.AsksSystem(vm) } };
         }
 
-        var groups = await grains.GroupsOf(rules.Groups.Rules, target);
         var never = ProtectionScopes.NeverRestarted(rules.Groups.Protections, target, groups);
         entry = entry.WithServiceRestart(rules.Groups.Rules.RestartsServices(groups), never);
-        var guestSettings = GuestScopes.Of(rules.Groups.GuestSettings, target, groups);
-        var ordered = ApplicationRules.Apply(entry, target, guestSettings, rules.Groups.Protections, groups, ForgeAnswers.None);
+        var forges = ForgeAnswers.None;
+        if (ApplicationRules.AddressesToAsk(entry.Operation, target, guestSettings) is [_, ..] addresses)
+        {
+            forges = await grains.GetGrain<IForgesGrain>(0).Answers(addresses.ToArray(), guestSettings);
+        }
+
+        var ordered = ApplicationRules.Apply(entry, target, guestSettings, rules.Groups.Protections, groups, forges);
         if (ordered.IsRefused)
         {
             return ordered;
         }
 
-        var guarded = ProtectionScopes.Apply(ordered.Value, target, rules.Groups.Protections, groups);
+        var withCommands = UpdateCommands.Apply(ordered.Value, guestSettings);
+        if (withCommands.IsRefused)
+        {
+            return withCommands;
+        }
+
+        var guarded = ProtectionScopes.Apply(withCommands.Value, target, rules.Groups.Protections, groups);
         if (guarded.IsRefused)
         {
             return guarded;

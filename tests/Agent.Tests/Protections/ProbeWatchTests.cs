@@ -61,6 +61,8 @@ public sealed class ProbeWatchTests
         { "it was unhealthy before", Engine + Container(health: "unhealthy", run: "1"), Engine + Container(health: "unhealthy"), "well" },
         { "it was stopped before", Engine + Container("exited", run: "1"), NewEngine + Container("exited", run: "1"), "well" },
         { "a job ends", Engine + Container(policy: "no"), Engine + Container("exited", policy: "no"), "well" },
+        { "a runner removes its job", Engine + Container(policy: "no"), Engine, "doubt" },
+        { "the engine of a job does not start", Engine + Container(policy: "no"), string.Empty, "evidence" },
         { "a timer's container ends", Unit(triggeredBy: "shop.timer") + Container(keeper: "shop.service"), string.Empty, "well" },
         { "no policy starts it again", Engine + Container(policy: "no"), NewEngine + Container("exited", policy: "no"), "doubt" },
         { "a new one ends", Engine + Container(run: "1", policy: "no"), Engine + Container("exited", policy: "no"), "evidence" },
@@ -210,7 +212,12 @@ public sealed class ProbeWatchTests
     private static GuestLook Look(string lines) => GuestLook.Parse($"guest\n@range\t20000\t30000\n{lines}end\n", []);
 
     private static string Container(
-        string status = "running", string health = "healthy", string run = "2", int code = 0, string policy = "always", string keeper = "") =>
+        string status = "running",
+        string health = "healthy",
+        string run = "2",
+        int code = 0,
+        string policy = "always",
+        string keeper = "") =>
         $"@container\tshop-web-1\t{status}\t{health}\t{code}\t0\t{run}\t7\t60\t{policy}\t{keeper}\n";
 
     private static string Port(int port, string unit = "shop.service") => $"@port\ttcp\t{port:X4}\tshop\t0::/system.slice/{unit}\n";

@@ -59,6 +59,15 @@ public sealed class ApplicationFacetTests
     }
 
     [Fact]
+    public void A_groups_hold_accepts_nothing()
+    {
+        var sees = Sees("compose");
+        var check = Check(Db, Web with { State = ApplicationState.NoAnswer });
+        Take(sees, check with { Exceptions = [new("group:shops", ["compose:*"], "Held for group shops")] });
+        Assert.Equal(FacetState.Unknown, Judged().State);
+    }
+
+    [Fact]
     public void The_list_survives_an_installation_that_lists_a_part_and_is_in_doubt_after_a_rollback()
     {
         Take(Sees("compose"), Check(Db, Web));
@@ -91,6 +100,19 @@ public sealed class ApplicationFacetTests
     }
 
     [Fact]
+    public void A_stopped_container_counts_only_while_it_lacks_an_update()
+    {
+        var stopped = new ApplicationSeen(Web.Name, ApplicationState.Unknown) { LeftAlone = ApplicationSeen.ContainerStopped };
+        Take(Sees("compose"), Check(Db, stopped));
+        Assert.Equal(FacetState.Fine, Judged().State);
+        Take(Check(Db, Web), Check(Db, stopped), Check(Db, stopped));
+        Assert.Equal(FacetState.Unknown, Judged().State);
+
+        var first = UpdateLedger.TakeList(new([], []), Check(Web), Noon);
+        Assert.Null(Assert.Single(UpdateLedger.TakeList(first, Check(stopped), Noon.AddDays(1)).Exposures).Until);
+    }
+
+    [Fact]
     public void A_page_takes_its_part_of_each_cluster()
     {
         var one = ClusterId.Parse("c0123456789abcdef");
@@ -101,7 +123,7 @@ public sealed class ApplicationFacetTests
 
     [Fact]
     public void A_person_reads_12_digits_of_a_digest() => Assert.Equal(
-        "aaaaaaaaaaaa → web@sha256:bbbbbbbbbbbb", Digests.Short($"sha256:{new string('a', 64)} → web@sha256:{new string('b', 64)}"));
+        "aaaaaaaaaaaa → web@sha256:bbbbbbbbbbbb", Digests.Shorten($"sha256:{new string('a', 64)} → web@sha256:{new string('b', 64)}"));
 
     private void Take(params OperationRecord[] ended) => known = ended.Aggregate(known, UpdateLedger.Take);
 

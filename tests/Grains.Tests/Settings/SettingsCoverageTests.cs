@@ -15,6 +15,7 @@ public sealed class SettingsCoverageTests
     [
         "AlertSettings.Mutes", "AlertSettings.Rules", "AlertSettings.Targets", "GroupsState.Groups", "GroupsState.Protections",
         "GuestNote.Annotation", "Member.Annotation", "PackageExceptionsState.Exceptions", "ScheduleBook.Freezes", "ScheduleBook.Schedules",
+        "GroupsState.GuestSettings",
     ];
 
     // No person sets these for one machine.
@@ -32,7 +33,7 @@ public sealed class SettingsCoverageTests
     [
         "AgentUpgrades", "BatchState", "CampaignState", "CustomScriptsState", "Delivery", "FleetState", "GroupLine", "GuestState",
         "HeldOperations", "NodeInventory", "NodeState", "ScheduleState", "ScriptContentState", "UnfinishedBatchesState",
-        "KnownManifests", "KnownRollbacks", "RestoreState",
+        "ForgeBook", "KnownManifests", "KnownRollbacks", "RestoreState",
     ];
 
     [Fact]

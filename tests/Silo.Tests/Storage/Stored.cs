@@ -3,6 +3,7 @@ using NannyOrleans.Domain.Alerts;
 using NannyOrleans.Domain.Batches;
 using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Domain.Clusters;
+using NannyOrleans.Domain.Forges;
 using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Nodes;
@@ -19,6 +20,7 @@ using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.Operations;
 using NannyOrleans.Grains.Requests;
 using NannyOrleans.Grains.Scripts;
+using NannyOrleans.Protocol.Applications;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
@@ -59,7 +61,11 @@ internal static class Stored
 
     private static readonly HostSeen Hardware = new()
     {
-        Os = new("debian", ["linux"], "13", "Debian GNU/Linux 13 (trixie)") { SupportEnd = new(2030, 7, 1), Kernel = "6.12.9-amd64 #1 SMP" },
+        Os = new("debian", ["linux"], "13", "Debian GNU/Linux 13 (trixie)")
+        {
+            SupportEnd = new(2030, 7, 1),
+            Kernel = "6.12.9-amd64 #1 SMP",
+        },
         OldCode = new(["chrony"], []),
         BackupServerVersion = "4.1.0-1",
         RepositoryGaps = [new("proxmox-ve-missing", "Install it.")],
@@ -157,6 +163,15 @@ internal static class Stored
         Autoremove = true,
         StartStopped = true,
         Plan = JobId.Parse("01M83HW1FS84TGPXTCYJ45S8GB"),
+        Applications = new(
+        [
+            new("wiki") { Address = "https://scripts.example/ct/wiki.sh" },
+            new("shop") { VersionCommand = "shop --version", UpdateCommand = "shop upgrade" },
+        ])
+        {
+            Approved = [new("shop")],
+            IsPrivileged = true,
+        },
         Batch = JobId.Parse("01M83HW1FS84TGPXTCYJ45S8GC"),
         Campaign = JobId.Parse("01M83HW1FS84TGPXTCYJ45S8GH"),
         Reason = "A new kernel.",
@@ -196,9 +211,24 @@ internal static class Stored
         OldServices = ["nginx"],
         NewConfigFiles = ["/etc/shop.conf.dpkg-dist"],
         System = new("debian", "13"),
+        SourcesSeen = ["compose"],
     };
 
-    private static readonly PatchState[] OtherSources = [new(Running.Id, Noon, 1, false, null) { Source = "app" }];
+    private static readonly PatchState[] OtherSources =
+    [
+        new(Running.Id, Noon, 1, false, null)
+        {
+            Source = "app", ListedAt = Noon, WasSeen = true, CheckedWith = "commands",
+            Applications =
+            [
+                new("app:shop/web", ApplicationState.Newer)
+                {
+                    Installed = "1", Newest = "2", Origin = "shop:1", LeftAlone = "files-differ", Reason = "Its files differ.",
+                    Held = true, Accepted = "known", WasNewer = true,
+                },
+            ],
+        },
+    ];
 
     private static readonly Annotation Said = new()
     {
@@ -252,7 +282,11 @@ internal static class Stored
             IsResumed = true,
             Heard = ["c0123456789abcdef/pve1"],
         },
-        ["manifests"] = new KnownManifests { Facts = [new("nginx", $"{new string('a', 64)}:linux/amd64:{new string('b', 64)}")] },
+        ["forge-book"] = new ForgeBook()
+            .Take("https://scripts.example/ct/wiki.sh", new(Parts: [new("wiki", new("https://github.com/a/b", "web-"), "1")]), Noon)
+            .Take("https://github.com/a/b", new("2.0"), Noon)
+            .Take("https://github.com/a/b", new(Problem: "It answers 500."), Noon),
+        ["known-manifests"] = new KnownManifests { Facts = [new("nginx", $"{new string('a', 64)}:linux/amd64:{new string('b', 64)}")] },
         ["known-rollbacks"] = new KnownRollbacks { Jobs = [JobId.Parse("01M83HW1FS84TGPXTCYJ45S8G9")] },
         ["operation-state"] = new OperationState { Operation = Running },
         ["operation-record"] = Whole with
@@ -260,6 +294,7 @@ internal static class Stored
             Versions = ["mc=1"],
             ApprovedBy = "boss",
             Source = "app",
+            CheckedWith = "commands",
             Origin = OperationOrigin.Schedule,
             IsScheduledCheck = true,
             ReportedAt = Noon.AddSeconds(4),
@@ -273,6 +308,7 @@ internal static class Stored
                 Watched = ["unit nginx.service"],
                 RolledBack = true,
             },
+            Commands = [new(CommandMoment.After, Succeeded: false) { ExitCode = 1, Problem = "exit code 1" }],
             Follows = Whole.Id,
             Accepts = true,
         },
@@ -291,6 +327,7 @@ internal static class Stored
                     null)
                 {
                     Groups = ["db"], Machine = "web", Via = new(Cluster, Node), StartBy = Noon, Plan = Running.Id, Pins = new(["mc=1"], []),
+                    Source = "compose",
                 },
                 new(JobId.Parse("01M83HW1FS84TGPXTCYJ45S8GE"), "01M83HYC366EDV4QB830883JAT", Cluster, null, Node, BatchStep.Waiting, null),
                 new(JobId.Parse("01M83HW1FS84TGPXTCYJ45S8GF"), "nobody", null, null, null, BatchStep.Refused, new("not-found", "There is none.")),
@@ -419,6 +456,18 @@ internal static class Stored
                     StopAfterFailures = 2, RestartServices = true, Chosen = new([], [], ["db"]),
                 },
             ],
+            GuestSettings = new Dictionary<string, GuestSettings>
+            {
+                ["group:db"] = new()
+                {
+                    GuestAgent = GuestAgentUse.Checks,
+                    AllowCommands = true,
+                    AskForges = true,
+                    Applications = [new("pi-hole", "pihole -v", "pihole -up") { Repository = "https://github.com/pi-hole/pi-hole" }],
+                    Before = new("stop-queue") { TimeoutSeconds = 60, OnFailure = CommandFailure.Warn },
+                    After = new("start-queue"),
+                },
+            },
         },
         ["group-line"] = new GroupLine { Claims = [new("single", [["db"]], [Turn])] },
         ["held-operations"] = new HeldOperations
@@ -482,7 +531,7 @@ internal static class Stored
                     {
                         Vmid = new(100), Around = Cluster, System = "debian 13", CanPin = true, Groups = ["db"], Takes = new(60, 90),
                         IsFirst = true, Status = TargetStatus.Skipped, Reason = new("frozen", "Frozen."), Work = Running.Id,
-                        StartBy = Noon, Plan = Running.Id, Packages = 2, Pins = new(["mc=1"], ["nginx"]),
+                        StartBy = Noon, Plan = Running.Id, Packages = 2, Pins = new(["mc=1"], ["nginx"]), Source = "compose",
                     },
                 ],
             },
@@ -526,7 +575,7 @@ internal static class Stored
         Id = Running.Id,
         Name = "hosts",
         Action = ScheduleAction.Campaign,
-        Patch = new(PatchMode.Apply, ["mc"], "admin"),
+        Patch = new(PatchMode.Apply, ["mc"], "admin") { Sources = ["packages", "compose"] },
         Campaign = new(PatchMode.Apply, "admin") { Scheduled = [new(Node, Noon, true)] },
         RestartReason = "Kernel",
         Options = """{"exclusions":["mc"]}""",
