@@ -34,5 +34,6 @@ public sealed class Apps : IUpdateSource, IHostingStartup
     public string SystemOf(PatchRoute route) => Name;
 
     /// <summary>Adds the source to a server that is started with this assembly.</summary>
-    public void Configure(IWebHostBuilder builder) => builder.ConfigureServices(services => services.AddSingleton<IUpdateSource>(this));
+    public void Configure(IWebHostBuilder builder) =>
+        builder.ConfigureServices(services => services.AddSingleton<IUpdateSource>(this).AddSingleton<IUpdateSource, Staged>());
 }

@@ -114,7 +114,6 @@ public sealed record PatchOrder : PatchOptions
                 new PatchGuest(id, TimeoutSeconds, vmid, Mode, Exclusions, script) { WaitSeconds = WaitSeconds },
             { Vmid: { } vmid } => new PatchVm(id, TimeoutSeconds, vmid, Mode, Exclusions, script) { WaitSeconds = WaitSeconds },
         };
-        job = job with { HasStages = Mode is PatchMode.Apply && SourceName.IsOfImages(Source) && !ServicesOnly };
         job = job with { Source = Source is SourceName.Packages ? null : Source };
         return For(job) with { Plan = Plan?.Fingerprint, StartBy = StartBy, Gentle = Origin is OperationOrigin.Automatic || IsScheduledCheck };
     }

@@ -16,6 +16,9 @@ public interface IUpdateSource
     /// <summary>True when the server checks it without being asked.</summary>
     bool IsCheckedDaily { get; }
 
+    /// <summary>True when its script knows <c>NANNY_STAGE</c>, so that a protected update downloads before its snapshot.</summary>
+    bool HasStages => SourceName.IsOfImages(Name);
+
     /// <summary>True when a machine has this source. Schedules and automatic checks leave the others out.</summary>
     bool IsOn(Target machine);
 

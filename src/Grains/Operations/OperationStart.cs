@@ -112,6 +112,11 @@ public static class OperationStart
 
         var entry = order.At(id, target.Cluster, route.Value, script.Value, now);
         entry = entry with { Operation = entry.Operation with { CheckedWith = MachineSources.MarkOf(target.Access, order.Source) } };
+        if (source.Value.HasStages && entry.Operation.Mode is PatchMode.Apply)
+        {
+            entry = entry with { Job = (PatchJob)entry.Job with { HasStages = true } };
+        }
+
         var ready = await grains.AddRules(entry with { Asked = new(order.Exclusions, order.Protection) }, target, rules);
 
         // Who has required a snapshot of a hidden VM must not get an update without one.

@@ -21,7 +21,7 @@ public sealed partial class InterruptedProtectionTests
             effect=changed
             [ ! -e /bad ] || kill "$(cat /run/web.pid)"
         fi
-        printf '{"mode":"apply","packages":[{"name":"compose:shop/web","to":"2","security":false}],"kept_back":[],"held":[],'
+        printf '{"mode":"apply","packages":[{"name":"staged:shop/web","to":"2","security":false}],"kept_back":[],"held":[],'
         printf '"removed":[],"failed":[],"effect":"%s"}\n' $effect
         """;
 
@@ -48,7 +48,8 @@ public sealed partial class InterruptedProtectionTests
     [InlineData("server")]
     public async Task Whatever_dies_in_a_stage_or_command_the_one_before_runs_once_and_the_one_after_runs(string victim)
     {
-        await lab.Send(HttpMethod.Post, "scripts", JsonSerializer.Serialize(new { name = "staged.sh", os_id = "compose", content = Staged }));
+        var script = new { name = "staged-update.sh", os_id = "staged", content = Staged };
+        await lab.Send(HttpMethod.Post, "scripts", JsonSerializer.Serialize(script));
         var held = new List<Task<(StepRow Row, int Vmid, Task<string> Id)>>();
         foreach (var row in Steps)
         {
@@ -71,7 +72,7 @@ public sealed partial class InterruptedProtectionTests
             Assert.DoesNotMatch("lock:|snapstate|rolling-back", lab.Conf(vmid));
         }
 
-        await lab.Server.Send(HttpMethod.Delete, "/api/scripts/staged.sh");
+        await lab.Server.Send(HttpMethod.Delete, "/api/scripts/staged-update.sh");
     }
 
     [Fact]
@@ -106,11 +107,16 @@ public sealed partial class InterruptedProtectionTests
     {
         Cluster.NeedContainers();
         await lab.Lab.Verb("conf", "203", "scsi0", "thin:vm-203-disk-0,size=4G");
+        await lab.Lab.Verb("conf", "203", "agent", "1");
         await lab.Lab.Verb("vm", "203", "on");
         await lab.Server.PatchAgent("203", """{"agentless_vm":true,"platform_family":"debian"}""");
         await InVm("printf %s \"$1\" >/step", Step);
         await lab.BreakVm(203);
         await lab.Send(HttpMethod.Put, "guest-settings/203", Around);
+        await lab.Server.Client.PostAsync("/api/agents/203/discover", content: null);
+        await lab.Server.Until(
+            () => lab.Server.Send(HttpMethod.Post, "/api/patches", new JsonObject { ["agent_id"] = "203", ["mode"] = "dry-run" }),
+            answer => answer.Status < 300, "its guest agent to be known");
 
         var ended = await lab.Ends(lab.Start(203), "rolled-back");
 
@@ -119,6 +125,38 @@ public sealed partial class InterruptedProtectionTests
 
         Task<string> InVm(string script, string argument) =>
             lab.Lab.OnHost("pve1", "qm", "guest", "exec", "203", "--", "sh", "-ec", script, "sh", argument);
+    }
+
+    // The machine only stands for the VM's inside: the rollback does not reach its files, so its trace has all steps.
+    [Fact]
+    [Long]
+    public async Task A_VMs_own_agent_runs_the_command_before_its_hosts_snapshot_though_the_server_is_killed()
+    {
+        Cluster.NeedContainers();
+        await using var machine = await SystemdMachine.Boot(lab.Server.Url);
+        await machine.Write("/step", Step);
+        await machine.Write("/etc/systemd/system/shop.service", "[Service]\nExecStart=sleep infinity\n[Install]\nWantedBy=default.target\n");
+        await machine.Install(new("shop", "1.0"));
+        await machine.Publish(new("shop", "2.0") { PostInstall = "systemctl kill -s KILL shop" });
+        await machine.Succeed("echo systemd-04 >/etc/hostname; hostname systemd-04");
+        await machine.Register(lab.Server);
+        await machine.Succeed("printf '\\nupdate_commands: true\\n' >>/etc/nannyagent/config.yml; systemctl enable --now shop nannyagent");
+        var row = await lab.Server.Until(() => lab.Server.Get("/api/agents/systemd-04"), one => one["os"] is not null, "its report");
+        await lab.Lab.Verb("conf", "204", "scsi0", "thin:vm-204-disk-0,size=4G");
+        await lab.Lab.Verb("vm", "204", "on");
+        await lab.Server.PatchAgent("204", $$"""{"vm_agent":"{{row["id"]}}"}""");
+        await lab.Send(HttpMethod.Put, "guest-settings/204", Around);
+
+        var pause = lab.State("pause-204-snapshot-locked");
+        await File.WriteAllTextAsync(pause, "");
+        var id = lab.Start(204);
+        await lab.Server.Until(() => Task.FromResult(File.Exists($"{pause}.reached")), there => there, "the snapshot");
+        await machine.Succeed("[ \"$(cat /trace)\" = before ]");
+        await lab.Server.Restart(() => Task.Run(() => File.Delete(pause)));
+
+        var ended = await lab.Ends(id, "rolled-back");
+        Assert.Equal(["before", "after", "after-rollback"], ended["commands"]!.AsArray().Select(run => $"{run!["when"]}"));
+        await machine.Succeed("[ \"$(xargs </trace)\" = 'before succeeded rolled-back' ]");
     }
 
     private async Task<string> TraceOf(int vmid) => (await lab.Lab.Inside(vmid, "cat", "/trace")).Trim().Replace('\n', ' ');
@@ -137,7 +175,7 @@ public sealed partial class InterruptedProtectionTests
         var isInside = row.Step is not "snapshot-locked";
         await lab.Lab.Inside(vmid, "touch", $"/hold-{row.Step}", row.Trace is Undone ? "/bad" : "/good");
         await (isInside ? Task.CompletedTask : File.WriteAllTextAsync(pause, ""));
-        var id = lab.Server.StartPatch(new() { ["agent_id"] = $"{vmid}", ["mode"] = "apply", ["source"] = "compose" });
+        var id = lab.Server.StartPatch(new() { ["agent_id"] = $"{vmid}", ["mode"] = "apply", ["source"] = "staged" });
         await id;
 
         await lab.Server.Until(() => isInside ? IsHeld(vmid) : Task.FromResult(File.Exists($"{pause}.reached")), yes => yes, row.Step);

@@ -104,7 +104,8 @@ public sealed class ProtectionLab : IAsyncLifetime
             .. Enumerable.Range(1, 3).Select(at => $"host {at} pve{at} 10.97.0.1{at}"),
             .. Enumerable.Range(First, 95 + Many).Select(vmid => $"guest {vmid} lxc pve1 off web-{vmid}"),
             .. WithSystemd.Select(vmid => $"guest {vmid} lxc pve1 off systemd-{vmid} systemd"),
-            "guest 201 qemu pve1 off by-guest-agent", "guest 202 qemu pve1 off by-own-agent", "guest 203 qemu pve1 off with-commands",
+            "guest 201 qemu pve1 off by-guest-agent", "guest 202 qemu pve1 off by-own-agent",
+            "guest 203 qemu pve1 off with-commands", "guest 204 qemu pve1 off own-agent-with-commands",
         ]);
         await Lab.Verb("up", "--plan", directory.PathOf("plan"));
         await CliWrap.Cli.Wrap(BuiltProgram.Of("Lab")).WithArguments(["write", "storage.cfg", "--dir", directory.PathOf("lab")])
