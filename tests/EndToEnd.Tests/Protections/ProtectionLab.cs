@@ -112,7 +112,8 @@ public sealed class ProtectionLab : IAsyncLifetime
             .. WithSystemd.Select(vmid => $"guest {vmid} lxc pve1 off systemd-{vmid} systemd"),
             .. Enumerable.Range(FirstWithDocker, 4).Select(vmid => $"guest {vmid} lxc pve1 off docker-{vmid} docker"),
             .. TestSize.Of<string[]>([], [$"guest {WithPodman} lxc pve1 off podman-{WithPodman} podman"]),
-            "guest 201 qemu pve1 off by-guest-agent", "guest 202 qemu pve1 off by-own-agent", "guest 203 qemu pve1 off with-commands",
+            "guest 201 qemu pve1 off by-guest-agent", "guest 202 qemu pve1 off by-own-agent",
+            "guest 203 qemu pve1 off with-commands", "guest 204 qemu pve1 off own-agent-with-commands",
         ]);
         await Lab.Verb("up", "--plan", directory.PathOf("plan"));
         await CliWrap.Cli.Wrap(BuiltProgram.Of("Lab")).WithArguments(["write", "storage.cfg", "--dir", directory.PathOf("lab")])
