@@ -128,7 +128,8 @@ public sealed class DiscoveryTests
         Assert.Equal("rhel", (string?)row.AsArray()[0]!["platform_family"]);
         var id = (string?)row.AsArray()[0]!["id"];
         Assert.Equal(id, (string?)(await server.Get("/api/agents/qemu-201"))["vm_agent"]);
-        Assert.Contains($"VM 201: k8s-node-01 (l26) [Agent: {id}]", await server.Client.GetStringAsync("/api/topology?format=text"), StringComparison.Ordinal);
+        var tree = await server.Client.GetStringAsync("/api/topology?format=text");
+        Assert.Matches($@"VM 201: k8s-node-01 \((l26|Ubuntu 24.04.3 LTS)\) \[Agent: {id}\]", tree); // its guest agent may have named it by now
     }
 
     private static async Task<long?> MemoryOfContainers(Server server) =>
