@@ -25,7 +25,7 @@ public sealed class GlanceTests
         Assert.Equal(new PatchCounts(0, 0, 1, 0, 0, 0) { Security = 0 }, Of(guest));
         Assert.Equal(new PatchCounts(0, 0, 0, 0, 0, 0) { Security = 0 },
             Of(guest with { Seen = guest.Seen with { Template = true } }, guest with { DeletedAt = Noon }));
-        var machine = guest with { Seen = Machine() with { OsType = "l26" }, Management = GuestManagement.RequiresAgent };
+        var machine = guest with { Seen = Machine(), Management = GuestManagement.RequiresAgent };
         Assert.Equal(new PatchCounts(0, 0, 0, 1, 0, 0) { Security = 0 }, Of(machine));
         Assert.Equal(new PatchCounts(0, 0, 0, 1, 0, 0) { Security = 0 }, Of(machine with { AgentlessVm = true })); // it runs Windows
         var linux = machine with { Seen = Machine() with { OsType = "l26" }, AgentlessVm = true };
