@@ -9,7 +9,7 @@ namespace NannyOrleans.Silo.History.PostgresMigrations;
 internal sealed class OperationSources : Migration
 {
     protected override void Up(MigrationBuilder migrationBuilder) =>
-        migrationBuilder.AddColumn<string>("Source", "operations", "text", nullable: true);
+        migrationBuilder.AddColumn<string>("Source", "operations", "text", nullable: true, collation: "C");
 
     protected override void Down(MigrationBuilder migrationBuilder) => migrationBuilder.DropColumn("Source", "operations");
 }

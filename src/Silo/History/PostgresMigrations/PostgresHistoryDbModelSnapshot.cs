@@ -379,7 +379,8 @@ namespace NannyOrleans.Silo.History.PostgresMigrations
                         .HasColumnType("integer");
 
                     b.Property<string>("Source")
-                        .HasColumnType("text");
+                        .HasColumnType("text")
+                        .UseCollation("C");
 
                     b.Property<string>("Status")
                         .IsRequired()
