@@ -27,7 +27,9 @@ public sealed class GlanceTests
             Of(guest with { Seen = guest.Seen with { Template = true } }, guest with { DeletedAt = Noon }));
         var machine = guest with { Seen = Machine(), Management = GuestManagement.RequiresAgent };
         Assert.Equal(new PatchCounts(0, 0, 0, 1, 0, 0) { Security = 0 }, Of(machine));
-        Assert.Equal(new PatchCounts(0, 0, 1, 0, 0, 0) { Security = 0 }, Of(machine with { AgentlessVm = true }));
+        Assert.Equal(new PatchCounts(0, 0, 0, 1, 0, 0) { Security = 0 }, Of(machine with { AgentlessVm = true })); // it runs Windows
+        var linux = machine with { Seen = Machine() with { OsType = "l26" }, AgentlessVm = true };
+        Assert.Equal(new PatchCounts(0, 0, 1, 0, 0, 0) { Security = 0 }, Of(linux));
         Assert.Equal(new PatchCounts(0, 0, 0, 0, 0, 0) { Security = 0 }, Of(machine with { Agent = Agent }));
     }
 
