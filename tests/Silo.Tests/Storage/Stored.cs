@@ -419,7 +419,7 @@ internal static class Stored
             ],
             GuestSettings = new Dictionary<string, Domain.Guests.GuestSettings>
             {
-                ["group:db"] = new()
+                ["default"] = new()
                 {
                     GuestAgent = Domain.Guests.GuestAgentUse.Checks, AllowCommands = true, AskForges = true,
                     Applications = [new("pi-hole", "pihole -v", "pihole -up") { Repository = "https://github.com/pi-hole/pi-hole" }],
