@@ -458,7 +458,7 @@ internal static class Stored
             ],
             GuestSettings = new Dictionary<string, GuestSettings>
             {
-                ["group:db"] = new()
+                ["default"] = new()
                 {
                     GuestAgent = GuestAgentUse.Checks,
                     AllowCommands = true,
