@@ -129,7 +129,9 @@ public sealed class DiscoveryTests
         var id = (string?)row.AsArray()[0]!["id"];
         Assert.Equal(id, (string?)(await server.Get("/api/agents/qemu-201"))["vm_agent"]);
         var tree = await server.Client.GetStringAsync("/api/topology?format=text");
-        Assert.Matches($@"VM 201: k8s-node-01 \((l26|Ubuntu 24.04.3 LTS)\) \[Agent: {id}\]", tree); // its guest agent may have named it by now
+
+        // Its guest agent may have named its system by now.
+        Assert.Matches($@"VM 201: k8s-node-01 \((l26|Ubuntu 24.04.3 LTS)\) \[Agent: {id}\]", tree);
     }
 
     private static async Task<long?> MemoryOfContainers(Server server) =>

@@ -136,7 +136,8 @@ public sealed partial class InterruptedProtectionTests
         Cluster.NeedContainers();
         await using var machine = await SystemdMachine.Boot(lab.Server.Url);
         await machine.Write("/step", Step);
-        await machine.Write("/etc/systemd/system/shop.service", "[Service]\nExecStart=sleep infinity\n[Install]\nWantedBy=default.target\n");
+        const string Unit = "[Service]\nExecStart=sleep infinity\n[Install]\nWantedBy=default.target\n";
+        await machine.Write("/etc/systemd/system/shop.service", Unit);
         await machine.Install(new("shop", "1.0"));
         await machine.Publish(new("shop", "2.0") { PostInstall = "systemctl kill -s KILL shop" });
         await machine.Succeed("echo systemd-04 >/etc/hostname; hostname systemd-04");
