@@ -82,7 +82,9 @@ public sealed class GuestSettingsTests(SharedServer shared)
         {
             var environment = new Dictionary<string, string>
             {
-                ["NANNY_URL"] = server.Url.ToString(), ["NANNY_TOKEN"] = admin.Token!, ["XDG_CONFIG_HOME"] = data.Path,
+                ["NANNY_URL"] = server.Url.ToString(),
+                ["NANNY_TOKEN"] = admin.Token!,
+                ["XDG_CONFIG_HOME"] = data.Path,
             };
             await using var program = new RunningProgram([BuiltProgram.Of("Ctl"), .. arguments], environment);
             var exit = await program.Exit();

@@ -283,9 +283,9 @@ internal static class Stored
             Heard = ["c0123456789abcdef/pve1"],
         },
         ["forge-book"] = new ForgeBook()
-            .Take("https://scripts.example/ct/wiki.sh", new(Parts: [new("wiki", new("https://github.com/a/b", "web-"), "1")]), Noon)
-            .Take("https://github.com/a/b", new("2.0"), Noon)
-            .Take("https://github.com/a/b", new(Problem: "It answers 500."), Noon),
+            .Take("script", new(Parts: [new("wiki", new("https://github.com/a/b", "web-"), "1")]), Noon)
+            .Take("repository", new("2.0"), Noon)
+            .Take("repository", new(Problem: "It answers 500."), Noon),
         ["known-manifests"] = new KnownManifests { Facts = [new("nginx", $"{new string('a', 64)}:linux/amd64:{new string('b', 64)}")] },
         ["known-rollbacks"] = new KnownRollbacks { Jobs = [JobId.Parse("01M83HW1FS84TGPXTCYJ45S8G9")] },
         ["operation-state"] = new OperationState { Operation = Running },
