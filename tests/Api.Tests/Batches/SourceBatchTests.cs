@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
 using NannyOrleans.Api.Tests.Schedules;
-using NannyOrleans.Api.Tests.Support;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
