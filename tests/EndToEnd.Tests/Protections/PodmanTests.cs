@@ -36,7 +36,7 @@ public sealed class PodmanTests(ProtectionLab lab) : IClassFixture<ProtectionLab
 
         var check = $"{await Run("dry-run", null)}";
         Assert.Contains(good, check);
-        Assert.Contains("no-label", $"{await lab.Server.Get($"/api/applications?agent_id={Vmid}")}");
+        await lab.Server.Until(() => lab.Server.Get($"/api/applications?agent_id={Vmid}"), rows => $"{rows}".Contains("no-label"), "rows");
         Assert.Equal("2", await Shell("podman images -q | wc -l"));
 
         await Run("apply", null);
