@@ -33,7 +33,7 @@ public sealed class ApplicationPageTests
 
         await Button("Hold compose:shop/web").ClickAsync();
         await Expect(Button("Update applications…")).ToBeDisabledAsync();
-        await Button("Release hold of compose:shop/web").ClickAsync();
+        await list.GetByLabel("Release hold of compose:shop/web").ClickAsync();
         await Button("Update applications…").ClickAsync();
         await Button("Update").ClickAsync();
         var job = await staged.Fleet["pve1"].NextPatch();
