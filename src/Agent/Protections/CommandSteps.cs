@@ -1,3 +1,4 @@
+using NannyOrleans.Agent.Journal;
 using NannyOrleans.Protocol.Applications;
 using NannyOrleans.Protocol.Jobs;
 
@@ -41,6 +42,75 @@ internal sealed class CommandBefore : IUpdateStep
             update.Refuse(new(JobCode.CommandBeforeFailed, failure));
         }
     }
+}
+
+/// <summary>
+/// A step during which the guest is as the command before has left it. The agent repeats a job after an unexpected error, without end.
+/// This step is given up instead, so that the command after runs. That never happens while the installation may be running.
+/// </summary>
+/// <param name="name">Its name in the journal.</param>
+/// <param name="step">The step.</param>
+internal sealed class BetweenCommands(string name, IUpdateStep step) : IUpdateStep
+{
+    private const int MostErrors = 3;
+
+    public async Task Run(ProtectedUpdate update, CancellationToken stopping)
+    {
+        if (!update.Journal.Has(ErrorName(MostErrors)))
+        {
+            try
+            {
+                await step.Run(update, stopping);
+                return;
+            }
+            catch (Exception error) when (error is not TooLateException && !stopping.IsCancellationRequested && MayGiveUp(update))
+            {
+                var number = 1;
+                while (update.Journal.Has(ErrorName(number)))
+                {
+                    number++;
+                }
+
+                await update.Journal.Once(ErrorName(number), PlainText.Of(error.Message, 300));
+                if (number < MostErrors)
+                {
+                    throw;
+                }
+            }
+        }
+
+        GiveUp(update, await update.Journal.Once(ErrorName(MostErrors), string.Empty));
+    }
+
+    private static bool MayGiveUp(ProtectedUpdate update)
+    {
+        if (update.Job.CommandAfter is null || update.Installation is { Started: not null, End: null })
+        {
+            return false;
+        }
+
+        return update.Commands is not [] || (update.Runs.EndOfBefore is { } end && !UpdateRuns.NeverBegan(end));
+    }
+
+    private static void GiveUp(ProtectedUpdate update, string error)
+    {
+        if (update.Commands is [] && update.Runs.EndOfBefore is { } end)
+        {
+            update.Commands.Add(UpdateRuns.Recorded(CommandMoment.Before, end));
+        }
+
+        var problem = $"the agent had an error {MostErrors} times ({error}); its log has the details";
+        if (update.Installation.Started is null)
+        {
+            update.Refuse(new(JobCode.StateUnknown, $"nothing was installed: {problem}"));
+        }
+        else
+        {
+            update.Warn(problem);
+        }
+    }
+
+    private string ErrorName(int number) => $"{name}-error-{number}";
 }
 
 /// <summary>Runs the command after the update, however that has ended.</summary>

@@ -7,14 +7,14 @@ namespace NannyOrleans.Agent.Protections;
 /// <summary>What one run of all probes has found.</summary>
 /// <param name="Probes">The results.</param>
 /// <param name="Units">The units that run, have failed or are enabled, by the name of their probe.</param>
-/// <param name="Processes">The programs that run, as <see cref="ProbeResult.Owner"/> names them.</param>
+/// <param name="Processes">The processes that run.</param>
 internal sealed record GuestLook(
-    IReadOnlyList<ProbeResult> Probes, IReadOnlyDictionary<string, UnitSeen> Units, IReadOnlySet<string> Processes)
+    IReadOnlyList<ProbeResult> Probes, IReadOnlyDictionary<string, UnitSeen> Units, IReadOnlyList<ProcessSeen> Processes)
 {
     private const int MostProbes = 1500;
 
     /// <summary>A look that has nothing but results.</summary>
-    public static GuestLook Of(params ProbeResult[] probes) => new(probes, new Dictionary<string, UnitSeen>(), new HashSet<string>());
+    public static GuestLook Of(params ProbeResult[] probes) => new(probes, new Dictionary<string, UnitSeen>(), []);
 
     /// <summary>Reads what <see cref="ProbeScript"/> printed. An answer that was cut off is none.</summary>
     public static GuestLook Parse(string output, IReadOnlyList<Probe> commands)
@@ -48,8 +48,8 @@ internal sealed record GuestLook(
         var ofUnits = units.Values.Select(unit => unit.ToProbe()).OfType<ProbeResult>();
         probes.AddRange(ofUnits.OrderBy(probe => probe.Name, StringComparer.Ordinal));
         var firstPicked = FirstPickedPort(rows);
-        probes.AddRange(Facts(rows, "@port").Select(fields => PortOf(fields, units, firstPicked)).OfType<ProbeResult>());
-        var processes = Facts(rows, "@process").Select(fields => ProcessName(string.Concat(fields))).ToHashSet();
+        var processes = Facts(rows, "@process").Select(ProcessSeen.Parse).OfType<ProcessSeen>().ToList();
+        probes.AddRange(Facts(rows, "@port").Select(fields => PortOf(fields, units, processes, firstPicked)).OfType<ProbeResult>());
         return new([.. probes.DistinctBy(probe => probe.Name).Take(MostProbes)], units, processes);
     }
 
@@ -79,8 +79,6 @@ internal sealed record GuestLook(
     }
 
     private static IEnumerable<string[]> Facts(string[][] rows, string mark) => rows.Where(row => row[0] == mark).Select(row => row[1..]);
-
-    private static string ProcessName(string command) => PlainText.Of($"process {command}", 100);
 
     private static ProbeResult? ProbeOf(string[] row, IReadOnlyList<Probe> commands)
     {
@@ -130,10 +128,10 @@ internal sealed record GuestLook(
         return int.MaxValue;
     }
 
-    private static ProbeResult? PortOf(string[] fields, Dictionary<string, UnitSeen> units, int firstPicked)
+    private static ProbeResult? PortOf(string[] fields, Dictionary<string, UnitSeen> units, List<ProcessSeen> processes, int firstPicked)
     {
         const int DhcpClient = 68;
-        if (fields is not [("tcp" or "udp") and var protocol, var hex, var command, var group]
+        if (fields is not [("tcp" or "udp") and var protocol, var hex, var command, var group, var holder]
             || !ushort.TryParse(hex, NumberStyles.HexNumber, CultureInfo.InvariantCulture, out var port))
         {
             return null;
@@ -145,7 +143,7 @@ internal sealed record GuestLook(
             return null;
         }
 
-        var owner = command is "" ? null : ProcessName(command);
+        var owner = command is "" ? null : ProcessSeen.NameOf(command);
         ProbeKind? kind = null;
 
         // bindresvport(3) gives RPC services a port from 512 to 1023.
@@ -170,6 +168,6 @@ internal sealed record GuestLook(
             }
         }
 
-        return new($"{protocol} port {port}") { Owner = owner, Kind = kind };
+        return new($"{protocol} port {port}") { Owner = owner, Kind = kind, Run = ProcessSeen.RunOfPort(holder, processes) };
     }
 }

@@ -34,6 +34,14 @@ internal static class PatchResult
             return PatchEffect.Restarted; // however it has ended
         }
 
+        // The script of an image or application says what it has done in a document. Without one it may have stopped anywhere.
+        var isOfApplications = job.HasStages || job.Applications is not null;
+        var hasRun = report.Code is JobCode.Killed or JobCode.Timeout or JobCode.ScriptFailed;
+        if (effect is PatchEffect.Tried && isOfApplications && hasRun && Member(report, "error") is null)
+        {
+            return PatchEffect.Broken;
+        }
+
         return effect;
     }
 

@@ -130,6 +130,11 @@ internal sealed class ProbeFindings(IReadOnlyList<ProbeResult> before, GuestLook
             return Found(now, problem, WeightOfDns(now, old));
         }
 
+        if (name is ProbeScript.Podman && old is null)
+        {
+            return Found(now, problem, Weight.Doubt); // it was not asked before
+        }
+
         return Found(now, problem, IsUnavailable(problem) ? Weight.Starting : Weight.Evidence);
     }
 
@@ -201,6 +206,11 @@ internal sealed class ProbeFindings(IReadOnlyList<ProbeResult> before, GuestLook
             return null; // its sources name no host any more
         }
 
+        if (old.Name is ProbeScript.Podman)
+        {
+            return null; // no container runs; each one's own probe says whether it should
+        }
+
         return Found(old, Gone, old.Kind is ProbeKind.Outside ? Weight.Outside : Weight.Evidence);
     }
 
@@ -265,7 +275,8 @@ internal sealed class ProbeFindings(IReadOnlyList<ProbeResult> before, GuestLook
 
         if (earlier.GetValueOrDefault(owner) is not { } unit)
         {
-            return Found(old, Gone, look.Processes.Contains(owner) ? Weight.Starting : Weight.Evidence);
+            var mayBeStarting = look.Processes.Any(process => process.Name == owner && MayOpen(process, old));
+            return Found(old, Gone, mayBeStarting ? Weight.Starting : Weight.Evidence);
         }
 
         if (Of(owner) is { } ofOwner)
@@ -280,6 +291,24 @@ internal sealed class ProbeFindings(IReadOnlyList<ProbeResult> before, GuestLook
 
         // Its unit has ended as it may, and nothing starts such a unit at a boot.
         return booted || unit.Kind is null ? null : Found(old, Gone, Weight.Doubt);
+    }
+
+    // Whether a process with the name of a port's owner can be that port's service, and not another one.
+    private bool MayOpen(ProcessSeen process, ProbeResult port)
+    {
+        if (port.Run is null || process.Holds(port))
+        {
+            return true;
+        }
+
+        if (!booted && !process.IsNewerThan(port))
+        {
+            return false;
+        }
+
+        // A service may open its ports one after the other.
+        var held = present.Values.Where(other => GuestLook.IsPort(other) && process.Holds(other));
+        return !held.Any(other => earlier.GetValueOrDefault(other.Name) is { Run: { } run } && run != port.Run);
     }
 
     private bool HasStoppedContainer() => earlier.Values.Any(probe => GuestLook.IsContainer(probe) && !present.ContainsKey(probe.Name));

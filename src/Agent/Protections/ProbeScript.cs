@@ -18,10 +18,14 @@ internal static class ProbeScript
     /// <summary>The probe that Docker's engine runs and answers.</summary>
     public const string Docker = "Docker engine";
 
+    /// <summary>The probe that Podman lists its containers. It has no daemon, so the probe is there only while a container runs.</summary>
+    public const string Podman = "Podman";
+
     // It prints a line for each probe: its name and, after a tab, its problem. A line that begins with @ has facts, which GuestLook reads.
     // Left out is what comes and goes by itself: units of one connection, of a login or of one command, and ports of the usual ephemeral
     // range, of DHCP clients and of forwarded displays. The arguments are the configured commands.
     // An engine is asked only while it runs: a question would start it. A container has the name of its service, which outlives it.
+    // Of the processes of one name, the 50 newest are listed.
     public const string Text = """
         exec </dev/null 2>/dev/null
         export PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin LC_ALL=C
@@ -109,7 +113,9 @@ internal static class ProbeScript
             DOCKER_HOST=unix:///var/run/docker.sock containers docker || silence='it does not answer'
             printf '@engine\t%s\t%s\n' "$silence" "$engine/$(cut -d ' ' -f 22 "/proc/$engine/stat")"
         fi
-        if grep -qx conmon /proc/[0-9]*/comm && command -v podman >/dev/null; then containers podman; fi
+        if grep -qx conmon /proc/[0-9]*/comm && command -v podman >/dev/null; then
+            if containers podman; then echo Podman; else say Podman 'it does not answer'; fi
+        fi
         printf '@range\t%s\n' "$(cat /proc/sys/net/ipv4/ip_local_port_range)"
         {
             cat /proc/net/tcp /proc/net/tcp6 | awk '$4 == "0A" && sub(/.*:/, "", $2) && $2 ~ /^[0-7]/ { print "tcp", $2, $10 }'
@@ -126,10 +132,13 @@ internal static class ProbeScript
                     file = "/proc/" pid "/cgroup"
                     while (pid > 1 && (getline line <file) > 0) if (line ~ /[.](service|scope)/) group = line
                     close(file)
-                    print "@port\t" ports[socket] "\t" name "\t" group
+                    print "@port\t" ports[socket] "\t" name "\t" group "\t" pid
                 }
             }' | sort -u
-        cat /proc/[0-9]*/stat | awk '!/\) Z / && sub(/^[0-9]+ \(/, "") && sub(/\) [^)]*$/, "") { print "@process\t" $0 }' | sort -u
+        cat /proc/[0-9]*/stat | awk '
+            { name = rest = $0; sub(/.*\) /, "", rest); split(rest, words, " ") }
+            words[1] != "Z" && sub(/^[0-9]+ \(/, "", name) && sub(/\) [^)]*$/, "", name) { print words[20] "\t" $1 "\t" name }' |
+            sort -nr | awk -F '\t' '++count[$3] <= 50 { print "@process\t" $3 "\t" $2 "\t" $1 }'
         echo end
         """;
 }

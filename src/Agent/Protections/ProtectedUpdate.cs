@@ -86,7 +86,7 @@ internal sealed class ProtectedUpdate(
     public async Task Run(PatchHandler patches, CancellationToken stopping)
     {
         runs.StartAfterBoot = StartAfterBoot;
-        IUpdateStep[] preparation = [new ProbeBefore(patches), new Fetch(), new CommandBefore()];
+        IUpdateStep[] preparation = [new ProbeBefore(patches), new Fetch(), new BetweenCommands("before", new CommandBefore())];
         await Run(job.Part?.Step is UpdateStep.Install ? [new TakeOver()] : preparation, stopping);
         if (job.Part?.Step is UpdateStep.Prepare && GoesOn)
         {
@@ -98,7 +98,8 @@ internal sealed class ProtectedUpdate(
 
         // Work that belongs to the update goes between Install and ProbeAfter: it is then probed, and rolled back, with the update.
         // Services are restarted by the script, as the last part of Install.
-        await Run([new Save(), new Install(), new CommandAfter(), new ProbeAfter(), new Judge(), new Tidy()], stopping);
+        await Run([new BetweenCommands("save", new Save()), new BetweenCommands("install", new Install())], stopping);
+        await Run([new CommandAfter(), new ProbeAfter(), new Judge(), new Tidy()], stopping);
         var end = WithCommandAfter(Installation.End!);
         if (Evidence.Verdict() is var (code, message))
         {

@@ -27,6 +27,9 @@ internal sealed class UpdateRuns(
     /// <summary>When the first run began; null when none has.</summary>
     public DateTimeOffset? StartedAt { get; private set; }
 
+    /// <summary>How the command before the update has ended; null while it has not.</summary>
+    public JobEnd? EndOfBefore => entry.Within("before").End;
+
     /// <summary>Starts the guest again if its host has restarted, and says whether it has.</summary>
     public Func<Task<bool>> StartAfterBoot { get; set; } = () => Task.FromResult(false);
 

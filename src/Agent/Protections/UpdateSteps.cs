@@ -37,6 +37,10 @@ internal sealed class ProbeBefore(PatchHandler patches) : IUpdateStep
         }
 
         update.Evidence = probed;
+        if (!update.HasNoProtection)
+        {
+            update.Warn(UpdateVerdict.UnprobedContainers(probed.Before!));
+        }
     }
 
     private async Task<bool> CanBegin(ProtectedUpdate update, CancellationToken stopping)

@@ -41,6 +41,19 @@ internal static class UpdateVerdict
         return new(code, $"the guest cannot be probed: {silent}");
     }
 
+    /// <summary>The warning for containers that no probe has seen before the update; null when each engine has answered.</summary>
+    public static string? UnprobedContainers(IReadOnlyList<ProbeResult> before)
+    {
+        var silent = before.FirstOrDefault(probe => probe is { Name: ProbeScript.Docker or ProbeScript.Podman, Problem: not null });
+        if (silent is null)
+        {
+            return null;
+        }
+
+        var engine = silent.Name is ProbeScript.Docker ? "Docker" : "Podman";
+        return $"{engine} did not answer before the update, so the probes do not cover its containers: check them yourself";
+    }
+
     /// <summary>Joins the probes before the update with the snapshot or backup that was made.</summary>
     public static Evidence Saved(Evidence made, IReadOnlyList<ProbeResult> before, bool isSnapshotStale)
     {

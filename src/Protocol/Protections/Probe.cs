@@ -73,7 +73,9 @@ public sealed record ProbeResult(string Name, string? Problem = null)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Owner { get; init; }
 
-    /// <summary>Changes when a unit is started again, or when the guest's settings for names change; null when not known.</summary>
+    /// <summary>
+    /// Changes when a unit or the process of a port is started again, or when the guest's settings for names change; null when not known.
+    /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Run { get; init; }
 

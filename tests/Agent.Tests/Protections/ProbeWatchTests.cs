@@ -42,8 +42,16 @@ public sealed class ProbeWatchTests
         { "the update changes the name server", Old + Names, Old + NoNames.Replace("settings", "others", StringComparison.Ordinal), "evidence" },
         { "a lease ends", "@route\tdhcp\n", string.Empty, "doubt" },
         { "a fixed route goes", "@route\town\n", string.Empty, "evidence" },
-        { "a program without systemd ends", Port(80, "") + "@process\tshop\n", string.Empty, "evidence" },
-        { "it runs without its port", Port(80, "") + "@process\tshop\n", "@process\tshop\n", "doubt" },
+        { "a program without systemd ends", Node(10, 80), string.Empty, "evidence" },
+        { "it runs without its port", Node(10, 80), Node(10), "doubt" },
+        { "it is started again without its port", Node(10, 80) + Node(20), Node(20) + Node(30), "doubt" },
+        { "it has opened one of its two ports", Node(10, 80, 81), Node(30, 81), "doubt" },
+        { "only an old process of its name runs", Node(10, 80) + Node(20), Node(20), "evidence" },
+        { "only another service of its name runs", Node(10, 80) + Node(20, 81), Node(20, 81), "evidence" },
+        { "only that one was started again", Node(10, 80) + Node(20, 81), Node(30, 81), "evidence" },
+        { "Podman stops answering", "Podman\n", "Podman\tit does not answer\n", "evidence" },
+        { "it does not answer its first question", string.Empty, "Podman\tit does not answer\n", "doubt" },
+        { "its last job ends", "Podman\n" + Unit(triggeredBy: "shop.timer") + Container(keeper: "shop.service"), string.Empty, "well" },
         { "a login's forwarded port goes", Port(5000, "../user.slice/session-3.scope"), string.Empty, "well" },
         { "it was restarting before", Unit(run: "old", restarts: 9, age: 3), Unit("failed", "exit-code"), "doubt" },
         { "it had failed before", Unit("failed", "exit-code", run: "old"), Unit("failed", "exit-code"), "well" },
@@ -149,6 +157,13 @@ public sealed class ProbeWatchTests
         Assert.Equal("container shop-web-1 is unhealthy", ProbeResult.Summary(later.Failed));
     }
 
+    [Theory]
+    [InlineData("Podman\tit does not answer\n", "Podman")]
+    [InlineData("@engine\tit does not answer\t100/1\n", "Docker")]
+    [InlineData("Podman\n", null)]
+    public void Containers_that_were_not_seen_before_the_update_get_a_warning(string before, string? engine) =>
+        Assert.Equal(engine, UpdateVerdict.UnprobedContainers(Look(before).Probes)?.Split(' ')[0]);
+
     [Fact]
     public void A_service_that_converts_its_data_for_five_minutes_is_waited_for() =>
         Assert.Equal("well", Verdict(Watch(Old, seconds => Unit(age: seconds) + (seconds < 300 ? string.Empty : Port(8080))).Outcome));
@@ -220,7 +235,11 @@ public sealed class ProbeWatchTests
         string keeper = "") =>
         $"@container\tshop-web-1\t{status}\t{health}\t{code}\t0\t{run}\t7\t60\t{policy}\t{keeper}\n";
 
-    private static string Port(int port, string unit = "shop.service") => $"@port\ttcp\t{port:X4}\tshop\t0::/system.slice/{unit}\n";
+    private static string Port(int port, string unit = "shop.service") => $"@port\ttcp\t{port:X4}\tshop\t0::/system.slice/{unit}\t1\n";
+
+    // A process outside all units. It began at the tick of its pid.
+    private static string Node(int pid, params int[] ports) =>
+        $"@process\tnode\t{pid}\t{pid}\n" + string.Concat(ports.Select(port => $"@port\ttcp\t{port:X4}\tnode\t\t{pid}\n"));
 
     private static string Unit(
         string state = "active", string result = "success", string run = "new", int restarts = 0, int? age = 60, string id = "shop.service",

@@ -91,6 +91,19 @@ public sealed class ServiceFailureTests
         Assert.Equal(PatchEffect.Restarted, PatchResult.Of(Job with { RestartServices = new([]) { Alone = true } }, report));
     }
 
+    [Theory]
+    [InlineData(true, JobCode.Killed, "", "Broken")]
+    [InlineData(true, JobCode.Timeout, """{"mode":"apply","packages":[""", "Broken")]
+    [InlineData(true, JobCode.ScriptFailed, """{"error":{"code":"engine-down"}}""", "Tried")]
+    [InlineData(true, JobCode.ScriptRefused, "", "Tried")]
+    [InlineData(false, JobCode.Killed, "", "Tried")] // a probe finds packages that are half installed
+    public void An_applications_script_that_ends_without_a_document_has_broken_it(bool hasStages, string code, string output, string effect)
+    {
+        var report = new JobReport(Job.Id, JobOutcome.Failed, null) { StartedAt = DateTimeOffset.UnixEpoch, StandardOutput = output };
+
+        Assert.Equal(effect, $"{PatchResult.Of(Job with { HasStages = hasStages }, report with { Code = code })}");
+    }
+
     private static (Evidence Evidence, UpdateSequel Sequel) Judge(string members, bool isDown)
     {
         var failures = ServiceFailures.Read($"{{{members}}}");

@@ -59,6 +59,9 @@ internal sealed class StepsMachine : IAsyncDisposable
 
     public List<JobOutput> Live { get; } = [];
 
+    /// <summary>The agent gets an unexpected error whenever it logs this text.</summary>
+    public string? ErrorAt { get; set; }
+
     public string Trace => string.Join(", ", Files.Read("trace").Split('\n', StringSplitOptions.RemoveEmptyEntries));
 
     private string Script => $$$"""
@@ -93,7 +96,7 @@ internal sealed class StepsMachine : IAsyncDisposable
         };
         using var handler = new ProtectionHandler(Files.Host, null, patches, null!, clock);
         var entry = Entry(job);
-        await handler.Run(job, entry, new(() => { }, _ => { }, Live.Add, cancelled), stopping)
+        await handler.Run(job, entry, new(() => { }, _ => { }, Show, cancelled), stopping)
             .WaitAsync(Eventually.Limit, default(CancellationToken));
         return EndReport.Of(entry, entry.End!);
     }
@@ -135,5 +138,15 @@ internal sealed class StepsMachine : IAsyncDisposable
         http.Dispose();
         await server.DisposeAsync();
         Files.Dispose();
+    }
+
+    private void Show(JobOutput piece)
+    {
+        if (ErrorAt is not null && piece.Text.Contains(ErrorAt, StringComparison.Ordinal))
+        {
+            throw new InvalidOperationException("a fault");
+        }
+
+        Live.Add(piece);
     }
 }

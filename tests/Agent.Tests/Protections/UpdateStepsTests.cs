@@ -72,6 +72,32 @@ public sealed class UpdateStepsTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task An_error_that_stays_between_the_commands_ends_the_update_with_the_command_after()
+    {
+        machine.ErrorAt = "== Installation";
+        var job = machine.Job with { Protection = null };
+        await Assert.ThrowsAsync<InvalidOperationException>(() => machine.Run(job));
+        await Assert.ThrowsAsync<InvalidOperationException>(() => machine.Run(job));
+        Assert.Equal("before", machine.Trace);
+
+        var end = await machine.Run(job);
+
+        Assert.Equal((JobCode.StateUnknown, "before, after failed"), (end.Code, machine.Trace));
+        Assert.Contains("a fault", end.Detail);
+    }
+
+    [Fact]
+    [Long]
+    public async Task An_error_that_passes_does_not_end_the_update()
+    {
+        machine.ErrorAt = "== Installation";
+        await Assert.ThrowsAsync<InvalidOperationException>(() => machine.Run(machine.Job));
+        machine.ErrorAt = null;
+
+        Assert.Equal((JobOutcome.Succeeded, Whole), ((await machine.Run(machine.Job)).Outcome, machine.Trace));
+    }
+
+    [Fact]
     public void No_command_runs_on_a_host() => Assert.Equal(
         JobCode.UnsupportedJob, Agent.Jobs.PatchChecks.Unsupported(machine.Job, isHost: true, runsUpdateCommands: true)?.Code);
 
