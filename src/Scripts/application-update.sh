@@ -481,7 +481,7 @@ install_application() {
     list_application_after
 }
 
-# True for an application that this run updates: one of the plan, or one of which nobody knows whether it is current.
+# True for an application that this run updates: one of the plan, or one whose state is unknown.
 is_due() {
     item=$item awk -F '\t' '$1 == ENVIRON["item"] { last = $0 } END { print last }' "$work/items" >"$work/item"
     case $(cut -f 2,6 "$work/item") in 'newer	' | 'unknown	') ;; *) return 1 ;; esac

@@ -159,7 +159,7 @@ compare_files() {
     if ! compose ask "$files" config -- $(cat "$work/chosen") >"$work/rendered" </dev/null; then
         go_on
         explain files-differ
-        difference="Compose cannot read the files of $project as they are now. $because"
+        difference="Compose cannot read the current files of $project. $because"
         difference="$difference Correct them, and run \"docker compose up -d\" in $directory."
         return 1
     fi

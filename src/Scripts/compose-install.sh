@@ -48,7 +48,7 @@ fetch_images() {
 
         # The index has changed for another platform.
         remember_same_image "$reference" "$digest" "$pulled"
-        note_item "$name" current "$digest" "$digest" "$reference"
+        note_running
         printf '%s\n' "$name" >>"$work/same"
     done 4<"$work/plan"
     beyond "$work/same" "$work/plan" >"$work/rest" && mv "$work/rest" "$work/plan"
@@ -228,7 +228,7 @@ make_service() {
     if [ "$role" = update ]; then
         rm -f "$state/lent"
         awk -F '\t' -v name="$name" '$1 == name' "$work/plan" >>"$work/done"
-        note_installed
+        note_running
     else
         return_tag "$role"
     fi
@@ -253,18 +253,6 @@ return_tag() {
             "The tag $lent_tag could not be set back. Run \"docker tag $lent_from $lent_tag\"."
     fi
     rm -f "$state/lent"
-}
-
-# A digest that was asked for need not be the newest one.
-note_installed() {
-    newest=$(awk -F '\t' -v name="$name" '$1 == name { print $2 }' "$work/newest")
-    if [ "$newest" = "$digest" ]; then
-        note_item "$name" current "$digest" "$digest" "$reference"
-    elif [ -n "$newest" ]; then
-        note_item "$name" newer "$digest" "$newest" "$reference"
-    else
-        note_item "$name" unknown "$digest" '' "$reference" '' 'The registry was not asked after the update. Check for updates.'
-    fi
 }
 
 # For "depends_on" with "restart: true".

@@ -4,6 +4,8 @@
 # It updates what "podman auto-update" would, and does not call that: it could neither hold one container nor install a listed digest.
 #
 #   containers   item, unit, auto-update label, reference, image id: those that run. A bar parts the fields, and a field may be empty
+#   table        the same with tabs
+#   newest       item, digest: what the registry has, where it was asked
 
 tab='	'
 health_format='{{if .State.Health}}{{.State.Health.Status}}{{end}}'
@@ -17,6 +19,7 @@ registry-no-answer dial tcp|no such host|timeout|connection re(fused|set)|x509|t
 main() {
     begin_applications podman "$@"
     : >"$work/containers"
+    : >"$work/newest"
     engine=podman
     PATH=$PATH:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin # "pct exec" lacks /usr/local
     export PODMAN_IGNORE_CGROUPSV1_WARNING=1
@@ -33,10 +36,10 @@ main() {
         list_containers
         while IFS='|' read -r name service policy reference running <&4; do check_container; done 4<"$work/containers"
         note_rootless
+        leave_what_is_bound
         make_plan
     fi
     if [ "$mode" = apply ]; then
-        [ ! -s "$work/plan" ] || leave_what_is_bound
         [ ! -s "$work/plan" ] || fetch_images
         if is_stage install && [ -s "$work/plan" ]; then restart_units; fi
         if is_stage tidy; then tidy; fi
@@ -66,6 +69,7 @@ list_containers() {
         { keeper = $3; sub(/[.]service$/, "", keeper) }
         { print "podman:" (keeper == "" ? "_" : keeper) "/" $1, $3, $4, $5, $6 }
     ' "$work/inspected" | sort >"$work/containers"
+    tr '|' '\t' <"$work/containers" >"$work/table"
 }
 
 check_container() {
@@ -92,6 +96,7 @@ check_container() {
         image_state=newer image_reason='' image_installed=${digests#*@} image_installed=${image_installed%%,*}
     else
         ask_registry "$reference" "$running" "${said%% *}" "$digests"
+        [ -z "$image_newest" ] || printf '%s\t%s\n' "$name" "$image_newest" >>"$work/newest"
     fi
 
     # The digest that was listed or approved is installed, wherever the tag is now.
@@ -135,15 +140,22 @@ take_container() {
 
 # A unit starts its container from the tag. So a tag does not move while a container that is held or left alone has it.
 leave_what_is_bound() {
-    cat "$work/held" "$work/kept" >"$work/staying"
-    tr '|' '\t' <"$work/containers" >"$work/table"
-    among "$work/staying" "$work/table" | cut -f 4 >"$work/tags"
-    awk -F '\t' 'FILENAME == ARGV[1] { stays[$1] = 1; next } $5 in stays { print $1 }' "$work/tags" "$work/plan" >"$work/bound"
-    while read -r name; do
-        warn "$name is not updated: a container with the same tag is held or left alone, and would get the image at its next start."
-    done <"$work/bound"
-    cat "$work/bound" >>"$work/kept"
-    beyond "$work/bound" "$work/plan" >"$work/rest" && mv "$work/rest" "$work/plan"
+    excluded_of "$work/items" >"$work/excluded"
+    awk -F '\t' -v OFS='\t' -v warnings="$work/warnings" -v mode="$mode" '
+        part == "excluded" { is_excluded[$1] = 1; next }
+        { stays = $6 != "" || ($1 in is_excluded) }
+        part == "staying" { if (stays && $2 == "newer") { other[++count] = $1; runs[count] = $3; tag[count] = $5 }; next }
+        !stays && $2 == "newer" {
+            for (i = 1; i <= count && $6 == ""; i++) if (tag[i] == $5 && runs[i] != $4) {
+                $6 = "shared-tag"
+                $7 = other[i] " has the same tag, and is held or left alone. It would get the new image at its next start. " \
+                    "Update both together, or give them different tags."
+                if (mode == "apply") print $1 " is not updated. " $7 >>warnings
+            }
+        }
+        { print }' part=excluded "$work/excluded" part=staying "$work/items" part=all "$work/items" >"$work/rest" \
+        || fail no-space 'The list of applications cannot be written.'
+    mv "$work/rest" "$work/items"
 }
 
 image_id() { podman_says image inspect --format '{{.Id}}' "$1"; }
@@ -162,7 +174,7 @@ fetch_images() {
 
         # The index has changed for another platform.
         remember_same_image "$reference" "$digest" "$pulled"
-        note_item "$name" current "$digest" "$digest" "$reference"
+        note_running
         printf '%s\n' "$name" >>"$work/same"
     done 4<"$work/plan"
     beyond "$work/same" "$work/plan" >"$work/rest" && mv "$work/rest" "$work/plan"
@@ -179,6 +191,7 @@ pull_image() {
         fail "$cause" "$reference cannot be pulled for $name. Nothing was installed. $because"
     fi
     pulled=$(image_id "$repository@$digest") || fail_of_podman
+    mkdir -p "${replaced%/*}" && echo "$pulled" >>"$replaced" # for tidy, if it is never used
 }
 
 restart_units() {
@@ -214,7 +227,7 @@ restart_unit() {
             end_early 100 "$cause" "The tag $reference cannot be set for $name. $because"
         fi
         printf '%s %s %s\n' "${name##*/}" "$pulled" "$health" >>"$work/expected"
-        note_item "$name" unknown "$digest" '' "$reference" '' 'The registry was not asked after the update. Check for updates.'
+        note_running
     done 5<"$work/batch"
 
     effect=broken
@@ -252,7 +265,7 @@ wait_for_container() {
     end_early 100 unhealthy "$container $problem \"journalctl -u $next\" may say why."
 }
 
-# Removes the replaced images that have no tag. Podman refuses one that a container has, which stays noted. Nothing is pruned or forced.
+# Removes the noted images that have no tag. Podman refuses one that a container has, which stays noted. Nothing is pruned or forced.
 tidy() {
     [ -s "$replaced" ] || return 0
     sort -u "$replaced" | while read -r old; do

@@ -1,6 +1,6 @@
 # shellcheck shell=sh disable=SC2154 # work, mode and effect are those of the parts before it, engine is of the part after it
 # Asks a registry whether the tag of an image has a newer build, without pulling it. The part after it sets engine to docker or podman,
-# and calls ask_registry, remember_same_image and finish_registry. All other names here begin with reg_ or registry_.
+# and calls ask_registry, remember_same_image, note_running and finish_registry. All other names here begin with reg_ or registry_.
 #
 # A HEAD request gives the digest of the tag, and Docker Hub does not count it. Only where that digest is not the image's own are manifests
 # read, which it does count: an index changes also when only another platform was rebuilt. What a manifest says is kept as facts, lines of
@@ -39,6 +39,19 @@ remember_same_image() {
             && mv -f "$reg_same.new" "$reg_same"
     } 2>/dev/null; then
         warn "$reg_same can't be written, so $1 may be listed again although it has not changed. Free some space there."
+    fi
+}
+
+# Notes that the item $name runs $digest of $reference. A digest that was asked for need not be the newest one: the list "newest" has
+# name and digest of what the registry has, where it was asked.
+note_running() {
+    reg_known=$(item=$name awk -F '\t' '$1 == ENVIRON["item"] { print $2 }' "$work/newest")
+    if [ "$reg_known" = "$digest" ]; then
+        note_item "$name" current "$digest" "$digest" "$reference"
+    elif [ -n "$reg_known" ]; then
+        note_item "$name" newer "$digest" "$reg_known" "$reference"
+    else
+        note_item "$name" unknown "$digest" '' "$reference" '' 'The newest image is not known. Check for updates.'
     fi
 }
 

@@ -12,6 +12,9 @@ internal static class CatalogueScript
         System.IO.Directory.GetFiles(Directory, "*-update.sh").Select(file => Path.GetFileName(file)[..^"-update.sh".Length])
             .Except(OtherSources).Order(StringComparer.Ordinal);
 
+    /// <summary>Those, and the ones of images and applications.</summary>
+    public static IEnumerable<string> All => Families.Concat(OtherSources);
+
     /// <summary>One of them.</summary>
     public static string Of(string family)
     {

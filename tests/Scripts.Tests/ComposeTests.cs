@@ -131,6 +131,17 @@ public sealed class ComposeTests : IDisposable
     }
 
     [Fact]
+    public async Task An_older_digest_that_gives_the_running_image_does_not_make_it_current()
+    {
+        Write("pulled", "sha256:running");
+
+        var document = await Run($"NANNY_STAGE=fetch NANNY_VERSIONS={Web}=sha256:{new string('c', 64)}");
+
+        Assert.Empty(document["packages"]!.AsArray());
+        Assert.Equal($"newer {Newest}", $"{document["applications"]![0]!["state"]} {document["applications"]![0]!["newest"]}");
+    }
+
+    [Fact]
     public async Task A_service_that_a_killed_update_has_left_without_a_running_container_is_listed_again()
     {
         Write("compose/begun", Container("web").Replace("\"", "", StringComparison.Ordinal));

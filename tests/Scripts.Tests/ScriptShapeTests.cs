@@ -5,7 +5,7 @@ public sealed class ScriptShapeTests
 {
     /// <summary>The catalogue's scripts.</summary>
     public static TheoryData<string> Scripts =>
-        [.. CatalogueScript.Families];
+        [.. CatalogueScript.All];
 
     [Theory]
     [MemberData(nameof(Scripts))]
@@ -33,6 +33,20 @@ public sealed class ScriptShapeTests
         var text = CatalogueScript.Of(script);
         Assert.StartsWith("#!/bin/sh\n", text, StringComparison.Ordinal);
         Assert.EndsWith("\n{ main \"$@\" </dev/null; exit; }\n", text, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [MemberData(nameof(Scripts))]
+    public async Task Runs_no_program_and_prints_nothing_before_its_last_line(string script)
+    {
+        var text = CatalogueScript.Of(script);
+        var path = Path.GetTempFileName();
+        await File.WriteAllTextAsync(path, text[..text.LastIndexOf("{ main", StringComparison.Ordinal)]);
+
+        var result = await Command.Run("sh", ["-c", "PATH=/nonexistent; . \"$0\"", path]);
+
+        File.Delete(path);
+        Assert.Equal((0, "", ""), (result.ExitCode, result.Output, result.Errors));
     }
 
     [Theory] // A shell runs what it has read so far: a connection lost in the middle must not run half a script.
