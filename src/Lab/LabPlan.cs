@@ -50,7 +50,7 @@ public sealed record PlannedGuest(
     /// <summary>True for a Debian container that boots with systemd, and has nginx, PostgreSQL, ssh and cron.</summary>
     public bool HasSystemd { get; init; }
 
-    /// <summary><c>docker</c> or <c>podman</c> for a Debian container in which that engine and a registry run; else null.</summary>
+    /// <summary><c>docker</c> or <c>podman</c> where that engine and a registry run in it; else null. A VM has only Docker.</summary>
     public string? Engine { get; init; }
 
     /// <summary>True for an application container: its conf has an <c>entrypoint</c>, as if it was made from an OCI image.</summary>
@@ -91,7 +91,8 @@ public sealed record PlannedGuest(
             throw new LabFailure($"guest {guest.Vmid}: only a container of the family apt can have systemd");
         }
 
-        if (guest is { Engine: not null } and not { Kind: "lxc", Family: "apt", HasSystemd: false })
+        var isVmWithDocker = guest is { Kind: "qemu", Engine: "docker" };
+        if (!isVmWithDocker && guest is { Engine: not null } and not { Kind: "lxc", Family: "apt", HasSystemd: false })
         {
             throw new LabFailure($"guest {guest.Vmid}: {guest.Engine} needs a container of the family apt without the word systemd");
         }

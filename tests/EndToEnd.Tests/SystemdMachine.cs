@@ -25,9 +25,18 @@ internal sealed class SystemdMachine : IAsyncDisposable
     /// <summary>Boots one whose packages come from an own repository at <c>/srv/repo</c> alone. Its security archive is empty.</summary>
     /// <param name="server">The address of the agent's server; null for a machine with nothing of ours, and no .NET.</param>
     /// <param name="shared">Directories of this machine that are in that one, too, read-only, and where they are there.</param>
-    public static async Task<SystemdMachine> Boot(string? server, params (string Here, string There)[] shared)
+    public static async Task<SystemdMachine> Boot(string? server, params (string Here, string There)[] shared) =>
+        await Boot(await DebianBase.Path("systemd"), [], server, shared);
+
+    /// <summary>Boots one that also has the lab's Docker. Its units are masked: they would use this machine's network.</summary>
+    public static async Task<SystemdMachine> BootWithDocker(string server)
     {
-        var lower = await DebianBase.Path("systemd");
+        var lower = $"{(await DebianBase.Path("systemd")).Split(':')[0]}:{await DebianBase.Path("docker")}";
+        return await Boot(lower, ["containerd.service", "docker.service", "docker.socket", "docker-registry.service"], server, []);
+    }
+
+    private static async Task<SystemdMachine> Boot(string lower, string[] masked, string? server, (string Here, string There)[] shared)
+    {
         var machine = new SystemdMachine(Directory.CreateTempSubdirectory("nanny-systemd-").FullName);
         var own = $"{machine.directory}/{Name}";
         Directory.CreateDirectory($"{own}/upper");
@@ -68,7 +77,7 @@ internal sealed class SystemdMachine : IAsyncDisposable
         string[] without =
         [
             "systemd-sysctl.service", "systemd-networkd.service", "systemd-udevd.service", "apt-daily.timer", "apt-daily-upgrade.timer",
-            "lxc.service", "lxc-net.service",
+            "lxc.service", "lxc-net.service", .. masked,
         ];
         foreach (var unit in without)
         {

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using CliWrap;
 using CliWrap.Buffered;
+using NannyOrleans.Lab.Base;
 using NannyOrleans.Lab.Linux;
 
 namespace NannyOrleans.Lab.Guests;
@@ -9,6 +10,12 @@ namespace NannyOrleans.Lab.Guests;
 /// <summary>What is inside a VM with an agent: a container under the hood, which lives as long as the VM's process and is made when the agent is first asked to run something.</summary>
 internal sealed class MachineInside(LabDirectory directory, LabPlan plan, int vmid)
 {
+    // It is privileged, so the kernel's settings stay read-only.
+    private const string WithDocker = """
+        lxc.mount.auto = cgroup:mixed:force
+        lxc.init.cmd = /usr/bin/tini -- /usr/local/sbin/lab-docker-init
+        """;
+
     private string Name => string.Create(CultureInfo.InvariantCulture, $"vm{vmid}");
 
     private string Folder => $"{directory.Roots}/{Name}";
@@ -87,16 +94,17 @@ internal sealed class MachineInside(LabDirectory directory, LabPlan plan, int vm
         Directory.CreateDirectory($"{Folder}/exec");
         // What get-osinfo says of it.
         File.WriteAllText($"{Folder}/upper/etc/os-release", "PRETTY_NAME=\"Ubuntu 24.04.3 LTS\"\nNAME=\"Ubuntu\"\nVERSION_ID=\"24.04\"\nVERSION=\"24.04.3 LTS (Noble Numbat)\"\nVERSION_CODENAME=noble\nID=ubuntu\nID_LIKE=debian\n");
+        var hasDocker = plan.Guests.Any(guest => guest.Vmid == vmid && guest.Engine is not null);
         LabDirectory.Replace($"{Folder}/config", $"""
             lxc.uts.name = {Name}
-            lxc.rootfs.path = overlay:{plan.Base}:{Folder}/upper
+            lxc.rootfs.path = overlay:{(hasDocker ? DebianLayer.Docker.Over(plan.Base) : plan.Base)}:{Folder}/upper
             lxc.apparmor.profile = unconfined
             lxc.mount.auto = proc:mixed sys:mixed
             lxc.net.0.type = empty
             lxc.cgroup.dir.container = {directory.Tag}/roots/{Name}
             lxc.cgroup.dir.container.inner = ns
             lxc.cgroup.dir.monitor = {directory.Tag}/roots.monitor/{Name}
-            lxc.init.cmd = /usr/bin/tini -- /bin/sleep infinity
+            {(hasDocker ? WithDocker : "lxc.init.cmd = /usr/bin/tini -- /bin/sleep infinity")}
 
             """);
         var log = $"{Folder}/start.log";

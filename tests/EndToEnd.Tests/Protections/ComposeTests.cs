@@ -30,7 +30,30 @@ public sealed class ComposeTests(ProtectionLab lab) : IClassFixture<ProtectionLa
         volumes: {data: {}}
         """;
 
+    // As an update of runc did: the engine is restarted, and can start no container.
+    private const string BreakRunc = """
+        printf '#!/bin/sh\necho "open sysctl: permission denied" >&2; exit 1\n' >/tmp/runc; chmod 755 /tmp/runc; mv /tmp/runc /usr/bin/runc
+        engine=$(cat /run/docker.pid); kill $engine; while [ -e /run/docker.pid ]; do sleep 0.1; done
+        setsid dockerd </dev/null >>/var/log/dockerd.log 2>&1 &
+        until docker info >/dev/null 2>&1; do sleep 0.2; done
+        """;
+
+    // The machine shares this one's network, which an engine must not touch, and whose ports come and go. So all services that start from
+    // now on get another one, with a way to the server.
+    private const string StartEngine = """
+        touch /run/own-net; unshare --net=/run/own-net busybox ip link set lo up
+        setsid systemd-socket-activate -l /run/server.sock /lib/systemd/systemd-socket-proxyd $server </dev/null >/dev/null 2>&1 &
+        printf '[Service]\nNetworkNamespacePath=/run/own-net\nPrivateMounts=no\n' >/etc/systemd/system/service.d/network.conf
+        systemctl daemon-reload
+        systemd-run --unit way systemd-socket-activate -l $server /lib/systemd/systemd-socket-proxyd /run/server.sock
+        systemd-run --unit registry docker-registry serve /etc/docker/registry/config.yml
+        systemd-run --unit engine -p Delegate=yes dockerd --exec-opt native.cgroupdriver=cgroupfs
+        """;
+
     private int vmid;
+    private SystemdMachine? machine;
+
+    private string Id => machine is null ? $"{vmid}" : "systemd-01";
 
     [Fact]
     public async Task A_new_image_is_found_without_a_pull_and_installed_and_an_unhealthy_one_is_rolled_back_and_held()
@@ -49,9 +72,9 @@ public sealed class ComposeTests(ProtectionLab lab) : IClassFixture<ProtectionLa
         await RunSchedule(null);
         Assert.Equal("two\n1", await Shell("docker exec shop-web-1 busybox cat /version; docker images -q | wc -l"));
 
-        await Push("bad", "echo lost >/data/orders");
+        var bad = await Push("bad", "echo lost >/data/orders");
         await RunSchedule("rolled-back");
-        await lab.Server.Until(() => lab.Server.Get("/api/packages/exceptions"), holds => $"{holds}".Contains(Web), "the hold");
+        await lab.Server.Until(() => lab.Server.Get("/api/packages/exceptions"), holds => $"{holds}".Contains(bad), "the hold");
         await Runs();
         Assert.Equal("kept", await Shell("cat /var/lib/docker/volumes/shop_data/_data/orders"));
         Assert.Equal("two", await Shell("docker run --rm --network none 127.0.0.1:5000/shop:1 busybox cat /version"));
@@ -60,7 +83,7 @@ public sealed class ComposeTests(ProtectionLab lab) : IClassFixture<ProtectionLa
         Assert.Contains(Web, $"{(await RunSchedule(null))["packages_held"]}");
         await Push("three");
         await RunSchedule(null, "checks");
-        await lab.Server.Until(() => lab.Server.Get("/api/packages/exceptions"), holds => !$"{holds}".Contains(Web), "the release");
+        await lab.Server.Until(() => lab.Server.Get("/api/packages/exceptions"), holds => !$"{holds}".Contains(bad), "the release");
     }
 
     [Fact]
@@ -120,12 +143,125 @@ public sealed class ComposeTests(ProtectionLab lab) : IClassFixture<ProtectionLa
         Assert.Equal("one", await Versions("web-1"));
     }
 
-    private async Task Begin(int guest, string file, string start)
+    [Fact]
+    [Long]
+    public async Task An_update_of_packages_after_which_no_container_starts_is_rolled_back()
+    {
+        await Begin(4, Shop, "docker compose up -d");
+        await lab.Break(vmid, BreakRunc);
+
+        var ended = await lab.Ends(lab.Start(vmid), "rolled-back");
+
+        Assert.Contains("container shop-web-1", $"{ended["evidence"]!["failed"]}");
+        await Runs();
+        Assert.Equal("one", await Versions("web-1"));
+        Assert.Equal(LabCluster.Old, await lab.Lab.Versions(vmid));
+    }
+
+    [Fact]
+    [Long]
+    public async Task The_image_store_of_containerd_is_checked_updated_and_rolled_back()
+    {
+        await Begin(5, Shop, "docker compose up -d", prepare: """
+            sed -i 's/"storage-driver": "vfs"/"storage-driver": "native", "features": {"containerd-snapshotter": true}/' \
+                /etc/docker/daemon.json
+            """);
+        Assert.Contains("io.containerd.snapshotter", await Shell("docker info"));
+
+        await IsUpdated();
+        await IsRolledBack();
+    }
+
+    [Fact]
+    [Long]
+    public async Task A_VM_is_updated_and_rolled_back_through_its_guest_agent()
+    {
+        Cluster.NeedContainers();
+        vmid = ProtectionLab.VmWithDocker;
+        await lab.Lab.Verb("conf", $"{vmid}", "scsi0", $"thin:vm-{vmid}-disk-0,size=4G");
+        await lab.Lab.Verb("conf", $"{vmid}", "agent", "1");
+        await lab.Lab.Verb("vm", $"{vmid}", "on");
+        await lab.Server.PatchAgent($"{vmid}", """{"agentless_vm":true,"platform_family":"debian"}""");
+        await lab.Lab.OnHost("pve1", "qm", "guest", "exec", $"{vmid}", "--", "true");
+        await lab.Server.Client.PostAsync($"/api/agents/{vmid}/discover", content: null);
+        await StartProject(Shop, "docker compose up -d");
+        await lab.Server.Until(() => lab.Server.Patch(Order("dry-run")), answer => answer.Status < 300, "its guest agent to be known");
+
+        await IsUpdated();
+        await IsRolledBack();
+    }
+
+    [Fact]
+    [Long]
+    public async Task A_machine_with_its_own_agent_is_updated_and_is_worse_with_an_unhealthy_image()
+    {
+        Cluster.NeedContainers();
+        await using var booted = await SystemdMachine.BootWithDocker(lab.Server.Url);
+        machine = booted;
+        await machine.Succeed($"set -e; server={new Uri(lab.Server.Url).Authority}\n{StartEngine}");
+        await machine.Register(lab.Server);
+        await machine.Succeed("systemctl enable --now nannyagent");
+        await lab.Server.Until(() => lab.Server.Get($"/api/agents/{Id}"), row => row["os"] is not null, "its report");
+        await StartProject(Shop, "docker compose up -d");
+
+        await IsUpdated();
+
+        await Push("bad");
+        await Run("dry-run", null);
+        Assert.Contains("unhealthy", $"{(await Run("apply", "probe-failed"))["failure"]}");
+    }
+
+    private async Task IsUpdated()
+    {
+        await IsListedAs("current");
+        var good = await Push("two", "echo kept >/data/orders");
+        await IsListedAs("newer");
+
+        Assert.Contains(good, $"{(await Run("apply", null))["packages"]}");
+
+        Assert.Equal("two\n1", await Shell("docker exec shop-web-1 busybox cat /version; docker images -aq | sort -u | wc -l"));
+        await IsListedAs("current");
+    }
+
+    private async Task IsRolledBack()
+    {
+        var bad = await Push("bad", "echo lost >/data/orders");
+        await IsListedAs("newer");
+
+        await Run("apply", "rolled-back");
+
+        await lab.Server.Until(() => lab.Server.Get("/api/packages/exceptions"), holds => $"{holds}".Contains(bad), "the hold");
+        await Runs();
+        Assert.Equal("two\nkept", await Shell("docker exec shop-web-1 busybox cat /version /data/orders"));
+    }
+
+    private async Task IsListedAs(string state)
+    {
+        var check = await Run("dry-run", null);
+        await lab.Server.Until(
+            () => lab.Server.Get($"/api/applications?agent_id={Id}"),
+            rows => rows is JsonArray and [{ } row] && $"{row["state"]}" == state,
+            $"the state {state} after {check["stdout"]}");
+    }
+
+    private async Task Begin(int guest, string file, string start, string? prepare = null)
     {
         Cluster.NeedContainers();
         vmid = ProtectionLab.FirstWithDocker + guest;
         await lab.Lab.Verb("conf", $"{vmid}", "rootfs", $"thin:vm-{vmid}-disk-0,size=4G");
         await lab.Pct("start", $"{vmid}");
+        if (prepare is not null)
+        {
+            await Shell(prepare);
+            await lab.Pct("stop", $"{vmid}");
+            await lab.Pct("start", $"{vmid}");
+        }
+
+        await StartProject(file, start);
+    }
+
+    private async Task StartProject(string file, string start)
+    {
         await Push("one");
         await Shell($"mkdir -p '/srv/my files/shop'; cd '/srv/my files/shop'; printf '%s\\n' \"$1\" >compose.yml\n{start}", file);
         await Runs();
@@ -133,26 +269,41 @@ public sealed class ComposeTests(ProtectionLab lab) : IClassFixture<ProtectionLa
 
     private async Task Runs()
     {
-        await lab.Server.Until(() => lab.Server.Get($"/api/agents/{vmid}"), row => $"{row["status"]}" is "running", "the guest to run");
+        if (machine is null)
+        {
+            await lab.Server.Until(() => lab.Server.Get($"/api/agents/{vmid}"), row => $"{row["status"]}" is "running", "the guest to run");
+        }
+
         await lab.Server.Until(
             () => Shell("docker ps --format '{{.Names}} {{.Status}}' || :"),
             said => said.Contains("shop-web-1 Up") && !said.Contains("starting"),
             "the service to run");
     }
 
-    private async Task<string> Shell(string script, params string[] arguments) =>
-        (await lab.Lab.Inside(vmid, ["sh", "-ec", script, "sh", .. arguments])).Trim();
+    private async Task<string> Shell(string script, params string[] arguments)
+    {
+        string[] command = ["sh", "-ec", script, "sh", .. arguments];
+        if (machine is not null)
+        {
+            var words = command.Select(word => $"'{word.Replace("'", "'\\''", StringComparison.Ordinal)}'");
+            return (await machine.Succeed($"nsenter --net=/run/own-net {string.Join(' ', words)}")).Trim();
+        }
+
+        return (await (vmid is ProtectionLab.VmWithDocker ? lab.Lab.InsideVm(vmid, command) : lab.Lab.Inside(vmid, command))).Trim();
+    }
 
     private Task<string> Push(string version, string command = "") => Shell("lab-image shop:1 \"$1\" \"$2\"", version, command);
 
     private Task<string> Versions(params string[] containers) =>
         Shell("echo $(for name; do docker exec shop-$name busybox cat /version; done)", containers);
 
-    private Task<JsonNode> Run(string mode, string? code, params string[] exclusions)
+    private Task<JsonNode> Run(string mode, string? code, params string[] exclusions) =>
+        lab.Ends(lab.Server.StartPatch(Order(mode, exclusions)), code);
+
+    private JsonObject Order(string mode, params string[] exclusions)
     {
         var skipped = new JsonArray([.. exclusions.Select(name => JsonValue.Create(name))]);
-        var order = new JsonObject { ["agent_id"] = $"{vmid}", ["mode"] = mode, ["source"] = "compose", ["exclusions"] = skipped };
-        return lab.Ends(lab.Server.StartPatch(order), code);
+        return new() { ["agent_id"] = Id, ["mode"] = mode, ["source"] = "compose", ["exclusions"] = skipped };
     }
 
     private Task<JsonNode> AddSchedule(string name, string action) => lab.Send(HttpMethod.Post, "schedules", $$$"""

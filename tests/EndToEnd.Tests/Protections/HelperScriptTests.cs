@@ -60,6 +60,7 @@ public sealed class HelperScriptTests
         await IsRolledBackAndHeld("echo 2.0 >~/.my-wiki; false");
         await IsRolledBackAndHeld("echo 2.0 >~/.my-wiki; kill $(cat /run/8080.pid)");
         await IsUpdated();
+        await IsUpdatedByASchedule();
     }
 
     private async Task NeedsBothPermissions()
@@ -133,14 +134,36 @@ public sealed class HelperScriptTests
         Assert.Matches($"operation {updated["operation_id"]}.*helper script {Address}", $"{await server.Get("/api/audit")}");
     }
 
+    private async Task IsUpdatedByASchedule()
+    {
+        await Publish("echo 3.0 >~/.my-wiki");
+        await Send(HttpMethod.Post, "schedules", """
+            {"name":"apps","action":"patch-guests","filter":"name=='wiki'","when":"0 0 29 2 *","options":{"source":"application"}}
+            """);
+
+        var run = await Send(HttpMethod.Post, "schedules/apps/runs", "{}");
+
+        var ended = await server.Until(
+            () => server.Get($"/api/schedules/apps/runs/{run["id"]}"), view => view["run"]!["ended_at"] is not null, "the run to end");
+        var target = Assert.Single(ended["targets"]!.AsArray())!;
+        Assert.True(target["operation_id"] is not null, $"{target}");
+        var update = await server.Operation($"{target["operation_id"]}", "succeeded");
+        Assert.Equal($"3.0 {Address}", $"{update["packages"]![0]!["to"]} {update["helper_script"]}");
+        Assert.NotNull(update["evidence"]!["snapshot"]);
+        Assert.Equal("3.0\n", await lab.Inside(Vmid, "curl", "-fsS", "http://127.0.0.1:8080/"));
+    }
+
     private static JsonObject Request(string mode) => new() { ["agent_id"] = $"{Vmid}", ["mode"] = mode, ["source"] = "application" };
 
     private Task<string> Publish(string script) => lab.Inside(Vmid, "sh", "-c", "printf '%s\\n' \"$1\" >/srv/wiki.sh", "sh", Head + script);
 
-    private async Task Put(string path, string json)
+    private Task<JsonNode> Put(string path, string json) => Send(HttpMethod.Put, path, json);
+
+    private async Task<JsonNode> Send(HttpMethod method, string path, string json)
     {
-        var (status, body) = await server.Send(HttpMethod.Put, $"/api/{path}", JsonNode.Parse(json));
+        var (status, body) = await server.Send(method, $"/api/{path}", JsonNode.Parse(json));
         Assert.True(status < 300, $"{status}: {body}");
+        return body!;
     }
 
     private async Task<string> Refused()

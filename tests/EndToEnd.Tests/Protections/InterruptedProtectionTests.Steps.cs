@@ -104,6 +104,22 @@ public sealed partial class InterruptedProtectionTests
 
     [Fact]
     [Long]
+    public async Task A_stopped_guest_stays_stopped_after_a_rollback_by_hand_which_warns_of_the_command_after()
+    {
+        var vmid = await GuestWithCommands();
+        await lab.Ends(lab.Start(vmid), null);
+        await lab.Points(vmid, points => points.Count is 1);
+        await lab.Pct("stop", $"{vmid}");
+
+        Assert.Contains("the command after it has not run", await lab.Ctl("rollback", $"{vmid}", "--yes"));
+
+        Assert.Contains("stopped", await lab.Pct("status", $"{vmid}"));
+        await lab.Pct("start", $"{vmid}");
+        Assert.Equal("before", await TraceOf(vmid));
+    }
+
+    [Fact]
+    [Long]
     public async Task Commands_run_in_a_VM_through_its_guest_agent_and_after_its_rollback()
     {
         Cluster.NeedContainers();

@@ -42,7 +42,11 @@ public sealed class PodmanTests(ProtectionLab lab) : IClassFixture<ProtectionLab
         await Run("apply", null);
         Assert.Equal("two one 2", await Shell($"echo $({Version("systemd-shop")}; {Version("loose")}; podman images -q | wc -l)"));
 
-        await Shell("podman rm -f loose");
+        // The containers run on, and no probe can see them.
+        await Shell("printf '#!/bin/sh\\nexit 125\\n' >/usr/local/bin/podman; chmod 755 /usr/local/bin/podman");
+        Assert.Contains("Podman did not answer", $"{(await lab.Ends(lab.Start(Vmid), null))["warnings"]}");
+
+        await Shell("rm /usr/local/bin/podman; podman rm -f loose");
         var bad = await Shell("lab-image shop:1 bad");
         await Run("dry-run", null);
         await Run("apply", "rolled-back");

@@ -12,11 +12,14 @@ public sealed class ProtectionLab : IAsyncLifetime
     internal static readonly int Many =
         int.Parse(Environment.GetEnvironmentVariable("NANNY_PROTECTED_GUESTS") ?? "6", CultureInfo.InvariantCulture);
 
-    /// <summary>The first of four containers with Docker, which are off.</summary>
+    /// <summary>The first of the containers with Docker, which are off. Long runs have more of them.</summary>
     internal const int FirstWithDocker = 150;
 
     /// <summary>A container with Podman, which is off. Only long runs have it.</summary>
     internal const int WithPodman = 160;
+
+    /// <summary>A VM with Docker, which is off. Only long runs have it.</summary>
+    internal const int VmWithDocker = 205;
 
     private const int First = 300;
 
@@ -110,8 +113,9 @@ public sealed class ProtectionLab : IAsyncLifetime
             .. Enumerable.Range(1, 3).Select(at => $"host {at} pve{at} 10.97.0.1{at}"),
             .. Enumerable.Range(First, 95 + Many).Select(vmid => $"guest {vmid} lxc pve1 off web-{vmid}"),
             .. WithSystemd.Select(vmid => $"guest {vmid} lxc pve1 off systemd-{vmid} systemd"),
-            .. Enumerable.Range(FirstWithDocker, 4).Select(vmid => $"guest {vmid} lxc pve1 off docker-{vmid} docker"),
+            .. Enumerable.Range(FirstWithDocker, TestSize.Of(4, 6)).Select(vmid => $"guest {vmid} lxc pve1 off docker-{vmid} docker"),
             .. TestSize.Of<string[]>([], [$"guest {WithPodman} lxc pve1 off podman-{WithPodman} podman"]),
+            .. TestSize.Of<string[]>([], [$"guest {VmWithDocker} qemu pve1 off docker-{VmWithDocker} docker"]),
             "guest 201 qemu pve1 off by-guest-agent", "guest 202 qemu pve1 off by-own-agent",
             "guest 203 qemu pve1 off with-commands", "guest 204 qemu pve1 off own-agent-with-commands",
         ]);
@@ -132,9 +136,11 @@ public sealed class ProtectionLab : IAsyncLifetime
         await Lab.Verb("conf", $"{vmid}", "rootfs", $"{storage}:vm-{vmid}-disk-0,size=4G");
         await Pct("start", $"{vmid}");
         await Lab.Inside(vmid, "sh", "-ec", Service);
-        await (breaks is null ? Task.CompletedTask : Lab.Inside(vmid, "sh", "-ec", Package, "sh", "2.0", breaks));
+        await (breaks is null ? Task.CompletedTask : Break(vmid, breaks));
         return vmid;
     }
+
+    internal Task Break(int vmid, string postInstall) => Lab.Inside(vmid, "sh", "-ec", Package, "sh", "2.0", postInstall);
 
     internal Task BreakVm(int vmid) =>
         Lab.OnHost("pve1", "qm", "guest", "exec", $"{vmid}", "--", "sh", "-ec", Package, "sh", "2.0", "false");
