@@ -22,7 +22,10 @@ public sealed record MachineTally(
     private static readonly VerdictCounts Nobody = new(0, 0, 0, 0);
     private static readonly MachineTally None = new(0, 0, 0, 0, 0, Nobody, Nobody, Nobody);
 
-    /// <summary>The machines by the state of their images and applications. One without any is in none of the counts.</summary>
+    /// <summary>
+    /// The machines by the state of their images and applications. One without any is in none of the counts. One in which no check
+    /// has looked for them is unknown.
+    /// </summary>
     public VerdictCounts Applications { get; init; } = Nobody;
 
     /// <summary>The pending updates that are known to be for security.</summary>
@@ -61,7 +64,7 @@ public sealed record MachineTally(
             VerdictCounts.Of(facets.Select(machine => machine.Restart.State)),
             VerdictCounts.Of(facets.Select(machine => machine.Release.State)))
         {
-            Applications = VerdictCounts.Of(facets.Select(machine => machine.Applications.State)),
+            Applications = VerdictCounts.Of(facets.Select(CountedStateOfApplications)),
             SecurityUpdates = ofHosts.GetValueOrDefault() + ofGuests.GetValueOrDefault(),
             WithoutSnapshot = covered.Count(guest => guest.Seen.NoSnapshot is not null),
             CheckedAt = checks.Where(check => check?.Pending is not null).Max(check => check?.At),
@@ -84,6 +87,9 @@ public sealed record MachineTally(
 
         return sum;
     }
+
+    private static FacetState CountedStateOfApplications(Facets machine) =>
+        machine.Applications.Code is FacetCode.NotLookedFor ? FacetState.Unknown : machine.Applications.State;
 
     private MachineTally Plus(MachineTally other) => new(
         Hosts + other.Hosts,

@@ -11,6 +11,7 @@ using NannyOrleans.Domain.Alerts;
 using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Domain.Updates;
+using NannyOrleans.Domain.Verdicts;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
 
@@ -180,6 +181,29 @@ public sealed class NeedsTests
         selection.Take([held, held with { Package = "nginx" }], [], [new() { Name = "db", HeldPackages = ["postgresql-*"] }]);
         Assert.Equal("nginx", Assert.Single(selection.Free).Package);
         Assert.Equal("db", selection.GroupOf(held));
+    }
+
+    [Theory]
+    [InlineData(0, 0, "Does not apply")]
+    [InlineData(2, 2, "Not checked")]
+    [InlineData(2, 1, "None to check")]
+    public void Applications_do_not_apply_only_to_hosts(int guests, int notCovered, string figure)
+    {
+        var fine = new VerdictCounts(1, 0, 0, 0);
+        var tally = new MachineTally(1, 0, guests, 0, notCovered, fine, fine, fine);
+        Assert.Equal(figure, FleetWords.Facets(tally, new(1, 0, 0, 0, 0, 0))[1].Figure);
+    }
+
+    [Fact]
+    public void The_list_of_packages_says_nothing_of_listed_images()
+    {
+        var hold = new ExceptionView("1", Shop.Id, ["compose:shop/*", "compose:gone/web", "*"], null, null, false, "ann", Sunday);
+        var selection = new UpdateSelection();
+        selection.Take([], [hold], [], ["compose:shop/web"]);
+        Assert.Equal(["compose:gone/web", "*"], selection.OtherHolds.Select(held => held.Name));
+
+        var partlyKnown = Shop with { UpdateStatus = "up-to-date", OtherUpdateFailure = new("not-checked", "It answers 429.") };
+        Assert.Equal("No package updates are pending.", UpdateWords.WhyNone(partlyKnown));
     }
 
     private static ScheduleView Guests()

@@ -53,6 +53,7 @@ public sealed class OneAnswerTests
         Assert.Equal(views.SelectMany(AgentRow.Of).Count(row => row.Verdict is not null), tally.All);
         Assert.True(tally is { Hosts: 5, Containers: 3, Vms: 1, Others: 0, NotCovered: 2, WithoutSnapshot: 1 }, $"{tally}");
         Assert.Equal(new VerdictCounts(7, 0, 0, 0), tally.Packages);
+        Assert.Equal(new VerdictCounts(0, 0, 0, 2), tally.Applications); // no check has looked for them
         Assert.Null(FleetSummary.Of([views[0].Overview, views[1].Overview with { Tally = null }]).Tally);
     }
 

@@ -6,6 +6,7 @@ namespace NannyOrleans.Api.Dashboard.Shell;
 public enum Glyph
 {
     Activity,
+    Applications,
     Arrow,
     Backup,
     Bell,

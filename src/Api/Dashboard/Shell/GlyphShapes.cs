@@ -6,6 +6,7 @@ internal static class GlyphShapes
     public static string Of(Glyph glyph) => glyph switch
     {
         Glyph.Activity => """<path d="M1.7 8.4h2.6l2-5.4 3.2 10 2-4.6h2.8"/>""",
+        Glyph.Applications => """<path d="m8 2 6 3-6 3-6-3ZM2 8.1l6 3 6-3M2 11.1l6 3 6-3"/>""",
         Glyph.Arrow => """<path d="M3 8h10M9.7 4.7 13 8l-3.3 3.3"/>""",
         Glyph.Backup => """
             <rect x="2" y="2.7" width="12" height="3.3" rx="1"/>

@@ -4,6 +4,7 @@ using NannyOrleans.Api.Dashboard.Shell;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Agents;
 using NannyOrleans.Domain.Clusters;
+using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Verdicts;
 
 namespace NannyOrleans.Api.Dashboard.Pages.Clusters;
@@ -18,6 +19,9 @@ public partial class AgentDetails
     // Most machines have none, and their pages do not ask.
     private bool MayHaveApplications =>
         row?.Facets?.Applications is { Code: not (FacetCode.NoApplications or FacetCode.NotCovered) } && row is not HostRow;
+
+    private int HeldApplications => (applications.Value ?? []).Count(
+        item => MayHaveApplications && item.State is ApplicationState.Newer && selection.IsHeld(item.Name));
 
     private string? GuestSettingsPage =>
         Rights.Everywhere.HasFlag(Powers.Administer) ? $"/settings/guests?scope={Uri.EscapeDataString(row!.Id)}" : null;

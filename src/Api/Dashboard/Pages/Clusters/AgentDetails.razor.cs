@@ -97,16 +97,14 @@ public partial class AgentDetails
             Read(holds, $"{HoldRelease.Path}?agent_id={id}"),
             ReadApplications(id));
 
-        // Applications have a list of their own.
-        var listed = (applications.Value ?? []).Select(item => item.Name).ToHashSet();
-        var others = updates.Value?.Where(update => !listed.Contains(update.Package)).ToArray();
-        selection.Take(others, holds.Value, OwnGroups());
+        string[] listed = [.. (applications.Value ?? []).Select(item => item.Name)];
+        selection.Take(updates.Value, holds.Value, OwnGroups(), listed);
 
         // Groups are costly to read in a large fleet: the first bytes do not wait for them, and not every sample reads them.
-        if (RendererInfo.IsInteractive && selection.Updates.Count + listed.Count > 0 && Clock.GetUtcNow() - groups.At > GroupsStand)
+        if (RendererInfo.IsInteractive && selection.Updates.Count + listed.Length > 0 && Clock.GetUtcNow() - groups.At > GroupsStand)
         {
             await Read(groups, "/api/groups");
-            selection.Take(others, holds.Value, OwnGroups());
+            selection.Take(updates.Value, holds.Value, OwnGroups(), listed);
         }
     }
 

@@ -67,11 +67,19 @@ internal static class FleetWords
 
     /// <summary>The figures of each facet, in the order of the marks.</summary>
     public static FleetFacet[] Facets(MachineTally tally, PatchCounts patches) =>
-        [OfPackages(tally, patches), OfApplications(tally.Applications), OfRestart(tally.Restart), OfRelease(tally.Release)];
+        [OfPackages(tally, patches), OfApplications(tally), OfRestart(tally.Restart), OfRelease(tally.Release)];
 
-    private static FleetFacet OfApplications(VerdictCounts counts)
+    private static FleetFacet OfApplications(MachineTally tally)
     {
-        var facet = new FleetFacet("Applications", Glyph.Package, Worst(counts), "/guests?state=applications");
+        var counts = tally.Applications;
+        var facet = new FleetFacet("Applications", Glyph.Applications, Worst(counts), "/guests?state=applications");
+        if (Total(counts) is 0 && tally.All > tally.Hosts)
+        {
+            var wasSearched = tally.All - tally.Hosts > tally.NotCovered;
+            var detail = Counted(tally.NotCovered, "guest not covered", "guests not covered");
+            return facet with { Figure = wasSearched ? "None to check" : "Not checked", Detail = detail };
+        }
+
         if (counts.NeedsWork is 0)
         {
             return WithoutWork(facet, counts, "Nothing newer", "with nothing newer");

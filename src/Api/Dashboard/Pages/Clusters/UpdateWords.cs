@@ -14,8 +14,9 @@ internal static class UpdateWords
         GuestRow { GuestAgent: "off", VmAgent: null } => "Install the agent to update this VM, or allow its QEMU guest agent.",
         GuestRow { UpdateImage: false } => "It was made from an image, so it is not updated. “Edit…” can change that.",
         { UpdateStatus: null } => "Its updates are not checked here.",
-        { UpdateStatus: "up-to-date", OtherUpdateStatus: "unknown" } => "No package updates. Other updates are not checked.",
-        { UpdateStatus: "up-to-date", OtherUpdates: > 0 and var others } => $"No package updates, {Show.Count(others, "other update")}.",
+        { UpdateStatus: "up-to-date", Facets.Restart.NeedsWork: true } when HasOthersOpen(row) =>
+            "All package updates are installed. Old code still runs.",
+        { UpdateStatus: "up-to-date" } when HasOthersOpen(row) => "No package updates are pending.",
         { UpdateStatus: "up-to-date", Facets.Restart.NeedsWork: true } => "All updates are installed. Old code still runs.",
         { UpdateStatus: "up-to-date" } => "No updates are pending.",
         { UpdateStatus: "pending" } => $"It lacks {Show.Count(row.PendingUpdates ?? 0, "update")}. The next check lists the packages.",
@@ -24,4 +25,8 @@ internal static class UpdateWords
         { Status: "stopped" } => "Not checked: it is stopped.",
         _ => "Not checked. Check for updates to see what it lacks.",
     };
+
+    // The facet Applications says what is open there, and why.
+    private static bool HasOthersOpen(AgentRow row) =>
+        row is { OtherUpdateStatus: "unknown" or "pending" } or { ApplicationsState: "unknown" or "needs-work" };
 }

@@ -24,7 +24,7 @@ public sealed class UpdateSelection
     /// <summary>The updates that can be selected.</summary>
     public IReadOnlyList<PendingUpdate> Free { get; private set; } = [];
 
-    /// <summary>The names and globs that are held and match no pending update.</summary>
+    /// <summary>The names and globs that are held and match no pending update and no listed image or application.</summary>
     public IReadOnlyList<(string Name, ExceptionView Hold)> OtherHolds { get; private set; } = [];
 
     /// <summary>How many updates are selected.</summary>
@@ -40,9 +40,13 @@ public sealed class UpdateSelection
     /// <param name="updates">The machine's pending updates.</param>
     /// <param name="holds">Its own holds.</param>
     /// <param name="groups">The groups that it is a member of.</param>
-    public void Take(IReadOnlyList<PendingUpdate>? updates, IReadOnlyList<ExceptionView>? holds, IReadOnlyList<GroupSpec>? groups = null)
+    /// <param name="applications">The names of its images and applications. They have a list of their own, with their holds.</param>
+    public void Take(
+        IReadOnlyList<PendingUpdate>? updates, IReadOnlyList<ExceptionView>? holds, IReadOnlyList<GroupSpec>? groups = null,
+        IEnumerable<string>? applications = null)
     {
-        Updates = updates ?? [];
+        HashSet<string> listed = [.. applications ?? []];
+        Updates = [.. (updates ?? []).Where(update => !listed.Contains(update.Package))];
         ownGroups = groups ?? [];
         Holds = [.. (holds ?? []).Where(hold => !hold.Expired)];
         string[] packages = [.. Updates.Select(update => update.Package).Distinct()];
@@ -54,6 +58,7 @@ public sealed class UpdateSelection
         [
             .. Holds.SelectMany(hold => hold.PackageNames, (hold, name) => (Name: name, Hold: hold))
                 .Where(held => !holdOf.ContainsKey(held.Name) && !packages.Any(package => HoldChecks.Covers([held.Name], package)))
+                .Where(held => held.Name is "*" || !listed.Any(item => HoldChecks.Covers([held.Name], item)))
                 .DistinctBy(held => held.Name),
         ];
     }
