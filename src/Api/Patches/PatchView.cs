@@ -160,6 +160,9 @@ public sealed record PatchView : PatchOptions
     /// <summary>Of a dry run: applications that an installation runs although their newest version is not known; null for none.</summary>
     public IReadOnlyList<ApplicationSeen>? WithoutVersion { get; init; }
 
+    /// <summary>Of a dry run: the images and applications that it could not compare with a newest version; null for none.</summary>
+    public IReadOnlyList<string>? NotChecked { get; init; }
+
     /// <summary>Whether the target is a Proxmox VE host, whose services are never restarted one by one.</summary>
     public bool OnHost { get; init; }
 
@@ -246,6 +249,7 @@ public sealed record PatchView : PatchOptions
             NewConfigFiles = lasting?.NewConfigFiles,
             HelperScript = operation.Applications?.Orders.FirstOrDefault(order => order.Address is not null)?.Address,
             WithoutVersion = dryRun && RunPlans.WithoutVersion(operation) is [_, ..] unversioned ? unversioned : null,
+            NotChecked = dryRun && operation.Findings?.NotCompared() is [_, ..] unknown ? unknown : null,
             OnHost = operation.IsOfHost,
             Reason = operation.Reason,
             Diagnosis = OperationTarget.ChecksAfter(operation)?.Value,

@@ -231,7 +231,7 @@ internal static class PatchCommands
     private static string WithoutWork(TaskSeen check) => check switch
     {
         { LeavesOpen: true } => "security updates left open",
-        { Source: not null } when check.Row["gaps"] is JsonArray { Count: > 0 } => "not all checked",
+        { Source: not null } when (check.Row["not_checked"] ?? check.Row["gaps"]) is JsonArray { Count: > 0 } => "not all checked",
         { Source: not null } => "nothing to install",
         _ when check.Row["gaps"] is JsonArray { Count: > 0 } => "not checked: fixes can't arrive",
         { RunsOldCode: true } => "nothing to install",

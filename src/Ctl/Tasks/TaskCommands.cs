@@ -256,7 +256,8 @@ internal static class TaskCommands
         }
 
         // The cause comes last, where a long output does not push it off the screen.
-        foreach (var line in TaskNotes.Of(task).Prepend(task.Others).Append(task.Trouble).OfType<string>())
+        string?[] lines = [task.Others, .. TaskNotes.OfCommands(task), .. TaskNotes.Of(task), task.Trouble];
+        foreach (var line in lines.OfType<string>())
         {
             listing.Say(line);
         }

@@ -35,6 +35,11 @@ internal static class TaskNotes
             yield return $"Fixes can't arrive: {Listing.Plain(gap?["message"])}";
         }
 
+        if (task.Names("not_checked") is { } unknown)
+        {
+            yield return $"Not checked: {unknown}. To see why: nannyctl applications {task.Name}";
+        }
+
         if (task.Names("new_config_files") is { } files)
         {
             yield return $"Your changed configuration files were kept. Compare them with their new versions: {files}.";
@@ -44,6 +49,28 @@ internal static class TaskNotes
         foreach (var warning in warnings.TakeLast(MostWarnings))
         {
             yield return $"Warning: {warning}";
+        }
+    }
+
+    /// <summary>The helper script of a task, and how each command before and after it has ended.</summary>
+    public static IEnumerable<string> OfCommands(TaskSeen task)
+    {
+        if (Listing.Plain(task.Row["helper_script"]) is { } address)
+        {
+            yield return $"Helper script: {address}";
+        }
+
+        foreach (var run in (task.Row["commands"] as JsonArray ?? []).OfType<JsonObject>())
+        {
+            var when = Listing.Plain(run["when"]) switch
+            {
+                "before" => "before the update",
+                "after" => "after the update",
+                "after-rollback" => "after the rollback",
+                var other => other,
+            };
+            var end = Listing.Plain(run["succeeded"]) is "true" ? "succeeded." : $"failed: {Listing.Plain(run["problem"])}";
+            yield return $"The command {when} {end}";
         }
     }
 

@@ -71,6 +71,13 @@ public sealed record PatchFindings(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<ApplicationSeen>? Applications { get; init; }
 
+    /// <summary>Names the items whose state is not known. A stopped container is left out: nothing of it runs.</summary>
+    public string[] NotCompared() =>
+    [
+        .. (Applications ?? []).Where(item => item is { IsUnknown: true, LeftAlone: not ApplicationSeen.ContainerStopped })
+            .Select(item => item.Name),
+    ];
+
     /// <summary>Packages a document may name; a longer one is refused as unreadable.</summary>
     public const int MaxPackages = 20_000;
 

@@ -4,6 +4,7 @@ using NannyOrleans.Ctl;
 using NannyOrleans.Ctl.Listings;
 using NannyOrleans.Ctl.Logins;
 using NannyOrleans.Ctl.Machines;
+using NannyOrleans.Ctl.Tasks;
 using NannyOrleans.Ctl.Updates;
 using Spectre.Console;
 using YamlDotNet.RepresentationModel;
@@ -35,6 +36,17 @@ public sealed class CtlPartsTests
         Assert.All(lines, line => Assert.InRange(line.Length, 1, width));
         Assert.Equal(
             titles, string.Join(' ', lines[1].Split('│', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)));
+    }
+
+    [Fact]
+    public void A_task_says_how_its_commands_have_ended()
+    {
+        const string Row = """
+            {"commands":[{"when":"before","succeeded":true},{"when":"after-rollback","succeeded":false,"problem":"exit code 3"}]}
+            """;
+        Assert.Equal(
+            ["The command before the update succeeded.", "The command after the rollback failed: exit code 3"],
+            TaskNotes.OfCommands(new(JsonNode.Parse(Row)!.AsObject())));
     }
 
     [Fact]

@@ -62,4 +62,31 @@ public sealed class PresentationTests
         Assert.Equal(["nginx"], retry.Exclusions);
         Assert.Equal(["autoremove"], retry.Switches);
     }
+
+    [Fact]
+    public void A_check_that_could_not_compare_an_image_is_not_up_to_date()
+    {
+        ApplicationSeen[] items = [new("compose:shop/db", ApplicationState.Current), new("compose:shop/web", ApplicationState.RateLimited)];
+        var findings = new PatchFindings(PatchMode.DryRun, [], [], [], [], [], false, [], null) { Applications = items };
+        var view = PatchView.Of(OfImages(PatchMode.DryRun) with { Status = OperationStatus.Succeeded, Findings = findings }, output: null);
+
+        Assert.Equal(["compose:shop/web"], view.NotChecked);
+        var entry = new OperationEntry { Status = "succeeded", Mode = "dry-run", Packages = view.Packages, NotChecked = view.NotChecked };
+        Assert.Equal("not all checked", OperationWords.ResultOf(entry));
+    }
+
+    [Fact]
+    public void The_check_after_an_installation_of_images_is_of_all_images()
+    {
+        var installed = PatchView.Of(OfImages(PatchMode.Apply, NamedPackages.Of("compose:shop/web")), output: null);
+        Assert.Equal(["compose:shop/web"], InstallChoice.Of(installed).Packages);
+        Assert.True(InstallChoice.OfCheckAfter(installed) is { IsPlain: true, Source: SourceName.Compose });
+    }
+
+    private static OperationRecord OfImages(PatchMode mode, params string[] exclusions)
+    {
+        var route = new PatchRoute(NodeName.Parse("pve1"), Some.Vmid(), "shop", PlatformFamily.Debian);
+        var order = new PatchOrder(mode, exclusions, "admin") { Source = SourceName.Compose };
+        return order.At(PatchStart.NewId(Some.Noon), Some.Cluster(), route, null!, Some.Noon).Operation;
+    }
 }

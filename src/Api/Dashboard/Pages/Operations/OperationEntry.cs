@@ -1,5 +1,6 @@
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Operations;
+using NannyOrleans.Protocol.Applications;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Protocol.Protections;
 
@@ -81,6 +82,12 @@ public sealed record OperationEntry
 
     /// <summary>What its protection did and found.</summary>
     public Evidence? Evidence { get; init; }
+
+    /// <summary>How the commands before and after it have ended; null when none was due.</summary>
+    public IReadOnlyList<CommandRun>? Commands { get; init; }
+
+    /// <summary>Of a check: the images and applications that it could not compare; null for none.</summary>
+    public IReadOnlyList<string>? NotChecked { get; init; }
 
     /// <summary>Its kind, where its view says one.</summary>
     public string? Kind { get; init; }

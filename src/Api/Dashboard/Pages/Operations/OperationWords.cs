@@ -100,6 +100,7 @@ internal static class OperationWords
         { Packages: null } => null,
         { Packages: [], SecurityLeftOpen: [_, ..] } => "security updates left open",
         { Packages: [], Gaps: [_, ..] } => "fixes can't arrive",
+        { Packages: [], NotChecked: [_, ..] } => "not all checked",
         { Packages.Count: 0 } => operation.Mode is "dry-run" ? "up to date" : "nothing to install",
         { Packages: { } packages } => $"{Show.Count(packages.Count, "package")}{(packages.Count(package => package.Security) is > 0 and var security ? $", {Show.Number(security)} for security" : string.Empty)}",
     };

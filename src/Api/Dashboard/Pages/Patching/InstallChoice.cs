@@ -1,5 +1,7 @@
 using NannyOrleans.Api.Patches;
+using NannyOrleans.Domain;
 using NannyOrleans.Domain.Operations;
+using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Protocol.Protections;
 
 namespace NannyOrleans.Api.Dashboard.Pages.Patching;
@@ -36,6 +38,18 @@ public sealed record InstallChoice(IReadOnlyList<string> Exclusions, bool Securi
             Switches = [.. PatchOptions.Switches.Where(one => one.IsOn(patch)).Select(one => one.Field)],
             Protection = patch.Protection?.Saves() is true ? new() { Method = patch.Protection.Method } : null,
         };
+
+    /// <summary>
+    /// The choice for a check after a patch. The server limits each installation of images to those that were listed, and a check of
+    /// those alone would be refused once they are installed.
+    /// </summary>
+    public static InstallChoice OfCheckAfter(PatchView patch)
+    {
+        var choice = Of(patch);
+        return patch.Mode is PatchMode.Apply && SourceName.IsOfImages(patch.Source)
+            ? choice with { Packages = null, Exclusions = [] }
+            : choice;
+    }
 
     /// <summary>The request's body.</summary>
     /// <param name="field"><c>agent_id</c>, <c>agent_ids</c> or <c>filter</c>.</param>
