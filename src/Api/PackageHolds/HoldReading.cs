@@ -3,6 +3,7 @@ using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Exceptions;
 using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Guests;
+using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Targets;
 using NannyOrleans.Grains.Clusters;
 using NannyOrleans.Grains.Exceptions;
@@ -107,7 +108,7 @@ internal static class HoldReading
     {
         foreach (var source in MachineSources.OfApplications)
         {
-            if (names.Any(name => name.StartsWith('*') || SourceName.IsPrefixOf(source, name)))
+            if (names.Any(name => SourcePatterns.IsFor(name, source)))
             {
                 grains.GetGrain<IClusterGrain>(hold.Target.Cluster.Value).CheckSoon(hold.AgentId, source).Ignore();
             }

@@ -123,7 +123,7 @@ public sealed class ApplicationRows(ClusterId cluster, IReadOnlyList<NodeView> n
         foreach (var summary in summaries)
         {
             var why = machine.Known.WhyUnknown(summary.Source);
-            foreach (var item in (summary.Applications ?? []).Where(item => query.Name is null || item.Name == query.Name))
+            foreach (var item in machine.Known.ItemsOf(summary).Where(item => query.Name is null || item.Name == query.Name))
             {
                 var isInDoubt = why is not null && item.State is ApplicationState.Current;
                 var shown = isInDoubt ? item with { State = ApplicationState.Unknown, Reason = why } : item;

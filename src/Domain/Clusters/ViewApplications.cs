@@ -62,6 +62,23 @@ public sealed record ViewApplications(MachineUpdates Updates, GuestAccess? Acces
         return cause is null ? null : $"Its {ApplicationWords.OfSource(source)} are not known: {cause}";
     }
 
+    /// <summary>
+    /// The items of a source, without the acceptances whose holds end. A view is kept for an hour, so an acceptance stops counting at
+    /// the start of the hour in which it ends.
+    /// </summary>
+    public IReadOnlyList<ApplicationSeen> ItemsOf(PatchState summary)
+    {
+        var items = summary.Applications ?? [];
+        if (!items.Any(IsEnding))
+        {
+            return items;
+        }
+
+        return [.. items.Select(item => IsEnding(item) ? item with { Accepted = null, AcceptedUntil = null } : item)];
+
+        bool IsEnding(ApplicationSeen item) => item.AcceptedUntil < Now.AddHours(1);
+    }
+
     private SourceFacts FactsOf(string source)
     {
         var summary = Updates.Of(source);
@@ -74,8 +91,8 @@ public sealed record ViewApplications(MachineUpdates Updates, GuestAccess? Acces
             return new(source, [.. newer ?? []], isRecent ? summary!.Pending!.Value : 0, why);
         }
 
-        var items = summary!.Applications ?? [];
-        var pending = Math.Max(summary.Pending ?? 0, items.Count(item => item.State is ApplicationState.Newer));
+        var items = ItemsOf(summary!);
+        var pending = Math.Max(summary!.Pending ?? 0, items.Count(item => item.State is ApplicationState.Newer));
         string[] unlisted = source is SourceName.Application ? [.. Unlisted(items)] : [];
         var whyUnlisted = unlisted is [] ? null : $"These applications were not checked yet: {string.Join(", ", unlisted)}. {Check}";
         return new(source, items, pending, whyUnlisted);

@@ -42,6 +42,10 @@ public sealed record ApplicationSeen(string Name, ApplicationState State)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Accepted { get; init; }
 
+    /// <summary>The end of that hold; null for none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DateTimeOffset? AcceptedUntil { get; init; }
+
     /// <summary>True when its state is not known now, and an earlier check has found a version that it still lacks.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool WasNewer { get; init; }

@@ -87,10 +87,11 @@ public static class PatchEntries
         OutboxEntry entry, IReadOnlyList<ExceptionRecord> own, params IEnumerable<PackageExceptionApplied> ofGroups)
     {
         List<PackageExceptionApplied> holding =
-            [.. own.Select(one => new PackageExceptionApplied(one.Id.Value, one.PackageNames, one.Reason)
+            [.. own.Select(hold => new PackageExceptionApplied(hold.Id.Value, hold.PackageNames, hold.Reason)
             {
-                Versions = one.Versions,
-                IsOfRollback = one.IsOfRollback,
+                Versions = hold.Versions,
+                IsOfRollback = hold.IsOfRollback,
+                ExpiresAt = hold.ExpiresAt,
             }), .. ofGroups];
         var source = entry.Operation.Source;
         holding.RemoveAll(hold => !hold.PackageNames.Any(name => SourcePatterns.IsFor(name, source)));
@@ -99,7 +100,7 @@ public static class PatchEntries
             return entry;
         }
 
-        var excluded = holding.Where(one => one.Versions is null || !entry.Operation.IsCheck).SelectMany(one => one.PackageNames)
+        var excluded = holding.Where(hold => hold.Versions is null || !entry.Operation.IsCheck).SelectMany(hold => hold.PackageNames)
             .Where(name => SourcePatterns.IsFor(name, source));
         string[] exclusions = [.. job.Exclusions.Concat(excluded).Distinct(StringComparer.Ordinal)];
         return exclusions.Length > PackagePattern.MaxCount

@@ -283,6 +283,10 @@ public sealed record PackageExceptionApplied(string Id, IReadOnlyList<string> Pa
     /// <summary>True when a rollback has made it.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsOfRollback { get; init; }
+
+    /// <summary>Its end; null for none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DateTimeOffset? ExpiresAt { get; init; }
 }
 
 /// <summary>How far an operation is.</summary>

@@ -12,6 +12,10 @@ namespace NannyOrleans.Domain.Protections;
 /// </summary>
 public static class RollbackHolds
 {
+    /// <summary>What a person must know of the hold of an application.</summary>
+    public const string OfApplications =
+        "While asking forges is off, or the newest version is not known for another reason, only you can release this hold.";
+
     // More would leave no room for a person's own exclusions.
     private const int MostNamed = 200;
 
@@ -30,6 +34,12 @@ public static class RollbackHolds
         }
 
         var isUndone = by.Kind is OperationKind.Rollback || by.Evidence is { RolledBack: true };
+        var reason = isUndone ? $"Update {undone[^1].Id} was rolled back" : $"Update {undone[^1].Id} has made the machine worse";
+        if (undone.Any(update => update.Source is SourceName.Application))
+        {
+            reason += $". {OfApplications}";
+        }
+
         var hold = new ExceptionRecord
         {
             Id = ExceptionId.Parse(by.Id.Value),
@@ -37,7 +47,7 @@ public static class RollbackHolds
             AgentId = undone[0].Target,
             PackageNames = ["*"],
             IsOfRollback = true,
-            Reason = isUndone ? $"Update {undone[^1].Id} was rolled back" : $"Update {undone[^1].Id} has made the machine worse",
+            Reason = reason,
             CreatedBy = by.RequestedBy,
             CreatedAt = now,
         };

@@ -45,7 +45,7 @@ public static partial class UpdateLedger
             return kept;
         }
 
-        // Nobody knows what an installation has left that did not come to its end.
+        // The list is in doubt after an installation that did not finish.
         if (InstalledBy(ended) is not { } found)
         {
             return kept with { ListedAt = null };
@@ -126,12 +126,13 @@ public static partial class UpdateLedger
     {
         var holds = (ended.Exceptions ?? []).Where(hold => HoldChecks.Covers(hold.PackageNames, item.Name))
             .Where(hold => hold.Versions?.GetValueOrDefault(item.Name) is not { } undone || undone == item.Newest).ToArray();
-        var accepting = holds.FirstOrDefault(hold => hold is { IsOfRollback: false, Versions: null }
+        var accepting = holds.Where(hold => hold is { IsOfRollback: false, Versions: null }
             && !string.IsNullOrWhiteSpace(hold.Reason)
             && !hold.Id.StartsWith("group:", StringComparison.Ordinal) // the server writes its reason
             && HoldChecks.Covers(hold.PackageNames.Where(name => SourceName.IsPrefixOf(ended.Source, name)), item.Name));
         var canBeAccepted = item is { IsUnknown: true, WasNewer: false, State: not ApplicationState.RateLimited };
-        return item with { Held = holds is not [], Accepted = canBeAccepted ? Cut(accepting?.Reason, LongestAcceptance) : null };
+        var longest = canBeAccepted ? accepting.MaxBy(hold => hold.ExpiresAt ?? DateTimeOffset.MaxValue) : null;
+        return item with { Held = holds is not [], Accepted = Cut(longest?.Reason, LongestAcceptance), AcceptedUntil = longest?.ExpiresAt };
     }
 
     private static ApplicationSeen[] Bounded(IEnumerable<ApplicationSeen> items)

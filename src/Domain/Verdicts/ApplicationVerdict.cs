@@ -138,11 +138,11 @@ public static class ApplicationVerdict
 
     private static bool IsOpen(ApplicationSeen item) => item is { IsUnknown: true, Accepted: null };
 
+    // As for packages, the facet does not say what is held: holds change between checks.
     private static IEnumerable<string?> OfNewer(ApplicationSeen[] items)
     {
         var newer = items.Where(item => item.State is ApplicationState.Newer).ToArray();
-        yield return Naming("A newer version can be installed", newer.Where(item => item is { Held: false, LeftAlone: null }));
-        yield return Naming("Newer, but held", newer.Where(item => item is { Held: true, LeftAlone: null }));
+        yield return Naming("There is a newer version", newer.Where(item => item.LeftAlone is null));
         foreach (var alike in newer.Where(item => item.LeftAlone is not null).GroupBy(ApplicationWords.ReasonOf).Take(MostCauses))
         {
             yield return $"Newer, but not updated from here: {Names(alike)}. {Cut(alike.Key!)}";

@@ -1,6 +1,9 @@
 using NannyOrleans.Domain.Clusters;
+using NannyOrleans.Domain.Exceptions;
 using NannyOrleans.Domain.Guests;
+using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Operations;
+using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Updates;
 using NannyOrleans.Domain.Verdicts;
 using NannyOrleans.Protocol.Ids;
@@ -59,6 +62,43 @@ public sealed class ApplicationFacetTests
     }
 
     [Fact]
+    public void An_acceptance_ends_with_its_hold_without_another_check()
+    {
+        var sees = Sees("compose");
+        var check = Check(Db, Web with { State = ApplicationState.BuiltLocally });
+        var hold = new ExceptionRecord
+        {
+            Id = ExceptionId.Parse(check.Id.Value),
+            Target = ExceptionTarget.Of(check),
+            AgentId = check.Target,
+            PackageNames = [Web.Name],
+            Reason = "built by our CI",
+            ExpiresAt = Noon.AddDays(1),
+            CreatedBy = "ann",
+            CreatedAt = Noon,
+        };
+        var entry = PatchEntries.Merge(Some.Entry(1, PatchMode.DryRun) with { Operation = check }, [hold]).Value!;
+        Take(sees, entry.Operation);
+        Assert.Equal((FacetState.Fine, FacetState.Unknown), (Judged().State, Judged(days: 1).State));
+    }
+
+    [Fact]
+    public void The_facet_is_the_same_with_and_without_a_groups_hold()
+    {
+        Take(Sees("compose"), Check(Web));
+        var free = Judged();
+        Take(Check(Web) with { Exceptions = [new("group:shops", ["compose:*"], "Held for group shops")] });
+        Assert.Equal(free, Judged());
+    }
+
+    [Fact]
+    public void The_hold_of_an_applications_rollback_says_who_releases_it()
+    {
+        var undone = Check(Web with { Name = "application:wiki" }) with { Source = SourceName.Application };
+        Assert.Contains("only you can release", RollbackHolds.Of(undone, [undone], [], Noon)!.Reason, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_groups_hold_accepts_nothing()
     {
         var sees = Sees("compose");
@@ -110,6 +150,8 @@ public sealed class ApplicationFacetTests
 
         var first = UpdateLedger.TakeList(new([], []), Check(Web), Noon);
         Assert.Null(Assert.Single(UpdateLedger.TakeList(first, Check(stopped), Noon.AddDays(1)).Exposures).Until);
+        var removed = Assert.Single(UpdateLedger.TakeList(first, Check(), Noon.AddDays(1)).Exposures);
+        Assert.Equal((Noon.AddDays(1), null), (removed.Until, removed.Operation));
     }
 
     [Fact]
