@@ -7,6 +7,7 @@ using NannyOrleans.Api.Protections;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Agents;
+using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Targets;
 using NannyOrleans.Grains.Clusters;
@@ -78,7 +79,9 @@ internal static class AgentEndpoints
     /// <param name="body">What to say of it. Absent fields stay as they are.</param>
     /// <param name="who">Who says so.</param>
     /// <param name="grains">The control plane.</param>
-    internal static async Task<Results<Ok<object>, ValidationProblem, ProblemHttpResult>> Patch(string id, JsonBody<AgentChanges> body, Requester who, IGrainFactory grains)
+    /// <param name="notice">Is told what the guest settings overrule.</param>
+    internal static async Task<Results<Ok<object>, ValidationProblem, ProblemHttpResult>> Patch(
+        string id, JsonBody<AgentChanges> body, Requester who, IGrainFactory grains, AnswerNotice notice)
     {
         var (change, agent, errors) = body.Value.Read();
         if (change is null)
@@ -127,6 +130,11 @@ internal static class AgentEndpoints
         }
 
         var (after, gone) = await grains.ResolveAgent(target.Id, who);
+        if (change.AgentlessVm is { } flag && after?.Guest is { } vm)
+        {
+            notice.Say(GuestAgents.FlagOverruled(vm, flag.To is true));
+        }
+
         return after is null ? gone! : Row(after);
     }
 

@@ -83,6 +83,11 @@ internal static class EditCommand
 
             var path = $"api/agents/{Uri.EscapeDataString(parsed.GetRequiredValue(machine))}";
             var name = new Machine(await server.Patch<JsonObject>(path, body, cancellation)).Name;
+            if (server.HasSaidNotice)
+            {
+                body.Remove("agentless_vm"); // the guest settings overrule it
+            }
+
             foreach (var sentence in Changes(name, body))
             {
                 Console.WriteLine(Safe.Line(sentence));

@@ -150,6 +150,28 @@ public static class GuestAgents
         return code is null ? null : $"it {FailureAdvice.Of(code).Cause}. {FailureAdvice.Of(code).Cure.TrimEnd('.')}";
     }
 
+    /// <summary>Says that the guest settings overrule a VM's <c>agentless_vm</c>; null when they do not.</summary>
+    /// <param name="vm">The VM after its flag was set.</param>
+    /// <param name="flag">What it was set to.</param>
+    public static string? FlagOverruled(GuestView vm, bool flag)
+    {
+        var use = UseOf(vm);
+        if (vm.Agent is not null || use == (flag ? GuestAgentUse.Updates : GuestAgentUse.Off))
+        {
+            return null;
+        }
+
+        if (flag)
+        {
+            return $"The guest settings of {vm.Name} go before agentless_vm, and they allow no updates. "
+                + $"To allow them: nannyctl guest-agent allow updates {vm.Id}";
+        }
+
+        var done = use is GuestAgentUse.Updates ? "checked and updated" : "checked";
+        return $"{vm.Name} is still {done} through its QEMU guest agent, because the guest settings allow that. "
+            + $"To end it: nannyctl guest-agent allow off {vm.Id}";
+    }
+
     /// <summary>The facets of a VM that is not judged.</summary>
     public static Facets NotCovered(GuestView guest)
     {

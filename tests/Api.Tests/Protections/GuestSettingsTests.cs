@@ -37,6 +37,7 @@ public sealed class GuestSettingsTests(SharedServer shared)
         await Run(2, "not a VM", "guest-agent", "allow", "checks", "shop", "--yes");
         await Run(0, "privileged containers: shop", "applications", "allow", "--group", "web", "--yes");
         await Run(0, "used for checks", "guest-agent", "allow", "checks", "--all", "--yes");
+        Assert.DoesNotContain("is not updated", await Run(0, "vm is still checked", "edit", "vm", "--agentless", "false"));
         await Run(0, "are asked", "applications", "forges", "on", "shop", "--yes");
         string[] add = ["applications", "add", "pi-hole", "shop", "--version-command", "v", "--update-command", "u"];
         await Run(2, "--repository: ", [.. add, "--repository", "pi-hole"]);

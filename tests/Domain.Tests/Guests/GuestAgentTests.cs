@@ -122,6 +122,16 @@ public sealed class GuestAgentTests
         }
     }
 
+    [Theory]
+    [InlineData(GuestAgentUse.Updates, false, "db is still checked and updated through")]
+    [InlineData(GuestAgentUse.Checks, false, "db is still checked through")]
+    [InlineData(GuestAgentUse.Checks, true, "allow no updates")]
+    public void Settings_that_overrule_the_flag_are_named(GuestAgentUse use, bool flag, string said)
+    {
+        Assert.Contains(said, GuestAgents.FlagOverruled(GuestOf(With(Vm, use)), flag), StringComparison.Ordinal);
+        Assert.Null(GuestAgents.FlagOverruled(GuestOf(With(Vm, flag ? GuestAgentUse.Updates : GuestAgentUse.Off)), flag));
+    }
+
     private static Func<ClusterIndex, ClusterIndex> Flag(PlatformFamily? family) =>
         index => index.Annotate(Vm.Vmid, new(new(family), null, null, null) { AgentlessVm = new(true) }).Value!;
 
