@@ -5,6 +5,7 @@ using NannyOrleans.Domain.Batches;
 using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Schedules;
+using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.Schedules;
 using NannyOrleans.Protocol.Inventories;
@@ -98,6 +99,11 @@ public sealed class SourceTests : IAsyncLifetime
         Assert.Equal(["allowed", "allowed", "other", $"other {JobCode.CommandsNotAllowed}"], run.Ends());
         Assert.Equal(["allowed application"], begun);
         Assert.Equal((2, 0), (RunSummary.Of(run).Succeeded, RunSummary.Of(run).Skipped));
+
+        var other = await fleet.Machine("other");
+        var listed = await fleet.Grains.ListApplications(new(0, 10) { AgentIds = [allowed, other.Id] }, [other.Cluster]);
+        var others = await fleet.Grains.ListApplications(new(0, 10) { AgentIds = [other.Id, "gone"] }, [other.Cluster]);
+        Assert.Equal(("allowed", 0), (Assert.Single(listed.Items).Machine, others.Total));
     }
 
     private static string Digest(char digit) => $"sha256:{new string(digit, 64)}";

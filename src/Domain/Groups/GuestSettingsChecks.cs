@@ -113,8 +113,12 @@ public static class GuestSettingsChecks
     }
 
     /// <summary>False when no machine can have too many applications, whichever groups it is in.</summary>
-    public static bool MayBeTooMany(IReadOnlyDictionary<string, GuestSettings> scopes) =>
-        scopes.Values.Sum(settings => settings.Applications?.Count ?? 0) > ApplicationOrder.MaxCount;
+    public static bool MayBeTooMany(IReadOnlyDictionary<string, GuestSettings> scopes)
+    {
+        // A machine has two scopes of its own at most: see GuestScopes.Own.
+        var byWidth = scopes.ToLookup(scope => ProtectionScopes.IsWide(scope.Key), scope => scope.Value.Applications?.Count ?? 0);
+        return byWidth[true].Sum() + byWidth[false].OrderDescending().Take(2).Sum() > ApplicationOrder.MaxCount;
+    }
 
     /// <summary>Says why the applications of a scope are too many for one of its machines; null when they are not.</summary>
     /// <param name="before">All scopes so far.</param>

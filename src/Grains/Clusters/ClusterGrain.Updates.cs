@@ -24,9 +24,14 @@ internal sealed partial class ClusterGrain
 
     public async Task CheckSoon(string machine, string source)
     {
-        if (await Find(machine, machines: null) is [var target] && settings.Sources.Find(source) is { IsRefused: false })
+        if (await Find(machine, machines: null) is not [var target] || settings.Sources.Find(source).IsRefused)
         {
-            PausesOf(source).Wanted.Add(target.Id);
+            return;
+        }
+
+        // A wish is repeated every few minutes until its check has run, and each search goes through all guests of the node.
+        if (PausesOf(source).Wanted.Add(target.Id))
+        {
             LookForUpdates(target.Node.Name);
         }
     }

@@ -105,10 +105,18 @@ public static class FleetReading
         this IGrainFactory grains, ApplicationQuery query, IReadOnlyList<ClusterId> part)
     {
         var links = (await grains.WithLinks(part)).ToDictionary(cluster => cluster.Id, cluster => cluster.Links);
-        var counted = await Task.WhenAll(part.Select(id => grains.Cluster(id).CountApplications(query, LinksOf(id))));
-        var counts = counted.SelectMany(ofCluster => ofCluster).ToArray();
+
+        // A filter may select thousands of machines that are each a cluster, so the whole list of ids goes to none of them.
+        var wanted = query.AgentIds?.ToHashSet();
+        var forAll = wanted?.Count > 1 ? query with { AgentIds = null } : query;
+        var counted = await Task.WhenAll(part.Select(id => grains.Cluster(id).CountApplications(forAll, LinksOf(id))));
+        var counts = counted.SelectMany(ofCluster => ofCluster).Where(machine => wanted?.Contains(machine.AgentId) is not false).ToArray();
+        var ids = counts.ToLookup(machine => machine.Cluster, machine => machine.AgentId);
         var rows = await Task.WhenAll(ApplicationRows.Parts(counts, query.Skip, query.Take).Select(page =>
-            grains.Cluster(page.Key).ListApplications(query with { Skip = page.Value.Skip, Take = page.Value.Take }, LinksOf(page.Key))));
+        {
+            var own = query with { Skip = page.Value.Skip, Take = page.Value.Take, AgentIds = ids[page.Key].ToArray() };
+            return grains.Cluster(page.Key).ListApplications(own, LinksOf(page.Key));
+        }));
         return new(counts.Sum(machine => machine.Count), ApplicationRows.Merge(rows));
 
         IReadOnlyList<MachineLink> LinksOf(ClusterId id) => links.GetValueOrDefault(id) ?? [];
