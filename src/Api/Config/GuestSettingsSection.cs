@@ -6,7 +6,7 @@ using NannyOrleans.Domain.Protections;
 
 namespace NannyOrleans.Api.Config;
 
-/// <summary>The guest settings of a document. Their commands are in it as they are, and never in the audit log.</summary>
+/// <summary>The guest settings of a document. Their commands are in it in plain text, and never in the audit log.</summary>
 internal sealed class GuestSettingsSection(Draft draft) : ScopeSection(draft)
 {
     public override string Name => "guest_settings";

@@ -94,7 +94,7 @@ internal sealed record ApplicationListRequest
                 found = await grains.Find(inside.Value, who.Sight);
             }
 
-            machines = [.. found.Select(target => target.Id).Where(one => asked.AgentIds?.Contains(one) is not false)];
+            machines = [.. found.Select(target => target.Id).Where(machine => asked.AgentIds?.Contains(machine) is not false)];
             clusters = clusters.Intersect(found.Select(target => target.Cluster));
         }
 

@@ -27,7 +27,7 @@ internal static class ExportCommand
             var guestSettings = (export.Document["guest_settings"] as JsonArray ?? []).OfType<JsonObject>();
             if (guestSettings.Any(entry => (entry["applications"] ?? entry["before"] ?? entry["after"]) is not null))
             {
-                Sentences.Warn("guest_settings has your commands as they are. Look for passwords in them before you share the file.");
+                Sentences.Warn("guest_settings has your commands in plain text. Look for passwords in them before you share the file.");
             }
 
             if (export.LeftOut.Count > 0)

@@ -86,25 +86,25 @@ internal static class HoldCommands
         {
             Consent.MustBePossible(parsed);
             var all = await Held(server, parsed, where, cancellation);
-            var known = all.SelectMany(one => Names(one.Row)).ToHashSet();
+            var known = all.SelectMany(hold => Names(hold.Row)).ToHashSet();
             string[] names = [.. parsed.GetValue(packages)!.Select(name => known.Contains(name) ? name : HeldNames.Read(name))];
-            var held = all.Where(one => Names(one.Row).Intersect(names).Any()).ToArray();
-            if (names.FirstOrDefault(name => !held.Any(one => Names(one.Row).Contains(name))) is { } unknown)
+            var held = all.Where(hold => Names(hold.Row).Intersect(names).Any()).ToArray();
+            if (names.FirstOrDefault(name => !held.Any(hold => Names(hold.Row).Contains(name))) is { } unknown)
             {
                 throw new CtlFailure(Sentences.Join(
-                    $"PACKAGE: '{unknown}' is not held there.", Nearest.Question(unknown, all.SelectMany(one => Names(one.Row))),
+                    $"PACKAGE: '{unknown}' is not held there.", Nearest.Question(unknown, all.SelectMany(hold => Names(hold.Row))),
                     "nannyctl hold lists held packages."));
             }
 
-            var machines = Sentences.Some([.. held.Select(one => one.Machine).Distinct()]);
+            var machines = Sentences.Some([.. held.Select(hold => hold.Machine).Distinct()]);
             if (!Consent.IsGiven(parsed, $"Release the hold of {string.Join(", ", names)} on {machines}?"))
             {
                 return ExitCodes.Failed;
             }
 
-            return await Several.Do(held, one => one.Machine, async one =>
+            return await Several.Do(held, hold => hold.Machine, async hold =>
             {
-                var (row, machine) = one;
+                var (row, machine) = hold;
                 var (path, rest) = ($"{Path}/{Listing.Plain(row["id"])}", Names(row).Except(names).ToArray());
                 await (rest.Length is 0
                     ? server.Do(HttpMethod.Delete, path, null, cancellation)
@@ -120,7 +120,7 @@ internal static class HoldCommands
     private static async Task<int> List(NannyServer server, ParseResult parsed, MachineOptions where, CancellationToken cancellation)
     {
         var held = await Held(server, parsed, where, cancellation);
-        var names = held.ToDictionary(one => one.Row, one => one.Machine);
+        var names = held.ToDictionary(hold => hold.Row, hold => hold.Machine);
         Listing.For(parsed).Write(
             [
                 new("machine", row => names[row]),
@@ -129,7 +129,7 @@ internal static class HoldCommands
                 new("reason", row => row["reason"]) { Rank = 1, Lines = 4 },
                 new("by", row => row["created_by"]) { Rank = 2 },
             ],
-            [.. held.Select(one => one.Row)], "No packages are held.");
+            [.. held.Select(hold => hold.Row)], "No packages are held.");
         return ExitCodes.Done;
     }
 
@@ -150,8 +150,8 @@ internal static class HoldCommands
         [
             .. (await server.Get<IReadOnlyList<JsonObject>>(Path, cancellation)).Where(row => row["expired"]?.GetValue<bool>() is not true)
                 .Select(row => (Row: row, Id: Listing.Plain(row["agent_id"])!))
-                .Where(one => !where.IsGiven(parsed) || names.ContainsKey(one.Id))
-                .Select(one => (one.Row, names.GetValueOrDefault(one.Id, one.Id))),
+                .Where(hold => !where.IsGiven(parsed) || names.ContainsKey(hold.Id))
+                .Select(hold => (hold.Row, names.GetValueOrDefault(hold.Id, hold.Id))),
         ];
     }
 

@@ -92,7 +92,7 @@ internal sealed record GuestScope(Invocation Call, JsonObject View)
 
         if (!Consent.IsGiven(Call.Parsed, question))
         {
-            throw new CtlFailure($"The settings of {Name} stay as they are.");
+            throw new CtlFailure($"The settings of {Name} were not changed.");
         }
     }
 

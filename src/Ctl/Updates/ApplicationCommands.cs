@@ -1,8 +1,6 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
-using NannyOrleans.Ctl.Completion;
 using NannyOrleans.Ctl.Listings;
-using NannyOrleans.Ctl.Machines;
 using NannyOrleans.Readers;
 
 namespace NannyOrleans.Ctl.Updates;
@@ -44,13 +42,7 @@ internal static class ApplicationCommands
 
     private static Command List(string name, string description)
     {
-        var machine = new Argument<string?>("MACHINE")
-        {
-            Description = "A machine, by name, id or quoted pattern. Without it: all.",
-            HelpName = "MACHINE",
-            Arity = ArgumentArity.ZeroOrOne,
-        };
-        machine.CompletionSources.Add(ServerNames.Machines);
+        var where = new ListedMachines(withoutMachine: "all");
         var state = new Option<string[]>("--state")
         {
             Description = "Only this state, such as newer. Repeat it for any of several states.",
@@ -60,36 +52,12 @@ internal static class ApplicationCommands
             "newer", "current", "unknown", "built-locally", "pinned", "managed", "unauthorized", "rate-limited", "no-answer");
         var source = new Option<string?>("--source") { Description = "Only compose, podman or application.", HelpName = "SOURCE" };
         source.CompletionSources.Add("compose", "podman", "application");
-        var cluster = new Option<string?>("--cluster") { Description = "Only this cluster, by name or id.", HelpName = "CLUSTER" };
-        cluster.CompletionSources.Add(ServerNames.Clusters);
-        var tags = new Option<string[]>("--tag")
-        {
-            Description = "Only machines with this tag. Repeat it for machines with any of several tags.",
-            HelpName = "TAG",
-        };
-        tags.CompletionSources.Add(ServerNames.Tags);
-        var command = new Command(name, description) { machine, state, source, cluster, tags, Listing.Option };
+        var command = new Command(name, description) { where.Machine, state, source, where.Cluster, where.Tags, Listing.Option };
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
-            var named = parsed.GetValue(machine);
-            var tagged = parsed.GetValue(tags) ?? [];
-            var isSelection = tagged.Length > 0 || (named is not null && Wanted.IsPattern(named));
-            (string Name, string? Value)[] query =
-            [
-                ("agent_id", isSelection ? null : named), ("state", string.Join(',', parsed.GetValue(state) ?? [])),
-                ("source", parsed.GetValue(source)), ("cluster", parsed.GetValue(cluster)),
-            ];
-            var given = query
-                .Where(filter => !string.IsNullOrEmpty(filter.Value))
-                .Select(filter => $"{filter.Name}={Uri.EscapeDataString(filter.Value!)}");
-            var rows = await server.GetAll<JsonObject>($"api/applications?{string.Join('&', given)}", cancellation);
-            if (isSelection)
-            {
-                var chosen = (await MachineOptions.Find(server, named is null ? [] : [named], tagged, null, cancellation))
-                    .SelectMany(one => new[] { one.Id, one.AgentInside }).ToHashSet();
-                rows = [.. rows.Where(row => chosen.Contains(Listing.Plain(row["agent_id"])))];
-            }
-
+            var states = string.Join(',', parsed.GetValue(state) ?? []);
+            var rows = await where.Read(
+                new(server, parsed, cancellation), "api/applications", ("state", states), ("source", parsed.GetValue(source)));
             var listing = Listing.For(parsed);
             listing.Write(Columns, rows, None);
             SayReasons(listing, rows);

@@ -2,7 +2,6 @@ using System.CommandLine;
 using System.Text.Json.Nodes;
 using NannyOrleans.Ctl.Completion;
 using NannyOrleans.Ctl.Listings;
-using NannyOrleans.Ctl.Machines;
 using NannyOrleans.Ctl.Typos;
 
 namespace NannyOrleans.Ctl.Updates;
@@ -33,13 +32,7 @@ internal static class UpdateCommands
 
     public static Command Build()
     {
-        var machine = new Argument<string?>("MACHINE")
-        {
-            Description = "A machine, by name, id or quoted pattern. Without it: all, package by package.",
-            HelpName = "MACHINE",
-            Arity = ArgumentArity.ZeroOrOne,
-        };
-        machine.CompletionSources.Add(ServerNames.Machines);
+        var where = new ListedMachines(withoutMachine: "all, package by package");
         var security = new Option<bool>("--security") { Description = "Only security updates." };
         var package = new Option<string?>("--package")
         {
@@ -47,36 +40,21 @@ internal static class UpdateCommands
             HelpName = "NAME",
         };
         package.CompletionSources.Add(ServerNames.Packages);
-        var cluster = new Option<string?>("--cluster") { Description = "Only this cluster, by name or id.", HelpName = "CLUSTER" };
-        cluster.CompletionSources.Add(ServerNames.Clusters);
-        var tags = new Option<string[]>("--tag")
+        var command = new Command("updates", "List pending updates, security updates first.")
         {
-            Description = "Only machines with this tag. Repeat it for machines with any of several tags.",
-            HelpName = "TAG",
+            where.Machine, security, package, where.Cluster, where.Tags, Listing.Option,
         };
-        tags.CompletionSources.Add(ServerNames.Tags);
-        var command =
-            new Command(
-                "updates", "List pending updates, security updates first.") { machine, security, package, cluster, tags, Listing.Option };
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
-            var (of, named, tagged) = (parsed.GetValue(machine), parsed.GetValue(package), parsed.GetValue(tags) ?? []);
-            var isSelection = tagged.Length > 0 || (of is not null && Wanted.IsPattern(of));
-            (string Name, string? Value)[] query =
-                [("agent_id", isSelection ? null : of), ("package", named), ("cluster", parsed.GetValue(cluster)),
-                    ("security", parsed.GetValue(security) ? "true" : null)];
-            var path = string.Join(
-                '&', query.Where(one => one.Value is not null).Select(one => $"{one.Name}={Uri.EscapeDataString(one.Value!)}"));
-            var byPackage = of is null && named is null;
-            var rows = await server.GetAll<JsonObject>(
-                $"api/updates{(byPackage && !isSelection ? "/packages" : string.Empty)}?{path}", cancellation);
-            if (isSelection)
+            var named = parsed.GetValue(package);
+            var isSelection = where.IsSelection(parsed);
+            var byPackage = parsed.GetValue(where.Machine) is null && named is null;
+            var route = byPackage && !isSelection ? "api/updates/packages" : "api/updates";
+            var rows = await where.Read(
+                new(server, parsed, cancellation), route, ("package", named), ("security", parsed.GetValue(security) ? "true" : null));
+            if (byPackage && isSelection)
             {
-                // The server knows no tags of updates: it lists those of all machines, and here it is known which are meant.
-                var chosen = (await MachineOptions.Find(server, of is null ? [] : [of], tagged, null, cancellation))
-                    .SelectMany(one => new[] { one.Id, one.AgentInside }).ToHashSet();
-                rows = [.. rows.Where(row => chosen.Contains(Listing.Plain(row["agent_id"])))];
-                rows = byPackage ? Together(rows) : rows;
+                rows = Together(rows);
             }
 
             if (rows.Count is 0 && named is not null)

@@ -28,7 +28,7 @@ public static class MachineSources
         updates.Patches?.SourcesSeen?.Contains(source) is false && updates.Of(source) is { WasSeen: true };
 
     /// <summary>
-    /// The other sources as they are shown. Of one that the machine does not have, only an update that made it worse stays.
+    /// The other sources to show. Of one that the machine does not have, only an update that made it worse stays.
     /// </summary>
     public static IReadOnlyList<PatchState>? Present(MachineUpdates updates, GuestAccess? access)
     {

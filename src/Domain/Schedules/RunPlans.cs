@@ -115,7 +115,7 @@ public static class RunPlans
         }
     }
 
-    /// <summary>Lists the applications of a check that an installation runs although nobody knows their newest version.</summary>
+    /// <summary>Lists the applications of a check that an installation runs although their newest version is unknown.</summary>
     public static ApplicationSeen[] WithoutVersion(OperationRecord check)
     {
         if (check is not { Source: SourceName.Application, Findings: { Applications: { } items } found })

@@ -19,7 +19,7 @@ internal sealed partial class NodeGrain
     // A VM's node calls its host's in its turn. No host calls a VM's node, so the two can't wait for one another.
     private async Task ProtectVm()
     {
-        var first = stored.State.Outbox.FirstOrDefault(one => one.Job is not Diagnose && !VmParts.IsPart(one.Job));
+        var first = stored.State.Outbox.FirstOrDefault(queued => queued.Job is not Diagnose && !VmParts.IsPart(queued.Job));
         if (first is not { Asked: null, Vm: { HoldsJob: true } vm } entry || (vm is { Failed: null, Ending: null } && Online is null))
         {
             return;
