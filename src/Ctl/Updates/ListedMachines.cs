@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using NannyOrleans.Ctl.Completion;
 using NannyOrleans.Ctl.Listings;
 using NannyOrleans.Ctl.Machines;
+using NannyOrleans.Ctl.Schedules;
 using NannyOrleans.Ctl.Typos;
 
 namespace NannyOrleans.Ctl.Updates;

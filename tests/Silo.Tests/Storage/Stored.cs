@@ -1,25 +1,17 @@
 using System.Text.Json;
-using NannyOrleans.Domain.Alerts;
 using NannyOrleans.Domain.Batches;
 using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Forges;
-using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Nodes;
-using NannyOrleans.Domain.Notifications;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Protections;
-using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Domain.Updates;
 using NannyOrleans.Domain.Upgrades;
-using NannyOrleans.Grains.Batches;
-using NannyOrleans.Grains.Exceptions;
 using NannyOrleans.Grains.Fleet;
-using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.Operations;
 using NannyOrleans.Grains.Requests;
-using NannyOrleans.Grains.Scripts;
 using NannyOrleans.Protocol.Applications;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
@@ -29,7 +21,7 @@ using NannyOrleans.Protocol.Protections;
 namespace NannyOrleans.Silo.Tests.Storage;
 
 /// <summary>One value of everything that is stored, with nothing left at its default that can be set.</summary>
-internal static class Stored
+internal static partial class Stored
 {
     private static readonly DateTimeOffset Noon = new(2026, 11, 23, 12, 0, 0, TimeSpan.Zero);
     private static readonly AgentId Agent = AgentId.Parse("01M83HYC366EDV4QB830883JAT");
@@ -158,7 +150,7 @@ internal static class Stored
     {
         Kind = OperationKind.Diagnosis,
         Agent = Agent,
-        Exceptions = [new("01M83HW1FS84TGPXTCYJ45S8GA", ["mysql-*"], "The database is pinned.")],
+        Exceptions = [new("01M83HW1FS84TGPXTCYJ45S8GA", ["mysql-*"], "The database is pinned.") { IsOfRollback = true, ExpiresAt = Noon }],
         SecurityOnly = true,
         Autoremove = true,
         StartStopped = true,
@@ -224,7 +216,7 @@ internal static class Stored
                 new("app:shop/web", ApplicationState.Newer)
                 {
                     Installed = "1", Newest = "2", Origin = "shop:1", LeftAlone = "files-differ", Reason = "Its files differ.",
-                    Held = true, Accepted = "known", WasNewer = true,
+                    Held = true, Accepted = "known", AcceptedUntil = Noon, WasNewer = true,
                 },
             ],
         },
@@ -243,14 +235,34 @@ internal static class Stored
     };
 
     /// <summary>By the golden file's name, less its ending.</summary>
-    public static readonly IReadOnlyDictionary<string, object> Samples = new Dictionary<string, object>
+    public static readonly IReadOnlyDictionary<string, object> Samples = OfMachinesAndWork().Concat(OfSettings()).ToDictionary();
+
+    /// <summary>For comparing records that hold lists, which compare by reference.</summary>
+    public static string Json(object? value) => JsonSerializer.Serialize(value);
+
+    private static Dictionary<string, object> OfMachinesAndWork() => new()
     {
         ["node-state"] = new NodeState
         {
             Agent = Agent,
             Hostname = "pve1.lan",
             Epoch = 7,
-            Outbox = [new(new PatchGuest(Running.Id, 3600, new(100), PatchMode.Apply, ["nginx"], Running.Script), Running, JobOutcome.Running, Agent) { Asked = new(["nginx"], null), CancelRequested = true, HeardAt = Noon, Trace = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01", Waits = true, IsHeld = true, MovedTo = NodeName.Parse("pve2") }],
+            Outbox =
+            [
+                new(new PatchGuest(Running.Id, 3600, new(100), PatchMode.Apply, ["nginx"], Running.Script!), Running, JobOutcome.Running,
+                    Agent)
+                {
+                    Asked = new(["nginx"], null), CancelRequested = true, HeardAt = Noon, Waits = true, IsHeld = true,
+                    Trace = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01", MovedTo = NodeName.Parse("pve2"),
+                    Vm = new(Cluster, Node, new(200))
+                    {
+                        Saved = new() { Snapshot = new("nanny-1", Noon) },
+                        Failed = new(Running.Id, JobOutcome.Failed, "A probe fails."),
+                        IsPreparing = true,
+                        Ending = new(Running.Id, JobOutcome.Cancelled, null) { Commands = [new(CommandMoment.Before, Succeeded: true)] },
+                    },
+                },
+            ],
         },
         ["node-inventory"] = new NodeInventory
         {
@@ -315,7 +327,13 @@ internal static class Stored
         ["batch-state"] = new BatchState
         {
             Id = JobId.Parse("01M83HW1FS84TGPXTCYJ45S8GC"),
-            Order = new(PatchMode.Apply, ["nginx"], "admin"),
+            Order = new(PatchMode.Apply, ["nginx"], "admin")
+            {
+                Plan = new(Running.Id, new string('c', 64))
+                {
+                    Applications = [new("wiki") { Address = "https://scripts.example/ct/wiki.sh" }],
+                },
+            },
             CreatedAt = Noon,
             Cancelled = true,
             TakesTurns = true,
@@ -412,187 +430,5 @@ internal static class Stored
             Waiting = [new(new UpgradeAgent(Running.Id, 900, "0.2.0-1"), Running with { Kind = OperationKind.AgentUpgrade }, null, null)],
             IsCleared = true,
         },
-        ["alert-settings"] = new AlertSettings
-        {
-            Targets = new Dictionary<string, StoredTarget>
-            {
-                ["chat"] = new("3", new() { Kind = "telegram", To = "-1005", Topic = "7", Fingerprint = "AB:CD" }, null, "AAAA", 3),
-                ["mail"] = new("1", new() { Kind = "mail", To = "root", Helo = "nanny.lan", CaCertificate = "PEM" }, "smtp", "AAAA", 3),
-            },
-            Mutes = new Dictionary<string, Mute> { ["m"] = new() { Kinds = ["load"], Until = Whole.CreatedAt, Reason = "known" } },
-            Limits = new Dictionary<string, AlertLimits> { ["default"] = AlertLimits.Usual },
-            RemovedTargets = ["2"],
-        },
-        ["delivery"] = new Delivery
-        {
-            Cursor = 4,
-            Gathered = [new(Whole.CreatedAt, Whole.CreatedAt, [new("load", AlertLevel.Warning, "key", "text", "/") { Cluster = Cluster }])],
-            Outbox = [new("1", AlertLevel.Info, "title", ["line"], "/", [])
-            {
-                Form = MessageForm.TitleAndLink,
-                Since = Whole.CreatedAt,
-                Until = Whole.CreatedAt,
-            }],
-            Digests = new Dictionary<string, DateTimeOffset> { ["weekly"] = Whole.CreatedAt },
-            Status = new(Whole.CreatedAt, "503", Whole.CreatedAt, Whole.CreatedAt)
-            {
-                Problem = SendFailure.Gone,
-                Shortened = 2,
-                PassedOver = 1,
-                RefusedAt = Whole.CreatedAt,
-                RefusedWith = "400",
-            },
-            TriedSince = Whole.CreatedAt,
-            TriedWith = "0123456789abcdef",
-            FirstRefusal = "413",
-        },
-        ["groups-state"] = new GroupsState
-        {
-            Groups =
-            [
-                new("db")
-                {
-                    Filter = "name~'db'", Tags = ["db"], Pools = ["acme"], HeldPackages = ["mc"], MaxUnavailable = 1, After = ["dns"],
-                    StopAfterFailures = 2, RestartServices = true, Chosen = new([], [], ["db"]),
-                },
-            ],
-            GuestSettings = new Dictionary<string, GuestSettings>
-            {
-                ["default"] = new()
-                {
-                    GuestAgent = GuestAgentUse.Checks,
-                    AllowCommands = true,
-                    AskForges = true,
-                    Applications = [new("pi-hole", "pihole -v", "pihole -up") { Repository = "https://github.com/pi-hole/pi-hole" }],
-                    Before = new("stop-queue") { TimeoutSeconds = 60, OnFailure = CommandFailure.Warn },
-                    After = new("start-queue"),
-                },
-            },
-        },
-        ["group-line"] = new GroupLine { Claims = [new("single", [["db"]], [Turn])] },
-        ["held-operations"] = new HeldOperations
-        {
-            Waiting = [new(new RebootGuest(Running.Id, 900, new(100)), Running, null, null, ["db"])],
-            Started = [Turn],
-        },
-        ["schedule-book"] = new ScheduleBook
-        {
-            Revision = 3,
-            Schedules = [Weekly with { Chosen = new(["web"], ["acme"], ["wiki"]) }],
-            Freezes =
-            [
-                new("holidays", [new(Noon, Noon.AddDays(1))])
-                {
-                    Schedules = ["hosts"], Groups = ["db"], Clusters = [Cluster], TimeZone = "Europe/Berlin",
-                    Url = new("https://example.org/a.ics"), ReadAt = Noon, Problem = "No answer.", KnownUntil = Noon.AddYears(2),
-                    TypedFrom = "2026-12-20", TypedUntil = "2027-01-02", SealedUrl = "c2VhbGVk",
-                    Events = new([new(Noon, Noon.AddDays(1))],
-                    [
-                        new(
-                            new(2027, 3, 19),
-                            new(RuleUnit.Year, 2)
-                            {
-                                Months = [3], Weeks = [11], YearDays = [78], MonthDays = [19], Weekdays = [new(DayOfWeek.Friday, 0)],
-                                Positions = [1], WeekStart = DayOfWeek.Sunday,
-                            },
-                            TimeSpan.FromHours(18),
-                            new(TimeSpan.FromDays(2), TimeSpan.FromHours(1)),
-                            new("Europe/Berlin",
-                            [
-                                new(new(1601, 1, 1, 2, 0, 0), TimeSpan.FromHours(1), TimeSpan.FromHours(2))
-                                {
-                                    Rule = new(RuleUnit.Year, 1), LastDay = new(2037, 1, 1),
-                                },
-                            ]))
-                        {
-                            LastDay = new(2037, 3, 20), Except = [new(2027, 3, 19)],
-                        },
-                    ]),
-                },
-            ],
-            PausedBy = "admin",
-            PausedAt = Noon,
-            Subscriptions = [new("1", "ab")],
-        },
-        ["schedule-state"] = new ScheduleState
-        {
-            Handled = Noon,
-            Run = new(Running.Id, Weekly, new(Noon, Noon.AddHours(4)), Noon)
-            {
-                Status = RunStatus.AwaitingApproval,
-                IsExtra = true,
-                Batch = Running.Id,
-                Round = 2,
-                StartedAt = Noon,
-                AnsweredBy = "admin",
-                Targets =
-                [
-                    new("web", "web", new(Cluster, Node))
-                    {
-                        Vmid = new(100), Around = Cluster, System = "debian 13", CanPin = true, Groups = ["db"], Takes = new(60, 90),
-                        IsFirst = true, Status = TargetStatus.Skipped, Reason = new("frozen", "Frozen."), Work = Running.Id,
-                        StartBy = Noon, Plan = Running.Id, Packages = 2, Pins = new(["mc=1"], ["nginx"]), Source = "compose",
-                    },
-                ],
-            },
-            Past = [new(Running.Id, Weekly, new(Noon, Noon), Noon) { Reason = new("missed", "Off."), EndedAt = Noon }],
-            First = ["web"],
-            Trials = [new(Noon, ["web"], [new("debian 13", "mc", "1")])],
-            Reported = Running.Id,
-            Standstill = new(new("disabled", "The schedule is switched off."), Noon),
-        },
-        ["unfinished-batches-state"] =
-            new UnfinishedBatchesState { Batches = [JobId.Parse("01M83HW1FS84TGPXTCYJ45S8GC")], Empty = [Running.Id] },
-        ["custom-scripts-state"] = new CustomScriptsState
-        {
-            Scripts = [new(new("mine.sh", new string('b', 64)) { Signature = "c2ln", Signer = ScriptSigner.Custom }, PlatformFamily.Debian, "12", 90, "admin", Noon)],
-        },
-        ["script-content-state"] = new ScriptContentState { Content = "printf 'nanny-patch: started\\n' >&2\n" },
-        ["package-exceptions-state"] = new PackageExceptionsState
-        {
-            Exceptions =
-            [
-                new()
-                {
-                    Id = ExceptionId.Parse("01M83HW1FS84TGPXTCYJ45S8GA"),
-                    Target = new(Cluster, new(100), null),
-                    AgentId = "c0123456789abcdef-lxc-100",
-                    PackageNames = ["pve-kernel-*"],
-                    Reason = "Until the window.",
-                    ExpiresAt = Noon.AddDays(7),
-                    CreatedBy = "admin",
-                    CreatedAt = Noon,
-                },
-                new() { Id = ExceptionId.Parse("01M83HW1FS84TGPXTCYJ45S8GB"), Target = new(Cluster, null, Node), AgentId = Agent.Value, PackageNames = ["mc"], CreatedBy = "admin", CreatedAt = Noon },
-            ],
-        },
     };
-
-    private static Ticket Turn => new(Running.Id, "web", ["db"]) { IsStarted = true, IsUnordered = true, StartBy = Noon };
-
-    private static Schedule Weekly => new()
-    {
-        Id = Running.Id,
-        Name = "hosts",
-        Action = ScheduleAction.Campaign,
-        Patch = new(PatchMode.Apply, ["mc"], "admin") { Sources = ["packages", "compose"] },
-        Campaign = new(PatchMode.Apply, "admin") { Scheduled = [new(Node, Noon, true)] },
-        RestartReason = "Kernel",
-        Options = """{"exclusions":["mc"]}""",
-        Filter = "name~'pve'",
-        Groups = ["db"],
-        Clusters = [Cluster],
-        When = "Sunday 02:00",
-        TimeZone = "Europe/Berlin",
-        Length = TimeSpan.FromHours(4),
-        CancelsAtEnd = true,
-        ApprovalLead = TimeSpan.FromHours(18),
-        Follows = new("test", 5, 1),
-        Enabled = false,
-        OwnerId = "1",
-        ChangedAt = Noon,
-    };
-
-    /// <summary>For comparing records that hold lists, which compare by reference.</summary>
-    public static string Json(object? value) => JsonSerializer.Serialize(value);
 }
