@@ -222,6 +222,9 @@ public sealed record ExceptionView(
     /// <summary>True when the server has made it, after an update that was undone or has left its machine worse.</summary>
     public bool OfRollback { get; init; }
 
+    /// <summary>Of such a hold: the version or digest that each name is held for; null where it holds all versions.</summary>
+    public IReadOnlyDictionary<string, string>? Versions { get; init; }
+
     /// <summary>What the request that this answers has not done, such as that it changed nothing; absent otherwise.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Notice { get; init; }
@@ -232,5 +235,6 @@ public sealed record ExceptionView(
         {
             Name = name,
             OfRollback = PackageExceptions.IsOfRollback(one),
+            Versions = one.Versions,
         };
 }
