@@ -1,6 +1,7 @@
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Releases;
+using NannyOrleans.Domain.Updates;
 using NannyOrleans.Domain.Verdicts;
 using NannyOrleans.Protocol.Inventories;
 
@@ -89,11 +90,7 @@ public static class ViewVerdicts
     };
 
     /// <summary>What fails since an update of one source; null when nothing does.</summary>
-    internal static string? WorseOf(PatchState? summary)
-    {
-        var ofService = summary?.FailedInstall?.Failure is { Code: ServiceRestarts.ServiceFailed } failure ? failure.Message : null;
-        return summary?.Care?.Problem ?? ofService;
-    }
+    internal static string? WorseOf(PatchState? summary) => summary?.Care?.Problem ?? UpdateLedger.ServiceLeftDown(summary)?.Failure.Message;
 
     private static string WhyUnknown(PatchState? known) => known switch
     {

@@ -11,6 +11,7 @@ namespace NannyOrleans.Domain.Updates;
 public static partial class UpdateLedger
 {
     private const string Cancelled = "cancelled";
+    private const string Unhealthy = "unhealthy";
 
     /// <summary>Takes an ended operation. Gives <paramref name="known"/> itself when that is no news, as for a repeated report.</summary>
     public static MachineUpdates Take(MachineUpdates known, OperationRecord ended)
@@ -53,7 +54,7 @@ public static partial class UpdateLedger
     /// <param name="failedAt">When the server learned of the failure.</param>
     public static bool IsWellSince(PatchState? known, DateTimeOffset failedAt)
     {
-        if (known is null or { FailedInstall.Failure.Code: ServiceRestarts.ServiceFailed })
+        if (known is null || ServiceLeftDown(known) is not null)
         {
             return false;
         }
@@ -61,6 +62,10 @@ public static partial class UpdateLedger
         var lacksNothing = known is { Pending: 0, Trouble: null } && !HasUnansweredUpdate(known) && MarkOf(known).ReportedAt > failedAt;
         return lacksNothing || known.InstalledAt > failedAt;
     }
+
+    /// <summary>The installation after which a service did not start or a container was unhealthy; null when there is none.</summary>
+    public static FailedPatch? ServiceLeftDown(PatchState? known) =>
+        known?.FailedInstall is { Failure.Code: ServiceRestarts.ServiceFailed or Unhealthy } failed ? failed : null;
 
     /// <summary>True when the ledger has taken the end that the server learned of at that time, or a later one.</summary>
     public static bool HasHeardOf(PatchState? known, DateTimeOffset reportedAt) => known?.Last?.ReportedAt >= reportedAt;
@@ -182,7 +187,7 @@ public static partial class UpdateLedger
     private static PatchState WithFailedService(PatchState summary, PatchState? known, OperationRecord ended)
     {
         var isSeenTo = ended.Origin is OperationOrigin.Person && ended.StartedAt is not null;
-        if (known?.FailedInstall is not { Failure.Code: ServiceRestarts.ServiceFailed } failed)
+        if (ServiceLeftDown(known) is not { } failed)
         {
             return summary;
         }

@@ -164,6 +164,21 @@ public sealed class ApplicationFacetTests
     }
 
     [Fact]
+    public void An_unhealthy_container_without_protection_is_worse_until_a_person_checks_it()
+    {
+        Take(Sees("compose"), Check(Web));
+        Take(Check(Web) with { Mode = PatchMode.Apply, Status = OperationStatus.Failed, Failure = new("unhealthy", "web is unhealthy") });
+        var failedAt = Noon.AddMinutes(minutes);
+
+        Take(Check(Web with { State = ApplicationState.Current }) with { Origin = OperationOrigin.Automatic });
+        Assert.Equal((FacetCode.Worse, "web is unhealthy"), (Judged().Code, Judged().Reason));
+        Assert.False(UpdateLedger.IsWellSince(known.Of("compose"), failedAt));
+
+        Take(Check(Web with { State = ApplicationState.Current }) with { Origin = OperationOrigin.Person });
+        Assert.Equal(FacetState.Fine, Judged().State);
+    }
+
+    [Fact]
     public void A_person_reads_12_digits_of_a_digest() => Assert.Equal(
         "aaaaaaaaaaaa → web@sha256:bbbbbbbbbbbb", Digests.Shorten($"sha256:{new string('a', 64)} → web@sha256:{new string('b', 64)}"));
 
