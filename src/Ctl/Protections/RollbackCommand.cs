@@ -109,6 +109,11 @@ internal static class RollbackCommand
             throw new CtlFailure($"{name} is not rolled back: {ended.Trouble}");
         }
 
+        if (Listing.Plain(ended.Row["warning"]) is { } warning)
+        {
+            Sentences.Warn(warning);
+        }
+
         var evidence = ended.Row["evidence"];
         var stillFailing = evidence?["still_failing"] as JsonArray;
         if (stillFailing?.FirstOrDefault() is { } first)
