@@ -13,6 +13,7 @@ internal sealed class MachineInside(LabDirectory directory, LabPlan plan, int vm
     // It is privileged, so the kernel's settings stay read-only.
     private const string WithDocker = """
         lxc.mount.auto = cgroup:mixed:force
+        lxc.net.0.flags = up
         lxc.init.cmd = /usr/bin/tini -- /usr/local/sbin/lab-docker-init
         """;
 

@@ -32,7 +32,8 @@ public sealed class ComposeTests(ProtectionLab lab) : IClassFixture<ProtectionLa
 
     // As an update of runc did: the engine is restarted, and can start no container.
     private const string BreakRunc = """
-        printf '#!/bin/sh\necho "open sysctl: permission denied" >&2; exit 1\n' >/tmp/runc; chmod 755 /tmp/runc; mv /tmp/runc /usr/bin/runc
+        printf '#!/bin/sh\necho "open sysctl: permission denied" >&2; exit 1\n' >/tmp/runc
+        chmod 755 /tmp/runc; mv /tmp/runc /usr/sbin/runc
         engine=$(cat /run/docker.pid); kill $engine; while [ -e /run/docker.pid ]; do sleep 0.1; done
         setsid dockerd </dev/null >>/var/log/dockerd.log 2>&1 &
         until docker info >/dev/null 2>&1; do sleep 0.2; done
@@ -208,7 +209,9 @@ public sealed class ComposeTests(ProtectionLab lab) : IClassFixture<ProtectionLa
 
         await Push("bad");
         await Run("dry-run", null);
-        Assert.Contains("unhealthy", $"{(await Run("apply", "probe-failed"))["failure"]}");
+        await Run("apply", "unhealthy");
+        await lab.Server.Until(
+            () => lab.Server.Get($"/api/agents/{Id}"), row => $"{row["facets"]?["applications"]?["code"]}" is "worse", "it to be worse");
     }
 
     private async Task IsUpdated()

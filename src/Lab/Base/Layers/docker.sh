@@ -48,9 +48,10 @@ echo "$2" >"$root/version"
 printf 'trap exit TERM\n%s\nwhile :; do sleep 3600 & wait; done\n' "${3:-}" >"$root/start"
 image=127.0.0.1:5000/$1
 before=$(docker image inspect -f '{{.Id}}' "$image" 2>/dev/null) || before=
+[ -z "$before" ] || docker tag "$before" lab-before # containerd's store drops an image whose last name is taken
 made=$(tar -C "$root" -c . | docker import -c 'CMD ["/bin/sh", "/start"]' - "$image")
 docker push "$image" | sed -n 's/.*digest: \(sha256:[0-9a-f]*\).*/\1/p'
-[ -z "$before" ] || docker tag "$before" "$image"
+[ -z "$before" ] || { docker tag "$before" "$image" && docker image rm lab-before >/dev/null; }
 docker image rm "$made" >/dev/null
 END
 chmod 755 /usr/local/sbin/lab-docker-init /usr/bin/lab-image
