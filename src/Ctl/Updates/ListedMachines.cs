@@ -4,7 +4,6 @@ using NannyOrleans.Ctl.Completion;
 using NannyOrleans.Ctl.Listings;
 using NannyOrleans.Ctl.Machines;
 using NannyOrleans.Ctl.Schedules;
-using NannyOrleans.Ctl.Typos;
 
 namespace NannyOrleans.Ctl.Updates;
 

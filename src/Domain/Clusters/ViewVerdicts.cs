@@ -90,7 +90,8 @@ public static class ViewVerdicts
     };
 
     /// <summary>What fails since an update of one source; null when nothing does.</summary>
-    internal static string? WorseOf(PatchState? summary) => summary?.Care?.Problem ?? UpdateLedger.ServiceLeftDown(summary)?.Failure.Message;
+    internal static string? WorseOf(PatchState? summary) =>
+        summary?.Care?.Problem ?? UpdateLedger.ServiceLeftDown(summary)?.Failure.Message;
 
     private static string WhyUnknown(PatchState? known) => known switch
     {

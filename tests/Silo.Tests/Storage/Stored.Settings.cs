@@ -7,7 +7,6 @@ using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Grains.Batches;
 using NannyOrleans.Grains.Exceptions;
 using NannyOrleans.Grains.Groups;
-using NannyOrleans.Grains.Operations;
 using NannyOrleans.Grains.Requests;
 using NannyOrleans.Grains.Scripts;
 using NannyOrleans.Protocol.Applications;
@@ -154,7 +153,8 @@ internal static partial class Stored
             new UnfinishedBatchesState { Batches = [JobId.Parse("01M83HW1FS84TGPXTCYJ45S8GC")], Empty = [Running.Id] },
         ["custom-scripts-state"] = new CustomScriptsState
         {
-            Scripts = [new(new("mine.sh", new string('b', 64)) { Signature = "c2ln", Signer = ScriptSigner.Custom }, PlatformFamily.Debian, "12", 90, "admin", Noon)],
+            Scripts = [new(new("mine.sh", new string('b', 64)) { Signature = "c2ln", Signer = ScriptSigner.Custom },
+                PlatformFamily.Debian, "12", 90, "admin", Noon)],
         },
         ["script-content-state"] = new ScriptContentState { Content = "printf 'nanny-patch: started\\n' >&2\n" },
         ["package-exceptions-state"] = new PackageExceptionsState
@@ -172,7 +172,11 @@ internal static partial class Stored
                     CreatedBy = "admin",
                     CreatedAt = Noon,
                 },
-                new() { Id = ExceptionId.Parse("01M83HW1FS84TGPXTCYJ45S8GB"), Target = new(Cluster, null, Node), AgentId = Agent.Value, PackageNames = ["mc"], CreatedBy = "admin", CreatedAt = Noon },
+                new()
+                {
+                    Id = ExceptionId.Parse("01M83HW1FS84TGPXTCYJ45S8GB"), Target = new(Cluster, null, Node),
+                    AgentId = Agent.Value, PackageNames = ["mc"], CreatedBy = "admin", CreatedAt = Noon,
+                },
             ],
         },
     };

@@ -11,7 +11,6 @@ using NannyOrleans.Domain.Updates;
 using NannyOrleans.Domain.Upgrades;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Operations;
-using NannyOrleans.Grains.Requests;
 using NannyOrleans.Protocol.Applications;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
