@@ -5,7 +5,7 @@ using Xunit.Sdk;
 using Xunit.v3;
 
 // They wait most of the time: for containers that start, hosts that restart, packages that are slow on purpose.
-[assembly: Parallelization(MaxThreads = 3)]
+[assembly: Parallelization(MaxThreads = 4)]
 [assembly: TestCollectionOrderer(typeof(LongestFirst))]
 
 namespace NannyOrleans.EndToEnd.Tests;

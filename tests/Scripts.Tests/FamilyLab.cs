@@ -1,7 +1,4 @@
-using NannyOrleans.Scripts.Tests;
 using NannyOrleans.Tests.Support;
-
-[assembly: AssemblyFixture(typeof(FamilyLab))]
 
 namespace NannyOrleans.Scripts.Tests;
 
@@ -55,6 +52,10 @@ public sealed class FamilyLab : IAsyncLifetime
         }
     }
 }
+
+/// <summary>The classes that share one lab. <see cref="FamilyTests"/> takes as long as they together, and has its own.</summary>
+[CollectionDefinition(nameof(FamilyLab))]
+public sealed class FamilyLabUsers : ICollectionFixture<FamilyLab>;
 
 /// <summary>One container of the lab.</summary>
 internal sealed class FamilyContainer(string family, string pct, int vmid)

@@ -1,8 +1,7 @@
 namespace NannyOrleans.Scripts.Tests;
 
 /// <summary>The families beside Debian's, each with its real package manager in a real container.</summary>
-[Collection(nameof(FamilyLab))] // they share its containers, and each test begins by resetting its own
-public sealed class FamilyTests(FamilyLab lab)
+public sealed class FamilyTests(FamilyLab lab) : IClassFixture<FamilyLab>
 {
     private static readonly string[] Old = ["lab-db 8.0.32-1", "lab-slow 1.0-1", "lab-tls 3.0.2-1", "lab-web 1.18.0-1"];
     private static readonly string[] New = ["lab-db 8.0.35-1", "lab-slow 1.1-1", "lab-tls 3.0.13-1", "lab-web 1.24.0-1"];

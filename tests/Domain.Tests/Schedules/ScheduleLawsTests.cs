@@ -26,8 +26,8 @@ public sealed class ScheduleLawsTests
     {
         var starts = 0;
         var first = Moments.ReadDate(from, TimeZoneInfo.Utc).Value;
-        Gen.Int.Sample(seed => { starts += new World(new(seed), zone, first).Live(); }, iter: 40, threads: 1);
-        Assert.InRange(starts, 300, int.MaxValue); // or the laws would hold of next to nothing
+        Gen.Int.Sample(seed => { starts += new World(new(seed), zone, first).Live(); }, iter: TestSize.Of(12, 40), threads: 1);
+        Assert.InRange(starts, TestSize.Of(50, 300), int.MaxValue); // or the laws would hold of next to nothing
     }
 
     private sealed class World(Random dice, string zone, DateTimeOffset began)

@@ -68,30 +68,7 @@ public sealed partial class FleetShapeTests : IDisposable
         var machine = Assert.Single(rows.OfType<MachineRow>());
         Assert.Equal(("vm", "c0123456789abcdef-qemu-200", HostAgent.Value), (machine.ProxmoxRole, machine.ProxmoxVm, machine.ProxmoxParentHost));
         Assert.Equal(machine.Id, rows.OfType<GuestRow>().Last().VmAgent);
-    }
-
-    [Fact]
-    public async Task Samples_with_unknown_figures_cross_processes()
-    {
-        var gateway = Port.Free();
-        await using var program = SplitProcesses.StartSilo(split, gateway);
-        await program.Line("Application started");
-        using var client = await SplitProcesses.Client(split, gateway);
-        var grains = client.Services.GetRequiredService<IGrainFactory>();
-        await Feed(grains);
-        var sample = Assert.Single(await grains.GetGrain<INodeGrain>($"{Lab}/{Pve1}").Samples(DateTimeOffset.UnixEpoch, DateTimeOffset.MaxValue));
-        Assert.Equal(12.5f, sample.CpuPercent);
-        Assert.True(float.IsNaN(sample.Load1));
-        Assert.Equal((1, 0), (sample.RunningCts, sample.RunningVms));
-
-        var history = grains.GetGrain<IHistoryGrain>(0);
-        Assert.Empty(await history.Metrics(Lab, null, DateTimeOffset.UnixEpoch, DateTimeOffset.MaxValue)); // not before five minutes are over
-        AuditEntry entry = new(Noon, "person admin", "look", "all", "done", null);
-        await history.AddAudit(entry);
-        Assert.Equal(entry, (await history.Audit(10))[0]);
-        entry = entry with { Address = "192.0.2.1", Cluster = Lab };
-        await history.AddAudit(entry);
-        Assert.Equal(entry, Assert.Single(await history.FindAudit(new(10) { Clusters = [Lab], Action = "look" })).Entry);
+        await SamplesAndAuditEntriesCrossProcesses(grains);
     }
 
     [Fact] // A cluster of thousands of guests is not copied for each look at it.
@@ -106,6 +83,23 @@ public sealed partial class FleetShapeTests : IDisposable
         var copier = silo.Services.GetRequiredService<Orleans.Serialization.DeepCopier>();
         AgentRow row = (await silo.Grains.List(new(null, null, 1, Deleted: false), Sight.All)).Rows[0];
         Assert.Same(row, copier.Copy(row));
+    }
+
+    private static async Task SamplesAndAuditEntriesCrossProcesses(IGrainFactory grains)
+    {
+        var sample = Assert.Single(await grains.GetGrain<INodeGrain>($"{Lab}/{Pve1}").Samples(DateTimeOffset.UnixEpoch, DateTimeOffset.MaxValue));
+        Assert.Equal(12.5f, sample.CpuPercent);
+        Assert.True(float.IsNaN(sample.Load1));
+        Assert.Equal((1, 0), (sample.RunningCts, sample.RunningVms));
+
+        var history = grains.GetGrain<IHistoryGrain>(0);
+        Assert.Empty(await history.Metrics(Lab, null, DateTimeOffset.UnixEpoch, DateTimeOffset.MaxValue)); // not before five minutes are over
+        AuditEntry entry = new(Noon, "person admin", "look", "all", "done", null);
+        await history.AddAudit(entry);
+        Assert.Equal(entry, (await history.Audit(10))[0]);
+        entry = entry with { Address = "192.0.2.1", Cluster = Lab };
+        await history.AddAudit(entry);
+        Assert.Equal(entry, Assert.Single(await history.FindAudit(new(10) { Clusters = [Lab], Action = "look" })).Entry);
     }
 
     private static async Task Feed(IGrainFactory grains)
