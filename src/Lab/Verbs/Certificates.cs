@@ -9,7 +9,10 @@ internal static class Certificates
     /// <summary>Makes a self-signed one for ten years, named as Proxmox VE names it.</summary>
     public static (string Certificate, string Key) MakeRootCa()
     {
-        using var key = RSA.Create(2048);
+        // It protects nothing: only its bytes are hashed. A key of 2048 bits takes longer to make than the rest of a lab.
+#pragma warning disable CA5385
+        using var key = RSA.Create(1024);
+#pragma warning restore CA5385
         var request = new CertificateRequest(
             $"CN=Proxmox Virtual Environment, OU={Guid.NewGuid()}, O=PVE Cluster Manager CA", key, HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1);
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(certificateAuthority: true, false, 0, critical: true));
