@@ -123,7 +123,8 @@ public sealed class ProtectionLab : IAsyncLifetime
         await CliWrap.Cli.Wrap(BuiltProgram.Of("Lab")).WithArguments(["write", "storage.cfg", "--dir", directory.PathOf("lab")])
             .WithStandardInputPipe(CliWrap.PipeSource.FromString(Storages)).ExecuteAsync();
         Server = await StartServer();
-        await Lab.Register("pve1", Server, more: "custom_scripts: true\nupdate_commands: true");
+        var commands = Release is null ? "update_commands: true" : string.Empty; // the agent of a release does not know the key
+        await Lab.Register("pve1", Server, more: $"custom_scripts: true\n{commands}");
         Lab.StartAgent("pve1");
         await Server.Knows(hosts: 1, containers: 0);
         await Put("default", """{"method":"snapshot","tries":2,"settle_seconds":0}""");
