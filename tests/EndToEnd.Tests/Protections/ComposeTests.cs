@@ -260,6 +260,8 @@ public sealed class ComposeTests(ProtectionLab lab) : IClassFixture<ProtectionLa
             await lab.Pct("start", $"{vmid}");
         }
 
+        // An inventory that was under way may have the old storage, and a schedule believes it.
+        await lab.Server.Until(() => lab.Server.Get($"/api/protections/{vmid}"), view => view["no_snapshot"] is null, "the new storage");
         await StartProject(file, start);
     }
 

@@ -59,7 +59,7 @@ public sealed class OrleansTablesTests(SiloOnPostgres shared) : IClassFixture<Si
         foreach (var silo in new[] { dead, alive })
         {
             Assert.True(await Members.InsertRowAsync(silo, (await Members.ReadAllAsync()).Version.Next()));
-            silo.IAmAliveTime = new(2026, 1, 2, 3, 4, 5, DateTimeKind.Utc);
+            silo.IAmAliveTime = new(2126, 1, 2, 3, 4, 5, DateTimeKind.Utc); // not in the past, which the running silo clears away too
             await Members.UpdateIAmAliveAsync(silo);
         }
 
