@@ -63,6 +63,10 @@ public sealed record PatchState(JobId Operation, DateTimeOffset At, int? Pending
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public SystemSeen? System { get; init; }
 
+    /// <summary>Of packages: all that are installed; null when no run has listed them.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public InstalledLists? Installed { get; init; }
+
     /// <summary>Of packages: the other sources that the machine has; null when no run has looked for them.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? SourcesSeen { get; init; }

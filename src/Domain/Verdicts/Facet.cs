@@ -23,10 +23,16 @@ public sealed record Facets(Facet Packages, Facet Restart, Facet Release)
     /// <summary>Whether its images and applications have newer versions.</summary>
     public Facet Applications { get; init => field = value ?? field; } = ApplicationVerdict.NotLookedFor;
 
+    /// <summary>Whether it has holes that can be closed.</summary>
+    public Facet Vulnerabilities { get; init => field = value ?? field; } = VulnerabilityVerdict.Off;
+
     /// <summary>All of them with their names for a person, in the order in which they are shown.</summary>
     [JsonIgnore]
     public IReadOnlyList<(string Name, Facet Facet)> All =>
-        [("Packages", Packages), ("Applications", Applications), ("Restart", Restart), ("Release", Release)];
+    [
+        ("Packages", Packages), ("Applications", Applications), ("Vulnerabilities", Vulnerabilities), ("Restart", Restart),
+        ("Release", Release),
+    ];
 
     /// <summary>The worst of them. Where none applies, nothing says that the machine is fine.</summary>
     [JsonIgnore]
@@ -35,6 +41,7 @@ public sealed record Facets(Facet Packages, Facet Restart, Facet Release)
         get
         {
             var worst = Worse(Worse(Packages.State, Applications.State), Worse(Restart.State, Release.State));
+            worst = Worse(worst, Vulnerabilities.State);
             return worst < FacetState.Fine ? FacetState.Unknown : worst;
         }
     }

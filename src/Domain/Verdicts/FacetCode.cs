@@ -33,6 +33,21 @@ public static class FacetCode
     /// <summary>Its last check does not say whether it has any.</summary>
     public const string NotLookedFor = "not-looked-for";
 
+    /// <summary>No advisories are downloaded or imported.</summary>
+    public const string NoAdvisories = "no-advisories";
+
+    /// <summary>A hole is open that is known to be exploited.</summary>
+    public const string Exploited = "exploited";
+
+    /// <summary>A hole is open that has a fix.</summary>
+    public const string Fixable = "fixable";
+
+    /// <summary>No hole is open that has a fix.</summary>
+    public const string AllFixed = "all-fixed";
+
+    /// <summary>The advisories for its release are missing or too old.</summary>
+    public const string NoData = "no-data";
+
     /// <summary>No old code runs.</summary>
     public const string Current = "current";
 

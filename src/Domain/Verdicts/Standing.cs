@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using NannyOrleans.Domain.Vulnerabilities;
 
 namespace NannyOrleans.Domain.Verdicts;
 
@@ -33,6 +34,10 @@ public sealed record Standing(Facets Facets)
     /// <summary>Those that are pinned, managed or accepted, in whole sentences; null for none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? ApplicationsRemark { get; init; }
+
+    /// <summary>The sums of its open holes; null while advisories are off, and for a machine that can't be looked into.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public HoleCounts? Holes { get; init; }
 
     /// <summary>True when an empty list of updates is no answer: fixes can't arrive, or none are published any more.</summary>
     [JsonIgnore]

@@ -6,6 +6,7 @@ using NannyOrleans.Domain.Exceptions;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Targets;
+using NannyOrleans.Domain.Vulnerabilities;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Metrics;
 using Orleans.Concurrency;
@@ -139,6 +140,31 @@ public interface IClusterGrain : IGrainWithStringKey
     [AlwaysInterleave]
     [Alias("HasUnreadNode")]
     Task<bool> HasUnreadNode();
+
+    /// <summary>Takes that feeds or accepted risks have changed. Later views are matched against the new ones.</summary>
+    [AlwaysInterleave]
+    [Alias("AdvisoriesChanged")]
+    Task AdvisoriesChanged();
+
+    /// <summary>The open holes of all its machines, alike ones together.</summary>
+    [AlwaysInterleave]
+    [Alias("SumHoles")]
+    Task<ClusterHoles> SumHoles(IReadOnlyList<MachineLink> machines);
+
+    /// <summary>The open holes of some machines, one by one. Empty while advisories are off.</summary>
+    [AlwaysInterleave]
+    [Alias("ListHoles")]
+    Task<IReadOnlyList<MachineHoleList>> ListHoles(HoleQuery query, IReadOnlyList<MachineLink> machines);
+
+    /// <summary>How its machines stand with one number.</summary>
+    [AlwaysInterleave]
+    [Alias("FindCve")]
+    Task<CveAnswers> FindCve(CveQuery query, IReadOnlyList<MachineLink> machines);
+
+    /// <summary>Searches the installed packages of its machines. That needs no advisories.</summary>
+    [AlwaysInterleave]
+    [Alias("FindPackages")]
+    Task<PackageAnswers> FindPackages(PackageQuery query, IReadOnlyList<MachineLink> machines);
 
     /// <summary>Counts the images and applications of each machine that has any.</summary>
     [AlwaysInterleave]

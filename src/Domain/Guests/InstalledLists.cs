@@ -1,0 +1,13 @@
+namespace NannyOrleans.Domain.Guests;
+
+/// <summary>The lists of all installed packages that a machine has had lately.</summary>
+/// <param name="Seen">The lists, the oldest first, at least one. Earlier ones say which holes old code still has.</param>
+/// <param name="ConfirmedAt">
+/// When a run last found the newest one, by the host's clock; null when an installation or rollback may have changed it since.
+/// </param>
+public sealed record InstalledLists(IReadOnlyList<ListSeen> Seen, DateTimeOffset? ConfirmedAt);
+
+/// <summary>A list of all installed packages.</summary>
+/// <param name="Id">The SHA-256 of its text.</param>
+/// <param name="Since">When the run ended that first found it, by the host's clock.</param>
+public sealed record ListSeen(string Id, DateTimeOffset Since);

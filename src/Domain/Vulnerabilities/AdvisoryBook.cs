@@ -1,0 +1,59 @@
+namespace NannyOrleans.Domain.Vulnerabilities;
+
+/// <summary>The feeds that an installation has, and what people have decided about holes.</summary>
+public sealed record AdvisoryBook
+{
+    /// <summary>For how long a feed's data counts.</summary>
+    public static readonly TimeSpan StandsFor = TimeSpan.FromDays(7);
+
+    /// <summary>Grows with each change.</summary>
+    public long Revision { get; init; }
+
+    /// <summary>Whether the server downloads the feeds daily.</summary>
+    public bool Download { get; init; }
+
+    /// <summary>The last good file of each feed.</summary>
+    public IReadOnlyList<Feed> Feeds { get; init; } = [];
+
+    /// <summary>The risks that people have accepted, also those whose end has passed.</summary>
+    public IReadOnlyList<AcceptedRisk> Accepted { get; init; } = [];
+
+    /// <summary>True when machines are judged by it.</summary>
+    [System.Text.Json.Serialization.JsonIgnore]
+    public bool IsOn => Download || Feeds.Count > 0;
+}
+
+/// <summary>One file of advisories that was read whole.</summary>
+/// <param name="Name">One of <see cref="FeedName"/>.</param>
+/// <param name="Generation">The id under which its rows are stored. They never change.</param>
+/// <param name="DataAt">The date of its data: when its publisher last changed it, or confirmed that it is the newest.</param>
+/// <param name="Releases">The releases that it has advisories for; empty for the list of exploited holes.</param>
+/// <param name="Entries">Its advisories, or its exploited holes.</param>
+public sealed record Feed(string Name, string Generation, DateTimeOffset DataAt, IReadOnlyList<string> Releases, int Entries);
+
+/// <summary>The names of feeds.</summary>
+public static class FeedName
+{
+    /// <summary>Debian's security tracker.</summary>
+    public const string Debian = "debian";
+
+    /// <summary>Ubuntu's OSV records.</summary>
+    public const string Ubuntu = "ubuntu";
+
+    /// <summary>CISA's list of holes that are known to be exploited.</summary>
+    public const string Exploited = "exploited";
+
+    /// <summary>A file of Alpine's, such as <c>alpine-3.22-main</c>.</summary>
+    public static string Alpine(string version, string repository) => $"alpine-{version}-{repository}";
+}
+
+/// <summary>A person's decision to live with a hole for a time.</summary>
+/// <param name="Id">Its id.</param>
+/// <param name="Cve">The hole.</param>
+/// <param name="AgentId">The machine; null for all.</param>
+/// <param name="Reason">Why.</param>
+/// <param name="Until">Its end.</param>
+/// <param name="AcceptedBy">Who has decided.</param>
+/// <param name="AcceptedAt">When.</param>
+public sealed record AcceptedRisk(
+    string Id, string Cve, string? AgentId, string Reason, DateTimeOffset Until, string AcceptedBy, DateTimeOffset AcceptedAt);

@@ -1,0 +1,62 @@
+namespace NannyOrleans.Domain.Vulnerabilities;
+
+/// <summary>The open holes of all machines that a person may see.</summary>
+/// <param name="IsOn">False while no advisories are downloaded or imported. Nothing is known then.</param>
+/// <param name="DataAt">The date of the oldest feed; null without one.</param>
+/// <param name="Fixes">What can be done, and exploited holes without a fix: exploited ones first, then what most machines need.</param>
+/// <param name="Unfixed">The other holes without a fix, by source package.</param>
+/// <param name="Unknown">The machines whose holes may not be all.</param>
+/// <param name="Totals">The sums.</param>
+public sealed record FleetHoles(
+    bool IsOn, DateTimeOffset? DataAt, IReadOnlyList<FixView> Fixes, IReadOnlyList<UnfixedSource> Unfixed,
+    IReadOnlyList<UnknownMachine> Unknown, HoleTotals Totals);
+
+/// <summary>The sums of <see cref="FleetHoles"/>. A number counts once, on however many machines it is open.</summary>
+/// <param name="Exploited">Open holes that are known to be exploited.</param>
+/// <param name="Fixable">Holes with a fix that is not installed somewhere, held or not.</param>
+/// <param name="OldCode">Holes whose fix waits for a restart somewhere.</param>
+/// <param name="NoFix">Holes without a fix.</param>
+/// <param name="Accepted">Holes that are accepted somewhere.</param>
+/// <param name="Machines">All machines.</param>
+/// <param name="PartlyCovered">Machines with packages that no feed speaks for.</param>
+public sealed record HoleTotals(int Exploited, int Fixable, int OldCode, int NoFix, int Accepted, int Machines, int PartlyCovered);
+
+/// <summary>One update, with the holes that it closes and the machines that need it. Accepted holes are left out.</summary>
+/// <param name="Release">The release, such as <c>Debian 12</c>.</param>
+/// <param name="Source">The source package.</param>
+/// <param name="Fixed">The version that closes all of them; null when there is none.</param>
+/// <param name="State">What it waits for. Machines in another state are in another entry.</param>
+/// <param name="Packages">The packages to name in an installation.</param>
+/// <param name="Holes">The holes, exploited ones first.</param>
+/// <param name="Machines">The machines.</param>
+public sealed record FixView(
+    string Release, string Source, string? Fixed, HoleState State, IReadOnlyList<string> Packages, IReadOnlyList<HoleName> Holes,
+    IReadOnlyList<MachineName> Machines)
+{
+    /// <summary>True when it is the kernel, which needs a restart afterwards.</summary>
+    public bool InKernel { get; init; }
+}
+
+/// <summary>A hole in a list of them.</summary>
+/// <param name="Cve">Its number.</param>
+/// <param name="Severity">The distribution's word; null when it has none.</param>
+/// <param name="ExploitedSince">The day on which CISA listed it as exploited; null when it is not listed.</param>
+public sealed record HoleName(string Cve, string? Severity, DateOnly? ExploitedSince);
+
+/// <summary>The answer to "Are we affected?".</summary>
+/// <param name="Cve">The number.</param>
+/// <param name="Verdict"><c>affected</c> when one machine is; else <c>unknown</c> when one may be; else <c>not-affected</c>.</param>
+/// <param name="DataAt">The date of the oldest feed; null without one.</param>
+/// <param name="Answers">The machines that are affected or may be, the worst first.</param>
+/// <param name="NotAffected">How many others there are.</param>
+public sealed record CveReport(string Cve, string Verdict, DateTimeOffset? DataAt, IReadOnlyList<CveAnswer> Answers, int NotAffected)
+{
+    /// <summary>What it is about; null when no feed says.</summary>
+    public string? Summary { get; init; }
+
+    /// <summary>The day on which CISA listed it as exploited; null when it is not listed.</summary>
+    public DateOnly? ExploitedSince { get; init; }
+
+    /// <summary>False when no feed knows the number: it may be mistyped, too new, or of software that no distribution has.</summary>
+    public bool IsKnown { get; init; }
+}

@@ -1,0 +1,81 @@
+using System.Text.Json.Serialization;
+
+namespace NannyOrleans.Domain.Vulnerabilities;
+
+/// <summary>One hole that is open in one source package of one machine.</summary>
+/// <param name="Cve">Its number.</param>
+/// <param name="Source">The source package.</param>
+/// <param name="Packages">The installed packages that have it. To install its fix, these are named.</param>
+/// <param name="Installed">The source version that has it: the installed one, or the one that still runs.</param>
+/// <param name="Fixed">The version that closes it; null when there is none yet.</param>
+/// <param name="State">What it waits for.</param>
+public sealed record Hole(string Cve, string Source, IReadOnlyList<string> Packages, string Installed, string? Fixed, HoleState State)
+{
+    /// <summary>The distribution's word; null when it has none.</summary>
+    public string? Severity { get; init; }
+
+    /// <summary>The day on which CISA listed it as exploited; null when it is not listed.</summary>
+    public DateOnly? ExploitedSince { get; init; }
+
+    /// <summary>Why there is no fix; null when nothing is said.</summary>
+    public string? Note { get; init; }
+
+    /// <summary>True when it is in the kernel that runs. Its fix comes with another package, and needs a restart.</summary>
+    public bool InKernel { get; init; }
+
+    /// <summary>The decision to live with it; null without one.</summary>
+    public AcceptedRisk? Accepted { get; init; }
+}
+
+/// <summary>How a machine stands with one hole, from the worst to the best. An open <see cref="Hole"/> has one of the first four.</summary>
+[JsonConverter(typeof(JsonStringEnumConverter<HoleState>))]
+public enum HoleState
+{
+    /// <summary>A fix can be installed.</summary>
+    [JsonStringEnumMemberName("fixable")]
+    Fixable,
+
+    /// <summary>A fix exists, and its package is held.</summary>
+    [JsonStringEnumMemberName("held")]
+    Held,
+
+    /// <summary>The fix is installed, and old code runs.</summary>
+    [JsonStringEnumMemberName("old-code")]
+    OldCode,
+
+    /// <summary>There is no fix yet.</summary>
+    [JsonStringEnumMemberName("no-fix")]
+    NoFix,
+
+    /// <summary>Its packages are not known now, or the data is missing or too old.</summary>
+    [JsonStringEnumMemberName("unknown")]
+    Unknown,
+
+    /// <summary>No feed speaks for its system, or for the package that the hole is about.</summary>
+    [JsonStringEnumMemberName("not-covered")]
+    NotCovered,
+
+    /// <summary>It has no such package, or a version without the hole.</summary>
+    [JsonStringEnumMemberName("not-affected")]
+    NotAffected,
+}
+
+/// <summary>The sums of a machine's open holes. A number counts once, by its worst state. Accepted ones are in their own count alone.</summary>
+/// <param name="Fixable">Those with a fix that is not installed, held or not.</param>
+/// <param name="OldCode">Those whose fix is installed while old code runs.</param>
+/// <param name="NoFix">Those without a fix.</param>
+/// <param name="Accepted">Those that a person has accepted.</param>
+/// <param name="NotCovered">The packages that no feed speaks for.</param>
+/// <param name="Exploited">Those that are known to be exploited and not accepted, with or without a fix.</param>
+public sealed record HoleCounts(int Fixable, int OldCode, int NoFix, int Accepted, int NotCovered, IReadOnlyList<Hole> Exploited)
+{
+    /// <summary>The date of the oldest data behind them; null when there is none.</summary>
+    public DateTimeOffset? DataAt { get; init; }
+
+    /// <summary>Why they may not be all, in whole sentences with the cure; null when they are. What is counted is open anyway.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? WhyUnknown { get; init; }
+
+    /// <summary>Changes when its holes with a fix, its exploited holes, their states or their acceptances do.</summary>
+    public string Mark { get; init; } = string.Empty;
+}

@@ -1,0 +1,100 @@
+using NannyOrleans.Protocol.Ids;
+
+namespace NannyOrleans.Domain.Vulnerabilities;
+
+/// <summary>A machine in an answer.</summary>
+/// <param name="AgentId">Its id in the API.</param>
+/// <param name="Name">Its name.</param>
+/// <param name="Cluster">Its cluster.</param>
+/// <param name="IsHost">True for a Proxmox VE host.</param>
+public sealed record MachineName(string AgentId, string Name, ClusterId Cluster, bool IsHost);
+
+/// <summary>Which holes are asked for.</summary>
+public sealed record HoleQuery
+{
+    /// <summary>The machines, by their ids; null for all.</summary>
+    public IReadOnlyList<string>? AgentIds { get; init; }
+
+    /// <summary>Whether holes without a fix are wanted too. Exploited ones always are.</summary>
+    public bool WithoutFix { get; init; }
+}
+
+/// <summary>The open holes of one machine: exploited ones first, then by state.</summary>
+/// <param name="Machine">The machine.</param>
+/// <param name="Counts">Their sums, also of those that were not asked for.</param>
+/// <param name="Holes">The holes.</param>
+public sealed record MachineHoleList(MachineName Machine, HoleCounts Counts, IReadOnlyList<Hole> Holes)
+{
+    /// <summary>The names of the packages that no feed speaks for; empty unless holes without a fix were asked for.</summary>
+    public IReadOnlyList<string> NotCovered { get; init; } = [];
+}
+
+/// <summary>The open holes of all machines of a cluster.</summary>
+/// <param name="Groups">The holes, each group with the machines that have exactly these.</param>
+/// <param name="Unknown">The machines whose holes may not be all, each with the reason.</param>
+/// <param name="Machines">How many machines there are, with those.</param>
+public sealed record ClusterHoles(IReadOnlyList<HoleGroup> Groups, IReadOnlyList<UnknownMachine> Unknown, int Machines)
+{
+    /// <summary>The holes without a fix that are neither exploited nor accepted. They are in no group.</summary>
+    public IReadOnlyList<UnfixedSource> Unfixed { get; init; } = [];
+
+    /// <summary>How many machines have packages that no feed speaks for.</summary>
+    public int PartlyCovered { get; init; }
+}
+
+/// <summary>Holes of one source package that some machines have alike.</summary>
+/// <param name="Release">The release, such as <c>Debian 12</c>.</param>
+/// <param name="Family">Its package manager.</param>
+/// <param name="Holes">The holes, at least one. All have the same source package, packages, installed version and state.</param>
+/// <param name="Machines">The machines.</param>
+public sealed record HoleGroup(string Release, Guests.PlatformFamily Family, IReadOnlyList<Hole> Holes, IReadOnlyList<MachineName> Machines);
+
+/// <summary>The holes without a fix in one source package.</summary>
+/// <param name="Release">The release, such as <c>Debian 12</c>.</param>
+/// <param name="Source">The source package.</param>
+/// <param name="Cves">Their numbers.</param>
+/// <param name="Machines">How many machines have any of them.</param>
+public sealed record UnfixedSource(string Release, string Source, IReadOnlyList<string> Cves, int Machines);
+
+/// <summary>A machine whose holes are not known.</summary>
+/// <param name="Machine">The machine.</param>
+/// <param name="Reason">Why, in whole sentences with the cure.</param>
+public sealed record UnknownMachine(MachineName Machine, string Reason);
+
+/// <summary>A search for one number.</summary>
+/// <param name="Cve">The number, in upper case.</param>
+/// <param name="Sources">The source packages that the feeds say it is about; null when no distribution's feed knows the number.</param>
+public sealed record CveQuery(string Cve, IReadOnlyList<string>? Sources);
+
+/// <summary>How the machines of a cluster stand with one number.</summary>
+/// <param name="Answers">Those that are affected, or of which that is not known.</param>
+/// <param name="NotAffected">How many others there are.</param>
+public sealed record CveAnswers(IReadOnlyList<CveAnswer> Answers, int NotAffected);
+
+/// <summary>How some machines stand with one number, all alike.</summary>
+/// <param name="State">The answer; that of the worst hole.</param>
+/// <param name="Holes">The hole in each source package; empty unless it is open.</param>
+/// <param name="Reason">Why it is unknown or not covered, in whole sentences; else null.</param>
+/// <param name="Machines">The machines.</param>
+public sealed record CveAnswer(HoleState State, IReadOnlyList<Hole> Holes, string? Reason, IReadOnlyList<MachineName> Machines);
+
+/// <summary>A search for installed packages.</summary>
+/// <param name="Name">The name of a package or source package, in which <c>*</c> stands for anything; null for all of one machine.</param>
+public sealed record PackageQuery(string? Name)
+{
+    /// <summary>Only versions below this one; null for all. Without an epoch, epochs are not compared.</summary>
+    public string? Below { get; init; }
+
+    /// <summary>The machines, by their ids; null for all.</summary>
+    public IReadOnlyList<string>? AgentIds { get; init; }
+}
+
+/// <summary>What a search for installed packages has found in a cluster.</summary>
+/// <param name="Found">Each package in each version, with the machines that have it.</param>
+/// <param name="Unknown">The machines whose packages are not known now. What they had last is among the found.</param>
+public sealed record PackageAnswers(IReadOnlyList<PackageAnswer> Found, IReadOnlyList<UnknownMachine> Unknown);
+
+/// <summary>One package in one version.</summary>
+/// <param name="Package">The package.</param>
+/// <param name="Machines">The machines that have it.</param>
+public sealed record PackageAnswer(InstalledPackage Package, IReadOnlyList<MachineName> Machines);

@@ -1,0 +1,61 @@
+using System.Text.Json.Serialization;
+using NannyOrleans.Domain.Guests;
+
+namespace NannyOrleans.Domain.Vulnerabilities;
+
+/// <summary>All installed packages of a machine. Machines with the same packages share one list.</summary>
+/// <param name="Id">The SHA-256 of its text, in lower case.</param>
+/// <param name="System">The system that they are installed on.</param>
+/// <param name="Packages">The packages.</param>
+/// <param name="Fixes">The numbers that repositories and changelogs name for newer versions of them.</param>
+public sealed record PackageList(string Id, PackageSystem System, IReadOnlyList<InstalledPackage> Packages, IReadOnlyList<NamedFix> Fixes);
+
+/// <summary>The system of a <see cref="PackageList"/>.</summary>
+/// <param name="Family">Its package manager.</param>
+/// <param name="Id"><c>ID</c> of its <c>os-release</c>.</param>
+/// <param name="VersionId"><c>VERSION_ID</c>; null without one.</param>
+/// <param name="Codename"><c>VERSION_CODENAME</c>; null without one.</param>
+/// <param name="HasAdvisories">With dnf and zypper: true when the repositories have advisories, and they were read.</param>
+public sealed record PackageSystem(PlatformFamily Family, string Id, string? VersionId, string? Codename, bool HasAdvisories);
+
+/// <summary>One installed package.</summary>
+/// <param name="Name">Its name, as checks and holds have it.</param>
+/// <param name="Version">Its version, with the epoch.</param>
+/// <param name="Source">Its source package.</param>
+/// <param name="SourceVersion">The version of that.</param>
+/// <param name="Origin">Whose it is.</param>
+public sealed record InstalledPackage(string Name, string Version, string Source, string SourceVersion, PackageOrigin Origin)
+{
+    /// <summary>Its repository, as the package manager names it; null when none is known.</summary>
+    public string? Repository { get; init; }
+
+    /// <summary>Of a package with a kernel in it: what <c>uname -r</c> prints when that runs. Else null.</summary>
+    public string? Kernel { get; init; }
+
+    /// <summary>True when a person holds it on the machine itself, such as with <c>apt-mark hold</c>.</summary>
+    public bool IsHeld { get; init; }
+}
+
+/// <summary>Whose a package is.</summary>
+[JsonConverter(typeof(JsonStringEnumConverter<PackageOrigin>))]
+public enum PackageOrigin
+{
+    /// <summary>Another repository's, a backport, installed from a file, or not known.</summary>
+    [JsonStringEnumMemberName("other")]
+    Other,
+
+    /// <summary>The distribution's, for the machine's own release.</summary>
+    [JsonStringEnumMemberName("distribution")]
+    Distribution,
+
+    /// <summary>Proxmox's.</summary>
+    [JsonStringEnumMemberName("proxmox")]
+    Proxmox,
+}
+
+/// <summary>A hole that a repository's advisory or a changelog says is closed by a version.</summary>
+/// <param name="Package">The name of an installed package. Of a kernel: any installed kernel package of that series.</param>
+/// <param name="Version">A version of the package that closes it. A kernel's may be installed already.</param>
+/// <param name="Cve">Its number.</param>
+/// <param name="Severity">The distribution's word; null when it has none.</param>
+public sealed record NamedFix(string Package, string Version, string Cve, string? Severity);
