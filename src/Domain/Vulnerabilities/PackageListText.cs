@@ -1,8 +1,279 @@
+using System.Buffers;
+using System.Globalization;
+using System.Security.Cryptography;
+using System.Text;
+using NannyOrleans.Domain.Guests;
+
 namespace NannyOrleans.Domain.Vulnerabilities;
 
-/// <summary>Reads the text in which a patch script lists all installed packages.</summary>
+/// <summary>Reads and writes the text in which a patch script lists all installed packages.</summary>
+/// <remarks>
+/// The text is printable ASCII. Each line ends with a line feed, tabs part its fields, and empty fields at its end are left out.
+/// The lines between the first and the last are sorted by their bytes, each once, so that equal machines have equal texts.
+/// <code>
+/// packages-1  MANAGER  ADVISORIES  ID  VERSION_ID  VERSION_CODENAME
+/// f           PACKAGE  VERSION  CVES  SEVERITY
+/// p           NAME  VERSION  FLAGS  REPOSITORY  SOURCE  SOURCE_VERSION  KERNEL
+/// end         COUNT
+/// </code>
+/// MANAGER is <c>apt</c>, <c>dnf</c>, <c>zypper</c>, <c>apk</c> or <c>pacman</c>. ADVISORIES is 1 or 0. Blanks part CVES. FLAGS is
+/// <c>d</c> (the distribution's), <c>p</c> (Proxmox's) or <c>o</c> (other), with <c>h</c> after it for a held package. An empty SOURCE
+/// is NAME, an empty SOURCE_VERSION is VERSION. COUNT is the number of lines between the first and the last.
+/// </remarks>
 public static class PackageListText
 {
-    /// <summary>Reads a guest's text. Null for anything but a whole list.</summary>
-    public static PackageList? Read(string text) => throw new NotImplementedException();
+    /// <summary>The most characters of a text.</summary>
+    public const int MaxLength = 1024 * 1024;
+
+    /// <summary>The most packages of a list.</summary>
+    public const int MaxPackages = 20_000;
+
+    /// <summary>The most fixes of a list.</summary>
+    public const int MaxFixes = 70_000;
+
+    /// <summary>The most characters of a name, a version or any other field but CVES.</summary>
+    public const int MaxFieldLength = 200;
+
+    private const string Head = "packages-1";
+
+    private static readonly (string Name, PlatformFamily Family)[] Managers =
+    [
+        ("apt", PlatformFamily.Debian),
+        ("dnf", PlatformFamily.Rhel),
+        ("zypper", PlatformFamily.Suse),
+        ("apk", PlatformFamily.Alpine),
+        ("pacman", PlatformFamily.Arch),
+    ];
+
+    private static readonly SearchValues<char> Allowed =
+        SearchValues.Create([.. Enumerable.Range(' ', '~' - ' ' + 1).Select(code => (char)code), '\t', '\n']);
+
+    /// <summary>The id of a text: its SHA-256 in lower case.</summary>
+    public static string IdOf(string text) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
+
+    /// <summary>
+    /// Reads a guest's text. Null for anything but a whole list of at least one package within the limits above. What is no CVE number is
+    /// dropped.
+    /// </summary>
+    public static PackageList? Read(string text)
+    {
+        if (text.Length > MaxLength || !text.EndsWith('\n') || text.AsSpan().ContainsAnyExcept(Allowed))
+        {
+            return null;
+        }
+
+        var rest = text.AsSpan();
+        var system = ReadSystem(Take(ref rest, '\n'));
+        if (system is null)
+        {
+            return null;
+        }
+
+        var packages = new List<InstalledPackage>(Math.Min(rest.Count('\n'), MaxPackages));
+        var fixes = new List<NamedFix>();
+        var words = new HashSet<string>(StringComparer.Ordinal);
+        for (var count = 0; !rest.IsEmpty; count++)
+        {
+            var line = Take(ref rest, '\n');
+            var kind = Take(ref line, '\t');
+            if (kind is "end")
+            {
+                var isCounted = int.TryParse(line, NumberStyles.None, CultureInfo.InvariantCulture, out var said) && said == count;
+                if (!isCounted || !rest.IsEmpty || packages.Count == 0)
+                {
+                    return null;
+                }
+
+                return new PackageList(IdOf(text), system, packages, fixes);
+            }
+
+            var isRead = kind switch
+            {
+                "p" => AddPackage(line, packages, words),
+                "f" => AddFixes(line, fixes, words),
+                _ => false,
+            };
+            if (!isRead || packages.Count > MaxPackages || fixes.Count > MaxFixes)
+            {
+                return null;
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>The text that a script writes for this. <see cref="Read"/> gives the packages and fixes back in the text's order.</summary>
+    public static string Write(PackageSystem system, IEnumerable<InstalledPackage> packages, IEnumerable<NamedFix> fixes)
+    {
+        var lines = new SortedSet<string>(packages.Select(LineOf), StringComparer.Ordinal);
+        foreach (var same in fixes.GroupBy(fix => (fix.Package, fix.Version, fix.Severity)))
+        {
+            var cves = string.Join(' ', same.Select(fix => fix.Cve).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal));
+            lines.Add(Line("f", same.Key.Package, same.Key.Version, cves, same.Key.Severity));
+        }
+
+        var manager = Array.Find(Managers, known => known.Family == system.Family).Name;
+        var text = new StringBuilder();
+        text.Append(Line(Head, manager, system.HasAdvisories ? "1" : "0", system.Id, system.VersionId, system.Codename)).Append('\n');
+        foreach (var line in lines)
+        {
+            text.Append(line).Append('\n');
+        }
+
+        return text.Append(CultureInfo.InvariantCulture, $"end\t{lines.Count}\n").ToString();
+    }
+
+    private static string LineOf(InstalledPackage package)
+    {
+        var origin = package.Origin switch
+        {
+            PackageOrigin.Distribution => "d",
+            PackageOrigin.Proxmox => "p",
+            _ => "o",
+        };
+        var flags = package.IsHeld ? origin + "h" : origin;
+        var source = package.Source == package.Name ? null : package.Source;
+        var sourceVersion = package.SourceVersion == package.Version ? null : package.SourceVersion;
+        return Line("p", package.Name, package.Version, flags, package.Repository, source, sourceVersion, package.Kernel);
+    }
+
+    private static string Line(params string?[] fields) => string.Join('\t', fields).TrimEnd('\t');
+
+    private static PackageSystem? ReadSystem(ReadOnlySpan<char> line)
+    {
+        if (HasLongField(line) || Take(ref line, '\t') is not Head)
+        {
+            return null;
+        }
+
+        var manager = Take(ref line, '\t').ToString();
+        var family = Array.Find(Managers, known => known.Name == manager).Family;
+        var advisories = Take(ref line, '\t');
+        var id = Take(ref line, '\t');
+        var versionId = Take(ref line, '\t');
+        var codename = Take(ref line, '\t');
+        if (family is PlatformFamily.Unknown || advisories is not ("0" or "1") || id.IsEmpty || !line.IsEmpty)
+        {
+            return null;
+        }
+
+        return new PackageSystem(family, id.ToString(), OrNull(versionId), OrNull(codename), advisories is "1");
+    }
+
+    private static bool AddPackage(ReadOnlySpan<char> line, List<InstalledPackage> packages, HashSet<string> words)
+    {
+        if (HasLongField(line))
+        {
+            return false;
+        }
+
+        var name = OrNull(Take(ref line, '\t'));
+        var version = OrNull(Take(ref line, '\t'));
+        var flags = Take(ref line, '\t');
+        var repository = Shared(Take(ref line, '\t'), words);
+        var source = OrNull(Take(ref line, '\t'));
+        var sourceVersion = OrNull(Take(ref line, '\t'));
+        var kernel = OrNull(Take(ref line, '\t'));
+        PackageOrigin? origin = flags switch
+        {
+            "d" or "dh" => PackageOrigin.Distribution,
+            "p" or "ph" => PackageOrigin.Proxmox,
+            "o" or "oh" => PackageOrigin.Other,
+            _ => null,
+        };
+        if (name is null || version is null || origin is null || !line.IsEmpty)
+        {
+            return false;
+        }
+
+        packages.Add(new InstalledPackage(name, version, source ?? name, sourceVersion ?? version, origin.Value)
+        {
+            Repository = repository,
+            Kernel = kernel,
+            IsHeld = flags.Length == 2,
+        });
+        return true;
+    }
+
+    private static bool AddFixes(ReadOnlySpan<char> line, List<NamedFix> fixes, HashSet<string> words)
+    {
+        var package = OrNull(Take(ref line, '\t'));
+        var version = OrNull(Take(ref line, '\t'));
+        var cves = Take(ref line, '\t');
+        var severity = Shared(Take(ref line, '\t'), words);
+        if (package is not { Length: <= MaxFieldLength } || version is not { Length: <= MaxFieldLength })
+        {
+            return false;
+        }
+
+        if (severity is { Length: > MaxFieldLength } || !line.IsEmpty)
+        {
+            return false;
+        }
+
+        while (!cves.IsEmpty)
+        {
+            var cve = Take(ref cves, ' ');
+            if (IsCve(cve))
+            {
+                fixes.Add(new NamedFix(package, version, Shared(cve, words)!, severity));
+            }
+        }
+
+        return true;
+    }
+
+    private static bool IsCve(ReadOnlySpan<char> word) =>
+        word.Length is >= 13 and <= 28
+        && word.StartsWith("CVE-", StringComparison.Ordinal)
+        && word[8] == '-'
+        && !word[4..8].ContainsAnyExceptInRange('0', '9')
+        && !word[9..].ContainsAnyExceptInRange('0', '9');
+
+    private static bool HasLongField(ReadOnlySpan<char> line)
+    {
+        while (line.Length > MaxFieldLength)
+        {
+            if (Take(ref line, '\t').Length > MaxFieldLength)
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    // What stands before the next separator, or all that is left.
+    private static ReadOnlySpan<char> Take(scoped ref ReadOnlySpan<char> rest, char separator)
+    {
+        var all = rest;
+        var end = all.IndexOf(separator);
+        if (end < 0)
+        {
+            rest = [];
+            return all;
+        }
+
+        rest = all[(end + 1)..];
+        return all[..end];
+    }
+
+    private static string? OrNull(ReadOnlySpan<char> field) => field.IsEmpty ? null : field.ToString();
+
+    // Most packages have the same repository, and the packages of one source the same numbers: one string serves them all.
+    private static string? Shared(ReadOnlySpan<char> field, HashSet<string> words)
+    {
+        if (field.IsEmpty)
+        {
+            return null;
+        }
+
+        if (!words.GetAlternateLookup<ReadOnlySpan<char>>().TryGetValue(field, out var word))
+        {
+            word = field.ToString();
+            words.Add(word);
+        }
+
+        return word;
+    }
 }
