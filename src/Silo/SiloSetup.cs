@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using Microsoft.EntityFrameworkCore;
 using NannyOrleans.Domain.Updates;
+using NannyOrleans.Grains.Advisories;
 using NannyOrleans.Grains.Alerts;
 using NannyOrleans.Grains.Campaigns;
 using NannyOrleans.Grains.Changes;
@@ -190,6 +191,9 @@ public static class SiloSetup
         services.AddHealthChecks().AddCheck<RefusedWrites>("writes");
         services.AddSingleton<OperationHistory>();
         services.AddSingleton<IOperationHistory>(provider => provider.GetRequiredService<OperationHistory>());
+        services.AddSingleton<PackageLists>();
+        services.AddSingleton<IPackageLists>(provider => provider.GetRequiredService<PackageLists>());
+        services.AddSingleton<PackageListPruning>();
         services.AddSingleton<IOperationTimes, OperationTimes>();
         services.AddSingleton<PendingUpdates>();
         services.AddSingleton<IPendingUpdates>(provider => provider.GetRequiredService<PendingUpdates>());

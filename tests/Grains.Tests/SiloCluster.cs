@@ -3,6 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Microsoft.Extensions.DependencyInjection;
 using NannyOrleans.Domain.Agents;
+using NannyOrleans.Grains.Advisories;
 using NannyOrleans.Grains.Campaigns;
 using NannyOrleans.Grains.Changes;
 using NannyOrleans.Grains.History;
@@ -33,6 +34,8 @@ public sealed class SiloCluster : IAsyncLifetime
 
     internal RecordingHistory History { get; } = new();
 
+    internal RecordingLists Lists { get; } = new();
+
     internal RecordingMetrics Metrics { get; } = new();
 
     internal RecordingAudit Audit { get; } = new();
@@ -51,6 +54,7 @@ public sealed class SiloCluster : IAsyncLifetime
             silo.UseInMemoryReminderService();
             silo.Services.AddSerializer(AddWire);
             silo.Services.AddSingleton<IOperationHistory>(History);
+            silo.Services.AddSingleton<IPackageLists>(Lists);
             silo.Services.AddSingleton<IMetricsHistory>(Metrics);
             silo.Services.AddSingleton<IAuditLog>(Audit);
             silo.Services.AddSingleton<ICampaignHistory>(Campaigns);

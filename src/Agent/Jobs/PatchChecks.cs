@@ -28,6 +28,8 @@ internal static class PatchChecks
             $"the versions are not up to {PackagePattern.MaxCount} of the form name=version",
         { Manifests: { } facts } when !ManifestFact.AreValid(facts) =>
             $"the manifests are not up to {ManifestFact.MaxCount} of the form digest:platform:digest",
+        { KnownPackages: { } list } when list.Length is not 64 || !list.All(char.IsAsciiHexDigitLower) =>
+            "the id of the list of packages is not a SHA-256 of 64 hex digits",
         { RestartServices: not null, Mode: PatchMode.DryRun } => "a check for updates restarts no service",
         { RestartServices: not null } or { NeverRestart: not null } when !AreServices(NeverRestarted(job)) =>
             $"the services that are never restarted are not up to {ServiceRestart.MaxNever} names",
@@ -178,6 +180,11 @@ internal static class PatchChecks
         if (job.Manifests is [_, ..] facts)
         {
             yield return $"NANNY_MANIFESTS={string.Join(',', facts)}";
+        }
+
+        if (job.KnownPackages is { } list)
+        {
+            yield return $"NANNY_PACKAGES_KNOWN={list}";
         }
 
         if (job.Stage is { } stage)

@@ -157,6 +157,7 @@ internal sealed class UpdateRuns(
             ListsRestarts = false,
             Applications = null,
             Manifests = null,
+            KnownPackages = null,
             Source = null,
         };
         return await Attempt(name, alone, script, result is null ? progress.Cancelled : CancellationToken.None);

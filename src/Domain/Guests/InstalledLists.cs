@@ -5,7 +5,14 @@ namespace NannyOrleans.Domain.Guests;
 /// <param name="ConfirmedAt">
 /// When a run last found the newest one, by the host's clock; null when an installation or rollback may have changed it since.
 /// </param>
-public sealed record InstalledLists(IReadOnlyList<ListSeen> Seen, DateTimeOffset? ConfirmedAt);
+public sealed record InstalledLists(IReadOnlyList<ListSeen> Seen, DateTimeOffset? ConfirmedAt)
+{
+    /// <summary>How many lists are kept of a machine. A cluster's state has a copy for each guest.</summary>
+    public const int MostKept = 4;
+
+    /// <summary>The id of the list that a run need not send; null when it must send whichever it finds.</summary>
+    public string? KnownId() => ConfirmedAt is null ? null : Seen[^1].Id;
+}
 
 /// <summary>A list of all installed packages.</summary>
 /// <param name="Id">The SHA-256 of its text.</param>

@@ -13,6 +13,13 @@ public sealed class LiveOutput
     private readonly long[] ends = [0, 0];
     private readonly long[] sizes = [0, 0];
 
+    /// <summary>
+    /// True for standard output that may be a part of a list of installed packages: it has the list's beginning, or follows something
+    /// that was not taken. The end of the job brings the whole document without that list.
+    /// </summary>
+    public bool MayBeOfList(JobOutput piece) => piece.Channel is OutputChannel.StandardOutput
+        && (piece.Offset > ends[(int)OutputChannel.StandardOutput] || ReportedList.MayBeIn(piece.Text));
+
     /// <summary>Takes a piece. One that is out of bounds, or that came before, is none.</summary>
     /// <returns>Whether it was news.</returns>
     public bool Add(JobOutput piece)

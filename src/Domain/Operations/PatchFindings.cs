@@ -71,6 +71,14 @@ public sealed record PatchFindings(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<ApplicationSeen>? Applications { get; init; }
 
+    /// <summary>The id of the stored list of all installed packages; null when the run has none, or it was not taken.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? InstalledList { get; init; }
+
+    /// <summary>True when the run had such a list, and the server could not take it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsListLost { get; init; }
+
     /// <summary>Names the items whose state is not known. A stopped container is left out: nothing of it runs.</summary>
     public string[] NotCompared() =>
     [
@@ -131,7 +139,10 @@ public sealed record PatchFindings(
         return names.All(name => SourceName.IsPrefixOf(source, name)) ? found : null;
     }
 
-    private static PatchFindings Of(ScriptDocument document, PatchMode mode, Refusal? error) => new(
+    private static PatchFindings Of(ScriptDocument document, PatchMode mode, Refusal? error) =>
+        ReportedList.AddTo(WithoutList(document, mode, error), document.Installed);
+
+    private static PatchFindings WithoutList(ScriptDocument document, PatchMode mode, Refusal? error) => new(
         mode, document.Packages ?? [], document.KeptBack ?? [], document.Held ?? [], document.Removed ?? [], document.Failed ?? [],
         document.RebootRequired, document.Warnings ?? [], error)
     {
@@ -272,7 +283,8 @@ internal sealed record ScriptDocument(
     IReadOnlyList<string>? KeptBackSecurity,
     SystemSeen? System,
     IReadOnlyList<string>? SourcesSeen,
-    IReadOnlyList<ApplicationSeen?>? Applications);
+    IReadOnlyList<ApplicationSeen?>? Applications,
+    JsonElement Installed);
 
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower)]
 [JsonSerializable(typeof(ScriptDocument))]

@@ -14,7 +14,10 @@ public static partial class UpdateLedger
     private const string Unhealthy = "unhealthy";
 
     /// <summary>Takes an ended operation. Gives <paramref name="known"/> itself when that is no news, as for a repeated report.</summary>
-    public static MachineUpdates Take(MachineUpdates known, OperationRecord ended)
+    /// <param name="known">The ledger.</param>
+    /// <param name="ended">The operation.</param>
+    /// <param name="bootedAt">When the machine last started, by its own clock; null when that is not known.</param>
+    public static MachineUpdates Take(MachineUpdates known, OperationRecord ended, DateTimeOffset? bootedAt = null)
     {
         // A rollback or restart is of the whole machine.
         string[] sources = [ended.Source];
@@ -28,7 +31,7 @@ public static partial class UpdateLedger
         {
             var isRemoved = MachineSources.IsRemoved(known, source);
             var before = isRemoved ? MachineSources.WithoutItems(known.Of(source)!) : known.Of(source);
-            if (Summarize(before, ended, source) is { } summary)
+            if (Summarize(before, ended, source, bootedAt) is { } summary)
             {
                 var wasSeen = MachineSources.IsOfApplications(source) && MachineSources.IsSeen(known, source);
                 updates = updates.With(summary with { Source = source, WasSeen = wasSeen });
@@ -84,7 +87,7 @@ public static partial class UpdateLedger
     private static LedgerMark MarkOf(OperationRecord ended) =>
         new(ended.Id, ended.CompletedAt!.Value, ended.ReportedAt ?? ended.CompletedAt.Value);
 
-    private static PatchState? Summarize(PatchState? known, OperationRecord ended, string source)
+    private static PatchState? Summarize(PatchState? known, OperationRecord ended, string source, DateTimeOffset? bootedAt)
     {
         var last = known is null ? null : MarkOf(known);
         if (ended.CompletedAt is null || (last is not null && (last.Operation == ended.Id || EndedBefore(ended, last))))
@@ -109,9 +112,10 @@ public static partial class UpdateLedger
             summary ??= known ?? Unknown(ended) with { Failure = null };
         }
 
+        var installed = source is SourceName.Packages ? InstalledAfter(known?.Installed, ended, bootedAt) : null;
         if (summary is null)
         {
-            return null;
+            return WithOnlyInstalled(known, installed, ended);
         }
 
         summary = WithFailedService(summary, known, ended);
@@ -128,7 +132,8 @@ public static partial class UpdateLedger
 
         var mark = NextMark(last, ended);
         var isGoodInstallation = ended is { Mode: PatchMode.Apply, Status: OperationStatus.Succeeded };
-        return summary with { Last = mark, Aftercare = care, InstalledAt = isGoodInstallation ? mark.ReportedAt : known?.InstalledAt };
+        var installedAt = isGoodInstallation ? mark.ReportedAt : known?.InstalledAt;
+        return summary with { Last = mark, Aftercare = care, InstalledAt = installedAt, Installed = installed };
     }
 
     // A run that failed on its way has not seen that repositories or configuration files are in order.

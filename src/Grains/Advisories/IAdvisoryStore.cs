@@ -20,4 +20,10 @@ public interface IPackageLists
 {
     /// <summary>Reads the texts of some lists, by their ids. One that is not there is left out.</summary>
     Task<IReadOnlyDictionary<string, string>> Read(IReadOnlyCollection<string> ids);
+
+    /// <summary>Says whether a list is there. If so, it stays for some days, whether a ledger names it or not.</summary>
+    Task<bool> Renew(string id);
+
+    /// <summary>Stores a list under the SHA-256 of its text. One that is there is renewed.</summary>
+    Task Add(string id, string text);
 }

@@ -75,7 +75,7 @@ internal sealed partial class NodeGrain
     private async Task RecordPatch(OperationRecord operation)
     {
         var known = Latest.Updates;
-        var updates = UpdateLedger.Take(known, operation);
+        var updates = UpdateLedger.Take(known, operation, Latest.Report?.Host?.BootedAt);
         if (ReferenceEquals(updates, known))
         {
             return;

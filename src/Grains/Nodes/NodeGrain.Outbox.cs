@@ -90,6 +90,11 @@ internal sealed partial class NodeGrain
             return new TakenReport(null);
         }
 
+        if (ReportedList.Of(entry.Job, report) is { } list)
+        {
+            report = report with { StandardOutput = await Keep(list, report.Id) };
+        }
+
         var taken = entry.Vm switch
         {
             _ when !NodeMachine.IsNews(before, report) => new TakenReport(null),

@@ -4,6 +4,7 @@ using NannyOrleans.Domain;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Metrics;
 using NannyOrleans.Domain.Nodes;
+using NannyOrleans.Grains.Advisories;
 using NannyOrleans.Grains.Clusters;
 using NannyOrleans.Grains.Guests;
 using NannyOrleans.Grains.History;
@@ -20,6 +21,7 @@ internal sealed partial class NodeGrain(
     [PersistentState("inventory")] IPersistentState<NodeInventory> reported,
     IMetricsHistory history,
     IAuditLog audit,
+    IPackageLists lists,
     PatchSettings settings,
     IOptions<NodeOptions> options,
     Instruments instruments,

@@ -1,3 +1,4 @@
+using NannyOrleans.Domain;
 using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Grains.Changes;
@@ -106,7 +107,14 @@ internal sealed class OperationGrain(
 
     public async Task TakeOutput(NodeKey node, JobOutput piece)
     {
-        if (await Get() is { } operation && !operation.Status.IsFinal() && operation.Cluster == node.Cluster && operation.Node == node.Node && live.Add(piece))
+        if (await Get() is not { } operation || operation.Status.IsFinal()
+            || operation.Cluster != node.Cluster || operation.Node != node.Node)
+        {
+            return;
+        }
+
+        var isHeldBack = operation is { Kind: OperationKind.Patch, Source: SourceName.Packages } && live.MayBeOfList(piece);
+        if (!isHeldBack && live.Add(piece))
         {
             Tell();
             changes.Say(new(ChangeKind.Output, operation.Cluster, operation.Id.Value));

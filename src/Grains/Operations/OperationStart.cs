@@ -114,6 +114,12 @@ public static class OperationStart
 
         var entry = order.At(id, target.Cluster, route.Value, script.Value, now);
         entry = entry with { Operation = entry.Operation with { CheckedWith = MachineSources.MarkOf(target.Access, order.Source) } };
+        var ledger = target.Guest is null ? target.Node.Patches : target.Guest.Patches;
+        if (order.Source is SourceName.Packages && ledger?.Installed?.KnownId() is { } list)
+        {
+            entry = entry with { Job = (PatchJob)entry.Job with { KnownPackages = list } };
+        }
+
         if (source.Value.HasStages && entry.Operation.Mode is PatchMode.Apply)
         {
             entry = entry with { Job = (PatchJob)entry.Job with { HasStages = true } };

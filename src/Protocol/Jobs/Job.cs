@@ -85,6 +85,13 @@ public abstract record PatchJob(JobId Id, int TimeoutSeconds, PatchMode Mode, IR
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? Manifests { get; init; }
 
+    /// <summary>
+    /// The SHA-256 of the list of installed packages that the server has; null for none. The script sends its list only when that has
+    /// another one. An older agent passes it over.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? KnownPackages { get; init; }
+
     /// <summary>Whether nobody waits for it: it gets what processor and disk others leave.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Gentle { get; init; }

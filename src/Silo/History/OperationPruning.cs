@@ -11,7 +11,7 @@ namespace NannyOrleans.Silo.History;
 /// </summary>
 internal sealed partial class OperationPruning(
     OperationHistory history, CampaignHistory campaigns, PendingUpdates updates, ComplianceHistory compliance, IGrainFactory grains,
-    SiloOptions options, Passes passes, ILogger<OperationPruning> logger) : RecurringService("pruning", passes)
+    PackageListPruning lists, SiloOptions options, Passes passes, ILogger<OperationPruning> logger) : RecurringService("pruning", passes)
 {
     /// <summary>Operations or campaigns of one transaction.</summary>
     public const int AtOnce = 200;
@@ -66,6 +66,7 @@ internal sealed partial class OperationPruning(
         Log.Pruned(logger, dropped);
         await ForgetEmptyBatches(Clock.GetUtcNow() - TimeSpan.FromDays(options.OperationDays));
         await grains.Alerting().ForgetRemovedTargets();
+        await lists.Prune(stopping);
     }
 
     private static partial class Log

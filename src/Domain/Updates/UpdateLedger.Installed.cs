@@ -1,0 +1,106 @@
+using NannyOrleans.Domain.Guests;
+using NannyOrleans.Domain.Operations;
+using NannyOrleans.Protocol.Inventories;
+using NannyOrleans.Protocol.Jobs;
+
+namespace NannyOrleans.Domain.Updates;
+
+// The lists of all installed packages.
+public static partial class UpdateLedger
+{
+    // Gives the known lists themselves when the operation says nothing about them.
+    private static InstalledLists? InstalledAfter(InstalledLists? known, OperationRecord ended, DateTimeOffset? bootedAt)
+    {
+        var lists = known;
+        if (ListFoundBy(ended) is { } id)
+        {
+            var at = ended.CompletedAt!.Value;
+            var seen = known?.Seen ?? [];
+            lists = new(seen is [.., var newest] && newest.Id == id ? seen : [.. seen, new(id, at)], at);
+
+            // A rollback may have begun, and failed on its way.
+            if (ended.Evidence is { Failed: [_, ..], NoRollback: not null, Snapshot: not null })
+            {
+                lists = lists with { ConfirmedAt = null };
+            }
+        }
+        else if (known is { ConfirmedAt: not null } && MayHaveOtherPackages(ended))
+        {
+            lists = known with { ConfirmedAt = null };
+        }
+
+        if (lists is not { Seen.Count: > 1 })
+        {
+            return lists;
+        }
+
+        var inEffect = RunsNoOldCode(ended) ? [lists.Seen[^1]] : StillInEffect(lists.Seen, bootedAt);
+        return inEffect.Count == lists.Seen.Count ? lists : lists with { Seen = inEffect };
+    }
+
+    // The list of an update that was undone is not the machine's. A restart of services asks no repository for origins.
+    private static string? ListFoundBy(OperationRecord ended)
+    {
+        var hasLasted = ended.Status is not OperationStatus.Interrupted && ended.Evidence is not { RolledBack: true };
+        return hasLasted && ended is { Kind: OperationKind.Patch, IsServiceRestart: false } ? ended.Findings?.InstalledList : null;
+    }
+
+    private static bool MayHaveOtherPackages(OperationRecord ended) => ended switch
+    {
+        { Kind: OperationKind.Rollback, Status: OperationStatus.Succeeded } or { Evidence.RolledBack: true } => true,
+        { IsServiceRestart: true } => false,
+        { Findings.IsListLost: true } => true,
+
+        // Of an end that was lost, not even the start may be known.
+        { Kind: OperationKind.Rollback } or { Mode: PatchMode.Apply } =>
+            ended.StartedAt is not null || ended.Status is OperationStatus.Interrupted or OperationStatus.Succeeded,
+        _ => false,
+    };
+
+    private static bool RunsNoOldCode(OperationRecord ended)
+    {
+        if (ended.Kind is OperationKind.Reboot)
+        {
+            return ended.Status is OperationStatus.Succeeded;
+        }
+
+        // Only its agent sees the old code of a Proxmox VE host, such as that of running VMs.
+        if (ended.IsOfHost || ended.Evidence is { RolledBack: true } || ended.Findings is not { Error: null, ServicesToRestart: [] } found)
+        {
+            return false;
+        }
+
+        var hasOwnKernel = ended.Type is not GuestType.Lxc;
+        return hasOwnKernel ? found.RebootRequired is false : found.RebootRequired is not true;
+    }
+
+    // Code that started under a list which goes for lack of room is taken for that of the oldest one. Its holes then stay open.
+    private static IReadOnlyList<ListSeen> StillInEffect(IReadOnlyList<ListSeen> seen, DateTimeOffset? bootedAt)
+    {
+        var replacedBeforeBoot = seen.Skip(1).TakeWhile(next => next.Since <= bootedAt).Count();
+        ListSeen[] sinceBoot = [.. seen.Skip(replacedBeforeBoot)];
+        if (sinceBoot.Length <= InstalledLists.MostKept)
+        {
+            return sinceBoot;
+        }
+
+        return [sinceBoot[0], .. sinceBoot.TakeLast(InstalledLists.MostKept - 1)];
+    }
+
+    // For an end that changes no other figure: a check of security updates, a restart, a rollback that has failed.
+    private static PatchState? WithOnlyInstalled(PatchState? known, InstalledLists? installed, OperationRecord ended)
+    {
+        if (known is null || ReferenceEquals(installed, known.Installed))
+        {
+            return null;
+        }
+
+        return known with
+        {
+            Installed = installed,
+            OldServices = ListFoundBy(ended) is null ? known.OldServices : ended.Findings!.ServicesToRestart,
+            Last = NextMark(MarkOf(known), ended),
+            Aftercare = known.Care,
+        };
+    }
+}
