@@ -14,10 +14,10 @@ public static partial class UpdateLedger
     private const string Unhealthy = "unhealthy";
 
     /// <summary>Takes an ended operation. Gives <paramref name="known"/> itself when that is no news, as for a repeated report.</summary>
-    /// <param name="known">The ledger.</param>
-    /// <param name="ended">The operation.</param>
-    /// <param name="bootedAt">When the machine last started, by its own clock; null when that is not known.</param>
-    public static MachineUpdates Take(MachineUpdates known, OperationRecord ended, DateTimeOffset? bootedAt = null)
+    public static MachineUpdates Take(MachineUpdates known, OperationRecord ended) => Take(known, ended, bootedAt: null);
+
+    /// <summary>The same for a machine whose agent says when it last started. No code from before that time runs.</summary>
+    public static MachineUpdates Take(MachineUpdates known, OperationRecord ended, DateTimeOffset? bootedAt)
     {
         // A rollback or restart is of the whole machine.
         string[] sources = [ended.Source];

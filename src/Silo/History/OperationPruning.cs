@@ -11,7 +11,8 @@ namespace NannyOrleans.Silo.History;
 /// </summary>
 internal sealed partial class OperationPruning(
     OperationHistory history, CampaignHistory campaigns, PendingUpdates updates, ComplianceHistory compliance, IGrainFactory grains,
-    PackageListPruning lists, SiloOptions options, Passes passes, ILogger<OperationPruning> logger) : RecurringService("pruning", passes)
+    SiloOptions options, Passes passes, ILogger<OperationPruning> logger, PackageListPruning? lists = null)
+    : RecurringService("pruning", passes)
 {
     /// <summary>Operations or campaigns of one transaction.</summary>
     public const int AtOnce = 200;
@@ -66,7 +67,10 @@ internal sealed partial class OperationPruning(
         Log.Pruned(logger, dropped);
         await ForgetEmptyBatches(Clock.GetUtcNow() - TimeSpan.FromDays(options.OperationDays));
         await grains.Alerting().ForgetRemovedTargets();
-        await lists.Prune(stopping);
+        if (lists is not null)
+        {
+            await lists.Prune(stopping);
+        }
     }
 
     private static partial class Log
