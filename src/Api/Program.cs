@@ -39,6 +39,7 @@ using NannyOrleans.Api.Telemetry;
 using NannyOrleans.Api.Topologies;
 using NannyOrleans.Api.Updates;
 using NannyOrleans.Api.Upgrades;
+using NannyOrleans.Api.Vulnerabilities;
 using NannyOrleans.Protocol;
 using NannyOrleans.Silo;
 using NannyOrleans.Silo.Audit;
@@ -172,6 +173,7 @@ static WebApplication Build(string[] args)
     audited.MapAgents();
     audited.MapMetrics();
     audited.MapClusters();
+    audited.MapInstalledPackages();
     audited.MapPatches();
     audited.MapUpdates();
     audited.MapBatches();

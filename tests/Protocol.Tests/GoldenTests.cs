@@ -43,6 +43,10 @@ public sealed class GoldenTests
         {
             Gentle = true,
         }),
+        ["job.patch-guest.known-packages.json"] = (typeof(Job), new PatchGuest(Id, 3600, new(100), PatchMode.DryRun, [], Script)
+        {
+            KnownPackages = new string('e', 64),
+        }),
         ["job.patch-host.json"] = (typeof(Job), new PatchHost(Id, 7200, PatchMode.DryRun, ["pve-kernel-*"], Script)),
         ["job.patch-vm.json"] = (typeof(Job), new PatchVm(Id, 3600, new(201), PatchMode.DryRun, [], Script with { Signer = ScriptSigner.Custom }) { WaitSeconds = 60 }),
         ["job.roll-back-guest.undoes.json"] = (typeof(Job), new RollBackGuest(Id, 900, new(201), "local:backup/x") { Undoes = Undone }),

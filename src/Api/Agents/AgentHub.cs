@@ -83,6 +83,7 @@ internal sealed partial class AgentHub(IGrainFactory grains, AgentConnections co
         {
             // Before the agent is answered: it says a final report again until then, so the cluster hears of it in the end.
             await TellCluster(caller, told);
+            await TellMachineInside(told);
         }
 
         Log.JobReported(logger, caller.Key, report.Id, report.Outcome);
@@ -142,6 +143,18 @@ internal sealed partial class AgentHub(IGrainFactory grains, AgentConnections co
         else
         {
             await caller.Cluster.RecordUpdates(taken);
+        }
+    }
+
+    private async Task TellMachineInside(TakenReport taken)
+    {
+        try
+        {
+            await grains.TellOfRollback(taken.Ended);
+        }
+        catch (Exception failure) when (Silo.OlderSilo.Answered(failure))
+        {
+            // Such a silo keeps no list of packages that could be wrong now.
         }
     }
 

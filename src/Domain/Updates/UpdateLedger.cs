@@ -6,7 +6,7 @@ namespace NannyOrleans.Domain.Updates;
 
 /// <summary>
 /// Decides what a machine lacks, since when, and which failure stays in sight, for each source by itself. Grains keep the summary
-/// (<see cref="Take"/>), and the history keeps a row for each update (<see cref="TakeList"/>). Neither decides anything.
+/// (<c>Take</c>), and the history keeps a row for each update (<see cref="TakeList"/>). Neither decides anything.
 /// </summary>
 public static partial class UpdateLedger
 {

@@ -92,7 +92,11 @@ public sealed record PackageQuery(string? Name)
 /// <summary>What a search for installed packages has found in a cluster.</summary>
 /// <param name="Found">Each package in each version, with the machines that have it.</param>
 /// <param name="Unknown">The machines whose packages are not known now. What they had last is among the found.</param>
-public sealed record PackageAnswers(IReadOnlyList<PackageAnswer> Found, IReadOnlyList<UnknownMachine> Unknown);
+public sealed record PackageAnswers(IReadOnlyList<PackageAnswer> Found, IReadOnlyList<UnknownMachine> Unknown)
+{
+    /// <summary>How many more pairs of a package and a machine there are than one answer holds.</summary>
+    public int LeftOut { get; init; }
+}
 
 /// <summary>One package in one version.</summary>
 /// <param name="Package">The package.</param>

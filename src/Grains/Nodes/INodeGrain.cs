@@ -59,6 +59,11 @@ public interface INodeGrain : IGrainWithStringKey
     [Alias("Inventory")]
     Task<NodeInventory> Inventory();
 
+    /// <summary>Takes that the VM of this machine was rolled back: its list of packages counts again after a check.</summary>
+    /// <returns>Its inventory, for its cluster.</returns>
+    [Alias("DoubtPackages")]
+    Task<NodeInventory> DoubtPackages();
+
     /// <summary>The samples in memory of a time, the oldest first.</summary>
     [AlwaysInterleave]
     [Alias("Samples")]

@@ -1,5 +1,7 @@
 using Microsoft.Extensions.Logging;
+using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Operations;
+using NannyOrleans.Domain.Updates;
 using NannyOrleans.Domain.Vulnerabilities;
 using NannyOrleans.Protocol.Ids;
 
@@ -8,6 +10,18 @@ namespace NannyOrleans.Grains.Nodes;
 // A list of installed packages is stored before anything names it. The report goes on without its text.
 internal sealed partial class NodeGrain
 {
+    public async Task<NodeInventory> DoubtPackages()
+    {
+        var doubted = UpdateLedger.AfterRollbackAround(Latest.Patches);
+        if (!ReferenceEquals(doubted, Latest.Patches))
+        {
+            latest = Latest with { Patches = doubted };
+            await reported.Replace(latest, this);
+        }
+
+        return Latest;
+    }
+
     // Gives the script's document as it is kept. When the database fails, the agent gets no answer and reports again.
     private async Task<string> Keep(ReportedList list, JobId job)
     {

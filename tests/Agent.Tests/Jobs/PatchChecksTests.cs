@@ -51,6 +51,17 @@ public sealed class PatchChecksTests
     }
 
     [Fact]
+    public void The_id_of_the_known_list_of_packages_reaches_the_script_only_as_a_hash()
+    {
+        var id = new string('a', 64);
+
+        Assert.Null(PatchChecks.Refusal(Good with { KnownPackages = id }));
+        Assert.Contains($"NANNY_PACKAGES_KNOWN={id}", PatchChecks.Command(Good with { KnownPackages = id }, isHost: true));
+        Assert.DoesNotContain(PatchChecks.Command(Good, isHost: true), word => word.StartsWith("NANNY_PACKAGES", StringComparison.Ordinal));
+        Assert.All(["", id[1..], $"{id[2..]} x"], wrong => Assert.NotNull(PatchChecks.Refusal(Good with { KnownPackages = wrong })));
+    }
+
+    [Fact]
     public void Services_are_restarted_by_variables_and_never_on_a_host()
     {
         var ofGuest = Good with { RestartServices = new(["db", "pg@*"]) };

@@ -68,6 +68,7 @@ public sealed class AccessTests(SharedServer shared)
         ["POST /api/patches"] = "operate",
         ["GET /api/patches"] = "view",
         ["GET /api/applications"] = "view",
+        ["GET /api/installed-packages"] = "view",
         ["GET /api/updates"] = "view",
         ["GET /api/updates/packages"] = "view",
         ["GET /api/patches/{id}"] = "view",

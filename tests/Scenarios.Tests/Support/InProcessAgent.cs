@@ -121,5 +121,7 @@ internal sealed class InProcessAgent(InProcessFleet fleet, NodeKey key, PlayedHo
         {
             await Cluster.RecordUpdates(taken);
         }
+
+        await fleet.Grains.TellOfRollback(taken?.Ended);
     }
 }

@@ -174,6 +174,8 @@ internal static partial class Stored
         {
             ServicesToRestart = ["nginx.service"],
             ServicesRestarted = ["cron"],
+            InstalledList = new string('e', 64),
+            IsListLost = true,
             ServicesRestartable = ["nginx"],
             ServicesFailed = ["shop"],
             Gaps = [new("no-security-archive", "Add it.")],
@@ -203,6 +205,7 @@ internal static partial class Stored
         NewConfigFiles = ["/etc/shop.conf.dpkg-dist"],
         System = new("debian", "13"),
         SourcesSeen = ["compose"],
+        Installed = new([new(new string('d', 64), Noon.AddDays(-1)), new(new string('e', 64), Noon)], Noon),
     };
 
     private static readonly PatchState[] OtherSources =
