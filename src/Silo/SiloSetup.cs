@@ -196,6 +196,7 @@ public static class SiloSetup
         services.AddSingleton<ComplianceHistory>();
         services.AddSingleton<IComplianceHistory>(provider => provider.GetRequiredService<ComplianceHistory>());
         services.AddSingleton<IAlertLog, AlertLog>();
+        services.AddSingleton<AdvisoryCache>();
         services.AddSingleton<IMessageSender, MessageSender>();
         services.AddSingleton<RefusedMessages>();
         services.AddHostedService(provider => provider.GetRequiredService<RefusedMessages>());

@@ -1,5 +1,6 @@
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Verdicts;
+using NannyOrleans.Domain.Vulnerabilities;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Metrics;
@@ -80,9 +81,10 @@ public static class TopologyView
     /// <param name="agents">The agents inside the cluster's VMs.</param>
     /// <param name="freshness">What of it stands for the present.</param>
     /// <param name="access">The guest settings; null where there are none.</param>
+    /// <param name="holes">The advisories; null while they are off.</param>
     public static NodeView Node(
         ClusterId cluster, ClusterIndex index, Member member, IReadOnlyDictionary<Vmid, AgentId> agents, Freshness freshness,
-        IViewAccess? access = null)
+        IViewAccess? access = null, HoleMatcher? holes = null)
     {
         var known = index.Known.GetValueOrDefault(member.Node) ?? NodeKnown.Nothing;
         var metrics = freshness.Measured ? known.Metrics : null;
@@ -131,9 +133,9 @@ public static class TopologyView
         };
         var name = index.Stored.Name ?? cluster.Value;
         var judged = guests?.Select(guest => WithAccess(guest, access?.Of(cluster, name, node, guest)))
-            .Select(guest => ViewVerdicts.Judge(guest, freshness.Hour, index.UpdatesStandFor));
+            .Select(guest => ViewVerdicts.Judge(guest, freshness.Hour, index.UpdatesStandFor, holes));
         node = node with { Guests = judged?.ToArray(), Access = cluster.IsMachine ? access?.Of(cluster, name, node, guest: null) : null };
-        return ViewVerdicts.Judge(node, cluster.IsMachine, freshness.Hour, index.UpdatesStandFor);
+        return ViewVerdicts.Judge(node, cluster.IsMachine, freshness.Hour, index.UpdatesStandFor, holes);
     }
 
     /// <summary>A machine outside Proxmox VE as shown.</summary>
@@ -296,8 +298,11 @@ public readonly record struct Freshness(bool Online, bool Measured, string? Gues
             : known.Inventory?.GuestsAt < known.Inventory?.ReceivedAt ? "its host could not list its guests"
             : known.IsOld(known.Inventory?.GuestsAt, now) ? "its host has not listed its guests lately"
             : null;
-        return new(online, online && known.IsMeasured(now), stale, new DateTimeOffset(now.Year, now.Month, now.Day, now.Hour, 0, 0, now.Offset));
+        return new(online, online && known.IsMeasured(now), stale, HourOf(now));
     }
+
+    /// <summary>The start of the hour, by which views judge what is old.</summary>
+    public static DateTimeOffset HourOf(DateTimeOffset now) => new(now.Year, now.Month, now.Day, now.Hour, 0, 0, now.Offset);
 
     /// <summary>Whether a guest is gone for so long that it is not shown any more.</summary>
     public bool IsForgotten(PlacedGuest guest) => guest.IsForgotten(Hour);

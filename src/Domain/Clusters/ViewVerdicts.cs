@@ -3,6 +3,7 @@ using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Releases;
 using NannyOrleans.Domain.Updates;
 using NannyOrleans.Domain.Verdicts;
+using NannyOrleans.Domain.Vulnerabilities;
 using NannyOrleans.Protocol.Inventories;
 
 namespace NannyOrleans.Domain.Clusters;
@@ -21,7 +22,8 @@ public static class ViewVerdicts
     /// <param name="isMachine">True outside Proxmox VE.</param>
     /// <param name="now">The server's clock.</param>
     /// <param name="standsFor">For how long what a check has seen stands.</param>
-    public static NodeView Judge(NodeView node, bool isMachine, DateTimeOffset now, TimeSpan standsFor)
+    /// <param name="holes">The advisories; null while they are off.</param>
+    public static NodeView Judge(NodeView node, bool isMachine, DateTimeOffset now, TimeSpan standsFor, HoleMatcher? holes = null)
     {
         if (UpdateStatuses.Of(node, now, standsFor) is not { } found)
         {
@@ -39,8 +41,10 @@ public static class ViewVerdicts
         };
         var pveVersion = isMachine ? null : node.PveVersion ?? string.Empty;
         var release = SystemSeen.ReleaseOf(node.Host, pveVersion, node.Patches?.System);
-        var facts = new MachineFacts(packages, RestartOf(node, isMachine, now, standsFor), release, node.PaidSupportUntil)
+        var restart = RestartOf(node, isMachine, now, standsFor);
+        var facts = new MachineFacts(packages, restart, release, node.PaidSupportUntil)
         {
+            Holes = holes?.Of(new ViewHoles(now, standsFor).Of(node, restart), now),
             Applications = ViewApplications.Of(node, isMachine, now, standsFor).Facts(),
         };
         var judged = Standing.Of(facts, DateOnly.FromDateTime(now.UtcDateTime));
@@ -51,7 +55,8 @@ public static class ViewVerdicts
     /// <param name="guest">The guest.</param>
     /// <param name="now">The server's clock.</param>
     /// <param name="standsFor">For how long what a check has seen stands.</param>
-    public static GuestView Judge(GuestView guest, DateTimeOffset now, TimeSpan standsFor)
+    /// <param name="holes">The advisories; null while they are off.</param>
+    public static GuestView Judge(GuestView guest, DateTimeOffset now, TimeSpan standsFor, HoleMatcher? holes = null)
     {
         if (UpdateStatuses.Of(guest, now, standsFor) is not { } found)
         {
@@ -69,8 +74,10 @@ public static class ViewVerdicts
             Gaps = guest.Patches?.Gaps ?? [],
         };
         var release = SystemSeen.ReleaseOf(guest.Seen, guest.Patches?.System);
-        var facts = new MachineFacts(packages, RestartOf(guest, now, standsFor), release, guest.PaidSupportUntil)
+        var restart = RestartOf(guest, now, standsFor);
+        var facts = new MachineFacts(packages, restart, release, guest.PaidSupportUntil)
         {
+            Holes = holes?.Of(new ViewHoles(now, standsFor).Of(guest, restart), now),
             Applications = ViewApplications.Of(guest, now, standsFor).Facts(),
         };
         var judged = Standing.Of(facts, DateOnly.FromDateTime(now.UtcDateTime));
@@ -104,7 +111,7 @@ public static class ViewVerdicts
     private static UpdateStatus Honest(UpdateStatus found, Standing judged) =>
         found is UpdateStatus.UpToDate && judged.IsCutOff ? UpdateStatus.Unknown : found;
 
-    private static RestartFacts RestartOf(NodeView node, bool isMachine, DateTimeOffset now, TimeSpan standsFor)
+    internal static RestartFacts RestartOf(NodeView node, bool isMachine, DateTimeOffset now, TimeSpan standsFor)
     {
         var host = node.Host;
         var check = StillTrue(node.Patches, host?.BootedAt, now, standsFor);
@@ -122,7 +129,7 @@ public static class ViewVerdicts
         };
     }
 
-    private static RestartFacts RestartOf(GuestView guest, DateTimeOffset now, TimeSpan standsFor)
+    internal static RestartFacts RestartOf(GuestView guest, DateTimeOffset now, TimeSpan standsFor)
     {
         bool? runs = guest.Status switch
         {

@@ -1,4 +1,5 @@
 using NannyOrleans.Domain.Releases;
+using NannyOrleans.Domain.Vulnerabilities;
 using NannyOrleans.Protocol.Inventories;
 
 namespace NannyOrleans.Domain.Verdicts;
@@ -12,6 +13,9 @@ public sealed record MachineFacts(PackageFacts Packages, RestartFacts Restart, R
 {
     /// <summary>Its images and applications.</summary>
     public ApplicationFacts Applications { get; init; } = ApplicationFacts.NotLookedFor;
+
+    /// <summary>Its open holes; null while advisories are off.</summary>
+    public MachineHoles? Holes { get; init; }
 
     /// <summary>The last day with updates, paid or not; null when none is known.</summary>
     public DateOnly? LastDayOn(DateOnly today)

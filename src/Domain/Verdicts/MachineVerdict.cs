@@ -24,12 +24,17 @@ public static class MachineVerdict
         return new(OfPackages(facts.Packages, release), OfRestart(facts.Restart), release)
         {
             Applications = ApplicationVerdict.Of(facts.Applications),
+            Vulnerabilities = VulnerabilityVerdict.Of(facts.Holes),
         };
     }
 
     /// <summary>The facets of a guest that nobody can look into, or is allowed to.</summary>
     public static Facets NotCovered(string summary, string reason) =>
-        new(new(FacetState.Unknown, FacetCode.NotCovered, summary, reason), NotLookedAt, NotLookedAt) { Applications = NotLookedAt };
+        new(new(FacetState.Unknown, FacetCode.NotCovered, summary, reason), NotLookedAt, NotLookedAt)
+        {
+            Applications = NotLookedAt,
+            Vulnerabilities = NotLookedAt,
+        };
 
     private static Facet OfPackages(PackageFacts facts, Facet release)
     {
@@ -74,7 +79,8 @@ public static class MachineVerdict
         return facts.Security > 0 ? $"{words}, {facts.Security} for security" : words;
     }
 
-    private static Facet OfRestart(RestartFacts facts)
+    /// <summary>Judges whether what is installed also runs.</summary>
+    internal static Facet OfRestart(RestartFacts facts)
     {
         if (facts.Runs is false)
         {

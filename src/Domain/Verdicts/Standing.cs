@@ -55,6 +55,7 @@ public sealed record Standing(Facets Facets)
         OldSince = facts.Restart.OldSince,
         Gaps = facts.Packages.Gaps is [] ? null : [.. facts.Packages.Gaps.Select(gap => gap.Code)],
         ApplicationsUnknown = ApplicationVerdict.WhyUnknown(facts.Applications),
+        Holes = facts.Holes?.Counts,
         ApplicationsRemark = ApplicationVerdict.Remark(facts.Applications),
     };
 }

@@ -51,6 +51,7 @@ internal sealed partial class ClusterGrain
     private async Task GatherWithAccess()
     {
         await Gather();
+        await KnowHoles();
         await KnowAccess();
     }
 

@@ -1,17 +1,173 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 using NannyOrleans.Domain.Clusters;
+using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Vulnerabilities;
+using NannyOrleans.Grains.Advisories;
+using NannyOrleans.Grains.Changes;
+using NannyOrleans.Protocol.Ids;
 
 namespace NannyOrleans.Grains.Clusters;
 
+// Keeps in memory what the holes of its machines follow from. Who reads a view waits a while for it; reports do not.
 internal sealed partial class ClusterGrain
 {
-    public Task AdvisoriesChanged() => Task.CompletedTask;
+    private static readonly MachineHoles WithoutAdvisories = MachineHoles.Unknown(
+        new(DoubtKind.NoData, "Advisories are off. An administrator can switch on their download, or import them."));
 
-    public Task<ClusterHoles> SumHoles(IReadOnlyList<MachineLink> machines) => throw new NotImplementedException();
+    private Task matching = Task.CompletedTask;
+    private long bookChanges = 1;
+    private long bookRead;
+    private long bookReadAt;
+    private long? matchingFailedAt;
+    private (object? Guests, InstalledLists?[] Nodes) matchedLedgers = (null, []);
 
-    public Task<IReadOnlyList<MachineHoleList>> ListHoles(HoleQuery query, IReadOnlyList<MachineLink> machines) => throw new NotImplementedException();
+    private AdvisoryCache Advisories => ServiceProvider.GetRequiredService<AdvisoryCache>();
 
-    public Task<CveAnswers> FindCve(CveQuery query, IReadOnlyList<MachineLink> machines) => throw new NotImplementedException();
+    private DateTimeOffset Hour => Freshness.HourOf(clock.GetUtcNow());
 
-    public Task<PackageAnswers> FindPackages(PackageQuery query, IReadOnlyList<MachineLink> machines) => throw new NotImplementedException();
+    private IEnumerable<InstalledLists?> ListsOfNodes =>
+        index.Stored.Nodes.Select(member => index.Known.GetValueOrDefault(member.Node)?.Inventory?.Patches?.Installed);
+
+    private bool IsBookOld => bookRead != bookChanges || clock.GetElapsedTime(bookReadAt) > SettingsStandFor;
+
+    private bool AreListsOld => shown.Holes?.Book is not null
+        && !(ReferenceEquals(matchedLedgers.Guests, index.Stored.Guests) && matchedLedgers.Nodes.SequenceEqual(ListsOfNodes));
+
+    public Task AdvisoriesChanged()
+    {
+        bookChanges++;
+        matchingFailedAt = null;
+        changes.Say(new(ChangeKind.Cluster, Id));
+        return Task.CompletedTask;
+    }
+
+    public async Task<ClusterHoles> SumHoles(IReadOnlyList<MachineLink> machines) => HoleSums.Of(await Matched(machines, ids: null));
+
+    public async Task<IReadOnlyList<MachineHoleList>> ListHoles(HoleQuery query, IReadOnlyList<MachineLink> machines)
+    {
+        var matched = await Matched(machines, query.AgentIds);
+        return shown.Holes is null ? [] : [.. matched.Select(machine => HoleSums.ListOf(machine.Name, machine.Holes, query.WithoutFix))];
+    }
+
+    public async Task<CveAnswers> FindCve(CveQuery query, IReadOnlyList<MachineLink> machines)
+    {
+        var matched = await Matched(machines, ids: null);
+        return new CveSearch(query, shown.Holes?.Data ?? new([])).Of(matched);
+    }
+
+    public async Task<PackageAnswers> FindPackages(PackageQuery query, IReadOnlyList<MachineLink> machines)
+    {
+        var wanted = await Code(machines, query.AgentIds);
+        var ids = wanted.Select(machine => machine.Code.Lists?.Seen[^1].Id).OfType<string>().Distinct();
+        return await Task.Run(async () => PackageSearch.Find(query, wanted, (await Advisories.Lists(ids)).ToDictionary(list => list.Id)));
+    }
+
+    private async Task<(MachineName Name, MachineCode Code)[]> Code(IReadOnlyList<MachineLink> links, IReadOnlyList<string>? ids)
+    {
+        await GatherWithAccess();
+        machines = links;
+        return [.. new ViewHoles(Hour, index.UpdatesStandFor).All(Id, Shown().Views, ids)];
+    }
+
+    private async Task<(MachineName Name, MachineHoles Holes)[]> Matched(IReadOnlyList<MachineLink> links, IReadOnlyList<string>? ids)
+    {
+        var all = await Code(links, ids);
+        var hour = Hour;
+        return [.. all.Select(machine => (machine.Name, shown.Holes?.Of(machine.Code, hour) ?? WithoutAdvisories))];
+    }
+
+    /// <summary>Brings the views' holes up to date. What takes long goes on, and is shown as unknown until then. It never throws.</summary>
+    private async Task KnowHoles()
+    {
+        // A read that is under way may have begun before the change.
+        for (var reads = 0; reads < 3 && (IsBookOld || AreListsOld); reads++)
+        {
+            if (matchingFailedAt is { } failedAt && clock.GetElapsedTime(failedAt) < ReadSettingsAgainAfter)
+            {
+                return;
+            }
+
+            if (matching.IsCompleted)
+            {
+                matching = ReadHoles();
+            }
+
+            try
+            {
+                await matching.WaitAsync(FirstReadLimit, clock);
+            }
+            catch (TimeoutException)
+            {
+                _ = SayWhenMatched();
+                return;
+            }
+        }
+    }
+
+    private async Task SayWhenMatched()
+    {
+        await matching;
+        changes.Say(new(ChangeKind.Cluster, Id));
+    }
+
+    private async Task ReadHoles()
+    {
+        var number = bookChanges;
+        var readsBook = IsBookOld;
+        try
+        {
+            var book = shown.Holes?.Book;
+            if (readsBook)
+            {
+                book = await GrainFactory.GetGrain<IAdvisoriesGrain>(0).Book().WaitAsync(FirstReadLimit, clock);
+            }
+
+            shown.Holes = book is { IsOn: true } ? shown.Holes ?? HoleMatcher.Unread() : null;
+            if (book is { IsOn: true })
+            {
+                shown.Holes = await MatcherOf(book);
+            }
+
+            matchingFailedAt = null;
+            if (readsBook)
+            {
+                (bookRead, bookReadAt) = (number, clock.GetTimestamp());
+            }
+        }
+        catch (Exception failure)
+        {
+            LogAdvisoriesNotRead(logger, Id, failure.Message);
+            matchingFailedAt = clock.GetTimestamp();
+            if (shown.Holes is null && bookRead != bookChanges)
+            {
+                shown.Holes = HoleMatcher.Unread(); // they may be on
+            }
+        }
+    }
+
+    private async Task<HoleMatcher> MatcherOf(AdvisoryBook book)
+    {
+        var ledgers = (index.Stored.Guests, Nodes: ListsOfNodes.ToArray());
+        var ids = ledgers.Guests.Select(note => note.Patches?.Installed).Concat(ledgers.Nodes)
+            .SelectMany(installed => installed?.Seen ?? []).Select(list => list.Id).ToHashSet();
+        var before = shown.Holes;
+        var matcher = before?.Book?.Revision == book.Revision ? before : new(book, await Advisories.DataOf(book));
+        if (ids.Count != matcher.Lists.Count || !ids.All(matcher.Lists.ContainsKey))
+        {
+            var known = matcher.Lists;
+            matcher.Lists = await Task.Run(async () =>
+            {
+                var added = await Advisories.Lists(ids.Where(id => !known.ContainsKey(id)));
+                await Advisories.Complete(matcher.Data, book, added);
+                return known.Values.Where(list => ids.Contains(list.Id)).Concat(added).ToDictionary(list => list.Id);
+            });
+        }
+
+        matchedLedgers = ledgers;
+        return matcher;
+    }
+
+    [LoggerMessage(1210, LogLevel.Warning, "Cluster {Cluster}: advisories or lists of packages can't be read: {Reason}")]
+    private static partial void LogAdvisoriesNotRead(ILogger logger, ClusterId cluster, string reason);
 }

@@ -42,9 +42,7 @@ internal sealed partial class ClusterGrain
         machines = links;
 
         // The hour, as for the facet: both turn old at the same moment.
-        var now = clock.GetUtcNow();
-        var hour = new DateTimeOffset(now.Year, now.Month, now.Day, now.Hour, 0, 0, now.Offset);
-        return new(Id, Shown().Views, hour, index.UpdatesStandFor);
+        return new(Id, Shown().Views, Hour, index.UpdatesStandFor);
     }
 
     // With a node's own reports: so they are spread as those are, and a silent node is asked nothing. Nobody waits: a node that has its

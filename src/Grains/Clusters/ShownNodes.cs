@@ -1,5 +1,6 @@
 using NannyOrleans.Domain.Agents;
 using NannyOrleans.Domain.Clusters;
+using NannyOrleans.Domain.Vulnerabilities;
 using NannyOrleans.Protocol.Ids;
 
 namespace NannyOrleans.Grains.Clusters;
@@ -16,6 +17,9 @@ internal sealed class ShownNodes
 
     /// <summary>The guest settings; null where there are none, and while they are not known.</summary>
     public IViewAccess? Access { get; set; }
+
+    /// <summary>The advisories; null while they are off.</summary>
+    public HoleMatcher? Holes { get; set; } = HoleMatcher.Unread();
 
     /// <summary>All nodes, and the rows of hosts and guests.</summary>
     public (IReadOnlyList<NodeView> Views, IEnumerable<AgentRow> Rows) Of(ClusterId cluster, ClusterIndex index, IReadOnlyList<MachineLink> machines, DateTimeOffset now)
@@ -46,10 +50,11 @@ internal sealed class ShownNodes
         {
             Disputed = index.Stored.Disputed,
             Access = Access,
+            Holes = (Holes, Holes?.Lists),
         };
         if (!kept.TryGetValue(member.Node, out var known) || !known.From.IsSame(from))
         {
-            var view = TopologyView.Node(cluster, index, member, agents, from.Freshness, Access);
+            var view = TopologyView.Node(cluster, index, member, agents, from.Freshness, Access, Holes);
             kept[member.Node] = known = new(from, view, index.Stored.Name ?? cluster.Value);
         }
 
@@ -93,9 +98,11 @@ internal sealed class ShownNodes
 
         public IViewAccess? Access { get; init; }
 
+        public (HoleMatcher? Matcher, object? Lists) Holes { get; init; }
+
         public bool IsSame(Source other) =>
             ReferenceEquals(Member, other.Member) && ReferenceEquals(Notes, other.Notes) && Name == other.Name && ReferenceEquals(Known, other.Known)
             && ReferenceEquals(Guests, other.Guests) && ReferenceEquals(Agents, other.Agents) && Freshness == other.Freshness
-            && ReferenceEquals(Disputed, other.Disputed) && ReferenceEquals(Access, other.Access);
+            && ReferenceEquals(Disputed, other.Disputed) && ReferenceEquals(Access, other.Access) && Holes == other.Holes;
     }
 }

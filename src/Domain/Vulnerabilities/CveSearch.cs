@@ -1,0 +1,122 @@
+using NannyOrleans.Domain.Guests;
+
+namespace NannyOrleans.Domain.Vulnerabilities;
+
+/// <summary>Says how machines stand with one number. "Not affected" needs a feed that speaks for the packages that it is about.</summary>
+/// <param name="query">The number.</param>
+/// <param name="data">The advisories.</param>
+public sealed class CveSearch(CveQuery query, AdvisoryData data)
+{
+    private const int MostNames = 5;
+
+    private static readonly char[] Digits = [.. "0123456789"];
+
+    // Names under which others ship what the distributions have as a source package of its own.
+    private static readonly Dictionary<string, string> ShippedIn = new() { ["runc"] = "containerd", ["moby"] = "docker" };
+
+    private readonly Dictionary<string, bool> related = [];
+    private readonly bool isOfKernel = query.Sources?.Any(Kernels.IsSource) is true;
+
+    /// <summary>Answers for all machines, alike ones together.</summary>
+    public CveAnswers Of(IEnumerable<(MachineName Name, MachineHoles Holes)> machines)
+    {
+        var answers = new Dictionary<string, (CveAnswer Answer, List<MachineName> Machines)>();
+        var notAffected = 0;
+        foreach (var (name, holes) in machines)
+        {
+            if (AnswerOf(holes) is not { } answer)
+            {
+                notAffected++;
+                continue;
+            }
+
+            var key = answer.Reason ?? string.Join('\n', answer.Holes.Select(KeyOf));
+            answers.TryAdd(key, (answer, []));
+            answers[key].Machines.Add(name);
+        }
+
+        var all = answers.Values.Select(alike => alike.Answer with { Machines = alike.Machines });
+        return new([.. all.OrderBy(answer => answer.State)], notAffected);
+    }
+
+    private static string KeyOf(Hole hole) =>
+        $"{hole.Source} {hole.Installed} {hole.Fixed} {hole.State} {hole.Accepted?.Id} {string.Join(' ', hole.Packages)}";
+
+    private static string[] WordsOf(string name) =>
+        [.. name.Split('-', '.').Select(word => word.TrimEnd(Digits)).Where(word => word is not ("" or "io"))];
+
+    private static CveAnswer NotCovered(string reason) => new(HoleState.NotCovered, [], reason, []);
+
+    // Null: not affected.
+    private CveAnswer? AnswerOf(MachineHoles machine)
+    {
+        Hole[] open = [.. machine.Sets.Select(set => set.Find(query.Cve)).OfType<Hole>()];
+        if (open is not [])
+        {
+            return new(open.Min(hole => hole.State), open, null, []);
+        }
+
+        if (machine.Doubt is { } doubt)
+        {
+            return new(doubt.Kind is DoubtKind.NotCovered ? HoleState.NotCovered : HoleState.Unknown, [], doubt.Reason, []);
+        }
+
+        if (machine.Cover?.Key is not { } release)
+        {
+            return NotCovered("Its repositories name only vulnerabilities that a pending update fixes. No such update names this one.");
+        }
+
+        if (query.Sources is null)
+        {
+            var reason = "No distribution's advisories have this number. It may be too new, or of software that they do not ship.";
+            return new(HoleState.Unknown, [], reason, []);
+        }
+
+        var others = machine.Uncovered.Where(IsRelated).ToArray();
+        if (others is not [])
+        {
+            var names = string.Join(", ", others.Select(package => package.Name).Take(MostNames));
+            return NotCovered($"It may be in {names}. That is not the distribution's build, so ask its makers.");
+        }
+
+        if (machine.Code!.Current.System.Family is PlatformFamily.Alpine && Unnamed(machine.Code, release) is { } source)
+        {
+            return NotCovered($"Alpine names only vulnerabilities that it has fixed. It names no fix of this one in {source}.");
+        }
+
+        var sources = query.Sources.Where(name => !Kernels.IsSource(name) && data.Names(release, name, query.Cve));
+        if (machine.RunsUnlistedCode && sources.Any(name => machine.Code.Current.Packages.Any(package => package.Source == name)))
+        {
+            return new(HoleState.Unknown, [], "The fix is installed. But old code runs, and its versions are not known. Restart it.", []);
+        }
+
+        return null;
+    }
+
+    private string? Unnamed(InstalledCode code, string release)
+    {
+        if (isOfKernel)
+        {
+            return code.Kernel is { } kernel && !data.Names(release, kernel.Source, query.Cve) ? kernel.Source : null;
+        }
+
+        var sources = code.Current.Packages.Select(package => package.Source).Where(IsRelated).Distinct().ToArray();
+        return sources.Any(source => data.Names(release, source, query.Cve)) ? null : sources.FirstOrDefault();
+    }
+
+    private bool IsRelated(InstalledPackage package) =>
+        package.Kernel is not null ? isOfKernel : !isOfKernel && (IsRelated(package.Source) || IsRelated(package.Name));
+
+    // Others give their builds longer names: pve-qemu-kvm has qemu, lxc-pve has lxc, docker-ce has docker.io.
+    private bool IsRelated(string name)
+    {
+        if (!related.TryGetValue(name, out var isRelated))
+        {
+            var words = WordsOf(name);
+            var sources = query.Sources!.Concat(query.Sources!.Select(ShippedIn.GetValueOrDefault).OfType<string>());
+            related[name] = isRelated = sources.Any(source => source == name || (WordsOf(source) is [_, ..] own && own.All(words.Contains)));
+        }
+
+        return isRelated;
+    }
+}

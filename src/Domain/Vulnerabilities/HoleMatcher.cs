@@ -1,0 +1,87 @@
+namespace NannyOrleans.Domain.Vulnerabilities;
+
+/// <summary>
+/// Matches the machines of one cluster against one <see cref="AdvisoryBook"/>. Views are made far more often than packages change, so it
+/// keeps each machine's answer until what that follows from is different.
+/// </summary>
+/// <param name="book">The feeds and acceptances; null when they could not be read.</param>
+/// <param name="data">The advisories of those feeds.</param>
+public sealed class HoleMatcher(AdvisoryBook? book, AdvisoryData data)
+{
+    private static readonly MachineHoles NotRead = MachineHoles.Unknown(
+        new(DoubtKind.NoData, "The advisories are not read yet. If this stays so, look at the server's log."));
+
+    private readonly Dictionary<string, Kept> kept = [];
+    private readonly Dictionary<PackageSystem, ReleaseCover> covers = [];
+    private readonly ILookup<string?, AcceptedRisk> accepted = (book?.Accepted ?? []).ToLookup(risk => risk.AgentId);
+    private DateTimeOffset keptHour;
+
+    /// <summary>The book.</summary>
+    public AdvisoryBook? Book => book;
+
+    /// <summary>The advisories.</summary>
+    public AdvisoryData Data => data;
+
+    /// <summary>The lists of the machines, by their ids. It is replaced, never changed, and their advisories are in the data.</summary>
+    public IReadOnlyDictionary<string, PackageList> Lists { get; set; } = new Dictionary<string, PackageList>();
+
+    /// <summary>The one for a book that may be on and has not been read. It knows no machine's holes.</summary>
+    public static HoleMatcher Unread() => new(book: null, new([]));
+
+    /// <summary>The holes of a machine.</summary>
+    /// <param name="machine">The machine.</param>
+    /// <param name="hour">The start of the hour. An acceptance stops counting at the start of the hour in which it ends.</param>
+    public MachineHoles Of(MachineCode machine, DateTimeOffset hour)
+    {
+        if (book is null)
+        {
+            return NotRead;
+        }
+
+        if (hour != keptHour)
+        {
+            Advance(hour);
+        }
+
+        var loaded = machine.Lists?.Seen.Count(seen => Lists.ContainsKey(seen.Id)) ?? 0;
+        if (kept.TryGetValue(machine.Id, out var known) && known.Loaded == loaded && AreAlike(known.Machine, machine))
+        {
+            return known.Holes;
+        }
+
+        AcceptedRisk[] risks = [.. accepted[null].Concat(accepted[machine.Id]).Where(risk => Counts(risk, hour))];
+        var holes = MachineHoles.Of(machine, Lists, CoverOf, data, risks);
+        kept[machine.Id] = new(machine, loaded, holes);
+        return holes;
+    }
+
+    private static bool Counts(AcceptedRisk risk, DateTimeOffset hour) => risk.Until >= hour.AddHours(1);
+
+    // Each check confirms its list, which changes no hole.
+    private static bool AreAlike(MachineCode one, MachineCode other) =>
+        one == other || (one with { Lists = null } == other with { Lists = null } && (one.Lists?.Seen ?? []).SequenceEqual(other.Lists?.Seen ?? []));
+
+    private void Advance(DateTimeOffset hour)
+    {
+        var hasChanged = book!.Accepted.Any(risk => Counts(risk, hour) != Counts(risk, keptHour))
+            || covers.Any(cover => cover.Value != ReleaseCover.Of(cover.Key, book, hour));
+        keptHour = hour;
+        if (hasChanged)
+        {
+            kept.Clear();
+            covers.Clear();
+        }
+    }
+
+    private ReleaseCover CoverOf(PackageSystem system)
+    {
+        if (!covers.TryGetValue(system, out var cover))
+        {
+            covers[system] = cover = ReleaseCover.Of(system, book!, keptHour);
+        }
+
+        return cover;
+    }
+
+    private sealed record Kept(MachineCode Machine, int Loaded, MachineHoles Holes);
+}

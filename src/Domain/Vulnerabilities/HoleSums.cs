@@ -1,0 +1,39 @@
+namespace NannyOrleans.Domain.Vulnerabilities;
+
+/// <summary>Puts the holes of many machines together.</summary>
+public static class HoleSums
+{
+    /// <summary>Sums the machines of a cluster.</summary>
+    public static ClusterHoles Of(IReadOnlyList<(MachineName Name, MachineHoles Holes)> machines)
+    {
+        var having = machines
+            .SelectMany(machine => machine.Holes.Sets, (machine, set) => (machine.Name, machine.Holes, Set: set))
+            .GroupBy(found => (Release: found.Holes.Cover!.Name, found.Holes.Code!.Current.System.Family, found.Set), found => found.Name)
+            .ToArray();
+        var groups = having.Where(alike => alike.Key.Set.Notable is not [])
+            .Select(alike => new HoleGroup(alike.Key.Release, alike.Key.Family, alike.Key.Set.Notable, [.. alike]));
+        var unfixed = having.Where(alike => alike.Key.Set.Holes.Length > alike.Key.Set.Notable.Length)
+            .GroupBy(alike => (alike.Key.Release, alike.Key.Set.Holes[0].Source))
+            .Select(source => new UnfixedSource(
+                source.Key.Release,
+                source.Key.Source,
+                [.. source.SelectMany(alike => alike.Key.Set.Holes).Where(IsQuiet).Select(hole => hole.Cve).Distinct()],
+                source.SelectMany(alike => alike).DistinctBy(machine => machine.AgentId).Count()));
+        var unknown = machines.Where(machine => machine.Holes.Doubt is not null)
+            .Select(machine => new UnknownMachine(machine.Name, machine.Holes.Doubt!.Reason));
+        return new([.. groups], [.. unknown], machines.Count)
+        {
+            Unfixed = [.. unfixed],
+            PartlyCovered = machines.Count(machine => machine.Holes.Counts.NotCovered > 0),
+        };
+    }
+
+    /// <summary>Lists the holes of one machine.</summary>
+    public static MachineHoleList ListOf(MachineName name, MachineHoles holes, bool withoutFix) =>
+        new(name, holes.Counts, holes.List(withoutFix))
+        {
+            NotCovered = withoutFix ? [.. holes.Uncovered.Select(package => package.Name)] : [],
+        };
+
+    private static bool IsQuiet(Hole hole) => hole is { ExploitedSince: null, Accepted: null };
+}

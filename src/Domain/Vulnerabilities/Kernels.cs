@@ -1,0 +1,58 @@
+namespace NannyOrleans.Domain.Vulnerabilities;
+
+/// <summary>Tells the packages of kernels from all others. Only the kernel that runs has holes that count.</summary>
+internal static class Kernels
+{
+    private const int MostNames = 20;
+
+    private static readonly string[] Parts = ["-image", "-headers-", "-modules-", "-tools-", "-libc-dev", "-buildinfo-", "-source-"];
+
+    /// <summary>True for a package that is built with a kernel, or brings one: also headers, tools and meta packages.</summary>
+    public static bool IsPart(InstalledPackage package)
+    {
+        if (package.Kernel is not null || IsSource(package.Source) || SeriesOf(package) is not null)
+        {
+            return true;
+        }
+
+        // Ubuntu has a source package for each flavour. The same beginning have linux-base, linux-firmware and linux-pam.
+        return package.Source.StartsWith("linux-", StringComparison.Ordinal)
+            && Parts.Any(part => package.Name.Contains(part, StringComparison.Ordinal));
+    }
+
+    /// <summary>True for the name of a source package that is always the kernel's.</summary>
+    public static bool IsSource(string source) =>
+        source is "linux" or "linux-lts" or "linux-virt" or "linux-rpi" or "kernel" or "kernel-uek" or "kernel-default" or "kernel-source"
+        || source.StartsWith("linux-signed", StringComparison.Ordinal) || source.StartsWith("linux-meta", StringComparison.Ordinal);
+
+    /// <summary>True when a newer version of a package is a newer version of a kernel.</summary>
+    public static bool AreOfOneSeries(InstalledPackage kernel, InstalledPackage other)
+    {
+        if (SeriesOf(kernel) is { } series)
+        {
+            return series == SeriesOf(other);
+        }
+
+        var flavour = other.Source.Replace("-signed", "", StringComparison.Ordinal).Replace("-meta", "", StringComparison.Ordinal);
+        return other.Source == kernel.Source || flavour == kernel.Source || other.Source == $"linux-signed-{kernel.Kernel?.Split('-')[^1]}";
+    }
+
+    /// <summary>Names the packages whose update brings a newer kernel: its newest image, and the meta packages.</summary>
+    public static string[] NamesToUpdate(InstalledPackage newest, IEnumerable<InstalledPackage> series) =>
+    [
+        .. series.Where(package => package.Kernel is null && IsMeta(package)).Select(package => package.Name)
+            .Prepend(newest.Name).Distinct().Take(MostNames),
+    ];
+
+    // The modules, headers and tools of one release have that in their name, and are not updated.
+    private static bool IsMeta(InstalledPackage package) =>
+        package.Name is not "linux-libc-dev" && package.Name.Count(letter => letter is '.') < 2;
+
+    // Of Proxmox's kernels, such as 6.8 in proxmox-kernel-6.8.12-22-pve-signed and in proxmox-kernel-6.8.
+    private static string? SeriesOf(InstalledPackage package) =>
+        package.Origin is PackageOrigin.Proxmox
+        && package.Name.Split('-') is ["proxmox" or "pve", "kernel" or "headers", var version, ..]
+        && version.Split('.') is [var major, var minor, ..]
+            ? $"{major}.{minor}"
+            : null;
+}

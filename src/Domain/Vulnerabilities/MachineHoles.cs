@@ -1,0 +1,174 @@
+using System.Globalization;
+using NannyOrleans.Domain.Guests;
+
+namespace NannyOrleans.Domain.Vulnerabilities;
+
+/// <summary>The open holes of one machine.</summary>
+public sealed class MachineHoles
+{
+    private const string Unmatched = "Its packages are not compared with the advisories yet. If this stays so, check it for updates.";
+
+    private MachineHoles(InstalledCode? code, ReleaseCover? cover, HoleDoubt? doubt, IReadOnlyList<HoleSet> sets, string? looseKernel)
+    {
+        Code = code;
+        Cover = cover;
+        Doubt = doubt;
+        Sets = sets;
+        LooseKernel = looseKernel;
+        Uncovered = [.. FindUncovered()];
+        Counts = Count();
+    }
+
+    /// <summary>Their sums.</summary>
+    public HoleCounts Counts { get; }
+
+    /// <summary>Why they may not be all; null when they are.</summary>
+    public HoleDoubt? Doubt { get; }
+
+    /// <summary>True when only repositories speak for the machine. They name no hole that has no fix.</summary>
+    public bool KnowsFixesOnly => Code?.Current.System.Family is not PlatformFamily.Debian;
+
+    /// <inheritdoc cref="MachineCode.RunsUnlistedCode"/>
+    internal bool RunsUnlistedCode { get; private init; }
+
+    internal InstalledCode? Code { get; }
+
+    internal ReleaseCover? Cover { get; }
+
+    internal IReadOnlyList<HoleSet> Sets { get; }
+
+    /// <summary>The packages that no feed speaks for. Of kernels only the one that runs is among them.</summary>
+    internal IReadOnlyList<InstalledPackage> Uncovered { get; }
+
+    // The kernel that runs, when no package has it.
+    private string? LooseKernel { get; }
+
+    /// <summary>Those of a machine of which nothing is known.</summary>
+    public static MachineHoles Unknown(HoleDoubt doubt) => new(null, null, doubt, [], null);
+
+    /// <summary>Matches a machine.</summary>
+    /// <param name="machine">The machine.</param>
+    /// <param name="lists">Lists of packages by their ids, with all of the machine's.</param>
+    /// <param name="coverOf">Says who speaks for a system.</param>
+    /// <param name="data">The advisories.</param>
+    /// <param name="risks">The acceptances that count for it now.</param>
+    public static MachineHoles Of(
+        MachineCode machine, IReadOnlyDictionary<string, PackageList> lists, Func<PackageSystem, ReleaseCover> coverOf, AdvisoryData data,
+        IReadOnlyList<AcceptedRisk> risks)
+    {
+        var doubt = machine.WhyUnknown is { } why ? new HoleDoubt(DoubtKind.NotChecked, why) : null;
+        if (machine.Lists is null || lists.GetValueOrDefault(machine.Lists.Seen[^1].Id) is not { } current)
+        {
+            return Unknown(doubt ?? new(DoubtKind.NotChecked, Unmatched));
+        }
+
+        // The versions of another release say nothing in this one.
+        var known = machine.Lists.Seen.Select(seen => lists.GetValueOrDefault(seen.Id)).OfType<PackageList>()
+            .Where(list => ReleaseCover.KeyOf(list.System) == ReleaseCover.KeyOf(current.System)).ToArray();
+        var earlier = known.FirstOrDefault(list => list.Id == machine.EarlierList());
+        var kernel = RunningKernel(machine, [.. earlier is null ? [] : (PackageList[])[earlier], .. Enumerable.Reverse(known)]);
+        var code = new InstalledCode(current, earlier, kernel);
+        var cover = coverOf(current.System);
+        if (new ListMatching(code, cover.Key, data).Find() is not { } sets)
+        {
+            return Unknown(new(DoubtKind.NotChecked, Unmatched));
+        }
+
+        doubt ??= cover.Doubt ?? DoubtOfKernel(machine, code);
+        if (machine.EarlierList() is not null && earlier is null && !machine.IsOldCodeUnseen)
+        {
+            doubt ??= new(DoubtKind.NotChecked, "Old code runs on it, and its versions are not known. Restart the machine.");
+        }
+
+        if (machine.IsOldCodeUnseen && sets.RemoveAll(set => set.Holes[0] is { State: HoleState.OldCode, InKernel: false }) > 0)
+        {
+            doubt ??= new(DoubtKind.NotChecked, "Fixes are installed, and it is not known whether old code runs. Check it for updates.");
+        }
+
+        var looseKernel = machine.HasKernel && kernel is null ? machine.Kernel : null;
+        HoleSet[] open = [.. risks.Count is 0 ? sets : sets.Select(set => data.WithAccepted(set, risks))];
+        return new(code, cover, doubt, open, looseKernel) { RunsUnlistedCode = machine.RunsUnlistedCode };
+    }
+
+    /// <summary>The holes: exploited ones first, then by state.</summary>
+    /// <param name="withoutFix">Whether those without a fix are wanted too. Exploited and accepted ones always are.</param>
+    public IReadOnlyList<Hole> List(bool withoutFix) =>
+    [
+        .. Sets.SelectMany(set => withoutFix ? set.Holes : set.Notable)
+            .OrderBy(hole => hole.ExploitedSince is null).ThenBy(hole => hole.State).ThenBy(hole => hole.Source, StringComparer.Ordinal),
+    ];
+
+    private IEnumerable<InstalledPackage> FindUncovered()
+    {
+        var isCovered = Cover?.Key is not null || Code?.Current.System.HasAdvisories is true;
+        var packages = (Code?.Current.Packages ?? []).Where(IsLeftOut).Where(package => !Kernels.IsPart(package));
+        if (Code?.Kernel is { } kernel && IsLeftOut(kernel))
+        {
+            return packages.Prepend(kernel);
+        }
+
+        if (LooseKernel is { } release)
+        {
+            return packages.Prepend(new($"kernel {release}", release, "linux", release, PackageOrigin.Other) { Kernel = release });
+        }
+
+        return packages;
+
+        bool IsLeftOut(InstalledPackage package) => !isCovered || package.Origin is not PackageOrigin.Distribution;
+    }
+
+    // A package may have been replaced by one of the same kernel release, or removed, since that kernel started.
+    private static InstalledPackage? RunningKernel(MachineCode machine, PackageList[] lists) =>
+        machine is { HasKernel: true, Kernel: not null }
+            ? lists.SelectMany(list => list.Packages).FirstOrDefault(package => package.Kernel == machine.Kernel)
+            : null;
+
+    private static HoleDoubt? DoubtOfKernel(MachineCode machine, InstalledCode code)
+    {
+        if (!machine.HasKernel || code.Kernel is not null
+            || !code.Current.Packages.Any(package => package is { Kernel: not null, Origin: PackageOrigin.Distribution }))
+        {
+            return null;
+        }
+
+        var reason = machine.Kernel is null
+            ? "It is not known which kernel it runs. Check that it runs and that its agent reports."
+            : $"It runs the kernel {machine.Kernel}, which is in none of its packages. Restart the machine.";
+        return new(DoubtKind.NotChecked, reason);
+    }
+
+    private HoleCounts Count()
+    {
+        var states = new Dictionary<string, HoleState>();
+        var accepted = new HashSet<string>();
+        var exploited = new List<Hole>();
+        foreach (var hole in Sets.SelectMany(set => set.Holes))
+        {
+            if (hole.Accepted is not null)
+            {
+                accepted.Add(hole.Cve);
+                continue;
+            }
+
+            if (!states.TryGetValue(hole.Cve, out var state) || hole.State < state)
+            {
+                states[hole.Cve] = hole.State;
+            }
+
+            if (hole.ExploitedSince is not null)
+            {
+                exploited.Add(hole);
+            }
+        }
+
+        var fixable = states.Values.Count(state => state is HoleState.Fixable or HoleState.Held);
+        var oldCode = states.Values.Count(state => state is HoleState.OldCode);
+        var mark = Sets.Aggregate(Doubt is null ? 1UL : 0UL, (sum, set) => unchecked(sum + set.Mark));
+        return new(fixable, oldCode, states.Count - fixable - oldCode, accepted.Count, Uncovered.Count, exploited)
+        {
+            DataAt = Cover?.DataAt,
+            WhyUnknown = Doubt?.Reason,
+            Mark = mark.ToString("x16", CultureInfo.InvariantCulture),
+        };
+    }
+}

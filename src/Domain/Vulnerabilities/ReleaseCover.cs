@@ -1,0 +1,130 @@
+using System.Globalization;
+using NannyOrleans.Domain.Guests;
+
+namespace NannyOrleans.Domain.Vulnerabilities;
+
+/// <summary>Who speaks for the packages of one release.</summary>
+/// <param name="Name">The release for a person, such as <c>Debian 12</c>.</param>
+/// <param name="Key">Its <see cref="AdvisoryEntry.Release"/>; null when no feed has it.</param>
+/// <param name="DataAt">The date of the oldest feed that counts for it; null without one.</param>
+/// <param name="Doubt">Why its holes may not be all; null when they are.</param>
+public sealed record ReleaseCover(string Name, string? Key, DateTimeOffset? DataAt, HoleDoubt? Doubt)
+{
+    private const string Cure = "Check the downloads in the settings for advisories, or import the file.";
+
+    /// <summary>The key of a system's release in its own feed; null when there is no such feed. Never that of another release.</summary>
+    public static string? KeyOf(PackageSystem system) => system switch
+    {
+        // Testing and unstable have the same codename, and no number.
+        { Id: "debian", VersionId: not null, Codename: { } codename } => $"debian/{codename}",
+        { Id: "ubuntu", VersionId: { } version } => $"ubuntu/{version}",
+        { Id: "alpine" } when AlpineBranch(system) is { } branch => $"alpine/{branch}",
+        _ => null,
+    };
+
+    /// <summary>Finds the feeds of a system.</summary>
+    public static ReleaseCover Of(PackageSystem system, AdvisoryBook book, DateTimeOffset now)
+    {
+        var name = NameOf(system);
+        var key = KeyOf(system);
+        if (key is null && !(system.HasAdvisories && system.Family is PlatformFamily.Rhel or PlatformFamily.Suse))
+        {
+            var reason = system.Family is PlatformFamily.Rhel or PlatformFamily.Suse
+                ? $"The repositories of {name} have no advisories, or they could not be read."
+                : $"NannyOrleans has no advisories for {name}.";
+            return new(name, null, null, new(DoubtKind.NotCovered, $"{reason} Install all its updates regularly."));
+        }
+
+        string[] needed = [.. FeedsOf(system, key), FeedName.Exploited];
+        var feeds = book.Feeds.Where(feed => needed.Contains(feed.Name)).ToArray();
+        var isCovered = feeds.Any(feed => feed.Releases.Contains(key));
+        var cover = new ReleaseCover(name, isCovered ? key : null, feeds.Min(feed => (DateTimeOffset?)feed.DataAt), null);
+        string[] missing = [.. needed.Except(feeds.Select(feed => feed.Name)).Select(TitleOf)];
+        if (missing is not [])
+        {
+            return cover with { Doubt = new(DoubtKind.NoData, $"This data is missing: {string.Join(", ", missing)}. {Cure}") };
+        }
+
+        if (key is not null && !isCovered)
+        {
+            var reason = $"The advisories say nothing of {name}. A release that has ended is not in them. Upgrade to a supported one.";
+            return cover with { Doubt = new(DoubtKind.NoData, reason) };
+        }
+
+        var oldest = feeds.MinBy(feed => feed.DataAt)!;
+        if (now - oldest.DataAt > AdvisoryBook.StandsFor)
+        {
+            var day = oldest.DataAt.ToString("yyyy-MM-dd", CultureInfo.InvariantCulture);
+            return cover with { Doubt = new(DoubtKind.OldData, $"This data is older than a week: {TitleOf(oldest.Name)}, of {day}. {Cure}") };
+        }
+
+        return cover;
+    }
+
+    private static string[] FeedsOf(PackageSystem system, string? key)
+    {
+        if (key is null)
+        {
+            return [];
+        }
+
+        if (system.Id is "alpine" && AlpineBranch(system) is { } branch)
+        {
+            return [FeedName.Alpine(branch, "main"), FeedName.Alpine(branch, "community")];
+        }
+
+        return [system.Id is "debian" ? FeedName.Debian : FeedName.Ubuntu];
+    }
+
+    private static string TitleOf(string feed) => feed switch
+    {
+        FeedName.Debian => "Debian's advisories",
+        FeedName.Ubuntu => "Ubuntu's advisories",
+        FeedName.Exploited => "CISA's list of exploited vulnerabilities",
+        _ => $"the advisories {feed}",
+    };
+
+    // Edge has the number of the next release, with a suffix such as _alpha20260108.
+    private static string? AlpineBranch(PackageSystem system) =>
+        system.VersionId?.Split('.') is [var major, var minor, ..] && !system.VersionId.Contains('_', StringComparison.Ordinal)
+            ? $"{major}.{minor}"
+            : null;
+
+    private static string NameOf(PackageSystem system)
+    {
+        var name = system.Id switch
+        {
+            "almalinux" => "AlmaLinux",
+            "arch" => "Arch Linux",
+            "centos" => "CentOS",
+            "rhel" or "sles" => system.Id.ToUpperInvariant(),
+            "opensuse-leap" => "openSUSE Leap",
+            "opensuse-tumbleweed" => "openSUSE Tumbleweed",
+            [var first, .. var rest] => $"{char.ToUpperInvariant(first)}{rest}",
+            _ => "this system",
+        };
+        var version = system.Id is "alpine" ? AlpineBranch(system) : null;
+        return $"{name} {version ?? system.VersionId ?? system.Codename}".TrimEnd();
+    }
+}
+
+/// <summary>Why the holes of a machine may not be all.</summary>
+/// <param name="Kind">The cause.</param>
+/// <param name="Reason">Cause and cure in whole sentences.</param>
+public sealed record HoleDoubt(DoubtKind Kind, string Reason);
+
+/// <summary>The causes of a <see cref="HoleDoubt"/>.</summary>
+public enum DoubtKind
+{
+    /// <summary>What is installed or runs there is not known now.</summary>
+    NotChecked,
+
+    /// <summary>Nobody publishes advisories for its system that are read here.</summary>
+    NotCovered,
+
+    /// <summary>A feed is missing.</summary>
+    NoData,
+
+    /// <summary>A feed is too old.</summary>
+    OldData,
+}
