@@ -7,9 +7,11 @@ public sealed class DebianVersion : IComparer<string>
     public static DebianVersion Order { get; } = new();
 
     /// <inheritdoc/>
-    public int Compare(string? x, string? y)
+    public int Compare(string? x, string? y) => ComparePart(x, y);
+
+    /// <summary>Compares one part of two versions: their epochs, their upstream versions or their revisions.</summary>
+    public static int ComparePart(ReadOnlySpan<char> one, ReadOnlySpan<char> other)
     {
-        ReadOnlySpan<char> one = x, other = y;
         while (!one.IsEmpty || !other.IsEmpty)
         {
             // By turns: a run of anything but digits, character by character, then a number.

@@ -1,0 +1,44 @@
+namespace NannyOrleans.Silo.Advisories;
+
+/// <summary>How small and how large a file of advisories may be.</summary>
+public sealed record FeedLimits
+{
+    /// <summary>The limits for the publishers' files.</summary>
+    public static FeedLimits Default { get; } = new();
+
+    /// <summary>The same, but one entry is enough: for files that were cut down on purpose.</summary>
+    public static FeedLimits WithoutFloors { get; } = new() { DebianFloor = 1, UbuntuFloor = 1, AlpineFloor = 1, ExploitedFloor = 1 };
+
+    /// <summary>The fewest advisories of Debian's file.</summary>
+    public int DebianFloor { get; init; } = 10_000;
+
+    /// <summary>The fewest advisories of Ubuntu's archive.</summary>
+    public int UbuntuFloor { get; init; } = 10_000;
+
+    /// <summary>The fewest advisories of a file of Alpine's.</summary>
+    public int AlpineFloor { get; init; } = 10;
+
+    /// <summary>The fewest numbers in the list of exploited holes.</summary>
+    public int ExploitedFloor { get; init; } = 1_000;
+
+    /// <summary>The most bytes of the file as it arrives.</summary>
+    public long FileBytes { get; init; } = 2L << 30;
+
+    /// <summary>The most bytes of a packed JSON file after unpacking.</summary>
+    public long UnpackedJsonBytes { get; init; } = 2L << 30;
+
+    /// <summary>The most bytes of an archive after unpacking.</summary>
+    public long UnpackedArchiveBytes { get; init; } = 64L << 30;
+
+    /// <summary>The most bytes of one record, such as what Debian says of one number in one package.</summary>
+    public int RecordBytes { get; init; } = 1 << 20;
+
+    /// <summary>The most bytes of one file in an archive.</summary>
+    public long ArchivedFileBytes { get; init; } = 256L << 20;
+
+    /// <summary>The most advisories, and the most numbers.</summary>
+    public int Entries { get; init; } = 20_000_000;
+
+    /// <summary>Where a zip is kept while it is read; null for the system's temporary directory.</summary>
+    public string? SpoolDirectory { get; init; }
+}
