@@ -62,19 +62,17 @@ public sealed class InstalledListTests : IAsyncLifetime
         Assert.Null((await ListsOf("web")).ConfirmedAt);
         Assert.Empty(await Lists.Read([IdOf(installed)]));
 
-        string[] named = [Old, ListWith("1"), ListWith("2")];
-        foreach (var (machine, list) in new[] { "web", "stopped", "pve1" }.Zip(named))
+        string[] named = [ListWith("1"), ListWith("2"), Old];
+        foreach (var (machine, list) in new[] { "stopped", "pve1", "web" }.Zip(named))
         {
             installed = list;
             await Check(machine);
         }
 
-        await fleet.Restart(offUntil: fleet.Now.AddDays(100));
+        await fleet.Restart(offUntil: fleet.Now.AddDays(100), whileOff: data => Lose(data, IdOf(Old)));
         await fleet.Until(() => Lists.Read([IdOf(New)]), found => found.Count is 0, "the list that no ledger names to go");
-        Assert.Equal(3, (await Lists.Read([.. named.Select(IdOf)])).Count);
+        Assert.Equal(2, (await Lists.Read([.. named.Select(IdOf)])).Count);
 
-        await fleet.Restart(whileOff: DropLists);
-        installed = Old;
         sent.Clear();
         Assert.Contains("The next check sends it", Assert.Single((await Check("web")).Findings!.Warnings), StringComparison.Ordinal);
         Assert.Null((await ListsOf("web")).ConfirmedAt);
@@ -96,7 +94,7 @@ public sealed class InstalledListTests : IAsyncLifetime
 
         installed = New;
         var undone = await Run(await Prepare("own", PatchMode.Apply));
-        Assert.True(undone.Evidence!.RolledBack);
+        Assert.True(undone.Evidence?.RolledBack, undone.Failure?.Message);
         var lists = await ListsOf("own");
         Assert.Equal((IdOf(Old), null), (Assert.Single(lists.Seen).Id, lists.ConfirmedAt));
         var output = await fleet.Grains.GetGrain<IOperationGrain>(undone.Id.Value).GetOutput();
@@ -105,7 +103,7 @@ public sealed class InstalledListTests : IAsyncLifetime
         await Check("own");
         Assert.Equal(IdOf(New), (await ListsOf("own")).KnownId());
         var option = new RollbackOption(new(RestorePoint.NameFor(undone.Id), fleet.Now), null, []);
-        await Run(option.Prepare(fleet.NewId(), await fleet.Machine((await fleet.Machine("own")).Machine!.Vm!.Guest), "admin", fleet.Now));
+        await Run(option.Prepare(fleet.NewId(), await fleet.Machine("own"), "admin", fleet.Now));
         await fleet.Until(() => ListsOf("own"), known => known.ConfirmedAt is null, "the machine to hear of the rollback by hand");
     }
 
@@ -114,11 +112,12 @@ public sealed class InstalledListTests : IAsyncLifetime
     private static string ListWith(string version) => PackageListText.Write(
         new(PlatformFamily.Debian, "debian", "12", "bookworm", false), [new(Marker, version, Marker, version, PackageOrigin.Distribution)], []);
 
-    private static void DropLists(string data)
+    private static void Lose(string data, string id)
     {
         using var database = new SqliteConnection($"Data Source={Path.Combine(data, "history.db")};Pooling=False");
         database.Open();
-        using var command = new SqliteCommand("DELETE FROM package_lists", database);
+        using var command = new SqliteCommand("DELETE FROM package_lists WHERE Id = @id", database);
+        command.Parameters.AddWithValue("@id", id);
         command.ExecuteNonQuery();
     }
 
@@ -182,5 +181,9 @@ public sealed class InstalledListTests : IAsyncLifetime
         return machine.Guest is null ? machine.Node.Patches : machine.Guest.Patches;
     }
 
-    private async Task<InstalledLists> ListsOf(string name) => (await LedgerOf(name))!.Installed!;
+    private async Task<InstalledLists> ListsOf(string name)
+    {
+        var machine = await fleet.Grains.Inside(await fleet.Machine(name));
+        return (await LedgerOf(machine.Id))!.Installed!;
+    }
 }
