@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using Microsoft.EntityFrameworkCore;
 using NannyOrleans.Domain.Updates;
+using NannyOrleans.Grains.Advisories;
 using NannyOrleans.Grains.Alerts;
 using NannyOrleans.Grains.Campaigns;
 using NannyOrleans.Grains.Changes;
@@ -196,6 +197,7 @@ public static class SiloSetup
         services.AddSingleton<ComplianceHistory>();
         services.AddSingleton<IComplianceHistory>(provider => provider.GetRequiredService<ComplianceHistory>());
         services.AddSingleton<IAlertLog, AlertLog>();
+        services.AddSingleton<IFeedTables, FeedTables>().AddAdvisoryStore();
         services.AddSingleton<IMessageSender, MessageSender>();
         services.AddSingleton<RefusedMessages>();
         services.AddHostedService(provider => provider.GetRequiredService<RefusedMessages>());

@@ -3,6 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Microsoft.Extensions.DependencyInjection;
 using NannyOrleans.Domain.Agents;
+using NannyOrleans.Grains.Advisories;
 using NannyOrleans.Grains.Campaigns;
 using NannyOrleans.Grains.Changes;
 using NannyOrleans.Grains.History;
@@ -54,6 +55,7 @@ public sealed class SiloCluster : IAsyncLifetime
             silo.Services.AddSingleton<IMetricsHistory>(Metrics);
             silo.Services.AddSingleton<IAuditLog>(Audit);
             silo.Services.AddSingleton<ICampaignHistory>(Campaigns);
+            silo.Services.AddSingleton<IFeedTables, MemoryFeedTables>().AddAdvisoryStore();
             silo.Services.AddSingleton<TimeProvider>(Clock);
             silo.Services.AddSingleton<IGrainStorage>(Storage);
             silo.Services.AddSingleton<IIncomingGrainCallFilter>(activations);

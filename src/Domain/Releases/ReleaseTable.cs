@@ -45,6 +45,18 @@ public static class ReleaseTable
         return listed;
     }
 
+    /// <summary>Alpine's releases that get updates on a day, such as <c>3.22</c>, with up to four that may be newer than the table.</summary>
+    public static IReadOnlyList<string> AlpineReleases(DateOnly today)
+    {
+        var rows = ReleaseRows.All.Where(row => row.Product == Products["alpine"].Key).OrderBy(row => row.Released).ToArray();
+        var newest = Version.Parse(rows[^1].Release);
+
+        // Alpine makes a release every five to seven months.
+        var later = Enumerable.Range(1, 4).Where(count => rows[^1].Released.AddMonths(5 * count) <= today)
+            .Select(count => new Version(newest.Major, newest.Minor + count).ToString());
+        return [.. rows.Where(row => row.LastDay is null || today <= row.LastDay).Select(row => row.Release), .. later];
+    }
+
     private static ReleaseSupport OfSystem(OsRelease os)
     {
         if (RollingName(os) is { } rolling)

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace NannyOrleans.Domain.Vulnerabilities;
 
 /// <summary>The feeds that an installation has, and what people have decided about holes.</summary>
@@ -6,7 +8,7 @@ public sealed record AdvisoryBook
     /// <summary>For how long a feed's data counts.</summary>
     public static readonly TimeSpan StandsFor = TimeSpan.FromDays(7);
 
-    /// <summary>Grows with each change.</summary>
+    /// <summary>Grows with each change, except those of <see cref="Downloads"/> alone.</summary>
     public long Revision { get; init; }
 
     /// <summary>Whether the server downloads the feeds daily.</summary>
@@ -18,9 +20,18 @@ public sealed record AdvisoryBook
     /// <summary>The risks that people have accepted, also those whose end has passed.</summary>
     public IReadOnlyList<AcceptedRisk> Accepted { get; init; } = [];
 
+    /// <summary>The feeds that the server downloads, in their order; empty while it downloads none.</summary>
+    public IReadOnlyList<FeedDownload> Downloads { get; init; } = [];
+
+    /// <summary>The names of feeds whose rows are gone from the database. They keep advisories on, so machines are unknown.</summary>
+    public IReadOnlyList<string> Lost { get; init; } = [];
+
     /// <summary>True when machines are judged by it.</summary>
-    [System.Text.Json.Serialization.JsonIgnore]
-    public bool IsOn => Download || Feeds.Count > 0;
+    [JsonIgnore]
+    public bool IsOn => Download || Feeds.Count > 0 || Lost.Count > 0;
+
+    /// <summary>A feed by its name; null when there is none.</summary>
+    public Feed? FindFeed(string name) => Feeds.FirstOrDefault(feed => feed.Name == name);
 }
 
 /// <summary>One file of advisories that was read whole.</summary>
@@ -29,7 +40,12 @@ public sealed record AdvisoryBook
 /// <param name="DataAt">The date of its data: when its publisher last changed it, or confirmed that it is the newest.</param>
 /// <param name="Releases">The releases that it has advisories for; empty for the list of exploited holes.</param>
 /// <param name="Entries">Its advisories, or its exploited holes.</param>
-public sealed record Feed(string Name, string Generation, DateTimeOffset DataAt, IReadOnlyList<string> Releases, int Entries);
+public sealed record Feed(string Name, string Generation, DateTimeOffset DataAt, IReadOnlyList<string> Releases, int Entries)
+{
+    /// <summary>What tells its file from the next one; null when that is not known.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public FeedContent? Content { get; init; }
+}
 
 /// <summary>The names of feeds.</summary>
 public static class FeedName

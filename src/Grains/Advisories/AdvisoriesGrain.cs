@@ -1,14 +1,183 @@
+using Microsoft.Extensions.Logging;
+using NannyOrleans.Domain;
 using NannyOrleans.Domain.Vulnerabilities;
+using NannyOrleans.Grains.Changes;
+using NannyOrleans.Grains.Fleet;
 
 namespace NannyOrleans.Grains.Advisories;
 
 [GrainType("advisories")]
-internal sealed partial class AdvisoriesGrain([PersistentState("advisories")] IPersistentState<AdvisoryBook> stored) : Grain, IAdvisoriesGrain
+internal sealed partial class AdvisoriesGrain(
+    [PersistentState("advisories")] IPersistentState<AdvisoryBook> stored, IAdvisoryStore store, IFeedTables tables, DownloadSignal signal,
+    Announcer changes, TimeProvider clock, ILogger<AdvisoriesGrain> logger) : Grain, IAdvisoriesGrain
 {
+    // A silo says every minute that it still downloads.
+    private static readonly TimeSpan LongestSilence = TimeSpan.FromMinutes(3);
+    private static readonly TimeSpan LongestTelling = TimeSpan.FromSeconds(10);
+
+    private (string Name, long HeardAt)? lastDownload;
+
+    private string? Downloading => lastDownload is { } last && clock.GetElapsedTime(last.HeardAt) < LongestSilence ? last.Name : null;
+
     public Task<AdvisoryBook> Book() => Task.FromResult(stored.State);
 
-    public Task<IReadOnlyList<CveText>> Describe(string cve) => throw new NotImplementedException();
+    public Task<AdvisoryStatus> Status() => Task.FromResult(AdvisoryStatus.Of(stored.State, Downloading, clock.GetUtcNow()));
 
-    // Every change goes through here.
-    private Task Store(AdvisoryBook book) => stored.Replace(book with { Revision = stored.State.Revision + 1 }, this);
+    public Task<IReadOnlyList<CveText>> Describe(string cve) => store.Describe([.. stored.State.Feeds.Select(feed => feed.Generation)], cve);
+
+    public async Task SetDownload(bool download)
+    {
+        if (stored.State.Download != download)
+        {
+            await Store(stored.State with { Download = download, Downloads = [] });
+            signal.Raise();
+        }
+    }
+
+    public async Task<Refusal?> DownloadNow()
+    {
+        if (!stored.State.Download)
+        {
+            return FeedDownloads.AreOff;
+        }
+
+        await StoreDownloads(FeedDownloads.AllDue(stored.State));
+        signal.Raise();
+        return null;
+    }
+
+    public async Task<Outcome<Feed>> TakeFile(StoredFile file)
+    {
+        var now = clock.GetUtcNow();
+        var judged = FeedFiles.Judge(stored.State, file, now);
+        if (judged.IsRefused || stored.State.Feeds.Contains(judged.Value))
+        {
+            return judged;
+        }
+
+        if (!await tables.Finish(file.Generation, file.Rows, now))
+        {
+            return FeedWriter.RowsGone;
+        }
+
+        await Store(FeedFiles.With(stored.State, judged.Value));
+        return judged;
+    }
+
+    public async Task<bool> RemoveFeed(string name)
+    {
+        if (stored.State.FindFeed(name) is null && !stored.State.Lost.Contains(name))
+        {
+            return false;
+        }
+
+        await Store(FeedFiles.Without(stored.State, name));
+        signal.Raise();
+        return true;
+    }
+
+    public async Task RemoveFeeds()
+    {
+        if (stored.State.IsOn)
+        {
+            await Store(stored.State with { Download = false, Feeds = [], Downloads = [], Lost = [] });
+            signal.Raise();
+        }
+    }
+
+    public async Task<DueDownload?> BeginDownload(string[] wanted)
+    {
+        var now = clock.GetUtcNow();
+        var book = FeedDownloads.Want(stored.State, wanted);
+        if (Downloading is not null || FeedDownloads.Due(book, now) is not { } due)
+        {
+            await StoreDownloads(book);
+            return null;
+        }
+
+        lastDownload = (due.Name, clock.GetTimestamp());
+        await StoreDownloads(FeedDownloads.Begin(book, due.Name, now));
+        return new(due.Name, book.FindFeed(due.Name));
+    }
+
+    public Task<bool> KeepDownloading(string name)
+    {
+        var isWanted = stored.State.Downloads.Any(download => download.Name == name && download.BeganAt is not null);
+        if (isWanted)
+        {
+            lastDownload = (name, clock.GetTimestamp());
+        }
+
+        return Task.FromResult(isWanted);
+    }
+
+    public async Task EndDownload(DownloadEnd ending)
+    {
+        var book = FeedDownloads.End(stored.State, ending, clock.GetUtcNow());
+        if (book.Feeds.SequenceEqual(stored.State.Feeds))
+        {
+            await StoreDownloads(book);
+        }
+        else
+        {
+            await Store(book);
+        }
+
+        if (lastDownload?.Name == ending.Name)
+        {
+            lastDownload = null;
+        }
+    }
+
+    public async Task CheckFeeds()
+    {
+        var now = clock.GetUtcNow();
+        var book = stored.State;
+        foreach (var feed in stored.State.Feeds)
+        {
+            if (!await tables.HasAllRows(feed.Generation))
+            {
+                LogLost(feed.Name);
+                book = FeedFiles.Lose(book, feed.Name);
+            }
+            else if (book.Download && feed.Content?.Download is not null && FeedFiles.IsOld(feed, now) && FeedFiles.HasEnded(feed.Name, now))
+            {
+                book = FeedFiles.Without(book, feed.Name);
+            }
+        }
+
+        if (!ReferenceEquals(book, stored.State))
+        {
+            await Store(book);
+        }
+    }
+
+    // Every change that machines are judged by goes through here.
+    private async Task Store(AdvisoryBook book)
+    {
+        // The hour for which their rows stay begins now.
+        foreach (var replaced in stored.State.Feeds.Select(feed => feed.Generation).Except(book.Feeds.Select(feed => feed.Generation)))
+        {
+            await tables.MarkUsed(replaced, clock.GetUtcNow());
+        }
+
+        await stored.Replace(book with { Revision = stored.State.Revision + 1 }, this, changes, new(ChangeKind.Advisories));
+        try
+        {
+            await GrainFactory.TellAdvisories().WaitAsync(LongestTelling, clock);
+        }
+        catch (Exception failure)
+        {
+            // It is stored, and clusters read the book every few minutes.
+            LogNotTold(failure.Message);
+        }
+    }
+
+    private Task StoreDownloads(AdvisoryBook book) => stored.Replace(book, this, changes, new(ChangeKind.Advisories));
+
+    [LoggerMessage(2971, LogLevel.Warning, "Not all clusters have heard of new advisories yet: {Reason}", EventName = "AdvisoriesNotTold")]
+    private partial void LogNotTold(string reason);
+
+    [LoggerMessage(2972, LogLevel.Error, "The rows of the feed {Feed} are missing. Import or download it again", EventName = "FeedLost")]
+    private partial void LogLost(string feed);
 }

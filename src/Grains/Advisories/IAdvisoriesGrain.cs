@@ -1,3 +1,4 @@
+using NannyOrleans.Domain;
 using NannyOrleans.Domain.Vulnerabilities;
 using Orleans.Concurrency;
 
@@ -7,6 +8,49 @@ namespace NannyOrleans.Grains.Advisories;
 [GrainInterfaceType("advisories")]
 public interface IAdvisoriesGrain : IGrainWithIntegerKey
 {
+    /// <summary>Switches the daily downloads on or off. The first ones begin at once. Feeds that are there stay.</summary>
+    [Alias("SetDownload")]
+    Task SetDownload(bool download);
+
+    /// <summary>Has all feeds downloaded now; refused while downloads are off.</summary>
+    [Alias("DownloadNow")]
+    Task<Refusal?> DownloadNow();
+
+    /// <summary>Lets a file whose rows are all stored replace its feed, or says why not.</summary>
+    [Alias("TakeFile")]
+    Task<Outcome<Feed>> TakeFile(StoredFile file);
+
+    /// <summary>Removes a feed; false when there is none of this name.</summary>
+    [Alias("RemoveFeed")]
+    Task<bool> RemoveFeed(string name);
+
+    /// <summary>Removes all feeds, and switches downloads off. Accepted risks stay.</summary>
+    [Alias("RemoveFeeds")]
+    Task RemoveFeeds();
+
+    /// <summary>Gives the caller the next download that is due; null when none is, or one is under way.</summary>
+    /// <param name="wanted">The feeds that have an address.</param>
+    [Alias("BeginDownload")]
+    Task<DueDownload?> BeginDownload(string[] wanted);
+
+    /// <summary>Takes that a download is still under way; false when it is not wanted any more.</summary>
+    [AlwaysInterleave]
+    [Alias("KeepDownloading")]
+    Task<bool> KeepDownloading(string name);
+
+    /// <summary>Takes how a download has ended.</summary>
+    [Alias("EndDownload")]
+    Task EndDownload(DownloadEnd ending);
+
+    /// <summary>Drops the feeds whose rows are gone, and old downloads of releases that have ended.</summary>
+    [Alias("CheckFeeds")]
+    Task CheckFeeds();
+
+    /// <summary>The feeds and their downloads, as people see them.</summary>
+    [AlwaysInterleave]
+    [Alias("Status")]
+    Task<AdvisoryStatus> Status();
+
     /// <summary>What is stored.</summary>
     [AlwaysInterleave]
     [Alias("Book")]

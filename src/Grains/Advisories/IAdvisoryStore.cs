@@ -3,6 +3,7 @@ using NannyOrleans.Domain.Vulnerabilities;
 namespace NannyOrleans.Grains.Advisories;
 
 /// <summary>The rows of feeds. Those of a generation that was replaced stay for an hour, for readers that have not heard of that.</summary>
+/// <remarks>Each method throws a <see cref="FeedMissingException"/> for a generation that is not whole: that is no empty feed.</remarks>
 public interface IAdvisoryStore
 {
     /// <summary>Reads the advisories of some source packages in one release. One without any is left out.</summary>

@@ -66,6 +66,9 @@ public enum ChangeKind
 
     /// <summary>Alerts, and the settings of alerts and notifications.</summary>
     Alerts = 14,
+
+    /// <summary>The feeds of advisories, their downloads, and accepted risks.</summary>
+    Advisories = 15,
 }
 
 /// <summary>How far the feed is.</summary>

@@ -137,6 +137,10 @@ public static class FleetReading
     public static async Task TellGuestSettings(this IGrainFactory grains) =>
         await Task.WhenAll((await grains.SeenClusters(Sight.All)).Select(id => grains.Cluster(id).GuestSettingsChanged()));
 
+    /// <summary>Tells all clusters and machines that feeds or accepted risks have changed.</summary>
+    public static async Task TellAdvisories(this IGrainFactory grains) =>
+        await Task.WhenAll((await grains.SeenClusters(Sight.All)).Select(id => grains.Cluster(id).AdvisoriesChanged()));
+
     /// <summary>The grain that knows the links between clusters and machines.</summary>
     public static IFleetLinksGrain Links(this IGrainFactory grains) => grains.GetGrain<IFleetLinksGrain>(0);
 
