@@ -58,6 +58,7 @@ public sealed class SiloCluster : IAsyncLifetime
             silo.Services.AddSingleton<IMetricsHistory>(Metrics);
             silo.Services.AddSingleton<IAuditLog>(Audit);
             silo.Services.AddSingleton<ICampaignHistory>(Campaigns);
+            silo.Services.AddSingleton<IFeedTables, MemoryFeedTables>().AddAdvisoryStore();
             silo.Services.AddSingleton<TimeProvider>(Clock);
             silo.Services.AddSingleton<IGrainStorage>(Storage);
             silo.Services.AddSingleton<IIncomingGrainCallFilter>(activations);
