@@ -60,7 +60,11 @@ internal sealed partial class ClusterGrain
     {
         var wanted = await Code(machines, query.AgentIds);
         var ids = wanted.Select(machine => machine.Code.Lists?.Seen[^1].Id).OfType<string>().Distinct();
-        return await Task.Run(async () => PackageSearch.Find(query, wanted, (await Advisories.Lists(ids)).ToDictionary(list => list.Id)));
+        return await Task.Run(async () =>
+        {
+            var lists = (await Advisories.Lists(ids)).ToDictionary(list => list.Id);
+            return PackageQuestions.Merge([PackageSearch.Find(query, wanted, lists)]); // bounded before it is sent
+        });
     }
 
     private async Task<(MachineName Name, MachineCode Code)[]> Code(IReadOnlyList<MachineLink> links, IReadOnlyList<string>? ids)
