@@ -30,10 +30,10 @@ public sealed record FeedLimits
     /// <summary>The most bytes of an archive after unpacking.</summary>
     public long UnpackedArchiveBytes { get; init; } = 64L << 30;
 
-    /// <summary>The most bytes of one record, such as what Debian says of one number in one package.</summary>
-    public int RecordBytes { get; init; } = 1 << 20;
+    /// <summary>The most bytes of one text in the JSON, such as a description. No more of a record is in memory at a time.</summary>
+    public int TextBytes { get; init; } = 1 << 20;
 
-    /// <summary>The most bytes of one file in an archive.</summary>
+    /// <summary>The most bytes of one file in an archive, which is one of Ubuntu's records.</summary>
     public long ArchivedFileBytes { get; init; } = 256L << 20;
 
     /// <summary>The most advisories, and the most numbers.</summary>
