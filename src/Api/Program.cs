@@ -5,6 +5,7 @@ using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.SignalR;
 using Microsoft.Extensions.Hosting.Systemd;
 using NannyOrleans.Api.Accounts;
+using NannyOrleans.Api.Advisories;
 using NannyOrleans.Api.Agents;
 using NannyOrleans.Api.Alerts;
 using NannyOrleans.Api.Audit;
@@ -183,6 +184,7 @@ static WebApplication Build(string[] args)
     audited.MapGroups();
     audited.MapProtections();
     audited.MapGuestSettings();
+    audited.MapAdvisories();
     audited.MapRollbacks();
     audited.MapAftercare();
     audited.MapAlerts();

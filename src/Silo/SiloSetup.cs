@@ -13,6 +13,7 @@ using NannyOrleans.Grains.Nodes;
 using NannyOrleans.Grains.Operations;
 using NannyOrleans.Grains.Schedules;
 using NannyOrleans.Grains.Updates;
+using NannyOrleans.Silo.Advisories;
 using NannyOrleans.Silo.Audit;
 using NannyOrleans.Silo.Backups;
 using NannyOrleans.Silo.Forges;
@@ -109,6 +110,8 @@ public static class SiloSetup
         builder.Services.AddHostedService<RebootWatch>();
         builder.Services.AddHostedService<FleetSurvey>();
         builder.Services.AddSingleton(ForgeOptions.Read(builder.Configuration)).AddHostedService<ForgeVisits>();
+        FeedImports.AddTo(builder, options);
+        builder.Services.AddHostedService<AdvisoryDownloads>();
         builder.Services.AddHostedService(provider => ActivatorUtilities.CreateInstance<OperationPruning>(provider, options));
     }
 
@@ -123,6 +126,7 @@ public static class SiloSetup
         builder.Services.AddSingleton<IGrainInterfaceTypeProvider, Wire.InterfaceNames>();
         var database = options.OnPostgres ? builder.Services.AddPostgres(options) : null;
         builder.Services.AddPatchSettings(isOnlySilo: false);
+        FeedImports.AddTo(builder, options);
         builder.UseOrleansClient(client =>
         {
             if (database is null)

@@ -38,6 +38,11 @@ public sealed class RunningSilo : IAsyncDisposable
             builder.Services.AddSingleton(clock);
         }
 
+        foreach (var feed in (string[])["Debian", "Ubuntu", "Alpine", "Exploited"])
+        {
+            builder.Configuration[$"Advisories:{feed}Url"] = ""; // whoever switches downloads on reaches no publisher
+        }
+
         builder.AddSilo(options, withGateway: false);
         var host = builder.Build();
         await host.StartAsync().Within("the silo's start");

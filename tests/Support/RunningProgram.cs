@@ -36,6 +36,11 @@ internal sealed class RunningProgram : IAsyncDisposable
         start.Environment["DOTNET_ROOT"] = Path.GetFullPath(Path.Combine(RuntimeEnvironment.GetRuntimeDirectory(), "../../.."));
         start.Environment["NANNY_Silo__AlertSeconds"] = "3600";
         start.Environment["NANNY_Silo__UpdateChecks"] = "off"; // jobs that a test has not asked for
+        foreach (var feed in (string[])["Debian", "Ubuntu", "Alpine", "Exploited"])
+        {
+            start.Environment[$"NANNY_Advisories__{feed}Url"] = ""; // whoever switches downloads on reaches no publisher
+        }
+
         foreach (var (key, value) in environment)
         {
             start.Environment[key] = value;

@@ -9,7 +9,7 @@ namespace NannyOrleans.Domain.Vulnerabilities;
 public sealed record FeedContent(string Hash, DateTimeOffset ChangedAt, DownloadMark? Download);
 
 /// <summary>What a server has said of a file, for asking whether it has changed.</summary>
-/// <param name="AddressHash">The SHA-256 of the address, which may have a password in it.</param>
+/// <param name="AddressHash">The SHA-256 of the address, which may have a token in it.</param>
 /// <param name="IsFromPublisher">False for a mirror.</param>
 /// <param name="ETag">Its <c>ETag</c>; null without one.</param>
 /// <param name="LastModified">Its <c>Last-Modified</c>; null without one.</param>

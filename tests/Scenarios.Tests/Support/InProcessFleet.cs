@@ -226,6 +226,11 @@ internal sealed class InProcessFleet : PlayedFleet, IAsyncDisposable
             builder.Services.AddKeyedSingleton(area, TimeProvider.System);
         }
 
+        foreach (var feed in (string[])["Debian", "Ubuntu", "Alpine", "Exploited"])
+        {
+            builder.Configuration[$"Advisories:{feed}Url"] = ""; // whoever switches downloads on reaches no publisher
+        }
+
         builder.AddSilo(new() { DataDirectory = data.Path, Postgres = postgres, Port = 0, UpdateChecks = "off" }, withGateway: false);
         builder.Services.AddSingleton<IMessageSender>(Inbox);
         builder.Services.AddSingleton<IIncomingGrainCallFilter>(activity);

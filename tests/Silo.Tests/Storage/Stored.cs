@@ -9,6 +9,7 @@ using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Updates;
 using NannyOrleans.Domain.Upgrades;
+using NannyOrleans.Domain.Vulnerabilities;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Operations;
 using NannyOrleans.Protocol.Applications;
@@ -292,6 +293,21 @@ internal static partial class Stored
             HasPaused = true,
             IsResumed = true,
             Heard = ["c0123456789abcdef/pve1"],
+        },
+        ["advisory-book"] = new AdvisoryBook
+        {
+            Revision = 3,
+            Download = true,
+            Feeds =
+            [
+                new("debian", "01M83HW1FS84TGPXTCYJ45S8G9", Noon, ["debian/bookworm"], 2)
+                {
+                    Content = new(new string('a', 64), Noon, new(new string('b', 64), IsFromPublisher: true, "\"1\"", Noon)),
+                },
+            ],
+            Downloads = [new("ubuntu") { NextAt = Noon, BeganAt = Noon, Problem = "It answers 404.", IsNotFound = true }],
+            Lost = ["exploited"],
+            Accepted = [new("01M83HW1FS84TGPXTCYJ45S8G9", "CVE-2026-1000", Agent.Value, "not reachable", Noon.AddDays(7), "boss", Noon)],
         },
         ["forge-book"] = new ForgeBook()
             .Take("script", new(Parts: [new("wiki", new("https://github.com/a/b", "web-"), "1")]), Noon)
