@@ -61,6 +61,85 @@ installed() {
     return 1
 }
 
+# Edge has no release, and so no package of one.
+list_packages() {
+    : >"$work/policies"
+    # shellcheck disable=SC2046 # names without blanks
+    [ -z "$release" ] || apk policy $(cut -f 1 "$work/after") >"$work/policies" || return 1
+    file=/lib/apk/db/installed
+    [ -r "$file" ] || file=/usr/lib/apk/db/installed
+    awk -v OFS='\t' -v release="$release" "$apk_list" /etc/apk/world "$work/policies" "$file"
+}
+
+# Alpine's own repositories are "main" and "community" of the release, without a tag, at an address whose "main" has the C library: a vendor
+# may have the same form. A version that no repository has any more is Alpine's where those have a later one. Where a vendor has that name,
+# too, it must name a commit, as all that Alpine builds does.
+# shellcheck disable=SC2016 # awk's own text
+apk_list='
+    function root_of(address) { return sub(/\/(main|community)$/, "", address) ? address : "" }
+    function is_own(address, tag,   root) {
+        root = root_of(address)
+        if (tag != "" || !(root in has_base)) return 0
+        return !match(root, /\/(v[0-9]+[.][0-9]+|edge)$/) || substr(root, RSTART + 2) == release ""
+    }
+    # Without the rest of the address, which may have a password or a token.
+    function title_of(address, tag, of_alpine) {
+        if (tag != "") return tag
+        if (of_alpine) return "v" release substr(address, length(root_of(address)) + 1)
+        if (match(address, /\/edge\/[a-z]+$/)) return substr(address, RSTART + 1)
+        if (!sub(/^[a-z]+:\/\//, "", address)) return address
+        sub(/\/.*/, "", address); sub(/.*@/, "", address)
+        return address
+    }
+    # By their numbers alone, the revision last. That is enough to tell an update from a package of a later release.
+    function is_above(a, b,   x, y, i, n) {
+        sub(/-r/, ".0.0.0.0.0.0.", a); sub(/-r/, ".0.0.0.0.0.0.", b)
+        n = split(a, x, /[^0-9]+/); split(b, y, /[^0-9]+/)
+        for (i = 1; i <= n; i++) if (x[i] + 0 != y[i] + 0) return x[i] + 0 > y[i] + 0
+        return a > b
+    }
+    function put(   i, field, origin, repository, has_later, has_vendor, of_alpine) {
+        for (i = 1; i <= offers[name]; i++) {
+            split(offer[name, i], field, "\t"); of_alpine = is_own(field[2], field[3])
+            if (field[1] "" == version "" && origin != "d") { origin = of_alpine ? "d" : "o"; repository = title_of(field[2], field[3], of_alpine) }
+            if (of_alpine && is_above(field[1], version)) has_later = 1
+            if (!of_alpine && field[3] == "" && field[2] !~ /^\/media\//) has_vendor = 1
+        }
+        if (origin == "o" && repository ~ /^\/media\//) origin = repository = "" # the installation medium
+        if (origin == "") origin = has_later && !has_tag && (has_commit || !has_vendor) ? "d" : "o"
+        if (name in is_file) origin = "o"
+        if (name != "") print "p", name, version, origin, repository, source, "", (has_image ? modules : ""), (name in held)
+        name = source = modules = ""; has_tag = has_commit = has_image = 0
+    }
+    FILENAME ~ /\/world$/ {
+        for (i = 1; i <= NF; i++) {
+            word = $i; sub(/[=<>~@].*/, "", word)
+            if ($i ~ /></) is_file[word] = 1
+            if ($i ~ /[<~]|[^>]=/) held[word] = 1
+        }
+        next
+    }
+    FILENAME ~ /\/policies$/ {
+        if (/ policy:$/) of = $1
+        else if (/^  [^ ].*:$/) offered = substr($1, 1, length($1) - 1)
+        else if (NF && $NF !~ /(lib\/apk\/db\/installed|apk\/cache)$/) {
+            address = $NF; sub(/\/+$/, "", address)
+            offer[of, ++offers[of]] = offered "\t" address "\t" (NF > 1 ? $1 : "")
+            if (of == "musl" && address ~ /\/main$/) has_base[root_of(address)] = 1
+        }
+        next
+    }
+    /^P:/ { name = substr($0, 3) }
+    /^V:/ { version = substr($0, 3) }
+    /^o:/ { source = substr($0, 3) }
+    /^s:./ { has_tag = 1 }
+    /^c:[0-9a-f]/ { has_commit = 1 }
+    /^R:vmlinuz/ { has_image = 1 }
+    /^F:(usr\/)?lib\/modules\/[^\/]+$/ { modules = $0; sub(/.*\//, "", modules) }
+    /^$/ { put() }
+    END { put() }
+'
+
 # What an earlier run left broken is repaired, once. It may be whole only after the upgrade, so this alone fails nothing.
 settle_database() {
     installed >"$work/before" || {

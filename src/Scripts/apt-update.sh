@@ -85,11 +85,13 @@ main() {
 # there are; and of-proxmox where one of Proxmox's products or kernels is installed, as on a Backup Server.
 installed() {
     # shellcheck disable=SC2016 # dpkg-query's placeholders, not the shell's
-    dpkg-query -W -f '${Package}\t${Architecture}\t${Version}\t${db:Status-Status}\t${db:Status-Want}\n' >"$work/query" 2>"$work/log" || return 1
+    set -- '${Package}\t${Architecture}\t${Version}\t${db:Status-Status}\t${db:Status-Want}' \
+        '${source:Package}\t${source:Version}\t${Maintainer}' # for list_packages
+    dpkg-query -W -f "$1\\t$2\\n" >"$work/query" 2>"$work/log" || return 1
     awk -F '\t' -v OFS='\t' -v native="$native" -v unfinished="$work/unfinished" -v holds="$work/holds" -v known="$work/known" \
         -v proxmox="^(($proxmox_products)\$|(proxmox|pve)-kernel-[0-9])" -v of_proxmox="$work/of-proxmox" '
         BEGIN { printf "" > unfinished; printf "" > holds }
-        { if ($2 != native && $2 != "all") $1 = $1 ":" $2; if ($2 == "all") $2 = native; print }
+        { if ($2 != native && $2 != "all") $1 = $1 ":" $2; if ($2 == "all") $2 = native; print $1, $2, $3, $4, $5 }
         $4 ~ /^(half-installed|unpacked|half-configured|triggers-awaited|triggers-pending)$/ { printf "%s%s", sep, $1 > unfinished; sep = " " }
         $5 == "hold" { print $1 > holds }
         $4 != "not-installed" { count++ }

@@ -12,7 +12,8 @@
 # only the last line acts: a script cut off in transit does nothing.
 #
 # This part is the same for every package manager, the part after it knows one. That one has the functions main,
-# installed (prints name, architecture, version, state, what is wanted), lock_is_taken and, where it can tell, next_kernel and backups.
+# installed (prints name, architecture, version, state, what is wanted), list_packages (see package-list.sh), lock_is_taken and, where it
+# can tell, next_kernel and backups.
 #
 # Why a command failed is in its log, but seldom on the line that says that it did. "fail_because CODE" ends the run with it, "explain CODE"
 # remembers it for a run that goes on to "finish". The code names the cause and not the step that noticed it: CODE is only for a cause that
@@ -734,8 +735,11 @@ finish() {
         [ -n "$cause" ] || cause=$family-failed because='Not all that was planned is installed, although no command said that it failed.'
         printf ',"error":{"code":"%s","message":%s}' "$cause" "$(quoted "${because:-$silence}")" >>"$work/document"
     fi
-    printf '}\n' >>"$work/document"
-    cat "$work/document" >&3
+    if find_list; then
+        cat "$work/document" "$work/document-end" >&3
+    else
+        cat "$work/document" >&3 && printf '}\n' >&3
+    fi
     exit "$status"
 }
 

@@ -60,6 +60,8 @@ main() {
 
 installed() { rpm_installed; }
 
+list_packages() { rpm_list; }
+
 find_manager() {
     for manager in dnf5 dnf yum; do
         ! command -v "$manager" >/dev/null || break
@@ -256,9 +258,37 @@ find_fixes() {
     }' "$work/log" >"$work/fixes" || fail no-space 'The plan cannot be written.'
 }
 
-find_cves() {
-    [ "$kind" = dnf ] && logged end planned_manager -q --cacheonly updateinfo list --with-cve \
-        && awk '$1 ~ /^CVE-/ && sub(/-[^-]*-[^-]*$/, "", $NF) { print $NF "\t" $1 }' "$work/log"
+find_cves() { ask_for_advisories logged end && awk -F '\t' '{ print $1 "\t" $4 }' "$work/advisories"; }
+
+# For rpm_list. A check may have asked already, and where nothing is pending and the newest kernel runs no advisory applies.
+find_advisories() {
+    [ ! -e "$work/advised" ] || return 0
+    [ -n "$1" ] || [ -s "$work/all" ] || [ -s "$work/fixes" ] || { : >"$work/advisories"; return; }
+    ask_for_advisories aside
+}
+
+aside() { ("$@") >"$work/log" 2>&1; }
+
+# ask_for_advisories RUNNER...: the manager names what is above the installed versions, and above the kernel that runs. A line has the number,
+# the severity and NAME-VERSION-RELEASE.ARCHITECTURE; dnf 5 has the type before the severity, the others write "Important/Sec.".
+ask_for_advisories() {
+    case $kind in
+        dnf5) question='advisory list --with-cve' ;;
+        dnf) question='updateinfo list --with-cve' ;;
+        yum) question='updateinfo list cves' ;;
+    esac
+    # shellcheck disable=SC2086 # options without blanks
+    "$@" planned_manager -q --cacheonly $everything $question || return 1
+    awk -v OFS='\t' '$1 ~ /^CVE-/ {
+        severity = ""
+        for (i = 2; i <= NF; i++) {
+            word = $i
+            if (tolower(word) ~ /^(critical|important|moderate|medium|low)(\/|$)/) { severity = tolower(word); sub(/\/.*/, "", severity) }
+            if (!sub(/[.][a-z][a-z0-9_]*$/, "", word) || !match(word, /-[^-]+-[^-]+$/)) continue
+            version = substr(word, RSTART + 1); sub(/^0:/, "", version)
+            print substr(word, 1, RSTART - 1), version, severity, $1
+        }
+    }' "$work/log" >"$work/advisories" && : >"$work/advised"
 }
 
 # Writes all and allowed: what is pending without the machine's own exclusions, which are a person's holds, and with them.

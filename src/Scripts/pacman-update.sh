@@ -58,6 +58,30 @@ installed() {
     awk -v OFS='\t' 'NF != 2 { exit 1 } { print $1, "any", $2, "installed", "install" }' "$work/query"
 }
 
+# A package is the distribution's where the first repository that has its name is one of Arch's own. A kernel names its package base beside
+# its modules.
+list_packages() {
+    pacman --dbpath "$copy" -Sl >"$work/offers" || return 1
+    for file in $(set +f; echo /usr/lib/modules/*/pkgbase); do
+        [ -r "$file" ] || continue
+        read -r name <"$file"
+        file=${file%/*}
+        printf '%s\t%s\n' "$name" "${file##*/}"
+    done >"$work/kernels"
+    # shellcheck disable=SC2016 # awk's fields, not the shell's
+    database=${real%/}/local awk -v OFS='\t' '
+        FILENAME ~ /\/offers$/ { if (!($2 in repository)) repository[$2] = $1; next }
+        FILENAME ~ /\/kernels$/ { if (!($1 in kernel) || $2 > kernel[$1]) kernel[$1] = $2; next }
+        FILENAME ~ /\/held$/ { if ($2 == "held-before") held[$1] = 1; next }
+        {
+            file = ENVIRON["database"] "/" $1 "-" $3 "/desc"; base = ""
+            while (base == "" && (getline line <file) > 0) if (line == "%BASE%") getline base <file
+            close(file)
+            origin = repository[$1] ~ /^(core|extra|community|multilib)$/ ? "d" : "o"
+            print "p", $1, $3, origin, repository[$1], base, "", kernel[$1], ($1 in held)
+        }' "$work/offers" "$work/kernels" "$work/held" "$work/after"
+}
+
 find_new_configs() { new_configs_in_etc .pacnew; }
 
 backups() { echo "Restore ${real%/}/local from a backup; /var/log/pacman.log has the names and versions that were in it."; }

@@ -9,11 +9,14 @@ conflict conflicts (with file|between attempted)
 database-damaged rpmdb|rpm database|packages database|database disk image is malformed|db5? error
 '
 
+rpm_version='%|EPOCH?{%{EPOCH}:}:{}|%{VERSION}-%{RELEASE}'
+release_packages='^(fedora|redhat|rocky|almalinux|oraclelinux|centos(-stream|-linux)?|openSUSE|Leap|sles)-release(-common)?$'
+
 # installed for the families of rpm. A name that is there for two architectures has its architecture with it, from the first look to the
 # last. Of what is there in several versions, as kernels are, the one that came last stands last: it is the one that an update is compared
 # with.
 rpm_installed() {
-    rpm -qa --qf '%{NAME}\t%{ARCH}\t%|EPOCH?{%{EPOCH}:}:{}|%{VERSION}-%{RELEASE}\tinstalled\tinstall\t%{INSTALLTIME}\n' \
+    rpm -qa --qf '%{NAME}\t%{ARCH}\t'"$rpm_version"'\tinstalled\tinstall\t%{INSTALLTIME}\t%{SOURCERPM}\t%{VENDOR}\n' \
         >"$work/query" 2>"$work/log" || { echo "\"rpm -qa\" ended with $?." >>"$work/log"; return 1; }
     ! grep -q '^error:' "$work/log" || return 1
     LC_ALL=C sort -t '	' -k 1,2 -k 6,6n "$work/query" >"$work/sorted" || return 1
@@ -117,7 +120,7 @@ refuse_next_release() {
     set +f
     set -- "$1" /etc/yum.repos.d/*.repo
     set -f
-    step=$(files=$(shift; printf '%s\n' "$@") awk -F '\t' '
+    step=$(files=$(shift; printf '%s\n' "$@") awk -F '\t' -v release_packages="$release_packages" '
         function is_limited(repository,   total, file, i, line, section, found) {
             total = split(ENVIRON["files"], file, "\n")
             for (i = 1; i <= total; i++) {
@@ -133,7 +136,7 @@ refuse_next_release() {
             sub(/^[0-9]+:/, "", version); split(version, part, /[.-]/)
             return name ~ /^(openSUSE|Leap|sles)/ ? part[1] "." part[2] : part[1]
         }
-        $1 !~ /^(fedora|redhat|rocky|almalinux|oraclelinux|centos(-stream|-linux)?|openSUSE|Leap|sles)-release(-common)?$/ { next }
+        $1 !~ release_packages { next }
         FILENAME ~ /\/before$/ { now[$1] = release($3, $1); next }
         ($1 in now) && release($2, $1) != now[$1] && (FILENAME ~ /\/allowed$/ || !is_limited($3)) {
             print "The repository " $3 " is of release " release($2, $1) ", but this system is of release " now[$1] "."
@@ -245,6 +248,76 @@ forget_advisories() {
     : >"$work/fixes"
     : >"$work/advising"
 }
+
+# list_packages for the families of rpm. A package is the distribution's where its vendor is that of the C library or of the release package.
+# The family's find_advisories writes advisories (name, version, severity, CVE), which may have more than is open, and fails where they are
+# not known. It is told "old-kernel" where a newer kernel is installed than runs.
+rpm_list() {
+    running=
+    : >"$work/kernels"
+    for modules in $(set +f; echo /lib/modules/*); do
+        [ -d "$modules" ] || continue
+        for image in "$modules/vmlinuz" "/boot/vmlinuz-${modules##*/}" "/boot/Image-${modules##*/}"; do
+            [ -e "$image" ] || continue
+            rpm -qf --qf "%{NAME}\t$rpm_version\t\n" "$image" 2>/dev/null | while IFS='	' read -r name version; do
+                [ -z "$version" ] || printf '%s\t%s\t%s\n' "$name" "$version" "${modules##*/}"
+            done >>"$work/kernels"
+            break
+        done
+    done
+    old_kernel=
+    if [ -s "$work/kernels" ] && ! is_container; then
+        running=$(uname -r)
+        old_kernel=$(awk -F '\t' -v running="$running" "$version_functions"'
+            { name[NR] = $1; version[NR] = $2; if ($3 == running) runs = NR }
+            END { for (i in name) if (runs && name[i] == name[runs] && compare(version[i], version[runs]) > 0) { print "old-kernel"; exit } }
+        ' "$work/kernels")
+    fi
+    advised=
+    if [ -s "$work/advising" ] && find_advisories "$old_kernel" >&2; then advised=1; else : >"$work/advisories"; fi
+    : >>"$work/fixes"
+    awk -F '\t' -v OFS='\t' -v running="$running" -v advised="$advised" -v release_packages="$release_packages" \
+        "$version_functions$rpm_list" "$work/kernels" "$work/architectures" "$work/held" "$work/sorted" "$work/advisories" "$work/fixes"
+}
+
+# Security advisories that name no CVE at all, as Fedora's, say nothing of holes: while one of them is pending, the holes are not known.
+# shellcheck disable=SC2016 # awk's own text
+rpm_list='
+    function maker_of(vendor) { vendor = tolower(vendor); sub(/[ ,].*/, "", vendor); return vendor == "opensuse" ? "suse" : vendor }
+    function is_open(name, version) { return (name in known_as) && compare(version, name in runs ? runs[name] : highest[name]) > 0 }
+    FILENAME ~ /\/kernels$/ { kernel[$1, $2] = $3; if ($3 == running) running_version = $2; next }
+    FILENAME ~ /\/architectures$/ { several[$1] = 1; next }
+    FILENAME ~ /\/held$/ { if ($2 == "held-before") held[$1] = 1; next }
+    FILENAME ~ /\/sorted$/ {
+        if ($1 == "gpg-pubkey") next
+        name = $1 in several ? $1 "." $2 : $1
+        if (!listed[name]++) known_as[$1] = known_as[$1] " " name
+        if (!($1 in highest) || compare($3, highest[$1]) > 0) highest[$1] = $3
+        if ($1 ~ /^kernel/ && $3 == running_version) runs[$1] = $3
+        if ($1 == "glibc" || $1 ~ release_packages) own[maker_of($8)] = 1
+        source = $7; source_version = ""
+        if (sub(/[.](no)?src[.]rpm$/, "", source) && match(source, /-[^-]+-[^-]+$/)) {
+            source_version = substr($3, 1, index($3, ":")) substr(source, RSTART + 1); source = substr(source, 1, RSTART - 1)
+        } else {
+            source = $1
+        }
+        front[++count] = "p" OFS name OFS $3; maker[count] = maker_of($8)
+        back[count] = OFS source OFS source_version OFS (($1, $3) in kernel ? kernel[$1, $3] : "") OFS ($1 in held)
+        next
+    }
+    FILENAME ~ /\/advisories$/ {
+        if (!(($1, $2) in open)) open[$1, $2] = is_open($1, $2)
+        if (!open[$1, $2]) next
+        named = 1
+        for (i = split(known_as[$1], names, " "); i > 0; i--) print "f", names[i], $2, $3, $4
+        next
+    }
+    !named && is_open($1, $2) && compare($2, highest[$1]) > 0 { advised = "" }
+    END {
+        if (advised) print "a"
+        for (i = 1; i <= count; i++) print front[i], (maker[i] in own ? "d" : "o"), back[i]
+    }
+'
 
 # compare(a, b) for awk: the order of two [EPOCH:]VERSION-RELEASE, as rpm-version(7) has it. Below, at or above 0.
 # shellcheck disable=SC2016 # awk's own text

@@ -56,6 +56,8 @@ main() {
 
 installed() { rpm_installed; }
 
+list_packages() { rpm_list; }
+
 # A rolling release is only whole after a "dup": "update" may keep back what was split or renamed. Its version is a date.
 choose_command() {
     command=update
@@ -176,22 +178,57 @@ look_for_gaps() {
     fi
 }
 
-# Writes fixes. A security patch that is needed conflicts with the versions below its fixes, whether anybody has locked those or not.
+# Writes fixes and advisories. A security patch that is needed conflicts with the versions below its fixes, whether anybody has locked those
+# or not.
 find_fixes() {
     : >"$work/fixes"
+    : >"$work/advisories"
     [ "$command" != dup ] || : >"$work/advising" # a rolling release has a patch now and then, but most of its fixes have none
     [ -s "$work/advising" ] || return 0
     with_lock end planned_zypper "$work/nolocks" --xmlout list-patches || { plain_log; forget_advisories; return; }
-    attributes '^update ' category=security name <"$work/log" >"$work/patches"
+    read_patches '' || fail no-space 'The plan cannot be written.'
     [ -s "$work/patches" ] || return 0
     # shellcheck disable=SC2046 # names without blanks
-    with_lock end planned_zypper "$work/nolocks" --no-refresh info --type patch $(cat "$work/patches") || { forget_advisories; return; }
-    awk -v OFS='\t' '
+    with_lock end planned_zypper "$work/nolocks" --no-refresh info --type patch $(cut -f 1 "$work/patches") || { forget_advisories; return; }
+    read_conflicts >"$work/fixes" || fail no-space 'The plan cannot be written.'
+}
+
+# read_patches PATTERN: writes patches (name, severity, CVE numbers) of the security patches in the log whose summary has the pattern.
+read_patches() {
+    LC_ALL=C awk -v RS='<' -v OFS='\t' -v pattern="$1" "$xml_functions"'
+        function flush() { if (name != "" && is_wanted) print name, severity, cves; name = "" }
+        /^update / {
+            flush()
+            if (attribute("category") == "security") name = attribute("name")
+            severity = attribute("severity"); sub(/^unspecified$/, "", severity); cves = ""; is_wanted = pattern == ""
+        }
+        /^summary>/ && pattern != "" && tolower($0) ~ pattern { is_wanted = 1 }
+        /^issue / && attribute("type") == "cve" { cves = cves " " attribute("id") }
+        END { flush() }' "$work/log" >"$work/patches"
+}
+
+# Prints name and version of the fixes of the patches that the log describes, and adds their numbers to advisories.
+read_conflicts() {
+    awk -v OFS='\t' -v advisories="$work/advisories" '
+        FILENAME ~ /\/patches$/ { split($0, field, "\t"); severity[field[1]] = tolower(field[2]); cves[field[1]] = field[3]; next }
         /^[^ ]/ { is_conflict = $1 == "Conflicts" }
+        /^Name +:/ { patch = $3; count = split(cves[patch], cve, " ") }
         is_conflict && NF > 2 && $(NF - 1) == "<" {
             name = $(NF - 2); sub(/[.](noarch|x86_64|aarch64|i[56]86|ppc64le|s390x|armv7hl|riscv64)$/, "", name)
             print name, $NF
-        }' "$work/log" >"$work/fixes" || fail no-space 'The plan cannot be written.'
+            if (!seen[patch, name]++) for (i = 1; i <= count; i++) print name, $NF, severity[patch], cve[i] >> advisories
+        }' "$work/patches" "$work/log"
+}
+
+# For rpm_list. A patch whose kernel is installed is not needed any more, although the old kernel runs: it is among all patches.
+find_advisories() {
+    [ -e "$work/advisories" ] || return 1
+    [ -n "$1" ] || return 0
+    (planned_zypper "$work/nolocks" --no-refresh --xmlout list-patches --all --category security) >"$work/log" 2>&1 || return 1
+    read_patches 'linux kernel' || return 1
+    [ -s "$work/patches" ] || return 0
+    # shellcheck disable=SC2046 # names without blanks
+    (planned_zypper "$work/nolocks" --no-refresh info --type patch $(cut -f 1 "$work/patches")) >"$work/log" 2>&1 && read_conflicts >/dev/null
 }
 
 # attributes ELEMENT NAME=VALUE ATTRIBUTE: the attribute of each element that has this value, out of XML on standard input.
@@ -332,21 +369,7 @@ list_pending() {
     judge_updates
 }
 
-# Patches name the CVE numbers, and conflict with the old versions of their packages.
-find_cves() {
-    logged end planned_zypper "$work/locks" --no-refresh list-patches --cve || return
-    awk -F ' *[|] *' '$2 ~ /^CVE-/ { print $3, $2 }' "$work/log" >"$work/issues"
-    # shellcheck disable=SC2046 # names without blanks
-    [ -s "$work/issues" ] \
-        && logged end planned_zypper "$work/locks" --no-refresh info --type patch $(cut -d ' ' -f 1 "$work/issues" | sort -u) \
-        && awk '
-            FILENAME ~ /\/issues$/ { issues[$1] = issues[$1] " " $2; next }
-            /^Name +:/ { count = split(issues[$3], cves, " ") }
-            NF > 2 && $(NF - 1) == "<" {
-                name = $(NF - 2); sub(/[.](noarch|x86_64|aarch64|i[56]86)$/, "", name)
-                for (i = 1; i <= count; i++) print name "\t" cves[i]
-            }' "$work/issues" "$work/log"
-}
+find_cves() { awk -F '\t' '{ print $1 "\t" $4 }' "$work/advisories"; }
 
 # Everything is fetched before anything is changed: a request to stop can be followed at once for the longer part.
 # 102: a patch wants a restart. 103: the package manager itself was updated, and the rest comes in a second run; 102 hides this.

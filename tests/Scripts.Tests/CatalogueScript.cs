@@ -27,11 +27,12 @@ internal static class CatalogueScript
 
         var shared = family switch
         {
-            "apt" => Part("apt-sources.sh") + Part("apt-install.sh") + Part("apt-security.sh") + Part("apt-removals.sh"),
+            "apt" => Part("apt-sources.sh") + Part("apt-install.sh") + Part("apt-security.sh") + Part("apt-removals.sh")
+                + Part("apt-list.sh"),
             "dnf" or "zypper" => Part("rpm.sh"),
             _ => "",
         };
-        return Part("common.sh") + Part("services.sh") + shared + Part($"{family}-update.sh");
+        return Part("common.sh") + Part("services.sh") + Part("package-list.sh") + shared + Part($"{family}-update.sh");
     }
 
     private static string Part(string name) => File.ReadAllText(Path.Combine(Directory, name));

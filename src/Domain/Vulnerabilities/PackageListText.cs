@@ -12,7 +12,7 @@ namespace NannyOrleans.Domain.Vulnerabilities;
 /// The lines between the first and the last are sorted by their bytes, each once, so that equal machines have equal texts.
 /// <code>
 /// packages-1  MANAGER  ADVISORIES  ID  VERSION_ID  VERSION_CODENAME
-/// f           PACKAGE  VERSION  CVES  SEVERITY
+/// f           PACKAGE  VERSION  SEVERITY  CVES
 /// p           NAME  VERSION  FLAGS  REPOSITORY  SOURCE  SOURCE_VERSION  KERNEL
 /// end         COUNT
 /// </code>
@@ -109,7 +109,7 @@ public static class PackageListText
         foreach (var same in fixes.GroupBy(fix => (fix.Package, fix.Version, fix.Severity)))
         {
             var cves = string.Join(' ', same.Select(fix => fix.Cve).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal));
-            lines.Add(Line("f", same.Key.Package, same.Key.Version, cves, same.Key.Severity));
+            lines.Add(Line("f", same.Key.Package, same.Key.Version, same.Key.Severity, cves));
         }
 
         var manager = Array.Find(Managers, known => known.Family == system.Family).Name;
@@ -199,8 +199,8 @@ public static class PackageListText
     {
         var package = OrNull(Take(ref line, '\t'));
         var version = OrNull(Take(ref line, '\t'));
-        var cves = Take(ref line, '\t');
         var severity = Shared(Take(ref line, '\t'), words);
+        var cves = Take(ref line, '\t');
         if (package is not { Length: <= MaxFieldLength } || version is not { Length: <= MaxFieldLength })
         {
             return false;

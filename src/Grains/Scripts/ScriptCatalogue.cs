@@ -19,13 +19,17 @@ public static class ScriptCatalogue
     // The files that together are one script.
     private static string[] PartsOf(string name) => name switch
     {
-        "apt-update.sh" => ["common.sh", "services.sh", "apt-sources.sh", "apt-install.sh", "apt-security.sh", "apt-removals.sh", name],
-        "dnf-update.sh" or "zypper-update.sh" => ["common.sh", "services.sh", "rpm.sh", name],
+        "apt-update.sh" =>
+        [
+            "common.sh", "services.sh", "package-list.sh",
+            "apt-sources.sh", "apt-install.sh", "apt-security.sh", "apt-removals.sh", "apt-list.sh", name,
+        ],
+        "dnf-update.sh" or "zypper-update.sh" => ["common.sh", "services.sh", "package-list.sh", "rpm.sh", name],
         "compose-update.sh" =>
             ["common.sh", "applications.sh", "registry.sh", "compose-containers.sh", "compose-files.sh", "compose-install.sh", name],
         "podman-update.sh" => ["common.sh", "applications.sh", "registry.sh", name],
         "application-update.sh" => ["common.sh", "applications.sh", name],
-        _ => ["common.sh", "services.sh", name],
+        _ => ["common.sh", "services.sh", "package-list.sh", name],
     };
 
     private static FrozenDictionary<string, Script> Load()
