@@ -30,7 +30,7 @@ public sealed class MachineVerdictTests
     {
         var facets = MachineVerdict.Of(Fine with { Release = new("Arch Linux", ReleaseTerm.Rolling), Restart = new(false, true, null) }, Today);
         Assert.Equal(
-            [FacetState.Fine, FacetState.Off, FacetState.NotApplicable, FacetState.NotApplicable],
+            [FacetState.Fine, FacetState.Off, FacetState.Off, FacetState.NotApplicable, FacetState.NotApplicable],
             facets.All.Select(named => named.Facet.State));
         Assert.Equal(FacetState.Fine, facets.Verdict);
 
