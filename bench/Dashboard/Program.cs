@@ -135,20 +135,8 @@ Figures.Print();
 static async Task<(int Looked, double CpuSeconds)> LookForUpdates(BenchServer server)
 {
     var before = ProcessCost.Of(server.Pid);
-    using var order = new StringContent(
-        """{"mode":"dry-run","filter":"proxmox_type=='lxc'&&status=='running'"}""", Encoding.UTF8, "application/json");
-    using var asked = await server.Http.PostAsync("/api/patches", order);
-    var batch = JsonNode.Parse(await asked.EnsureSuccessStatusCode().Content.ReadAsStringAsync())!;
-    while (!(bool)batch["done"]!)
-    {
-        await Task.Delay(TimeSpan.FromSeconds(2));
-        batch = JsonNode.Parse(await server.Http.GetStringAsync($"/api/patches/batches/{batch["id"]}"))!;
-    }
-
-    var all = (int)batch["total"]!;
-    return (int?)batch["counts"]!["succeeded"] == all
-        ? (all, ProcessCost.Of(server.Pid).CpuSeconds - before.CpuSeconds)
-        : throw new InvalidOperationException($"Not all looks succeeded: {batch["counts"]}");
+    var looked = await server.CheckContainers();
+    return (looked, ProcessCost.Of(server.Pid).CpuSeconds - before.CpuSeconds);
 }
 
 static int Number(string setting, int usual) => Environment.GetEnvironmentVariable(setting) is { } text ? int.Parse(text, CultureInfo.InvariantCulture) : usual;

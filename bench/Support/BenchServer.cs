@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Net.Http.Headers;
+using System.Text;
 using System.Text.Json;
 using NannyOrleans.Protocol;
 
@@ -114,6 +115,26 @@ internal sealed class BenchServer : IDisposable
 
     /// <summary>What a path answers, as JSON.</summary>
     public async Task<JsonElement> Get(string path) => JsonElement.Parse(await Http.GetStringAsync(path));
+
+    /// <summary>Checks all running containers for updates, and says how many there are.</summary>
+    public async Task<int> CheckContainers()
+    {
+        using var order = new StringContent(
+            """{"mode":"dry-run","filter":"proxmox_type=='lxc'&&status=='running'"}""", Encoding.UTF8, "application/json");
+        using var asked = await Http.PostAsync("/api/patches", order);
+        var batch = JsonElement.Parse(await asked.EnsureSuccessStatusCode().Content.ReadAsStringAsync());
+        while (!batch.GetProperty("done").GetBoolean())
+        {
+            await Task.Delay(TimeSpan.FromSeconds(2));
+            batch = await Get($"/api/patches/batches/{batch.GetProperty("id")}");
+        }
+
+        var all = batch.GetProperty("total").GetInt32();
+        var counts = batch.GetProperty("counts");
+        return counts.TryGetProperty("succeeded", out var succeeded) && succeeded.GetInt32() == all
+            ? all
+            : throw new InvalidOperationException($"Not all checks succeeded: {counts}");
+    }
 
     /// <summary>Ends it and removes what it stored.</summary>
     public void Dispose()
