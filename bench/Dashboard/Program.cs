@@ -1,7 +1,5 @@
 using System.Diagnostics;
 using System.Globalization;
-using System.Text;
-using System.Text.Json.Nodes;
 using NannyOrleans.Bench;
 using NannyOrleans.Bench.Dashboard;
 using NannyOrleans.Bench.Fleet;
