@@ -4,6 +4,7 @@ using System.CommandLine.Invocation;
 using System.CommandLine.Parsing;
 using System.Text.Json;
 using NannyOrleans.Ctl.Access;
+using NannyOrleans.Ctl.Advisories;
 using NannyOrleans.Ctl.Alerts;
 using NannyOrleans.Ctl.Campaigns;
 using NannyOrleans.Ctl.Completion;
@@ -64,7 +65,7 @@ internal static class CommandLine
             AuditCommand.Build(), .. LoginCommands.Build(),
             ProtectionCommands.Build(), RollbackCommand.Build(), AftercareCommands.Probe(), AftercareCommands.Accept(),
             AlertCommands.Alerts(), MuteCommands.Build(), AlertCommands.Limits(), NotificationCommands.Build(), ComplianceCommands.Build(),
-            ClusterCommand.Build(), ScriptCommands.Build(), ServerCommand.Build(),
+            ClusterCommand.Build(), ScriptCommands.Build(), ServerCommand.Build(), AdvisoryCommands.Build(),
             ScheduleCommands.Build(), GroupCommands.Build(), FreezeCommands.Build(), LeavingCommands.Forget(), EditCommand.Build(),
             .. GuestSettingsCommands.Build(), ExportCommand.Build(), ApplyCommand.Build(),
             CompletionCommand.Build(),

@@ -39,6 +39,9 @@ internal sealed class NannyServer : IDisposable
     /// <summary>How long an answer may take that is not a stream.</summary>
     private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(60);
 
+    /// <summary>The same after the last bytes of a file. A proxy may have taken all of it, and the server only begins to read.</summary>
+    private static readonly TimeSpan UploadTimeout = TimeSpan.FromHours(1);
+
     /// <summary>How long the server may be away, being restarted for instance, before somebody who watches is told so.</summary>
     public static readonly TimeSpan MostAway = TimeSpan.FromMinutes(5);
 
@@ -98,6 +101,10 @@ internal sealed class NannyServer : IDisposable
     /// <summary>A request whose answer has nothing to read.</summary>
     public Task Do(HttpMethod method, string path, HttpContent? body, CancellationToken cancellation) =>
         Ask(method, path, body, _ => true, cancellation);
+
+    /// <summary>Posts a file of any size. The time for an answer counts from the last bytes that the server has taken.</summary>
+    public Task<T> Upload<T>(string path, Upload file, CancellationToken cancellation) =>
+        Ask(HttpMethod.Post, path, file, Read<T>, cancellation);
 
     /// <summary>
     /// Follows a stream to its end. The server may be restarted, moved or killed meanwhile: it is taken up again after the last event
@@ -196,11 +203,12 @@ internal sealed class NannyServer : IDisposable
     private async Task<T> Ask<T>(HttpMethod method, string path, HttpContent? body, Func<string, T> read, CancellationToken cancellation)
     {
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        patience.CancelAfter(AnswerTimeout);
+        var timeout = body is Upload ? UploadTimeout : AnswerTimeout;
+        patience.CancelAfter(timeout);
         try
         {
             using var request = new HttpRequestMessage(method, path) { Content = body };
-            using var response = await http.SendAsync(request, patience.Token);
+            using var response = await Send(request, patience);
             await MustBeGood(response, patience.Token);
             HasSaidNotice = response.Headers.TryGetValues("X-Notice", out var notices);
             foreach (var notice in notices ?? [])
@@ -217,13 +225,42 @@ internal sealed class NannyServer : IDisposable
         catch (OperationCanceledException failure) when (!cancellation.IsCancellationRequested)
         {
             throw new CtlFailure(
-                $"{http.BaseAddress} has not answered within {AnswerTimeout.TotalSeconds:F0} s. The request may have been carried out.",
+                $"{http.BaseAddress} has not answered within {timeout.TotalSeconds:F0} s. The request may have been carried out.",
                 failure)
             { IsAway = true };
         }
         catch (JsonException failure)
         {
             throw new CtlFailure($"{http.BaseAddress} does not answer like a NannyOrleans server: {failure.Message}", failure);
+        }
+    }
+
+    private async Task<HttpResponseMessage> Send(HttpRequestMessage request, CancellationTokenSource patience)
+    {
+        if (request.Content is not Upload file)
+        {
+            return await http.SendAsync(request, patience.Token);
+        }
+
+        // A refusal of the token or the size then comes before the file is sent.
+        request.Headers.ExpectContinue = true;
+        file.OnProgress = () => patience.CancelAfter(UploadTimeout);
+        try
+        {
+            var response = await http.SendAsync(request, patience.Token);
+            if (response.StatusCode is HttpStatusCode.RequestEntityTooLarge)
+            {
+                response.Dispose();
+                throw new CtlFailure(
+                    "The file is too large for the server, or for a proxy in front of it (413). "
+                    + "For nginx, raise client_max_body_size for this route (manual: Advisories).");
+            }
+
+            return response;
+        }
+        finally
+        {
+            file.ClearProgress();
         }
     }
 

@@ -45,7 +45,7 @@ public sealed class FirstRunTests(Installation installation)
         await Click("Save target");
         await Click("Send a test");
         await Expect(list).ToContainTextAsync("Delivered: 250 OK");
-        await Expect(list).ToContainTextAsync("4 of 4 done");
+        await Expect(list).ToContainTextAsync("4 of 5 done");
         const int ClicksForEncryption = 1; // choosing an option raises no event of a click
         Assert.InRange(await page.EvaluateAsync<int>("window.clicks") + ClicksForEncryption, 1, 10);
         Assert.True(await tab.IsMarked());
@@ -62,6 +62,11 @@ public sealed class FirstRunTests(Installation installation)
 
         await tab.Visit("/");
         await Expect(page.GetByText("All 4 machines are fine")).ToBeVisibleAsync();
+
+        // The addresses of a test's server are empty.
+        await Click("Download daily");
+        await Expect(list).ToContainTextAsync("5 of 5 done");
+        Assert.True((await admin.Get("/api/advisories")).Json.GetProperty("download").GetBoolean());
         Assert.Empty(tab.Complaints);
 
         Task Click(string name) => list.GetByRole(AriaRole.Button, new() { Name = name, Exact = true }).ClickAsync();

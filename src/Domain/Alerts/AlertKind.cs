@@ -89,6 +89,10 @@ public sealed record AlertKind(string Title, string Cure, bool IsEvent = false)
         ["heartbeat-failing"] = new("The heartbeat does not arrive", "Until it does, your monitor can't tell whether this server runs."),
         ["expiry"] = new("Certificates or tokens expire soon", "Renew it before it expires."),
         ["server-backup"] = new("This server has no backup", "Run: systemctl enable --now nanny-backup.timer."),
+        [AdvisoryAlerts.Kind] = new(
+            "Advisories are old or missing",
+            "Until this is fixed, new vulnerabilities are not found. nannyctl advisories says why. Fix the download, import newer files, "
+            + "or remove a feed that you don't need."),
         ["server-restored"] = new("This server was restored", "Check the held packages and settings. Then run: nannyctl schedule resume."),
         ["target-failing"] = new("Notifications do not arrive", "Fix the target and send a test. Its messages are kept until it works."),
     };

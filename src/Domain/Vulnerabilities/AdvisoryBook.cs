@@ -23,6 +23,9 @@ public sealed record AdvisoryBook
     /// <summary>The feeds that the server downloads, in their order; empty while it downloads none.</summary>
     public IReadOnlyList<FeedDownload> Downloads { get; init; } = [];
 
+    /// <summary>False from the moment that downloads are switched on until a silo has said which feeds have an address.</summary>
+    public bool HasPlan { get; init; }
+
     /// <summary>The names of feeds whose rows are gone from the database. They keep advisories on, so machines are unknown.</summary>
     public IReadOnlyList<string> Lost { get; init; } = [];
 

@@ -6,6 +6,9 @@ namespace NannyOrleans.Domain.Vulnerabilities;
 /// <param name="Feeds">The feeds that it has or downloads, by name.</param>
 public sealed record AdvisoryStatus(bool Download, bool IsOn, IReadOnlyList<FeedStatus> Feeds)
 {
+    /// <summary>True while a download is under way or due.</summary>
+    public bool IsBusy { get; init; }
+
     /// <summary>Describes a book.</summary>
     /// <param name="book">The book.</param>
     /// <param name="downloading">The feed whose download is under way; null for none.</param>
@@ -14,7 +17,8 @@ public sealed record AdvisoryStatus(bool Download, bool IsOn, IReadOnlyList<Feed
     {
         var downloads = book.Downloads.Where(download => !FeedDownloads.IsUnpublished(book, download)).ToDictionary(known => known.Name);
         var names = book.Feeds.Select(feed => feed.Name).Union(downloads.Keys).Union(book.Lost).Order(StringComparer.Ordinal);
-        return new(book.Download, book.IsOn, [.. names.Select(Describe)]);
+        var isDue = !book.HasPlan || FeedDownloads.Due(book, now) is not null;
+        return new(book.Download, book.IsOn, [.. names.Select(Describe)]) { IsBusy = book.Download && (isDue || downloading is not null) };
 
         FeedStatus Describe(string name)
         {

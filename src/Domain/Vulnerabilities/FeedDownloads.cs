@@ -57,12 +57,13 @@ public static class FeedDownloads
     /// <summary>The book with a download for each wanted feed and no other; the same book when it has them.</summary>
     public static AdvisoryBook Want(AdvisoryBook book, IReadOnlyList<string> wanted)
     {
-        if (!book.Download || book.Downloads.Select(download => download.Name).SequenceEqual(wanted))
+        if (!book.Download || (book.HasPlan && book.Downloads.Select(download => download.Name).SequenceEqual(wanted)))
         {
             return book;
         }
 
-        return book with { Downloads = [.. wanted.Select(name => book.Downloads.FirstOrDefault(known => known.Name == name) ?? new(name))] };
+        var downloads = wanted.Select(name => book.Downloads.FirstOrDefault(known => known.Name == name) ?? new(name));
+        return book with { Downloads = [.. downloads], HasPlan = true };
     }
 
     /// <summary>The first download that is due; null when none is. A clock that was set back does not put it off.</summary>

@@ -29,7 +29,7 @@ internal sealed partial class AdvisoriesGrain(
     {
         if (stored.State.Download != download)
         {
-            await Store(stored.State with { Download = download, Downloads = [] });
+            await Store(stored.State with { Download = download, Downloads = [], HasPlan = false });
             signal.Raise();
         }
     }

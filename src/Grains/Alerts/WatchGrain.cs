@@ -3,6 +3,7 @@ using NannyOrleans.Domain.Alerts;
 using NannyOrleans.Domain.Notifications;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Schedules;
+using NannyOrleans.Grains.Advisories;
 using NannyOrleans.Grains.Campaigns;
 using NannyOrleans.Grains.Changes;
 using NannyOrleans.Grains.Exceptions;
@@ -141,6 +142,8 @@ internal sealed partial class WatchGrain(
         search.Present.AddRange(ServerAlerts.OfPasses(heard.SelectMany(server => server.FailingPasses).Concat(passes.Failing())));
 
         await SearchSchedules(search, now);
+        await Alone(search, "the advisories", cluster: null, async () =>
+            search.Present.AddRange(AdvisoryAlerts.Of(await GrainFactory.GetGrain<IAdvisoriesGrain>(0).Book(), now)));
         foreach (var (name, target) in settings.Targets)
         {
             await Alone(search, $"target {name}", cluster: null, async () =>
@@ -156,7 +159,7 @@ internal sealed partial class WatchGrain(
         // The other alerts of schedules are events, which end by their age.
         if (search.Failed is not [])
         {
-            search.LeaveOpen("approval", "target-failing", AlertKind.ScheduleStopped, AlertKind.LongPause);
+            search.LeaveOpen("approval", "target-failing", AlertKind.ScheduleStopped, AlertKind.LongPause, AdvisoryAlerts.Kind);
         }
     }
 

@@ -17,7 +17,7 @@ public sealed class EveryPageTests
         "/campaigns", "/campaigns/new", "/schedules", "/schedules?new=true",
         "/calendar", "/groups", "/freezes", "/protection", "/alerts", "/notifications",
         "/limits", "/compliance", "/operations", "/settings", "/tokens", "/agents", "/scripts", "/people", "/audit", "/help",
-        "/settings/guests", "/settings/guests?scope=default",
+        "/settings/guests", "/settings/guests?scope=default", "/settings/advisories",
     ];
 
     private static readonly string[] Things =

@@ -70,6 +70,7 @@ internal static class MenuPlaces
         new("Agents", "/agents"),
         new("Scripts", "/scripts", "/scripts/"),
         new("Guest settings", "/settings/guests") { IsForAdministrators = true },
+        new("Advisories", "/settings/advisories"),
         new("People", "/people", "/people/") { IsForAdministrators = true },
         new("Audit log", "/audit") { IsForAdministrators = true });
 

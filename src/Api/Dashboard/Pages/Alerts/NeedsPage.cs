@@ -32,7 +32,8 @@ public abstract class NeedsPage : LivePage, IDisposable
     private const int MostNamed = 25;
 
     private static readonly TimeSpan SettingsStand = TimeSpan.FromSeconds(30);
-    private static readonly Topic[] SettingTopics = [new(ChangeKind.Schedules), new(ChangeKind.Alerts), new(ChangeKind.Fleet)];
+    private static readonly Topic[] SettingTopics =
+        [new(ChangeKind.Schedules), new(ChangeKind.Alerts), new(ChangeKind.Fleet), new(ChangeKind.Advisories)];
 
     private readonly Reading<JsonElement[]> failed = new();
     private readonly Reading<JsonElement[]> silent = new();

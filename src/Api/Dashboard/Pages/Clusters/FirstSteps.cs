@@ -2,6 +2,7 @@ using NannyOrleans.Api.Notifications;
 using NannyOrleans.Api.Schedules;
 using NannyOrleans.Domain.Notifications;
 using NannyOrleans.Domain.Protections;
+using NannyOrleans.Domain.Vulnerabilities;
 using NannyOrleans.Protocol.Protections;
 
 namespace NannyOrleans.Api.Dashboard.Pages.Clusters;
@@ -14,6 +15,12 @@ namespace NannyOrleans.Api.Dashboard.Pages.Clusters;
 public sealed record FirstSteps(
     Protection Protection, IReadOnlyList<ProtectionGap>? Gaps, IReadOnlyList<ScheduleView> Schedules, IReadOnlyList<FirstTarget> Targets)
 {
+    /// <summary>The feeds of advisories; null when they were not read.</summary>
+    public AdvisoryStatus? Advisories { get; init; }
+
+    /// <summary>True when advisories are downloaded or imported.</summary>
+    public bool HasAdvisories => Advisories is { IsOn: true };
+
     /// <summary>True when guests get a snapshot or backup before an update.</summary>
     public bool TakesSnapshots => Protection.Saves();
 
@@ -22,7 +29,7 @@ public sealed record FirstSteps(
         Schedules.FirstOrDefault(schedule => schedule is { Spec.Action: "patch-guests" or "patch-machines", Next: not null });
 
     /// <summary>True when all steps after the first host are done.</summary>
-    public bool AreDone => TakesSnapshots && Updating is not null && Targets.Count > 0;
+    public bool AreDone => TakesSnapshots && Updating is not null && Targets.Count > 0 && HasAdvisories;
 }
 
 /// <summary>A target of notifications, as far as the checklist needs it.</summary>

@@ -36,6 +36,7 @@ public partial class Overview
     private readonly Reading<ProtectionView[]> protections = new();
     private readonly Reading<ProtectionView> withGaps = new();
     private readonly Reading<TargetView[]> targets = new();
+    private readonly Reading<Domain.Vulnerabilities.AdvisoryStatus> advisories = new();
 
     // The last step must not take the list away before its test message is sent.
     private bool hadOpenSteps;
@@ -91,7 +92,7 @@ public partial class Overview
             }
 
             var usual = scopes.FirstOrDefault(scope => scope.Scope is ProtectionScopes.Default)?.Spec ?? new();
-            return new(usual, withGaps.Value?.Unprotected, schedules, [.. all.Select(FirstTarget.Of)]);
+            return new(usual, withGaps.Value?.Unprotected, schedules, [.. all.Select(FirstTarget.Of)]) { Advisories = advisories.Value };
         }
     }
 
@@ -139,7 +140,9 @@ public partial class Overview
         }
 
         IsChecklistHidden ??= await ReadHidden();
-        await Task.WhenAll(base.LoadSettings(), Read(protections, "/api/protections"), Read(targets, "/api/notifications/targets"));
+        await Task.WhenAll(
+            base.LoadSettings(), Read(protections, "/api/protections"), Read(targets, "/api/notifications/targets"),
+            Read(advisories, "/api/advisories"));
 
         // The guests without protection take a look at the whole fleet, and only the checklist names them.
         var mayShow = AskedStart is "true" || (IsChecklistHidden is false && (hadOpenSteps || Steps is { AreDone: false }));
