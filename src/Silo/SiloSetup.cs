@@ -195,6 +195,9 @@ public static class SiloSetup
         services.AddHealthChecks().AddCheck<RefusedWrites>("writes");
         services.AddSingleton<OperationHistory>();
         services.AddSingleton<IOperationHistory>(provider => provider.GetRequiredService<OperationHistory>());
+        services.AddSingleton<PackageLists>();
+        services.AddSingleton<IPackageLists>(provider => provider.GetRequiredService<PackageLists>());
+        services.AddSingleton<PackageListPruning>();
         services.AddSingleton<IOperationTimes, OperationTimes>();
         services.AddSingleton<PendingUpdates>();
         services.AddSingleton<IPendingUpdates>(provider => provider.GetRequiredService<PendingUpdates>());
