@@ -39,6 +39,7 @@ using NannyOrleans.Api.Telemetry;
 using NannyOrleans.Api.Topologies;
 using NannyOrleans.Api.Updates;
 using NannyOrleans.Api.Upgrades;
+using NannyOrleans.Api.Vulnerabilities;
 using NannyOrleans.Protocol;
 using NannyOrleans.Silo;
 using NannyOrleans.Silo.Audit;
@@ -174,6 +175,8 @@ static WebApplication Build(string[] args)
     audited.MapClusters();
     audited.MapPatches();
     audited.MapUpdates();
+    audited.MapVulnerabilities();
+    audited.MapAcceptedRisks();
     audited.MapBatches();
     audited.MapCampaigns();
     audited.MapSchedules();

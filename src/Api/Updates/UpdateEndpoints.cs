@@ -40,16 +40,20 @@ internal static class UpdateEndpoints
     /// <param name="http">Gets the header.</param>
     /// <param name="who">Who asks.</param>
     /// <param name="grains">The control plane.</param>
-    internal static Task<IResult> List([AsParameters] UpdateListRequest request, HttpContext http, Requester who, IGrainFactory grains) =>
-        Answer(request, http, who, grains, query => grains.GetGrain<IUpdatesGrain>(0).List(query));
+    /// <param name="numbers">Adds the vulnerabilities.</param>
+    internal static Task<IResult> List(
+        [AsParameters] UpdateListRequest request, HttpContext http, Requester who, IGrainFactory grains, UpdateNumbers numbers) =>
+        Answer(request, http, who, grains, async query => await numbers.AddTo(await grains.GetGrain<IUpdatesGrain>(0).List(query)));
 
     /// <param name="request">What is asked for.</param>
     /// <param name="http">Gets the header.</param>
     /// <param name="who">Who asks.</param>
     /// <param name="grains">The control plane.</param>
+    /// <param name="numbers">Adds the vulnerabilities.</param>
     internal static Task<IResult> Packages(
-        [AsParameters] UpdateListRequest request, HttpContext http, Requester who, IGrainFactory grains) =>
-        Answer(request, http, who, grains, query => grains.GetGrain<IUpdatesGrain>(0).Packages(query));
+        [AsParameters] UpdateListRequest request, HttpContext http, Requester who, IGrainFactory grains, UpdateNumbers numbers) =>
+        Answer(request, http, who, grains, async query =>
+            await numbers.AddTo(await grains.GetGrain<IUpdatesGrain>(0).Packages(query), query, who.Sight));
 
     private static async Task<IResult> Answer<T>(
         UpdateListRequest request, HttpContext http, Requester who, IGrainFactory grains, Func<PendingQuery, Task<PendingPage<T>>> list)

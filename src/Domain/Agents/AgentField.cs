@@ -77,6 +77,7 @@ internal sealed record AgentField(FieldKind Kind, Func<AgentRow, object?> Read)
         ["packages_state"] = Text(row => row.PackagesState),
         ["restart_state"] = Text(row => row.RestartState),
         ["applications_state"] = Text(row => row.ApplicationsState),
+        ["vulnerabilities_state"] = Text(row => row.VulnerabilitiesState),
         ["release_state"] = Text(row => row.ReleaseState),
         ["gaps"] = new(FieldKind.List, row => row.Gaps),
         ["services_to_restart"] = new(FieldKind.List, row => row.ServicesToRestart),

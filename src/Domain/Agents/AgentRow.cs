@@ -153,6 +153,9 @@ public abstract record AgentRow
     /// <summary>The state of the facet Applications.</summary>
     public string? ApplicationsState => FacetStates.Spell(Facets?.Applications.State);
 
+    /// <summary>The state of the facet Vulnerabilities.</summary>
+    public string? VulnerabilitiesState => FacetStates.Spell(Facets?.Vulnerabilities.State);
+
     /// <summary>The state of the facet Restart.</summary>
     public string? RestartState => FacetStates.Spell(Facets?.Restart.State);
 

@@ -4,6 +4,7 @@ using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Notifications;
 using NannyOrleans.Domain.Schedules;
+using NannyOrleans.Domain.Vulnerabilities;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Protections;
 
@@ -38,6 +39,33 @@ public static class MachineSettings
         var places = drop.Machines.Select(machine => machine.Place).ToHashSet();
         ExceptionRecord[] staying = [.. holds.Where(hold => hold.Target.Cluster != drop.Cluster && !places.Contains(hold.Target))];
         return staying.Length == holds.Count ? holds : staying;
+    }
+
+    /// <summary>Copies accepted risks. What a successor has of its own goes first. Beyond the limit a risk counts again.</summary>
+    public static IReadOnlyList<AcceptedRisk> Move(IReadOnlyList<AcceptedRisk> risks, SettingsMove move, DateTimeOffset now)
+    {
+        var byMachine = risks.Where(risk => risk.Until > now).ToLookup(risk => risk.AgentId);
+        var moved = risks;
+        foreach (var (from, to) in move.Heirs)
+        {
+            foreach (var risk in byMachine[from.Id].ExceptBy(byMachine[to.Id].Select(own => own.Cve), inherited => inherited.Cve))
+            {
+                var copy = risk with { Id = JobId.Parse(risk.Id).Derive(to.Id).Value, AgentId = to.Id, Cluster = to.Place.Cluster };
+                moved = AcceptedRisks.Put(moved, copy, now).Value ?? moved;
+            }
+        }
+
+        return moved;
+    }
+
+    /// <summary>Drops accepted risks.</summary>
+    public static IReadOnlyList<AcceptedRisk> Drop(IReadOnlyList<AcceptedRisk> risks, SettingsDrop drop)
+    {
+        var ids = drop.Machines.Select(machine => machine.Id).ToHashSet();
+        AcceptedRisk[] staying = [.. risks.Where(risk => risk.AgentId is null || !IsDropped(risk))];
+        return staying.Length == risks.Count ? risks : staying;
+
+        bool IsDropped(AcceptedRisk risk) => ids.Contains(risk.AgentId!) || (drop.Cluster is not null && risk.Cluster == drop.Cluster);
     }
 
     /// <summary>

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using NannyOrleans.Protocol.Ids;
 
 namespace NannyOrleans.Domain.Updates;
@@ -32,6 +33,22 @@ public sealed record PendingUpdate(
 
     /// <summary>The source of the update.</summary>
     public string Source { get; init; } = SourceName.Packages;
+
+    /// <summary>The numbers of the holes that it closes, exploited ones first, at most 50; absent when none is known.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? Cves { get; init; }
+
+    /// <summary>How many numbers there are, with those that are left out; absent when none is known.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public int? CveCount { get; init; }
+
+    /// <summary>The distribution's word for the worst of them; absent when it has none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Severity { get; init; }
+
+    /// <summary>Whether one of them is known to be exploited; absent without numbers, or without a current list of such holes.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public bool? Exploited { get; init; }
 }
 
 /// <summary>An update that one or more machines have not installed.</summary>
@@ -47,6 +64,22 @@ public sealed record PendingPackage(string Package, string? Available, bool Secu
 
     /// <summary>The source of the update.</summary>
     public string Source { get; init; } = SourceName.Packages;
+
+    /// <summary>The numbers of the holes that it closes, exploited ones first, at most 50; absent when none is known.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? Cves { get; init; }
+
+    /// <summary>How many numbers there are, with those that are left out; absent when none is known.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public int? CveCount { get; init; }
+
+    /// <summary>The distribution's word for the worst of them; absent when it has none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Severity { get; init; }
+
+    /// <summary>Whether one of them is known to be exploited; absent without numbers, or without a current list of such holes.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public bool? Exploited { get; init; }
 }
 
 /// <summary>Which pending updates are asked for. Null: all.</summary>

@@ -56,4 +56,11 @@ public static class FeedName
 /// <param name="AcceptedBy">Who has decided.</param>
 /// <param name="AcceptedAt">When.</param>
 public sealed record AcceptedRisk(
-    string Id, string Cve, string? AgentId, string Reason, DateTimeOffset Until, string AcceptedBy, DateTimeOffset AcceptedAt);
+    string Id, string Cve, string? AgentId, string Reason, DateTimeOffset Until, string AcceptedBy, DateTimeOffset AcceptedAt)
+{
+    /// <summary>The machine's cluster, which decides who sees it; null for all machines.</summary>
+    public Protocol.Ids.ClusterId? Cluster { get; init; }
+
+    /// <summary>What the machine was called at that time; null for all machines.</summary>
+    public string? Name { get; init; }
+}

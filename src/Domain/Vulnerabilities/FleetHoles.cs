@@ -9,7 +9,17 @@ namespace NannyOrleans.Domain.Vulnerabilities;
 /// <param name="Totals">The sums.</param>
 public sealed record FleetHoles(
     bool IsOn, DateTimeOffset? DataAt, IReadOnlyList<FixView> Fixes, IReadOnlyList<UnfixedSource> Unfixed,
-    IReadOnlyList<UnknownMachine> Unknown, HoleTotals Totals);
+    IReadOnlyList<UnknownMachine> Unknown, HoleTotals Totals)
+{
+    /// <summary>How many entries are left out at the end of <see cref="Fixes"/>. The totals count them.</summary>
+    public int MoreFixes { get; init; }
+
+    /// <summary>How many machines are left out of <see cref="Unknown"/>.</summary>
+    public int MoreUnknown { get; init; }
+
+    /// <summary>Why the advisories do not count now, in whole sentences with the cure; null when they do.</summary>
+    public string? WhyUnknown { get; init; }
+}
 
 /// <summary>The sums of <see cref="FleetHoles"/>. A number counts once, on however many machines it is open.</summary>
 /// <param name="Exploited">Open holes that are known to be exploited.</param>
@@ -35,6 +45,12 @@ public sealed record FixView(
 {
     /// <summary>True when it is the kernel, which needs a restart afterwards.</summary>
     public bool InKernel { get; init; }
+
+    /// <summary>How many holes are left out at the end of <see cref="Holes"/>.</summary>
+    public int MoreHoles { get; init; }
+
+    /// <summary>How many machines are left out at the end of <see cref="Machines"/>.</summary>
+    public int MoreMachines { get; init; }
 }
 
 /// <summary>A hole in a list of them.</summary>
@@ -59,4 +75,20 @@ public sealed record CveReport(string Cve, string Verdict, DateTimeOffset? DataA
 
     /// <summary>False when no feed knows the number: it may be mistyped, too new, or of software that no distribution has.</summary>
     public bool IsKnown { get; init; }
+
+    /// <summary>Why any machine may be affected, in whole sentences with the cure. The reasons of single machines are in the answers.</summary>
+    public string? WhyUnknown { get; init; }
+}
+
+/// <summary>The verdicts of a <see cref="CveReport"/>.</summary>
+public static class CveVerdict
+{
+    /// <summary>The hole is open on a machine, accepted or not.</summary>
+    public const string Affected = "affected";
+
+    /// <summary>It is open on no machine that is known, and may be on another.</summary>
+    public const string Unknown = "unknown";
+
+    /// <summary>It is open on no machine.</summary>
+    public const string NotAffected = "not-affected";
 }

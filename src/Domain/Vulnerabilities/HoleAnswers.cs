@@ -27,6 +27,9 @@ public sealed record MachineHoleList(MachineName Machine, HoleCounts Counts, IRe
 {
     /// <summary>The names of the packages that no feed speaks for; empty unless holes without a fix were asked for.</summary>
     public IReadOnlyList<string> NotCovered { get; init; } = [];
+
+    /// <summary>Its package manager.</summary>
+    public Guests.PlatformFamily Family { get; init; }
 }
 
 /// <summary>The open holes of all machines of a cluster.</summary>

@@ -1,6 +1,7 @@
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Settings;
+using NannyOrleans.Grains.Advisories;
 using NannyOrleans.Grains.Alerts;
 using NannyOrleans.Grains.Clusters;
 using NannyOrleans.Grains.Exceptions;
@@ -25,6 +26,7 @@ public static class SettingsMoving
         var refusal = await grains.GetGrain<IPackageExceptionsGrain>(0).MoveSettings(move);
         await grains.MoveAnnotations(move);
         await grains.Alerting().MoveSettings(move);
+        await grains.GetGrain<IAdvisoriesGrain>(0).MoveSettings(move);
         if (refusal is null)
         {
             await grains.Book().MoveSettings(move);
@@ -49,6 +51,7 @@ public static class SettingsMoving
     {
         await grains.Book().DropSettings(drop);
         await grains.Alerting().DropSettings(drop);
+        await grains.GetGrain<IAdvisoriesGrain>(0).DropSettings(drop);
         await grains.GetGrain<IGroupsGrain>(0).DropSettings(drop);
         foreach (var place in drop.Machines.Select(machine => machine.Place))
         {

@@ -1,0 +1,85 @@
+namespace NannyOrleans.Domain.Vulnerabilities;
+
+/// <summary>Answers "Are we affected?" from the answers of clusters.</summary>
+public static class CveMerging
+{
+    /// <summary>What the clusters are asked, from what the feeds say of a number.</summary>
+    public static CveQuery Query(string cve, IReadOnlyList<CveText> texts)
+    {
+        var ofDistributions = texts.Where(text => text.ExploitedSince is null).ToArray();
+        return new(cve, ofDistributions is [] ? null : [.. ofDistributions.SelectMany(text => text.Sources).Distinct()]);
+    }
+
+    /// <summary>The report. Each machine is in it once at most.</summary>
+    /// <param name="cve">The number.</param>
+    /// <param name="book">The feeds.</param>
+    /// <param name="texts">What they say of the number.</param>
+    /// <param name="clusters">The answers of all clusters that are asked about.</param>
+    /// <param name="holds">The server's holds.</param>
+    /// <param name="now">The server's clock.</param>
+    public static CveReport Of(
+        string cve, AdvisoryBook book, IReadOnlyList<CveText> texts, IReadOnlyList<CveAnswers> clusters, HoleHolds holds, DateTimeOffset now)
+    {
+        var answers = clusters.SelectMany(cluster => cluster.Answers).SelectMany(holds.Apply).GroupBy(Likeness)
+            .Select(alike => alike.First() with { Machines = [.. alike.SelectMany(answer => answer.Machines).Order(HoleMerging.ByName)] })
+            .OrderBy(answer => answer.State).ThenBy(answer => answer.Holes.All(hole => hole.Accepted is not null))
+            .ThenByDescending(answer => answer.Machines.Count).ThenBy(answer => answer.Machines[0], HoleMerging.ByName)
+            .ToArray();
+        var holes = answers.SelectMany(answer => answer.Holes).ToArray();
+        var notAffected = clusters.Sum(cluster => cluster.NotAffected);
+        var why = DataDoubt.Of(book, now) ?? WhyNotKnown(cve, texts);
+        if (answers is [] && notAffected is 0)
+        {
+            why ??= "There is no machine to look at. Connect a host first.";
+        }
+
+        var exploitedSince = texts.Select(text => text.ExploitedSince).Concat(holes.Select(hole => hole.ExploitedSince)).Min();
+        return new(cve, VerdictOf(answers, why), DataDoubt.DateOf(book), answers, notAffected)
+        {
+            Summary = texts.OrderBy(text => text.ExploitedSince is not null).Select(text => text.Summary).OfType<string>().FirstOrDefault(),
+            ExploitedSince = exploitedSince,
+            IsKnown = texts.Count > 0 || holes.Length > 0,
+            WhyUnknown = why,
+        };
+    }
+
+    /// <summary>A report that has found nothing, while the reports of a host can't be read: its guests are in no answer.</summary>
+    public static CveReport WithUnreadHost(CveReport report) => report with
+    {
+        Verdict = CveVerdict.Unknown,
+        WhyUnknown = "Some hosts' reports can't be read at the moment. Try again in a minute.",
+    };
+
+    private static string VerdictOf(CveAnswer[] answers, string? whyUnknown)
+    {
+        if (answers.Any(answer => answer.State <= HoleState.NoFix))
+        {
+            return CveVerdict.Affected;
+        }
+
+        return answers is [] && whyUnknown is null ? CveVerdict.NotAffected : CveVerdict.Unknown;
+    }
+
+    private static string? WhyNotKnown(string cve, IReadOnlyList<CveText> texts)
+    {
+        if (texts.Any(text => text.ExploitedSince is null))
+        {
+            return null;
+        }
+
+        if (texts.Count > 0)
+        {
+            return $"No distribution's advisories name {cve}. It may be too new, or about software that no distribution has.";
+        }
+
+        var cure = cve.StartsWith("CVE-", StringComparison.Ordinal) ? "Check the number." : "Search for its CVE number.";
+        return $"No distribution's advisories name {cve}. {cure} It may also be too new, or about software that no distribution has.";
+    }
+
+    private static string Likeness(CveAnswer answer)
+    {
+        var holes = answer.Holes.Select(hole =>
+            $"{hole.Source} {hole.Installed} {hole.Fixed} {hole.State} {hole.Severity} {hole.Accepted?.Id} {string.Join(',', hole.Packages)}");
+        return $"{answer.State}\n{answer.Reason}\n{string.Join('\n', holes)}";
+    }
+}

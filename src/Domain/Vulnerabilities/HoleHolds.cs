@@ -1,0 +1,113 @@
+using System.Globalization;
+using NannyOrleans.Domain.Exceptions;
+using NannyOrleans.Protocol.Ids;
+
+namespace NannyOrleans.Domain.Vulnerabilities;
+
+/// <summary>Adds the server's holds to the answers of clusters, which know only those made on a machine itself.</summary>
+/// <remarks>
+/// A hold of a rollback counts whatever version closes the hole: an installation leaves its packages out until a check has found
+/// another version, and that check releases them.
+/// </remarks>
+public sealed class HoleHolds
+{
+    private readonly ILookup<(ClusterId Cluster, string Place), ExceptionRecord> byPlace;
+    private readonly ILookup<string, ExceptionRecord> ofHostsById;
+    private readonly ILookup<string, string> ofGroups;
+
+    /// <summary>Prepares holds for questions about many machines.</summary>
+    /// <param name="holds">The holds of single machines, also ended ones.</param>
+    /// <param name="ofGroups">The names and patterns that groups hold, by the ids of their members.</param>
+    /// <param name="now">The server's clock.</param>
+    public HoleHolds(IEnumerable<ExceptionRecord> holds, ILookup<string, string> ofGroups, DateTimeOffset now)
+    {
+        var inForce = holds.Where(hold => !hold.IsExpired(now)).ToArray();
+        byPlace = inForce.ToLookup(hold => (hold.Target.Cluster, PlaceOf(hold.Target)));
+        ofHostsById = inForce.Where(hold => hold.Target.Vmid is null).ToLookup(hold => hold.AgentId);
+        this.ofGroups = ofGroups;
+    }
+
+    /// <summary>No holds.</summary>
+    public static HoleHolds None { get; } = new([], Array.Empty<string>().ToLookup(name => name), default);
+
+    private bool IsEmpty => byPlace.Count is 0 && ofGroups.Count is 0;
+
+    /// <summary>True when a name or pattern keeps the fix of a hole out. One package is enough: the hole stays open in it.</summary>
+    public static bool Covers(IReadOnlyList<string> patterns, Hole hole) =>
+        hole.State is HoleState.Fixable
+        && hole.Packages.Any(package => HoldChecks.Covers(patterns, package) || HoldChecks.Covers(patterns, package.Split(':')[0]));
+
+    /// <summary>The holes of one machine.</summary>
+    public MachineHoleList Apply(MachineHoleList list)
+    {
+        var patterns = On(list.Machine);
+        if (patterns is [])
+        {
+            return list;
+        }
+
+        var holes = Apply(patterns, list.Holes).OrderBy(hole => hole.ExploitedSince is null).ThenBy(hole => hole.State);
+        return list with { Holes = [.. holes], Counts = list.Counts with { Exploited = Apply(patterns, list.Counts.Exploited) } };
+    }
+
+    /// <summary>Splits a group into the machines that can get its fix, and those that hold it.</summary>
+    public IEnumerable<HoleGroup> Apply(HoleGroup group)
+    {
+        if (IsEmpty || group.Holes[0].State is not HoleState.Fixable)
+        {
+            return [group];
+        }
+
+        var parts = group.Machines.GroupBy(machine => On(machine) is [_, ..] patterns && Covers(patterns, group.Holes[0]));
+        return parts.Select(part => group with { Holes = part.Key ? [.. group.Holes.Select(AsHeld)] : group.Holes, Machines = [.. part] });
+    }
+
+    /// <summary>Splits an answer by what its machines hold.</summary>
+    public IEnumerable<CveAnswer> Apply(CveAnswer answer)
+    {
+        if (IsEmpty || answer.State is not HoleState.Fixable)
+        {
+            yield return answer;
+            yield break;
+        }
+
+        foreach (var alike in answer.Machines.GroupBy(machine => string.Join('\n', On(machine))))
+        {
+            var holes = Apply(On(alike.First()), answer.Holes);
+            yield return answer with { State = holes.Min(hole => hole.State), Holes = holes, Machines = [.. alike] };
+        }
+    }
+
+    private static Hole[] Apply(string[] patterns, IReadOnlyList<Hole> holes) =>
+        [.. holes.Select(hole => Covers(patterns, hole) ? AsHeld(hole) : hole)];
+
+    private static Hole AsHeld(Hole hole) => hole with { State = HoleState.Held };
+
+    // A machine outside Proxmox VE is a cluster of its own. No node's name begins with #.
+    private static string PlaceOf(ExceptionTarget target)
+    {
+        if (target.Cluster.IsMachine)
+        {
+            return string.Empty;
+        }
+
+        return target.Vmid is { } vmid ? string.Create(CultureInfo.InvariantCulture, $"#{vmid}") : target.Node!.Value.Value;
+    }
+
+    // A host that was registered again has another id, and keeps its holds. Its node is called as the first part of its host name.
+    private static string PlaceOf(MachineName machine)
+    {
+        if (machine.Cluster.IsMachine)
+        {
+            return string.Empty;
+        }
+
+        return machine.IsHost ? machine.Name.Split('.')[0] : $"#{machine.AgentId[(machine.AgentId.LastIndexOf('-') + 1)..]}";
+    }
+
+    private string[] On(MachineName machine)
+    {
+        var own = byPlace[(machine.Cluster, PlaceOf(machine))].Concat(ofHostsById[machine.AgentId]);
+        return [.. own.SelectMany(hold => hold.PackageNames).Concat(ofGroups[machine.AgentId])];
+    }
+}

@@ -1,0 +1,137 @@
+using NannyOrleans.Domain.Guests;
+
+namespace NannyOrleans.Domain.Vulnerabilities;
+
+/// <summary>Makes the fleet's list of holes from the lists of its clusters.</summary>
+public static class HoleMerging
+{
+    /// <summary>The most updates in an answer.</summary>
+    public const int MostFixes = 1000;
+
+    /// <summary>The most holes that are named for one update.</summary>
+    public const int MostHoles = 1000;
+
+    /// <summary>The most machines that are named for all updates together. After that each update names <see cref="FewestMachines"/>.</summary>
+    public const int MostMachines = 50_000;
+
+    /// <summary>The machines that each update may name.</summary>
+    public const int FewestMachines = 10;
+
+    /// <summary>The most unknown machines that are named.</summary>
+    public const int MostUnknown = 1000;
+
+    /// <summary>The open holes of some clusters, grouped by the update that closes them.</summary>
+    public static FleetHoles Of(AdvisoryBook book, IReadOnlyList<ClusterHoles> clusters, HoleHolds holds, DateTimeOffset now)
+    {
+        var open = clusters.SelectMany(cluster => cluster.Groups).Select(WithoutAccepted).Where(group => group.Holes.Count > 0);
+        var updates = open.SelectMany(holds.Apply)
+            .GroupBy(group => (group.Release, group.Holes[0].Source, group.Holes[0].State, group.Holes[0].InKernel))
+            .Select(alike => FixOf([.. alike]))
+            .OrderBy(fix => fix.Holes[0].ExploitedSince is null).ThenBy(fix => fix.State is HoleState.NoFix)
+            .ThenByDescending(fix => fix.Machines.Count).ThenBy(fix => fix.State)
+            .ThenBy(fix => fix.Source, StringComparer.Ordinal).ThenBy(fix => fix.Release, StringComparer.Ordinal)
+            .ToArray();
+        var unknown = clusters.SelectMany(cluster => cluster.Unknown).OrderBy(machine => machine.Machine, ByName).ToArray();
+        return new(book.IsOn, DataDoubt.DateOf(book), Bounded(updates), Unfixed(clusters), [.. unknown.Take(MostUnknown)], Totals(clusters))
+        {
+            MoreFixes = Math.Max(0, updates.Length - MostFixes),
+            MoreUnknown = Math.Max(0, unknown.Length - MostUnknown),
+            WhyUnknown = DataDoubt.Of(book, now),
+        };
+    }
+
+    /// <summary>The sums of some clusters. Holds do not change them.</summary>
+    public static HoleTotals Totals(IReadOnlyList<ClusterHoles> clusters)
+    {
+        var holes = clusters.SelectMany(cluster => cluster.Groups).SelectMany(group => group.Holes).ToLookup(hole => hole.Accepted is null);
+        var open = holes[true];
+        var folded = clusters.SelectMany(cluster => cluster.Unfixed).SelectMany(source => source.Cves);
+        return new(
+            Numbers(open.Where(hole => hole.ExploitedSince is not null)).Count(),
+            Numbers(open.Where(hole => hole.State is HoleState.Fixable or HoleState.Held)).Count(),
+            Numbers(open.Where(hole => hole.State is HoleState.OldCode)).Count(),
+            Numbers(open.Where(hole => hole.State is HoleState.NoFix)).Union(folded).Count(),
+            Numbers(holes[false]).Count(),
+            clusters.Sum(cluster => cluster.Machines),
+            clusters.Sum(cluster => cluster.PartlyCovered));
+
+        static IEnumerable<string> Numbers(IEnumerable<Hole> some) => some.Select(hole => hole.Cve).Distinct();
+    }
+
+    /// <summary>Machines as people look for them.</summary>
+    internal static IComparer<MachineName> ByName { get; } = Comparer<MachineName>.Create((one, other) =>
+    {
+        var order = string.CompareOrdinal(one.Name, other.Name);
+        return order is 0 ? string.CompareOrdinal(one.AgentId, other.AgentId) : order;
+    });
+
+    /// <summary>Each number once: exploited ones first, then the worst, then the newest.</summary>
+    internal static HoleName[] Names(IEnumerable<Hole> holes) =>
+    [
+        .. holes.DistinctBy(hole => (hole.Cve, hole.Severity))
+            .OrderBy(hole => hole.ExploitedSince is null).ThenByDescending(hole => Weight(hole.Severity))
+            .ThenByDescending(hole => hole.Cve, StringComparer.Ordinal)
+            .DistinctBy(hole => hole.Cve).Select(hole => new HoleName(hole.Cve, hole.Severity, hole.ExploitedSince)),
+    ];
+
+    /// <summary>Orders the words of Debian, Ubuntu, Red Hat and SUSE. It is never shown.</summary>
+    internal static int Weight(string? severity) => severity switch
+    {
+        "critical" => 6,
+        "high" or "important" => 5,
+        "medium" or "moderate" => 4,
+        "low" => 3,
+        "negligible" => 2,
+        null => 0,
+        _ => 1,
+    };
+
+    private static HoleGroup WithoutAccepted(HoleGroup group) => group with { Holes = [.. group.Holes.Where(hole => hole.Accepted is null)] };
+
+    private static FixView FixOf(HoleGroup[] groups)
+    {
+        var first = groups[0].Holes[0];
+        var holes = groups.SelectMany(group => group.Holes).ToArray();
+        var packages = groups.SelectMany(group => group.Holes[0].Packages).Distinct().Order(StringComparer.Ordinal);
+        MachineName[] machines = [.. groups.SelectMany(group => group.Machines).DistinctBy(machine => machine.AgentId)];
+        return new(groups[0].Release, first.Source, Newest(holes, groups[0].Family), first.State, [.. packages], Names(holes), machines)
+        {
+            InKernel = first.InKernel,
+        };
+    }
+
+    private static string? Newest(Hole[] holes, PlatformFamily family) =>
+        holes.Select(hole => hole.Fixed).OfType<string>().Distinct().Max(VersionOrder.Of(family));
+
+    private static List<FixView> Bounded(FixView[] updates)
+    {
+        var bounded = new List<FixView>();
+        var room = MostMachines;
+        foreach (var fix in updates.Take(MostFixes))
+        {
+            var named = Math.Min(fix.Machines.Count, Math.Max(room, FewestMachines));
+            room -= named;
+            bounded.Add(fix with
+            {
+                Holes = [.. fix.Holes.Take(MostHoles)],
+                MoreHoles = Math.Max(0, fix.Holes.Count - MostHoles),
+                Machines = [.. fix.Machines.Order(ByName).Take(named)],
+                MoreMachines = fix.Machines.Count - named,
+            });
+        }
+
+        return bounded;
+    }
+
+    private static UnfixedSource[] Unfixed(IReadOnlyList<ClusterHoles> clusters) =>
+    [
+        .. clusters.SelectMany(cluster => cluster.Unfixed).GroupBy(source => (source.Release, source.Source))
+            .Select(alike => new UnfixedSource(
+                alike.Key.Release,
+                alike.Key.Source,
+                [.. alike.SelectMany(source => source.Cves).Distinct().OrderDescending(StringComparer.Ordinal)],
+                alike.Sum(source => source.Machines)))
+            .OrderByDescending(source => source.Cves.Count)
+            .ThenBy(source => source.Source, StringComparer.Ordinal).ThenBy(source => source.Release, StringComparer.Ordinal),
+    ];
+}

@@ -1,0 +1,190 @@
+using System.Text.RegularExpressions;
+using NannyOrleans.Domain.Guests;
+using NannyOrleans.Domain.Updates;
+
+namespace NannyOrleans.Domain.Vulnerabilities;
+
+/// <summary>Finds the holes that pending updates close.</summary>
+public static partial class UpdateHoles
+{
+    /// <summary>The most numbers that an update names.</summary>
+    public const int MostNumbers = 50;
+
+    /// <summary>The most machines whose updates are read for a page of packages.</summary>
+    public const int MostSamples = 100;
+
+    /// <summary>Adds their numbers to updates.</summary>
+    /// <param name="updates">The updates.</param>
+    /// <param name="machines">The holes of their machines.</param>
+    /// <param name="knowsExploited">Whether there is a current list of exploited holes.</param>
+    public static PendingUpdate[] Join(IReadOnlyList<PendingUpdate> updates, IReadOnlyList<MachineHoleList> machines, bool knowsExploited)
+    {
+        var open = Index(machines.Select(list => (list.Machine.AgentId, list.Family, list.Holes)));
+        return [.. updates.Select(WithNumbers)];
+
+        PendingUpdate WithNumbers(PendingUpdate update)
+        {
+            if (Sum(ClosedBy(update, open), knowsExploited) is not { } sum)
+            {
+                return update;
+            }
+
+            return update with { Cves = sum.Cves, CveCount = sum.Count, Severity = sum.Severity, Exploited = sum.Exploited };
+        }
+    }
+
+    /// <summary>
+    /// Chooses the machines whose updates stand for all: one of each group with holes in these packages, then a second of each, and so
+    /// on. A row of packages does not say which release its version is for. The update of a machine does.
+    /// </summary>
+    public static string[] Samples(IReadOnlyList<PendingPackage> packages, IReadOnlyList<HoleGroup> groups, IReadOnlySet<string>? only)
+    {
+        var names = packages.Select(package => Bare(package.Package)).ToHashSet();
+        var concerned = groups.Where(group => HasFix(group.Holes[0]) && group.Holes[0].Packages.Select(Bare).Any(names.Contains));
+        var turns = concerned.SelectMany(group =>
+            group.Machines.Where(machine => only?.Contains(machine.AgentId) is not false).Take(MostSamples).Index());
+        return [.. turns.OrderBy(turn => turn.Index).Select(turn => turn.Item.AgentId).Distinct().Take(MostSamples)];
+    }
+
+    /// <summary>Adds their numbers to packages.</summary>
+    /// <param name="packages">The packages.</param>
+    /// <param name="samples">The updates of the <see cref="Samples"/>.</param>
+    /// <param name="groups">The holes of all machines.</param>
+    /// <param name="knowsExploited">Whether there is a current list of exploited holes.</param>
+    public static PendingPackage[] Join(
+        IReadOnlyList<PendingPackage> packages, IReadOnlyList<PendingUpdate> samples, IReadOnlyList<HoleGroup> groups, bool knowsExploited)
+    {
+        var sampled = samples.Select(update => update.AgentId).ToHashSet();
+        var open = Index(groups.SelectMany(
+            group => group.Machines.Where(machine => sampled.Contains(machine.AgentId)),
+            (group, machine) => (machine.AgentId, group.Family, group.Holes)));
+        var updates = samples.ToLookup(update => (update.Source, update.Package, update.Available));
+        return [.. packages.Select(WithNumbers)];
+
+        PendingPackage WithNumbers(PendingPackage package)
+        {
+            var closed = updates[(package.Source, package.Package, package.Available)].SelectMany(update => ClosedBy(update, open));
+            if (Sum(closed, knowsExploited) is not { } sum)
+            {
+                return package;
+            }
+
+            return package with { Cves = sum.Cves, CveCount = sum.Count, Severity = sum.Severity, Exploited = sum.Exploited };
+        }
+    }
+
+    /// <summary>True when an update of one of a hole's packages is known to reach its fix.</summary>
+    /// <param name="hole">The hole, whose versions are those of the source package.</param>
+    /// <param name="family">The package manager.</param>
+    /// <param name="installed">The package's own version; null when it is not known.</param>
+    /// <param name="available">The version of the update.</param>
+    public static bool Closes(Hole hole, PlatformFamily family, string? installed, string available)
+    {
+        if (hole.Fixed is not { } fix)
+        {
+            return false;
+        }
+
+        var order = VersionOrder.Of(family);
+        if (family is not PlatformFamily.Debian)
+        {
+            // Package managers print an epoch in some of their lists only.
+            var bothHaveEpochs = fix.Contains(':') && available.Contains(':');
+            return bothHaveEpochs ? order.Compare(available, fix) >= 0 : order.Compare(WithoutEpoch(available), WithoutEpoch(fix)) >= 0;
+        }
+
+        if (hole.InKernel)
+        {
+            return order.Compare(KernelNumbers(available), KernelNumbers(fix)) >= 0;
+        }
+
+        return SourceVersion(hole.Installed, installed, available) is { } source && order.Compare(source, fix) >= 0;
+    }
+
+    // The source version of a Debian package's update, from how the installed package differs from its source. Null when that is not known.
+    private static string? SourceVersion(string installedSource, string? installed, string available)
+    {
+        var before = Rebuild().Replace(installed ?? installedSource, string.Empty);
+        var after = Rebuild().Replace(available, string.Empty);
+        if (before == installedSource)
+        {
+            return after;
+        }
+
+        // Another epoch, or a version of its own before that of the source.
+        var plain = WithoutEpoch(installedSource);
+        var epoch = installedSource[..^plain.Length];
+        if (before.EndsWith(plain, StringComparison.Ordinal) && after.StartsWith(before[..^plain.Length], StringComparison.Ordinal))
+        {
+            return epoch + after[(before.Length - plain.Length)..];
+        }
+
+        // A version of its own with the source's revision.
+        var (own, source) = (before.LastIndexOf('-') + 1, installedSource.LastIndexOf('-') + 1);
+        if (own > 0 && source > 0 && before[own..] == installedSource[source..] && after.StartsWith(before[..own], StringComparison.Ordinal))
+        {
+            return installedSource[..source] + after[own..];
+        }
+
+        return null;
+    }
+
+    // Ubuntu's metapackage for the kernel 5.15.0-100.110 has the version 5.15.0.100.97. Only the first four numbers are the same.
+    private static string KernelNumbers(string version)
+    {
+        var found = UbuntuKernel().Match(version);
+        return found.Success ? $"{found.Groups["series"].Value}-{found.Groups["build"].Value}" : version;
+    }
+
+    private static string WithoutEpoch(string version) => version[(version.IndexOf(':') + 1)..];
+
+    private static string Bare(string package) => package.Split(':')[0];
+
+    private static bool HasFix(Hole hole) => hole.State is HoleState.Fixable or HoleState.Held;
+
+    private static ILookup<(string Machine, string Package), (Hole Hole, PlatformFamily Family)> Index(
+        IEnumerable<(string AgentId, PlatformFamily Family, IReadOnlyList<Hole> Holes)> machines)
+    {
+        var entries =
+            from machine in machines
+            from hole in machine.Holes.Where(HasFix)
+            from package in hole.Packages
+            select (Key: (machine.AgentId, Bare(package)), Value: (hole, machine.Family));
+        return entries.ToLookup(entry => entry.Key, entry => entry.Value);
+    }
+
+    private static IEnumerable<Hole> ClosedBy(PendingUpdate update, ILookup<(string, string), (Hole Hole, PlatformFamily Family)> open)
+    {
+        if (update is not { Source: SourceName.Packages, Available: { } available })
+        {
+            return [];
+        }
+
+        return open[(update.AgentId, Bare(update.Package))]
+            .Where(found => Closes(found.Hole, found.Family, update.Installed, available)).Select(found => found.Hole);
+    }
+
+    private static Numbers? Sum(IEnumerable<Hole> closed, bool knowsExploited)
+    {
+        var names = HoleMerging.Names(closed);
+        if (names is [])
+        {
+            return null;
+        }
+
+        var isExploited = names[0].ExploitedSince is not null;
+        return new(
+            [.. names.Take(MostNumbers).Select(name => name.Cve)],
+            names.Length,
+            names.MaxBy(name => HoleMerging.Weight(name.Severity))!.Severity,
+            isExploited || knowsExploited ? isExploited : null);
+    }
+
+    [GeneratedRegex(@"\+b[0-9]+\z")]
+    private static partial Regex Rebuild();
+
+    [GeneratedRegex(@"\A(?<series>[0-9]+\.[0-9]+\.0)[.-](?<build>[0-9]+)\.[0-9]")]
+    private static partial Regex UbuntuKernel();
+
+    private sealed record Numbers(string[] Cves, int Count, string? Severity, bool? Exploited);
+}

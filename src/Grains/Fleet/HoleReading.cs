@@ -1,0 +1,38 @@
+using NannyOrleans.Domain.Clusters;
+using NannyOrleans.Domain.Vulnerabilities;
+using NannyOrleans.Grains.Clusters;
+using NannyOrleans.Protocol.Ids;
+
+namespace NannyOrleans.Grains.Fleet;
+
+/// <summary>Asks clusters and machines for their holes, all at the same time. When one fails, this throws: a part is no answer.</summary>
+public static class HoleReading
+{
+    /// <summary>The open holes of each.</summary>
+    public static Task<ClusterHoles[]> SumHoles(this IGrainFactory grains, IReadOnlyList<ClusterId> part) =>
+        grains.AskEach(part, (_, cluster, links) => cluster.SumHoles(links));
+
+    /// <summary>How each stands with one number.</summary>
+    public static Task<CveAnswers[]> FindCve(this IGrainFactory grains, CveQuery query, IReadOnlyList<ClusterId> part) =>
+        grains.AskEach(part, (_, cluster, links) => cluster.FindCve(query, links));
+
+    /// <summary>The open holes of some machines. Only their clusters are asked.</summary>
+    /// <param name="grains">The control plane.</param>
+    /// <param name="machines">The ids of the machines, by their clusters.</param>
+    /// <param name="withoutFix">Whether holes without a fix are wanted too.</param>
+    public static async Task<MachineHoleList[]> ListHoles(this IGrainFactory grains, ILookup<ClusterId, string> machines, bool withoutFix)
+    {
+        var lists = await grains.AskEach([.. machines.Select(ofCluster => ofCluster.Key)], (id, cluster, links) =>
+            cluster.ListHoles(new() { AgentIds = machines[id].Distinct().ToArray(), WithoutFix = withoutFix }, links));
+        return [.. lists.SelectMany(ofCluster => ofCluster)];
+    }
+
+    private static async Task<T[]> AskEach<T>(
+        this IGrainFactory grains, IReadOnlyList<ClusterId> part, Func<ClusterId, IClusterGrain, IReadOnlyList<MachineLink>, Task<T>> ask)
+    {
+        ClusterId[] clusters = [.. part.Where(id => !id.IsMachine)];
+        var inside = clusters is [] ? [] : await grains.Links().Inside(clusters);
+        var links = clusters.Zip(inside).ToDictionary(pair => pair.First, pair => pair.Second.Links);
+        return await Task.WhenAll(part.Select(id => ask(id, grains.GetGrain<IClusterGrain>(id.Value), links.GetValueOrDefault(id) ?? [])));
+    }
+}
