@@ -19,6 +19,7 @@ using NannyOrleans.Ctl.Scripts;
 using NannyOrleans.Ctl.Tasks;
 using NannyOrleans.Ctl.Typos;
 using NannyOrleans.Ctl.Updates;
+using NannyOrleans.Ctl.Vulnerabilities;
 using Spectre.Console;
 
 namespace NannyOrleans.Ctl;
@@ -67,6 +68,7 @@ internal static class CommandLine
             ClusterCommand.Build(), ScriptCommands.Build(), ServerCommand.Build(),
             ScheduleCommands.Build(), GroupCommands.Build(), FreezeCommands.Build(), LeavingCommands.Forget(), EditCommand.Build(),
             .. GuestSettingsCommands.Build(), ExportCommand.Build(), ApplyCommand.Build(),
+            CveCommand.Build(), VulnerabilityCommand.Build(), RiskCommands.Build(),
             CompletionCommand.Build(),
         ])
         {

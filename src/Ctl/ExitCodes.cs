@@ -13,7 +13,11 @@ internal static class ExitCodes
     public const int Usage = 2;
 
     /// <summary>Some of it was not done: a machine failed or was skipped, a rolling update halted, a machine is not compliant.</summary>
+    /// <remarks>Of <c>cve</c>: a machine is affected.</remarks>
     public const int NotAll = 3;
+
+    /// <summary>Of <c>cve</c>: no machine is known to be affected, but one may be.</summary>
+    public const int NotKnown = 4;
 
     /// <summary>A person ended the watching, not what is watched: 128 and SIGINT.</summary>
     public const int Left = 130;

@@ -5,6 +5,8 @@ using NannyOrleans.Api.Schedules;
 using NannyOrleans.Domain.Alerts;
 using NannyOrleans.Domain.Exceptions;
 using NannyOrleans.Domain.Schedules;
+using NannyOrleans.Domain.Vulnerabilities;
+using NannyOrleans.Grains.Advisories;
 using NannyOrleans.Grains.Alerts;
 using NannyOrleans.Grains.Exceptions;
 using NannyOrleans.Grains.Groups;
@@ -12,8 +14,9 @@ using NannyOrleans.Grains.Schedules;
 
 namespace NannyOrleans.Api.Config;
 
-/// <summary>The four stores of settings at one moment.</summary>
-internal sealed record Stores(ScheduleBook Book, GroupsState Groups, AlertSettings Alerts, IReadOnlyList<ExceptionRecord> Holds);
+/// <summary>The stores of settings at one moment.</summary>
+internal sealed record Stores(
+    ScheduleBook Book, GroupsState Groups, AlertSettings Alerts, IReadOnlyList<ExceptionRecord> Holds, AdvisoryBook Advisories);
 
 /// <summary>
 /// The settings as they would be after the changes that are planned so far. The checks of the single routes read them through
@@ -66,7 +69,8 @@ internal sealed class Draft
             await grains.Book().Get(),
             await grains.GetGrain<IGroupsGrain>(0).All(),
             await grains.Alerting().Get(),
-            await grains.GetGrain<IPackageExceptionsGrain>(0).All());
+            await grains.GetGrain<IPackageExceptionsGrain>(0).All(),
+            await grains.GetGrain<IAdvisoriesGrain>(0).Book());
 
         // The previews are shared by all callers, so they get the stored book and never the draft.
         var seenSchedules = await http.RequestServices.GetRequiredService<Previews>().NamesFor(who.Rights, stored.Book);

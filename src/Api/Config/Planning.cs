@@ -16,7 +16,7 @@ internal sealed class Planning
 
     // What holds an update back is stored before the schedules that start one. Removals come last, in the opposite order.
     private static readonly string[] WritingOrder =
-        ["group", "protection", "guest setting", "hold", "freeze", "limit", "target", "rule", "schedule"];
+        ["group", "protection", "guest setting", "hold", "accepted risk", "freeze", "limit", "target", "rule", "setting", "schedule"];
 
     private readonly List<ConfigRemark> problems = [];
     private readonly List<ConfigRemark> warnings = [];
@@ -42,6 +42,7 @@ internal sealed class Planning
     [
         new GroupSection(draft), new ScheduleSection(draft), new FreezeSection(draft), new ProtectionSection(draft),
         new GuestSettingsSection(draft), new HoldSection(draft), new LimitSection(draft), new TargetSection(draft), new RuleSection(draft),
+        new AdvisorySection(draft), new AcceptedRiskSection(draft),
     ];
 
     public static async Task<Planning> Of(ConfigRequest request, Draft draft)
@@ -128,6 +129,12 @@ internal sealed class Planning
 
     private List<Entry> EntriesOf(Section section, JsonNode? value)
     {
+        // It has one entry, so people leave out the dash.
+        if (section is AdvisorySection && value is JsonObject)
+        {
+            return [new($"/{section.Name}", section.Read(shapes, value, $"/{section.Name}")!)];
+        }
+
         var entries = new List<Entry>();
         if (value is not (null or JsonArray))
         {

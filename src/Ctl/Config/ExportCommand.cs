@@ -15,8 +15,8 @@ internal static class ExportCommand
     {
         var command = new Command(
             "export",
-            "Write schedules, groups, freezes, protections, guest settings, holds, limits, rules and targets as one YAML file, without "
-            + "secrets: nannyctl export > nanny.yaml");
+            "Write schedules, groups, freezes, protections, guest settings, holds, limits, rules, targets and accepted risks as one YAML "
+            + "file, without secrets: nannyctl export > nanny.yaml");
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
             var export = await OfNewServer(server.Get<Export>("api/config", cancellation));
@@ -48,11 +48,14 @@ internal static class ExportCommand
         {
             return await asked;
         }
-        catch (CtlFailure failure) when (NoRoute.Contains(failure.Message))
+        catch (CtlFailure failure) when (IsNoRoute(failure))
         {
             throw new CtlFailure("This server is too old for export and apply. Upgrade the server. Nothing was changed.", failure);
         }
     }
+
+    /// <summary>True when the server has no such route.</summary>
+    public static bool IsNoRoute(CtlFailure failure) => NoRoute.Contains(failure.Message);
 
     private sealed record Export(JsonObject Document, IReadOnlyList<string> LeftOut);
 }

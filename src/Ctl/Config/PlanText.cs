@@ -79,7 +79,7 @@ internal static partial class PlanText
             if (node is JsonArray list && int.TryParse(part, out var index))
             {
                 node = list.ElementAtOrDefault(index);
-                var name = node is JsonObject entry ? entry["name"] ?? entry["scope"] ?? entry["machine"] : null;
+                var name = node is JsonObject entry ? entry["name"] ?? entry["scope"] ?? entry["cve"] ?? entry["machine"] : null;
                 words += name is JsonValue && name.ToString().Length <= 64 ? $"[{name}]" : $"[{index + 1}]";
             }
             else

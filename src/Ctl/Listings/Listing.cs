@@ -26,8 +26,8 @@ internal sealed class Listing(IAnsiConsole console, OutputForm form, DateTimeOff
     /// <summary>Whether a person reads it: only then there is anything beside the list itself.</summary>
     public bool IsTable => form is OutputForm.Table;
 
-    public static Listing For(ParseResult parsed) =>
-        new(AnsiConsole.Console, parsed.GetValue(Option), Console.IsOutputRedirected ? null : TimeProvider.System.GetUtcNow());
+    public static Listing For(ParseResult parsed, OutputForm? form = null) =>
+        new(AnsiConsole.Console, form ?? parsed.GetValue(Option), Console.IsOutputRedirected ? null : TimeProvider.System.GetUtcNow());
 
     /// <summary>Writes a list.</summary>
     /// <param name="columns">What a table and csv have of each row; json and yaml have all.</param>
@@ -71,6 +71,15 @@ internal sealed class Listing(IAnsiConsole console, OutputForm form, DateTimeOff
         if (IsTable)
         {
             Raw(string.Concat(WordWrap.Lines(Safe.Line(text), console.Profile.Width).Select(line => $"{line}\n")));
+        }
+    }
+
+    /// <summary>Tells a person a command. It stays on one line, so that it can be copied.</summary>
+    public void SayWhole(string command)
+    {
+        if (IsTable)
+        {
+            Raw($"{Safe.Line(command)}\n");
         }
     }
 

@@ -41,6 +41,15 @@ internal sealed record FleetStatus(
     /// <summary>Names of machines whose packages are known, and whose images or applications are not.</summary>
     public IReadOnlyList<string> ApplicationsUnknown { get; init; } = [];
 
+    /// <summary>Names of machines with a vulnerability that is known to be exploited.</summary>
+    public IReadOnlyList<string> Exploited { get; init; } = [];
+
+    /// <summary>Names of the other machines with a vulnerability that has a fix.</summary>
+    public IReadOnlyList<string> Vulnerable { get; init; } = [];
+
+    /// <summary>Names of machines whose vulnerabilities are not known, although advisories are on.</summary>
+    public IReadOnlyList<string> VulnerabilitiesUnknown { get; init; } = [];
+
     /// <summary>The numbers.</summary>
     /// <param name="summary">What the server counts.</param>
     /// <param name="restartNeeded">Machines that need a restart.</param>
@@ -74,6 +83,9 @@ internal sealed record FleetStatus(
             ReleaseEnded = Having("release", "release-ended"),
             ApplicationsOld = [.. Having("applications", "worse"), .. Having("applications", "pending")],
             ApplicationsUnknown = [.. notFine.Where(HasUnknownApplications).Select(machine => machine.Name)],
+            Exploited = Having("vulnerabilities", "exploited"),
+            Vulnerable = Having("vulnerabilities", "fixable"),
+            VulnerabilitiesUnknown = [.. notFine.Where(HasUnknownVulnerabilities).Select(machine => machine.Name)],
         };
 
         string[] Having(string facet, string code) =>
@@ -118,6 +130,9 @@ internal sealed record FleetStatus(
 
     private static bool HasUnknownApplications(Machine machine) =>
         (string?)machine.Row["applications_state"] is "unknown" && (string?)machine.Row["update_status"] is "up-to-date" or "pending";
+
+    private static bool HasUnknownVulnerabilities(Machine machine) =>
+        (string?)machine.Row["vulnerabilities_state"] is "unknown" && (string?)machine.Row["update_status"] is "up-to-date" or "pending";
 
     private static string Machines(long number) => number is 1 ? "1 machine" : $"{number} machines";
 }

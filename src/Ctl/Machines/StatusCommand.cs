@@ -31,7 +31,7 @@ internal static class StatusCommand
                     filter += "||applications_state=='needs-work'||applications_state=='unknown'";
                 }
 
-                status = status.With(verdicts, [.. await Where(server, filter, cancellation)]);
+                status = status.With(verdicts, [.. await WithVulnerable(server, filter, cancellation)]);
             }
 
             var tasks = await TaskCommands.List(server, "per_page=1000&status=pending,running", cancellation);
@@ -46,6 +46,19 @@ internal static class StatusCommand
             return ExitCodes.Done;
         }));
         return command;
+    }
+
+    private static async Task<IEnumerable<Machine>> WithVulnerable(NannyServer server, string filter, CancellationToken cancellation)
+    {
+        const string Vulnerable = "vulnerabilities_state=='urgent'||vulnerabilities_state=='needs-work'||vulnerabilities_state=='unknown'";
+        try
+        {
+            return await Where(server, $"{filter}||{Vulnerable}", cancellation);
+        }
+        catch (CtlFailure failure) when (failure.Fields?.ContainsKey("filter") is true) // an earlier server refuses this field
+        {
+            return await Where(server, filter, cancellation);
+        }
     }
 
     private static async Task<IEnumerable<Machine>> Where(NannyServer server, string filter, CancellationToken cancellation) =>
@@ -81,6 +94,9 @@ internal static class StatusCommand
                 ["release_ended"] = List(status.ReleaseEnded),
                 ["applications_old"] = List(status.ApplicationsOld),
                 ["applications_unknown"] = List(status.ApplicationsUnknown),
+                ["exploited"] = List(status.Exploited),
+                ["vulnerable"] = List(status.Vulnerable),
+                ["vulnerabilities_unknown"] = List(status.VulnerabilitiesUnknown),
             };
             if (!listing.Write(row))
             {
@@ -94,6 +110,14 @@ internal static class StatusCommand
         if (status.VerdictLine() is { } verdicts)
         {
             listing.Say(verdicts);
+        }
+
+        Some("Vulnerabilities known to be exploited: ", status.Exploited);
+        Some("Vulnerabilities with a fix: ", status.Vulnerable);
+        Some("Vulnerabilities not checked: ", status.VulnerabilitiesUnknown);
+        if (status.Exploited.Count + status.Vulnerable.Count + status.VulnerabilitiesUnknown.Count > 0)
+        {
+            listing.Say("  To see them: nannyctl vulnerabilities");
         }
 
         Some("Release has ended: ", status.ReleaseEnded);

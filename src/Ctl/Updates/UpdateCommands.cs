@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using NannyOrleans.Ctl.Completion;
 using NannyOrleans.Ctl.Listings;
 using NannyOrleans.Ctl.Typos;
+using NannyOrleans.Ctl.Vulnerabilities;
 
 namespace NannyOrleans.Ctl.Updates;
 
@@ -28,6 +29,13 @@ internal static class UpdateCommands
             Time = TimeForm.Day,
             Rank = 1,
         },
+    ];
+
+    private static readonly Column[] Numbers =
+    [
+        Column.Of("cves", rank: 2) with { Title = "vulnerabilities", Words = NumbersOf, Lines = 3 },
+        Column.Of("severity", rank: 1) with { Words = SeverityOf, Lines = 2, Least = 9 },
+        Column.Of("exploited") with { IsInTable = false },
     ];
 
     public static Command Build()
@@ -62,7 +70,10 @@ internal static class UpdateCommands
                 await KnownNames.WarnOfPackages(server, [named], null, cancellation);
             }
 
-            Listing.For(parsed).Write(byPackage ? Packages : ByMachine, rows, None);
+            // Without advisories a table is as it always was.
+            var listing = Listing.For(parsed);
+            var numbers = listing.IsTable && rows.All(row => row["cves"] is null) ? [] : Numbers;
+            listing.Write([.. byPackage ? Packages : ByMachine, .. numbers], rows, None);
             return ExitCodes.Done;
         }));
         return command;
@@ -72,7 +83,7 @@ internal static class UpdateCommands
     public static IReadOnlyList<JsonObject> Together(IEnumerable<JsonObject> updates) =>
     [
         .. updates.GroupBy(row => (Package: Listing.Plain(row["package"]), Available: Listing.Plain(row["available"])))
-            .Select(same => new JsonObject
+            .Select(same => WithNumbers(same, new JsonObject
             {
                 ["package"] = same.Key.Package,
                 ["available"] = same.Key.Available,
@@ -80,10 +91,30 @@ internal static class UpdateCommands
                 ["machines"] = same.Select(row => Listing.Plain(row["agent_id"])).Distinct().Count(),
                 ["since"] = same.MinBy(row => Times.Read(row["since"]))!["since"]!.DeepClone(),
                 ["security_unknown"] = same.Any(IsUnmarked),
-            })
+            }))
             .OrderByDescending(row => row["security"]!.GetValue<bool>())
             .ThenBy(row => Listing.Plain(row["package"]), StringComparer.Ordinal),
     ];
+
+    // Of the machines with one update, that with the oldest version has all holes that the others have.
+    private static JsonObject WithNumbers(IEnumerable<JsonObject> updates, JsonObject package)
+    {
+        var most = updates.MaxBy(row => (IsExploited(row), (int?)row["cve_count"] ?? 0))!;
+        foreach (var field in ((string[])["cves", "cve_count", "severity", "exploited"]).Where(most.ContainsKey))
+        {
+            package[field] = most[field]?.DeepClone();
+        }
+
+        return package;
+    }
+
+    private static bool IsExploited(JsonObject row) => (bool?)row["exploited"] is true;
+
+    private static string? NumbersOf(JsonObject row) =>
+        row["cves"] is JsonArray cves ? HoleWords.Numbers([.. cves.Select(Listing.Plain)], (int?)row["cve_count"] ?? cves.Count) : null;
+
+    private static string SeverityOf(JsonObject row) =>
+        string.Join(", ", new[] { IsExploited(row) ? "exploited" : null, Listing.Plain(row["severity"]) }.OfType<string>());
 
     private static bool IsUnmarked(JsonObject row) => row["security_unknown"]?.GetValue<bool>() is true;
 

@@ -58,6 +58,19 @@ public static class HoleMerging
         static IEnumerable<string> Numbers(IEnumerable<Hole> some) => some.Select(hole => hole.Cve).Distinct();
     }
 
+    /// <summary>The sums for metrics, by kind. A zero is left out while the data does not count, or no machine is known.</summary>
+    public static Dictionary<string, int> Known(AdvisoryBook book, IReadOnlyList<ClusterHoles> clusters, DateTimeOffset now)
+    {
+        var totals = Totals(clusters);
+        var isKnown = DataDoubt.Of(book, now) is null && clusters.Any(cluster => cluster.Machines > cluster.Unknown.Count);
+        (string Kind, int Count, bool IsKnown)[] sums =
+        [
+            ("exploited", totals.Exploited, isKnown && DataDoubt.KnowsExploited(book, now)), ("fixable", totals.Fixable, isKnown),
+            ("old-code", totals.OldCode, isKnown), ("no-fix", totals.NoFix, isKnown),
+        ];
+        return sums.Where(sum => sum.IsKnown || sum.Count > 0).ToDictionary(sum => sum.Kind, sum => sum.Count);
+    }
+
     /// <summary>Machines as people look for them.</summary>
     internal static IComparer<MachineName> ByName { get; } = Comparer<MachineName>.Create((one, other) =>
     {

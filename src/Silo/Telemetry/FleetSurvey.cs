@@ -6,6 +6,8 @@ using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Verdicts;
+using NannyOrleans.Domain.Vulnerabilities;
+using NannyOrleans.Grains.Advisories;
 using NannyOrleans.Grains.Clusters;
 using NannyOrleans.Grains.Compliance;
 using NannyOrleans.Grains.Fleet;
@@ -31,6 +33,7 @@ internal sealed partial class FleetSurvey : RecurringService
     private readonly ILogger<FleetSurvey> logger;
     private Figures? fleet;
     private Figures? work;
+    private Figures? holes;
     private TimeSpan period = Shortest;
 
     public FleetSurvey(
@@ -52,6 +55,10 @@ internal sealed partial class FleetSurvey : RecurringService
         Add("nanny.updates.open", "{update}", "Pending updates of all machines.", () => work, "nanny.update.kind");
         Add("nanny.machines", "{machine}", "Machines with overdue updates, and those that could not be checked.", () =>
             work, "nanny.compliance");
+        Add("nanny.vulnerabilities", "{vulnerability}", "Open vulnerabilities that nobody has accepted. Each number counts once.",
+            () => holes, "nanny.vulnerability.kind");
+        Add("nanny.vulnerabilities.unchecked", "{machine}", "Machines whose vulnerabilities are not all known.", () => holes);
+        Add("nanny.advisories.age", "s", "The age of the data of each file of advisories.", () => holes, "nanny.feed");
 
         void Add(string name, string unit, string what, Func<Figures?> figures, params string[] attributes) =>
             instruments.Meter.CreateObservableGauge(name, () => Fresh(figures()).Where(figure => figure.Name == name).Select(figure =>
@@ -65,9 +72,39 @@ internal sealed partial class FleetSurvey : RecurringService
         var began = Clock.GetTimestamp();
         var ofFleet = await LookAtFleet(stopping);
         var ofWork = await LookAtWork(stopping);
+        var ofHoles = await LookAtHoles();
         period = TimeSpan.FromTicks(Math.Max(Shortest.Ticks, Rest * Clock.GetElapsedTime(began).Ticks)); // a large fleet less often
         fleet = new(Clock.GetTimestamp(), 3 * period, ofFleet);
         work = new(Clock.GetTimestamp(), 3 * period, ofWork);
+        holes = new(Clock.GetTimestamp(), 3 * period, ofHoles);
+    }
+
+    // What can't be read here must not hide the other figures.
+    private async Task<IReadOnlyList<Figure>> LookAtHoles()
+    {
+        var figures = new List<Figure>();
+        try
+        {
+            var now = Clock.GetUtcNow();
+            var book = await grains.GetGrain<IAdvisoriesGrain>(0).Book();
+            foreach (var feed in book.Feeds)
+            {
+                figures.Add(new("nanny.advisories.age", Math.Max(0, (now - feed.DataAt).TotalSeconds), feed.Name));
+            }
+
+            if (book.IsOn)
+            {
+                var clusters = await grains.SumHoles(await grains.GetGrain<IFleetGrain>(0).Clusters());
+                figures.Add(new("nanny.vulnerabilities.unchecked", clusters.Sum(cluster => cluster.Unknown.Count)));
+                figures.AddRange(HoleMerging.Known(book, clusters, now).Select(sum => new Figure("nanny.vulnerabilities", sum.Value, sum.Key)));
+            }
+        }
+        catch (Exception failure)
+        {
+            LogHolesNotRead(failure.Message);
+        }
+
+        return figures;
     }
 
     private async Task<IReadOnlyList<Figure>> LookAtFleet(CancellationToken cancellationToken)
@@ -180,6 +217,9 @@ internal sealed partial class FleetSurvey : RecurringService
     private sealed record Figures(long At, TimeSpan Good, IReadOnlyList<Figure> All);
 
     private sealed record Figure(string Name, double Value, params string[] Attributes);
+
+    [LoggerMessage(3029, LogLevel.Warning, "Vulnerabilities could not be counted for metrics: {Reason}", EventName = "HolesNotSurveyed")]
+    private partial void LogHolesNotRead(string reason);
 
     [LoggerMessage(3022, LogLevel.Warning, "Cluster {Cluster} could not be asked for metrics: {Reason}", EventName = "ClusterNotSurveyed")]
     private partial void LogNotAsked(ClusterId cluster, string reason);

@@ -15,7 +15,7 @@ public sealed class SettingsCoverageTests
     [
         "AlertSettings.Mutes", "AlertSettings.Rules", "AlertSettings.Targets", "GroupsState.Groups", "GroupsState.Protections",
         "GuestNote.Annotation", "Member.Annotation", "PackageExceptionsState.Exceptions", "ScheduleBook.Freezes", "ScheduleBook.Schedules",
-        "GroupsState.GuestSettings",
+        "GroupsState.GuestSettings", "AdvisoryBook.Accepted",
     ];
 
     // No person sets these for one machine.
@@ -26,6 +26,7 @@ public sealed class SettingsCoverageTests
         "GuestNote.ReplacedBy", "GuestNote.Vmid", "Member.Agent", "Member.Hostname", "Member.Node", "ScheduleBook.PausedBy",
         "ScheduleBook.PausedAt", "ScheduleBook.Revision", "ScheduleBook.Subscriptions",
         "ClusterState.Disputed",
+        "AdvisoryBook.Revision", "AdvisoryBook.Download", "AdvisoryBook.Feeds", "AdvisoryBook.Downloads", "AdvisoryBook.Lost",
     ];
 
     // Stored states of work and of what was seen, and scripts, which are for systems.

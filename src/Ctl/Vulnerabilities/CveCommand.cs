@@ -1,0 +1,173 @@
+using System.CommandLine;
+using System.Text.Json.Nodes;
+using NannyOrleans.Ctl.Completion;
+using NannyOrleans.Ctl.Listings;
+using NannyOrleans.Readers;
+
+namespace NannyOrleans.Ctl.Vulnerabilities;
+
+/// <summary><c>nannyctl cve</c></summary>
+internal static class CveCommand
+{
+    private const int MostNumbers = 200;
+
+    private static readonly Column[] Columns =
+    [
+        .. ((string[])["cve", "verdict", "machine", "agent_id", "state", "source", "installed", "fixed", "accepted_until", "reason", "data_at"])
+            .Select(field => Column.Of(field)),
+    ];
+
+    public static Command Build()
+    {
+        var numbers = CommandLine.WithoutOptions(new("CVE")
+        {
+            Description = "One or more numbers, such as CVE-2024-3094, or addresses of their pages.",
+            HelpName = "CVE",
+            Arity = ArgumentArity.OneOrMore,
+        });
+        var cluster = ClusterOption();
+        var json = new Option<bool>("--json") { Description = "The same as -o json.", Arity = ArgumentArity.Zero };
+        var command = new Command(
+            "cve", "Say which machines a vulnerability affects, and what closes it. Exit code 0: none, 3: affected, 4: not known.")
+        {
+            numbers, cluster, json, Listing.Option,
+        };
+        command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
+        {
+            var answers = new List<JsonObject>();
+            foreach (var number in Read(parsed.GetRequiredValue(numbers)))
+            {
+                var path = NannyServer.Address($"api/vulnerabilities/{Uri.EscapeDataString(number)}", ("cluster", parsed.GetValue(cluster)));
+                answers.Add(await HoleWords.OfNewServer(server.Get<JsonObject>(path, cancellation)));
+            }
+
+            CveReport[] reports = [.. answers.Select(CveReport.Of)];
+            var listing = Listing.For(parsed, parsed.GetValue(json) ? OutputForm.Json : null);
+            if (listing.IsTable)
+            {
+                var hasCommands = reports.Any(report => report.Answers.Any(answer => answer.Holes.Any(hole => hole.Fixed is not null)));
+                Write(listing, reports, hasCommands ? await FixCommands.Read(server, cancellation) : new([]));
+            }
+            else if (!listing.Write(new JsonArray([.. answers])))
+            {
+                listing.Write(Columns, [.. reports.SelectMany(RowsOf)], none: null);
+            }
+
+            return ExitCode([.. reports.Select(report => report.Verdict)]);
+        }));
+        return command;
+    }
+
+    /// <summary>The option <c>--cluster</c>.</summary>
+    public static Option<string?> ClusterOption() => new("--cluster")
+    {
+        Description = "Only this cluster, by name or id.",
+        HelpName = "CLUSTER",
+        CompletionSources = { ServerNames.Clusters },
+    };
+
+    /// <summary>The worst verdict counts. One that this program does not know is never a success.</summary>
+    public static int ExitCode(IReadOnlyList<string> verdicts)
+    {
+        if (verdicts.Contains("affected"))
+        {
+            return ExitCodes.NotAll;
+        }
+
+        return verdicts.All(verdict => verdict is "not-affected") ? ExitCodes.Done : ExitCodes.NotKnown;
+    }
+
+    /// <summary>
+    /// The numbers that were typed. They may be a pasted list, and a shell may have split one of them at its blanks. A word that
+    /// belongs to no number is refused: the answer would be for fewer numbers than were meant.
+    /// </summary>
+    public static string[] Read(IEnumerable<string> typed)
+    {
+        var words = typed.SelectMany(text => text.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries))
+            .SelectMany(word => word.Contains("://", StringComparison.Ordinal) ? [word] : word.Split([',', ';']))
+            .Where(word => word.Length > 0).ToArray();
+        var numbers = new List<string>();
+        var at = 0;
+        do
+        {
+            var (number, length) = NumberAt(words, at);
+            numbers.Add(number);
+            at += length;
+        }
+        while (at < words.Length && numbers.Count <= MostNumbers);
+
+        if (numbers.Count > MostNumbers)
+        {
+            throw CtlFailure.Usage($"CVE: give {MostNumbers} numbers at most.");
+        }
+
+        return [.. numbers.Distinct()];
+    }
+
+    private static (string Number, int Words) NumberAt(string[] words, int at)
+    {
+        const int MostWords = 5; // CVE - 2024 - 3094
+        var alone = CveNumbers.Read(words.ElementAtOrDefault(at));
+        if (alone.Problem is null)
+        {
+            return (alone.Value, 1);
+        }
+
+        for (var length = 2; length <= MostWords && at + length <= words.Length; length++)
+        {
+            var parts = words[at..(at + length)];
+            var together = CveNumbers.Read(string.Join(' ', parts));
+            if (together.Problem is null && Digits(together.Value) == Digits(string.Concat(parts)) && IsBeginning(parts[0]))
+            {
+                return (together.Value, length);
+            }
+        }
+
+        throw CtlFailure.Usage($"CVE: {alone.Problem}");
+
+        static string Digits(string text) => string.Concat(text.Where(char.IsAsciiDigit));
+
+        static bool IsBeginning(string word) => char.IsAsciiDigit(word[0]) || word.StartsWith("CVE", StringComparison.OrdinalIgnoreCase);
+    }
+
+    private static void Write(Listing listing, CveReport[] reports, FixCommands commands)
+    {
+        foreach (var line in reports.SelectMany(report => CveText.Lines(report, commands).Prepend(string.Empty)).Skip(1))
+        {
+            if (line.StartsWith(CveText.CommandStart, StringComparison.Ordinal))
+            {
+                listing.SayWhole(line);
+            }
+            else
+            {
+                listing.Say(line);
+            }
+        }
+    }
+
+    // A number that affects no machine has a row too.
+    private static IEnumerable<JsonObject> RowsOf(CveReport report)
+    {
+        var rows =
+            from answer in report.Answers
+            from machine in answer.Machines
+            from hole in answer.Holes.DefaultIfEmpty()
+            select Row(answer, machine, hole);
+        return rows.DefaultIfEmpty(Row(null, null, null));
+
+        JsonObject Row(CveAnswer? answer, NamedMachine? machine, OpenHole? hole) => new()
+        {
+            ["cve"] = report.Cve,
+            ["verdict"] = report.Verdict,
+            ["machine"] = machine?.Name,
+            ["agent_id"] = machine?.AgentId,
+            ["state"] = hole?.State ?? answer?.State,
+            ["source"] = hole?.Source,
+            ["installed"] = hole?.Installed,
+            ["fixed"] = hole?.Fixed,
+            ["accepted_until"] = hole?.Accepted is { } risk ? Times.ForServer(risk.Until) : null,
+            ["reason"] = answer?.Reason ?? report.WhyUnknown,
+            ["data_at"] = report.DataAt is { } at ? Times.ForServer(at) : null,
+        };
+    }
+}

@@ -1,0 +1,116 @@
+using NannyOrleans.Ctl.Listings;
+
+namespace NannyOrleans.Ctl.Vulnerabilities;
+
+/// <summary>The answer to "Are we affected?" as lines for a person.</summary>
+internal static class CveText
+{
+    /// <summary>What a line with a command begins with. Such a line is not broken, so that it can be copied.</summary>
+    public const string CommandStart = "    nannyctl ";
+
+    private const int MostDoubts = 10;
+
+    public static IEnumerable<string> Lines(CveReport report, FixCommands commands)
+    {
+        var affected = report.Answers.Where(answer => answer.Holes.Count > 0).ToArray();
+        var doubts = report.Answers.Where(answer => answer.Holes.Count is 0).ToArray();
+        List<string?> lines = [$"{report.Cve}: {Verdict(report, affected, doubts)}", report.Summary];
+        if (report.ExploitedSince is { } since)
+        {
+            lines.Add($"It is known to be exploited, since {since}.");
+        }
+
+        lines.Add(report.WhyUnknown);
+        foreach (var answer in affected)
+        {
+            lines.AddRange([string.Empty, Heading(answer), .. answer.Holes.SelectMany(Details), .. Cure(answer, commands)]);
+        }
+
+        foreach (var answer in doubts.Take(MostDoubts))
+        {
+            lines.AddRange([string.Empty, Heading(answer), $"  {answer.Reason}"]);
+        }
+
+        if (doubts.Length > MostDoubts)
+        {
+            lines.Add($"{Machines(doubts.Skip(MostDoubts))} with other reasons. To list them, add -o csv.");
+        }
+
+        lines.AddRange([report.Answers is [] ? null : string.Empty, HoleWords.DataDate(report.DataAt)]);
+        return lines.OfType<string>();
+    }
+
+    private static string Verdict(CveReport report, CveAnswer[] affected, CveAnswer[] doubts)
+    {
+        var others = report.WhyUnknown is null && report.NotAffected > 0 ? $", {report.NotAffected} not affected" : string.Empty;
+        var unknown = doubts.Sum(answer => answer.Machines.Count);
+        return report.Verdict switch
+        {
+            "affected" when unknown > 0 => $"{Machines(affected)} affected, {unknown} not known{others}.",
+            "affected" => $"{Machines(affected)} affected{others}.",
+            "not-affected" => $"not affected ({Sentences.Count(report.NotAffected, "machine")}).",
+            _ when unknown > 0 && report.WhyUnknown is null => $"not known for {Machines(doubts)}{others}.",
+            _ => "not known.",
+        };
+    }
+
+    private static string Machines(IEnumerable<CveAnswer> answers) => Sentences.Count(answers.Sum(answer => answer.Machines.Count), "machine");
+
+    private static string Heading(CveAnswer answer)
+    {
+        var state = answer.State switch
+        {
+            "fixable" => "A fix can be installed",
+            "held" => "The fix is held",
+            "old-code" => "The fix is installed, but old code runs",
+            "no-fix" => "There is no fix yet",
+            "not-covered" => "Not covered",
+            _ => "Not known",
+        };
+        return $"{state}: {Sentences.Some([.. answer.Machines.Select(machine => machine.Name)])}";
+    }
+
+    private static IEnumerable<string> Details(OpenHole hole)
+    {
+        var fix = hole.Fixed is null ? "has no fix" : $"is fixed in {hole.Fixed}";
+        var severity = hole.Severity is null ? null : $"Severity: {hole.Severity}.";
+        yield return $"  {Sentences.Join($"{hole.Source} {hole.Installed} {fix}.", severity, hole.Note)}";
+        if (hole.Accepted is { } risk)
+        {
+            yield return $"  {risk.AcceptedBy} has accepted this risk until {Times.End(risk.Until)}: {risk.Reason}";
+        }
+    }
+
+    private static IEnumerable<string> Cure(CveAnswer answer, FixCommands commands)
+    {
+        var missing = answer.Holes.Where(hole => hole.State is "fixable" or "held").ToArray();
+        var needsRestart = missing.Any(hole => hole.InKernel) || answer.Holes.Any(hole => hole.State is "old-code");
+        if (missing.Any(hole => hole.State is "held"))
+        {
+            yield return "  First release the hold. It is in nannyctl hold, in a group, or on the machine, such as with apt-mark hold.";
+        }
+
+        if (missing.Length > 0)
+        {
+            yield return "  To install the fix:";
+            yield return $"    {commands.Install(answer.Machines, missing.SelectMany(hole => hole.Packages))}";
+        }
+
+        if (needsRestart)
+        {
+            var hasHost = answer.Machines.Any(machine => machine.IsHost);
+            var servicesOnly = !hasHost && !answer.Holes.Any(hole => hole.InKernel);
+            yield return missing is [] ? "  To run the new code:" : "  Then, to run the new code:";
+            yield return $"    {commands.Restart(answer.Machines)}{(servicesOnly ? " --services" : string.Empty)}";
+            if (hasHost)
+            {
+                yield return "  For the hosts of a cluster, a rolling update can move their guests first: nannyctl rolling-update --help";
+            }
+        }
+
+        if ((needsRestart || missing.Length > 0) && answer.Machines.Count > FixCommands.MostMachines)
+        {
+            yield return $"  That is for the first {FixCommands.MostMachines} machines. Afterwards ask again for the next ones.";
+        }
+    }
+}

@@ -1,0 +1,45 @@
+using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
+using NannyOrleans.Ctl.Listings;
+
+namespace NannyOrleans.Ctl.Vulnerabilities;
+
+/// <summary>Writes commands that can be pasted into a shell. Guests choose their own names, so only plain words are used as they are.</summary>
+/// <param name="fleet">The rows of all machines, with <c>id</c>, <c>name</c> and <c>vm_agent</c>.</param>
+internal sealed partial class FixCommands(IReadOnlyList<JsonObject> fleet)
+{
+    /// <summary>The most machines in one command.</summary>
+    public const int MostMachines = 200;
+
+    // A VM and the agent inside it are one machine.
+    private readonly ILookup<string?, string?> idsByName =
+        fleet.ToLookup(row => Listing.Plain(row["name"]), row => Listing.Plain(row["vm_agent"] ?? row["id"]));
+
+    public static async Task<FixCommands> Read(NannyServer server, CancellationToken cancellation) =>
+        new(await server.Get<IReadOnlyList<JsonObject>>("api/agents?fields=id,name,vm_agent", cancellation));
+
+    /// <summary>The command that updates some packages, and what they need.</summary>
+    public string Install(IEnumerable<NamedMachine> machines, IEnumerable<string> packages) =>
+        $"nannyctl install {Named(machines)} {string.Join(' ', packages.Distinct().Select(package => $"--only {Word(package)}"))}";
+
+    /// <summary>The command that restarts machines.</summary>
+    public string Restart(IEnumerable<NamedMachine> machines) => $"nannyctl restart {Named(machines)}";
+
+    private static string Word(string text) =>
+        PlainWord().IsMatch(text) ? text : $"'{Safe.Line(text).Replace("'", @"'\''", StringComparison.Ordinal)}'";
+
+    private string Named(IEnumerable<NamedMachine> machines) => string.Join(' ', machines.Take(MostMachines).Select(NameOf));
+
+    private string NameOf(NamedMachine machine)
+    {
+        var isOnlyOne = idsByName[machine.Name].Distinct().SequenceEqual([machine.AgentId]);
+        return isOnlyOne && PlainName().IsMatch(machine.Name) ? machine.Name : Word(machine.AgentId);
+    }
+
+    [GeneratedRegex(@"\A[A-Za-z0-9][A-Za-z0-9._+:-]*\z")]
+    private static partial Regex PlainWord();
+
+    // Not a guest's number, and no short form of an id.
+    [GeneratedRegex(@"\A(?!(guest-)?(lxc|qemu)-[0-9])[A-Za-z][A-Za-z0-9.-]*\z")]
+    private static partial Regex PlainName();
+}
