@@ -33,6 +33,7 @@ public static class HoleSums
         new(name, holes.Counts, holes.List(withoutFix))
         {
             NotCovered = withoutFix ? [.. holes.Uncovered.Select(package => package.Name)] : [],
+            Family = holes.Code?.Current.System.Family ?? Guests.PlatformFamily.Unknown,
         };
 
     private static bool IsQuiet(Hole hole) => hole is { ExploitedSince: null, Accepted: null };
