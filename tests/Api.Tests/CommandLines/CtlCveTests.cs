@@ -1,0 +1,45 @@
+using System.Text.Json.Nodes;
+using NannyOrleans.Ctl;
+using NannyOrleans.Ctl.Vulnerabilities;
+
+namespace NannyOrleans.Api.Tests.CommandLines;
+
+/// <summary>What <c>nannyctl cve</c> reads and says.</summary>
+public sealed class CtlCveTests
+{
+    [Theory]
+    [InlineData("CVE-2024-3094|cve-2024-6387|2024-3094")]
+    [InlineData("CVE-2024-3094,|CVE-2024-6387")]
+    [InlineData("CVE-2024-3094,CVE-2024-6387")]
+    [InlineData("CVE-2024-3094\nCVE-2024-6387\n")]
+    [InlineData("cve|2024|3094|CVE|2024-6387")]
+    public void Several_numbers_are_read_however_a_shell_has_split_them(string typed) =>
+        Assert.Equal(["CVE-2024-3094", "CVE-2024-6387"], CveCommand.Read(typed.Split('|')));
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("web|CVE-2024-3094")]
+    [InlineData("CVE-2024-309|CVE-2024-6387")]
+    [InlineData("CVE-2024-3094|6387")]
+    public void A_word_that_is_no_number_is_not_passed_over(string typed) =>
+        Assert.Equal(ExitCodes.Usage, Assert.Throws<CtlFailure>(() => CveCommand.Read(typed.Split('|'))).ExitCode);
+
+    [Theory]
+    [InlineData(0, "not-affected", "not-affected")]
+    [InlineData(3, "unknown", "affected")]
+    [InlineData(4, "not-affected", "unknown")]
+    [InlineData(4, "not-affected", "of-a-later-release")]
+    public void The_worst_verdict_is_the_exit_code(int code, string one, string other) => Assert.Equal(code, CveCommand.ExitCode([one, other]));
+
+    [Fact]
+    public void A_command_names_a_machine_by_its_id_unless_its_name_is_plain_and_its_alone()
+    {
+        NamedMachine[] machines = [new("a-lxc-1", "web"), new("a-lxc-2", "db"), new("a-lxc-3", "x; reboot"), new("a-lxc-4", "101"), new("B", "app")];
+        var rows = machines.Append(new("b-lxc-2", "db")).Select(machine => new JsonObject { ["id"] = machine.AgentId, ["name"] = machine.Name });
+        var commands = new FixCommands([.. rows, new JsonObject { ["id"] = "a-qemu-5", ["name"] = "app", ["vm_agent"] = "B" }]);
+
+        Assert.Equal(
+            @"nannyctl install web a-lxc-2 a-lxc-3 a-lxc-4 app --only libstdc++6 --only 'it'\''s'",
+            commands.Install(machines, ["libstdc++6", "it's"]));
+    }
+}
