@@ -1,4 +1,3 @@
-using Microsoft.Extensions.DependencyInjection;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Settings;
 using NannyOrleans.Domain.Vulnerabilities;
@@ -10,7 +9,7 @@ internal sealed partial class AdvisoriesGrain
 {
     public async Task<Outcome<AcceptedRisk>> Accept(AcceptedRisk risk)
     {
-        var next = AcceptedRisks.Put(stored.State.Accepted, risk, ServiceProvider.GetRequiredService<TimeProvider>().GetUtcNow());
+        var next = AcceptedRisks.Put(stored.State.Accepted, risk, clock.GetUtcNow());
         if (next.IsRefused)
         {
             return next.Refusal;
@@ -22,8 +21,7 @@ internal sealed partial class AdvisoriesGrain
 
     public Task EndAcceptance(string id) => StoreAccepted(AcceptedRisks.Remove(stored.State.Accepted, id));
 
-    public Task MoveSettings(SettingsMove move) =>
-        StoreAccepted(MachineSettings.Move(stored.State.Accepted, move, ServiceProvider.GetRequiredService<TimeProvider>().GetUtcNow()));
+    public Task MoveSettings(SettingsMove move) => StoreAccepted(MachineSettings.Move(stored.State.Accepted, move, clock.GetUtcNow()));
 
     public Task DropSettings(SettingsDrop drop) => StoreAccepted(MachineSettings.Drop(stored.State.Accepted, drop));
 
