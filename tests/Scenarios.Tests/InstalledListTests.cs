@@ -110,7 +110,9 @@ public sealed class InstalledListTests : IAsyncLifetime
     private static string IdOf(string text) => PackageListText.IdOf(text);
 
     private static string ListWith(string version) => PackageListText.Write(
-        new(PlatformFamily.Debian, "debian", "12", "bookworm", false), [new(Marker, version, Marker, version, PackageOrigin.Distribution)], []);
+        new(PlatformFamily.Debian, "debian", "12", "bookworm", false),
+        [new(Marker, version, Marker, version, PackageOrigin.Distribution)],
+        []);
 
     private static void Lose(string data, string id)
     {
@@ -162,7 +164,8 @@ public sealed class InstalledListTests : IAsyncLifetime
     private async Task<OutboxEntry> Prepare(string name, PatchMode mode)
     {
         var settings = fleet.Services.GetRequiredService<PatchSettings>();
-        return (await fleet.Grains.PreparePatch(settings, fleet.NewId(), await fleet.Machine(name), new(mode, [], "admin"), fleet.Now)).Value!;
+        var machine = await fleet.Machine(name);
+        return (await fleet.Grains.PreparePatch(settings, fleet.NewId(), machine, new(mode, [], "admin"), fleet.Now)).Value!;
     }
 
     private async Task<OperationRecord> Check(string name) => await Run(await Prepare(name, PatchMode.DryRun));

@@ -130,7 +130,7 @@ internal static class PackagesCommand
 
         if (LeftOut(answer) is > 0 and var rows)
         {
-            Sentences.Warn($"The answer is too long, and lacks {Sentences.Count(rows, "row")}. Use a more exact name, or name one machine.");
+            Sentences.Warn($"The answer is too long, and lacks {Sentences.Count(rows, "row")}. Use a more exact name, or one machine.");
         }
 
         return unknown.Count is 0 && LeftOut(answer) is 0;

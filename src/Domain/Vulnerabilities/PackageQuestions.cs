@@ -52,13 +52,13 @@ public static class PackageQuestions
 
         if (below is not null && !(below is [>= '0' and <= '9', ..] && IsMadeOf(below, InVersion)))
         {
-            errors.TryAdd(versionField, ["The version must be the first good one, such as 3.5.4 or 3.0.17-1~deb12u3. Lower ones are listed."]);
+            errors.TryAdd(versionField, ["Write a version such as 3.5.4 or 3.0.17-1~deb12u3. Only lower versions are listed."]);
         }
 
         return new(name) { Below = below };
     }
 
-    /// <summary>Makes one answer of some, by name and version, with at most <see cref="MostPairs"/>. No unknown machine is left out.</summary>
+    /// <summary>Makes one answer of some, by name and version, with at most <see cref="MostPairs"/>. All unknown machines stay.</summary>
     public static PackageAnswers Merge(IReadOnlyCollection<PackageAnswers> answers)
     {
         var packages = answers.SelectMany(answer => answer.Found).GroupBy(answer => answer.Package, answer => answer.Machines)

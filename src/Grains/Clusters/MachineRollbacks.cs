@@ -18,7 +18,8 @@ public static class MachineRollbacks
     /// </summary>
     public static async Task TellOfRollback(this IGrainFactory grains, OperationRecord? ended)
     {
-        if (ended is not { Kind: OperationKind.Rollback, Type: GuestType.Qemu } || await grains.Find(ended.Target, Sight.All) is not [var vm])
+        if (ended is not { Kind: OperationKind.Rollback, Type: GuestType.Qemu }
+            || await grains.Find(ended.Target, Sight.All) is not [var vm])
         {
             return;
         }

@@ -39,7 +39,8 @@ public sealed class InstalledPackageTests(SharedServer shared) : IAsyncLifetime
         Assert.Equal(["pve1"], Unknown(answer));
         Assert.Equal(answer.Body, (await viewer.Get($"{Route}?name=openssl%3C3.5.4")).Is(200).Body);
         Assert.Equal(
-            [$"bash 5.2-1 {current.Name}", $"libssl3 1:3.5.4-1 {current.Name}"], Found(await viewer.Get($"{Route}?agent_id={current.Name}")));
+            [$"bash 5.2-1 {current.Name}", $"libssl3 1:3.5.4-1 {current.Name}"],
+            Found(await viewer.Get($"{Route}?agent_id={current.Name}")));
         Assert.Equal([template.Name], Unknown(await viewer.Get($"{Route}?name=openssl&agent_id={template.Name}")));
         (await viewer.Get(Route)).NamesField("name");
         (await viewer.Get($"{Route}?name=openssl&version=3")).NamesField("version");
@@ -90,7 +91,10 @@ public sealed class InstalledPackageTests(SharedServer shared) : IAsyncLifetime
 
     private static string ListWith(string version) => PackageListText.Write(
         new(PlatformFamily.Debian, "debian", "12", "bookworm", false),
-        [new("libssl3", version, "openssl", version, PackageOrigin.Distribution), new("bash", "5.2-1", "bash", "5.2-1", PackageOrigin.Other)],
+        [
+            new("libssl3", version, "openssl", version, PackageOrigin.Distribution),
+            new("bash", "5.2-1", "bash", "5.2-1", PackageOrigin.Other),
+        ],
         []);
 
     private async Task<PatchJob> Check(GuestSeen guest, string version)

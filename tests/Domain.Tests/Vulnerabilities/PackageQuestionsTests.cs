@@ -60,7 +60,8 @@ public sealed class PackageQuestionsTests
 
         var merged = PackageQuestions.Merge([new([many], []) { LeftOut = 5 }, new([Found("2", "a", "b"), Found("3", "c")], [])]);
 
-        Assert.Equal((PackageQuestions.MostPairs, 2, 7), (merged.Found.Sum(found => found.Machines.Count), merged.Found.Count, merged.LeftOut));
+        Assert.Equal(PackageQuestions.MostPairs, merged.Found.Sum(found => found.Machines.Count));
+        Assert.Equal((2, 7), (merged.Found.Count, merged.LeftOut));
     }
 
     private static MachineName Machine(string name) => new(name, name, Some.Cluster, IsHost: false);
