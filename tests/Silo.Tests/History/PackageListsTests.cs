@@ -9,7 +9,7 @@ public sealed class PackageListsTests(SharedPostgres postgres)
 {
     [Theory]
     [InlineData(false)]
-    [InlineData(true)]
+    [InlineData(true, Traits = [TestSize.Trait, TestSize.Long])]
     public async Task A_list_is_stored_once_and_packed_and_goes_when_it_is_unused_or_damaged(bool onPostgres)
     {
         await using HistoryTables tables = onPostgres ? await new HistoryOnPostgres(postgres).Made() : await new HistoryFile().Made();
