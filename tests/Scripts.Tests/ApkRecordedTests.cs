@@ -170,6 +170,44 @@ public sealed class ApkRecordedTests
         Assert.Equal(All[..3], PatchRun.Of(await running.End(), "apk").Failed("stopped", exitCode: 143).Changes);
     }
 
+    // Not recorded: the answer is written as the recorded ones of "apk policy" are.
+    [Fact]
+    public async Task The_list_tells_Alpines_packages_from_those_of_edge_a_vendor_and_a_file()
+    {
+        const string Own = "http://127.0.0.1/alpine/v3.22";
+        const string Vendor = "http://me:s3cret@127.0.0.1/vendor/v3.22/main";
+        (string Name, string Fields, string Offers)[] packages =
+        [
+            ("a-dropped", "o:a\n", $"1.10-r0 {Own}/community"),
+            ("a-held", "", $"1.2-r1 {Own}/main"),
+            ("linux-virt", "o:linux-lts\nF:boot\nR:vmlinuz-virt\nF:lib/modules/1.2-1-virt\nF:lib/modules/1.2-1-virt/kernel\n", $"1.2-r2 {Own}/main"),
+            ("musl", "", $"1.2-r1 {Own}/main"),
+            ("o-file", "", $"1.3-r0 {Own}/main"),
+            ("o-later", "", $"1.1-r9 {Own}/main"),
+            ("o-tagged", "s:edge\n", $"1.3-r0 {Own}/main"),
+            ("o-testing", "", "1.2-r1 http://127.0.0.1/alpine/edge/testing"),
+            ("o-vendor", "", $"1.2-r1 {Vendor}"),
+        ];
+        await using var machine = await Machine("3.0.6", "dry-run");
+        machine.Write("/etc/alpine-release", "3.22.0\n");
+        machine.Write("/etc/apk/repositories", $"{Own}/main\n");
+        machine.Write("/etc/apk/world", "a-held=1.2-r1\nmusl>=1\no-file><Q1abc=\n");
+        machine.Write("/usr/lib/apk/db/installed", string.Concat(packages.Select(one => $"P:{one.Name}\nV:1.2-r1\nA:x86_64\n{one.Fields}\n")));
+        machine.Write("/rec/08", $"apk policy {string.Join(' ', packages.Select(one => one.Name))}\n0\n" + string.Concat(packages.Select(one =>
+            $"1 {one.Name} policy:\n1   1.2-r1:\n1     lib/apk/db/installed\n1   {one.Offers.Replace(" ", ":\n1     ", StringComparison.Ordinal)}\n")));
+
+        var list = PatchRun.Of(await Start(machine, "--dry-run").End(), "apk").Succeeded().List;
+
+        Assert.Equal(
+            [
+                "a Distribution", "a-held Distribution v3.22/main", "linux-lts Distribution", "musl Distribution v3.22/main",
+                "o-file Other", "o-later Other", "o-tagged Other", "o-testing Other edge/testing", "o-vendor Other 127.0.0.1",
+            ],
+            list.Packages.Select(package => $"{package.Source} {package.Origin} {package.Repository}".TrimEnd()));
+        Assert.Equal(["1.2-1-virt"], list.Packages.Select(package => package.Kernel).OfType<string>());
+        Assert.Equal(["a-held", "o-file"], list.Packages.Where(package => package.IsHeld).Select(package => package.Name));
+    }
+
     // Not recorded: the line of a repository is written as app_update.c prints it.
     [Theory]
     [InlineData("3.21.3", "latest-stable", "v3.22.1-9-g3c4d", "release-mismatch")]

@@ -22,6 +22,8 @@ public sealed class FamilyTests(FamilyLab lab) : IClassFixture<FamilyLab>
         Assert.Empty(found.Gaps);
         Assert.False(found.RebootRequired);
         Assert.NotNull(found.ServicesToRestart);
+        Assert.Equal(Old, Listed(found));
+        Assert.False(found.List.System.HasAdvisories); // the one that is pending names no CVE
         Assert.Equal(Old, await container.Versions());
     }
 
@@ -38,10 +40,14 @@ public sealed class FamilyTests(FamilyLab lab) : IClassFixture<FamilyLab>
         Assert.Equal(["nosuch is held or skipped, but matches no installed package."], found.Warnings);
         Assert.Equal(new[] { New[0], New[1], New[2], Old[3] }, await container.Versions());
 
-        Assert.Equal(All[3..], (await container.Patch()).Succeeded().Changes); // the exclusion was for that run alone
+        var rest = (await container.Patch()).Succeeded();
+        Assert.Equal(All[3..], rest.Changes); // the exclusion was for that run alone
         Assert.Equal(New, await container.Versions());
         var nothing = (await container.Patch("--dry-run")).Succeeded();
         Assert.Empty(nothing.Packages);
+        Assert.Equal(New, Listed(rest));
+        Assert.Equal(rest.Installed, nothing.Installed);
+        Assert.Equal(family is not "pacman", nothing.List.System.HasAdvisories);
         Assert.Empty(nothing.Held);
         Assert.Equal([family is "pacman" ? "/etc/lab-web.conf.pacnew" : "/etc/lab-web.conf.rpmnew"], nothing.NewConfigFiles);
     }
@@ -264,4 +270,8 @@ public sealed class FamilyTests(FamilyLab lab) : IClassFixture<FamilyLab>
             rpm -i "/tmp/lab-multiple-$1.rpm"
         }
         """;
+
+    private static IEnumerable<string> Listed(PatchDocument document) => document.List.Packages
+        .Where(package => package.Name.StartsWith("lab-", StringComparison.Ordinal))
+        .Select(package => $"{package.Source} {package.Version}");
 }

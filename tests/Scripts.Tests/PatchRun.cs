@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using NannyOrleans.Domain.Vulnerabilities;
 
 namespace NannyOrleans.Scripts.Tests;
 
@@ -61,6 +62,26 @@ internal sealed record PatchDocument(string Family, string Mode)
     public IReadOnlyList<string>? ServicesFailed { get; init; }
     public IReadOnlyList<string>? SourcesSeen { get; init; }
     public PatchError? Error { get; init; }
+    public InstalledList? Installed { get; init; }
+
+    /// <summary>All installed packages as the server reads them; fails unless they are there, whole, and have their id.</summary>
+    [JsonIgnore]
+    public PackageList List
+    {
+        get
+        {
+            Assert.NotNull(Installed?.Text);
+            var list = PackageListText.Read(Installed.Text);
+            Assert.True(list is not null, Installed.Text);
+            Assert.Equal(list.Id, Installed.Id);
+            Assert.Equal(PackageListText.Write(list.System, list.Packages, list.Fixes), Installed.Text);
+            return list;
+        }
+    }
+
+    /// <summary>The fixes of <see cref="List"/> as <c>package version number severity</c>.</summary>
+    [JsonIgnore]
+    public IEnumerable<string> Fixes => List.Fixes.Select(fix => $"{fix.Package} {fix.Version} {fix.Cve} {fix.Severity}".TrimEnd());
 
     /// <summary>The packages as <c>name from to</c>, in order of name.</summary>
     [JsonIgnore]
@@ -108,5 +129,7 @@ internal sealed record HeldPackage(string Name, string Reason)
 
     public override int GetHashCode() => HashCode.Combine(Name, Reason);
 }
+
+internal sealed record InstalledList(string Id, string? Text = null);
 
 internal sealed record PatchError(string Code, string Message);

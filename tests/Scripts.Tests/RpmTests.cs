@@ -1,3 +1,5 @@
+using NannyOrleans.Domain.Vulnerabilities;
+
 namespace NannyOrleans.Scripts.Tests;
 
 /// <summary>More than a newer version, in the families of rpm: kernels side by side, patches that want a restart, damage.</summary>
@@ -84,8 +86,55 @@ public sealed class RpmTests(FamilyLab lab)
         var container = await lab.Container(family);
         const string Reference = """<references><reference href="x" id="CVE-2026-12345" type="cve" title="t"/></references><pkglist>""";
         await Advise(container, Patch("SEC-1", "security", "lab-tls-3.0.13").Replace("<pkglist>", Reference, StringComparison.Ordinal));
-        var named = Assert.Single((await container.Patch("--dry-run")).Succeeded().Packages, one => one.Cves is not null);
+        var found = (await container.Patch("--dry-run")).Succeeded();
+        var named = Assert.Single(found.Packages, one => one.Cves is not null);
         Assert.Equal(("lab-tls", "CVE-2026-12345"), (named.Name, Assert.Single(named.Cves!)));
+        Assert.Equal(["lab-tls 3.0.13-1 CVE-2026-12345 critical"], found.Fixes);
+        Assert.True(found.List.System.HasAdvisories);
+    }
+
+    [Long]
+    [Theory]
+    [InlineData("dnf", "echo exclude=lab-tls >>/etc/dnf/dnf.conf")]
+    [InlineData("zypper", "zypper -q addlock lab-tls")]
+    public async Task The_list_has_the_fixes_that_an_installation_leaves_and_whose_each_package_is(string family, string hold)
+    {
+        var container = await lab.Container(family);
+        await container.Run($"{Pack}\npack /tmp/old tool 2 'Vendor: Somebody\nEpoch: 3' /usr/share/tool; rpm -i /tmp/old/*.rpm; {hold}");
+        await Advise(container, Closing(1, "lab-tls-3.0.13"), Closing(2, "lab-web-1.24.0"), Closing(3, "lab-db-8.0.35"));
+
+        var found = (await container.Patch("--exclude", "lab-web")).Succeeded();
+
+        Assert.Equal(["lab-tls 3.0.13-1 CVE-2026-1001 critical", "lab-web 1.24.0-1 CVE-2026-1002 critical"], found.Fixes);
+        Assert.Equal(["lab-tls"], found.List.Packages.Where(package => package.IsHeld).Select(package => package.Name));
+        Assert.Equal(
+            [new("tool", "3:2-1", "tool", "3:2-1", PackageOrigin.Other)],
+            found.List.Packages.Where(package => package.Origin is not PackageOrigin.Distribution));
+        Assert.Equal(found.Installed, (await container.Patch("--dry-run", "--security-only", "--exclude", "lab-tls")).Succeeded().Installed);
+
+        await container.Run("rm -r /srv/repo/repodata; createrepo_c -q /srv/repo");
+        Assert.False((await container.Patch("--dry-run")).Succeeded().List.System.HasAdvisories);
+    }
+
+    [Long]
+    [Theory]
+    [InlineData("dnf")]
+    [InlineData("zypper")]
+    public async Task The_list_has_the_fixes_of_a_kernel_that_is_installed_and_does_not_run(string family)
+    {
+        var container = await lab.Container(family, isMachine: true);
+        var running = (await container.Run($$"""
+            {{Pack}}
+            kernel() { pack /srv/repo kernel-core "$1" "Provides: installonlypkg(kernel)
+            Provides: multiversion(kernel)" "/lib/modules/$2/vmlinuz"; rpm -i "/srv/repo/kernel-core-$1.rpm"; }
+            kernel 1 "$(uname -r)"; kernel 2 2-1.noarch; uname -r
+            """)).Trim();
+        await Advise(container, Closing(1, "kernel-core-1"), Closing(2, "kernel-core-2"));
+
+        var found = (await container.PatchAsMachine("--dry-run")).Succeeded();
+
+        Assert.Equal([running, "2-1.noarch"], found.List.Packages.Select(package => package.Kernel).OfType<string>());
+        Assert.Equal(["kernel-core 2-1 CVE-2026-1002 critical"], found.Fixes);
     }
 
     [Fact]
@@ -226,6 +275,13 @@ public sealed class RpmTests(FamilyLab lab)
             <filename>{package}-1.noarch.rpm</filename>{wants}</package></collection></pkglist></update>
             """;
     }
+
+    private static string Closing(int number, string package) => Patch($"SEC-{number}", "security", package)
+        .Replace("<title>t<", "<title>Security update for the Linux Kernel<", StringComparison.Ordinal)
+        .Replace(
+            "<pkglist>",
+            $"""<references><reference href="x" id="CVE-2026-100{number}" type="cve" title="t"/></references><pkglist>""",
+            StringComparison.Ordinal);
 
     /// <summary>Sets <c>file</c> to the one file that rpm's database then is.</summary>
     private const string Database = "file=$(rpm --eval '%{_dbpath}')/rpmdb.sqlite; rm -f $file-wal $file-shm";

@@ -87,6 +87,9 @@ internal sealed record ServiceRun(int ExitCode, JsonNode Document)
     /// <summary>The error's message.</summary>
     public string Message => $"{Document["error"]?["message"]}";
 
+    /// <summary>True when the document has the list of all installed packages.</summary>
+    public bool HasList => Document["installed"] is not null;
+
     /// <summary>A list's items with blanks between them; null when the document does not have it.</summary>
     public string? this[string list] => Document[list] is JsonArray items ? string.Join(' ', items.Select(item => $"{item}")) : null;
 }

@@ -148,6 +148,7 @@ public sealed class ServiceRestartTests
             Assert.Contains("\"/usr/local/bin/nginx -t -q\" says: unknown directive.", run.Message, StringComparison.Ordinal);
         });
         Assert.Equal(("", ""), (alone["packages"], machine.Read("/calls")));
+        Assert.Equal((true, false), (update.HasList, alone.HasList));
     }
 
     [Fact]

@@ -35,6 +35,7 @@ public sealed class YumTests(FamilyLab lab)
         Assert.Equal(["lab-tls"], found.Packages.Where(package => package.Security).Select(package => package.Name));
         Assert.Equal([new("lab-web", "excluded")], found.Held);
         Assert.Equal(["lab-slow"], found.KeptBack);
+        Assert.Equal(["lab-tls 3.0.13-1 CVE-2026-1000 important"], found.Fixes);
 
         await container.Run("rm -r /var/cache/yum");
         (await container.Patch("--dry-run", "--security-only")).Failed("no-advisories");
@@ -57,6 +58,7 @@ public sealed class YumTests(FamilyLab lab)
         Assert.Equal(["lab-tls"], found.Packages.Where(package => package.Security).Select(package => package.Name));
         Assert.Equal([new("lab-web", "excluded")], found.Held);
         Assert.Equal(["lab-slow"], found.KeptBack);
+        Assert.Equal(["lab-tls 3.0.13-1 CVE-2026-1000 important"], found.Fixes);
 
         // It would wait for ever for its lock.
         await container.Run("""
@@ -122,6 +124,8 @@ public sealed class YumTests(FamilyLab lab)
                 exit 1 ;;
             "$fixed -q --disableexcludes=all --disableplugin=versionlock updateinfo list security")
                 echo 'LAB-2026:0001 Important/Sec. lab-tls-3.0.13-1.noarch'; exit ;;
+            "$fixed -q --cacheonly --disableexcludes=all --disableplugin=versionlock updateinfo list cves")
+                echo ' CVE-2026-1000 Important/Sec. lab-tls-3.0.13-1.noarch'; exit ;;
             "$fixed -q --disableexcludes=all --disableplugin=versionlock list updates" | "$fixed -q list updates")
                 printf '%s\n' 'Updated Packages' 'lab-db.noarch    1:8.0.35-1    lab ' 'lab-slow.noarch  1.1-1         lab ' 'lab-tls.noarch   3.0.13-1      lab ' 'lab-web.noarch   1.24.0-1      lab '
                 exit ;;
@@ -164,6 +168,10 @@ public sealed class YumTests(FamilyLab lab)
                 exit 1 ;;
             "$fixed -q --setopt=disable_excludes=* --disableplugin=versionlock advisory list --security --updates")
                 printf '%s\n' 'Name          Type     Severity  Package                 Issued' 'LAB-2026:0001 security Important lab-tls-3.0.13-1.noarch 2026-01-05 10:00:00'
+                exit ;;
+            "$fixed -q --cacheonly --setopt=disable_excludes=* --disableplugin=versionlock advisory list --with-cve")
+                echo 'CVE           Type     Severity  Package                 Issued'
+                echo 'CVE-2026-1000 security Important lab-tls-3.0.13-1.noarch 2026-01-05 10:00:00'
                 exit ;;
             "$fixed -q --setopt=disable_excludes=* --disableplugin=versionlock check-update" | "$fixed -q check-update")
                 printf '%s\n' 'lab-db.noarch   1:8.0.35-1 lab' 'lab-slow.noarch 1.1-1      lab' 'lab-tls.noarch  3.0.13-1   lab' 'lab-web.noarch  1.24.0-1   lab' 'Obsoleting packages' 'lab-new.noarch  2-1        lab' '  lab-old.noarch 1.0-1     lab'
