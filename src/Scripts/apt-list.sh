@@ -103,7 +103,7 @@ origin_functions='
 #   rank, the package to ask for, its version, "installed" or "pending", the version in use, the packages that get its numbers
 apt_list='
     function kernel_of(name) {
-        if (name ~ /^(proxmox|pve)-kernel-[0-9].*-pve(-signed)?$/) { sub(/^[a-z]*-kernel-/, "", name); sub(/-signed$/, "", name); return name }
+        if (name ~ /^(proxmox|pve)-kernel-[0-9].*-pve(-signed)?$/) { gsub(/^[a-z]*-kernel-|-signed$/, "", name); return name }
         if (name ~ /-(dbg|dbgsym|signed-template)$/ || !sub(/^linux-(image|binary)-(unsigned-)?/, "", name)) return ""
         sub(/-unsigned$/, "", name)
         return name ~ /^[0-9]+[.][0-9]+[.-][0-9r]/ ? name : ""
@@ -126,7 +126,9 @@ apt_list='
 
     # Only the series that runs counts. Its metapackage has the version of its newest kernel.
     function want_kernel_changelogs(   i, in_use, owner) {
-        for (i = 1; i <= count; i++) if (origin[i] == "p" && running != "" && kernel[i] == running) { in_use = version[i]; owner = names[i] }
+        for (i = 1; i <= count && running != ""; i++) {
+            if (origin[i] == "p" && kernel[i] == running) { in_use = version[i]; owner = names[i] }
+        }
         for (i = 1; i <= count && owner != ""; i++) {
             if (origin[i] != "p" || kernel_series(names[i]) != series_of(running)) continue
             if (kernel[i] != "" && version[i] != in_use) print 0, names[i], version[i], "installed", in_use, owner > changelogs
@@ -220,14 +222,15 @@ apt_list='
             name = names[i]
             if (origin[i] == "o" && (i in is_dropped) && !(name in own_version) && !has_foreign_mark(version[i]) \
                 && ((source[i], source_version[i]) in is_own_build)) origin[i] = "d"
-            print "p", name, version[i], origin[i], repository[i], source[i], source_version[i], kernel[i], is_held[i] || (name in is_pinned)
+            if (name in is_pinned) is_held[i] = 1
+            print "p", name, version[i], origin[i], repository[i], source[i], source_version[i], kernel[i], is_held[i]
         }
         want_kernel_changelogs()
         want_other_changelogs()
     }
 '
 
-# Prints the fixes that the files in changelogs name. apt fetches a changelog from where the Release file says, and asks nobody where that
+# Prints the fixes that the wanted changelogs name. apt fetches a changelog from where the Release file says, and asks nobody where that
 # says nothing. A server that is silent or has none costs a check little: 12 changelogs, 10 seconds each, 30 in all, and 2 failures.
 read_changelogs() {
     sort -o "$work/changelogs" "$work/changelogs" || return 1

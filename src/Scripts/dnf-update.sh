@@ -269,8 +269,8 @@ find_advisories() {
 
 aside() { ("$@") >"$work/log" 2>&1; }
 
-# ask_for_advisories RUNNER...: the manager names what is above the installed versions, and above the kernel that runs. A line has the number,
-# the severity and NAME-VERSION-RELEASE.ARCHITECTURE; dnf 5 has the type before the severity, the others write "Important/Sec.".
+# ask_for_advisories RUNNER...: the manager names what is above the installed versions, and above the kernel that runs. A line has the
+# number, the severity and NAME-VERSION-RELEASE.ARCHITECTURE; dnf 5 has the type before the severity, the others write "Important/Sec.".
 ask_for_advisories() {
     case $kind in
         dnf5) question='advisory list --with-cve' ;;

@@ -10,8 +10,8 @@
 # An agent keeps 1 MiB of standard output, and of more only both ends.
 document_limit=1040000
 
-# Writes document-end: the member "installed" and the end of the document. That is extra knowledge: its failure fails nothing. The document is
-# whole before this begins, so that neither a full disk nor a request to stop changes what it says.
+# Writes document-end: the member "installed" and the end of the document. That is extra knowledge: its failure fails nothing. The document
+# is whole before this begins, so that neither a full disk nor a request to stop changes what it says.
 find_list() {
     [ -z "$stopping" ] && [ "$restart_services" != alone ] && command -v sha256sum >/dev/null || return 1
     write_list >"$work/document-end" 3>/dev/null &

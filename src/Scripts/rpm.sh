@@ -249,7 +249,7 @@ forget_advisories() {
     : >"$work/advising"
 }
 
-# list_packages for the families of rpm. A package is the distribution's where its vendor is that of the C library or of the release package.
+# list_packages for the families of rpm. A package is the distribution's where its vendor is that of glibc or of the release package.
 # The family's find_advisories writes advisories (name, version, severity, CVE), which may have more than is open, and fails where they are
 # not known. It is told "old-kernel" where a newer kernel is installed than runs.
 rpm_list() {
@@ -270,8 +270,8 @@ rpm_list() {
         running=$(uname -r)
         old_kernel=$(awk -F '\t' -v running="$running" "$version_functions"'
             { name[NR] = $1; version[NR] = $2; if ($3 == running) runs = NR }
-            END { for (i in name) if (runs && name[i] == name[runs] && compare(version[i], version[runs]) > 0) { print "old-kernel"; exit } }
-        ' "$work/kernels")
+            END { for (i in name) if (runs && name[i] == name[runs] && compare(version[i], version[runs]) > 0) is_old = 1 }
+            END { if (is_old) print "old-kernel" }' "$work/kernels")
     fi
     advised=
     if [ -s "$work/advising" ] && find_advisories "$old_kernel" >&2; then advised=1; else : >"$work/advisories"; fi

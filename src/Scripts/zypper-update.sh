@@ -189,7 +189,8 @@ find_fixes() {
     read_patches '' || fail no-space 'The plan cannot be written.'
     [ -s "$work/patches" ] || return 0
     # shellcheck disable=SC2046 # names without blanks
-    with_lock end planned_zypper "$work/nolocks" --no-refresh info --type patch $(cut -f 1 "$work/patches") || { forget_advisories; return; }
+    with_lock end planned_zypper "$work/nolocks" --no-refresh info --type patch $(cut -f 1 "$work/patches") \
+        || { forget_advisories; return; }
     read_conflicts >"$work/fixes" || fail no-space 'The plan cannot be written.'
 }
 
@@ -228,7 +229,8 @@ find_advisories() {
     read_patches 'linux kernel' || return 1
     [ -s "$work/patches" ] || return 0
     # shellcheck disable=SC2046 # names without blanks
-    (planned_zypper "$work/nolocks" --no-refresh info --type patch $(cut -f 1 "$work/patches")) >"$work/log" 2>&1 && read_conflicts >/dev/null
+    (planned_zypper "$work/nolocks" --no-refresh info --type patch $(cut -f 1 "$work/patches")) >"$work/log" 2>&1 || return 1
+    read_conflicts >/dev/null
 }
 
 # attributes ELEMENT NAME=VALUE ATTRIBUTE: the attribute of each element that has this value, out of XML on standard input.

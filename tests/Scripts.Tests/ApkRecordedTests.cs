@@ -176,11 +176,12 @@ public sealed class ApkRecordedTests
     {
         const string Own = "http://127.0.0.1/alpine/v3.22";
         const string Vendor = "http://me:s3cret@127.0.0.1/vendor/v3.22/main";
+        const string Modules = "lib/modules/1.2-1-virt";
         (string Name, string Fields, string Offers)[] packages =
         [
             ("a-dropped", "o:a\n", $"1.10-r0 {Own}/community"),
             ("a-held", "", $"1.2-r1 {Own}/main"),
-            ("linux-virt", "o:linux-lts\nF:boot\nR:vmlinuz-virt\nF:lib/modules/1.2-1-virt\nF:lib/modules/1.2-1-virt/kernel\n", $"1.2-r2 {Own}/main"),
+            ("linux-virt", $"o:linux-lts\nF:boot\nR:vmlinuz-virt\nF:{Modules}\nF:{Modules}/kernel\n", $"1.2-r2 {Own}/main"),
             ("musl", "", $"1.2-r1 {Own}/main"),
             ("o-file", "", $"1.3-r0 {Own}/main"),
             ("o-later", "", $"1.1-r9 {Own}/main"),
@@ -192,9 +193,11 @@ public sealed class ApkRecordedTests
         machine.Write("/etc/alpine-release", "3.22.0\n");
         machine.Write("/etc/apk/repositories", $"{Own}/main\n");
         machine.Write("/etc/apk/world", "a-held=1.2-r1\nmusl>=1\no-file><Q1abc=\n");
-        machine.Write("/usr/lib/apk/db/installed", string.Concat(packages.Select(one => $"P:{one.Name}\nV:1.2-r1\nA:x86_64\n{one.Fields}\n")));
-        machine.Write("/rec/08", $"apk policy {string.Join(' ', packages.Select(one => one.Name))}\n0\n" + string.Concat(packages.Select(one =>
-            $"1 {one.Name} policy:\n1   1.2-r1:\n1     lib/apk/db/installed\n1   {one.Offers.Replace(" ", ":\n1     ", StringComparison.Ordinal)}\n")));
+        machine.Write(
+            "/usr/lib/apk/db/installed", string.Concat(packages.Select(one => $"P:{one.Name}\nV:1.2-r1\nA:x86_64\n{one.Fields}\n")));
+        var policies = packages.Select(one => $"1 {one.Name} policy:\n1   1.2-r1:\n1     lib/apk/db/installed\n"
+            + $"1   {one.Offers.Replace(" ", ":\n1     ", StringComparison.Ordinal)}\n");
+        machine.Write("/rec/08", $"apk policy {string.Join(' ', packages.Select(one => one.Name))}\n0\n{string.Concat(policies)}");
 
         var list = PatchRun.Of(await Start(machine, "--dry-run").End(), "apk").Succeeded().List;
 

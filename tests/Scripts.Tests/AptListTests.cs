@@ -27,7 +27,6 @@ public sealed class AptListTests
             new("a-fixed-before", $"1.0-1+deb{number}u1"),
             new("a-not-built-any-more", "1:1.0-1", Team, "a-dropped"),
             new("a-held", "1.0-1", Status: "hold ok installed"),
-            new("a-unpacked", "1.0-1", Status: "install ok unpacked"),
             new("gone", "1.0-1", Status: "deinstall ok config-files"),
             new("linux-image-6.1.0-9-amd64", "6.1.27-1", KernelTeam, "linux-signed-amd64 (6.1.27+1)"),
             new("linux-image-5.10.0-9-amd64", "5.10.70-1", KernelTeam, "linux-signed-amd64 (5.10.70+1)"),
@@ -46,12 +45,18 @@ public sealed class AptListTests
             new("p-rebuilt", "0.9-1+pmx2", Team));
         string[] inDebian =
         [
-            "a-held", "a-unpacked", "o-backport", "o-old-backport", "o-leftover", "o-other-suite", "o-newer-file", "o-older-file",
+            "a-held", "o-backport", "o-old-backport", "o-leftover", "o-other-suite", "o-newer-file", "o-older-file",
             "o-vendor", "o-vendor-dropped", "p-current", "p-dropped", "p-rebuilt",
         ];
         Offer(machine, Archive.Debian(release), [new("a-current", "1.0-1+b2"), .. inDebian.Select(name => new Entry(name, "1.0-1"))]);
-        Offer(machine, Archive.Security(release), new("a-dropped", "1:1.0-2"), new("a-of-a-person", "1.0-2"), new("linux-image-amd64", "6.1.90-1"));
-        Offer(machine, new("Debian Backports", "Debian Backports", "stable-backports", $"{release}-backports"), [new("o-backport", $"2.0-1~bpo{number}+1")]);
+        Offer(
+            machine,
+            Archive.Security(release),
+            new("a-dropped", "1:1.0-2"),
+            new("a-of-a-person", "1.0-2"),
+            new("linux-image-amd64", "6.1.90-1"));
+        var backports = new Archive("Debian Backports", "Debian Backports", "stable-backports", $"{release}-backports");
+        Offer(machine, backports, [new("o-backport", $"2.0-1~bpo{number}+1")]);
         Offer(machine, new("Debian", "Debian", "oldstable", "bullseye"), [new("o-other-suite", "2.0-1")]);
         Offer(machine, Archive.Docker(release), [new("o-vendor", "0.9-1")]);
         Offer(machine, Archive.Proxmox(release), [new("p-current", $"2.0-1~bpo{number}+1")]);
@@ -61,12 +66,12 @@ public sealed class AptListTests
         Assert.Equal(new(PlatformFamily.Debian, "debian", $"{number}", release, false), list.System);
         var named = list.Packages.ToDictionary(package => package.Name);
         var ours = list.Packages.Where(package => package.Name[1] is '-').ToArray();
-        Assert.Equal(19, ours.Length);
-        Assert.All(ours, package => Assert.Equal(
-            (package.Name, package.Name[0] switch { 'a' => PackageOrigin.Distribution, 'p' => PackageOrigin.Proxmox, _ => PackageOrigin.Other }),
-            (package.Name, package.Origin)));
+        Assert.Equal(18, ours.Length);
+        Assert.All(ours, package => Assert.Equal((package.Name, OriginByName(package.Name)), (package.Name, package.Origin)));
         Assert.DoesNotContain("gone", named.Keys);
-        Assert.Equal(new("a-current", "1.0-1+b2", "a", "1.0-1", PackageOrigin.Distribution) { Repository = $"Debian {release}" }, named["a-current"]);
+        Assert.Equal(
+            new("a-current", "1.0-1+b2", "a", "1.0-1", PackageOrigin.Distribution) { Repository = $"Debian {release}" },
+            named["a-current"]);
         Assert.Equal(["a-held"], list.Packages.Where(package => package.IsHeld).Select(package => package.Name));
         Assert.Equal(
             [
@@ -124,12 +129,14 @@ public sealed class AptListTests
         await using var machine = await DebianMachine.Start(release: "bookworm");
         await machine.Succeed("dpkg --add-architecture s390x");
         Pretend(machine, new("a-mirrored", "1.0-1", Architecture: "s390x"), new("o-vendor", "1.0-1"));
-        Offer(machine, new(". bookworm", ". bookworm", "bookworm", "bookworm"), new("base-files", "1"), new("a-mirrored", "1.0-1", Architecture: "s390x"));
+        var mirror = new Archive(". bookworm", ". bookworm", "bookworm", "bookworm");
+        Offer(machine, mirror, new("base-files", "1"), new("a-mirrored", "1.0-1", Architecture: "s390x"));
         Offer(machine, new("app bookworm", "app bookworm", "bookworm", "bookworm"), [new("o-vendor", "1.0-1")]);
 
         Assert.Equal(
             ["a-mirrored:s390x Distribution", "o-vendor Other"],
-            (await Check(machine)).List.Packages.Where(package => package.Name[1] is '-').Select(package => $"{package.Name} {package.Origin}"));
+            (await Check(machine)).List.Packages.Where(package => package.Name[1] is '-')
+                .Select(package => $"{package.Name} {package.Origin}"));
     }
 
     [Long]
@@ -156,7 +163,9 @@ public sealed class AptListTests
             new("qemu-a", "9.0-7", Source: "qemu"),
             new("qemu-b", "9.0-7", Source: "qemu"),
             new("without-a-changelog", "1.0-2"));
-        machine.Write("/srv/changelogs/p/proxmox-kernel-6.8/proxmox-kernel-6.8_6.8.12-3", Entries("proxmox-kernel-6.8", "6.8.12-3", "6.8.12-2", "6.8.12-1"));
+        machine.Write(
+            "/srv/changelogs/p/proxmox-kernel-6.8/proxmox-kernel-6.8_6.8.12-3",
+            Entries("proxmox-kernel-6.8", "6.8.12-3", "6.8.12-2", "6.8.12-1"));
         machine.Write("/srv/changelogs/q/qemu/qemu_9.0-7", Entries("qemu", "9.0-7", "9.0-6", "9.0-4"));
         machine.Write(
             $"/usr/share/doc/{Installed}/changelog.Debian",
@@ -172,7 +181,9 @@ public sealed class AptListTests
                 "qemu-a 9.0-6 CVE-2026-1006", "qemu-a 9.0-7 CVE-2026-1007", "qemu-b 9.0-6 CVE-2026-1006", "qemu-b 9.0-7 CVE-2026-1007",
             ],
             found.Fixes);
-        Assert.Contains(new(Running, "6.8.12-1", "proxmox-kernel-6.8", "6.8.12-1", PackageOrigin.Proxmox) { Kernel = "6.8.12-1-pve" }, found.List.Packages);
+        Assert.Contains(
+            new(Running, "6.8.12-1", "proxmox-kernel-6.8", "6.8.12-1", PackageOrigin.Proxmox) { Kernel = "6.8.12-1-pve" },
+            found.List.Packages);
 
         await machine.Succeed("rm -r /srv/changelogs");
         Assert.Equal([$"{Running} 6.8.12-2 CVE-2026-1002"], (await Check(machine)).Fixes);
@@ -202,6 +213,8 @@ public sealed class AptListTests
     public async Task A_list_that_is_not_whole_is_left_out_and_fails_nothing(string program, string script)
     {
         await using var machine = await DebianMachine.Start();
+        await machine.Publish(new Package("lab-web", "1.0"));
+        Assert.NotNull((await Check(machine)).Installed);
         machine.Write($"/usr/local/bin/{program}", $"#!/bin/sh\n{script}\n");
         await machine.Succeed($"chmod +x /usr/local/bin/{program}; mount -t tmpfs -o size=20m tmp /tmp");
 
@@ -233,12 +246,52 @@ public sealed class AptListTests
         Assert.StartsWith("The list of installed packages is too long", Assert.Single(run.Document.Warnings), StringComparison.Ordinal);
     }
 
+    [Long]
+    [Fact]
+    public async Task A_request_to_stop_ends_the_listing_and_an_installation_that_is_done_stays_a_success()
+    {
+        await using var machine = await DebianMachine.Start();
+        await machine.Install(new Package("lab-web", "1.0"));
+        await machine.Publish(new Package("lab-web", "2.0"));
+        machine.Write("/usr/local/bin/sha256sum", "#!/bin/sh\necho hashing >&2\nexec sleep infinity\n");
+        await machine.Succeed("chmod +x /usr/local/bin/sha256sum");
+
+        await using var running = machine.StartPatch();
+        await running.HasSaid("hashing");
+        await machine.Succeed("kill -TERM -$(cat /run/patch.pid)");
+
+        var found = PatchRun.Of(await running.End()).Succeeded();
+        Assert.Equal(["lab-web 1.0 2.0"], found.Changes);
+        Assert.Null(found.Installed);
+    }
+
+    [Long]
+    [Fact]
+    public async Task A_package_that_is_half_configured_has_its_files_on_disk_and_is_listed()
+    {
+        await using var machine = await DebianMachine.Start();
+        await machine.Install(new Package("lab-web", "1.0"));
+        await machine.Publish(new Package("lab-web", "2.0") { PostInstall = "false" });
+
+        var list = (await machine.Patch()).Failed("hook-failed").List;
+
+        Assert.Contains(list.Packages, package => package is { Name: "lab-web", Version: "2.0" });
+    }
+
+    private static PackageOrigin OriginByName(string name) => name[0] switch
+    {
+        'a' => PackageOrigin.Distribution,
+        'p' => PackageOrigin.Proxmox,
+        _ => PackageOrigin.Other,
+    };
+
     private static async Task<PatchDocument> Check(DebianMachine machine) => (await machine.Patch("--dry-run")).Succeeded();
 
     // Into dpkg's database alone: a check needs no files.
     private static void Pretend(DebianMachine machine, params Entry[] entries)
     {
-        File.AppendAllText(machine.Outside("/var/lib/dpkg/status"), string.Concat(entries.Select(entry => $"{entry.Control}Status: {entry.Status}\n\n")));
+        var records = entries.Select(entry => $"{entry.Control}Status: {entry.Status}\n\n");
+        File.AppendAllText(machine.Outside("/var/lib/dpkg/status"), string.Concat(records));
         foreach (var entry in entries)
         {
             machine.Write($"/var/lib/dpkg/info/{entry.Name}.list", "");
@@ -254,7 +307,8 @@ public sealed class AptListTests
         var index = string.Concat(entries.Select(entry => $"{entry.Control}Filename: ./{entry.Name}.deb\nSize: 1\n\n"));
         machine.Write($"/etc/apt/sources.list.d/{name}.list", $"deb [trusted=yes] file:/srv/{name} ./\n");
         machine.Write($"/srv/{name}/Packages", index);
-        machine.Write($"/srv/{name}/Release", $"{fields}Date: Thu, 01 Jan 1970 00:00:00 UTC\nSHA256:\n {Hash(index)} {index.Length} Packages\n");
+        machine.Write(
+            $"/srv/{name}/Release", $"{fields}Date: Thu, 01 Jan 1970 00:00:00 UTC\nSHA256:\n {Hash(index)} {index.Length} Packages\n");
     }
 
     private sealed record Entry(

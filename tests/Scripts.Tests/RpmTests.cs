@@ -110,7 +110,8 @@ public sealed class RpmTests(FamilyLab lab)
         Assert.Equal(
             [new("tool", "3:2-1", "tool", "3:2-1", PackageOrigin.Other)],
             found.List.Packages.Where(package => package.Origin is not PackageOrigin.Distribution));
-        Assert.Equal(found.Installed, (await container.Patch("--dry-run", "--security-only", "--exclude", "lab-tls")).Succeeded().Installed);
+        var check = await container.Patch("--dry-run", "--security-only", "--exclude", "lab-tls");
+        Assert.Equal(found.Installed, check.Succeeded().Installed);
 
         await container.Run("rm -r /srv/repo/repodata; createrepo_c -q /srv/repo");
         Assert.False((await container.Patch("--dry-run")).Succeeded().List.System.HasAdvisories);
@@ -126,7 +127,7 @@ public sealed class RpmTests(FamilyLab lab)
         var running = (await container.Run($$"""
             {{Pack}}
             kernel() { pack /srv/repo kernel-core "$1" "Provides: installonlypkg(kernel)
-            Provides: multiversion(kernel)" "/lib/modules/$2/vmlinuz"; rpm -i "/srv/repo/kernel-core-$1.rpm"; }
+            Provides: multiversion(kernel)" "/boot/vmlinuz-$2"; mkdir -p "/lib/modules/$2"; rpm -i "/srv/repo/kernel-core-$1.rpm"; }
             kernel 1 "$(uname -r)"; kernel 2 2-1.noarch; uname -r
             """)).Trim();
         await Advise(container, Closing(1, "kernel-core-1"), Closing(2, "kernel-core-2"));
@@ -270,7 +271,7 @@ public sealed class RpmTests(FamilyLab lab)
         var (name, version) = (package[..package.LastIndexOf('-')], package[(package.LastIndexOf('-') + 1)..]);
         return $"""
             <update from="x" status="stable" type="{type}" version="1"><id>{id}</id><title>t</title>
-            <issued date="2026-01-05 10:00:00"/><severity>critical</severity><description>d</description>{wants}
+            <issued date="2026-01-05 10:00:00"/><severity>Critical</severity><description>d</description>{wants}
             <pkglist><collection><name>lab</name><package name="{name}" version="{version}" release="1" epoch="0" arch="noarch">
             <filename>{package}-1.noarch.rpm</filename>{wants}</package></collection></pkglist></update>
             """;

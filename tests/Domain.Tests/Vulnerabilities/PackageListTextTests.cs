@@ -28,7 +28,8 @@ public sealed class PackageListTextTests
                 new InstalledPackage("tool", "1", "tool", "1", PackageOrigin.Other),
             ],
             list.Packages);
-        Assert.Equal([new("kernel", "6.14.8-3", "CVE-2026-1000", "high"), new("kernel", "6.14.8-3", "CVE-2026-123456", "high")], list.Fixes);
+        Assert.Equal(
+            [new("kernel", "6.14.8-3", "CVE-2026-1000", "high"), new("kernel", "6.14.8-3", "CVE-2026-123456", "high")], list.Fixes);
         Assert.Equal(Whole, PackageListText.Write(list.System, list.Packages.Reverse(), list.Fixes.Reverse()));
     }
 
@@ -36,7 +37,8 @@ public sealed class PackageListTextTests
     public void A_text_that_is_cut_off_or_lacks_a_line_is_no_list()
     {
         Assert.All(Enumerable.Range(0, Whole.Length), length => Assert.Null(PackageListText.Read(Whole[..length])));
-        Assert.All(Whole.Split('\n')[..^1], line => Assert.Null(PackageListText.Read(Whole.Replace(line + "\n", "", StringComparison.Ordinal))));
+        Assert.All(
+            Whole.Split('\n')[..^1], line => Assert.Null(PackageListText.Read(Whole.Replace(line + "\n", "", StringComparison.Ordinal))));
     }
 
     [Theory]
