@@ -263,8 +263,18 @@ find_cves() { ask_for_advisories logged end && awk -F '\t' '{ print $1 "\t" $4 }
 # For rpm_list. A check may have asked already, and where nothing is pending and the newest kernel runs no advisory applies.
 find_advisories() {
     [ ! -e "$work/advised" ] || return 0
-    [ -n "$1" ] || [ -s "$work/all" ] || [ -s "$work/fixes" ] || { : >"$work/advisories"; return; }
-    ask_for_advisories aside
+    if [ -z "$1" ] && is_up_to_date; then : >"$work/advisories"; else ask_for_advisories aside; fi
+}
+
+is_up_to_date() {
+    awk -F '\t' "$version_functions"'
+        FILENAME ~ /\/sorted$/ {
+            if (!(($1, $2) in highest) || compare($3, highest[$1, $2]) > 0) highest[$1, $2] = $3
+            kinds[$2] = 1
+            next
+        }
+        { for (kind in kinds) if ((($1, kind) in highest) && compare($2, highest[$1, kind]) > 0) exit 1 }' \
+        "$work/sorted" "$work/all" "$work/fixes"
 }
 
 aside() { ("$@") >"$work/log" 2>&1; }
