@@ -155,6 +155,7 @@ install_test_packages() {
     if has Agent Chaos Dashboard Demo EndToEnd Lab Scripts; then packages+=(debootstrap busybox lxc dpkg-dev gpg gpg-agent); fi
     if has Demo; then packages+=(curl jq); fi
     if has Domain; then packages+=(distro-info-data systemd); fi # they judge the table of releases, and calendar events
+    if has Silo; then packages+=(xz-utils); fi # packs files of advisories
     if needs_receivers; then packages+=(debootstrap); fi
     if needs_thin_pool; then packages+=(qemu-system-x86); fi
     if has Api Chaos Dashboard Deploy EndToEnd Lab Silo; then

@@ -53,7 +53,12 @@ public sealed class DebianVersion : IComparer<string>
 
     private static ReadOnlySpan<char> Number(ref ReadOnlySpan<char> text)
     {
-        var end = text.IndexOfAnyExceptInRange('0', '9') is >= 0 and var other ? other : text.Length;
+        var end = 0;
+        while (end < text.Length && char.IsAsciiDigit(text[end]))
+        {
+            end++;
+        }
+
         var number = text[..end].TrimStart('0');
         text = text[end..];
         return number;

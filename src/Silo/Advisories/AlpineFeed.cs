@@ -18,10 +18,9 @@ internal sealed partial class AlpineFeed(FeedCollector collector)
     private readonly Dictionary<(string Source, string Id), string> fixes = [];
     private string? version;
     private string? repository;
-    private bool hasPackages;
 
     /// <summary>Whether the file has Alpine's members.</summary>
-    public bool IsRecognised => hasPackages && (version is not null || fixes.Count > 0);
+    public bool IsRecognised => version is not null || fixes.Count > 0;
 
     /// <summary>Reads a member of the outermost object; false when it is none of Alpine's.</summary>
     public bool ReadMember(ReadOnlySpan<char> name, JsonStream json)
@@ -35,7 +34,6 @@ internal sealed partial class AlpineFeed(FeedCollector collector)
                 repository = json.Text();
                 return true;
             case "packages":
-                hasPackages = true;
                 foreach (var _ in json.Items())
                 {
                     ReadItem(json);

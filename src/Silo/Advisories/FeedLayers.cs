@@ -20,9 +20,7 @@ internal sealed class FeedLayers(FeedLimits limits, FeedCollector collector, Can
         var head = input.Peek(512);
         if (packings < MostPackings && head is [0x1F, 0x8B, ..])
         {
-            input.MarkEnd();
-            using var gzip = new GZipStream(input, CompressionMode.Decompress, leaveOpen: true);
-            return ReadUnpacked("gzip", gzip.Read, packings);
+            return ReadGzip(input, packings);
         }
 
         if (packings < MostPackings && head.StartsWith(XzReader.Magic))
@@ -48,6 +46,25 @@ internal sealed class FeedLayers(FeedLimits limits, FeedCollector collector, Can
         }
 
         return ReadText(input);
+    }
+
+    private FeedRead ReadGzip(FeedInput input, int packings)
+    {
+        input.MarkEnd();
+        using var gzip = new GZipStream(input, CompressionMode.Decompress, leaveOpen: true);
+        return ReadUnpacked("gzip", Inflate, packings);
+
+        int Inflate(byte[] buffer, int offset, int count)
+        {
+            try
+            {
+                return gzip.Read(buffer, offset, count);
+            }
+            catch (InvalidDataException) when (input.MustNotEnd)
+            {
+                throw FeedRefusedException.CutOff(); // the mark was taken for data
+            }
+        }
     }
 
     private FeedRead ReadUnpacked(string format, Func<byte[], int, int, int> read, int packings)

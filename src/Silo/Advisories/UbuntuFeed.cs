@@ -41,9 +41,16 @@ internal static partial class UbuntuFeed
     }
 
     /// <summary>Leaves out notices, and the hidden files that macOS adds to an archive.</summary>
-    private static bool MayBeCveRecord(string name) =>
-        name.EndsWith(".json", StringComparison.OrdinalIgnoreCase) && !name.StartsWith('.')
-        && !name.StartsWith("USN-", StringComparison.Ordinal) && !name.StartsWith("LSN-", StringComparison.Ordinal);
+    private static bool MayBeCveRecord(string name)
+    {
+        if (name.StartsWith('.') || name.StartsWith("USN-", StringComparison.Ordinal) || name.StartsWith("LSN-", StringComparison.Ordinal))
+        {
+            return false;
+        }
+
+        // Names in a zip have no checksum. One damaged letter must not lose a record.
+        return name.EndsWith(".json", StringComparison.OrdinalIgnoreCase) || name.StartsWith(OwnPrefix, StringComparison.Ordinal);
+    }
 
     private static OsvRecord? ReadRecord(JsonStream json, Stream content)
     {
