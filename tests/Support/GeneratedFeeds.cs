@@ -65,7 +65,7 @@ internal static class GeneratedFeeds
     /// <summary>The generated holes of a Debian file of this size, by source package.</summary>
     public static IEnumerable<GeneratedHole> DebianHoles(long bytes) => Holes(PairsIn(bytes));
 
-    /// <summary>Some holes, by source package. Of 100, 78 were fixed long ago, 6 lately and 5 not yet; 6 never affected, 5 are unimportant.</summary>
+    /// <summary>Holes by source package. Of 100, 78 were fixed long ago, 6 lately and 5 not yet; 11 never matter.</summary>
     public static IEnumerable<GeneratedHole> Holes(int count)
     {
         var number = 0;
@@ -142,11 +142,11 @@ internal static class GeneratedFeeds
         }
     }
 
-    /// <summary>CISA's list: the given numbers, and <paramref name="others"/> that no generated feed has. The real one has about 1,500.</summary>
+    /// <summary>CISA's list: the given numbers, and <paramref name="others"/> that no generated feed has.</summary>
     public static void Exploited(Stream file, DateTimeOffset released, int others, params IEnumerable<(string Cve, DateOnly Since)> listed)
     {
-        var all = listed.Concat(Enumerable.Range(0, others).Select(index => (Cve: Cve(50_000_000 + index), Since: new DateOnly(2022, 3, 1))))
-            .ToList();
+        var generated = Enumerable.Range(0, others).Select(index => (Cve: Cve(50_000_000 + index), Since: new DateOnly(2022, 3, 1)));
+        var all = listed.Concat(generated).ToList();
         using var json = new Utf8JsonWriter(file, new JsonWriterOptions { Indented = true });
         json.WriteStartObject();
         json.WriteString("title", "Generated catalog");
@@ -176,7 +176,7 @@ internal static class GeneratedFeeds
         json.WriteEndObject();
     }
 
-    /// <summary>A file of Alpine's, such as of "3.22" and "main". Holes without a fix are left out. Its versions end in <c>-rN</c>.</summary>
+    /// <summary>A file of Alpine's, such as of "3.22" and "main". It has only fixed holes. Its versions end in <c>-rN</c>.</summary>
     public static void Alpine(Stream file, string version, string repository, int holes, params IEnumerable<GeneratedHole> extra)
     {
         var generated = Holes(holes).Select(hole => hole with { Fixed = hole.Fixed?.Replace("-", "-r", StringComparison.Ordinal) });
@@ -223,7 +223,8 @@ internal static class GeneratedFeeds
     {
         using var xz = Process.Start(new ProcessStartInfo("xz", options) { RedirectStandardInput = true, RedirectStandardOutput = true })!;
         var packing = Task.Factory.StartNew(
-            () => xz.StandardOutput.BaseStream.CopyTo(file), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+            () => xz.StandardOutput.BaseStream.CopyTo(file),
+            CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
         using (var input = xz.StandardInput.BaseStream)
         {
             write(input);
@@ -296,7 +297,8 @@ internal static class GeneratedFeeds
             .SelectMany(hole => hole.Release is null ? usual : [hole.Release], (hole, release) => (Release: release, Hole: hole))
             .DistinctBy(place => (place.Release, place.Hole.Source));
 
-    private static IEnumerable<(string Cve, byte[] Record)> UbuntuRecords(DateTimeOffset modified, int count, IEnumerable<GeneratedHole> extra)
+    private static IEnumerable<(string Cve, byte[] Record)> UbuntuRecords(
+        DateTimeOffset modified, int count, IEnumerable<GeneratedHole> extra)
     {
         var records = Holes(count).Select(hole => new List<GeneratedHole> { hole })
             .Concat(extra.GroupBy(hole => hole.Cve).Select(record => record.ToList()));
@@ -311,7 +313,8 @@ internal static class GeneratedFeeds
                 upstream = new[] { first.Cve },
                 severity = new[] { new { type = "Ubuntu", score = priority } },
                 modified = modified.UtcDateTime,
-                affected = ByRelease(holes.Where(hole => hole.Fixed is not "0"), Ecosystems).Select(place => Affected(place.Release, place.Hole)),
+                affected = ByRelease(holes.Where(hole => hole.Fixed is not "0"), Ecosystems)
+                    .Select(place => Affected(place.Release, place.Hole)),
             }));
         }
     }

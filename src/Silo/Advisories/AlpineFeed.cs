@@ -69,7 +69,7 @@ internal sealed partial class AlpineFeed(FeedCollector collector)
         return collector.Finish(FeedName.Alpine(number, repository!), Title, floor, dataAt: null);
     }
 
-    /// <summary>The CVE numbers of a line such as <c>CVE-2030-1000 CVE-2030-1001 XSA-900 (a remark)</c>; without one, its other id.</summary>
+    /// <summary>The CVE numbers of a line like <c>CVE-2030-1000 CVE-2030-1001 XSA-900 (remark)</c>; without one, its other id.</summary>
     private static List<string> Ids(string? line)
     {
         var words = (line ?? string.Empty).ToUpperInvariant().Replace('_', '-').Split(['(', '#'], 2)[0]

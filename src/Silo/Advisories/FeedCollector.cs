@@ -80,8 +80,8 @@ internal sealed class FeedCollector(FeedLimits limits, Action<FeedPart> give)
         var count = name is FeedName.Exploited ? allTexts : allEntries;
         if (count < floor)
         {
-            throw FeedRefusedException.TooSmall(string.Create(
-                CultureInfo.InvariantCulture, $"The file is nearly empty: {title} has at least {floor:N0} entries, and it has {count:N0}."));
+            var cause = string.Create(CultureInfo.InvariantCulture, $"It has {count:N0} entries, and {title} has at least {floor:N0}.");
+            throw FeedRefusedException.TooSmall($"The file is nearly empty. {cause}");
         }
 
         GivePart();

@@ -42,7 +42,7 @@ internal sealed class JsonStream(int mostTextBytes)
         Advance(toDepth: int.MaxValue);
     }
 
-    /// <summary>Reads to the end of the stream, where only blanks may follow the document. That makes its packing compare checksums.</summary>
+    /// <summary>Reads to the end of the stream, where only blanks may follow the document. So its checksums are compared.</summary>
     public void Close()
     {
         do

@@ -34,7 +34,7 @@ internal static partial class UbuntuFeed
 
         if (!isRecognised)
         {
-            throw FeedRefusedException.NotUnderstood("The archive has none of Ubuntu's CVE records. Other feeds must not be in an archive.");
+            throw FeedRefusedException.NotUnderstood("The archive has none of Ubuntu's CVE records. Unpack other feeds first.");
         }
 
         return collector.Finish(FeedName.Ubuntu, "Ubuntu's archive", limits.UbuntuFloor, newest);
@@ -129,7 +129,7 @@ internal static partial class UbuntuFeed
             || statement.Availability.Contains("Ubuntu Pro", StringComparison.OrdinalIgnoreCase);
     }
 
-    /// <summary>The release of a plain or Pro ecosystem. Null for FIPS, real-time and the like, whose packages are built differently.</summary>
+    /// <summary>The release of a plain or Pro ecosystem. Null for FIPS, real-time and the like, which are built differently.</summary>
     private static string? ReleaseOf(string ecosystem)
     {
         var match = Ecosystem().Match(ecosystem);

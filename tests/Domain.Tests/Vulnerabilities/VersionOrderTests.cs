@@ -13,7 +13,8 @@ public sealed class VersionOrderTests
     [InlineData(PlatformFamily.Suse, "3.5-150500.5.9.1 3.5-150500.5.10.1 3.5-150600.1 3.5.b 3.5.0")]
     [InlineData(PlatformFamily.Arch, "3.5a-1 3.5beta-1 3.5rc-1 3.5-1 3.5-1.1 3.5-2 3.5.a-1 3.5.1-1 3.5..1-1 1:0.1-1")]
     [InlineData(PlatformFamily.Alpine, "3.5_alpha 3.5_beta 3.5_pre 3.5_rc 3.5 3.5_cvs 3.5_svn 3.5_git 3.5_hg 3.5_p 3.5a 3.5z 3.5.0")]
-    [InlineData(PlatformFamily.Alpine, "3.5_rc2-r7 3.5_rc10 3.5 3.5-r0 3.5-r9 3.5-r10 3.5~0f-r0 3.5~a1-r0 3.5_p1_rc1 3.5_p1 3.5_p1-r1 3.5_p2")]
+    [InlineData(PlatformFamily.Alpine, "3.5_rc2-r7 3.5_rc10 3.5 3.5-r0 3.5-r9 3.5-r10 3.5~0f-r0 3.5~a1-r0 3.5_p1")]
+    [InlineData(PlatformFamily.Alpine, "3.5_p1_rc1 3.5_p1 3.5_p1-r1 3.5_p2")]
     [InlineData(PlatformFamily.Alpine, "0 3.0 3.005 3.05 3.1 3.9 3.10 3.99999999999999999999999 10")]
     public void Each_version_is_older_than_all_after_it(PlatformFamily family, string ascending)
     {

@@ -201,7 +201,8 @@ public sealed class FeedFileTests
 
         var feed = await ReadFeed.Of(file, FeedLimits.Default);
         await Assert.ThrowsAsync<TimeoutException>(() => FeedFile.Read(failing, _ => throw new TimeoutException(), cancellation.Token));
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => FeedFile.Read(cancelled, _ => cancellation.CancelAsync(), cancellation.Token));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(
+            () => FeedFile.Read(cancelled, _ => cancellation.CancelAsync(), cancellation.Token));
 
         Assert.Equal((24_000, 24_000, 6_000), (feed.Read.Entries, feed.Entries.Distinct().Count(), feed.Texts.Count));
         Assert.All(feed.Parts, part => Assert.InRange(part.Entries.Count, 1, 4_000));

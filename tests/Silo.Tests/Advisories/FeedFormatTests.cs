@@ -74,8 +74,9 @@ public sealed class FeedFormatTests
     public async Task A_few_odd_records_are_counted_and_many_refuse_the_file(int odd, string? code)
     {
         string[] odds = ["""{"releases":[]}""", """{"releases":{"sid":{"state":"open"}}}""", """{"releases":{"../x":{}}}""", "7"];
+        const string Good = """{"releases":{"sid":{"status":"open"}}}""";
         var records = Enumerable.Range(0, 200)
-            .Select(index => $"\"CVE-2030-{1000 + index}\":" + (index < odd ? odds[index % 4] : """{"releases":{"sid":{"status":"open"}}}"""));
+            .Select(index => $"\"CVE-2030-{1000 + index}\":" + (index < odd ? odds[index % 4] : Good));
 
         var feed = await ReadFeed.Of("{\"kettle\":{" + string.Join(',', records) + "}}");
 
@@ -250,7 +251,8 @@ public sealed class FeedFormatTests
     private static async Task<List<Advisory>> Ubuntu(params string[] affected)
     {
         var feed = await ReadFeed.Of(ReadFeed.Tar(
-            ("a.json", Record($"UBUNTU-{Cve}", string.Join(',', affected))), ("b.json", Record("UBUNTU-CVE-2030-2000", Affected(Plain, Open)))));
+            ("a.json", Record($"UBUNTU-{Cve}", string.Join(',', affected))),
+            ("b.json", Record("UBUNTU-CVE-2030-2000", Affected(Plain, Open)))));
 
         Assert.Equal(["ubuntu/24.04"], feed.Read.Releases);
         Assert.All(feed.Entries, entry => Assert.Equal("kettle", entry.Source));

@@ -50,7 +50,8 @@ internal sealed record ReadFeed(Outcome<FeedRead> Outcome, List<FeedPart> Parts)
         tar.WriteEntry(new PaxTarEntry(TarEntryType.SymbolicLink, "osv/link.json") { LinkName = "cve" });
         foreach (var (name, content) in files)
         {
-            tar.WriteEntry(new PaxTarEntry(TarEntryType.RegularFile, name) { DataStream = new MemoryStream(Encoding.UTF8.GetBytes(content)) });
+            using var data = new MemoryStream(Encoding.UTF8.GetBytes(content));
+            tar.WriteEntry(new PaxTarEntry(TarEntryType.RegularFile, name) { DataStream = data });
         }
     });
 
