@@ -54,15 +54,17 @@ internal sealed class FeedLayers(FeedLimits limits, FeedCollector collector, Can
         using var gzip = new GZipStream(input, CompressionMode.Decompress, leaveOpen: true);
         return ReadUnpacked("gzip", Inflate, packings);
 
+        // Once the mark has been read, more data or an error shows that it was taken for a part of the file.
         int Inflate(byte[] buffer, int offset, int count)
         {
             try
             {
-                return gzip.Read(buffer, offset, count);
+                var read = gzip.Read(buffer, offset, count);
+                return read > 0 && input.MustNotEnd ? throw FeedRefusedException.CutOff() : read;
             }
             catch (InvalidDataException) when (input.MustNotEnd)
             {
-                throw FeedRefusedException.CutOff(); // the mark was taken for data
+                throw FeedRefusedException.CutOff();
             }
         }
     }
