@@ -34,16 +34,23 @@ internal static partial class UbuntuFeed
 
         if (!isRecognised)
         {
-            throw FeedRefusedException.NotUnderstood("The archive has none of Ubuntu's CVE records. Other feeds must not be in an archive.");
+            throw FeedRefusedException.NotUnderstood("The archive has none of Ubuntu's CVE records. Unpack other feeds first.");
         }
 
         return collector.Finish(FeedName.Ubuntu, "Ubuntu's archive", limits.UbuntuFloor, newest);
     }
 
     /// <summary>Leaves out notices, and the hidden files that macOS adds to an archive.</summary>
-    private static bool MayBeCveRecord(string name) =>
-        name.EndsWith(".json", StringComparison.OrdinalIgnoreCase) && !name.StartsWith('.')
-        && !name.StartsWith("USN-", StringComparison.Ordinal) && !name.StartsWith("LSN-", StringComparison.Ordinal);
+    private static bool MayBeCveRecord(string name)
+    {
+        if (name.StartsWith('.') || name.StartsWith("USN-", StringComparison.Ordinal) || name.StartsWith("LSN-", StringComparison.Ordinal))
+        {
+            return false;
+        }
+
+        // Names in a zip have no checksum. One damaged letter must not lose a record.
+        return name.EndsWith(".json", StringComparison.OrdinalIgnoreCase) || name.StartsWith(OwnPrefix, StringComparison.Ordinal);
+    }
 
     private static OsvRecord? ReadRecord(JsonStream json, Stream content)
     {
@@ -122,7 +129,7 @@ internal static partial class UbuntuFeed
             || statement.Availability.Contains("Ubuntu Pro", StringComparison.OrdinalIgnoreCase);
     }
 
-    /// <summary>The release of a plain or Pro ecosystem. Null for FIPS, real-time and the like, whose packages are built differently.</summary>
+    /// <summary>The release of a plain or Pro ecosystem. Null for FIPS, real-time and the like, which are built differently.</summary>
     private static string? ReleaseOf(string ecosystem)
     {
         var match = Ecosystem().Match(ecosystem);
