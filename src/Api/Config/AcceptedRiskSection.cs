@@ -109,7 +109,7 @@ internal sealed class AcceptedRiskSection(Draft draft) : Section(draft)
         var end = Moments.ReadDate(wanted.Until, TimeZoneInfo.Utc);
         if (end.Problem is { } problem)
         {
-            entry.Errors["until"] = [wanted.Until is null ? "It is missing. An accepted risk needs an end: a date within one year." : problem];
+            entry.Errors["until"] = [wanted.Until is null ? "It is missing. Give an end: a date within one year." : problem];
             return null;
         }
 
@@ -143,7 +143,8 @@ internal sealed class AcceptedRiskSection(Draft draft) : Section(draft)
         var machine = Draft.Names.Machine(target is { Guest.Agent: not null } ? null : target, risk.AgentId ?? All);
         var name = risk.AgentId is null ? "all machines" : Thing.MachineOf(machine);
         var end = risk.Until.UtcDateTime;
-        var until = end.ToString(end.TimeOfDay == TimeSpan.Zero ? "yyyy-MM-dd" : "yyyy-MM-dd'T'HH:mm:ss.FFFFFFF'Z'", CultureInfo.InvariantCulture);
+        var form = end.TimeOfDay == TimeSpan.Zero ? "yyyy-MM-dd" : "yyyy-MM-dd'T'HH:mm:ss.FFFFFFF'Z'";
+        var until = end.ToString(form, CultureInfo.InvariantCulture);
         return new(KeyOf(risk.Cve, risk.AgentId), $"{risk.Cve} on {name}", Fields.Of(machine, new RiskEntry(risk.Cve, risk.Reason, until)));
     }
 

@@ -9,7 +9,7 @@ using NannyOrleans.Silo;
 
 namespace NannyOrleans.Api.Updates;
 
-/// <summary>Adds to a page of updates the numbers of the holes that they close. Where those can't be read, the page is without them.</summary>
+/// <summary>Adds to a page of updates the numbers of the holes that they close. A failure leaves the page as it is.</summary>
 internal sealed partial class UpdateNumbers(IGrainFactory grains, TimeProvider clock, ILogger<UpdateNumbers> logger)
 {
     private const int MostSampleUpdates = 20_000;

@@ -26,7 +26,8 @@ internal static class HoleHoldReading
         }
 
         var own = await grains.GetGrain<IPackageExceptionsGrain>(0).All();
-        var holding = (await grains.ReadGroups()).All.Where(group => fixable.Any(hole => HoleHolds.Covers(group.HeldPackages, hole))).ToArray();
+        var groups = await grains.ReadGroups();
+        var holding = groups.All.Where(group => fixable.Any(hole => HoleHolds.Covers(group.HeldPackages, hole))).ToArray();
         var members = await grains.MembersOf([.. holding.Select(group => group.Members)], part);
         var ofGroups =
             from pair in holding.Zip(members)

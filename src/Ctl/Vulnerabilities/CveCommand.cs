@@ -13,8 +13,8 @@ internal static class CveCommand
 
     private static readonly Column[] Columns =
     [
-        .. ((string[])["cve", "verdict", "machine", "agent_id", "state", "source", "installed", "fixed", "accepted_until", "reason", "data_at"])
-            .Select(field => Column.Of(field)),
+        Column.Of("cve"), Column.Of("verdict"), Column.Of("machine"), Column.Of("agent_id"), Column.Of("state"), Column.Of("source"),
+        Column.Of("installed"), Column.Of("fixed"), Column.Of("accepted_until"), Column.Of("reason"), Column.Of("data_at"),
     ];
 
     public static Command Build()
@@ -25,7 +25,12 @@ internal static class CveCommand
             HelpName = "CVE",
             Arity = ArgumentArity.OneOrMore,
         });
-        var cluster = ClusterOption();
+        var cluster = new Option<string?>("--cluster")
+        {
+            Description = "Only this cluster, by name or id.",
+            HelpName = "CLUSTER",
+            CompletionSources = { ServerNames.Clusters },
+        };
         var json = new Option<bool>("--json") { Description = "The same as -o json.", Arity = ArgumentArity.Zero };
         var command = new Command(
             "cve", "Say which machines a vulnerability affects, and what closes it. Exit code 0: none, 3: affected, 4: not known.")
@@ -37,7 +42,8 @@ internal static class CveCommand
             var answers = new List<JsonObject>();
             foreach (var number in Read(parsed.GetRequiredValue(numbers)))
             {
-                var path = NannyServer.Address($"api/vulnerabilities/{Uri.EscapeDataString(number)}", ("cluster", parsed.GetValue(cluster)));
+                var path = NannyServer.Address(
+                    $"api/vulnerabilities/{Uri.EscapeDataString(number)}", ("cluster", parsed.GetValue(cluster)));
                 answers.Add(await HoleWords.OfNewServer(server.Get<JsonObject>(path, cancellation)));
             }
 
@@ -57,14 +63,6 @@ internal static class CveCommand
         }));
         return command;
     }
-
-    /// <summary>The option <c>--cluster</c>.</summary>
-    public static Option<string?> ClusterOption() => new("--cluster")
-    {
-        Description = "Only this cluster, by name or id.",
-        HelpName = "CLUSTER",
-        CompletionSources = { ServerNames.Clusters },
-    };
 
     /// <summary>The worst verdict counts. One that this program does not know is never a success.</summary>
     public static int ExitCode(IReadOnlyList<string> verdicts)

@@ -54,7 +54,8 @@ internal static class CveText
         };
     }
 
-    private static string Machines(IEnumerable<CveAnswer> answers) => Sentences.Count(answers.Sum(answer => answer.Machines.Count), "machine");
+    private static string Machines(IEnumerable<CveAnswer> answers) =>
+        Sentences.Count(answers.Sum(answer => answer.Machines.Count), "machine");
 
     private static string Heading(CveAnswer answer)
     {

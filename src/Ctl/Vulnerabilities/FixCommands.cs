@@ -4,7 +4,7 @@ using NannyOrleans.Ctl.Listings;
 
 namespace NannyOrleans.Ctl.Vulnerabilities;
 
-/// <summary>Writes commands that can be pasted into a shell. Guests choose their own names, so only plain words are used as they are.</summary>
+/// <summary>Writes commands that can be pasted into a shell. Names come from guests, so only plain ones are used.</summary>
 /// <param name="fleet">The rows of all machines, with <c>id</c>, <c>name</c> and <c>vm_agent</c>.</param>
 internal sealed partial class FixCommands(IReadOnlyList<JsonObject> fleet)
 {

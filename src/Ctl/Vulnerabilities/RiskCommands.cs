@@ -23,7 +23,7 @@ internal static class RiskCommands
     ];
 
     public static Command Build() =>
-        CommandLine.Group("risk", "List accepted risks, accept the risk of a vulnerability for a time, or end that.", List(), Accept(), End());
+        CommandLine.Group("risk", "List, accept and end the risks of vulnerabilities that stay open.", List(), Accept(), End());
 
     private static Command List()
     {
@@ -57,12 +57,13 @@ internal static class RiskCommands
             var cves = CveCommand.Read(parsed.GetRequiredValue(numbers));
             if (where.IsGiven(parsed) == parsed.GetValue(all))
             {
-                throw CtlFailure.Usage("Either name the machines with --on, --tag, --cluster or --group, or use --all. Nothing was accepted.");
+                throw CtlFailure.Usage("Use either --all, or --on, --tag, --cluster or --group. Nothing was accepted.");
             }
 
             var end = until.Read(parsed)!;
             IReadOnlyList<Machine?> machines = parsed.GetValue(all) ? [null] : [.. await where.Read(parsed, server, cancellation)];
-            var wanted = cves.SelectMany(_ => machines, (cve, machine) => (Cve: cve, machine?.Id, Name: machine?.Name ?? Everywhere)).ToArray();
+            var wanted = cves.SelectMany(_ => machines, (cve, machine) => (Cve: cve, machine?.Id, Name: machine?.Name ?? Everywhere))
+                .ToArray();
             if (wanted is [var only])
             {
                 Console.WriteLine(Safe.Line(await Post(only))); // a wrong field is then named as its option

@@ -18,7 +18,8 @@ public static class CveMerging
     /// <param name="holds">The server's holds.</param>
     /// <param name="now">The server's clock.</param>
     public static CveReport Of(
-        string cve, AdvisoryBook book, IReadOnlyList<CveText> texts, IReadOnlyList<CveAnswers> clusters, HoleHolds holds, DateTimeOffset now)
+        string cve, AdvisoryBook book, IReadOnlyList<CveText> texts, IReadOnlyList<CveAnswers> clusters, HoleHolds holds,
+        DateTimeOffset now)
     {
         var answers = clusters.SelectMany(cluster => cluster.Answers).SelectMany(holds.Apply).GroupBy(Likeness)
             .Select(alike => alike.First() with { Machines = [.. alike.SelectMany(answer => answer.Machines).Order(HoleMerging.ByName)] })
@@ -78,8 +79,8 @@ public static class CveMerging
 
     private static string Likeness(CveAnswer answer)
     {
-        var holes = answer.Holes.Select(hole =>
-            $"{hole.Source} {hole.Installed} {hole.Fixed} {hole.State} {hole.Severity} {hole.Accepted?.Id} {string.Join(',', hole.Packages)}");
+        var holes = answer.Holes.Select(hole => $"{hole.Source} {hole.Installed} {hole.Fixed} {hole.State} {hole.Severity} "
+            + $"{hole.Accepted?.Id} {string.Join(',', hole.Packages)}");
         return $"{answer.State}\n{answer.Reason}\n{string.Join('\n', holes)}";
     }
 }

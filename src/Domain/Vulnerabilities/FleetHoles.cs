@@ -76,7 +76,7 @@ public sealed record CveReport(string Cve, string Verdict, DateTimeOffset? DataA
     /// <summary>False when no feed knows the number: it may be mistyped, too new, or of software that no distribution has.</summary>
     public bool IsKnown { get; init; }
 
-    /// <summary>Why any machine may be affected, in whole sentences with the cure. The reasons of single machines are in the answers.</summary>
+    /// <summary>Why any machine may be affected, in whole sentences with the cure. The answers have those of single machines.</summary>
     public string? WhyUnknown { get; init; }
 }
 

@@ -11,7 +11,7 @@ public static class HoleMerging
     /// <summary>The most holes that are named for one update.</summary>
     public const int MostHoles = 1000;
 
-    /// <summary>The most machines that are named for all updates together. After that each update names <see cref="FewestMachines"/>.</summary>
+    /// <summary>The most machines that are named for all updates together. After that each update names a few.</summary>
     public const int MostMachines = 50_000;
 
     /// <summary>The machines that each update may name.</summary>
@@ -99,7 +99,8 @@ public static class HoleMerging
         _ => 1,
     };
 
-    private static HoleGroup WithoutAccepted(HoleGroup group) => group with { Holes = [.. group.Holes.Where(hole => hole.Accepted is null)] };
+    private static HoleGroup WithoutAccepted(HoleGroup group) =>
+        group with { Holes = [.. group.Holes.Where(hole => hole.Accepted is null)] };
 
     private static FixView FixOf(HoleGroup[] groups)
     {

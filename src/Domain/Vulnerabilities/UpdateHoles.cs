@@ -121,7 +121,8 @@ public static partial class UpdateHoles
 
         // A version of its own with the source's revision.
         var (own, source) = (before.LastIndexOf('-') + 1, installedSource.LastIndexOf('-') + 1);
-        if (own > 0 && source > 0 && before[own..] == installedSource[source..] && after.StartsWith(before[..own], StringComparison.Ordinal))
+        var hasSameRevision = own > 0 && source > 0 && before[own..] == installedSource[source..];
+        if (hasSameRevision && after.StartsWith(before[..own], StringComparison.Ordinal))
         {
             return installedSource[..source] + after[own..];
         }

@@ -96,7 +96,8 @@ internal sealed partial class FleetSurvey : RecurringService
             {
                 var clusters = await grains.SumHoles(await grains.GetGrain<IFleetGrain>(0).Clusters());
                 figures.Add(new("nanny.vulnerabilities.unchecked", clusters.Sum(cluster => cluster.Unknown.Count)));
-                figures.AddRange(HoleMerging.Known(book, clusters, now).Select(sum => new Figure("nanny.vulnerabilities", sum.Value, sum.Key)));
+                var sums = HoleMerging.Known(book, clusters, now);
+                figures.AddRange(sums.Select(sum => new Figure("nanny.vulnerabilities", sum.Value, sum.Key)));
             }
         }
         catch (Exception failure)

@@ -29,13 +29,16 @@ public sealed class CtlCveTests
     [InlineData(3, "unknown", "affected")]
     [InlineData(4, "not-affected", "unknown")]
     [InlineData(4, "not-affected", "of-a-later-release")]
-    public void The_worst_verdict_is_the_exit_code(int code, string one, string other) => Assert.Equal(code, CveCommand.ExitCode([one, other]));
+    public void The_worst_verdict_is_the_exit_code(int code, string one, string other) =>
+        Assert.Equal(code, CveCommand.ExitCode([one, other]));
 
     [Fact]
     public void A_command_names_a_machine_by_its_id_unless_its_name_is_plain_and_its_alone()
     {
-        NamedMachine[] machines = [new("a-lxc-1", "web"), new("a-lxc-2", "db"), new("a-lxc-3", "x; reboot"), new("a-lxc-4", "101"), new("B", "app")];
-        var rows = machines.Append(new("b-lxc-2", "db")).Select(machine => new JsonObject { ["id"] = machine.AgentId, ["name"] = machine.Name });
+        NamedMachine[] machines =
+            [new("a-lxc-1", "web"), new("a-lxc-2", "db"), new("a-lxc-3", "x; reboot"), new("a-lxc-4", "101"), new("B", "app")];
+        var rows = machines.Append(new("b-lxc-2", "db"))
+            .Select(machine => new JsonObject { ["id"] = machine.AgentId, ["name"] = machine.Name });
         var commands = new FixCommands([.. rows, new JsonObject { ["id"] = "a-qemu-5", ["name"] = "app", ["vm_agent"] = "B" }]);
 
         Assert.Equal(

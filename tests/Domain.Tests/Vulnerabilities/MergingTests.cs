@@ -36,7 +36,8 @@ public sealed class MergingTests
         Assert.Equal(
             [("sudo", "3.0.2-1", 1, 1), ("openssl", "3.0.10-1", 2, 3)],
             fleet.Fixes.Select(fix => (fix.Source, fix.Fixed!, fix.Holes.Count, fix.Machines.Count)));
-        Assert.Equal(new HoleTotals(Exploited: 1, Fixable: 3, OldCode: 0, NoFix: 2, Accepted: 1, Machines: 3, PartlyCovered: 0), fleet.Totals);
+        Assert.Equal(
+            new HoleTotals(Exploited: 1, Fixable: 3, OldCode: 0, NoFix: 2, Accepted: 1, Machines: 3, PartlyCovered: 0), fleet.Totals);
         Assert.Equal((2, 3), (Assert.Single(fleet.Unfixed).Cves.Count, fleet.Unfixed[0].Machines));
         Assert.Equal(Noon.AddDays(-2), fleet.DataAt);
     }
@@ -102,7 +103,8 @@ public sealed class MergingTests
     [Fact]
     public void A_machine_is_affected_also_by_an_accepted_hole_and_with_old_data()
     {
-        CveAnswers accepted = new([new(HoleState.NoFix, [Open(Cve) with { State = HoleState.NoFix, Accepted = Risk }], null, [Guest(100)])], 0);
+        CveAnswers accepted =
+            new([new(HoleState.NoFix, [Open(Cve) with { State = HoleState.NoFix, Accepted = Risk }], null, [Guest(100)])], 0);
 
         var report = CveMerging.Of(Cve, Book with { Feeds = [FeedOf(FeedName.Debian, 8)] }, [], [accepted], HoleHolds.None, Noon);
 
@@ -135,7 +137,8 @@ public sealed class MergingTests
     [InlineData("2.03.16-2", "2.03.17-1", "2:1.02.185-2", "2:1.02.186-1", false)] // not known
     public void An_update_closes_a_hole_when_its_source_version_reaches_the_fix(
         string source, string fix, string installed, string available, bool closes) =>
-        Assert.Equal(closes, UpdateHoles.Closes(Open(Cve, fix: fix) with { Installed = source }, PlatformFamily.Debian, installed, available));
+        Assert.Equal(
+            closes, UpdateHoles.Closes(Open(Cve, fix: fix) with { Installed = source }, PlatformFamily.Debian, installed, available));
 
     [Theory]
     [InlineData(PlatformFamily.Debian, "5.15.0-101.111", "5.15.0.100.97", false)]
@@ -152,8 +155,10 @@ public sealed class MergingTests
     {
         var old = Open("CVE-2026-0500", fix: "1.1.2-1") with { Installed = "1.1.1-1", Severity = "low" };
         var worst = Open("CVE-2026-1001") with { Severity = "critical" };
-        HoleGroup[] groups = [Group([Open(Cve) with { ExploitedSince = Listed }, worst], 100), Group([old], 101) with { Release = "Debian 11" }];
-        PendingPackage[] page = [new("libssl3", "3.0.2-1", true, 1, Noon), new("libssl3", "1.1.2-1", true, 1, Noon), new("mc", "4", false, 1, Noon)];
+        HoleGroup[] groups =
+            [Group([Open(Cve) with { ExploitedSince = Listed }, worst], 100), Group([old], 101) with { Release = "Debian 11" }];
+        PendingPackage[] page =
+            [new("libssl3", "3.0.2-1", true, 1, Noon), new("libssl3", "1.1.2-1", true, 1, Noon), new("mc", "4", false, 1, Noon)];
         PendingUpdate[] updates = [Update(100, "3.0.1-1", "3.0.2-1"), Update(101, "1.1.1-1", "1.1.2-1")];
 
         Assert.Equal(updates.Select(update => update.AgentId), UpdateHoles.Samples(page, groups, only: null));

@@ -311,7 +311,14 @@ internal static partial class Stored
             Downloads = [new("ubuntu") { NextAt = Noon, BeganAt = Noon, Problem = "It answers 404.", IsNotFound = true }],
             HasPlan = true,
             Lost = ["exploited"],
-            Accepted = [new("01M83HW1FS84TGPXTCYJ45S8G9", "CVE-2026-1000", Agent.Value, "not reachable", Noon.AddDays(7), "boss", Noon)],
+            Accepted =
+            [
+                new("01M83HW1FS84TGPXTCYJ45S8G9", "CVE-2026-1000", Agent.Value, "not reachable", Noon.AddDays(7), "boss", Noon)
+                {
+                    Cluster = ClusterId.Parse("c0123456789abcdef"),
+                    Name = "pve1",
+                },
+            ],
         },
         ["forge-book"] = new ForgeBook()
             .Take("script", new(Parts: [new("wiki", new("https://github.com/a/b", "web-"), "1")]), Noon)
