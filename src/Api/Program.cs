@@ -177,6 +177,8 @@ static WebApplication Build(string[] args)
     audited.MapInstalledPackages();
     audited.MapPatches();
     audited.MapUpdates();
+    audited.MapVulnerabilities();
+    audited.MapAcceptedRisks();
     audited.MapBatches();
     audited.MapCampaigns();
     audited.MapSchedules();
