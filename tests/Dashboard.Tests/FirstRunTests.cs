@@ -64,6 +64,7 @@ public sealed class FirstRunTests(Installation installation)
         await Expect(page.GetByText("All 4 machines are fine")).ToBeVisibleAsync();
 
         // The addresses of a test's server are empty.
+        await tab.Visit("/?start=true");
         await Click("Download daily");
         await Expect(list).ToContainTextAsync("5 of 5 done");
         Assert.True((await admin.Get("/api/advisories")).Json.GetProperty("download").GetBoolean());

@@ -31,6 +31,11 @@ public sealed class BalancerTests : IDisposable
 
         client.DefaultRequestHeaders.Authorization = new("Bearer", await SignIn(client));
 
+        // A file of advisories passes its limit for bodies, and is judged by the server.
+        using var file = new ByteArrayContent(new byte[3 << 20]);
+        using var imported = await client.PostAsync("/api/advisories/import", file);
+        Assert.Contains("feed-not-understood", await imported.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+
         // Whoever asks says what he likes of himself, and is not believed.
         client.DefaultRequestHeaders.Add("X-Forwarded-Host", "evil.example");
         client.DefaultRequestHeaders.Add("X-Forwarded-Proto", "http");

@@ -3,7 +3,7 @@ using NannyOrleans.Grains.Advisories;
 
 namespace NannyOrleans.Tests.Simulation;
 
-/// <summary>Puts feeds into a silo without a file. Each replaces the one of its name, and the clusters have heard of it afterwards.</summary>
+/// <summary>Puts feeds into a silo without a file. Each replaces the one of its name, and the clusters are told.</summary>
 internal static class PlayedFeeds
 {
     /// <summary>An advisory, by default for Debian 12.</summary>

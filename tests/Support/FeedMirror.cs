@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using System.Security.Cryptography;
@@ -64,8 +63,9 @@ internal sealed class FeedMirror : IDisposable
         Requests.Enqueue((path, head, status));
 
         var body = status is 200 ? file!.Bytes : [];
-        var fields = file is null ? null : string.Create(CultureInfo.InvariantCulture, $"ETag: {tag}\r\nLast-Modified: {file.ModifiedAt:R}\r\n");
-        await stream.WriteAsync(Encoding.ASCII.GetBytes($"HTTP/1.1 {status} X\r\n{fields}Content-Length: {body.Length}\r\nConnection: close\r\n\r\n"));
+        var fields = file is null ? null : $"ETag: {tag}\r\nLast-Modified: {file.ModifiedAt:R}\r\n";
+        var answer = $"HTTP/1.1 {status} X\r\n{fields}Content-Length: {body.Length}\r\nConnection: close\r\n\r\n";
+        await stream.WriteAsync(Encoding.ASCII.GetBytes(answer));
         await stream.WriteAsync(body.AsMemory(0, file?.CutAfter is null ? body.Length : body.Length / 2));
         await (file?.CutAfter ?? Task.CompletedTask);
     }

@@ -85,7 +85,12 @@ internal static class ImportCommand
             throw new CtlFailure($"The folder {name} can't be read: {failure.Message}", failure);
         }
 
-        return files is not [] ? files : throw CtlFailure.Usage($"The folder {name} has no file that ends with {string.Join(", ", Endings)}.");
+        if (files is [])
+        {
+            throw CtlFailure.Usage($"The folder {name} has no file that ends with {string.Join(", ", Endings)}.");
+        }
+
+        return files;
     }
 
     private static bool IsFeedName(string file) =>

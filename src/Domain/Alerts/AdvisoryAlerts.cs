@@ -3,7 +3,7 @@ using NannyOrleans.Domain.Vulnerabilities;
 
 namespace NannyOrleans.Domain.Alerts;
 
-/// <summary>Finds feeds of advisories that are too old, or missing. One alert names them all: a closed firewall stops each of them.</summary>
+/// <summary>Finds feeds that are too old, or missing. One alert names them all: a closed firewall stops each of them.</summary>
 public static class AdvisoryAlerts
 {
     /// <summary>The kind.</summary>
@@ -25,7 +25,8 @@ public static class AdvisoryAlerts
             yield return new(Kind, AlertLevel.Warning, $"{Kind}/old", text, Page) { AfterMinutes = book.Download ? DownloadMinutes : 0 };
         }
 
-        string[] missing = [.. book.Downloads.Where(download => IsMissing(book, download, now)).Select(failed => failed.Name).Union(book.Lost)];
+        var failed = book.Downloads.Where(download => IsMissing(book, download, now)).Select(download => download.Name);
+        string[] missing = [.. failed.Union(book.Lost)];
         if (missing is not [])
         {
             yield return new(Kind, AlertLevel.Warning, $"{Kind}/missing", $"Advisories are missing: {string.Join(", ", missing)}", Page)

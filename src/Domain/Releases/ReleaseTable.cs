@@ -45,7 +45,7 @@ public static class ReleaseTable
         return listed;
     }
 
-    /// <summary>Alpine's releases that get updates on a day, such as <c>3.22</c>, with up to four that may be newer than the table.</summary>
+    /// <summary>Alpine's releases with updates on a day, such as <c>3.22</c>, and up to four that may be newer than the table.</summary>
     public static IReadOnlyList<string> AlpineReleases(DateOnly today)
     {
         var rows = ReleaseRows.All.Where(row => row.Product == Products["alpine"].Key).OrderBy(row => row.Released).ToArray();

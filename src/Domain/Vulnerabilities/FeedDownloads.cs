@@ -70,7 +70,7 @@ public static class FeedDownloads
     public static FeedDownload? Due(AdvisoryBook book, DateTimeOffset now) =>
         book.Downloads.FirstOrDefault(download => download.NextAt is not { } next || next <= now || next - now > Every * 2);
 
-    /// <summary>The book after a download has begun. It counts as failed until its end is stored, so a crash is not repeated at once.</summary>
+    /// <summary>The book after a download has begun. It counts as failed until it ends, so a crash is not repeated at once.</summary>
     public static AdvisoryBook Begin(AdvisoryBook book, string name, DateTimeOffset now) =>
         Change(book, name, download => download with { BeganAt = now, NextAt = now + RetryAfter });
 

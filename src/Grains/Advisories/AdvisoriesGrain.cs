@@ -23,7 +23,8 @@ internal sealed partial class AdvisoriesGrain(
 
     public Task<AdvisoryStatus> Status() => Task.FromResult(AdvisoryStatus.Of(stored.State, Downloading, clock.GetUtcNow()));
 
-    public Task<IReadOnlyList<CveText>> Describe(string cve) => store.Describe([.. stored.State.Feeds.Select(feed => feed.Generation)], cve);
+    public Task<IReadOnlyList<CveText>> Describe(string cve) =>
+        store.Describe([.. stored.State.Feeds.Select(feed => feed.Generation)], cve);
 
     public async Task SetDownload(bool download)
     {
@@ -140,7 +141,8 @@ internal sealed partial class AdvisoriesGrain(
                 LogLost(feed.Name);
                 book = FeedFiles.Lose(book, feed.Name);
             }
-            else if (book.Download && feed.Content?.Download is not null && FeedFiles.IsOld(feed, now) && FeedFiles.HasEnded(feed.Name, now))
+            else if (book.Download && feed.Content?.Download is not null
+                && FeedFiles.IsOld(feed, now) && FeedFiles.HasEnded(feed.Name, now))
             {
                 book = FeedFiles.Without(book, feed.Name);
             }

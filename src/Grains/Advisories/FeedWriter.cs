@@ -127,7 +127,8 @@ public sealed class FeedWriter : IDisposable
     // In the order of the index, so that a transaction changes few of its pages.
     private void PackAll()
     {
-        var ordered = gathered.OrderBy(pair => pair.Key.Release, StringComparer.Ordinal).ThenBy(pair => pair.Key.Key, StringComparer.Ordinal);
+        var ordered = gathered.OrderBy(pair => pair.Key.Release, StringComparer.Ordinal)
+            .ThenBy(pair => pair.Key.Key, StringComparer.Ordinal);
         foreach (var (place, records) in ordered)
         {
             Pack(place, records);

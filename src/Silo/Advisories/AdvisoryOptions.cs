@@ -5,7 +5,7 @@ using NannyOrleans.Silo.Settings;
 
 namespace NannyOrleans.Silo.Advisories;
 
-/// <summary>Where feeds are downloaded, once that is switched on. An empty address leaves its feed out. Section <c>Advisories</c>.</summary>
+/// <summary>Where feeds are downloaded, if that is on. An empty address leaves its feed out. Section <c>Advisories</c>.</summary>
 public sealed class AdvisoryOptions
 {
     private static readonly AdvisoryOptions Publishers = new();
@@ -41,7 +41,8 @@ public sealed class AdvisoryOptions
             {
                 throw Section.Wrong(
                     $"Advisories:{name}",
-                    "It must begin with https:// or http://, or be empty to leave this feed out. For a file, run nannyctl advisories import.");
+                    "It must begin with https:// or http://, or be empty to leave this feed out. "
+                    + "For a file, run nannyctl advisories import.");
             }
         }
 

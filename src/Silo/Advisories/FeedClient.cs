@@ -11,7 +11,7 @@ internal sealed class FeedClient(FeedImports imports, TimeProvider clock)
 {
     private const int MostRedirects = 5;
 
-    /// <summary>Downloads and stores a feed, unless it has not changed. It throws for the server's own failures, and when stopped.</summary>
+    /// <summary>Downloads and stores a feed that has changed. It throws for the server's own failures, and when stopped.</summary>
     public Task<DownloadEnd> Download(FeedAddress address, Feed? stored, CancellationToken stopping) => imports.InTurn(
         async () =>
         {
@@ -84,7 +84,8 @@ internal sealed class FeedClient(FeedImports imports, TimeProvider clock)
         {
             HttpStatusCode.NotFound or HttpStatusCode.Gone => $"{answer} It does not have the file. Check {address.Setting}.",
             HttpStatusCode.Unauthorized => $"{answer} Write user and password into {address.Setting}, as in https://USER:PASSWORD@HOST/.",
-            HttpStatusCode.Forbidden => $"{answer} It, or a proxy, refuses this server. Name a mirror in {address.Setting}, or import the file.",
+            HttpStatusCode.Forbidden =>
+                $"{answer} It, or a proxy, refuses this server. Name a mirror in {address.Setting}, or import the file.",
             HttpStatusCode.ProxyAuthenticationRequired => "The proxy asks for a password (407). Write user and password into its address.",
             HttpStatusCode.NotModified => $"{answer} That says that the file has not changed, but this server does not have it yet.",
             >= HttpStatusCode.Ambiguous and < HttpStatusCode.BadRequest =>

@@ -27,7 +27,8 @@ internal sealed class FeedTables(IDbContextFactory<HistoryDb> databases, History
         await writes.Write(async database =>
         {
             isOpen = await database.Execute($"""
-                UPDATE "feed_generations" SET "UsedAt" = {now.ToUnixTimeMilliseconds()} WHERE "Id" = {rows.Generation} AND "State" = {Writing}
+                UPDATE "feed_generations" SET "UsedAt" = {now.ToUnixTimeMilliseconds()}
+                WHERE "Id" = {rows.Generation} AND "State" = {Writing}
                 """) is 1;
             foreach (var row in isOpen ? rows.Rows : [])
             {
@@ -42,7 +43,8 @@ internal sealed class FeedTables(IDbContextFactory<HistoryDb> databases, History
 
     public async Task<bool> Finish(string generation, int rows, DateTimeOffset now) => await Change($"""
         UPDATE "feed_generations" SET "State" = {Whole}, "Rows" = {rows}, "UsedAt" = {now.ToUnixTimeMilliseconds()}
-        WHERE "Id" = {generation} AND "State" <> {Dropping} AND {rows} = (SELECT count(*) FROM "feed_rows" WHERE "Generation" = {generation})
+        WHERE "Id" = {generation} AND "State" <> {Dropping}
+        AND {rows} = (SELECT count(*) FROM "feed_rows" WHERE "Generation" = {generation})
         """) is 1;
 
     public Task MarkUsed(string generation, DateTimeOffset at) =>
@@ -85,7 +87,8 @@ internal sealed class FeedTables(IDbContextFactory<HistoryDb> databases, History
         foreach (var generation in unused.Except(kept))
         {
             var marked = await Change($"""
-                UPDATE "feed_generations" SET "State" = {Dropping} WHERE "Id" = {generation} AND ("State" = {Dropping} OR "UsedAt" < {limit})
+                UPDATE "feed_generations" SET "State" = {Dropping}
+                WHERE "Id" = {generation} AND ("State" = {Dropping} OR "UsedAt" < {limit})
                 """);
             if (marked is 1)
             {
@@ -109,7 +112,8 @@ internal sealed class FeedTables(IDbContextFactory<HistoryDb> databases, History
 
         // Another silo may be dropping the same rows, and may be killed.
         await Change($"""
-            DELETE FROM "feed_generations" WHERE "Id" = {generation} AND NOT EXISTS (SELECT 1 FROM "feed_rows" WHERE "Generation" = {generation})
+            DELETE FROM "feed_generations" WHERE "Id" = {generation}
+            AND NOT EXISTS (SELECT 1 FROM "feed_rows" WHERE "Generation" = {generation})
             """);
     }
 

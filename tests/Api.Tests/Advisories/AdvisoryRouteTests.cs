@@ -70,7 +70,8 @@ public sealed class AdvisoryRouteTests(SharedServer shared)
         Assert.Equal(stored.Body, (await admin.Get("/api/advisories")).Body);
         await Run(3, "older than a week", "advisories", "import", "--force", "--date", "10d", small, page);
         await Run(0, "overdue", "advisories", "list");
-        await Start(0, "standard input: the feed debian", ["/bin/sh", "-c", "cat \"$1\" | \"$0\" advisories import -", BuiltProgram.Of("Ctl"), debian]);
+        string[] piped = ["/bin/sh", "-c", "cat \"$1\" | \"$0\" advisories import -", BuiltProgram.Of("Ctl"), debian];
+        await Start(0, "standard input: the feed debian", piped);
         Assert.Contains(", forced", (await admin.Get("/api/audit?action=import-advisories")).Body);
 
         await Run(1, "nannyctl advisories enable", "advisories", "download");

@@ -30,9 +30,12 @@ public abstract class FeedTablesTests(TestSilo shared)
         var since = new DateOnly(2030, 1, 2);
         var feed = await Put(
             new([new(Release, "curl", whole), new("debian/trixie", "wget", whole), .. kernel], [new("CVE-2030-1", null, ["curl"])]),
-            new([.. others, Entry("odd\0name", 1)], [new("CVE-2030-1", "A flaw.", ["wget"]) { ExploitedSince = since }, new("CVE-2030-2", null, [])]));
+            new(
+                [.. others, Entry("odd\0name", 1)],
+                [new("CVE-2030-1", "A flaw.", ["wget"]) { ExploitedSince = since }, new("CVE-2030-2", null, [])]));
 
-        var read = await Store.Read(feed.Generation, Release, ["curl", "wget", "linux", "odd\0name", .. others.Select(entry => entry.Source)]);
+        string[] sources = ["curl", "wget", "linux", "odd\0name", .. others.Select(entry => entry.Source)];
+        var read = await Store.Read(feed.Generation, Release, sources);
         Assert.Equal([whole], read["curl"]);
         Assert.Equal(kernel.Select(entry => entry.Advisory), read["linux"]);
         Assert.Equal(302, read.Count);
@@ -101,7 +104,8 @@ public abstract class FeedTablesTests(TestSilo shared)
     private async Task<int> RowsOf(string generation)
     {
         await using var database = await shared.Silo.Services.GetRequiredService<IDbContextFactory<HistoryDb>>().CreateDbContextAsync();
-        return (await database.Database.SqlQuery<int>($"""SELECT "Part" FROM "feed_rows" WHERE "Generation" = {generation}""").ToListAsync()).Count;
+        var parts = database.Database.SqlQuery<int>($"""SELECT "Part" FROM "feed_rows" WHERE "Generation" = {generation}""");
+        return (await parts.ToListAsync()).Count;
     }
 
     private async Task<Feed> Put(params FeedPart[] parts)

@@ -28,8 +28,8 @@ public sealed record FirstSteps(
     public ScheduleView? Updating =>
         Schedules.FirstOrDefault(schedule => schedule is { Spec.Action: "patch-guests" or "patch-machines", Next: not null });
 
-    /// <summary>True when all steps after the first host are done.</summary>
-    public bool AreDone => TakesSnapshots && Updating is not null && Targets.Count > 0 && HasAdvisories;
+    /// <summary>True when the steps after the first host are done. Advisories are a choice, and do not keep the list open.</summary>
+    public bool AreDone => TakesSnapshots && Updating is not null && Targets.Count > 0;
 }
 
 /// <summary>A target of notifications, as far as the checklist needs it.</summary>
