@@ -21,6 +21,9 @@ public sealed record AlertKind(string Title, string Cure, bool IsEvent = false)
     /// <summary>The kind of a cluster, schedule or target whose alerts are not known.</summary>
     public const string SearchFailed = "search-failed";
 
+    /// <summary>The kind of a hole that is known to be exploited and has a fix.</summary>
+    public const string Exploited = "exploited";
+
     /// <summary>All kinds, by the names that rules and mutes use.</summary>
     public static readonly IReadOnlyDictionary<string, AlertKind> All = new Dictionary<string, AlertKind>
     {
@@ -76,6 +79,9 @@ public sealed record AlertKind(string Title, string Cure, bool IsEvent = false)
         ["overdue"] = new(
             "Updates are overdue",
             "Install them, or allow more days for their group. A schedule updates images and applications only if it has their source."),
+        [Exploited] = new(
+            "Vulnerabilities are known to be exploited",
+            "Open Vulnerabilities, and install the fix. Release its hold, or restart, where the alert says so. Or accept the risk."),
         [VerdictAlerts.NoFixes] = new("Fixes can't arrive", "The page of each machine says which repository to add or change."),
         [VerdictAlerts.RestartNeeded] = new(
             "Updates need a restart to take effect", "Restart the services or the machine. The page of each machine says which."),
