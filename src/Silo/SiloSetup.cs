@@ -195,6 +195,7 @@ public static class SiloSetup
         services.AddSingleton<IPendingUpdates>(provider => provider.GetRequiredService<PendingUpdates>());
         services.AddSingleton<ComplianceHistory>();
         services.AddSingleton<IComplianceHistory>(provider => provider.GetRequiredService<ComplianceHistory>());
+        services.AddSingleton<IHoleHistory, HoleHistory>();
         services.AddSingleton<IAlertLog, AlertLog>();
         services.AddSingleton<IMessageSender, MessageSender>();
         services.AddSingleton<RefusedMessages>();

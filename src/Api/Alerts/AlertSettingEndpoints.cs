@@ -119,6 +119,7 @@ internal static class AlertSettingEndpoints
         errors.ReadNumber("minutes", limits.Minutes, 0, 1440);
         errors.ReadNumber("security_days", limits.SecurityDays, 0, 3650);
         errors.ReadNumber("other_days", limits.OtherDays, 0, 3650);
+        errors.ReadNumber("exploited_days", limits.ExploitedDays, 0, 3650);
         errors.ReadNumber("backup_days", limits.BackupDays, 0, 365);
         errors.Check("backup_days", isDefault || limits.BackupDays is null, "This limit is for the server. Set it in the scope default.");
     }

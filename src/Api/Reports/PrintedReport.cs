@@ -21,6 +21,7 @@ internal sealed class PrintedReport(ComplianceReport report, ComplianceQuery que
     private const string Long = "long";
     private const int MostNames = 20;
     private const int MostCves = 3;
+    private const int MostHoles = 10;
 
     private readonly PaperWriter paper = new();
     private readonly Dictionary<string, string> names = NamesIn(report);
@@ -30,6 +31,7 @@ internal sealed class PrintedReport(ComplianceReport report, ComplianceQuery que
         WriteFirstPage();
         WriteMachines();
         WriteRemarks();
+        WriteVulnerabilities();
         WritePending();
         WriteInstallations();
         WriteClosed();
@@ -77,7 +79,7 @@ internal sealed class PrintedReport(ComplianceReport report, ComplianceQuery que
         paper.Markup("""</dl><div class="result">""");
         paper.Element("p", Result(report), "headline");
         paper.Element("p", $"{Number(report.Totals.Overdue)} overdue, {Number(report.Totals.Unknown)} not checked", "lead");
-        paper.Element("p", Activity(report.Totals));
+        paper.Element("p", $"{Activity(report.Totals)} {Holes(report)}".TrimEnd());
         paper.Markup("</div>");
         if (query.Take is not int.MaxValue)
         {
@@ -149,7 +151,7 @@ internal sealed class PrintedReport(ComplianceReport report, ComplianceQuery que
         ];
         if (report.Rules.Count > 1)
         {
-            columns.Add(new("Days allowed", judged => $"{judged.Machine.SecurityDays} / {judged.Machine.OtherDays}", Right));
+            columns.Add(new("Days allowed", judged => DaysAllowed(judged.Machine), Right));
         }
 
         paper.Table("Machines", report.Machines, "None.", [.. columns]);
@@ -166,11 +168,14 @@ internal sealed class PrintedReport(ComplianceReport report, ComplianceQuery que
         var ofApplications = report.Machines.Select(judged => judged.Machine)
             .Where(machine => machine.ApplicationsRemark is not null && machine.Facets?.Applications.Code is not FacetCode.Pending)
             .Select(machine => (machine.Id, Text: machine.ApplicationsRemark));
+        var withoutFeed = report.Machines.Where(judged => judged.Remark is not null)
+            .Select(judged => (judged.Machine.Id, Text: judged.Remark));
         var remarks = report.Machines
             .SelectMany(judged => judged.Machine.Facets?.All ?? [], (judged, named) => (judged.Machine.Id, named.Facet))
             .Where(found => found.Facet is { NeedsWork: true, Reason: not null, Code: not FacetCode.ReleaseEnded })
             .Select(found => (found.Id, Text: found.Facet.Reason))
             .Concat(ofApplications)
+            .Concat(withoutFeed)
             .ToLookup<(string Id, string? Text), string?, string>(found => found.Text, found => found.Id);
         if (remarks.Count > 0)
         {
@@ -178,6 +183,53 @@ internal sealed class PrintedReport(ComplianceReport report, ComplianceQuery que
                 "Remarks", [.. remarks], "None.", new("Machines", MachineNames, "who"), new("Remark", same => same.Key));
         }
     }
+
+    private void WriteVulnerabilities()
+    {
+        if (report.Vulnerabilities is not { } holes)
+        {
+            return;
+        }
+
+        if (Shortened(holes) is { } note)
+        {
+            paper.Element("p", note, "note work");
+        }
+
+        WriteHoles("Open vulnerabilities", holes.Open, "None is known.");
+        WriteHoles("Vulnerabilities that ended in the period", holes.Closed, "None.");
+        paper.Element("p", "Vulnerabilities without a fix are listed only if they are known to be exploited.", "small faint");
+    }
+
+    private void WriteHoles(string title, IEnumerable<ReportedVulnerability> holes, string whenEmpty) => paper.Table(
+        title,
+        Together(holes),
+        whenEmpty,
+        new("Machines", same => Listed(same.DistinctBy(hole => hole.Machine).Select(hole => hole.Name), MostNames)),
+        new("Package and vulnerabilities", NumbersOf, Long),
+        new("Exploited", same => Exploited(same[0])),
+        new("Since", same => Day(same[0].Since), Tight),
+        new("Until", same => same[0].Until is { } until ? Day(until) : "open", Tight),
+        new("Days", same => Number(same.Max(hole => hole.Days)), Right),
+        new("Status", StatusOf) { ClassesOf = same => same[0].Overdue ? "said urgent" : string.Empty });
+
+    // One row for all numbers of a package that had the same fate on the same machines. An exploited one has a row of its own.
+    private static ReportedVulnerability[][] Together(IEnumerable<ReportedVulnerability> holes)
+    {
+        var numbers = holes.GroupBy(hole => (
+            hole.Cve,
+            Fate: (hole.Source, hole.Since.UtcDateTime.Date, hole.Until?.UtcDateTime.Date, State(hole), hole.Acceptance),
+            Own: hole.ExploitedSince is null ? null : hole.Cve));
+        var rows = numbers.GroupBy(number => (
+            number.Key.Fate, number.Key.Own, string.Join(' ', number.Select(hole => hole.Machine).Order(StringComparer.Ordinal))));
+        return [.. rows.Select(row => row.SelectMany(number => number).ToArray())];
+    }
+
+    private static string NumbersOf(ReportedVulnerability[] same) =>
+        $"{same[0].Source}: {Listed(same.Select(hole => hole.Cve).Distinct(), MostHoles)}";
+
+    private static string StatusOf(ReportedVulnerability[] same) =>
+        Acceptance(same[0]) is { } accepted ? $"{State(same[0])} (risk accepted {accepted})" : State(same[0]);
 
     private void WritePending() => paper.Table(
         "Pending updates",
@@ -255,6 +307,22 @@ internal sealed class PrintedReport(ComplianceReport report, ComplianceQuery que
             new("Until", update => update.Until is { } until ? Day(until) : "open", Tight),
             new("Days", update => Number(update.Days), Right),
             new("Status", State));
+        if (report.Vulnerabilities is { } holes)
+        {
+            paper.Table<ReportedVulnerability>(
+                "Appendix: each vulnerability",
+                [.. holes.Open, .. holes.Closed],
+                "None.",
+                new("Machine", hole => hole.Name),
+                new("CVE", hole => hole.Cve, Tight),
+                new("Package", hole => $"{hole.Source} {Versions(hole)}"),
+                new("Severity", hole => hole.Severity ?? "–"),
+                new("Exploited", Exploited),
+                new("Since", hole => Day(hole.Since), Tight),
+                new("Until", hole => hole.Until is { } until ? Day(until) : "open", Tight),
+                new("Days", hole => Number(hole.Days), Right),
+                new("Status", hole => StatusOf([hole])));
+        }
     }
 
     private void WriteSeal()

@@ -4,12 +4,15 @@ using NannyOrleans.Api.Audit;
 using NannyOrleans.Domain.Compliance;
 using NannyOrleans.Domain.Updates;
 using NannyOrleans.Domain.Verdicts;
+using NannyOrleans.Domain.Vulnerabilities;
 
 namespace NannyOrleans.Api.Reports;
 
 /// <summary>One list of a compliance report in the spreadsheet. Programs read its columns and words, so these are only added to.</summary>
 internal sealed record ReportTable(string Title, string[] Columns, string?[][] Rows)
 {
+    private static readonly string[] ColumnsOfHoles = ["State", "Severity", "Exploited since", "Days counted", "Accepted until"];
+
     private static ReportTable[] Of(ComplianceReport report)
     {
         var names = report.Machines.ToDictionary(judged => judged.Machine.Id, judged => judged.Machine.Name);
@@ -28,6 +31,27 @@ internal sealed record ReportTable(string Title, string[] Columns, string?[][] R
             new("Held packages", holdColumns, [.. report.Holds.Select(hold => HoldCells(hold, names))]),
             new("Installations", installColumns, [.. report.Installs.Select(InstallCells)]),
             new("No longer pending", [.. exposureColumns, "Until", "Operation"], [.. report.Closed.Select(ClosedCells)]),
+            .. Of(report.Vulnerabilities),
+        ];
+    }
+
+    private static ReportTable[] Of(ReportedVulnerabilities? holes)
+    {
+        if (holes is null)
+        {
+            return [];
+        }
+
+        string[] columns =
+        [
+            "Id", "Machine", "Package", "Version", "CVE", "Since", "Days", "Status", "Until", "By", "Reason", .. ColumnsOfHoles,
+        ];
+        string?[][] notes = ReportWords.Shortened(holes) is { } note ? [[note]] : [];
+        return
+        [
+            new("Note", ["Reason"], notes),
+            new("Open vulnerabilities", columns, [.. holes.Open.Select(HoleCells)]),
+            new("Ended vulnerabilities", columns, [.. holes.Closed.Select(HoleCells)]),
         ];
     }
 
@@ -39,6 +63,11 @@ internal sealed record ReportTable(string Title, string[] Columns, string?[][] R
 
         // The columns that came later stand last, so that the others keep their places.
         string[] later = ["Verdict", "Why", "Cluster", "Host", "OS", "Status reason", "Organisation", "Source"];
+        if (report.Vulnerabilities is not null)
+        {
+            later = [.. later, .. ColumnsOfHoles];
+        }
+
         string[] columns = [.. tables.Skip(1).Concat(tables).SelectMany(table => table.Columns).Except(later), .. later];
         var rows = tables.SelectMany(table => table.Rows, (table, row) => SheetRow(table, row, columns));
         var withHeading = rows.Prepend(["Table", .. columns]);
@@ -58,7 +87,7 @@ internal sealed record ReportTable(string Title, string[] Columns, string?[][] R
         Count(judged.Open, judged),
         Count(judged.Security, judged),
         Count(judged.DaysExposed, judged),
-        $"{judged.Machine.SecurityDays} for security, {judged.Machine.OtherDays} for others",
+        DaysAllowed(judged.Machine),
         judged.Machine.Unchecked,
         FacetStates.Spell(judged.Machine.Verdict),
         WhyOf(judged.Machine.Facets),
@@ -68,10 +97,55 @@ internal sealed record ReportTable(string Title, string[] Columns, string?[][] R
         judged.Reason,
     ];
 
+    private static string DaysAllowed(RosterMachine machine)
+    {
+        var ofUpdates = $"{machine.SecurityDays} for security, {machine.OtherDays} for others";
+        return machine.ExploitedDays is { } days ? $"{ofUpdates}, {days} for exploited vulnerabilities" : ofUpdates;
+    }
+
+    private static string?[] HoleCells(ReportedVulnerability hole) =>
+    [
+        hole.Machine,
+        hole.Name,
+        hole.Source,
+        ReportWords.Versions(hole),
+        hole.Cve,
+        Time(hole.Since),
+        hole.Days.ToString(CultureInfo.InvariantCulture),
+        StatusOf(hole),
+        Time(hole.Until),
+        hole.Acceptance?.By,
+        hole.Acceptance?.Reason,
+        hole.EndedBy ?? StateOf(hole.State),
+        hole.Severity,
+        hole.ExploitedSince?.ToString("yyyy-MM-dd", CultureInfo.InvariantCulture),
+        hole.DaysCounted?.ToString(CultureInfo.InvariantCulture),
+        Time(hole.Acceptance?.Until),
+    ];
+
+    private static string StatusOf(ReportedVulnerability hole) => hole switch
+    {
+        { Overdue: true } => "overdue",
+        { IsAccepted: true } => "accepted",
+        { DaysCounted: null } => "no limit",
+        { EndedBy: HoleRecord.MachineRemoved or HoleRecord.AdvisoriesOff } => "unknown",
+        _ => "in time",
+    };
+
+    private static string StateOf(HoleState state) => state switch
+    {
+        HoleState.Fixable => "fixable",
+        HoleState.Held => "held",
+        HoleState.OldCode => "old-code",
+        HoleState.NoFix => "no-fix",
+        _ => "unknown",
+    };
+
     // What the other columns do not say.
     private static string WhyOf(Facets? facets)
     {
         var others = (facets?.All ?? []).Select(named => named.Facet)
+            .Where(facet => facet.Code is not FacetCode.NoAdvisories)
             .Where(facet => facet != facets!.Packages || facet.Code is not FacetCode.NotChecked);
         return string.Join(' ', others.Select(facet => facet.Reason).OfType<string>());
     }

@@ -3,6 +3,7 @@ using NannyOrleans.Domain;
 using NannyOrleans.Domain.Compliance;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Updates;
+using NannyOrleans.Domain.Vulnerabilities;
 
 namespace NannyOrleans.Api.Reports;
 
@@ -28,17 +29,45 @@ internal static class ReportWords
             + $"Installations in the period: {Number(totals.Installs)}.";
     }
 
+    public static string? Holes(ComplianceReport report)
+    {
+        if (report.Vulnerabilities is not { } holes)
+        {
+            return null;
+        }
+
+        // None found is not zero where nobody has looked.
+        if (report.Rules.All(rule => rule.ExploitedDays is null))
+        {
+            return "Vulnerabilities are not known: advisories were off.";
+        }
+
+        return "Open vulnerabilities that have a fix or are exploited, counted on each machine as far as they are known: "
+            + $"{Number(holes.OpenTotal)}.";
+    }
+
     public static IEnumerable<string> Rules(ComplianceReport report)
     {
         foreach (var rule in report.Rules)
         {
             var limits = $"security updates must be installed within {Count(rule.SecurityDays, "day")}, "
                 + $"other updates within {Count(rule.OtherDays, "day")}.";
+            if (rule.ExploitedDays is { } days)
+            {
+                limits += $" A vulnerability that is known to be exploited and has a fix must be closed within {Count(days, "day")}.";
+            }
+
             yield return report.Rules.Count is 1 ? $"On all machines, {limits}" : $"On {Count(rule.Machines, "machine")}, {limits}";
         }
 
         yield return "The days count from the check that first found the update. A hold does not stop the count.";
         yield return "A security update counts as open until it is in effect. That can need a restart.";
+        if (report.Rules.Any(rule => rule.ExploitedDays is not null))
+        {
+            yield return "The days of an exploited vulnerability count from when the server first knew it and its fix. "
+                + "They also count while the fix is held or old code runs, but not while the risk is accepted.";
+        }
+
         yield return "The release of the operating system must still get updates.";
         yield return "A machine that breaks a rule is overdue. If that can't be told, it is not checked. Neither counts as compliant.";
     }
@@ -77,6 +106,54 @@ internal static class ReportWords
 
     public static string Versions(Exposure update) =>
         update.Available is null ? "held, version not known" : Digests.Shorten($"{update.Installed} → {update.Available}".Trim());
+
+    public static string DaysAllowed(RosterMachine machine)
+    {
+        var ofUpdates = $"{machine.SecurityDays} / {machine.OtherDays}";
+        return machine.ExploitedDays is { } days ? $"{ofUpdates} / {days}" : ofUpdates;
+    }
+
+    public static string Versions(ReportedVulnerability hole) => hole.Fixed is null ? hole.Installed : $"{hole.Installed} → {hole.Fixed}";
+
+    public static string Exploited(ReportedVulnerability hole) =>
+        hole.ExploitedSince is { } day ? $"since {Day(new(day, TimeOnly.MinValue, TimeSpan.Zero))}" : "not listed";
+
+    public static string State(ReportedVulnerability hole)
+    {
+        var state = hole switch
+        {
+            { EndedBy: HoleRecord.MachineRemoved } => "machine removed",
+            { EndedBy: HoleRecord.AdvisoriesOff } => "advisories switched off",
+            { Until: not null } => "closed",
+            { IsAccepted: true } => "accepted",
+            { State: HoleState.Held } => "fix is held",
+            { State: HoleState.OldCode } => "fix installed, old code runs",
+            { State: HoleState.NoFix } => "no fix yet",
+            _ => "fix can be installed",
+        };
+        if (!hole.Overdue)
+        {
+            return state;
+        }
+
+        return hole.Until is null ? $"overdue: {state}" : $"late: {state}";
+    }
+
+    public static string? Acceptance(ReportedVulnerability hole) =>
+        hole.Acceptance is { } accepted ? $"by {accepted.By} until {Time(accepted.Until)}: {accepted.Reason}" : null;
+
+    /// <summary>Says that a report has more vulnerabilities than it can list; null when it has not.</summary>
+    public static string? Shortened(ReportedVulnerabilities? holes)
+    {
+        if (holes is null || Math.Max(holes.OpenTotal, holes.ClosedTotal) <= ReportedVulnerabilities.MaxRows)
+        {
+            return null;
+        }
+
+        return $"Vulnerabilities: {Number(holes.OpenTotal)} are open and {Number(holes.ClosedTotal)} have ended. "
+            + $"Each list has at most {Number(ReportedVulnerabilities.MaxRows)}, the exploited ones first. "
+            + "For all of them, choose one cluster or a shorter period.";
+    }
 
     public static string StartedBy(InstallRecord install) => install.Origin switch
     {

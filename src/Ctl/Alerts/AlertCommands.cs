@@ -73,6 +73,7 @@ internal static class AlertCommands
         var fields = new BodyOptions();
         fields.Number("--security-days", "Days that a security update may be pending.", "N", "security_days");
         fields.Number("--other-days", "Days that another update may be pending.", "N", "other_days");
+        fields.Number("--exploited-days", "Days that an exploited vulnerability with a fix may be open.", "N", "exploited_days");
         fields.Number("--load", "A host's load in percent of its cores.", "PERCENT", "load_percent");
         fields.Number("--memory", "A host's memory in use.", "PERCENT", "memory_percent");
         fields.Number("--disk", "The use of a file system or storage.", "PERCENT", "disk_percent");
@@ -81,6 +82,7 @@ internal static class AlertCommands
         var limits = new NamedThings("limit", under: "alerts/");
         var list = limits.List(
             Column.Of("name"), Column.OfSpec("security_days"), Column.OfSpec("other_days"),
+            Column.OfSpec("exploited_days") with { Rank = 1 },
             Column.OfSpec("load_percent") with { Title = "load %", Rank = 1 },
             Column.OfSpec("memory_percent") with { Title = "memory %", Rank = 1 },
             Column.OfSpec("disk_percent") with { Title = "disk %" },

@@ -78,5 +78,5 @@ internal sealed class ComplianceStatus
     private int Count(string status) => Rows.Count(row => StatusOf(row) == status);
 
     // A server of an earlier release gives no reason.
-    private static JsonNode? Why(JsonObject row) => row["reason"] ?? row["machine"]!["unchecked"];
+    private static JsonNode? Why(JsonObject row) => row["reason"] ?? row["machine"]!["unchecked"] ?? row["remark"];
 }

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Protocol.Ids;
@@ -52,8 +53,15 @@ public sealed record Alert(string Kind, AlertLevel Severity, string Key, string 
     /// <summary>How often it came back soon after an end.</summary>
     public int Returns { get; init; }
 
-    /// <summary>For <c>overdue</c> and the alerts of verdicts: how many machines. One more is news.</summary>
+    /// <summary>
+    /// For <c>overdue</c> and the alerts of verdicts: how many machines. For <c>exploited</c>: its numbers, counted on each machine. One
+    /// more is news.
+    /// </summary>
     public int? Count { get; init; }
+
+    /// <summary>For <c>exploited</c>: its CVE numbers. Another one is news.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? Cves { get; init; }
 
     /// <summary>The reason of the mute that holds for it; null for none.</summary>
     public string? Muted { get; init; }

@@ -65,6 +65,10 @@ public static class AlertMachine
         }
     }
 
+    /// <summary>True when a finding has one more machine or another number than its alert. That is news.</summary>
+    internal static bool HasGrown(Alert alert, Alert found) =>
+        found.Count > alert.Count || (found.Cves ?? []).Except(alert.Cves ?? []).Any();
+
     private static Alert Next(Alert alert, Alert? found, bool isDue, AlertFindings findings, DateTimeOffset now)
     {
         if (AlertKind.Of(alert.Kind).IsEvent)
@@ -93,9 +97,11 @@ public static class AlertMachine
             return latest with { EndedAt = null, Returns = alert.Returns + 1 };
         }
 
-        // One more overdue machine is news.
-        var announced = found.Count > alert.Count ? null : alert.Announced;
-        return latest with { Severity = found.Severity, Text = found.Text, Count = found.Count, Announced = announced };
+        var announced = HasGrown(alert, found) ? null : alert.Announced;
+
+        // Another list with the same numbers would make it another record, to be stored at each search.
+        var cves = (found.Cves ?? []).SequenceEqual(alert.Cves ?? []) ? alert.Cves : found.Cves;
+        return latest with { Severity = found.Severity, Text = found.Text, Count = found.Count, Cves = cves, Announced = announced };
     }
 
     private static Alert NotFound(Alert alert, AlertFindings findings, DateTimeOffset now)

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Notifications;
 using NannyOrleans.Domain.Protections;
@@ -43,6 +44,9 @@ public sealed record AlertSettings
     public (int Security, int Other) AllowedDays(IReadOnlyList<string> groups) =>
         (Limit(groups, limits => limits.SecurityDays), Limit(groups, limits => limits.OtherDays));
 
+    /// <summary>The days that an exploited hole with a fix may be open on a machine of some groups.</summary>
+    public int ExploitedDays(IReadOnlyList<string> groups) => Limit(groups, limits => limits.ExploitedDays);
+
     /// <summary>Refuses settings that have more of a kind than there may be.</summary>
     public Refusal? TooMany()
     {
@@ -73,6 +77,7 @@ public sealed record AlertLimits
         Minutes = 10,
         SecurityDays = 7,
         OtherDays = 45,
+        ExploitedDays = 3,
         BackupDays = 3,
     };
 
@@ -93,6 +98,10 @@ public sealed record AlertLimits
 
     /// <summary>Days that another update may be pending.</summary>
     public int? OtherDays { get; init; }
+
+    /// <summary>Days that a vulnerability may be open that is known to be exploited and has a fix.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public int? ExploitedDays { get; init; }
 
     /// <summary>For <c>default</c>: days without a backup of this server; 0 where it is saved in another way.</summary>
     public int? BackupDays { get; init; }

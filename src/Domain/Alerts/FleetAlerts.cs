@@ -80,7 +80,7 @@ public sealed class FleetAlerts(ClusterView cluster, Roster roster, AlertSetting
         "overdue" or "unchecked" when IsPartial => true,
         NumberClaims.Code => IsPartial,
         VerdictAlerts.ReleaseEnds or VerdictAlerts.ReleaseEnded => IsPartial || HasHostOfUnreadRelease,
-        VerdictAlerts.NoFixes or VerdictAlerts.RestartNeeded => IsPartial,
+        VerdictAlerts.NoFixes or VerdictAlerts.RestartNeeded or AlertKind.Exploited => IsPartial,
         "node-offline" or "quorum" or "approval" or "campaign-halted" or "overdue" or AlertKind.SearchFailed => false,
         AlertKind.LongPause => false,
         ProtectionAlerts.Kind => IsPartial,
@@ -137,6 +137,22 @@ public sealed class FleetAlerts(ClusterView cluster, Roster roster, AlertSetting
     /// <summary>Repositories without fixes, old code and ending releases: one alert for all machines with the same groups.</summary>
     public IEnumerable<Alert> OfVerdicts(DateTimeOffset now) => VerdictAlerts.Find(roster.Machines, now).SelectMany(found =>
         Together(found.Machines, Of(found.Kind, found.Level, found.Text, found.Text) with { AfterMinutes = found.AfterMinutes }));
+
+    /// <summary>Exploited holes with a fix: one alert for each update, and all machines with the same groups.</summary>
+    /// <param name="findings">What <see cref="ExploitedAlerts"/> has found.</param>
+    /// <param name="open">The open alerts. While guests are missing none shrinks, as their return would be news.</param>
+    public IEnumerable<Alert> OfExploited(IEnumerable<ExploitedFinding> findings, IReadOnlyList<Alert> open)
+    {
+        foreach (var found in findings)
+        {
+            var together = Together(found.Machines, Of(AlertKind.Exploited, AlertLevel.Error, found.Source, found.Text)).Single();
+            var alert = together with { Page = "/vulnerabilities", Count = found.Count, Cves = found.Cves };
+            if (!IsPartial || !open.Any(known => known.Key == alert.Key && !AlertMachine.HasGrown(known, alert)))
+            {
+                yield return alert;
+            }
+        }
+    }
 
     /// <summary>The machines that an update has made worse. Each has the key of that update's failure, so it is one alert.</summary>
     public IEnumerable<Alert> OfWorse()

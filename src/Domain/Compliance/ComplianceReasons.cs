@@ -1,6 +1,7 @@
 using System.Globalization;
 using NannyOrleans.Domain.Updates;
 using NannyOrleans.Domain.Verdicts;
+using NannyOrleans.Domain.Vulnerabilities;
 
 namespace NannyOrleans.Domain.Compliance;
 
@@ -10,11 +11,20 @@ internal static class ComplianceReasons
     private const int MostNames = 4;
 
     /// <summary>The rules that a machine is known to break.</summary>
-    public static IEnumerable<string> Overdue(RosterMachine machine, IReadOnlyList<Exposure> open)
+    public static IEnumerable<string> Overdue(RosterMachine machine, IReadOnlyList<Exposure> open, IReadOnlyList<ReportedVulnerability> holes)
     {
         if (machine.HasEnded)
         {
             yield return $"{machine.Os ?? "Its release"} gets no more updates.";
+        }
+
+        foreach (var late in holes.Where(hole => hole.Overdue).GroupBy(hole => hole.State))
+        {
+            string[] numbers = [.. late.Select(hole => hole.Cve).Distinct()];
+            var what = numbers.Length is 1 ? "1 exploited vulnerability" : $"{numbers.Length} exploited vulnerabilities";
+            var days = late.Max(hole => hole.DaysCounted ?? 0).ToString("0.#", CultureInfo.InvariantCulture);
+            var names = Names(late.Select(hole => $"{hole.Cve} in {hole.Source}"));
+            yield return $"{what} open for up to {days} days, {machine.ExploitedDays} allowed: {names}. {WaitOf(late.Key)}";
         }
 
         foreach (var late in open.Where(update => update.Overdue).GroupBy(update => (update.Security, update.NotInEffect)))
@@ -28,7 +38,8 @@ internal static class ComplianceReasons
     }
 
     /// <summary>What keeps anybody from telling whether a machine follows the rules.</summary>
-    public static IEnumerable<string> NotChecked(RosterMachine machine, IReadOnlyList<Exposure> open, DateTimeOffset at)
+    public static IEnumerable<string> NotChecked(
+        RosterMachine machine, IReadOnlyList<Exposure> open, IReadOnlyList<ReportedVulnerability> holes, DateTimeOffset at)
     {
         if (machine.Unchecked is { } why)
         {
@@ -41,7 +52,21 @@ internal static class ComplianceReasons
             yield return ofApplications;
         }
 
-        foreach (var (name, facet) in (machine.Facets?.All ?? []).Where(named => named.Name is not nameof(Facets.Applications)))
+        // The reason for unknown updates is mostly the one for unknown holes, too.
+        if (machine is { Unchecked: null, WhyHolesUnknown: { } ofHoles })
+        {
+            yield return ofHoles;
+        }
+
+        // The history is written a moment after a hole is seen. While it can't be written, no days are counted.
+        if (machine.Facets?.Vulnerabilities.State is FacetState.Urgent && !holes.Any(hole => hole.DaysCounted is not null))
+        {
+            yield return "A vulnerability that is known to be exploited is open. Its days are not recorded yet.";
+        }
+
+        var others = (machine.Facets?.All ?? [])
+            .Where(named => named.Name is not (nameof(Facets.Applications) or nameof(Facets.Vulnerabilities)));
+        foreach (var (name, facet) in others)
         {
             // Only a gap in the repositories adds something to the sentence above.
             var isSaid = machine.Unchecked is not null && facet == machine.Facets!.Packages && facet.Code is not FacetCode.NoFixes;
@@ -74,9 +99,18 @@ internal static class ComplianceReasons
 
     private static string Count(int number, string thing) => number is 1 ? $"1 {thing}" : $"{number} {thing}s";
 
-    private static string Names(IEnumerable<Exposure> updates)
+    private static string WaitOf(HoleState state) => state switch
     {
-        string[] names = [.. updates.Select(update => update.Package).Distinct().Order(StringComparer.Ordinal)];
+        HoleState.Held => "The fix is held.",
+        HoleState.OldCode => "The fix is installed, but old code runs.",
+        _ => "The fix can be installed.",
+    };
+
+    private static string Names(IEnumerable<Exposure> updates) => Names(updates.Select(update => update.Package));
+
+    private static string Names(IEnumerable<string> things)
+    {
+        string[] names = [.. things.Distinct().Order(StringComparer.Ordinal)];
         var first = string.Join(", ", names.Take(MostNames));
         return names.Length > MostNames ? $"{first} and {names.Length - MostNames} more" : first;
     }

@@ -32,8 +32,8 @@ public sealed record InstallRecord(
 /// <summary>A machine in a report.</summary>
 /// <param name="Machine">The machine and its policy.</param>
 /// <param name="Status">
-/// <c>overdue</c> with an update beyond its days or a release that has ended; else <c>unknown</c> when nobody can tell; else
-/// <c>compliant</c>.
+/// <c>overdue</c> with an update or an exploited vulnerability beyond its days, or a release that has ended; else <c>unknown</c> when
+/// nobody can tell; else <c>compliant</c>.
 /// </param>
 /// <param name="Open">Its pending updates.</param>
 /// <param name="Security">The security updates among them.</param>
@@ -47,17 +47,26 @@ public sealed record MachineCompliance(RosterMachine Machine, string Status, int
     /// <summary>Why it is not compliant, in whole sentences; null when it is.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Reason { get; init; }
+
+    /// <summary>What its status does not cover, in whole sentences: that no advisories speak for its system. Else null.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Remark { get; init; }
 }
 
 /// <summary>How long updates may be pending on some machines of a report.</summary>
 /// <param name="SecurityDays">Days for a security update.</param>
 /// <param name="OtherDays">Days for another update.</param>
 /// <param name="Machines">How many machines have these limits.</param>
-public sealed record ComplianceRule(int SecurityDays, int OtherDays, int Machines);
+public sealed record ComplianceRule(int SecurityDays, int OtherDays, int Machines)
+{
+    /// <summary>Days for a vulnerability that is known to be exploited and has a fix; null while advisories are off.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public int? ExploitedDays { get; init; }
+}
 
 /// <summary>The sums of a report.</summary>
 /// <param name="Compliant">Machines that were checked, with nothing overdue.</param>
-/// <param name="Overdue">Machines with an update beyond its days, or a release that has ended.</param>
+/// <param name="Overdue">Machines with an update or an exploited vulnerability beyond its days, or a release that has ended.</param>
 /// <param name="Unknown">Other machines, which could not be checked.</param>
 /// <param name="Open">Pending updates.</param>
 /// <param name="Security">The security updates among them.</param>
@@ -69,19 +78,23 @@ public sealed record ComplianceTotals(int Compliant, int Overdue, int Unknown, i
 /// <param name="Day">The day, in UTC.</param>
 /// <param name="Open">All pending updates.</param>
 /// <param name="Security">The security updates among them.</param>
-/// <param name="Overdue">Machines with an update beyond its days, or a release that has ended.</param>
+/// <param name="Overdue">Machines with an update or an exploited vulnerability beyond its days, or a release that has ended.</param>
 /// <param name="Unchecked">Machines whose updates are not known, and so not in these sums.</param>
 public sealed record TrendDay(DateOnly Day, int Open, int Security, int Overdue, int Unchecked)
 {
-    /// <summary>Counts for a cluster now.</summary>
-    public static TrendDay Of(IReadOnlyDictionary<string, RosterMachine> machines, IEnumerable<OpenUpdates> updates, DateTimeOffset now)
+    /// <summary>Counts for a cluster now, with its open records of exploited holes.</summary>
+    public static TrendDay Of(
+        IReadOnlyDictionary<string, RosterMachine> machines, IEnumerable<OpenUpdates> updates, DateTimeOffset now,
+        IEnumerable<HoleRecord>? holes = null)
     {
         var open = updates.Where(update => machines.ContainsKey(update.Machine)).ToArray();
         var pending = open.Sum(update => update.Count);
         var security = open.Where(update => update.Security).Sum(update => update.Count);
         var overdue = open.Where(update => machines[update.Machine].IsOverdue(update.Security, now - update.Since));
         var ended = machines.Values.Where(machine => machine.HasEnded).Select(machine => machine.Id);
-        var overdueMachines = overdue.Select(update => update.Machine).Union(ended).Count();
+        var exploited = (holes ?? []).Where(hole => hole.IsOverdue(machines.GetValueOrDefault(hole.Machine)?.ExploitedDays, now))
+            .Select(hole => hole.Machine);
+        var overdueMachines = overdue.Select(update => update.Machine).Union(ended).Union(exploited).Count();
         var uncheckedMachines = machines.Values.Count(machine => machine.Unchecked is not null);
         return new(DateOnly.FromDateTime(now.UtcDateTime), pending, security, overdueMachines, uncheckedMachines);
     }
@@ -115,6 +128,8 @@ public sealed record ComplianceReport(
     /// <summary>The most installations that one report reads.</summary>
     public const int MaxInstalls = 20_000;
 
+    private const string WithoutFeed = "No advisories cover its system, so its vulnerabilities are not known.";
+
     /// <summary>Whose fleet it is: the name that is set, else the server's address.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Organisation { get; init; }
@@ -133,12 +148,17 @@ public sealed record ComplianceReport(
     /// <summary>The limits of its machines, the most common first.</summary>
     public IReadOnlyList<ComplianceRule> Rules { get; init; } = [];
 
+    /// <summary>The vulnerabilities that were open; null when advisories were off, and none is recorded in the period.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ReportedVulnerabilities? Vulnerabilities { get; init; }
+
     /// <summary>
-    /// Makes the report from the day's rosters and the exposures that touch the period. A hold does not stop the days from counting.
+    /// Makes the report from the day's rosters, and the exposures and holes that touch the period. A hold does not stop the days from
+    /// counting.
     /// </summary>
     public static ComplianceReport Of(
         ComplianceQuery query, IReadOnlyList<Roster> rosters, IEnumerable<Exposure> exposures, IReadOnlyList<InstallRecord> installs,
-        string? seal)
+        string? seal, HoleRecordPage? records = null)
     {
         var machines = rosters.SelectMany(roster => roster.Machines)
             .Where(machine => query.Machine is null || machine.Id == query.Machine)
@@ -151,6 +171,10 @@ public sealed record ComplianceReport(
         var open = aged.Where(exposure => exposure.Until is null && machines.ContainsKey(exposure.Machine)).ToArray();
         var closed = aged.Where(exposure => exposure.Until >= query.From).ToArray();
 
+        var holes = ReportedVulnerabilities.Of(records ?? HoleRecordPage.None, machines, query.At);
+        var hasHoles = holes.OpenTotal + holes.ClosedTotal > 0 || machines.Values.Any(machine => machine.ExploitedDays is not null);
+        var holesByMachine = holes.Open.ToLookup(hole => hole.Machine);
+
         var openByMachine = open.ToLookup(exposure => exposure.Machine);
         var clusters = rosters.Where(roster => !roster.Cluster.IsMachine)
             .SelectMany(roster => roster.Machines, (roster, machine) => (machine.Id, Name: roster.Name ?? roster.Cluster.Value))
@@ -158,7 +182,7 @@ public sealed record ComplianceReport(
             .DistinctBy(placed => placed.Id)
             .ToDictionary(placed => placed.Id, placed => placed.Name);
         var byStatus = machines.Values
-            .Select(machine => Judge(machine, [.. openByMachine[machine.Id]], query.At) with
+            .Select(machine => Judge(machine, [.. openByMachine[machine.Id]], [.. holesByMachine[machine.Id]], query.At) with
             {
                 Cluster = clusters.GetValueOrDefault(machine.Id),
             })
@@ -188,6 +212,7 @@ public sealed record ComplianceReport(
         {
             Clusters = [.. clusters.Values.Distinct().Order(StringComparer.Ordinal)],
             Rules = RulesOf(machines.Values),
+            Vulnerabilities = hasHoles ? holes.First(query.Take) : null,
         };
     }
 
@@ -224,17 +249,20 @@ public sealed record ComplianceReport(
 
     private static ComplianceRule[] RulesOf(IEnumerable<RosterMachine> machines) =>
     [
-        .. machines.CountBy(machine => (machine.SecurityDays, machine.OtherDays))
-            .Select(limits => new ComplianceRule(limits.Key.SecurityDays, limits.Key.OtherDays, limits.Value))
+        .. machines.CountBy(machine => (machine.SecurityDays, machine.OtherDays, machine.ExploitedDays))
+            .Select(limits => new ComplianceRule(limits.Key.SecurityDays, limits.Key.OtherDays, limits.Value)
+            {
+                ExploitedDays = limits.Key.ExploitedDays,
+            })
             .OrderByDescending(rule => rule.Machines)
-            .ThenBy(rule => (rule.SecurityDays, rule.OtherDays)),
+            .ThenBy(rule => (rule.SecurityDays, rule.OtherDays, rule.ExploitedDays)),
     ];
 
     // The status follows from the reasons, so none can be without one.
-    private static MachineCompliance Judge(RosterMachine machine, Exposure[] open, DateTimeOffset at)
+    private static MachineCompliance Judge(RosterMachine machine, Exposure[] open, ReportedVulnerability[] holes, DateTimeOffset at)
     {
-        string[] overdue = [.. ComplianceReasons.Overdue(machine, open)];
-        string[] notChecked = [.. ComplianceReasons.NotChecked(machine, open, at)];
+        string[] overdue = [.. ComplianceReasons.Overdue(machine, open, holes)];
+        string[] notChecked = [.. ComplianceReasons.NotChecked(machine, open, holes, at)];
         var status = "compliant";
         string? reason = null;
         if (overdue is not [])
@@ -249,6 +277,10 @@ public sealed record ComplianceReport(
         }
 
         var securityDays = open.Where(exposure => exposure.Security).Select(exposure => exposure.Days).ToArray();
-        return new(machine, status, open.Length, securityDays.Length, securityDays.DefaultIfEmpty().Max()) { Reason = reason };
+        return new(machine, status, open.Length, securityDays.Length, securityDays.DefaultIfEmpty().Max())
+        {
+            Reason = reason,
+            Remark = machine is { HasNoFeed: true, Unchecked: null } ? WithoutFeed : null,
+        };
     }
 }

@@ -98,8 +98,20 @@ public sealed record Roster(
                 ApplicationsUnknown = why is null ? standing?.ApplicationsUnknown : null,
                 ApplicationsRemark = standing?.ApplicationsRemark,
                 OldCodeStartedAt = standing?.OldSince,
+                VulnerabilitiesUnknown = standing?.Facets.Vulnerabilities.NeedsWork is true ? standing.Holes?.WhyUnknown : null,
             };
         }
+    }
+
+    /// <summary>Adds the limit for exploited holes, unless advisories are off.</summary>
+    public Roster WithExploitedDays(Func<IReadOnlyList<string>, int> allowedDays)
+    {
+        if (!Machines.Any(machine => machine.Facets?.Vulnerabilities.State > FacetState.Off))
+        {
+            return this;
+        }
+
+        return this with { Machines = [.. Machines.Select(machine => machine with { ExploitedDays = allowedDays(machine.Groups) })] };
     }
 
     /// <summary>Takes over from an earlier roster since when old code runs. That goes on while nobody can see a machine.</summary>
@@ -126,6 +138,7 @@ public sealed record Roster(
             Facets = null,
             ApplicationsUnknown = null,
             ApplicationsRemark = null,
+            VulnerabilitiesUnknown = null,
         })],
     };
 
@@ -195,6 +208,33 @@ public sealed record RosterMachine(string Id, string Name, IReadOnlyList<string>
     /// <summary>Those that are pinned, managed or accepted, in whole sentences; null for none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? ApplicationsRemark { get; init; }
+
+    /// <summary>Days that a vulnerability may be open that is known to be exploited and has a fix; null while advisories are off.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public int? ExploitedDays { get; init; }
+
+    /// <summary>Why it may have more vulnerabilities than the open ones of its facet; else null.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? VulnerabilitiesUnknown { get; init; }
+
+    /// <summary>True when no feed speaks for its system. Nobody can change that, so it is a remark and breaks no rule.</summary>
+    [JsonIgnore]
+    public bool HasNoFeed => Facets?.Vulnerabilities is { State: FacetState.Unknown, Code: FacetCode.NotCovered };
+
+    /// <summary>Why its holes are not all known though they could be, in whole sentences; else null.</summary>
+    [JsonIgnore]
+    public string? WhyHolesUnknown
+    {
+        get
+        {
+            if (HasNoFeed || Facets?.Vulnerabilities is not { State: FacetState.Unknown } facet)
+            {
+                return VulnerabilitiesUnknown;
+            }
+
+            return facet.Reason ?? $"Vulnerabilities: {facet.Summary}.";
+        }
+    }
 
     /// <summary>See <see cref="RestartFacts.OldSince"/>.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]

@@ -37,8 +37,8 @@ public static class Digest
         var verdicts = VerdictCounts.Of(updatable.Select(machine => machine.Verdict));
         string[] lines =
         [
-            $"{title}.", .. failed, .. late, .. VerdictLines(verdicts, machines.Values), .. UncheckedLines(machines.Values),
-            .. AlertLines(alerts),
+            $"{title}.", .. failed, .. late, .. VerdictLines(verdicts, machines.Values), .. HoleLines(machines.Values),
+            .. UncheckedLines(machines.Values), .. AlertLines(alerts),
         ];
         var severity = failed.Length + late.Length + verdicts.Urgent > 0 ? AlertLevel.Warning : AlertLevel.Info;
         return new(id, severity, $"Digest: {title}", [.. lines.Select(line => Message.Line(line, 1000))], "/compliance", []);
@@ -116,6 +116,27 @@ public static class Digest
                 yield return $"{AlertKind.Of(found.Kind).Title}: {found.Text} on {Some(names)}.";
             }
         }
+    }
+
+    // The alerts name the numbers, but a mute or the rule may leave those out.
+    private static IEnumerable<string> HoleLines(IEnumerable<RosterMachine> machines)
+    {
+        (string Text, Func<RosterMachine, bool> Has)[] lines =
+        [
+            ("Vulnerabilities that are known to be exploited are open", machine => CodeOf(machine) is FacetCode.Exploited),
+            ("Vulnerabilities with a fix are open", machine => CodeOf(machine) is FacetCode.Fixable),
+            ("Vulnerabilities are not checked", machine => machine is { Unchecked: null, WhyHolesUnknown: not null }),
+            ("No advisories cover the system", machine => machine is { Unchecked: null, HasNoFeed: true }),
+        ];
+        foreach (var (text, has) in lines)
+        {
+            if (machines.Where(has).Select(machine => machine.Name).ToArray() is [_, ..] names)
+            {
+                yield return $"{text} on {Some(names)}.";
+            }
+        }
+
+        static string? CodeOf(RosterMachine machine) => machine.Facets?.Vulnerabilities.Code;
     }
 
     private static IEnumerable<string> UncheckedLines(IEnumerable<RosterMachine> machines)

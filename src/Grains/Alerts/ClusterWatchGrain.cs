@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Logging;
 using NannyOrleans.Domain.Alerts;
 using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Domain.Compliance;
@@ -42,8 +43,14 @@ public sealed record ClusterSearch(
 public sealed record ClusterFindings(IReadOnlyList<Alert> Present, IReadOnlyList<string> Unresolved, bool HasNewRoster);
 
 [GrainType("cluster-watch")]
-internal sealed class ClusterWatchGrain(IComplianceHistory history) : Grain, IClusterWatchGrain
+internal sealed partial class ClusterWatchGrain(
+    IComplianceHistory history, IHoleHistory holes, TimeProvider clock, ILogger<ClusterWatchGrain> logger) : Grain, IClusterWatchGrain
 {
+    private static readonly TimeSpan RecordAgainAfter = TimeSpan.FromSeconds(30);
+
+    private HoleRecorder? recorder;
+    private Task recording = Task.CompletedTask;
+    private DateTimeOffset? recordingFailedAt;
     private DateTimeOffset? partialSince;
     private Roster? last;
     private (Roster Roster, TrendDay Day, DateTimeOffset At)? unstored;
@@ -78,6 +85,8 @@ internal sealed class ClusterWatchGrain(IComplianceHistory history) : Grain, ICl
             last = roster;
         }
 
+        recorder ??= new(id, holes, GrainFactory, clock);
+        var exploited = await SearchHoles(recorder, WatchedHoles.Of(cluster, roster), isPartial, search.Now);
         var alerts = new FleetAlerts(cluster, roster, search.Limits) { IsPartial = isPartial };
         var failures = search.Failures.Select(alerts.OfFailure).Concat(alerts.StillUndone(search.Open));
         List<Alert> present =
@@ -90,6 +99,7 @@ internal sealed class ClusterWatchGrain(IComplianceHistory history) : Grain, ICl
             .. failures.Select(alert => UndoneAlerts.WithHolds(alert, search.Holds, search.Now)),
             .. alerts.OfUpdates(search.Updates, search.Now),
             .. alerts.OfVerdicts(search.Now),
+            .. alerts.OfExploited(exploited, search.Open),
         ];
 
         if (!id.IsMachine && (search.Groups.Protections.Count > 0 || search.Groups.GuestSettings is not null))
@@ -98,7 +108,7 @@ internal sealed class ClusterWatchGrain(IComplianceHistory history) : Grain, ICl
             present.AddRange(ProtectionAlerts.Of(id, members, search.Groups.Protections));
         }
 
-        var day = TrendDay.Of(alerts.Machines, search.Updates, search.Now);
+        var day = TrendDay.Of(alerts.Machines, search.Updates, search.Now, recorder.Exploited);
         unstored = null;
         if (!isPartial && !history.Has(roster, day))
         {
@@ -118,4 +128,44 @@ internal sealed class ClusterWatchGrain(IComplianceHistory history) : Grain, ICl
             unstored = null;
         }
     }
+
+    // No search waits for the history: after a first import that has a row for each hole of each machine.
+    private async Task<ExploitedFinding[]> SearchHoles(
+        HoleRecorder records, IReadOnlyList<WatchedHoles> machines, bool isPartial, DateTimeOffset now)
+    {
+        var isIdle = recording.IsCompleted;
+        if (isIdle)
+        {
+            await records.Refresh(now);
+        }
+
+        var book = await records.BookFor(machines);
+        var areAdvisoriesOff = book is { IsOn: false };
+        ExploitedFinding[] found =
+            areAdvisoriesOff ? [] : [.. ExploitedAlerts.Find(machines, records.Exploited, book?.Accepted ?? [], now)];
+        var rests = recordingFailedAt <= now && now - recordingFailedAt < RecordAgainAfter;
+        if (isIdle && !isPartial && !rests && records.IsBehind(machines, areAdvisoriesOff))
+        {
+            recording = Record(records, machines, areAdvisoriesOff);
+        }
+
+        return found;
+    }
+
+    private async Task Record(HoleRecorder records, IReadOnlyList<WatchedHoles> machines, bool areAdvisoriesOff)
+    {
+        try
+        {
+            await records.Record(machines, areAdvisoriesOff);
+        }
+        catch (Exception failure)
+        {
+            recordingFailedAt = clock.GetUtcNow();
+            LogNotRecorded(this.GetPrimaryKeyString(), failure);
+        }
+    }
+
+    [LoggerMessage(
+        2903, LogLevel.Warning, "The history of vulnerabilities in {Cluster} was not written, retrying", EventName = "HolesNotRecorded")]
+    private partial void LogNotRecorded(string cluster, Exception failure);
 }

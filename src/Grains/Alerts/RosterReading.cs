@@ -45,7 +45,8 @@ internal static class RosterReading
         DateTimeOffset now)
     {
         var groups = await grains.GroupsIn(cluster, rules);
-        return Roster.Of(cluster, id => groups.GetValueOrDefault(id, []), rules, holds, settings.AllowedDays, now);
+        var roster = Roster.Of(cluster, id => groups.GetValueOrDefault(id, []), rules, holds, settings.AllowedDays, now);
+        return roster.WithExploitedDays(settings.ExploitedDays);
     }
 
     private static async Task<Dictionary<string, IReadOnlyList<string>>> GroupsIn(

@@ -36,8 +36,8 @@ public interface IWatchGrain : IGrainWithIntegerKey
 // again, and their keys make them the same.
 [GrainType("watch")]
 internal sealed partial class WatchGrain(
-    IAlertLog log, IComplianceHistory history, ICampaignHistory campaigns, Passes passes, Announcer changes, TimeProvider clock,
-    ILogger<WatchGrain> logger) : Grain, IWatchGrain
+    IAlertLog log, IComplianceHistory history, IHoleHistory holes, ICampaignHistory campaigns, Passes passes, Announcer changes,
+    TimeProvider clock, ILogger<WatchGrain> logger) : Grain, IWatchGrain
 {
     private const int LongestText = 400;
     private const int ClustersAtOnce = 50;
@@ -242,6 +242,7 @@ internal sealed partial class WatchGrain(
         if (lastFleet is null || lastFleet.Except(fleet).Any())
         {
             await history.CloseGone(fleet, now);
+            await holes.FinishGone(fleet, now);
         }
 
         lastFleet = fleet;

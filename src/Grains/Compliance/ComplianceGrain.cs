@@ -31,7 +31,8 @@ public interface IComplianceGrain : IGrainWithIntegerKey
 
 [StatelessWorker]
 [GrainType("compliance")]
-internal sealed class ComplianceGrain(IComplianceHistory history, IAuditLog audit, TimeProvider clock) : Grain, IComplianceGrain
+internal sealed class ComplianceGrain(IComplianceHistory history, IHoleHistory holes, IAuditLog audit, TimeProvider clock)
+    : Grain, IComplianceGrain
 {
     private static readonly Refusal TooLarge =
         new("report-too-large", "That is too much for one report. Choose one cluster, or a shorter period.");
@@ -70,8 +71,9 @@ internal sealed class ComplianceGrain(IComplianceHistory history, IAuditLog audi
             return TooLarge;
         }
 
+        var records = await holes.Find(query);
         var seal = await ReadSeal();
-        return ComplianceReport.Of(query, rosters, exposures, installs, seal);
+        return ComplianceReport.Of(query, rosters, exposures, installs, seal, records);
     }
 
     public Task<IReadOnlyList<TrendDay>> Trend(DateOnly from, IReadOnlyList<string>? clusters) => history.Trend(from, clusters);

@@ -159,10 +159,16 @@ internal sealed class ComplianceHistory(IDbContextFactory<HistoryDb> databases, 
     }
 
     /// <summary>
-    /// Drops rosters, exposures, alerts and notices that ended before a time. The newest notice stays, since the next one's number follows
-    /// it.
+    /// Drops rosters, exposures, holes, alerts and notices that ended before a time. The newest notice stays, since the next one's number
+    /// follows it.
     /// </summary>
-    public Task Prune(DateTimeOffset before) => writes.Write(async database =>
+    public async Task Prune(DateTimeOffset before)
+    {
+        await PruneModel(before);
+        await HoleHistory.Prune(writes, before);
+    }
+
+    private Task PruneModel(DateTimeOffset before) => writes.Write(async database =>
     {
         var (limit, day) = (before.ToUnixTimeMilliseconds(), DateOnly.FromDateTime(before.UtcDateTime).DayNumber);
         await database.Execute($"""DELETE FROM "exposures" WHERE "Until" < {limit}""");

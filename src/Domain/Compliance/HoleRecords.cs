@@ -1,0 +1,152 @@
+using System.Security.Cryptography;
+using System.Text;
+using NannyOrleans.Domain.Vulnerabilities;
+
+namespace NannyOrleans.Domain.Compliance;
+
+/// <summary>Decides the records of holes: of those with a fix and the exploited ones, never of the many others.</summary>
+public static class HoleRecords
+{
+    /// <summary>The most phases of a record. It keeps its first and its newest ones.</summary>
+    public const int MostPhases = 40;
+
+    /// <summary>The most machines of a portion.</summary>
+    public const int MachinesAtOnce = 100;
+
+    /// <summary>The most holes of a portion, unless one machine has more.</summary>
+    public const int HolesAtOnce = 2000;
+
+    private const int LongestText = 500;
+
+    /// <summary>Changes when the records of a machine may: with its holes, the server's holds, and whether they are all.</summary>
+    public static string MarkOf(HoleCounts counts, IReadOnlyList<string> held)
+    {
+        var mark = counts.WhyUnknown is null ? counts.Mark : $"{counts.Mark}?";
+        if (held.Count is 0)
+        {
+            return mark;
+        }
+
+        var ofHolds = SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\n', held)));
+        return $"{mark}/{Convert.ToHexStringLower(ofHolds, 0, 8)}";
+    }
+
+    /// <summary>The machines whose records may have changed, in portions. Those with exploited holes are first: their days count.</summary>
+    /// <param name="machines">All machines of a cluster.</param>
+    /// <param name="written">The mark with which each machine's records were last written.</param>
+    public static IEnumerable<IReadOnlyList<WatchedHoles>> Portions(
+        IEnumerable<WatchedHoles> machines, IReadOnlyDictionary<string, string> written)
+    {
+        var changed = machines
+            .Where(watched => watched.Counts is { } counts && MarkOf(counts, watched.Held) != written.GetValueOrDefault(watched.Machine.Id))
+            .OrderByDescending(watched => watched.Counts!.Exploited.Count > 0);
+        var portion = new List<WatchedHoles>();
+        var holes = 0;
+        foreach (var watched in changed)
+        {
+            var counts = watched.Counts!;
+            var size = counts.Fixable + counts.OldCode + counts.Accepted + counts.Exploited.Count;
+            if (portion.Count is MachinesAtOnce || (portion.Count > 0 && holes + size > HolesAtOnce))
+            {
+                yield return portion;
+                portion = [];
+                holes = 0;
+            }
+
+            portion.Add(watched);
+            holes += size;
+        }
+
+        if (portion.Count > 0)
+        {
+            yield return portion;
+        }
+    }
+
+    /// <summary>The records of a machine that are new or have changed. Repeating it with them changes nothing.</summary>
+    /// <param name="watched">The machine.</param>
+    /// <param name="list">Its holes now.</param>
+    /// <param name="known">Its open records, and the ended ones of the listed numbers.</param>
+    /// <param name="now">The server's clock, in whole milliseconds.</param>
+    public static IReadOnlyList<HoleRecord> Changes(
+        WatchedHoles watched, MachineHoleList list, IEnumerable<HoleRecord> known, DateTimeOffset now)
+    {
+        var newest = known.OrderBy(record => record.Until is not null).ThenByDescending(record => record.Since)
+            .DistinctBy(record => (record.Cve, record.Source))
+            .ToDictionary(record => (record.Cve, record.Source));
+        var holes = list.Holes.Where(hole => hole.State is not HoleState.NoFix || hole.ExploitedSince is not null)
+            .OrderBy(watched.StateOf)
+            .DistinctBy(KeyOf);
+        var changed = new List<HoleRecord>();
+        foreach (var hole in holes)
+        {
+            var key = KeyOf(hole);
+            var phase = PhaseOf(hole, watched.StateOf(hole), now);
+            newest.Remove(key, out var before);
+            var after = GoesOn(before, phase) ?? new(watched.Machine.Id, watched.Machine.Name, key.Cve, key.Source, [phase]);
+            if (after != before)
+            {
+                changed.Add(after with { Name = Text(watched.Machine.Name) });
+            }
+        }
+
+        if (list.Counts.WhyUnknown is null)
+        {
+            changed.AddRange(newest.Values.Where(record => record.Until is null).Select(record => Close(record, now)));
+        }
+
+        return changed;
+    }
+
+    private static (string Cve, string Source) KeyOf(Hole hole) => (Text(hole.Cve), Text(hole.Source));
+
+    // The same version again is a rollback, which counts as never fixed. Another one was installed later, and has a count of its own.
+    private static HoleRecord? GoesOn(HoleRecord? record, HolePhase phase)
+    {
+        if (record is null)
+        {
+            return null;
+        }
+
+        if (record.Until is null)
+        {
+            return With(record, phase);
+        }
+
+        if (record.EndedBy is HoleRecord.Closed && record.Phases.Any(earlier => earlier.Installed == phase.Installed))
+        {
+            return With(record with { Until = null, EndedBy = null }, phase);
+        }
+
+        return null;
+    }
+
+    private static HoleRecord With(HoleRecord record, HolePhase phase)
+    {
+        var last = record.Phases[^1];
+        if (last == phase with { From = last.From, CountedBefore = last.CountedBefore })
+        {
+            return record;
+        }
+
+        var from = NotBefore(last.From, phase.From);
+        var next = phase with { From = from, CountedBefore = last.CountedAt(from) };
+        return record with { Phases = [record.Phases[0], .. record.Phases.Skip(1).TakeLast(MostPhases - 2), next] };
+    }
+
+    private static HoleRecord Close(HoleRecord record, DateTimeOffset now) =>
+        record with { Until = NotBefore(record.Phases[^1].From, now), EndedBy = HoleRecord.Closed };
+
+    // A clock may be set back.
+    private static DateTimeOffset NotBefore(DateTimeOffset earliest, DateTimeOffset time) => time > earliest ? time : earliest;
+
+    private static HolePhase PhaseOf(Hole hole, HoleState state, DateTimeOffset now) =>
+        new(now, state, Text(hole.Installed), hole.Fixed is null ? null : Text(hole.Fixed))
+        {
+            Severity = hole.Severity is null ? null : Text(hole.Severity),
+            ExploitedSince = hole.ExploitedSince,
+            Accepted = hole.Accepted is { } risk ? new(risk.AcceptedBy, risk.Reason, risk.Until) : null,
+        };
+
+    private static string Text(string text) => PrintableText.Of(text.Length > LongestText ? text[..LongestText] : text);
+}
