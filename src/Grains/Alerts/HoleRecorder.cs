@@ -100,7 +100,7 @@ internal sealed class HoleRecorder(ClusterId cluster, IHoleHistory history, IGra
     {
         var asked = portion.ToDictionary(watched => watched.Machine.Id);
         var links = cluster.IsMachine ? [] : (await grains.Links().Inside([cluster]))[0].Links;
-        var answer = await grains.Cluster(cluster).ListHoles(new() { AgentIds = [.. asked.Keys] }, links);
+        var answer = await grains.GetGrain<IClusterGrain>(cluster.Value).ListHoles(new() { AgentIds = [.. asked.Keys] }, links);
         var lists = answer.Where(list => asked.ContainsKey(list.Machine.AgentId)).DistinctBy(list => list.Machine.AgentId)
             .ToDictionary(list => list.Machine.AgentId);
         if (lists.Count is 0)
