@@ -24,7 +24,9 @@ internal static class ComplianceReasons
             var what = numbers.Length is 1 ? "1 exploited vulnerability" : $"{numbers.Length} exploited vulnerabilities";
             var days = late.Max(hole => hole.DaysCounted ?? 0).ToString("0.#", CultureInfo.InvariantCulture);
             var names = Names(late.Select(hole => $"{hole.Cve} in {hole.Source}"));
-            yield return $"{what} open for up to {days} days, {machine.ExploitedDays} allowed: {names}. {WaitOf(late.Key)}";
+            var isSeen = machine is { Facets.Vulnerabilities.State: FacetState.Urgent };
+            var state = isSeen ? WaitOf(late.Key) : "Nothing has shown that the fix is in effect.";
+            yield return $"{what} open for up to {days} days, {machine.ExploitedDays} allowed: {names}. {state}";
         }
 
         foreach (var late in open.Where(update => update.Overdue).GroupBy(update => (update.Security, update.NotInEffect)))
@@ -95,6 +97,17 @@ internal static class ComplianceReasons
             var days = Count(machine.SecurityDays, "day");
             yield return $"It has needed a restart for more than {days}. A security fix may not be in effect.";
         }
+    }
+
+    /// <summary>What a machine's status does not cover; null for nothing.</summary>
+    public static string? Remark(RosterMachine machine)
+    {
+        if (machine is not { HasNoFeed: true, Unchecked: null })
+        {
+            return null;
+        }
+
+        return $"Its vulnerabilities are not known. {machine.Facets!.Vulnerabilities.Reason}".TrimEnd();
     }
 
     private static string Count(int number, string thing) => number is 1 ? $"1 {thing}" : $"{number} {thing}s";

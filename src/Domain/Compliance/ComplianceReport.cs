@@ -128,8 +128,6 @@ public sealed record ComplianceReport(
     /// <summary>The most installations that one report reads.</summary>
     public const int MaxInstalls = 20_000;
 
-    private const string WithoutFeed = "No advisories cover its system, so its vulnerabilities are not known.";
-
     /// <summary>Whose fleet it is: the name that is set, else the server's address.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Organisation { get; init; }
@@ -280,7 +278,7 @@ public sealed record ComplianceReport(
         return new(machine, status, open.Length, securityDays.Length, securityDays.DefaultIfEmpty().Max())
         {
             Reason = reason,
-            Remark = machine is { HasNoFeed: true, Unchecked: null } ? WithoutFeed : null,
+            Remark = ComplianceReasons.Remark(machine),
         };
     }
 }

@@ -38,14 +38,13 @@ public static class HoleRecords
         IEnumerable<WatchedHoles> machines, IReadOnlyDictionary<string, string> written)
     {
         var changed = machines
-            .Where(watched => watched.Counts is { } counts && MarkOf(counts, watched.Held) != written.GetValueOrDefault(watched.Machine.Id))
+            .Where(watched => HasNews(watched, written.GetValueOrDefault(watched.Machine.Id)))
             .OrderByDescending(watched => watched.Counts!.Exploited.Count > 0);
         var portion = new List<WatchedHoles>();
         var holes = 0;
         foreach (var watched in changed)
         {
-            var counts = watched.Counts!;
-            var size = counts.Fixable + counts.OldCode + counts.Accepted + counts.Exploited.Count;
+            var size = SizeOf(watched.Counts!);
             if (portion.Count is MachinesAtOnce || (portion.Count > 0 && holes + size > HolesAtOnce))
             {
                 yield return portion;
@@ -83,6 +82,11 @@ public static class HoleRecords
             var key = KeyOf(hole);
             var phase = PhaseOf(hole, watched.StateOf(hole), now);
             newest.Remove(key, out var before);
+            if (list.Counts.WhyUnknown is not null && phase.ExploitedSince is null)
+            {
+                phase = phase with { ExploitedSince = before?.Phases[^1].ExploitedSince }; // CISA's list may be what is missing
+            }
+
             var after = GoesOn(before, phase) ?? new(watched.Machine.Id, watched.Machine.Name, key.Cve, key.Source, [phase]);
             if (after != before)
             {
@@ -97,6 +101,19 @@ public static class HoleRecords
 
         return changed;
     }
+
+    // Where nothing is seen, as after a start of the server, no record can begin or end.
+    private static bool HasNews(WatchedHoles watched, string? mark)
+    {
+        if (watched.Counts is not { } counts || (watched.IsUnknown && SizeOf(counts) is 0))
+        {
+            return false;
+        }
+
+        return MarkOf(counts, watched.Held) != mark;
+    }
+
+    private static int SizeOf(HoleCounts counts) => counts.Fixable + counts.OldCode + counts.Accepted + counts.Exploited.Count;
 
     private static (string Cve, string Source) KeyOf(Hole hole) => (Text(hole.Cve), Text(hole.Source));
 

@@ -1,5 +1,4 @@
 using NannyOrleans.Domain.Clusters;
-using NannyOrleans.Domain.Exceptions;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Vulnerabilities;
 
@@ -44,9 +43,5 @@ public sealed record WatchedHoles(RosterMachine Machine, HoleCounts? Counts, Pla
     }
 
     /// <summary>The state of one of its holes. A cluster knows only the holds that were made on the machine itself.</summary>
-    public HoleState StateOf(Hole hole)
-    {
-        var isHeld = hole.State is HoleState.Fixable && hole.Packages.Any(package => HoldChecks.Covers(Held, package));
-        return isHeld ? HoleState.Held : hole.State;
-    }
+    public HoleState StateOf(Hole hole) => Held.Count > 0 && HoleHolds.Covers(Held, hole) ? HoleState.Held : hole.State;
 }

@@ -124,7 +124,7 @@ public static class Digest
         (string Text, Func<RosterMachine, bool> Has)[] lines =
         [
             ("Vulnerabilities that are known to be exploited are open", machine => CodeOf(machine) is FacetCode.Exploited),
-            ("Vulnerabilities with a fix are open", machine => CodeOf(machine) is FacetCode.Fixable),
+            ("Vulnerabilities with a fix are open", machine => CodeOf(machine) is FacetCode.Fixable or FacetCode.OldCode),
             ("Vulnerabilities are not checked", machine => machine is { Unchecked: null, WhyHolesUnknown: not null }),
             ("No advisories cover the system", machine => machine is { Unchecked: null, HasNoFeed: true }),
         ];

@@ -34,7 +34,11 @@ internal static partial class Stored
         ["delivery"] = new Delivery
         {
             Cursor = 4,
-            Gathered = [new(Whole.CreatedAt, Whole.CreatedAt, [new("load", AlertLevel.Warning, "key", "text", "/") { Cluster = Cluster }])],
+            Gathered =
+            [
+                new(Whole.CreatedAt, Whole.CreatedAt, [new("load", AlertLevel.Warning, "key", "text", "/") { Cluster = Cluster }]),
+                new(Whole.CreatedAt, Whole.CreatedAt, [new("exploited", AlertLevel.Error, "key", "text", "/") { Cves = ["CVE-2025-1000"] }]),
+            ],
             Outbox = [new("1", AlertLevel.Info, "title", ["line"], "/", [])
             {
                 Form = MessageForm.TitleAndLink,
