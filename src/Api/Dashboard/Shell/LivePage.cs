@@ -53,6 +53,10 @@ public abstract class LivePage : ComponentBase, IDisposable
     /// <summary>Whether all its news can wait for some seconds, as samples of hosts always can.</summary>
     protected virtual bool FollowsSlowly => false;
 
+    /// <summary>For how long news that can wait is gathered.</summary>
+    /// <param name="lastReading">How long the last reading took.</param>
+    protected virtual TimeSpan GatherFor(TimeSpan lastReading) => BetweenSamples;
+
     /// <summary>Reads all that the page shows.</summary>
     protected abstract Task Load();
 
@@ -204,7 +208,7 @@ public abstract class LivePage : ComponentBase, IDisposable
         isGathering = true;
         try
         {
-            await Task.Delay(BetweenSamples, Clock, gone);
+            await Task.Delay(GatherFor(took), Clock, gone);
         }
         catch (OperationCanceledException) when (gone.IsCancellationRequested)
         {

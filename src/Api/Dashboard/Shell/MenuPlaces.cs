@@ -35,6 +35,13 @@ internal static class MenuPlaces
     public static readonly MenuPlace Updates = new(
         "Updates", Glyph.Install, new("By machine", "/updates"), new("By package", "/updates?by=package"), new("Holds", "/exceptions"));
 
+    public static readonly MenuPlace Vulnerabilities = new(
+        "Vulnerabilities",
+        Glyph.Shield,
+        new("Open", "/vulnerabilities", "/vulnerabilities/"),
+        new("Installed packages", "/installed-packages"),
+        new("Accepted risks", "/accepted-risks"));
+
     public static readonly MenuPlace Machines = new(
         "Machines",
         Glyph.Host,
@@ -75,7 +82,7 @@ internal static class MenuPlaces
 
     public static readonly MenuPlace[][] Parts =
     [
-        [new("Overview", Glyph.Overview, new MenuPage("Overview", "/")), Updates, Machines],
+        [new("Overview", Glyph.Overview, new MenuPage("Overview", "/")), Updates, Vulnerabilities, Machines],
         [RollingUpdates, Automation],
         [
             Alerts,

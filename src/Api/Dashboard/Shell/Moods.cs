@@ -38,6 +38,10 @@ internal static class Moods
         _ => Mood.Unknown,
     };
 
+    /// <summary>The facets that are shown of a machine. That advisories are off is said once, and not on every machine.</summary>
+    public static IReadOnlyList<(string Name, Facet Facet)> Shown(Facets facets) =>
+        [.. facets.All.Where(named => named.Facet.Code is not FacetCode.NoAdvisories)];
+
     /// <summary>How an alert is meant. One that has ended or is muted asks for nothing.</summary>
     public static Mood Of(Alert alert) => alert switch
     {

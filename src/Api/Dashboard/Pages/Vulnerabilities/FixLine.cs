@@ -1,0 +1,87 @@
+using NannyOrleans.Api.Dashboard.Shell;
+using NannyOrleans.Domain.Access;
+using NannyOrleans.Domain.Vulnerabilities;
+
+namespace NannyOrleans.Api.Dashboard.Pages.Vulnerabilities;
+
+/// <summary>One row of a list of fixes.</summary>
+/// <param name="Fix">The update, its holes and its machines.</param>
+public sealed record FixLine(FixView Fix)
+{
+    /// <summary>The version that has the holes; null where the machines may differ.</summary>
+    public string? Installed { get; init; }
+
+    /// <summary>Why there is no fix; null when nothing is said.</summary>
+    public string? Note { get; init; }
+
+    /// <summary>The decision to live with it; null without one.</summary>
+    public AcceptedRisk? Accepted { get; init; }
+
+    /// <summary>True when one of its holes is known to be exploited.</summary>
+    public bool IsExploited => Fix.Holes.Any(hole => hole.ExploitedSince is not null);
+
+    /// <summary>How it is meant.</summary>
+    public Mood Mood => this switch
+    {
+        { Accepted: not null } => Mood.Neutral,
+        { IsExploited: true, Fix.State: not HoleState.NoFix } => Mood.Bad,
+        { IsExploited: false, Fix.State: HoleState.NoFix } => Mood.Neutral,
+        _ => Mood.Warning,
+    };
+
+    /// <summary>What tells it from the other rows of its list.</summary>
+    public string Key => $"{Fix.Release} {Fix.Source} {Fix.Fixed} {Fix.State} {Installed} {Accepted?.Id}";
+
+    /// <summary>The rows of some holes that some machines have alike, in the order of the holes.</summary>
+    public static IReadOnlyList<FixLine> Of(IEnumerable<Hole> holes, IReadOnlyList<MachineName> machines) =>
+        [.. holes.GroupBy(hole => (hole.Source, hole.State, hole.Accepted?.Id)).Select(alike => OfAlike([.. alike], machines))];
+
+    /// <summary>One row for rows of the same fix that differ in their machines.</summary>
+    public static FixLine Together(IReadOnlyList<FixLine> lines)
+    {
+        var first = lines[0];
+        var fix = first.Fix with
+        {
+            Packages = [.. lines.SelectMany(line => line.Fix.Packages).Distinct()],
+            Machines = [.. lines.SelectMany(line => line.Fix.Machines).DistinctBy(machine => machine.AgentId)],
+        };
+        return first with { Fix = fix, Installed = lines.All(line => line.Installed == first.Installed) ? first.Installed : null };
+    }
+
+    /// <summary>The machines that a person can update at once. Hosts are updated one after the other, by a rolling update.</summary>
+    public IReadOnlyList<MachineName> Installable(Rights rights) => [.. Operated(rights).Where(machine => !machine.IsHost)];
+
+    /// <summary>The address of the rolling update of its hosts; null when the person may update none.</summary>
+    public string? RollingUpdatePage(Rights rights) =>
+        Operated(rights).Where(machine => machine.IsHost).Select(host => host.Cluster).Distinct().Take(2).ToArray() switch
+        {
+            [] => null,
+            [var only] => $"/campaigns/new?cluster={only}",
+            _ => "/campaigns/new",
+        };
+
+    /// <summary>Whether a package, number, release or machine of it has a text.</summary>
+    public bool Has(string text) =>
+        Fix.Packages.Append(Fix.Source).Append(Fix.Release)
+            .Concat(Fix.Holes.Select(hole => hole.Cve))
+            .Concat(Fix.Machines.Select(machine => machine.Name))
+            .Any(name => name.Contains(text, StringComparison.OrdinalIgnoreCase));
+
+    private static FixLine OfAlike(Hole[] holes, IReadOnlyList<MachineName> machines)
+    {
+        // Which of several versions closes them all, only the package manager's order says.
+        var first = holes[0];
+        var fixedIn = holes.All(hole => hole.Fixed == first.Fixed) ? first.Fixed : null;
+        string[] packages = [.. holes.SelectMany(hole => hole.Packages).Distinct()];
+        HoleName[] names = [.. holes.Select(hole => new HoleName(hole.Cve, hole.Severity, hole.ExploitedSince))];
+        return new(new FixView(string.Empty, first.Source, fixedIn, first.State, packages, names, machines) { InKernel = first.InKernel })
+        {
+            Installed = first.Installed,
+            Note = holes.All(hole => hole.Note == first.Note) ? first.Note : null,
+            Accepted = first.Accepted,
+        };
+    }
+
+    private IEnumerable<MachineName> Operated(Rights rights) =>
+        Fix.Machines.Where(machine => rights.On(machine.Cluster).HasFlag(Powers.Operate));
+}
