@@ -75,7 +75,7 @@ public static class HoleMerging
     ];
 
     /// <summary>Orders the words of Debian, Ubuntu, Red Hat and SUSE. It is never shown.</summary>
-    internal static int Weight(string? severity) => severity switch
+    public static int Weight(string? severity) => severity switch
     {
         "critical" => 6,
         "high" or "important" => 5,

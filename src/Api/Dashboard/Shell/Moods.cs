@@ -40,7 +40,7 @@ internal static class Moods
 
     /// <summary>The facets that are shown of a machine. That advisories are off is said once, and not on every machine.</summary>
     public static IReadOnlyList<(string Name, Facet Facet)> Shown(Facets facets) =>
-        [.. facets.All.Where(named => named.Facet.Code is not FacetCode.NoAdvisories)];
+        [.. facets.All.Where(named => named.Name is not nameof(Facets.Vulnerabilities) || IsJudged(named.Facet))];
 
     /// <summary>How an alert is meant. One that has ended or is muted asks for nothing.</summary>
     public static Mood Of(Alert alert) => alert switch
@@ -60,4 +60,6 @@ internal static class Moods
         FacetState.Off => "Switched off",
         _ => "Not checked",
     };
+
+    private static bool IsJudged(Facet facet) => facet.State is not (FacetState.Off or FacetState.NotApplicable);
 }

@@ -67,7 +67,29 @@ internal static class FleetWords
 
     /// <summary>The figures of each facet, in the order of the marks.</summary>
     public static FleetFacet[] Facets(MachineTally tally, PatchCounts patches) =>
-        [OfPackages(tally, patches), OfApplications(tally), OfRestart(tally.Restart), OfRelease(tally.Release)];
+        [OfPackages(tally, patches), OfApplications(tally), OfVulnerabilities(tally), OfRestart(tally.Restart), OfRelease(tally.Release)];
+
+    /// <summary>True when machines are judged by advisories.</summary>
+    public static bool HasVulnerabilities(MachineTally? tally) => tally is not null && Total(tally.Vulnerabilities) > 0;
+
+    private static FleetFacet OfVulnerabilities(MachineTally tally)
+    {
+        var counts = tally.Vulnerabilities;
+        var facet = new FleetFacet("Vulnerabilities", Glyph.Shield, Worst(counts), "/vulnerabilities");
+        if (!HasVulnerabilities(tally))
+        {
+            return facet with { Figure = "Not checked", Detail = tally.All > tally.NotCovered ? "advisories are off" : null };
+        }
+
+        if (counts.Urgent + counts.NeedsWork is 0)
+        {
+            return WithoutWork(facet, counts, "No fix is missing", "with all fixes");
+        }
+
+        var figure = Show.Count(counts.Urgent + counts.NeedsWork, "machine needs work", "machines need work");
+        var urgent = Counted(counts.Urgent, "with an exploited one", "with an exploited one");
+        return facet with { Figure = figure, Detail = Listed(urgent, NotChecked(counts)) };
+    }
 
     private static FleetFacet OfApplications(MachineTally tally)
     {

@@ -1,3 +1,4 @@
+using NannyOrleans.Api.Dashboard.Pages.Vulnerabilities;
 using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Verdicts;
 
@@ -17,8 +18,14 @@ internal static class HostWords
             return host.Agent is null ? "it has no agent" : "it has not reported yet";
         }
 
-        var others = facets.All.Skip(1).Where(named => named.Facet.State > FacetState.Fine)
-            .Select(named => named.Facet.NeedsWork ? named.Facet.Summary : $"{named.Name.ToLowerInvariant()} not checked");
+        var others = facets.All.Skip(1).Where(named => named.Facet.State > FacetState.Fine).Select(WordsOf);
         return string.Join(" · ", others.Prepend(facets.Packages.Summary));
     }
+
+    private static string WordsOf((string Name, Facet Facet) named) => named switch
+    {
+        { Name: nameof(Facets.Vulnerabilities) } => HoleWords.CauseOf(named.Facet),
+        { Facet.NeedsWork: true } => named.Facet.Summary,
+        _ => $"{named.Name.ToLowerInvariant()} not checked",
+    };
 }

@@ -32,6 +32,9 @@ internal static class MachineWords
         var worst = facets.All.Select(named => named.Facet).MaxBy(facet => facet.State)!;
         return worst.Code switch
         {
+            FacetCode.Exploited => FirstSentence(worst.Reason ?? worst.Summary),
+            FacetCode.Fixable => "It has vulnerabilities that an update closes.",
+            FacetCode.OldCode when worst == facets.Vulnerabilities => "It has vulnerabilities that a restart closes.",
             FacetCode.Pending when worst == facets.Applications => $"Its applications need work: {worst.Summary}.",
             FacetCode.Pending => $"It lacks {worst.Summary}.",
             FacetCode.Worse => "It is worse since an update.",

@@ -1,3 +1,4 @@
+using NannyOrleans.Api.Dashboard.Pages.Vulnerabilities;
 using NannyOrleans.Domain.Agents;
 using NannyOrleans.Domain.Verdicts;
 using NannyOrleans.Protocol.Jobs;
@@ -31,6 +32,8 @@ internal static class TileWords
 
         return worst.Code switch
         {
+            FacetCode.Exploited => "Exploited vulnerability",
+            _ when name is nameof(Facets.Vulnerabilities) => MachineWords.Capital(HoleWords.CauseOf(worst)),
             FacetCode.NotCovered => $"Not covered: {worst.Summary}",
             FacetCode.ReleaseEnded when row.Release is { } release => $"{release} has ended",
             FacetCode.NotChecked => WhyNotChecked(row, name),

@@ -1,11 +1,12 @@
-using System.Text.RegularExpressions;
 using NannyOrleans.Api.Dashboard.Shell;
+using NannyOrleans.Domain.Verdicts;
 using NannyOrleans.Domain.Vulnerabilities;
+using NannyOrleans.Readers;
 
 namespace NannyOrleans.Api.Dashboard.Pages.Vulnerabilities;
 
 /// <summary>Words and addresses for holes.</summary>
-internal static partial class HoleWords
+internal static class HoleWords
 {
     /// <summary>The page on which advisories are switched on.</summary>
     public const string SettingsPage = "/settings/advisories";
@@ -13,11 +14,22 @@ internal static partial class HoleWords
     /// <summary>The chip of a hole that is in CISA's list.</summary>
     public const string Exploited = "Known to be exploited";
 
-    // The distributions' words, the worst first.
-    private static readonly string[] Severities = ["critical", "high", "important", "medium", "moderate", "low", "negligible"];
-
     /// <summary>A number of holes.</summary>
     public static string Count(int holes) => Show.Count(holes, "vulnerability", "vulnerabilities");
+
+    /// <summary>The facet Vulnerabilities in a few words, for a line that does not name the facet. It is not fine.</summary>
+    public static string CauseOf(Facet facet) => facet.Code switch
+    {
+        FacetCode.Exploited => "exploited vulnerability",
+        FacetCode.Fixable => "vulnerabilities with a fix",
+        FacetCode.OldCode => "vulnerable until a restart",
+        FacetCode.NotCovered => "vulnerabilities not covered",
+        _ => "vulnerabilities not checked",
+    };
+
+    /// <summary>What an empty list of fixes says, where all machines are known.</summary>
+    public static string NoneMissing(bool hasAccepted) =>
+        hasAccepted ? "No known fix is missing, except for accepted risks." : "No known fix is missing.";
 
     /// <summary>The page of a number.</summary>
     public static string PageOf(string cve) => $"/vulnerabilities/{Uri.EscapeDataString(cve)}";
@@ -25,13 +37,15 @@ internal static partial class HoleWords
     /// <summary>The page of a machine.</summary>
     public static string PageOf(MachineName machine) => $"/agents/{Uri.EscapeDataString(machine.AgentId)}";
 
-    /// <summary>The CVE number in a text that was typed or pasted, also in an address; null without one.</summary>
-    public static string? NumberIn(string? text) =>
-        Number().Match(text ?? string.Empty) is { Success: true } found ? $"CVE-{found.Groups[1]}-{found.Groups[2]}" : null;
+    /// <summary>The number in a text that was typed or pasted, also in an address; null without one.</summary>
+    public static string? NumberIn(string? text) => CveNumbers.Read(text) is { Problem: null } number ? number.Value : null;
+
+    /// <summary>True for a CVE number, and false for a distribution's own id.</summary>
+    public static bool IsCve(string number) => number.StartsWith("CVE-", StringComparison.Ordinal);
 
     /// <summary>The worst of the distribution's words; null when it has none.</summary>
     public static string? WorstSeverity(IEnumerable<HoleName> holes) =>
-        holes.Select(hole => hole.Severity).OfType<string>().MinBy(word => (uint)Array.IndexOf(Severities, word));
+        holes.Select(hole => hole.Severity).MaxBy(HoleMerging.Weight);
 
     /// <summary>The pages of others about a number: those of the distributions that have a feed here, and the CVE record.</summary>
     public static IEnumerable<(string Name, string Address)> TrackersOf(string cve, IReadOnlyList<string> feeds)
@@ -42,7 +56,7 @@ internal static partial class HoleWords
             yield return ("Debian's tracker", $"https://security-tracker.debian.org/tracker/{number}");
         }
 
-        if (NumberIn(cve) != cve)
+        if (!IsCve(cve))
         {
             yield break;
         }
@@ -59,8 +73,4 @@ internal static partial class HoleWords
 
         yield return ("CVE record", $"https://www.cve.org/CVERecord?id={number}");
     }
-
-    // Text that is copied from an article often has other dashes.
-    [GeneratedRegex(@"(?:CVE[\p{Pd}_ ]*|^\s*)([0-9]{4})[\p{Pd}_ ]([0-9]{4,19})(?![0-9])", RegexOptions.IgnoreCase)]
-    private static partial Regex Number();
 }

@@ -10,7 +10,8 @@ public abstract class HolesPage : LivePage
     private const int RestPerReading = 10;
 
     /// <inheritdoc/>
-    protected override IEnumerable<Topic> Topics => [new(Topic.Cluster), new(Topic.Exceptions), new(ChangeKind.Fleet)];
+    protected override IEnumerable<Topic> Topics =>
+        [new(Topic.Cluster), new(Topic.Exceptions), new(ChangeKind.Fleet), new(ChangeKind.Advisories), new(ChangeKind.Schedules)];
 
     /// <inheritdoc/>
     protected override bool FollowsSlowly => true;
