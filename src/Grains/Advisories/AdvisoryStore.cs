@@ -67,5 +67,5 @@ public static class AdvisorySetup
 {
     /// <summary>Adds what the grains need besides the <see cref="IFeedTables"/>.</summary>
     public static IServiceCollection AddAdvisoryStore(this IServiceCollection services) =>
-        services.AddSingleton<IAdvisoryStore, AdvisoryStore>().AddSingleton<DownloadSignal>();
+        services.AddSingleton<IAdvisoryStore, AdvisoryStore>().AddSingleton<AdvisoryCache>().AddSingleton<DownloadSignal>();
 }
