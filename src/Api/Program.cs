@@ -173,6 +173,7 @@ static WebApplication Build(string[] args)
     audited.MapAgents();
     audited.MapMetrics();
     audited.MapClusters();
+    audited.MapInstalledPackages();
     audited.MapPatches();
     audited.MapUpdates();
     audited.MapVulnerabilities();
