@@ -28,6 +28,9 @@ public sealed record MachineTally(
     /// </summary>
     public VerdictCounts Applications { get; init; } = Nobody;
 
+    /// <summary>The machines by the state of their holes. While advisories are off, none is counted.</summary>
+    public VerdictCounts Vulnerabilities { get; init; } = Nobody;
+
     /// <summary>The pending updates that are known to be for security.</summary>
     public long SecurityUpdates { get; init; }
 
@@ -65,6 +68,7 @@ public sealed record MachineTally(
             VerdictCounts.Of(facets.Select(machine => machine.Release.State)))
         {
             Applications = VerdictCounts.Of(facets.Select(CountedStateOfApplications)),
+            Vulnerabilities = VerdictCounts.Of(facets.Select(machine => machine.Vulnerabilities.State)),
             SecurityUpdates = ofHosts.GetValueOrDefault() + ofGuests.GetValueOrDefault(),
             WithoutSnapshot = covered.Count(guest => guest.Seen.NoSnapshot is not null),
             CheckedAt = checks.Where(check => check?.Pending is not null).Max(check => check?.At),
@@ -102,6 +106,7 @@ public sealed record MachineTally(
         VerdictCounts.Sum([Release, other.Release])!)
     {
         Applications = VerdictCounts.Sum([Applications, other.Applications])!,
+        Vulnerabilities = VerdictCounts.Sum([Vulnerabilities, other.Vulnerabilities])!,
         SecurityUpdates = SecurityUpdates + other.SecurityUpdates,
         WithoutSnapshot = WithoutSnapshot + other.WithoutSnapshot,
         CheckedAt = new[] { CheckedAt, other.CheckedAt }.Max(),
