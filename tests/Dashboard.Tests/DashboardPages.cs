@@ -26,6 +26,7 @@ internal static class DashboardPages
         new("fleet", place => Checked(place, "/")) { IsForPhones = true },
         new("updates", place => Checked(place, "/updates")) { IsForPhones = true },
         new("updates-packages", place => Checked(place, "/updates?by=package")) { IsForPhones = true },
+        new("vulnerabilities", _ => Task.FromResult("/vulnerabilities")) { IsForPhones = true },
         new("topology", _ => Task.FromResult("/topology")) { IsForPhones = true },
         new("graph", _ => Task.FromResult("/topology?view=graph")),
         new("cluster", place => Task.FromResult($"/clusters/{place.ClusterId}")) { IsForPhones = true },

@@ -168,9 +168,28 @@ public sealed class NeedsTests
         Assert.Equal(
             [
                 ("2 up to date", Mood.Unknown), ("1 with nothing newer", Mood.Unknown), ("Not checked", Mood.Unknown),
-                ("All supported", Mood.Good),
+                ("Not checked", Mood.Unknown), ("All supported", Mood.Good),
             ],
             FleetWords.Facets(tally, new(2, 0, 1, 0, 0, 0)).Select(facet => (facet.Figure, facet.Mood)));
+    }
+
+    [Theory]
+    [InlineData("CVE-2099-1001", "/vulnerabilities/CVE-2099-1001")]
+    [InlineData("CVE-2099-1001 CVE-2099-1002", "/vulnerabilities?state=exploited")]
+    public void An_exploited_hole_comes_before_failures_and_leads_to_its_fix(string numbers, string page)
+    {
+        const string Text = "home: CVE-2099-1001 in openssl is known to be exploited. Install version 3.5.4-1 on shop";
+        var alert = new Alert(AlertKind.Exploited, AlertLevel.Error, "exploited", Text, "/vulnerabilities")
+        {
+            Cluster = Home,
+            Count = 1,
+            Cves = numbers.Split(' '),
+        };
+
+        var first = Needs.Of(new() { Alerts = [alert], Machines = [Shop], Failed = [Failing(new("timeout", "No answer."))] })[0];
+
+        Assert.Equal(("shop", Mood.Bad, page), (first.Who, first.Mood, first.Help?.Page));
+        Assert.Equal("CVE-2099-1001 in openssl is known to be exploited. Install version 3.5.4-1.", first.Cause);
     }
 
     [Fact]

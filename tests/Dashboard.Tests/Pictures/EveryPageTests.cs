@@ -18,6 +18,7 @@ public sealed class EveryPageTests
         "/calendar", "/groups", "/freezes", "/protection", "/alerts", "/notifications",
         "/limits", "/compliance", "/operations", "/settings", "/tokens", "/agents", "/scripts", "/people", "/audit", "/help",
         "/settings/guests", "/settings/guests?scope=default",
+        "/vulnerabilities", "/vulnerabilities/CVE-2099-1001", "/installed-packages?name=openssl&below=3.5.4", "/accepted-risks",
     ];
 
     private static readonly string[] Things =

@@ -21,6 +21,7 @@ public sealed class ManualPicturesTests
         await staged.TakePicture("manual/first-run", Look.Light);
 
         await Scenes.Automate(staged.Fleet);
+        await StagedAdvisories.Import(staged.Fleet);
         await StagedPast.Write(staged.DataPath);
         await page.Context.AddCookiesAsync([new() { Name = "nanny_start", Value = "hidden", Url = $"{staged.Url}" }]);
         await Show(tab, "/", "nextcloud");
@@ -29,6 +30,8 @@ public sealed class ManualPicturesTests
         await staged.TakePicture("manual/overview", Look.Light);
         await Show(tab, "/agents/nextcloud", "openssl");
         await staged.TakePicture("manual/machine", Look.Light);
+        await Show(tab, "/vulnerabilities", "CVE-2099-1001");
+        await staged.TakePicture("manual/vulnerabilities", Look.Light);
         await Show(tab, "/campaigns/new?cluster=home", "Restart expected");
         await staged.TakePicture("manual/rolling-update-plan", Look.Light);
 

@@ -11,6 +11,7 @@ internal static class Scenes
     private static readonly StagedUpdate TimeZones = new("tzdata", "2025b-4", "2025b-4+deb13u1");
     private static readonly StagedUpdate Manager = new("pve-manager", "9.2.10", "9.2.11");
     private static readonly StagedUpdate Kernel = new("proxmox-kernel-6.17", "6.17.4-1", "6.17.9-1");
+    private static readonly StagedUpdate Webp = new("libwebp7", "1.5.0-0.1", "1.5.0-0.1+deb13u1", Security: true);
 
     private static readonly StagedGuest Nextcloud = new("nextcloud", "web") { Updates = [Curl, Nginx, Openssl, TimeZones] };
     private static readonly StagedGuest Paperless = new("paperless", "web") { Updates = [TimeZones] };
@@ -20,6 +21,7 @@ internal static class Scenes
     {
         await Connected(fleet);
         await Automate(fleet);
+        await StagedAdvisories.Import(fleet);
     }
 
     /// <summary>The same before anything is set up.</summary>
@@ -42,24 +44,26 @@ internal static class Scenes
         var wiki = new StagedGuest("wiki", "web") { Differs = guest => guest with { Os = buster } };
         var immich = new StagedGuest("immich", "web", "photos")
         {
-            Updates = [Openssl, TimeZones],
+            Updates = [Openssl, TimeZones, Webp],
             Differs = guest => guest with { OldCode = new(["cron", "postfix", "ssh"], []), Pool = "family" },
         };
         var pihole = new StagedGuest("pihole", "dns")
         {
             Differs = guest => guest with { NoSnapshot = "rootfs is on local, a storage of type dir, which cannot take snapshots" },
         };
+        var jellyfin = new StagedGuest("jellyfin") { Updates = [Webp] };
+        var postgres = new StagedGuest("postgres", "db") { Updates = [Curl], Held = ["curl"] };
         var assistant = new StagedGuest("homeassistant") { Differs = guest => guest with { Type = GuestType.Qemu, Os = null } };
         var stopped = new StagedGuest("minecraft") { Differs = guest => guest with { Status = GuestStatus.Stopped } };
         await fleet.AddCluster(
             "home",
             new("pve1", new("caddy", "web"), pihole, Nextcloud, new("vaultwarden", "web"), new("gitea"), assistant),
-            new("pve2", immich, new("jellyfin"), new("postgres", "db"), Paperless, new("grafana"), new("mosquitto"))
-            {
-                Updates = [Manager, Kernel],
-            },
+            new("pve2", immich, jellyfin, postgres, Paperless, new("grafana"), new("mosquitto")) { Updates = [Manager, Kernel, Openssl] },
             new("pve3", new("wireguard"), new("unifi"), new("syncthing"), stopped, wiki));
         await Automate(fleet);
+        await StagedAdvisories.Import(fleet);
+        await fleet.Send("POST", "/api/accepted-risks",
+            """{"cve":"CVE-2099-1004","agent_id":"nextcloud","reason":"It never calls other servers.","until":"30d"}""");
         await fleet.Send("POST", "/api/groups", """{"name":"web","tags":["web"]}""");
         await fleet.Send("POST", "/api/freezes", $$"""{"name":"Holidays","until":"{{DateTime.UtcNow.AddDays(8):yyyy-MM-dd}}"}""");
     }

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
 using NannyOrleans.Api.Tests.Support;
+using NannyOrleans.Domain.Vulnerabilities;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
@@ -102,10 +103,13 @@ internal sealed class StagedFleet(Caller admin, Uri server) : IAsyncDisposable
             var job = await peer.NextPatch();
             var place = Array.FindIndex(guests, guest => guest.Vmid == job.Target);
             string[] none = [];
+            var updates = place < 0 ? host.Updates : host.Guests[place].Updates;
+            var list = place < 0 ? StagedAdvisories.ListOfHost(updates) : StagedAdvisories.ListOfGuest(host.Guests[place], guests[place].Os);
             var findings = new
             {
                 mode = "dry-run",
-                packages = place < 0 ? host.Updates : host.Guests[place].Updates,
+                packages = updates,
+                installed = new { id = PackageListText.IdOf(list), text = list },
                 kept_back = none,
                 held = none,
                 removed = none,

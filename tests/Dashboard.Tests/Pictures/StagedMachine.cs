@@ -13,6 +13,9 @@ internal sealed record StagedGuest(string Name, params string[] Tags)
     /// <summary>What its check finds.</summary>
     public StagedUpdate[] Updates { get; init; } = [];
 
+    /// <summary>Its packages that a person holds on the machine itself.</summary>
+    public string[] Held { get; init; } = [];
+
     /// <summary>How it differs from a running Debian 13 container.</summary>
     public Func<GuestSeen, GuestSeen> Differs { get; init; } = guest => guest;
 }

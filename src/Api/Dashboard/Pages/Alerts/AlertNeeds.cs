@@ -1,4 +1,5 @@
 using NannyOrleans.Api.Dashboard.Pages.Clusters;
+using NannyOrleans.Api.Dashboard.Pages.Vulnerabilities;
 using NannyOrleans.Domain.Agents;
 using NannyOrleans.Domain.Alerts;
 using NannyOrleans.Domain.Clusters;
@@ -80,7 +81,8 @@ internal static class AlertNeeds
         if (alert.Machine is null)
         {
             var cause = text[..Math.Max(0, text.LastIndexOf(BeforeNames, StringComparison.Ordinal))];
-            return row with { Cause = AsSentence(cause), Help = new("See the machine", page) };
+            var help = alert.Kind is AlertKind.Exploited ? row.Help : new("See the machine", page);
+            return row with { Cause = AsSentence(cause), Help = help };
         }
 
         var rest = After($"{name} ", After($"{name}: ", text));
@@ -112,6 +114,7 @@ internal static class AlertNeeds
         { Severity: AlertLevel.Info } => NeedRank.Information,
         { Kind: "approval" } => NeedRank.Approval,
         { Kind: "campaign-halted" } => NeedRank.Halted,
+        { Kind: AlertKind.Exploited } => NeedRank.Exploited,
         { Severity: AlertLevel.Warning } => NeedRank.Warning,
         _ => NeedRank.Error,
     };
@@ -124,6 +127,8 @@ internal static class AlertNeeds
         { Kind: "approval" } => new("Review", alert.Page),
         { Kind: VerdictAlerts.ReleaseEnded or VerdictAlerts.ReleaseEnds } => new("See machines", "/guests?state=release"),
         { Kind: VerdictAlerts.RestartNeeded } => new("See machines", "/guests?state=restart"),
+        { Kind: AlertKind.Exploited, Cves: [var only] } => new("See the fix", HoleWords.PageOf(only)),
+        { Kind: AlertKind.Exploited } => new("See the fix", "/vulnerabilities?state=exploited"),
         { Kind: "unchecked" } => new("See machines", "/guests?state=unknown"),
         { Kind: "overdue" } => new("See updates", "/updates"),
         { Kind: AlertKind.LongPause, Cluster: null } => new("See schedules", alert.Page),

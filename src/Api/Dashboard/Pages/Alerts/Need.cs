@@ -29,7 +29,7 @@ public sealed record Need(NeedRank Rank, string Who, string Cause, NeedHelp? Hel
     public Mood Mood => Rank switch
     {
         _ when !NeedsPerson => Mood.Neutral,
-        NeedRank.Cluster or NeedRank.Halted or NeedRank.Error => Mood.Bad,
+        NeedRank.Cluster or NeedRank.Halted or NeedRank.Exploited or NeedRank.Error => Mood.Bad,
         _ => Mood.Warning,
     };
 }
@@ -42,6 +42,9 @@ public enum NeedRank
 
     /// <summary>A rolling update has halted.</summary>
     Halted,
+
+    /// <summary>A hole that is known to be exploited has a fix.</summary>
+    Exploited,
 
     /// <summary>Work waits for approval.</summary>
     Approval,

@@ -1,0 +1,138 @@
+using System.Net;
+using System.Text.Json;
+using NannyOrleans.Api.Dashboard.Calls;
+using NannyOrleans.Api.Dashboard.Pages.Clusters;
+using NannyOrleans.Api.Dashboard.Pages.Vulnerabilities;
+using NannyOrleans.Api.Dashboard.Shell;
+using NannyOrleans.Domain.Access;
+using NannyOrleans.Domain.Verdicts;
+using NannyOrleans.Domain.Vulnerabilities;
+using NannyOrleans.Protocol.Ids;
+
+namespace NannyOrleans.Api.Tests.Dashboard;
+
+public sealed class VulnerabilitiesDrawnTests
+{
+    private const string Green = "state fine";
+
+    private static readonly JsonSerializerOptions Json = new() { PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower };
+    private static readonly ClusterId Home = ClusterId.Parse("c0123456789abcdef");
+    private static readonly ClusterId Office = ClusterId.Parse("cfedcba9876543210");
+    private static readonly MachineName Shop = new($"{Home}-lxc-100", "shop", Home, IsHost: false);
+    private static readonly DateTimeOffset Day = new(2026, 12, 20, 3, 0, 0, TimeSpan.Zero);
+    private static readonly FleetHoles Clean = new(IsOn: true, Day, [], [], [], new(0, 0, 0, 0, 0, Machines: 2, 0));
+
+    private static readonly FixView Openssl =
+        new("Debian 13", "openssl", "3.5.4-1", HoleState.Fixable, ["libssl3"], [new("CVE-2099-1001", "high", null)], [Shop]);
+
+    [Fact]
+    public async Task An_empty_list_is_green_only_when_all_is_known()
+    {
+        Assert.Contains(Green, await Draw(Clean), StringComparison.Ordinal);
+        (FleetHoles Answer, string Words)[] doubts =
+        [
+            (Clean with { IsOn = false }, "An administrator can switch them on"),
+            (Clean with { Unknown = [new(Shop, "It is stopped.")] }, "It is stopped."),
+            (Clean with { WhyUnknown = "The data is old." }, "The data is old."),
+            (Clean with { Totals = Clean.Totals with { Machines = 0 } }, "There are no machines yet"),
+        ];
+        foreach (var (answer, words) in doubts)
+        {
+            var page = await Draw(answer);
+            Assert.Contains(words, page, StringComparison.Ordinal);
+            Assert.DoesNotContain(Green, page, StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
+    public async Task Many_machines_and_numbers_make_a_short_page_that_counts_all()
+    {
+        var wide = Openssl with
+        {
+            Holes = [.. Enumerable.Range(1000, 50).Select(number => new HoleName($"CVE-2099-{number}", null, null))],
+            MoreHoles = 1000,
+            Machines = [.. Enumerable.Range(100, 50).Select(number => Shop with { AgentId = $"{Home}-lxc-{number}" })],
+            MoreMachines = 9950,
+        };
+
+        var page = await Draw(Clean with { Fixes = [.. Enumerable.Range(0, 60).Select(number => wide with { Source = $"lib{number}" })] });
+
+        Assert.Contains("and 9,995 more", page, StringComparison.Ordinal);
+        Assert.Contains("and 1,047 more", page, StringComparison.Ordinal);
+        Assert.Contains("Page 1 of 3", page, StringComparison.Ordinal);
+        Assert.InRange(page.Length, 1, 60_000);
+    }
+
+    [Fact]
+    public void A_fix_is_installed_only_on_guests_that_the_person_may_update()
+    {
+        var host = new MachineName("01JBBBBBBBBBBBBBBBBBBBBBBB", "pve1", Home, IsHost: true);
+        var line = new FixLine(Openssl with { Machines = [Shop, host, Shop with { Cluster = Office }, host with { Cluster = Office }] });
+        Assert.True(Grant.TryParse($"operator@{Home}", out var grant));
+
+        Assert.Equal([Shop], line.Installable(new([grant])));
+        Assert.Equal($"/campaigns/new?cluster={Home}", line.RollingUpdatePage(new([grant])));
+        Assert.Empty(line.Installable(Rights.None));
+        Assert.Null(line.RollingUpdatePage(Rights.None));
+    }
+
+    [Fact]
+    public async Task A_number_that_is_not_known_is_not_called_harmless()
+    {
+        CveAnswer stopped = new(HoleState.Unknown, [], "It is stopped.", [Shop]);
+        var report = new CveReport("CVE-2099-1001", CveVerdict.Unknown, Day, [stopped], NotAffected: 4) { Summary = "<script>" };
+        await using var pages = DrawnPages.With(ClientWith(report));
+
+        var page = await pages.Draw<CvePage>(new Dictionary<string, object?> { ["Cve"] = "cve 2099-1001" });
+
+        Assert.Contains("It is not known whether you are affected", page, StringComparison.Ordinal);
+        Assert.Contains("It is stopped.", page, StringComparison.Ordinal);
+        Assert.Contains("https://security-tracker.debian.org/tracker/CVE-2099-1001", page, StringComparison.Ordinal);
+        Assert.DoesNotContain(Green, page, StringComparison.Ordinal);
+        Assert.DoesNotContain("<script>", page, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void That_advisories_are_off_is_no_mark_on_a_machine()
+    {
+        var fine = new Facet(FacetState.Fine, FacetCode.Current, "fine");
+        var facets = new Facets(fine, fine, fine);
+        var unknown = facets with { Vulnerabilities = new(FacetState.Unknown, FacetCode.NoData, "advisories are too old") };
+
+        Assert.DoesNotContain("Vulnerabilities", Moods.Shown(facets).Select(named => named.Name));
+        Assert.Contains("Vulnerabilities", Moods.Shown(unknown).Select(named => named.Name));
+    }
+
+    [Fact]
+    public void The_overview_counts_urgent_machines_and_is_not_green_with_one_that_is_not_checked()
+    {
+        var fine = new VerdictCounts(3, 0, 0, 0);
+        var tally = new Domain.Clusters.MachineTally(1, 2, 0, 0, 0, fine, fine, fine);
+
+        Assert.Equal(("Not checked", Mood.Unknown), Of(new(0, 0, 0, 0)));
+        Assert.Equal(("2 with all fixes", Mood.Unknown), Of(new(2, 0, 0, 1)));
+        Assert.Equal(("2 machines need work", Mood.Bad), Of(new(1, 1, 1, 0)));
+
+        (string, Mood) Of(VerdictCounts counts)
+        {
+            var facets = FleetWords.Facets(tally with { Vulnerabilities = counts }, new(3, 0, 0, 0, 0, 0));
+            var facet = facets.Single(named => named.Name is "Vulnerabilities");
+            return (facet.Figure, facet.Mood);
+        }
+    }
+
+    private static SaidClient ClientWith(object answer)
+    {
+        FeedStatus debian = new(FeedName.Debian, Day, 1, [], IsOld: false, Problem: null);
+        var status = new AdvisoryStatus(Download: false, IsOn: true, [debian, debian with { Name = FeedName.Exploited }]);
+        return new(path => new ApiAnswer(200, JsonSerializer.SerializeToUtf8Bytes(path is "/api/advisories" ? status : answer, Json)));
+    }
+
+    private static async Task<string> Draw(FleetHoles answer)
+    {
+        await using var pages = DrawnPages.With(ClientWith(answer));
+        var page = await pages.Draw<VulnerabilitiesPage>();
+        Assert.Empty(pages.Thrown);
+        return WebUtility.HtmlDecode(page);
+    }
+}
