@@ -1,7 +1,7 @@
+using System.Security.Cryptography;
+using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using NannyOrleans.Domain.Guests;
-using NannyOrleans.Domain.Vulnerabilities;
 using NannyOrleans.Protocol.Inventories;
 
 namespace NannyOrleans.Dashboard.Tests.Pictures;
@@ -37,7 +37,7 @@ internal static class StagedAdvisories
     {
         var tracker = new JsonObject();
         var others = Enumerable.Range(0, 12_000).Select(number =>
-            (Source: $"other{number / 10}", Cve: $"CVE-2098-{10_000 + number}", Fixed: (string?)"1.0-1", Urgency: "low", Summary: "Made up."));
+            Holes[0] with { Source = $"other{number / 10}", Cve = $"CVE-2098-{10_000 + number}" });
         foreach (var hole in Holes.Concat(others))
         {
             var release = new JsonObject
@@ -64,35 +64,36 @@ internal static class StagedAdvisories
         await fleet.Send("POST", "/api/advisories/import", tracker.ToJsonString());
     }
 
-    /// <summary>The text of a guest's list: the newest versions, but for its pending updates.</summary>
-    public static string ListOfGuest(StagedGuest guest, OsRelease? os)
-    {
-        var packages = OfDebian(guest.Updates).Select(package => package with { IsHeld = guest.Held.Contains(package.Name) });
-        return PackageListText.Write(SystemOf(os?.VersionId ?? "13"), packages, []);
-    }
+    /// <summary>A guest's list as its check reports it: the newest versions, but for its pending updates.</summary>
+    public static object ListOfGuest(StagedGuest guest, OsRelease? os) =>
+        ListOf(os?.VersionId ?? "13", OfDebian(guest.Updates, guest.Held));
 
     /// <summary>The same of a host, with the kernel that played hosts run.</summary>
-    public static string ListOfHost(StagedUpdate[] updates)
+    public static object ListOfHost(StagedUpdate[] updates)
     {
-        InstalledPackage[] own =
+        string[] own =
         [
-            OfProxmox("pve-manager", "9.2.10"),
-            OfProxmox("proxmox-kernel-6.17", "6.17.4-1"),
-            OfProxmox("proxmox-kernel-6.17.4-1-pve-signed", "6.17.4-1") with { Kernel = "6.17.4-1-pve" },
+            "p\tpve-manager\t9.2.10\tp",
+            "p\tproxmox-kernel-6.17\t6.17.4-1\tp",
+            "p\tproxmox-kernel-6.17.4-1-pve-signed\t6.17.4-1\tp\t\t\t\t6.17.4-1-pve",
         ];
         var fixes = updates.Where(update => update.Name.StartsWith("proxmox-kernel", StringComparison.Ordinal))
-            .Select(update => new NamedFix(update.Name, update.To, "CVE-2099-1009", Severity: null));
-        return PackageListText.Write(SystemOf("13"), [.. OfDebian(updates), .. own], fixes);
+            .Select(update => $"f\t{update.Name}\t{update.To}\t\tCVE-2099-1009");
+        return ListOf("13", [.. OfDebian(updates, held: []), .. own, .. fixes]);
     }
 
-    private static PackageSystem SystemOf(string version) =>
-        new(PlatformFamily.Debian, "debian", version, version is "13" ? "trixie" : "buster", HasAdvisories: false);
-
-    private static InstalledPackage OfProxmox(string name, string version) => new(name, version, name, version, PackageOrigin.Proxmox);
-
-    private static IEnumerable<InstalledPackage> OfDebian(StagedUpdate[] updates) => Newest.Select(package =>
+    private static object ListOf(string release, string[] lines)
     {
-        var version = updates.FirstOrDefault(update => update.Name == package.Name)?.From ?? package.Version;
-        return new InstalledPackage(package.Name, version, package.Source, version, PackageOrigin.Distribution);
-    });
+        var head = $"packages-1\tapt\t0\tdebian\t{release}\t{(release is "13" ? "trixie" : "buster")}";
+        var text = $"{head}\n{string.Join('\n', lines.Order(StringComparer.Ordinal))}\nend\t{lines.Length}\n";
+        return new { id = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text))), text };
+    }
+
+    private static string[] OfDebian(StagedUpdate[] updates, string[] held) =>
+    [
+        .. from package in Newest
+           let version = updates.FirstOrDefault(update => update.Name == package.Name)?.From ?? package.Version
+           let flags = held.Contains(package.Name) ? "dh" : "d"
+           select $"p\t{package.Name}\t{version}\t{flags}\t\t{package.Source}",
+    ];
 }

@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
 using NannyOrleans.Api.Tests.Support;
-using NannyOrleans.Domain.Vulnerabilities;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
@@ -109,7 +108,7 @@ internal sealed class StagedFleet(Caller admin, Uri server) : IAsyncDisposable
             {
                 mode = "dry-run",
                 packages = updates,
-                installed = new { id = PackageListText.IdOf(list), text = list },
+                installed = list,
                 kept_back = none,
                 held = none,
                 removed = none,
