@@ -11,7 +11,8 @@ internal static class ComplianceReasons
     private const int MostNames = 4;
 
     /// <summary>The rules that a machine is known to break.</summary>
-    public static IEnumerable<string> Overdue(RosterMachine machine, IReadOnlyList<Exposure> open, IReadOnlyList<ReportedVulnerability> holes)
+    public static IEnumerable<string> Overdue(
+        RosterMachine machine, IReadOnlyList<Exposure> open, IReadOnlyList<ReportedVulnerability> holes)
     {
         if (machine.HasEnded)
         {

@@ -209,7 +209,7 @@ public sealed record RosterMachine(string Id, string Name, IReadOnlyList<string>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? ApplicationsRemark { get; init; }
 
-    /// <summary>Days that a vulnerability may be open that is known to be exploited and has a fix; null while advisories are off.</summary>
+    /// <summary>Days that an exploited vulnerability with a fix may be open; null while advisories are off.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public int? ExploitedDays { get; init; }
 

@@ -130,10 +130,11 @@ public sealed class HoleRecordTests
     public void Old_data_is_not_checked_a_system_without_a_feed_has_a_remark_and_off_changes_nothing()
     {
         var oldData = With(new(FacetState.Unknown, FacetCode.NoData, "too old", Old));
-        var arch = With(new(FacetState.Unknown, FacetCode.NotCovered, "not covered", "No advisories for Arch."));
+        var arch = With(new(FacetState.Unknown, FacetCode.NotCovered, "not covered", "Arch has no feed."));
         Assert.True(Report(0, oldData).Machines is [{ Status: "unknown", Reason: Old }]);
-        Assert.True(Report(0, arch).Machines is [{ Status: "compliant", Remark: "Its vulnerabilities are not known. No advisories for Arch." }]);
-        Assert.True(Report(0, Web with { ExploitedDays = null }) is { Vulnerabilities: null, Machines: [{ Status: "compliant", Remark: null }] });
+        Assert.True(Report(0, arch).Machines is [{ Status: "compliant", Remark: "Its vulnerabilities are not known. Arch has no feed." }]);
+        var off = Report(0, Web with { ExploitedDays = null });
+        Assert.True(off is { Vulnerabilities: null, Machines: [{ Status: "compliant", Remark: null }] });
         Assert.Contains("not recorded yet", Report(0, Urgent).Machines[0].Reason);
 
         See(0, [Exploited]);
@@ -142,7 +143,7 @@ public sealed class HoleRecordTests
         var roster = new Roster(Cluster, [Web with { ExploitedDays = null }], [], [], []);
         Assert.Same(roster, roster.WithExploitedDays(_ => 3));
 
-        var machines = new Dictionary<string, RosterMachine> { ["a"] = Urgent, ["b"] = oldData with { Name = "db" }, ["c"] = arch with { Name = "arch" } };
+        var machines = new[] { Urgent, oldData with { Name = "db" }, arch with { Name = "arch" } }.ToDictionary(machine => machine.Name);
         Assert.Contains(
             "known to be exploited are open on web.\nVulnerabilities are not checked on db.\nNo advisories cover the system on arch.",
             Digest.Of("1", machines, [], [], [], Some.Noon).Text());
@@ -194,7 +195,12 @@ public sealed class HoleRecordTests
     [InlineData("CVE-2", 1)]
     public void Another_number_is_news_also_in_the_place_of_one_and_the_same_is_not_stored_again(string cve, int changes)
     {
-        var known = new Alert(AlertKind.Exploited, AlertLevel.Error, "key", "text", "/") { Count = 1, Cves = ["CVE-1"], Announced = AlertLevel.Error };
+        var known = new Alert(AlertKind.Exploited, AlertLevel.Error, "key", "text", "/")
+        {
+            Count = 1,
+            Cves = ["CVE-1"],
+            Announced = AlertLevel.Error,
+        };
         var look = new AlertFindings([known with { Cves = [cve] }], _ => false);
         var next = AlertMachine.Step([known], new Dictionary<string, DateTimeOffset>(), look, [], Some.Noon, () => "1");
         Assert.Equal((changes, changes), (next.News.Count, next.Changed.Count));
@@ -208,7 +214,10 @@ public sealed class HoleRecordTests
         hole with { Accepted = new("1", hole.Cve, null, "Not reachable", Day(untilDay), "anna", Some.Noon) };
 
     private static HoleCounts CountsOf(Hole[] holes, string? whyUnknown = null) =>
-        new(holes.Length, 0, 0, 0, 0, [.. holes.Where(hole => hole is { ExploitedSince: not null, Accepted: null })]) { WhyUnknown = whyUnknown };
+        new(holes.Length, 0, 0, 0, 0, [.. holes.Where(hole => hole is { ExploitedSince: not null, Accepted: null })])
+        {
+            WhyUnknown = whyUnknown,
+        };
 
     private static WatchedHoles Watched(string id, HoleCounts? counts) => new(Web with { Id = id }, counts, PlatformFamily.Debian, []);
 
@@ -225,6 +234,7 @@ public sealed class HoleRecordTests
     {
         var open = records.Count(record => !(record.Until <= Day(day)));
         var roster = new Roster(Cluster, [machine ?? Web], [], [], []);
-        return ComplianceReport.Of(new(Day(-1), Day(day), null, null, 100), [roster], [], [], null, new(records, open, records.Length - open));
+        var page = new HoleRecordPage(records, open, records.Length - open);
+        return ComplianceReport.Of(new(Day(-1), Day(day), null, null, 100), [roster], [], [], null, page);
     }
 }

@@ -37,7 +37,7 @@ internal static partial class Stored
             Gathered =
             [
                 new(Whole.CreatedAt, Whole.CreatedAt, [new("load", AlertLevel.Warning, "key", "text", "/") { Cluster = Cluster }]),
-                new(Whole.CreatedAt, Whole.CreatedAt, [new("exploited", AlertLevel.Error, "key", "text", "/") { Cves = ["CVE-2025-1000"] }]),
+                new(Whole.CreatedAt, Whole.CreatedAt, [new("exploited", AlertLevel.Error, "key", "text", "/") { Cves = ["CVE-1"] }]),
             ],
             Outbox = [new("1", AlertLevel.Info, "title", ["line"], "/", [])
             {
