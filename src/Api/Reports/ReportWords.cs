@@ -42,8 +42,12 @@ internal static class ReportWords
             return "Vulnerabilities are not known: advisories were off.";
         }
 
-        return "Open vulnerabilities that have a fix or are exploited, counted on each machine as far as they are known: "
-            + $"{Number(holes.OpenTotal)}.";
+        if (holes.OpenTotal is 0 && report.Machines.Any(judged => judged.Machine.Facets?.Vulnerabilities.NeedsWork is true))
+        {
+            return "Vulnerabilities are open, and are not recorded yet.";
+        }
+
+        return $"Open vulnerabilities with a fix or exploited: {Number(holes.OpenTotal)}, counted on each machine where they are known.";
     }
 
     public static IEnumerable<string> Rules(ComplianceReport report)

@@ -68,7 +68,7 @@ internal sealed class HoleHistory(IDbContextFactory<HistoryDb> databases, Histor
         ClusterId cluster, IReadOnlyCollection<string> machines, IReadOnlyCollection<string> cves) =>
         await Query(
             database => $$"""
-                {{Records}} WHERE "Target" IN {{TextsIn(database, 1)}} AND "Cluster" || '' = {0} AND "IsFinal" = 0
+                {{Records}} WHERE {{OfMachines(database)}} AND "Cluster" || '' = {0} AND "IsFinal" = 0
                 AND ("Until" IS NULL OR "Cve" || '' IN {{TextsIn(database, 2)}})
                 """,
             RecordOf,
@@ -88,13 +88,12 @@ internal sealed class HoleHistory(IDbContextFactory<HistoryDb> databases, Histor
     public Task Finish(ClusterId cluster, IReadOnlyCollection<string> machines, string endedBy, DateTimeOffset now) =>
         writes.Write(async database =>
         {
-            var ofMachines = $$""" "Target" IN {{TextsIn(database, 1)}} AND "Cluster" || '' = {0}""";
             var ending = $$"""
                 UPDATE "holes" SET "IsFinal" = 1, "EndedBy" = COALESCE("EndedBy", {2}),
                 "Until" = COALESCE("Until", CASE WHEN "Since" > {3} THEN "Since" ELSE {3} END)
-                WHERE {{ofMachines}} AND "IsFinal" = 0
+                WHERE {{OfMachines(database)}} AND "Cluster" || '' = {0} AND "IsFinal" = 0
                 """;
-            var forgetting = $$"""DELETE FROM "hole_marks" WHERE "Cluster" = {0} AND "Target" IN {{TextsIn(database, 1)}}""";
+            var forgetting = $$"""DELETE FROM "hole_marks" WHERE "Cluster" = {0} AND {{OfMachines(database)}}""";
             var ids = JsonSerializer.Serialize(machines);
             await database.Execute(FormattableStringFactory.Create(ending, cluster.Value, ids, endedBy, now.ToUnixTimeMilliseconds()));
             await database.Execute(FormattableStringFactory.Create(forgetting, cluster.Value, ids));
@@ -192,6 +191,13 @@ internal sealed class HoleHistory(IDbContextFactory<HistoryDb> databases, Histor
             Until = row.IsDBNull(5) ? null : DateTimeOffset.FromUnixTimeMilliseconds(row.GetInt64(5)),
             EndedBy = row.IsDBNull(6) ? null : row.GetString(6),
         };
+    }
+
+    // Those of the second parameter. For IN, PostgreSQL expects so many rows that it reads the whole table.
+    private static string OfMachines(HistoryDb database)
+    {
+        var machines = TextsIn(database, 1);
+        return database is PostgresHistoryDb ? $"\"Target\" = ANY (ARRAY{machines})" : $"\"Target\" IN {machines}";
     }
 
     // The texts of a JSON array, which is the parameter of this number.
