@@ -58,7 +58,9 @@ internal sealed class ScheduleSection(Draft draft) : Section(draft)
             };
             if (request is not null)
             {
-                fields["options"] = shapes.Read(options, Shapes.Of(request), $"{path}/options");
+                var known = Shapes.Of(request);
+                known[ExploitedFixes.Option] = typeof(bool?);
+                fields["options"] = shapes.Read(options, known, $"{path}/options");
             }
         }
 

@@ -26,7 +26,7 @@ public sealed record ScheduleSpec : IAudited
     /// <summary><c>check</c>, <c>patch-guests</c>, <c>patch-machines</c>, <c>reboot</c> or <c>campaign</c>.</summary>
     public string? Action { get; init; }
 
-    /// <summary>Fields of the call that it makes: of a patch, a reboot or a campaign.</summary>
+    /// <summary>Fields of the call that it makes: of a patch, a reboot or a campaign. Also <c>exploited_only</c>.</summary>
     public Dictionary<string, JsonElement>? Options { get; init; }
 
     /// <summary>Only machines with any of these tags, or in any of the pools, or with any of the names.</summary>

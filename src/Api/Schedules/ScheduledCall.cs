@@ -23,11 +23,17 @@ internal static class ScheduledCall
     {
         IReadOnlyDictionary<string, string[]> wrong = options.Keys.Intersect(OwnFields, StringComparer.OrdinalIgnoreCase)
             .ToDictionary(field => field, string[] (_) => ["The schedule decides this itself. Remove the field."]);
+        var own = options.Where(option => option.Key.Equals(ExploitedFixes.Option, StringComparison.OrdinalIgnoreCase)).ToArray();
+        errors.Check(
+            $"options.{ExploitedFixes.Option}",
+            own.All(option => option.Value.ValueKind is JsonValueKind.True or JsonValueKind.False or JsonValueKind.Null),
+            "It must be true or false.");
         try
         {
             if (wrong.Count is 0 && !errors.ContainsKey("action"))
             {
-                (schedule, wrong) = Read(schedule with { Options = JsonSerializer.Serialize(options) }, sources);
+                var ofCall = options.ExceptBy(own.Select(option => option.Key), option => option.Key).ToDictionary();
+                (schedule, wrong) = Read(schedule with { Options = JsonSerializer.Serialize(ofCall) }, sources);
             }
         }
         catch (JsonException malformed)
@@ -40,7 +46,7 @@ internal static class ScheduledCall
             errors[$"options.{field}"] = problems;
         }
 
-        return schedule;
+        return own.Any(option => option.Value.ValueKind is JsonValueKind.True) ? schedule.WithExploitedOnly() : schedule;
     }
 
     private static (Schedule, IReadOnlyDictionary<string, string[]>) Read(Schedule schedule, UpdateSources sources)

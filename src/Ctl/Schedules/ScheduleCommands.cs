@@ -72,6 +72,7 @@ internal static class ScheduleCommands
         fields.Number("--max-failures", "The most machines that may have failed there; 0 without it.", "N", "follows", "max_failures");
         var sources = fields.List("--source", PatchOptions.SourceHelp, "SOURCE", "options", "sources");
         fields.Flag("--security", "Only security updates.", true, "options", "security_only");
+        fields.Flag("--exploited", "Only fixes of vulnerabilities that are known to be exploited.", true, "options", "exploited_only");
         fields.Flag("--restart-services", "Restart the services that run old code; not on hosts.", true, "options", "restart_services");
         fields.List("--exclude", "A package or pattern to skip; may be repeated.", "PACKAGE", "options", "exclusions");
         fields.Flag("--disable", "Switch it off.", false, "enabled");

@@ -23,7 +23,7 @@ internal sealed class PatchOptions
 
     private readonly Option<string[]> only = new("--only")
     {
-        Description = "Only this package and what it needs; may be repeated. The last check must list it.",
+        Description = "Only this package and what it needs; may be repeated. The last check must list it, or it must have a fix.",
         HelpName = "PACKAGE",
     };
 

@@ -92,6 +92,11 @@ public static class ServerAlerts
             return OfRun("schedule-missed", AlertLevel.Warning, $"did not run: {run.Text}");
         }
 
+        if (run is { Reason: null, Total: 0, Unaffected: > 0 })
+        {
+            return null;
+        }
+
         // A schedule of restarts selects only the machines that need one.
         if (run is { Reason: null, Total: 0 } && schedule.Action is not ScheduleAction.Reboot)
         {

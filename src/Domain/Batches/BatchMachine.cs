@@ -57,7 +57,7 @@ public static class BatchMachine
     /// </summary>
     public static PatchOrder OrderFor(BatchState batch, BatchTarget target, Target found)
     {
-        var order = batch.Order!;
+        var order = batch.Order!.LimitedTo(target.Fixes);
         var isMixed = target.Via is not null || target.Plan is not null;
         var ofTarget = order with
         {

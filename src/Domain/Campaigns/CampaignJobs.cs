@@ -61,6 +61,10 @@ public static class CampaignJobs
             Origin = OperationOrigin.Campaign,
         };
 
+    /// <summary>What a campaign asks of the patch of one node.</summary>
+    public static PatchOrder Patch(CampaignState campaign, NodeName node) =>
+        Patch(campaign).LimitedTo(campaign.Order!.Fixes?.GetValueOrDefault(node));
+
     /// <summary>How work ended, as its operation says; null while it has not.</summary>
     /// <param name="operation">Its operation.</param>
     /// <param name="isOnWayHome">

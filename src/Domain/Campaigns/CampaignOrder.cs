@@ -70,6 +70,10 @@ public sealed record CampaignOrder(PatchMode Mode, string RequestedBy) : PatchOp
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<ScheduledNode>? Scheduled { get; init; }
 
+    /// <summary>The fixes that each node is limited to; null for none. The exclusions then have <c>**</c>, for an older silo.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyDictionary<NodeName, IReadOnlyList<WantedFix>>? Fixes { get; init; }
+
     /// <summary>How long each step may take.</summary>
     public StepLimits Limits { get; init; } = new();
 }

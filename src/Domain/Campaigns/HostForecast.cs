@@ -1,4 +1,5 @@
 using NannyOrleans.Domain.Exceptions;
+using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Updates;
 
 namespace NannyOrleans.Domain.Campaigns;
@@ -22,6 +23,10 @@ public sealed record HostForecast(
     {
         var seen = picture.Find(plan.Node);
         string[] packages = [.. (pending ?? []).Where(update => IsInstalled(order, update)).Select(update => update.Package)];
+        if (order.Fixes?.GetValueOrDefault(plan.Node) is { } fixes)
+        {
+            packages = WantedFixes.PackagesOf(fixes);
+        }
 
         // The host counts by itself each day, so it may know of more than its last check did.
         var areAllKnown = plan.PendingUpdates <= (pending?.Count ?? 0);

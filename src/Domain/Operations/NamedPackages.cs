@@ -26,7 +26,7 @@ public static class NamedPackages
 
     /// <summary>The order with its <see cref="PatchOrder.Packages"/> among its exclusions.</summary>
     /// <param name="order">The order.</param>
-    /// <param name="pending">Those of its packages that the target's last check lists.</param>
+    /// <param name="pending">Those of its packages that the target's last check lists, or that have a fix.</param>
     internal static Outcome<PatchOrder> Narrow(PatchOrder order, IEnumerable<string> pending)
     {
         // A long list is for many machines. It must leave room for this one's holds.

@@ -93,6 +93,10 @@ public sealed record OperationRecord : PatchOptions
     /// <summary>Packages to leave alone: those asked for, and those of the <see cref="Exceptions"/>.</summary>
     public IReadOnlyList<string> Exclusions { get; init; } = [];
 
+    /// <summary>The versions that its named packages must reach to close holes; null when none is known.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<WantedFix>? Fixes { get; init; }
+
     /// <summary>The script, by name and content; null when it is no patch.</summary>
     public ScriptReference? Script { get; init; }
 

@@ -5,7 +5,8 @@ public static class OrderSources
 {
     /// <summary>
     /// The exclusion in stored work that is not for packages. Release 990dc8d knows no sources, and would take it for an update of
-    /// packages. This matches all of them, so that release installs nothing. People's own <c>**</c> is read as <c>*</c>.
+    /// packages. This matches all of them, so that release installs nothing. People's own <c>**</c> is read as <c>*</c>. Work that is
+    /// limited to <see cref="WantedFixes"/> has it for the same reason.
     /// </summary>
     public const string NoPackages = "**";
 
@@ -26,7 +27,7 @@ public static class OrderSources
     /// <summary>The exclusions of a stored order as they were asked for.</summary>
     public static IReadOnlyList<string> AskedExclusions(this PatchOrder order)
     {
-        if (order.SourceNames().Contains(SourceName.Packages))
+        if (order.SourceNames().Contains(SourceName.Packages) && order.Origin is not OperationOrigin.Schedule)
         {
             return order.Exclusions;
         }

@@ -75,6 +75,10 @@ public sealed record PatchOrder : PatchOptions
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? Packages { get; init; }
 
+    /// <summary>The fixes that a schedule wants of <see cref="Packages"/>; null for all that the machine lacks of them.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<WantedFix>? Fixes { get; init; }
+
     /// <summary>
     /// All sources of a batch or schedule that has several, beginning with <see cref="PatchOptions.Source"/>; null for that alone.
     /// </summary>

@@ -2,6 +2,7 @@ using System.Text.Json.Serialization;
 using NannyOrleans.Domain.Agents;
 using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Groups;
+using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Verdicts;
 using NannyOrleans.Protocol.Protections;
@@ -41,6 +42,11 @@ public sealed record MachineOutlook(string Id, string Name, OutlookKind Kind, st
 
         string PendingOf(RunTarget task)
         {
+            if (task.Fixes is { } fixes)
+            {
+                return $"Installs {WantedFixes.Named(fixes)}";
+            }
+
             if (task.Source is null or SourceName.Packages)
             {
                 return Pending(member.Rows[0]);
@@ -62,6 +68,11 @@ public sealed record MachineOutlook(string Id, string Name, OutlookKind Kind, st
         var row = member.Rows[0];
         var isUpdate = schedule.Action is ScheduleAction.PatchGuests or ScheduleAction.PatchMachines;
         var gap = isUpdate ? member.Gap(scopes, schedule.Patch.Protection) : null;
+        if (ExploitedFixes.NeedsNothing(target))
+        {
+            return Says(OutlookKind.Plain, "Needs no such fix now");
+        }
+
         if (!target.IsOpen)
         {
             var reason = target.Reason!;

@@ -24,6 +24,10 @@ public sealed record ComingRun(string Schedule, ScheduleAction Action, DateTimeO
     /// <summary>The number of machines that it would skip.</summary>
     public int Skipped { get; init; }
 
+    /// <summary>With <c>exploited_only</c>: the number of machines that need no fix now. They do not count as skipped.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int Unaffected { get; init; }
+
     /// <summary>The reasons for skipping machines, such as freezes, and a window that is too short.</summary>
     public IReadOnlyList<string> Notes { get; init; } = [];
 
@@ -209,7 +213,8 @@ public sealed class Preview(ScheduleContext context, IReadOnlyList<RunTarget> ta
 
     private ComingRun SumUp(Period window, ActiveFreeze[] freezes)
     {
-        var all = TargetsOf(window).ToArray();
+        var byNeed = TargetsOf(window).ToLookup(ExploitedFixes.NeedsNothing);
+        var all = byNeed[false].ToArray();
         var open = all.Where(target => target.IsOpen).ToArray();
         var skipped = all.Where(target => !target.IsOpen).ToArray();
         var takes = Durations.Forecast(context.Schedule.Action, open, rules, perHost);
@@ -248,6 +253,7 @@ public sealed class Preview(ScheduleContext context, IReadOnlyList<RunTarget> ta
             Names = [.. machines[true].Take(10).Select(target => target.Name)],
             Minutes = (int)Math.Ceiling(takes.TotalMinutes),
             Skipped = machines[false].Count(),
+            Unaffected = byNeed[true].Count(),
             Notes = [.. notes],
             Freeze = FreezeOf(window, freezes, all),
         };

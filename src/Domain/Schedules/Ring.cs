@@ -126,7 +126,10 @@ public sealed record RingResult(DateTimeOffset At, IReadOnlyList<string> Failed,
         var failed = run.Targets.Where(target => HasFailed(target) || IsInDoubt(target));
         var versions = installed.SelectMany(ofTarget => ofTarget).Distinct().Take(MostKept);
         var trial = new RingResult(run.EndedAt!.Value, [.. failed.Select(target => target.Id).Distinct()], [.. versions]);
-        if (trial.Installed is [] && (!IsOne(run) || failedBefore.SetEquals(trial.Failed)))
+
+        // A machine that has failed is no target any more once it has its fix.
+        var hasLooked = IsOne(run) || run is { Unaffected: > 0, Reason: null };
+        if (trial.Installed is [] && (!hasLooked || failedBefore.SetEquals(trial.Failed)))
         {
             return trials;
         }

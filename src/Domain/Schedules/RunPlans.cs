@@ -111,7 +111,7 @@ public static class RunPlans
                 return planned;
             }
 
-            return planned with { Status = TargetStatus.Succeeded };
+            return ExploitedFixes.After(planned with { Status = TargetStatus.Succeeded }, check);
         }
     }
 

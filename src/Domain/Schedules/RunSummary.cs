@@ -27,9 +27,14 @@ public sealed record RunSummary(JobId Id, RunStatus Status, DateTimeOffset Start
 
     /// <summary>
     /// The number of those that were skipped on purpose: for a freeze or pause, since a ring has tested none of their updates,
-    /// since only a rolling update restarts a host, or since their applications may not be updated.
+    /// since only a rolling update restarts a host, or since their applications may not be updated. With <c>exploited_only</c> also those
+    /// whose vulnerabilities are not known, as long as those of others are.
     /// </summary>
     public int Postponed { get; init; }
+
+    /// <summary>With <c>exploited_only</c>: the number of machines that needed no fix. They are not in the total.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int Unaffected { get; init; }
 
     /// <summary>The reason why it did nothing; null otherwise.</summary>
     public Refusal? Reason { get; init; }
@@ -56,6 +61,7 @@ public sealed record RunSummary(JobId Id, RunStatus Status, DateTimeOffset Start
     {
         var machines = RunMachines.Of(run.Targets);
         var counts = machines.CountBy(machine => machine.Status).ToDictionary();
+        var unknown = machines.Count(machine => machine.Reason?.Code is ExploitedFixes.Unknown);
         string[]? askedFor = null;
         if (run.Status is RunStatus.AwaitingApproval)
         {
@@ -69,7 +75,8 @@ public sealed record RunSummary(JobId Id, RunStatus Status, DateTimeOffset Start
             Succeeded = counts.GetValueOrDefault(TargetStatus.Succeeded),
             Failed = counts.GetValueOrDefault(TargetStatus.Failed),
             Skipped = counts.GetValueOrDefault(TargetStatus.Skipped),
-            Postponed = machines.Count(RunMachines.IsOnPurpose),
+            Postponed = machines.Count(RunMachines.IsOnPurpose) + (run.Unaffected > 0 ? unknown : 0),
+            Unaffected = run.Unaffected,
             Reason = run.Reason,
             Cause = CauseOf(run, machines),
             AnsweredBy = run.AnsweredBy,
@@ -87,6 +94,16 @@ public sealed record RunSummary(JobId Id, RunStatus Status, DateTimeOffset Start
             if (run.Reason is { } reason)
             {
                 return reason.Message;
+            }
+
+            if (machines is [] && run.Unaffected > 0)
+            {
+                return "no machine needs a fix for an exploited vulnerability";
+            }
+
+            if (unknown > 0)
+            {
+                return $"{Counted(machines)} (the vulnerabilities of {unknown} are not known)";
             }
 
             var sources = run.Targets.Where(target => target.Source is not null).ToLookup(target => target.Source!);
@@ -128,6 +145,6 @@ public sealed record RunSummary(JobId Id, RunStatus Status, DateTimeOffset Start
         }
 
         var reasons = machines.Where(machine => !RunMachines.IsOnPurpose(machine)).Select(machine => machine.Reason).OfType<Refusal>();
-        return reasons.GroupBy(reason => reason.Code).MaxBy(alike => alike.Count())?.First();
+        return reasons.GroupBy(reason => reason.Code).MaxBy(alike => (alike.Key is not ExploitedFixes.Unknown, alike.Count()))?.First();
     }
 }

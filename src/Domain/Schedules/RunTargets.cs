@@ -33,6 +33,7 @@ public static class RunTargets
     {
         var filter = FilterOf(schedule);
         var groupsByCluster = GroupsByCluster(fleet);
+        var isExploitedOnly = schedule.IsExploitedOnly;
         var targets = new List<RunTarget>();
         var unreadHosts = new List<RunTarget>();
         foreach (var member in fleet.Where(member => member.IsIn(schedule.Clusters)))
@@ -44,7 +45,8 @@ public static class RunTargets
             {
                 var groups = schedule.Action is ScheduleAction.Campaign ? groupsByCluster[member.Home] : member.Groups;
                 var present = sources.Where(source => source.IsOn(member.Target));
-                targets.AddRange(present.Select(source => TargetOf(schedule, source, member, durations) with { Groups = groups }));
+                var tasks = present.Select(source => TargetOf(schedule, source, member, durations) with { Groups = groups });
+                targets.AddRange(isExploitedOnly ? WithFixes(tasks, schedule, member) : tasks);
             }
 
             if (schedule.Action is ScheduleAction.PatchGuests && member.Target is { IsHost: true, Node.Guests: null })
@@ -73,6 +75,11 @@ public static class RunTargets
         var minutes = Math.Ceiling(target.Takes.LongSeconds / 60d);
         return target.Skip(active?.Reason ?? new(JobCode.TooLate, $"It may take {minutes} min. Less time is left in the window."));
     }
+
+    // A cluster's rolling update is refused when none of its hosts is among the schedule's own.
+    private static IEnumerable<RunTarget> WithFixes(IEnumerable<RunTarget> tasks, Schedule schedule, FleetMember member) => tasks
+        .Where(task => schedule.Campaign?.Nodes?.Contains(task.Via.Node) is not false)
+        .Select(task => ExploitedFixes.Choose(task, schedule, member));
 
     // Null for a schedule without one. One that does not parse selects nothing.
     private static Func<AgentRow, bool>? FilterOf(Schedule schedule)

@@ -39,7 +39,7 @@ public static class RunWork
             plans = hosts.ToDictionary(host => host.Via.Node, host => host.Plan!.Value);
         }
 
-        return order with
+        var scheduled = order with
         {
             ApprovedBy = run.AnsweredBy,
             Nodes = order.Nodes?.Where(nodes.Contains).ToArray(),
@@ -47,6 +47,7 @@ public static class RunWork
             Scheduled = [.. hosts.Select(host => new ScheduledNode(host.Via.Node, host.StartBy!.Value, host.IsFirst))],
             Plans = plans,
         };
+        return ExploitedFixes.Limit(scheduled, hosts);
     }
 
     /// <summary>Shows how far the targets of a running batch are.</summary>
@@ -153,6 +154,7 @@ public static class RunWork
             StartBy = target.StartBy,
             Plan = target.Plan,
             Pins = target.Pins,
+            Fixes = target.Fixes,
         };
         return inBatch.For(target.Source);
     }

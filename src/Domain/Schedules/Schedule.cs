@@ -1,3 +1,5 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Domain.Groups;
@@ -76,7 +78,40 @@ public sealed record Schedule
     [JsonIgnore]
     public bool NeedsPlan => Patch.Mode is PatchMode.Apply && (ApprovalLead is not null || Follows is not null);
 
+    /// <summary>
+    /// True when it installs only the fixes of exploited holes. This is read from <see cref="Options"/>, which an older silo keeps when it
+    /// stores the schedule. Its orders exclude every package, so that silo installs nothing.
+    /// </summary>
+    [JsonIgnore]
+    public bool IsExploitedOnly
+    {
+        get
+        {
+            if (!Options.Contains(ExploitedFixes.Option, StringComparison.Ordinal))
+            {
+                return false;
+            }
+
+            using var options = JsonDocument.Parse(Options);
+            return options.RootElement.TryGetProperty(ExploitedFixes.Option, out var value) && value.ValueKind is JsonValueKind.True;
+        }
+    }
+
     internal TimeZoneInfo Zone => Zones.FindStored(TimeZone) ?? TimeZoneInfo.FindSystemTimeZoneById(TimeZone);
+
+    /// <summary>The schedule with <see cref="IsExploitedOnly"/>.</summary>
+    public Schedule WithExploitedOnly()
+    {
+        var options = JsonNode.Parse(Options)!.AsObject();
+        options[ExploitedFixes.Option] = true;
+        string[] exclusions = [.. Patch.Exclusions.Union([OrderSources.NoPackages])];
+        return this with
+        {
+            Options = options.ToJsonString(),
+            Patch = Patch with { Exclusions = exclusions },
+            Campaign = Campaign is null ? null : Campaign with { Exclusions = exclusions },
+        };
+    }
 
     /// <summary>Lists the windows that open after an instant.</summary>
     public IEnumerable<Period> WindowsAfter(DateTimeOffset instant)

@@ -60,6 +60,16 @@ public static class ScheduleChecks
             yield return ("follows.schedule", $"Its source is {tested}, so it tests nothing of {untested}. Add that source to it first.");
         }
 
+        if (!schedule.IsExploitedOnly && schedule.Follows is { } followed && book.Find(followed.Schedule) is { IsExploitedOnly: true })
+        {
+            yield return ("follows.schedule", "It installs only fixes of exploited vulnerabilities, so it tests no other update.");
+        }
+
+        if (schedule.IsExploitedOnly && FaultOfExploitedOnly(schedule) is { } cure)
+        {
+            yield return ($"options.{ExploitedFixes.Option}", cure);
+        }
+
         if (schedule.Campaign is { } order && FaultOfNodes(order, clusters) is { } fault)
         {
             yield return fault;
@@ -107,6 +117,11 @@ public static class ScheduleChecks
                 + "Raise window_minutes, or lower limits.reboot_seconds.";
         }
 
+        if (order.Reboot is RebootPolicy.Never && schedule.IsExploitedOnly)
+        {
+            yield return "No host is restarted, so the fix of a kernel has no effect until you restart its host.";
+        }
+
         if (order is { Reboot: RebootPolicy.Never, ApproveReboots: true })
         {
             yield return "No host is restarted, so approve_reboots has no effect.";
@@ -128,7 +143,8 @@ public static class ScheduleChecks
     /// <param name="subject">What the sentence begins with.</param>
     public static string? Idle(ComingRun run, string subject) => run switch
     {
-        { Targets: > 0 } => null,
+        { Targets: > 0 } or { Skipped: 0, Unaffected: > 0 } => null,
+        { Unaffected: > 0 } => $"{subject} installs nothing. {string.Join(' ', run.Notes)}",
         { Skipped: 0 } => $"{subject} selects no machine.",
         _ => $"{subject} skips every machine. {string.Join(' ', run.Notes)}",
     };
@@ -145,6 +161,17 @@ public static class ScheduleChecks
         return freeze.Schedules.Select(book.Find).All(schedule => schedule is { Clusters.Count: > 0 }
             && !schedule.Clusters.Any(cluster => cluster.IsMachine || freeze.Clusters.Contains(cluster)));
     }
+
+    private static string? FaultOfExploitedOnly(Schedule schedule) => schedule switch
+    {
+        { Action: ScheduleAction.Check or ScheduleAction.Reboot } => "It is for a schedule that installs updates. Remove this option.",
+        { Patch.SecurityOnly: true } => "It can't be combined with security_only. Remove one of them.",
+        { Patch.Packages: not null } => "It chooses the packages of each machine itself. Remove the option packages.",
+        { Campaign.Guests: not GuestsFirst.None } => "In a rolling update it is for hosts alone. Give the guests a schedule of their own.",
+        _ when schedule.Patch.SourceNames() is not [SourceName.Packages] =>
+            "Vulnerabilities are known of packages alone. Give images and applications a schedule of their own.",
+        _ => null,
+    };
 
     private static (string Field, string Cure)? FaultOfNodes(CampaignOrder order, IReadOnlyList<ClusterNodes> clusters)
     {

@@ -99,7 +99,8 @@ public static class ScheduleMachine
     /// <summary>Gives a starting run its targets, those first that the last run left out.</summary>
     public static ScheduleState Select(ScheduleState state, IReadOnlyList<RunTarget> targets, ScheduleContext context, Func<JobId> next)
     {
-        var run = state.Run!;
+        var run = state.Run! with { Unaffected = targets.Count(ExploitedFixes.NeedsNothing) };
+        targets = [.. targets.Where(target => !ExploitedFixes.NeedsNothing(target))];
         if (targets.Count > BatchState.MaxTargets)
         {
             var size = run.Schedule.Patch.Sources is null ? $"selects {targets.Count} machines" : $"has {targets.Count} tasks";
@@ -146,7 +147,7 @@ public static class ScheduleMachine
     /// <summary>Ends a run. With a reason, its open targets are skipped for that reason.</summary>
     public static ScheduleState End(ScheduleState state, ScheduleRun run, IReadOnlyList<OperationRecord> operations, DateTimeOffset now)
     {
-        var ended = run.WithOpen(target => target.Skip(run.Reason)) with
+        var ended = ExploitedFixes.After(run, operations).WithOpen(target => target.Skip(run.Reason)) with
         {
             Status = run.Reason is null ? RunStatus.Completed : RunStatus.Skipped,
             EndedAt = now,

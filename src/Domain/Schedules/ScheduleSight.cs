@@ -12,7 +12,10 @@ public static class ScheduleSight
 {
     // Other options can name hosts, storages, packages or scripts of any cluster.
     private static readonly string[] ShownOptions =
-        ["source", "sources", "security_only", .. PatchOptions.Switches.Select(option => option.Field), "reboot", "drain"];
+    [
+        "source", "sources", "security_only", ExploitedFixes.Option, .. PatchOptions.Switches.Select(option => option.Field), "reboot",
+        "drain",
+    ];
 
     /// <summary>Lists the clusters, and the machines outside Proxmox VE, in which a schedule selects something.</summary>
     /// <param name="schedule">The schedule.</param>
@@ -73,7 +76,13 @@ public static class ScheduleSight
             reason = seen.Select(target => target.Reason).FirstOrDefault(own => own?.Code is "frozen");
         }
 
-        return run with { Targets = seen, Reason = reason };
+        // The machines that needed no fix were counted in all clusters.
+        if (run is { Unaffected: > 0, Targets: [] })
+        {
+            return null;
+        }
+
+        return run with { Targets = seen, Reason = reason, Unaffected = 0 };
     }
 
     /// <summary>A reason without the names and numbers that can be those of other clusters.</summary>

@@ -50,6 +50,10 @@ public sealed record ScheduleRun(JobId Id, Schedule Schedule, Period Window, Dat
     /// <summary>Its targets in the order of their start.</summary>
     public IReadOnlyList<RunTarget> Targets { get; init; } = [];
 
+    /// <summary>The number of machines that are no targets, since they are known to need no fix of an exploited hole.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int Unaffected { get; init; }
+
     /// <summary>The batch of its dry runs, then of its work; null for none.</summary>
     public JobId? Batch { get; init; }
 
@@ -144,6 +148,10 @@ public sealed record RunTarget(string Id, string Name, NodeKey Via)
     /// <summary>The limits that the ring sets; null for none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public Pins? Pins { get; init; }
+
+    /// <summary>The fixes of exploited holes that it is limited to; null in other schedules.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<WantedFix>? Fixes { get; init; }
 
     /// <summary>True until it has succeeded, failed or was skipped.</summary>
     [JsonIgnore]

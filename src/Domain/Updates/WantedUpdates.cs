@@ -15,14 +15,17 @@ public static class WantedUpdates
         this PatchOrder order, string name, IReadOnlyList<PendingUpdate> pending, ScriptReference script)
     {
         var isWanted = pending.ToLookup(one => order.Packages!.Contains(one.Package));
-        if (!isWanted[true].Any())
+
+        // An advisory may be newer than the last check. Our script looks at the repositories itself.
+        var fixes = script.Signer is ScriptSigner.Catalogue ? WantedFixes.PackagesOf(order.Fixes ?? []) : [];
+        if (!isWanted[true].Any() && fixes is [])
         {
             return new Refusal("not-pending", $"The last check of {name} lists none of these packages. Check it for updates first.");
         }
 
         if (script.Signer is ScriptSigner.Catalogue)
         {
-            return NamedPackages.Narrow(order, isWanted[true].Select(one => one.Package));
+            return NamedPackages.Narrow(order, isWanted[true].Select(one => one.Package).Union(fixes));
         }
 
         // A package that is not installed comes only with an update that needs it.

@@ -23,6 +23,10 @@ public sealed record Hole(string Cve, string Source, IReadOnlyList<string> Packa
     /// <summary>True when it is in the kernel that runs. Its fix comes with another package, and needs a restart.</summary>
     public bool InKernel { get; init; }
 
+    /// <summary>True when its packages are Proxmox's own.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsOfProxmox { get; init; }
+
     /// <summary>The decision to live with it; null without one.</summary>
     public AcceptedRisk? Accepted { get; init; }
 }

@@ -98,7 +98,7 @@ internal sealed class CampaignWorkers(ClusterId cluster, IGrainFactory grains, P
             return; // its conditions will say what is wrong with it
         }
 
-        var order = CampaignJobs.Patch(campaign);
+        var order = CampaignJobs.Patch(campaign, work.Via);
         if (campaign.Order!.Plans?.GetValueOrDefault(work.Via) is { } id && id != default)
         {
             var pinned = order.HeldTo(id, await grains.GetGrain<IOperationGrain>(id.Value).Get(), target.Id);

@@ -131,6 +131,11 @@ internal sealed class GlanceRows(TimeZoneInfo zone)
 
         var partlyFrozen = run.Freeze is { } freeze ? $". {freeze.Text}" : null;
         var machines = Show.Count(run.Targets, run.Action is ScheduleAction.Campaign ? "host" : "machine");
+        if (run is { Targets: 0, Unaffected: > 0 })
+        {
+            machines = $"{Show.Number(run.Unaffected)} with nothing to fix now";
+        }
+
         var skipped = run.Skipped is 0 ? null : $", {Show.Number(run.Skipped)} skipped";
         return Coming(run.Start, $"{NameOf(schedule)}: {machines}{skipped}{partlyFrozen}", page);
     }

@@ -92,6 +92,11 @@ internal static class ScheduleWords
             yield return "security updates only";
         }
 
+        if (IsOn(ExploitedFixes.Option))
+        {
+            yield return "fixes of exploited vulnerabilities only";
+        }
+
         if (IsOn("restart_services"))
         {
             yield return "restarts services";
@@ -126,6 +131,11 @@ internal static class ScheduleWords
         var size = run.Targets is 0
             ? $"no {noun}s"
             : $"{Show.Count(run.Targets, noun)}, about {Show.Number(Math.Max(1, run.Minutes))} min";
+        if (run is { Targets: 0, Unaffected: > 0 })
+        {
+            size = $"{Show.Count(run.Unaffected, noun)} with nothing to fix now";
+        }
+
         return run.Skipped is 0 ? size : $"{size}, {Show.Number(run.Skipped)} skipped";
     }
 
