@@ -28,6 +28,7 @@ public static class PatchEntries
                 Mode = order.ServicesOnly ? null : order.Mode,
                 Reason = order.Reason,
                 Exclusions = order.Exclusions,
+                Fixes = order.Fixes,
                 Script = script,
                 Plan = order.Plan?.Operation,
                 Applications = ApplicationRun.Following(order.Plan),

@@ -106,7 +106,7 @@ public sealed partial record FailureAdvice(string Cause, string Cure, FailureHel
             "Release the hold, or skip the updates that need these packages."),
         ["packages-failed"] = new("still lacks some of the updates", "The error details say which updates failed.", FailureHelp.CheckAgain),
         ["security-left-open"] = new("still lacks security updates that can't be installed",
-            "The other updates are installed. Find out what blocks these, or install all updates.", FailureHelp.CheckAgain),
+            "The other updates are installed. Read the error details, find out what blocks these, or install all updates.", FailureHelp.CheckAgain),
         ["service-failed"] = new("has a service that did not start again",
             "Find the cause on the machine: journalctl -u NAME. Often its configuration was changed while it ran.", FailureHelp.CheckAgain),
         ["sandbox"] = new("is a container in which pacman's sandbox does not work", "Put DisableSandbox into its /etc/pacman.conf."),

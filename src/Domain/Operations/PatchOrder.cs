@@ -75,7 +75,7 @@ public sealed record PatchOrder : PatchOptions
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? Packages { get; init; }
 
-    /// <summary>The fixes that a schedule wants of <see cref="Packages"/>; null for all that the machine lacks of them.</summary>
+    /// <summary>The fixes that its named packages must reach. Only a schedule's are set before the machine is looked at.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<WantedFix>? Fixes { get; init; }
 

@@ -70,7 +70,7 @@ public sealed record MachineOutlook(string Id, string Name, OutlookKind Kind, st
         var gap = isUpdate ? member.Gap(scopes, schedule.Patch.Protection) : null;
         if (ExploitedFixes.NeedsNothing(target))
         {
-            return Says(OutlookKind.Plain, "Needs no such fix now");
+            return Says(OutlookKind.Plain, $"Nothing to install now: {target.Reason!.Message.TrimEnd('.')}");
         }
 
         if (!target.IsOpen)

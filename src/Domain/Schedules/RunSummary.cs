@@ -98,7 +98,7 @@ public sealed record RunSummary(JobId Id, RunStatus Status, DateTimeOffset Start
 
             if (machines is [] && run.Unaffected > 0)
             {
-                return "no machine needs a fix for an exploited vulnerability";
+                return "no exploited vulnerability with a fix was found";
             }
 
             if (unknown > 0)

@@ -77,12 +77,13 @@ public static class ScheduleSight
         }
 
         // The machines that needed no fix were counted in all clusters.
-        if (run is { Unaffected: > 0, Targets: [] })
+        var seesAll = run.Schedule.Clusters.Count > 0 && run.Schedule.Clusters.All(sight.Sees);
+        if (!seesAll && run is { Unaffected: > 0, Targets: [] })
         {
             return null;
         }
 
-        return run with { Targets = seen, Reason = reason, Unaffected = 0 };
+        return run with { Targets = seen, Reason = reason, Unaffected = seesAll ? run.Unaffected : 0 };
     }
 
     /// <summary>A reason without the names and numbers that can be those of other clusters.</summary>

@@ -25,9 +25,9 @@ public static class FixInstalls
     public static WantedFix[] Of(IEnumerable<Hole> holes, PlatformFamily family)
     {
         var withFix = holes.Where(hole => hole is { Fixed: not null, Packages.Count: > 0 });
-        return [.. withFix.GroupBy(hole => (hole.Source, hole.InKernel, string.Join(' ', hole.Packages))).Select(alike => FixOf([.. alike]))];
+        return [.. withFix.GroupBy(hole => (hole.Source, hole.InKernel, string.Join(' ', hole.Packages))).Select(FixOf)];
 
-        WantedFix FixOf(Hole[] alike)
+        WantedFix FixOf(IEnumerable<Hole> alike)
         {
             var newestFirst = alike.OrderByDescending(hole => hole.Fixed!, VersionOrder.Of(family)).ToArray();
             var newest = newestFirst[0];
@@ -101,7 +101,8 @@ public static class FixInstalls
         }
 
         var why = WhyOpen(notOffered, keptBack, found);
-        found = found with { SecurityLeftOpen = [.. (found.SecurityLeftOpen ?? []).Union(WantedFixes.PackagesOf([.. notOffered, .. keptBack]))] };
+        var open = WantedFixes.PackagesOf([.. notOffered, .. keptBack]);
+        found = found with { SecurityLeftOpen = [.. (found.SecurityLeftOpen ?? []).Union(open)] };
         if (ended.Mode is PatchMode.DryRun)
         {
             return ended with { Findings = found with { Warnings = [.. found.Warnings, why] } };
@@ -137,26 +138,25 @@ public static class FixInstalls
             return FixEnd.Reached;
         }
 
+        // A preference of apt that hides a fix is nobody's decision about this package.
         var held = found.Held.Where(package => lacking.Contains(package.Name)).ToArray();
-        if (held.Any(package => package.Reason is "preference") || found.KeptBack.Intersect(lacking).Any())
+        if (held.Any(package => package.Reason is not "preference"))
         {
-            // A package that needs a held one of the same fix is kept back because of that hold.
-            return held.Any(package => package.Reason is not "preference") ? FixEnd.Held : FixEnd.KeptBack;
+            return FixEnd.Held;
         }
 
-        return held.Length > 0 ? FixEnd.Held : FixEnd.NotOffered;
+        return held.Length > 0 || found.KeptBack.Intersect(lacking).Any() ? FixEnd.KeptBack : FixEnd.NotOffered;
     }
 
     // The packages that are below the fix; of a check, those that its plan leaves below it.
     private static string[] Lacking(WantedFix fix, OperationRecord ended, PackageList? installed)
     {
         var order = VersionOrder.Of(ended.Family ?? PlatformFamily.Debian);
-        var changed = ended.Findings!.Packages.Where(change => fix.Packages.Contains(change.Name)).ToLookup(change => change.Name);
-        var planned = ended.Mode is PatchMode.DryRun ? changed : null;
+        var changes = ended.Findings!.Packages.Where(change => fix.Packages.Contains(change.Name)).ToArray();
+        var planned = changes.Where(_ => ended.Mode is PatchMode.DryRun).ToLookup(change => change.Name);
         if (installed is null)
         {
-            var isKernelChanged = fix.InKernel && changed.Count > 0;
-            return [.. fix.Packages.Where(name => !isKernelChanged && !changed.Contains(name))];
+            return fix.InKernel && changes.Length > 0 ? [] : [.. fix.Packages.Except(changes.Select(change => change.Name))];
         }
 
         var named = installed.Packages.Where(package => fix.Packages.Contains(package.Name)).ToArray();
@@ -165,23 +165,28 @@ public static class FixInstalls
             // The old image stays installed. A signed one has a source version of another form.
             var sources = named.Select(package => package.Source).ToHashSet();
             var images = installed.Packages.Where(package => package.Kernel is not null && sources.Contains(package.Source));
-            var versions = images.Select(image => image.Version).Concat((planned ?? []).SelectMany(changes => changes).Select(change => change.To));
-            return versions.Any(IsFixed) ? [] : [.. fix.Packages];
+            var coming = planned.SelectMany(ofPackage => ofPackage).Select(change => change.To);
+            return images.Select(image => image.Version).Concat(coming).Any(IsFixed) ? [] : [.. fix.Packages];
         }
 
-        return [.. named.Where(package => !IsFixed(VersionOf(package)) && !IsPlanned(package)).Select(package => package.Name).Distinct()];
+        return [.. named.Where(IsLacking).Select(package => package.Name).Distinct()];
 
         bool IsFixed(string version) => order.Compare(version, fix.Fixed) >= 0;
 
-        // Feeds name versions of source packages. Repositories and changelogs name those of the packages themselves.
-        string VersionOf(InstalledPackage package)
+        bool IsLacking(InstalledPackage package)
         {
+            string[] coming = [.. planned[package.Name].Select(change => change.To)];
             var hasFeed = package.Origin is PackageOrigin.Distribution && ended.Family is PlatformFamily.Debian or PlatformFamily.Alpine;
-            return hasFeed ? package.SourceVersion : package.Version;
-        }
+            if (!hasFeed)
+            {
+                // Repositories and changelogs name the version of one package. Others of its source may be numbered in another way.
+                var isNamed = installed.Fixes.Any(known => known.Package == package.Name && known.Version == fix.Fixed);
+                return isNamed && !coming.Append(package.Version).Any(IsFixed);
+            }
 
-        // A plan has no source versions. Where a package is numbered in another way, only its installation tells.
-        bool IsPlanned(InstalledPackage package) =>
-            planned?[package.Name].Any(change => IsFixed(change.To) || package.Version != VersionOf(package)) is true;
+            // A plan has no source versions. Where a package is numbered in another way, only its installation tells.
+            var isComing = package.Version == package.SourceVersion ? coming.Any(IsFixed) : coming.Length > 0;
+            return !isComing && !IsFixed(package.SourceVersion);
+        }
     }
 }

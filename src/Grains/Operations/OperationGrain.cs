@@ -1,6 +1,8 @@
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Operations;
+using NannyOrleans.Domain.Vulnerabilities;
+using NannyOrleans.Grains.Advisories;
 using NannyOrleans.Grains.Changes;
 using NannyOrleans.Grains.History;
 using NannyOrleans.Grains.Telemetry;
@@ -13,6 +15,7 @@ namespace NannyOrleans.Grains.Operations;
 internal sealed class OperationGrain(
     IGrainStorage storage,
     IOperationHistory history,
+    IPackageLists lists,
     Instruments instruments,
     Announcer changes,
     TimeProvider clock) : Grain, IOperationGrain
@@ -66,6 +69,11 @@ internal sealed class OperationGrain(
         }
 
         var next = OperationMachine.Report(operation, report, clock.GetUtcNow());
+        if (!operation.Status.IsFinal() && FixInstalls.IsToJudge(next))
+        {
+            next = FixInstalls.Judge(next, await ReadList(next.Findings!.InstalledList));
+        }
+
         if (!ReferenceEquals(next, operation))
         {
             await Store(next, () => operation.Status.IsFinal() ? history.Amend(next, Reporter.Actor)
@@ -143,6 +151,17 @@ internal sealed class OperationGrain(
         }
 
         return null;
+    }
+
+    private async Task<PackageList?> ReadList(string? id)
+    {
+        if (id is null)
+        {
+            return null;
+        }
+
+        var texts = await lists.Read([id]);
+        return texts.TryGetValue(id, out var text) ? PackageListText.Read(text) : null;
     }
 
     private static TaskCompletionSource NewNews() => new(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -9,6 +9,7 @@ using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Sources;
 using NannyOrleans.Domain.Targets;
 using NannyOrleans.Domain.Updates;
+using NannyOrleans.Domain.Vulnerabilities;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Forges;
 using NannyOrleans.Grains.Groups;
@@ -81,6 +82,8 @@ public static class OperationStart
             return script.Refusal;
         }
 
+        var isScheduledFix = order is { Fixes: not null, Origin: OperationOrigin.Schedule };
+        order = order with { Fixes = order.Fixes ?? await grains.FixesOf(order, target, route.Value.Family) };
         if (order.Packages is not null)
         {
             var pending = await grains.GetGrain<IUpdatesGrain>(0).List(new(0, int.MaxValue) { AgentId = target.Id, Source = order.Source });
@@ -126,6 +129,11 @@ public static class OperationStart
         }
 
         var ready = await grains.AddRules(entry with { Asked = new(order.Exclusions, order.Protection) }, target, rules);
+
+        if (isScheduledFix && !ready.IsRefused && FixInstalls.RefusedByHolds(ready.Value.Operation) is { } held)
+        {
+            return held;
+        }
 
         // Who has required a snapshot of a hidden VM must not get an update without one.
         var isIgnored = order.Protection is null && asked?.IsRequired() is true;
@@ -195,6 +203,21 @@ public static class OperationStart
     /// <summary>The node that carries an operation out.</summary>
     public static INodeGrain NodeOf(this IGrainFactory grains, OperationRecord operation) =>
         grains.GetGrain<INodeGrain>(new NodeKey(operation.Cluster, operation.Node).ToString());
+
+    // Of the packages that it names, or that its plan has named. Null for none.
+    private static async Task<WantedFix[]?> FixesOf(this IGrainFactory grains, PatchOrder order, Target target, PlatformFamily family)
+    {
+        var names = order.Packages ?? NamedPackages.In(order.Exclusions);
+        var standing = target.Guest is null ? target.Node.Standing : target.Guest.Standing;
+        if (order.Source is not SourceName.Packages || names is null || standing?.Holes is null or { Fixable: 0, Accepted: 0 })
+        {
+            return null;
+        }
+
+        var machines = new[] { target }.ToLookup(machine => machine.Cluster, machine => machine.Id);
+        var lists = await grains.ListHoles(machines, withoutFix: false);
+        return FixInstalls.OfNamed(lists.SelectMany(list => list.Holes), names, family) is [_, ..] fixes ? fixes : null;
+    }
 
     // Its permission may have been taken back, and one that can't be read is none.
     private static async Task<Outcome<OutboxEntry>?> ReadRulesOfVm(this IGrainFactory grains, PatchSettings settings, OutboxEntry waited)

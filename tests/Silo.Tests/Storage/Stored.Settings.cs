@@ -131,6 +131,7 @@ internal static partial class Stored
                 IsExtra = true,
                 Batch = Running.Id,
                 Round = 2,
+                Unaffected = 3,
                 StartedAt = Noon,
                 AnsweredBy = "admin",
                 Targets =
@@ -140,6 +141,7 @@ internal static partial class Stored
                         Vmid = new(100), Around = Cluster, System = "debian 13", CanPin = true, Groups = ["db"], Takes = new(60, 90),
                         IsFirst = true, Status = TargetStatus.Skipped, Reason = new("frozen", "Frozen."), Work = Running.Id,
                         StartBy = Noon, Plan = Running.Id, Packages = 2, Pins = new(["mc=1"], ["nginx"]), Source = "compose",
+                        Fixes = [Fix],
                     },
                 ],
             },
@@ -180,6 +182,8 @@ internal static partial class Stored
             ],
         },
     };
+
+    private static WantedFix Fix => new("linux", ["linux-image-amd64"], "6.12.48-1", ["CVE-2025-1000"]) { InKernel = true, WasHeld = true };
 
     private static Ticket Turn => new(Running.Id, "web", ["db"]) { IsStarted = true, IsUnordered = true, StartBy = Noon };
 

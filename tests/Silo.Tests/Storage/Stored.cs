@@ -167,6 +167,7 @@ internal static partial class Stored
         Campaign = JobId.Parse("01M83HW1FS84TGPXTCYJ45S8GH"),
         Reason = "A new kernel.",
         Forced = true,
+        Fixes = [Fix],
         LeftNodes = [NodeName.Parse("pve3")],
         WaitingFor = "The container is locked (backup).",
         CancelRequested = true,
@@ -344,7 +345,7 @@ internal static partial class Stored
                     null)
                 {
                     Groups = ["db"], Machine = "web", Via = new(Cluster, Node), StartBy = Noon, Plan = Running.Id, Pins = new(["mc=1"], []),
-                    Source = "compose",
+                    Source = "compose", Fixes = [Fix],
                 },
                 new(JobId.Parse("01M83HW1FS84TGPXTCYJ45S8GE"), "01M83HYC366EDV4QB830883JAT", Cluster, null, Node, BatchStep.Waiting, null),
                 new(JobId.Parse("01M83HW1FS84TGPXTCYJ45S8GF"), "nobody", null, null, null, BatchStep.Refused, new("not-found", "There is none.")),
@@ -357,6 +358,7 @@ internal static partial class Stored
             {
                 Nodes = [Node],
                 Canary = Node,
+                Fixes = new Dictionary<NodeName, IReadOnlyList<WantedFix>> { [Node] = [Fix] },
                 GuestTag = "web",
                 Guests = GuestsFirst.Tagged,
                 Drain = DrainPolicy.ShutDown,
