@@ -67,6 +67,36 @@ public sealed class ScheduledCallTests
         Assert.Contains(words, Assert.Single(errors[$"options.{field}"]));
     }
 
+    [Theory]
+    [InlineData(ScheduleAction.PatchGuests, """{"exploited_only":true,"exclusions":["mc"]}""", true)]
+    [InlineData(ScheduleAction.Campaign, """{"Exploited_Only":true}""", true)]
+    [InlineData(ScheduleAction.PatchMachines, """{"exploited_only":false}""", false)]
+    public void A_schedule_of_exploited_fixes_installs_nothing_on_an_older_silo(ScheduleAction action, string options, bool isOn)
+    {
+        var schedule = Read(action, Read(action, options).Options);
+        Assert.Equal((isOn, isOn), (schedule.IsExploitedOnly, schedule.Patch.Exclusions.Contains("**")));
+        Assert.Equal(schedule.Patch.Exclusions, schedule.Campaign?.Exclusions ?? schedule.Patch.Exclusions);
+        Assert.Empty(ScheduleChecks.Faults(schedule, new(), []));
+    }
+
+    [Theory]
+    [InlineData(ScheduleAction.Check, "true", "installs updates")]
+    [InlineData(ScheduleAction.Reboot, "true", "installs updates")]
+    [InlineData(ScheduleAction.PatchGuests, "\"yes\"", "true or false")]
+    [InlineData(ScheduleAction.PatchGuests, "true,\"security_only\":true", "Remove one")]
+    [InlineData(ScheduleAction.PatchGuests, "true,\"packages\":[\"mc\"]", "option packages")]
+    [InlineData(ScheduleAction.PatchGuests, "true,\"sources\":[\"all\"]", "packages alone")]
+    [InlineData(ScheduleAction.Campaign, "true,\"guests\":\"all\"", "hosts alone")]
+    public void What_does_not_go_with_exploited_only_is_refused_with_its_cure(ScheduleAction action, string rest, string words)
+    {
+        Dictionary<string, string[]> errors = [];
+        var schedule = Read(action, $$"""{"exploited_only":{{rest}}}""", errors);
+        var faults = ScheduleChecks.Faults(schedule, new(), []).Concat(errors.Select(error => (Field: error.Key, Cure: error.Value[0])));
+        var (field, cure) = Assert.Single(faults);
+        Assert.Equal("options.exploited_only", field);
+        Assert.Contains(words, cure);
+    }
+
     private static Schedule Read(ScheduleAction action, string options)
     {
         Dictionary<string, string[]> errors = [];
