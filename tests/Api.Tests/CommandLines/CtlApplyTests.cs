@@ -15,6 +15,27 @@ public sealed class CtlApplyTests(SharedServer shared) : IDisposable
     public void Dispose() => files.Dispose();
 
     [Fact]
+    [Long]
+    public async Task A_schedule_of_exploited_fixes_comes_back_as_one()
+    {
+        await using var host = await HostPeer.Register(shared.Admin, Some.Cluster());
+        await host.ConnectWith(shared.Server.Url);
+        var person = await shared.SignIn(("operator", host.Cluster.Value));
+        var yaml = $$"""
+            schedules:
+              - {name: {{host.ClusterName}}, action: campaign, when: daily 1:00, time_zone: UTC, enabled: no, options: {exploited_only: yes} }
+            """;
+
+        var (code, said) = await Apply(shared.Server.Url, person, yaml);
+
+        Assert.True(code is 0, said);
+        var exported = await Export(person);
+        Assert.Contains("    options:\n      exploited_only: true\n", exported);
+        Assert.Empty((await PlanOf(person, exported, prune: true))["changes"]!.AsArray());
+        (await person.Send("DELETE", $"/api/schedules/{host.ClusterName}")).Is(204);
+    }
+
+    [Fact]
     public async Task The_operator_of_a_cluster_applies_a_file_once_and_gets_it_back()
     {
         await using var host = await HostPeer.Register(shared.Admin, Some.Cluster());
