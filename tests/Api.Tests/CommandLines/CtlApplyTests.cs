@@ -23,7 +23,8 @@ public sealed class CtlApplyTests(SharedServer shared) : IDisposable
         var person = await shared.SignIn(("operator", host.Cluster.Value));
         var yaml = $$"""
             schedules:
-              - {name: {{host.ClusterName}}, action: campaign, when: daily 1:00, time_zone: UTC, enabled: no, options: {exploited_only: yes} }
+              - {name: {{host.ClusterName}}, action: campaign, when: daily 1:00, time_zone: UTC, enabled: no,
+                 options: {exploited_only: yes} }
             """;
 
         var (code, said) = await Apply(shared.Server.Url, person, yaml);

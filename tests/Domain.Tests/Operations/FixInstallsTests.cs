@@ -56,7 +56,7 @@ public sealed class FixInstallsTests
             "The machine's repositories do not offer the fix: tls 3.0-10 (CVE-2030-1000). "
             + "Its mirror may be behind. Try again later, or use another mirror.",
             Why(Nothing));
-        Assert.EndsWith("Add the security archive.", Why(Nothing with { Gaps = [new("no-security-archive", "Add the security archive.")] }));
+        Assert.EndsWith("Add the archive.", Why(Nothing with { Gaps = [new("no-security-archive", "Add the archive.")] }));
         Assert.StartsWith("The package manager keeps", Why(Nothing with { KeptBack = ["libtls"] }));
         Assert.StartsWith("The package manager keeps", Why(Nothing with { Held = [new("libtls", "preference")] }));
         Assert.True(FixInstalls.Judge(Done(Tls, Nothing), installed: null).HasOnlyLeftOpen);
@@ -91,7 +91,8 @@ public sealed class FixInstallsTests
     [Fact]
     public void A_repositorys_advisory_is_about_the_package_that_it_names()
     {
-        var installed = List(Package("libtls", "3.0-10"), Package("tls-tools", "1.1-1")) with { Fixes = [new("libtls", "3.0-10", Cve, null)] };
+        var installed = List(Package("libtls", "3.0-10"), Package("tls-tools", "1.1-1"));
+        installed = installed with { Fixes = [new("libtls", "3.0-10", Cve, null)] };
         var done = Done(Tls, Nothing) with { Family = PlatformFamily.Rhel };
         Assert.Null(FixInstalls.Judge(done, installed).Failure);
         Assert.True(FixInstalls.Judge(done, installed with { Packages = [Package("libtls", "3.0-9")] }).HasOnlyLeftOpen);
