@@ -75,6 +75,10 @@ public sealed record PatchOrder : PatchOptions
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? Packages { get; init; }
 
+    /// <summary>The fixes that its named packages must reach. Only a schedule's are set before the machine is looked at.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<WantedFix>? Fixes { get; init; }
+
     /// <summary>
     /// All sources of a batch or schedule that has several, beginning with <see cref="PatchOptions.Source"/>; null for that alone.
     /// </summary>

@@ -42,6 +42,9 @@ internal sealed class HoleSet
 /// <param name="IsKernel">True for the kernel that runs.</param>
 internal readonly record struct SourceUse(string Source, string Installed, string Running, string Packages, bool IsHeld, bool IsKernel)
 {
+    /// <summary>True when its packages are Proxmox's own, and no kernel.</summary>
+    public bool IsOfProxmox { get; init; }
+
     /// <summary>Finds its holes, in a set for each state.</summary>
     public HoleSet[] Match(IEnumerable<Advisory> advisories, IComparer<string> order, IReadOnlyDictionary<string, DateOnly> exploited)
     {
@@ -59,6 +62,7 @@ internal readonly record struct SourceUse(string Source, string Installed, strin
                 Severity = advisory.Severity,
                 Note = advisory.Note,
                 InKernel = IsKernel,
+                IsOfProxmox = IsOfProxmox,
                 ExploitedSince = exploited.TryGetValue(advisory.Cve, out var since) ? since : null,
             };
 

@@ -65,7 +65,8 @@ internal sealed class ListMatching(InstalledCode code, string? release, Advisory
         var before = earlier[judged.Name].Where(package => package.Source == judged.Source && package.Origin == judged.Origin);
         var running = before.Select(package => VersionOf(package, hasFeed)).Max(order) ?? installed;
         var names = string.Join(' ', packages.Select(package => package.Name).Distinct());
-        return Match(new(judged.Source, installed, running, names, packages.Any(package => package.IsHeld), IsKernel: false), hasFeed, named);
+        var use = new SourceUse(judged.Source, installed, running, names, packages.Any(package => package.IsHeld), IsKernel: false);
+        return Match(use with { IsOfProxmox = judged.Origin is PackageOrigin.Proxmox }, hasFeed, named);
     }
 
     private HoleSet[]? OfKernel(InstalledPackage kernel)
