@@ -103,7 +103,9 @@ internal sealed class StagedFleet(Caller admin, Uri server) : IAsyncDisposable
             var place = Array.FindIndex(guests, guest => guest.Vmid == job.Target);
             string[] none = [];
             var updates = place < 0 ? host.Updates : host.Guests[place].Updates;
-            var list = place < 0 ? StagedAdvisories.ListOfHost(updates) : StagedAdvisories.ListOfGuest(host.Guests[place], guests[place].Os);
+            var list = place < 0
+                ? StagedAdvisories.ListOfHost(updates)
+                : StagedAdvisories.ListOfGuest(host.Guests[place], guests[place].Os);
             var findings = new
             {
                 mode = "dry-run",
