@@ -31,6 +31,8 @@ public sealed class SchedulePageTests(Installation installation)
         await Expect(page.GetByRole(AriaRole.Region, new() { Name = "1 machine matches" })).ToContainTextAsync("cache-server");
         await Field("How often").SelectOptionAsync("day");
         await Expect(page.GetByText("(Release).")).ToBeVisibleAsync();
+        await Field("Which updates").SelectOptionAsync("exploited");
+        await Expect(page.GetByRole(AriaRole.Region, new() { Name = "1 machine matches" })).ToContainTextAsync("Advisories are off");
         await Field("Which updates").SelectOptionAsync("security");
         await Field("Docker Compose images").CheckAsync();
         await Click("Save schedule");
