@@ -217,6 +217,13 @@ apt_list='
         if (is_unseen * 2 > count || (doubts && !ask_for_maintainers())) exit 1
 
         # A package that its source no longer builds goes with the others of the same build.
+        # When those have moved on, as after a new number in the name of a library, no update comes for it.
+        for (i = 1; i <= count; i++) if (origin[i] == "d" && (names[i] in own_version)) offered_build[source[i], source_version[i]] = 1
+        for (i = 1; i <= count; i++) if (origin[i] == "d" && (names[i] in own_version)) offered_source[source[i]] = 1
+        for (i = 1; i <= count; i++) {
+            if (origin[i] != "d" || kernel[i] != "" || (names[i] in own_version) || !(source[i] in offered_source)) continue
+            if (!((source[i], source_version[i]) in offered_build)) origin[i] = "o"
+        }
         for (i = 1; i <= count; i++) if (origin[i] == "d") is_own_build[source[i], source_version[i]] = 1
         for (i = 1; i <= count; i++) {
             name = names[i]

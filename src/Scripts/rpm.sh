@@ -275,6 +275,7 @@ rpm_list() {
     fi
     advised=
     if [ -s "$work/advising" ] && find_advisories "$old_kernel" >&2; then advised=1; else : >"$work/advisories"; fi
+    ! grep -qsi baseos "$work/silent" || advised= # those of EPEL say nothing of the system itself
     : >>"$work/fixes"
     awk -F '\t' -v OFS='\t' -v running="$running" -v advised="$advised" -v release_packages="$release_packages" \
         "$version_functions$rpm_list" "$work/kernels" "$work/architectures" "$work/held" "$work/sorted" "$work/advisories" "$work/fixes"

@@ -62,12 +62,14 @@ public readonly struct ViewHoles(DateTimeOffset now, TimeSpan standsFor)
 
     private static MachineCode Of(string id, PatchState? known, string? whyUnknown, RestartFacts restart)
     {
-        var code = new MachineCode(id, known?.Installed, whyUnknown);
-        if (known?.Installed is not { Seen.Count: > 1 })
+        var runsOldCode = restart is { Runs: true, OldCode: { Services.Count: > 0 } or { Others.Count: > 0 } };
+        var code = new MachineCode(id, known?.Installed, whyUnknown) { RunsUnlistedCode = runsOldCode };
+        if (known?.Installed is not { Seen: [var first, _, ..] })
         {
-            return code with { RunsUnlistedCode = restart is { Runs: true, OldCode: { Services.Count: > 0 } or { Others.Count: > 0 } } };
+            return code;
         }
 
+        code = code with { RunsUnlistedCode = runsOldCode && first.HadOldCode && !(restart.OldSince >= first.Since) };
         var facet = MachineVerdict.OfRestart(restart);
         if (facet.NeedsWork)
         {

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace NannyOrleans.Domain.Guests;
 
 /// <summary>The lists of all installed packages that a machine has had lately.</summary>
@@ -8,7 +10,7 @@ namespace NannyOrleans.Domain.Guests;
 public sealed record InstalledLists(IReadOnlyList<ListSeen> Seen, DateTimeOffset? ConfirmedAt)
 {
     /// <summary>How many lists are kept of a machine. A cluster's state has a copy for each guest.</summary>
-    public const int MostKept = 4;
+    public const int MostKept = 6;
 
     /// <summary>The id of the list that a run need not send; null when it must send whichever it finds.</summary>
     public string? KnownId() => ConfirmedAt is null ? null : Seen[^1].Id;
@@ -17,4 +19,13 @@ public sealed record InstalledLists(IReadOnlyList<ListSeen> Seen, DateTimeOffset
 /// <summary>A list of all installed packages.</summary>
 /// <param name="Id">The SHA-256 of its text.</param>
 /// <param name="Since">When the run ended that first found it, by the host's clock.</param>
-public sealed record ListSeen(string Id, DateTimeOffset Since);
+public sealed record ListSeen(string Id, DateTimeOffset Since)
+{
+    /// <summary>True when an installation has replaced it. It names the fixes that were installed then.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool WasUpdated { get; init; }
+
+    /// <summary>True for a machine's first list when old code ran beside it. No list has the versions of that code.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool HadOldCode { get; init; }
+}

@@ -18,9 +18,7 @@ public static partial class UpdateLedger
         var lists = known;
         if (ListFoundBy(ended) is { } id)
         {
-            var at = ended.CompletedAt!.Value;
-            var seen = known?.Seen ?? [];
-            lists = new(seen is [.., var newest] && newest.Id == id ? seen : [.. seen, new(id, at)], at);
+            lists = new(WithList(known?.Seen ?? [], id, ended), ended.CompletedAt);
 
             // A rollback may have begun, and failed on its way.
             if (ended.Evidence is { Failed: [_, ..], NoRollback: not null, Snapshot: not null })
@@ -40,6 +38,17 @@ public static partial class UpdateLedger
 
         var inEffect = RunsNoOldCode(ended) ? [lists.Seen[^1]] : StillInEffect(lists.Seen, bootedAt);
         return inEffect.Count == lists.Seen.Count ? lists : lists with { Seen = inEffect };
+    }
+
+    private static IReadOnlyList<ListSeen> WithList(IReadOnlyList<ListSeen> seen, string id, OperationRecord ended)
+    {
+        var found = new ListSeen(id, ended.CompletedAt!.Value);
+        if (seen is not [.., var newest])
+        {
+            return [found with { HadOldCode = ended.Findings!.ServicesToRestart is [_, ..] }];
+        }
+
+        return newest.Id == id ? seen : [.. seen.SkipLast(1), newest with { WasUpdated = ended.Mode is PatchMode.Apply }, found];
     }
 
     // The list of an update that was undone is not the machine's. A restart of services asks no repository for origins.
@@ -88,7 +97,9 @@ public static partial class UpdateLedger
             return sinceBoot;
         }
 
-        return [sinceBoot[0], .. sinceBoot.TakeLast(InstalledLists.MostKept - 1)];
+        var between = sinceBoot[1..^1];
+        var going = between.FirstOrDefault(list => !list.WasUpdated) ?? between[0];
+        return [.. sinceBoot.Where(list => !ReferenceEquals(list, going))];
     }
 
     // For an end that changes no other figure: a check of security updates, a restart, a rollback that has failed.

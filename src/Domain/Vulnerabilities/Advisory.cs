@@ -12,6 +12,10 @@ public sealed record Advisory(string Cve, string? Fixed, string? Severity)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Introduced { get; init; }
 
+    /// <summary>The first source version without it that only a subscription gives; null without one.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? PaidFix { get; init; }
+
     /// <summary>Why there is no fix, in a few words, such as <c>Minor issue</c>; null when nothing is said.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Note { get; init; }
@@ -32,6 +36,10 @@ public sealed record CveText(string Cve, string? Summary, IReadOnlyList<string> 
     /// <summary>The day on which CISA listed it as exploited; null in other feeds.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DateOnly? ExploitedSince { get; init; }
+
+    /// <summary>In the answer to a search: the releases of its feed. Else null.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? Releases { get; init; }
 }
 
 /// <summary>A part of a feed, of some thousand entries. Several parts may have the same source package or number.</summary>

@@ -17,9 +17,13 @@ public sealed class AdvisoryData(IEnumerable<CveText> exploited)
         .DistinctBy(text => text.Cve).ToDictionary(text => text.Cve, text => text.ExploitedSince!.Value);
 
     /// <summary>Names the source packages of a list whose advisories have to be added before it can be matched.</summary>
-    public IEnumerable<string> Lacks(string release, PackageList list) =>
-        list.Packages.Where(package => package.Origin is PackageOrigin.Distribution && !advisories.ContainsKey((release, package.Source)))
-            .Where(package => package.Kernel is not null || !Kernels.IsPart(package)).Select(package => package.Source);
+    public IEnumerable<string> Lacks(string release, PackageList list)
+    {
+        var isOfKernel = Kernels.PartsOf(list);
+        return list.Packages
+            .Where(package => package.Origin is PackageOrigin.Distribution && !advisories.ContainsKey((release, package.Source)))
+            .Where(package => package.Kernel is not null || !isOfKernel(package)).Select(package => package.Source);
+    }
 
     /// <summary>Takes all advisories of a source package, also when it has none.</summary>
     public void Add(string release, string source, IReadOnlyList<Advisory> all) => advisories.TryAdd((release, source), all);

@@ -7,7 +7,10 @@ public static class CveMerging
     public static CveQuery Query(string cve, IReadOnlyList<CveText> texts)
     {
         var ofDistributions = texts.Where(text => text.ExploitedSince is null).ToArray();
-        return new(cve, ofDistributions is [] ? null : [.. ofDistributions.SelectMany(text => text.Sources).Distinct()]);
+        return new(cve, ofDistributions is [] ? null : [.. ofDistributions.SelectMany(text => text.Sources).Distinct()])
+        {
+            Releases = [.. ofDistributions.SelectMany(text => text.Releases ?? []).Distinct()],
+        };
     }
 
     /// <summary>The report. Each machine is in it once at most.</summary>
@@ -49,6 +52,13 @@ public static class CveMerging
     {
         Verdict = CveVerdict.Unknown,
         WhyUnknown = "Some hosts' reports can't be read at the moment. Try again in a minute.",
+    };
+
+    /// <summary>A report that has found nothing, while the reader may not see the agents inside some VMs.</summary>
+    public static CveReport WithHiddenMachines(CveReport report) => report with
+    {
+        Verdict = CveVerdict.Unknown,
+        WhyUnknown = "Some VMs have an agent of their own, and you may not see those machines. Ask an administrator.",
     };
 
     private static string VerdictOf(CveAnswer[] answers, string? whyUnknown)

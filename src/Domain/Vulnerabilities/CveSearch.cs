@@ -12,7 +12,14 @@ public sealed class CveSearch(CveQuery query, AdvisoryData data)
     private static readonly char[] Digits = [.. "0123456789"];
 
     // Names under which others ship what the distributions have as a source package of its own.
-    private static readonly Dictionary<string, string> ShippedIn = new() { ["runc"] = "containerd", ["moby"] = "docker" };
+    private static readonly Dictionary<string, string> ShippedIn = new()
+    {
+        ["runc"] = "containerd",
+        ["moby"] = "docker",
+        ["firmware-nonfree"] = "pve-firmware",
+        ["seabios"] = "pve-qemu",
+        ["ipxe"] = "pve-qemu",
+    };
 
     private readonly Dictionary<string, bool> related = [];
     private readonly bool isOfKernel = query.Sources?.Any(Kernels.IsSource) is true;
@@ -82,6 +89,13 @@ public sealed class CveSearch(CveQuery query, AdvisoryData data)
         if (machine.Code!.Current.System.Family is PlatformFamily.Alpine && Unnamed(machine.Code, release) is { } source)
         {
             return NotCovered($"Alpine names only vulnerabilities that it has fixed. It names no fix of this one in {source}.");
+        }
+
+        var isInItsFeed = query.Releases?.Contains(release) is not false;
+        if (!isInItsFeed && (isOfKernel ? machine.Code.Kernel is not null : machine.Code.Current.Packages.Any(IsRelated)))
+        {
+            var reason = $"The advisories for {machine.Cover.Name} do not have this number yet. Those of another distribution have it.";
+            return new(HoleState.Unknown, [], reason, []);
         }
 
         var sources = query.Sources.Where(name => !Kernels.IsSource(name) && data.Names(release, name, query.Cve));

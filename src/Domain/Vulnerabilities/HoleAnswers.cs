@@ -67,7 +67,14 @@ public sealed record UnknownMachine(MachineName Machine, string Reason);
 /// <summary>A search for one number.</summary>
 /// <param name="Cve">The number, in upper case.</param>
 /// <param name="Sources">The source packages that the feeds say it is about; null when no distribution's feed knows the number.</param>
-public sealed record CveQuery(string Cve, IReadOnlyList<string>? Sources);
+public sealed record CveQuery(string Cve, IReadOnlyList<string>? Sources)
+{
+    /// <summary>The releases of the feeds that know the number; null when that is not known.</summary>
+    public IReadOnlyList<string>? Releases { get; init; }
+
+    /// <summary>The revision of the book that all this is from. An answer from an older one would miss the newest holes.</summary>
+    public long Revision { get; init; }
+}
 
 /// <summary>How the machines of a cluster stand with one number.</summary>
 /// <param name="Answers">Those that are affected, or of which that is not known.</param>

@@ -8,7 +8,8 @@ namespace NannyOrleans.Domain.Vulnerabilities;
 /// <param name="data">The advisories of those feeds.</param>
 public sealed class HoleMatcher(AdvisoryBook? book, AdvisoryData data)
 {
-    private static readonly MachineHoles NotRead = MachineHoles.Unknown(
+    /// <summary>The holes of any machine while the newest book is not read.</summary>
+    public static readonly MachineHoles NotRead = MachineHoles.Unknown(
         new(DoubtKind.NoData, "The advisories are not read yet. If this stays so, look at the server's log."));
 
     private readonly Dictionary<string, Kept> kept = [];

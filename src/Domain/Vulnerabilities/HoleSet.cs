@@ -80,7 +80,7 @@ internal readonly record struct SourceUse(string Source, string Installed, strin
         other is not null && (fix is null || order.Compare(fix, other) > 0);
 
     private static bool Has(string version, Advisory advisory, IComparer<string> order) =>
-        (advisory.Fixed is null || order.Compare(version, advisory.Fixed) < 0)
+        ((advisory.Fixed ?? advisory.PaidFix) is not { } fix || order.Compare(version, fix) < 0)
         && (advisory.Introduced is null || order.Compare(version, advisory.Introduced) >= 0);
 
     private HoleState? StateOf(Advisory advisory, IComparer<string> order)

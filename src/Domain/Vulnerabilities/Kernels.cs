@@ -7,17 +7,11 @@ internal static class Kernels
 
     private static readonly string[] Parts = ["-image", "-headers-", "-modules-", "-tools-", "-libc-dev", "-buildinfo-", "-source-"];
 
-    /// <summary>True for a package that is built with a kernel, or brings one: also headers, tools and meta packages.</summary>
-    public static bool IsPart(InstalledPackage package)
+    /// <summary>Tells which packages of a list are built with a kernel, or bring one: also headers, tools and meta packages.</summary>
+    public static Func<InstalledPackage, bool> PartsOf(PackageList list)
     {
-        if (package.Kernel is not null || IsSource(package.Source) || SeriesOf(package) is not null)
-        {
-            return true;
-        }
-
-        // Ubuntu has a source package for each flavour. The same beginning have linux-base, linux-firmware and linux-pam.
-        return package.Source.StartsWith("linux-", StringComparison.Ordinal)
-            && Parts.Any(part => package.Name.Contains(part, StringComparison.Ordinal));
+        var sources = list.Packages.Where(package => package.Kernel is not null).Select(package => package.Source).ToHashSet();
+        return package => IsPart(package) || sources.Contains(package.Source);
     }
 
     /// <summary>True for the name of a source package that is always the kernel's.</summary>
@@ -43,6 +37,18 @@ internal static class Kernels
         .. series.Where(package => package.Kernel is null && IsMeta(package)).Select(package => package.Name)
             .Prepend(newest.Name).Distinct().Take(MostNames),
     ];
+
+    private static bool IsPart(InstalledPackage package)
+    {
+        if (package.Kernel is not null || IsSource(package.Source) || SeriesOf(package) is not null)
+        {
+            return true;
+        }
+
+        // Ubuntu has a source package for each flavour. The same beginning have linux-base, linux-firmware and linux-pam.
+        return package.Source.StartsWith("linux-", StringComparison.Ordinal)
+            && Parts.Any(part => package.Name.Contains(part, StringComparison.Ordinal));
+    }
 
     // The modules, headers and tools of one release have that in their name, and are not updated.
     private static bool IsMeta(InstalledPackage package) =>

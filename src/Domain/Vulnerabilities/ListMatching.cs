@@ -4,7 +4,8 @@ namespace NannyOrleans.Domain.Vulnerabilities;
 /// <param name="Current">Its packages.</param>
 /// <param name="Earlier">Those at the start of the oldest code that still runs; null when no old code does.</param>
 /// <param name="Kernel">The package of the kernel that runs; null in a container, and when no package has that kernel.</param>
-internal sealed record InstalledCode(PackageList Current, PackageList? Earlier, InstalledPackage? Kernel);
+/// <param name="Fixes">What any of its lists has named. A list names a fix only while it is pending, and if its source answers.</param>
+internal sealed record InstalledCode(PackageList Current, PackageList? Earlier, InstalledPackage? Kernel, IReadOnlyList<NamedFix> Fixes);
 
 /// <summary>Matches the packages of one machine, by source package and source version.</summary>
 /// <param name="code">The packages.</param>
@@ -12,16 +13,20 @@ internal sealed record InstalledCode(PackageList Current, PackageList? Earlier, 
 /// <param name="data">The advisories.</param>
 internal sealed class ListMatching(InstalledCode code, string? release, AdvisoryData data)
 {
+    // These are started for each use, so their fix is in effect at once, whatever else runs old code.
+    private static readonly string[] Commands = ["sudo", "shadow", "git", "tar", "gzip", "cpio", "unzip", "wget", "less", "patch"];
+
     private readonly IComparer<string> order = VersionOrder.Of(code.Current.System.Family);
-    private readonly ILookup<string, NamedFix> fixes = code.Current.Fixes.Union(code.Earlier?.Fixes ?? []).ToLookup(fix => fix.Package);
+    private readonly ILookup<string, NamedFix> fixes = code.Fixes.ToLookup(fix => fix.Package);
+    private readonly Func<InstalledPackage, bool> isOfKernel = Kernels.PartsOf(code.Current);
     private readonly ILookup<string, InstalledPackage> earlier = (code.Earlier?.Packages ?? []).ToLookup(package => package.Name);
 
     /// <summary>Finds all open holes; null when the advisories of a source package have not been added to the data.</summary>
     public List<HoleSet>? Find()
     {
         var sets = new List<HoleSet>();
-        var sources = code.Current.Packages.Where(package => !Kernels.IsPart(package))
-            .GroupBy(package => (package.Source, package.SourceVersion, HasFeed: HasFeed(package)));
+        var sources = code.Current.Packages.Where(package => !isOfKernel(package))
+            .GroupBy(package => (package.Source, Version: VersionOf(package, HasFeed(package)), HasFeed: HasFeed(package)));
         foreach (var packages in sources)
         {
             if (OfSource([.. packages]) is not { } found)
@@ -63,7 +68,12 @@ internal sealed class ListMatching(InstalledCode code, string? release, Advisory
         var judged = hasFeed ? packages[0] : packages.First(package => package.Name == named[0].Package);
         var installed = VersionOf(judged, hasFeed);
         var before = earlier[judged.Name].Where(package => package.Source == judged.Source && package.Origin == judged.Origin);
-        var running = before.Select(package => VersionOf(package, hasFeed)).Max(order) ?? installed;
+        var running = before.Select(package => VersionOf(package, hasFeed)).Max(order);
+        if (running is null || Commands.Contains(judged.Source))
+        {
+            running = installed;
+        }
+
         var names = string.Join(' ', packages.Select(package => package.Name).Distinct());
         var use = new SourceUse(judged.Source, installed, running, names, packages.Any(package => package.IsHeld), IsKernel: false);
         return Match(use with { IsOfProxmox = judged.Origin is PackageOrigin.Proxmox }, hasFeed, named);
@@ -72,14 +82,17 @@ internal sealed class ListMatching(InstalledCode code, string? release, Advisory
     private HoleSet[]? OfKernel(InstalledPackage kernel)
     {
         var hasFeed = HasFeed(kernel);
-        var series = code.Current.Packages.Where(package => Kernels.IsPart(package) && Kernels.AreOfOneSeries(kernel, package)).ToArray();
+        var series = code.Current.Packages.Where(package => isOfKernel(package) && Kernels.AreOfOneSeries(kernel, package)).ToArray();
         var images = series.Where(package => package.Kernel is not null && package.Origin == kernel.Origin);
         var newest = images.MaxBy(package => VersionOf(package, hasFeed), order) ?? kernel;
         var names = Kernels.NamesToUpdate(newest, series);
         var isHeld = series.Any(package => package.IsHeld && names.Contains(package.Name));
         var use = new SourceUse(
             kernel.Source, VersionOf(newest, hasFeed), VersionOf(kernel, hasFeed), string.Join(' ', names), isHeld, IsKernel: true);
-        return Match(use, hasFeed, [.. series.Append(kernel).Select(package => package.Name).Distinct().SelectMany(name => fixes[name])]);
+
+        // Tools that are built with the kernel can have versions of their own, as bpftool has.
+        var alike = series.Where(package => package.Kernel is not null || package.Version == newest.Version);
+        return Match(use, hasFeed, [.. alike.Append(kernel).Select(package => package.Name).Distinct().SelectMany(name => fixes[name])]);
     }
 
     private HoleSet[]? Match(SourceUse use, bool hasFeed, NamedFix[] named) =>

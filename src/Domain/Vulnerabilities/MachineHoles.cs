@@ -6,6 +6,9 @@ namespace NannyOrleans.Domain.Vulnerabilities;
 /// <summary>The open holes of one machine.</summary>
 public sealed class MachineHoles
 {
+    // Of holes and their packages. An old kernel of Ubuntu has a tenth of that.
+    private const int MostPairs = 1_000_000;
+
     private const string Unmatched = "Its packages are not compared with the advisories yet. If this stays so, check it for updates.";
 
     private MachineHoles(InstalledCode? code, ReleaseCover? cover, HoleDoubt? doubt, IReadOnlyList<HoleSet> sets, string? looseKernel)
@@ -67,14 +70,19 @@ public sealed class MachineHoles
             .Where(list => ReleaseCover.KeyOf(list.System) == ReleaseCover.KeyOf(current.System)).ToArray();
         var earlier = known.FirstOrDefault(list => list.Id == machine.EarlierList());
         var kernel = RunningKernel(machine, [.. earlier is null ? [] : (PackageList[])[earlier], .. Enumerable.Reverse(known)]);
-        var code = new InstalledCode(current, earlier, kernel);
+        var code = new InstalledCode(current, earlier, kernel, [.. known.SelectMany(list => list.Fixes).Distinct()]);
         var cover = coverOf(current.System);
         if (new ListMatching(code, cover.Key, data).Find() is not { } sets)
         {
             return Unknown(new(DoubtKind.NotChecked, Unmatched));
         }
 
-        doubt ??= cover.Doubt ?? DoubtOfKernel(machine, code);
+        if (sets.Sum(set => (long)set.Holes.Length * set.Holes[0].Packages.Count) > MostPairs)
+        {
+            return Unknown(new(DoubtKind.NotChecked, "Its list names far more fixes than any system has. Check its repositories."));
+        }
+
+        doubt ??= cover.Doubt ?? DoubtOfOrigins(current) ?? DoubtOfKernel(machine, code);
         if (machine.EarlierList() is not null && earlier is null && !machine.IsOldCodeUnseen)
         {
             doubt ??= new(DoubtKind.NotChecked, "Old code runs on it, and its versions are not known. Restart the machine.");
@@ -100,9 +108,15 @@ public sealed class MachineHoles
 
     private IEnumerable<InstalledPackage> FindUncovered()
     {
-        var isCovered = Cover?.Key is not null || Code?.Current.System.HasAdvisories is true;
-        var packages = (Code?.Current.Packages ?? []).Where(IsLeftOut).Where(package => !Kernels.IsPart(package));
-        if (Code?.Kernel is { } kernel && IsLeftOut(kernel))
+        if (Code is null)
+        {
+            return [];
+        }
+
+        var isCovered = Cover?.Key is not null || Code.Current.System.HasAdvisories;
+        var isOfKernel = Kernels.PartsOf(Code.Current);
+        var packages = Code.Current.Packages.Where(package => IsLeftOut(package) && !isOfKernel(package));
+        if (Code.Kernel is { } kernel && IsLeftOut(kernel))
         {
             return packages.Prepend(kernel);
         }
@@ -122,6 +136,18 @@ public sealed class MachineHoles
         machine is { HasKernel: true, Kernel: not null }
             ? lists.SelectMany(list => list.Packages).FirstOrDefault(package => package.Kernel == machine.Kernel)
             : null;
+
+    private static HoleDoubt? DoubtOfOrigins(PackageList list)
+    {
+        if (2 * list.Packages.Count(package => package.Origin is PackageOrigin.Other) <= list.Packages.Count)
+        {
+            return null;
+        }
+
+        return new(
+            DoubtKind.NotCovered,
+            "Most of its packages are not known to be the distribution's. If it uses a mirror, let that keep the distribution's origin.");
+    }
 
     private static HoleDoubt? DoubtOfKernel(MachineCode machine, InstalledCode code)
     {

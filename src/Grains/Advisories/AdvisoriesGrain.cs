@@ -23,8 +23,16 @@ internal sealed partial class AdvisoriesGrain(
 
     public Task<AdvisoryStatus> Status() => Task.FromResult(AdvisoryStatus.Of(stored.State, Downloading, clock.GetUtcNow()));
 
-    public Task<IReadOnlyList<CveText>> Describe(string cve) =>
-        store.Describe([.. stored.State.Feeds.Select(feed => feed.Generation)], cve);
+    public async Task<IReadOnlyList<CveText>> Describe(string cve)
+    {
+        var found = new List<CveText>();
+        foreach (var feed in stored.State.Feeds)
+        {
+            found.AddRange((await store.Describe([feed.Generation], cve)).Select(text => text with { Releases = feed.Releases }));
+        }
+
+        return found.ToArray();
+    }
 
     public async Task SetDownload(bool download)
     {

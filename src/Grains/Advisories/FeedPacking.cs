@@ -41,6 +41,7 @@ internal static class FeedPacking
         WriteOptional(writer, advisory.Fixed);
         WriteOptional(writer, advisory.Severity);
         WriteOptional(writer, advisory.Introduced);
+        WriteOptional(writer, advisory.PaidFix);
         WriteOptional(writer, advisory.Note);
     }
 
@@ -77,6 +78,7 @@ internal static class FeedPacking
         return Records(row, reader => new Advisory(reader.ReadString(), Shared(reader), Shared(reader))
         {
             Introduced = Shared(reader),
+            PaidFix = Shared(reader),
             Note = Shared(reader),
         });
 

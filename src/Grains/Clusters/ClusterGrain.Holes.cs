@@ -52,7 +52,17 @@ internal sealed partial class ClusterGrain
 
     public async Task<CveAnswers> FindCve(CveQuery query, IReadOnlyList<MachineLink> machines)
     {
+        if (shown.Holes?.Book?.Revision < query.Revision || shown.Holes is null)
+        {
+            bookChanges = Math.Max(bookChanges, bookRead + 1); // it has not been told yet
+        }
+
         var matched = await Matched(machines, ids: null);
+        if (shown.Holes?.Book?.Revision < query.Revision)
+        {
+            matched = [.. matched.Select(machine => (machine.Name, HoleMatcher.NotRead))];
+        }
+
         return new CveSearch(query, shown.Holes?.Data ?? new([])).Of(matched);
     }
 

@@ -115,7 +115,7 @@ internal static partial class UbuntuFeed
             .Order(OsvPackage.Order!).First();
         var proFix = withFix.FirstOrDefault()?.Ranges.FindLast(range => range.Fixed is not null).Fixed;
         var note = proFix is null ? null : $"Fixed only with Ubuntu Pro, in version {proFix}";
-        return [new Advisory(cve, Fixed: null, severity) { Introduced = introduced, Note = note }];
+        return [new Advisory(cve, Fixed: null, severity) { Introduced = introduced, PaidFix = proFix, Note = note }];
     }
 
     private static bool NeedsPro(OsvPackage statement)

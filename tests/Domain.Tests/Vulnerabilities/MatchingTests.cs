@@ -62,7 +62,7 @@ public sealed class MatchingTests
     public void A_build_of_others_under_another_name_is_never_clean(string source, string installed, HoleState state)
     {
         Advise(source, One, "9");
-        Install(Debian, Package(installed) with { Origin = PackageOrigin.Other });
+        Install(Debian, Package("bash"), Package(installed) with { Origin = PackageOrigin.Other });
         Assert.Equal(state, Search(One));
     }
 
@@ -186,6 +186,66 @@ public sealed class MatchingTests
         machine = machine with { HasKernel = true, Kernel = "6.8.12-1-pve" };
         Assert.Equal((HoleState.OldCode, HoleState.Fixable, HoleState.NotCovered), (Search(One), Search(Two), Search("CVE-2099-0003")));
         Assert.Contains(meta.Name, Matcher().Of(machine, Noon).List(withoutFix: false)[0].Packages);
+    }
+
+    [Fact]
+    public void A_fix_that_only_a_list_in_between_has_named_is_open_while_old_code_runs()
+    {
+        var qemu = Package("pve-qemu-kvm") with { Origin = PackageOrigin.Proxmox };
+        Install(Debian, qemu);
+        Install(Debian, [new(qemu.Name, "2", One, null)], qemu);
+        Install(Debian, qemu);
+        Assert.Equal(HoleState.Fixable, Search(One));
+        Install(Debian, qemu with { Version = "2", SourceVersion = "2" });
+        machine = machine with { OldSince = machine.Lists!.Seen[0].Since };
+        Assert.Equal(HoleState.OldCode, Search(One));
+    }
+
+    [Fact]
+    public void The_fix_of_a_command_or_of_a_subscription_counts_once_it_is_installed()
+    {
+        Advise("sudo", One, "2");
+        entries.Add(new("debian/bookworm", "redis", new(Two, null, null) { PaidFix = "2" }));
+        Install(Debian, Package("sudo"), Package("redis"));
+        Assert.Equal((HoleState.Fixable, HoleState.NoFix), (Search(One), Search(Two)));
+        Install(Debian, Package("sudo", "2"), Package("redis", "2"));
+        Assert.Equal(HoleState.NotAffected, Search(Two));
+        machine = machine with { OldSince = machine.Lists!.Seen[0].Since };
+        Assert.Equal(HoleState.NotAffected, Search(One));
+    }
+
+    [Fact]
+    public void Meta_packages_and_tools_of_a_kernel_do_not_lend_it_their_versions()
+    {
+        Advise("linux-kvm", One, "5.15.0-1060.65");
+        var image = Package("linux-image-5.15.0-1060-kvm", "5.15.0-1060.65") with { Source = "linux-kvm", Kernel = "runs" };
+        Install(Debian, image, Package("linux-kvm", "5.15.0-1060.56"));
+        machine = machine with { HasKernel = true, Kernel = "runs" };
+        Assert.Equal(HoleState.NotAffected, Search(One));
+
+        var core = Package("kernel-core", "5.14.0-1") with { Source = "kernel", Kernel = "runs" };
+        NamedFix[] fixes = [new("bpftool", "7.4.0-2", Two, null), new(core.Name, "5.14.0-2", Two, null)];
+        Install(Alma, fixes, core, core with { Name = "bpftool", Version = "7.4.0-1", Kernel = null });
+        Assert.Equal("5.14.0-2", Assert.Single(Matcher().Of(machine, Noon).List(withoutFix: true)).Fixed);
+    }
+
+    [Fact]
+    public void A_number_that_only_another_distribution_knows_is_unknown_where_its_package_is_installed()
+    {
+        Install(Debian, Package("libssl3") with { Source = "openssl" });
+        var holes = Matcher().Of(machine, Noon);
+        CveAnswers Ask(string source) => new CveSearch(new(One, [source]) { Releases = ["ubuntu/24.04"] }, data).Of([(Name, holes)]);
+        Assert.Equal((HoleState.Unknown, 1), (Assert.Single(Ask("openssl").Answers).State, Ask("nginx").NotAffected));
+    }
+
+    [Fact]
+    public void A_list_that_is_mostly_of_others_or_names_endless_fixes_is_unknown()
+    {
+        var many = Enumerable.Range(0, 1001).Select(number => Package($"p{number}") with { Source = "s", Origin = PackageOrigin.Other });
+        Install(Debian, [.. many]);
+        Assert.Equal((FacetState.Unknown, FacetCode.NotCovered), (Judged().State, Judged().Code));
+        Install(Debian, [.. Enumerable.Range(1000, 1000).Select(number => new NamedFix("p0", "2", $"CVE-2099-{number}", null))], [.. many]);
+        Assert.Empty(Matcher().Of(machine, Noon).List(withoutFix: true));
     }
 
     [Fact]

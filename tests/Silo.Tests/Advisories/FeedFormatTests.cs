@@ -185,7 +185,7 @@ public sealed class FeedFormatTests
     [Fact]
     public async Task A_fix_that_needs_Ubuntu_Pro_is_no_fix()
     {
-        var onlyPro = new Advisory(Cve, null, null) { Note = "Fixed only with Ubuntu Pro, in version 2-1+esm1" };
+        var onlyPro = new Advisory(Cve, null, null) { PaidFix = "2-1+esm1", Note = "Fixed only with Ubuntu Pro, in version 2-1+esm1" };
         var pro = Affected(Pro, Fixed("2-1+esm1"));
 
         Assert.Equal([onlyPro], await Ubuntu(pro));
