@@ -34,6 +34,7 @@ public sealed class AptListTests
             new("o-backport", $"2.0-1~bpo{number}+1", Team),
             new("o-old-backport", $"0.9-1~bpo{earlier}+1", Team),
             new("o-leftover", $"0.9-1+deb{earlier}u3", Team),
+            new("o-old-library", $"1:0.9-1+deb{number}u1", Team, "a-dropped"),
             new("o-other-suite", "2.0-1", Team),
             new("o-newer-file", "2.0-1", Team),
             new("o-older-file", "0.9-1", "Vendor <vendor@example.org>"),
@@ -66,7 +67,7 @@ public sealed class AptListTests
         Assert.Equal(new(PlatformFamily.Debian, "debian", $"{number}", release, false), list.System);
         var named = list.Packages.ToDictionary(package => package.Name);
         var ours = list.Packages.Where(package => package.Name[1] is '-').ToArray();
-        Assert.Equal(18, ours.Length);
+        Assert.Equal(19, ours.Length);
         Assert.All(ours, package => Assert.Equal((package.Name, OriginByName(package.Name)), (package.Name, package.Origin)));
         Assert.DoesNotContain("gone", named.Keys);
         Assert.Equal(

@@ -44,7 +44,7 @@ public sealed class InstalledListsTests
     {
         var lists = After(Run(1, "a"), Run(5, "a"));
 
-        Assert.Equal([new("a", Minute(1))], lists.Seen);
+        Assert.Equal([new("a", Minute(1)) { HadOldCode = true }], lists.Seen);
         Assert.Equal((Minute(5), "a"), (lists.ConfirmedAt, lists.KnownId()));
     }
 
@@ -92,23 +92,11 @@ public sealed class InstalledListsTests
     }
 
     [Fact]
-    public void While_old_code_runs_the_oldest_list_and_the_newest_ones_stay() =>
-        Assert.Equal("a d e f", Ids(After(Run(1, "a"), Run(2, "b"), Run(3, "c"), Run(4, "d"), Run(5, "e"), Run(6, "f"))));
-
-    [Theory]
-    [InlineData(GuestType.Lxc, null, "b")]
-    [InlineData(GuestType.Lxc, true, "a b")]
-    [InlineData(GuestType.Qemu, false, "b")]
-    [InlineData(GuestType.Qemu, null, "a b")]
-    [InlineData(null, false, "a b")] // a host
-    public void Earlier_lists_go_when_a_run_finds_no_old_code(GuestType? type, bool? needsRestart, string kept)
+    public void While_old_code_runs_the_oldest_list_stays_with_those_before_installations_and_the_newest_ones()
     {
-        var run = Run(2, "b") with { Type = type, Vmid = type is null ? null : new(100) };
-        var clean = run with { Findings = run.Findings! with { ServicesToRestart = [], RebootRequired = needsRestart } };
-        var cannotTell = clean with { Findings = clean.Findings! with { ServicesToRestart = null } };
+        var lists = After(Run(1, "a"), Run(2, "b"), Install(3, "c"), Run(4, "d"), Run(5, "e"), Run(6, "f"), Run(7, "g"), Run(8, "h"));
 
-        Assert.Equal(kept, Ids(After(Run(1, "a"), clean)));
-        Assert.Equal("a b", Ids(After(Run(1, "a"), cannotTell)));
+        Assert.Equal("a b e f g h", Ids(lists));
     }
 
     [Fact]

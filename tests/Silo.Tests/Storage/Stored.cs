@@ -207,7 +207,8 @@ internal static partial class Stored
         NewConfigFiles = ["/etc/shop.conf.dpkg-dist"],
         System = new("debian", "13"),
         SourcesSeen = ["compose"],
-        Installed = new([new(new string('d', 64), Noon.AddDays(-1)), new(new string('e', 64), Noon)], Noon),
+        Installed = new(
+            [new(new string('d', 64), Noon.AddDays(-1)) { WasUpdated = true, HadOldCode = true }, new(new string('e', 64), Noon)], Noon),
     };
 
     private static readonly PatchState[] OtherSources =
