@@ -33,7 +33,7 @@ public sealed class EveryPageTests
     public Task Without_machines() => LookAt("empty", _ => Task.CompletedTask, Lists);
 
     [Fact]
-    public Task With_twenty_machines() => LookAt("twenty", Scenes.Eventful, [.. Lists, .. Things]);
+    public Task With_twenty_machines() => LookAt("twenty", Scenes.Vulnerable, [.. Lists, .. Things]);
 
     [Fact]
     public Task With_ten_thousand_machines() => LookAt("large", Scenes.Large, [.. Lists, .. Things]);

@@ -61,11 +61,17 @@ internal static class Scenes
             new("pve2", immich, jellyfin, postgres, Paperless, new("grafana"), new("mosquitto")) { Updates = [Manager, Kernel, Openssl] },
             new("pve3", new("wireguard"), new("unifi"), new("syncthing"), stopped, wiki));
         await Automate(fleet);
+        await fleet.Send("POST", "/api/groups", """{"name":"web","tags":["web"]}""");
+        await fleet.Send("POST", "/api/freezes", $$"""{"name":"Holidays","until":"{{DateTime.UtcNow.AddDays(8):yyyy-MM-dd}}"}""");
+    }
+
+    /// <summary>The same with advisories: two machines have an exploited hole, and one risk is accepted.</summary>
+    public static async Task Vulnerable(StagedFleet fleet)
+    {
+        await Eventful(fleet);
         await StagedAdvisories.Import(fleet);
         await fleet.Send("POST", "/api/accepted-risks",
             """{"cve":"CVE-2099-1004","agent_id":"nextcloud","reason":"It never calls other servers.","until":"30d"}""");
-        await fleet.Send("POST", "/api/groups", """{"name":"web","tags":["web"]}""");
-        await fleet.Send("POST", "/api/freezes", $$"""{"name":"Holidays","until":"{{DateTime.UtcNow.AddDays(8):yyyy-MM-dd}}"}""");
     }
 
     /// <summary>Ten thousand guests in twenty clusters.</summary>
