@@ -30,7 +30,8 @@ internal sealed class MeasuredFleet(BenchServer server, int guests)
             foreach (var agent in agents)
             {
                 var token = await server.Register(agent.Cluster.Value, agent.Node.Value, agent.ClusterName);
-                await agent.Connect(server.Url, token, job => _ = agent.ReportJob(PlayedLists.Report(job, Interlocked.Increment(ref checks))));
+                await agent.Connect(
+                    server.Url, token, job => _ = agent.ReportJob(PlayedLists.Report(job, Interlocked.Increment(ref checks))));
                 await agent.ReportWhole();
                 await agent.ReportMetrics();
             }
@@ -74,7 +75,8 @@ internal sealed class MeasuredFleet(BenchServer server, int guests)
         await server.Http.GetByteArrayAsync("/api/vulnerabilities");
         var cost = new Cost(importSeconds, matchSeconds, times.At(95), ProcessCost.Of(server.Pid).PeakMiB);
         Figures.Say($"{guests} guests, {files.Bytes / 1_000_000} MB: imported in {importSeconds:F1} s, matched in {matchSeconds:F1} s");
-        Figures.Say($"  search p50 {times.At(50):F0} ms, p95 {times.At(95):F0} ms; all holes {watch.ElapsedMilliseconds} ms; {cost.PeakMiB:F0} MiB");
+        Figures.Say($"  search p50 {times.At(50):F0} ms, p95 {times.At(95):F0} ms; all holes {watch.ElapsedMilliseconds} ms");
+        Figures.Say($"  at most {cost.PeakMiB:F0} MiB");
         return cost;
     }
 

@@ -15,7 +15,8 @@ public readonly struct ViewHoles(DateTimeOffset now, TimeSpan standsFor)
     /// <param name="cluster">The cluster.</param>
     /// <param name="nodes">Its nodes as shown.</param>
     /// <param name="ids">The machines that are wanted; null for all.</param>
-    public IEnumerable<(MachineName Name, MachineCode Code)> All(ClusterId cluster, IReadOnlyList<NodeView> nodes, IReadOnlyList<string>? ids)
+    public IEnumerable<(MachineName Name, MachineCode Code)> All(
+        ClusterId cluster, IReadOnlyList<NodeView> nodes, IReadOnlyList<string>? ids)
     {
         var wanted = ids?.ToHashSet();
         var seen = new HashSet<string>();
@@ -55,7 +56,9 @@ public readonly struct ViewHoles(DateTimeOffset now, TimeSpan standsFor)
     internal MachineCode Of(GuestView guest, RestartFacts restart)
     {
         var cure = guest.Status is GuestStatus.Stopped ? "Start it, and check it for updates." : "Check it for updates.";
-        var why = guest.ClaimedBy is null ? WhyUnknown(guest.Patches, cure) : $"Its packages are not known: {ViewVerdicts.WhyUnknown(guest)}.";
+        var why = guest.ClaimedBy is null
+            ? WhyUnknown(guest.Patches, cure)
+            : $"Its packages are not known: {ViewVerdicts.WhyUnknown(guest)}.";
         var code = Of(guest.Id, guest.Patches, why, restart);
         return guest.Type is GuestType.Lxc ? code : code with { HasKernel = true, Kernel = guest.Seen.Os?.Kernel?.Split(' ')[0] };
     }

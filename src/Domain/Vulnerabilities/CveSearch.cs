@@ -128,7 +128,8 @@ public sealed class CveSearch(CveQuery query, AdvisoryData data)
         {
             var words = WordsOf(name);
             var sources = query.Sources!.Concat(query.Sources!.Select(ShippedIn.GetValueOrDefault).OfType<string>());
-            related[name] = isRelated = sources.Any(source => source == name || (WordsOf(source) is [_, ..] own && own.All(words.Contains)));
+            isRelated = sources.Any(source => source == name || (WordsOf(source) is [_, ..] own && own.All(words.Contains)));
+            related[name] = isRelated;
         }
 
         return isRelated;

@@ -64,7 +64,7 @@ public enum HoleState
     NotAffected,
 }
 
-/// <summary>The sums of a machine's open holes. A number counts once, by its worst state. Accepted ones are in their own count alone.</summary>
+/// <summary>The sums of a machine's open holes. A number counts once, by its worst state. Accepted ones count apart.</summary>
 /// <param name="Fixable">Those with a fix that is not installed, held or not.</param>
 /// <param name="OldCode">Those whose fix is installed while old code runs.</param>
 /// <param name="NoFix">Those without a fix.</param>

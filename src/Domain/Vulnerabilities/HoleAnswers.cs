@@ -50,7 +50,8 @@ public sealed record ClusterHoles(IReadOnlyList<HoleGroup> Groups, IReadOnlyList
 /// <param name="Family">Its package manager.</param>
 /// <param name="Holes">The holes, at least one. All have the same source package, packages, installed version and state.</param>
 /// <param name="Machines">The machines.</param>
-public sealed record HoleGroup(string Release, Guests.PlatformFamily Family, IReadOnlyList<Hole> Holes, IReadOnlyList<MachineName> Machines);
+public sealed record HoleGroup(
+    string Release, Guests.PlatformFamily Family, IReadOnlyList<Hole> Holes, IReadOnlyList<MachineName> Machines);
 
 /// <summary>The holes without a fix in one source package.</summary>
 /// <param name="Release">The release, such as <c>Debian 12</c>.</param>

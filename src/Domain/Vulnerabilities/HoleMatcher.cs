@@ -60,7 +60,7 @@ public sealed class HoleMatcher(AdvisoryBook? book, AdvisoryData data)
 
     // Each check confirms its list, which changes no hole.
     private static bool AreAlike(MachineCode one, MachineCode other) =>
-        one == other || (one with { Lists = null } == other with { Lists = null } && (one.Lists?.Seen ?? []).SequenceEqual(other.Lists?.Seen ?? []));
+        one == other || (one with { Lists = other.Lists } == other && (one.Lists?.Seen ?? []).SequenceEqual(other.Lists?.Seen ?? []));
 
     private void Advance(DateTimeOffset hour)
     {

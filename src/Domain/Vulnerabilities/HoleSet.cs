@@ -14,7 +14,7 @@ internal sealed class HoleSet
     {
         Holes = [.. holes.OrderByDescending(hole => hole.ExploitedSince).ThenByDescending(hole => hole.Cve, StringComparer.Ordinal)];
         byCve = Holes.ToDictionary(hole => hole.Cve);
-        Notable = [.. Holes.Where(hole => hole.State is not HoleState.NoFix || hole.ExploitedSince is not null || hole.Accepted is not null)];
+        Notable = [.. Holes.Where(hole => hole is not { State: HoleState.NoFix, ExploitedSince: null, Accepted: null })];
         var lines = Notable.Select(hole => $"{hole.Cve} {hole.Source} {hole.Installed} {hole.Fixed} {hole.State} "
             + $"{hole.ExploitedSince?.DayNumber} {hole.Accepted?.Id} {hole.Accepted?.Until.UtcTicks}");
         Mark = Notable is [] ? 0 : BinaryPrimitives.ReadUInt64BigEndian(SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\n', lines))));
@@ -57,7 +57,8 @@ internal readonly record struct SourceUse(string Source, string Installed, strin
                 continue;
             }
 
-            var hole = new Hole(advisory.Cve, Source, packages, IsKernel || state is HoleState.OldCode ? Running : Installed, advisory.Fixed, state)
+            var version = IsKernel || state is HoleState.OldCode ? Running : Installed;
+            var hole = new Hole(advisory.Cve, Source, packages, version, advisory.Fixed, state)
             {
                 Severity = advisory.Severity,
                 Note = advisory.Note,

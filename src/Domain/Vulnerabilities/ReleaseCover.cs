@@ -55,7 +55,8 @@ public sealed record ReleaseCover(string Name, string? Key, DateTimeOffset? Data
         if (now - oldest.DataAt > AdvisoryBook.StandsFor)
         {
             var day = oldest.DataAt.ToString("yyyy-MM-dd", CultureInfo.InvariantCulture);
-            return cover with { Doubt = new(DoubtKind.OldData, $"This data is older than a week: {TitleOf(oldest.Name)}, of {day}. {Cure}") };
+            var reason = $"This data is older than a week: {TitleOf(oldest.Name)}, from {day}. {Cure}";
+            return cover with { Doubt = new(DoubtKind.OldData, reason) };
         }
 
         return cover;

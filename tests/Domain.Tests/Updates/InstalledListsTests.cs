@@ -99,6 +99,22 @@ public sealed class InstalledListsTests
         Assert.Equal("a b e f g h", Ids(lists));
     }
 
+    [Theory]
+    [InlineData(GuestType.Lxc, null, "b")]
+    [InlineData(GuestType.Lxc, true, "a b")]
+    [InlineData(GuestType.Qemu, false, "b")]
+    [InlineData(GuestType.Qemu, null, "a b")]
+    [InlineData(null, false, "a b")] // a host
+    public void Earlier_lists_go_when_a_run_finds_no_old_code(GuestType? type, bool? needsRestart, string kept)
+    {
+        var run = Run(2, "b") with { Type = type, Vmid = type is null ? null : new(100) };
+        var clean = run with { Findings = run.Findings! with { ServicesToRestart = [], RebootRequired = needsRestart } };
+        var cannotTell = clean with { Findings = clean.Findings! with { ServicesToRestart = null } };
+
+        Assert.Equal(kept, Ids(After(Run(1, "a"), clean)));
+        Assert.Equal("a b", Ids(After(Run(1, "a"), cannotTell)));
+    }
+
     [Fact]
     public void Earlier_lists_go_with_a_restart_that_was_seen()
     {

@@ -73,7 +73,7 @@ public sealed class MatchingTests
         exploited.Add(new(One, null, []) { ExploitedSince = new(2026, 11, 1) });
         Install(Debian, Package("sudo") with { IsHeld = true });
         Assert.Equal((FacetState.Urgent, HoleState.Held), (Judged().State, Search(One)));
-        Assert.Equal($"Known to be exploited: {One} in sudo. Install the fix. The data is of 2026-11-23.", Judged().Reason);
+        Assert.Equal($"Known to be exploited: {One} in sudo. Install the fix. The data is from 2026-11-23.", Judged().Reason);
 
         book = book with { Accepted = [new("a", One, "other", "no users", Noon.AddDays(1), "admin", Noon)] };
         Assert.Equal(FacetState.Urgent, Judged().State);
@@ -252,7 +252,8 @@ public sealed class MatchingTests
     public void Repositories_speak_only_of_pending_fixes()
     {
         Advise("openssl", Two, "2");
-        Install(Alma, [new("openssl-libs", "1:3.2-2.el9", One, "important")], Package("openssl-libs", "1:3.2-1.el9") with { Source = "openssl" });
+        var library = Package("openssl-libs", "1:3.2-1.el9") with { Source = "openssl" };
+        Install(Alma, [new(library.Name, "1:3.2-2.el9", One, "important")], library);
         Assert.Equal((HoleState.Fixable, HoleState.NotCovered, "1 with a fix"), (Search(One), Search(Two), Judged().Summary));
         Install(Alma with { HasAdvisories = false }, Package("openssl-libs"));
         Assert.Equal((FacetState.Unknown, FacetCode.NotCovered), (Judged().State, Judged().Code));
@@ -298,7 +299,8 @@ public sealed class MatchingTests
         Assert.Equal(found, string.Join(' ', answers.Found.Select(answer => answer.Package.Name)));
     }
 
-    private static InstalledPackage Package(string name, string version = "1") => new(name, version, name, version, PackageOrigin.Distribution);
+    private static InstalledPackage Package(string name, string version = "1") =>
+        new(name, version, name, version, PackageOrigin.Distribution);
 
     private void Advise(string source, string cve, string? fix, string release = "debian/bookworm") =>
         entries.Add(new(release, source, new(cve, fix, null)));
