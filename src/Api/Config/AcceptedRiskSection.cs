@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text.Json.Nodes;
 using NannyOrleans.Api.Vulnerabilities;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Targets;

@@ -37,7 +37,7 @@ public static partial class UpdateLedger
         }
 
         var inEffect = RunsNoOldCode(ended) ? [lists.Seen[^1]] : StillInEffect(lists.Seen, bootedAt);
-        return inEffect.Count == lists.Seen.Count ? lists : lists with { Seen = inEffect };
+        return inEffect.Length == lists.Seen.Count ? lists : lists with { Seen = inEffect };
     }
 
     private static IReadOnlyList<ListSeen> WithList(IReadOnlyList<ListSeen> seen, string id, OperationRecord ended)
@@ -88,7 +88,7 @@ public static partial class UpdateLedger
     }
 
     // Code that started under a list which goes for lack of room is taken for that of the oldest one. Its holes then stay open.
-    private static IReadOnlyList<ListSeen> StillInEffect(IReadOnlyList<ListSeen> seen, DateTimeOffset? bootedAt)
+    private static ListSeen[] StillInEffect(IReadOnlyList<ListSeen> seen, DateTimeOffset? bootedAt)
     {
         var replacedBeforeBoot = seen.Skip(1).TakeWhile(next => next.Since <= bootedAt).Count();
         ListSeen[] sinceBoot = [.. seen.Skip(replacedBeforeBoot)];
