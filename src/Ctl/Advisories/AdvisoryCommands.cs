@@ -74,7 +74,7 @@ internal static class AdvisoryCommands
 
         if (feeds.Any(feed => (bool?)feed["is_old"] is true))
         {
-            listing.Say("Data that is older than a week is overdue. Its machines count as not checked.");
+            listing.Say("Data that is older than a week does not count. The machines that need it count as not checked.");
         }
 
         listing.Say((bool?)status["download"] is true

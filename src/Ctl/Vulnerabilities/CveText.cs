@@ -91,7 +91,12 @@ internal static class CveText
             yield return "  First release the hold. It is in nannyctl hold, in a group, or on the machine, such as with apt-mark hold.";
         }
 
-        if (missing.Length > 0)
+        if (missing.Any(hole => hole.IsOfProxmox))
+        {
+            yield return "  Proxmox does not support installing its packages one by one. To install all updates:";
+            yield return $"    {commands.InstallAll(answer.Machines)}";
+        }
+        else if (missing.Length > 0)
         {
             yield return "  To install the fix:";
             yield return $"    {commands.Install(answer.Machines, missing.SelectMany(hole => hole.Packages))}";

@@ -22,6 +22,9 @@ internal sealed partial class FixCommands(IReadOnlyList<JsonObject> fleet)
     public string Install(IEnumerable<NamedMachine> machines, IEnumerable<string> packages) =>
         $"nannyctl install {Named(machines)} {string.Join(' ', packages.Distinct().Select(package => $"--only {Word(package)}"))}";
 
+    /// <summary>The command that installs all updates.</summary>
+    public string InstallAll(IEnumerable<NamedMachine> machines) => $"nannyctl install {Named(machines)}";
+
     /// <summary>The command that restarts machines.</summary>
     public string Restart(IEnumerable<NamedMachine> machines) => $"nannyctl restart {Named(machines)}";
 

@@ -11,7 +11,7 @@ internal sealed record Acceptance(string Reason, DateTimeOffset Until, string Ac
 /// <summary>A hole in one source package.</summary>
 internal sealed record OpenHole(
     string Source, IReadOnlyList<string> Packages, string Installed, string? Fixed, string State, string? Severity = null,
-    string? Note = null, bool InKernel = false, Acceptance? Accepted = null);
+    string? Note = null, bool InKernel = false, Acceptance? Accepted = null, bool IsOfProxmox = false);
 
 /// <summary>How some machines stand with one number, all alike.</summary>
 internal sealed record CveAnswer(string State, IReadOnlyList<OpenHole> Holes, string? Reason, IReadOnlyList<NamedMachine> Machines);

@@ -201,7 +201,10 @@ internal static partial class CampaignSteps
     private static CampaignState Assess(CampaignState campaign, NodeProgress node, NodePicture? seen, ClusterPicture picture, DateTimeOffset now)
     {
         var order = campaign.Order!;
-        if (order.Reboot is RebootPolicy.Never)
+
+        // A host whose fix is held or not offered would be restarted night after night.
+        var lacksItsFix = node.Unchanged && order.Fixes?.GetValueOrDefault(node.Node)?.Any(fix => fix.AwaitsRestart) is false;
+        if (order.Reboot is RebootPolicy.Never || lacksItsFix)
         {
             return Leave(campaign, node, now);
         }

@@ -13,6 +13,10 @@ public sealed record WantedFix(string Source, IReadOnlyList<string> Packages, st
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool InKernel { get; init; }
 
+    /// <summary>True for a kernel of which a fix is installed already, and does not run yet.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool AwaitsRestart { get; init; }
+
     /// <summary>Of an ended operation: true when a hold or a skip has kept it out.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool WasHeld { get; init; }

@@ -202,5 +202,5 @@ public sealed record RingResult(DateTimeOffset At, IReadOnlyList<string> Failed,
 
     private static bool HasOnlyLeftOpen(RunTarget target) => target.Reason?.Code is OperationMachine.SecurityLeftOpen;
 
-    private static bool IsDown(RunTarget target) => target.Reason?.Code is "not-running" or "agent-offline";
+    internal static bool IsDown(RunTarget target) => target.Reason?.Code is "not-running" or "agent-offline";
 }

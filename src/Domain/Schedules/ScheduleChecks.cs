@@ -65,6 +65,11 @@ public static class ScheduleChecks
             yield return ("follows.schedule", "It installs only fixes of exploited vulnerabilities, so it tests no other update.");
         }
 
+        if (schedule.IsExploitedOnly && FollowerOfAll(schedule, book) is { } follower)
+        {
+            yield return ($"options.{ExploitedFixes.Option}", $"{follower.Name} follows this schedule, and would get no other update.");
+        }
+
         if (schedule.IsExploitedOnly && FaultOfExploitedOnly(schedule) is { } cure)
         {
             yield return ($"options.{ExploitedFixes.Option}", cure);
@@ -162,6 +167,9 @@ public static class ScheduleChecks
             && !schedule.Clusters.Any(cluster => cluster.IsMachine || freeze.Clusters.Contains(cluster)));
     }
 
+    private static Schedule? FollowerOfAll(Schedule schedule, ScheduleBook book) =>
+        book.Schedules.FirstOrDefault(other => other.Follows?.Schedule == schedule.Name && !other.IsExploitedOnly);
+
     private static string? FaultOfExploitedOnly(Schedule schedule) => schedule switch
     {
         { Action: ScheduleAction.Check or ScheduleAction.Reboot } => "It is for a schedule that installs updates. Remove this option.",
@@ -169,7 +177,7 @@ public static class ScheduleChecks
         { Patch.Packages: not null } => "It chooses the packages of each machine itself. Remove the option packages.",
         { Campaign.Guests: not GuestsFirst.None } => "In a rolling update it is for hosts alone. Give the guests a schedule of their own.",
         _ when schedule.Patch.SourceNames() is not [SourceName.Packages] =>
-            "Vulnerabilities are known of packages alone. Give images and applications a schedule of their own.",
+            "It works only for packages. Give images and applications a schedule of their own.",
         _ => null,
     };
 

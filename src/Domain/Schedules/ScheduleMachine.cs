@@ -301,7 +301,9 @@ public static class ScheduleMachine
 
     private static ScheduleRun WithoutClustersLackingCanary(ScheduleRun run, NodeName? canary)
     {
-        var clusters = run.Targets.Where(host => host.Via.Node == canary && !host.IsOpen).Select(host => host.Via.Cluster).ToHashSet();
+        var lacking = run.Targets.Where(host => host.Via.Node == canary && !host.IsOpen)
+            .Where(host => host.Reason?.Code is not ExploitedFixes.OldCode); // that one has its fix
+        var clusters = lacking.Select(host => host.Via.Cluster).ToHashSet();
         return run.WithOpen(host =>
         {
             if (clusters.Contains(host.Via.Cluster))

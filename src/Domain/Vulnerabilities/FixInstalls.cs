@@ -41,7 +41,7 @@ public static class FixInstalls
     {
         var named =
             from hole in holes
-            where hole.State is HoleState.Fixable or HoleState.Held
+            where hole is { State: HoleState.Fixable or HoleState.Held, Accepted: null }
             select hole with { Packages = [.. hole.Packages.Intersect(names)] };
         return Of(named, family);
     }
@@ -64,9 +64,9 @@ public static class FixInstalls
         return HeldReason(fixes);
     }
 
-    /// <summary>True when names or globs match all packages of a fix.</summary>
+    /// <summary>True when names or globs match a package of a fix. The others usually need that one in their own version.</summary>
     public static bool IsCovered(WantedFix fix, IEnumerable<string> patterns) =>
-        fix.Packages.All(package => HoldChecks.Covers(patterns, package));
+        fix.Packages.Any(package => HoldChecks.Covers(patterns, package));
 
     /// <summary>Says that some fixes are held.</summary>
     public static Refusal HeldReason(IReadOnlyCollection<WantedFix> fixes) =>

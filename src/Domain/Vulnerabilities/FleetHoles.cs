@@ -46,6 +46,9 @@ public sealed record FixView(
     /// <summary>True when it is the kernel, which needs a restart afterwards.</summary>
     public bool InKernel { get; init; }
 
+    /// <summary>True for Proxmox's own packages but the kernel. They are installed with all other updates, never alone.</summary>
+    public bool IsOfProxmox { get; init; }
+
     /// <summary>How many holes are left out at the end of <see cref="Holes"/>.</summary>
     public int MoreHoles { get; init; }
 

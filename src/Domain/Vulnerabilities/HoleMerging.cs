@@ -111,6 +111,7 @@ public static class HoleMerging
         return new(groups[0].Release, first.Source, Newest(holes, groups[0].Family), first.State, [.. packages], Names(holes), machines)
         {
             InKernel = first.InKernel,
+            IsOfProxmox = first.IsOfProxmox,
         };
     }
 

@@ -146,7 +146,7 @@ public sealed class MachineHoles
 
         return new(
             DoubtKind.NotCovered,
-            "Most of its packages are not known to be the distribution's. If it uses a mirror, let that keep the distribution's origin.");
+            "Most of its packages do not seem to come from its distribution. A mirror must keep the field Origin of the Release file.");
     }
 
     private static HoleDoubt? DoubtOfKernel(MachineCode machine, InstalledCode code)

@@ -47,7 +47,7 @@ public sealed record ReleaseCover(string Name, string? Key, DateTimeOffset? Data
 
         if (key is not null && !isCovered)
         {
-            var reason = $"The advisories say nothing of {name}. A release that has ended is not in them. Upgrade to a supported one.";
+            var reason = $"The advisories do not cover {name}. If this release has ended, upgrade it. If it is new, get newer ones.";
             return cover with { Doubt = new(DoubtKind.NoData, reason) };
         }
 

@@ -82,6 +82,12 @@ public static class OperationStart
             return script.Refusal;
         }
 
+        // Such a script knows exclusions alone, so it would also install all that has come since the last check.
+        if (order.Fixes is not null && script.Value.Signer is not ScriptSigner.Catalogue)
+        {
+            return new Refusal("unsupported-option", "A custom script can't install single fixes. Leave this machine out of the schedule.");
+        }
+
         var isScheduledFix = order is { Fixes: not null, Origin: OperationOrigin.Schedule };
         order = order with { Fixes = order.Fixes ?? await grains.FixesOf(order, target, route.Value.Family) };
         if (order.Packages is not null)
@@ -209,7 +215,9 @@ public static class OperationStart
     {
         var names = order.Packages ?? NamedPackages.In(order.Exclusions);
         var standing = target.Guest is null ? target.Node.Standing : target.Guest.Standing;
-        if (order.Source is not SourceName.Packages || names is null || standing?.Holes is null or { Fixable: 0, Accepted: 0 })
+
+        // A ring's versions are older on purpose.
+        if (order is not { Source: SourceName.Packages, Versions: null } || names is null || standing?.Holes is null or { Fixable: 0 })
         {
             return null;
         }

@@ -97,7 +97,7 @@ public sealed partial class FeedImports(
         var feed = read.Value;
         if (expected is not null && feed.Name != expected)
         {
-            return new Refusal("advisories-other-feed", $"The file is the feed {feed.Name}, not {expected}.");
+            return new Refusal("advisories-other-feed", $"The file is the feed {feed.Name}, not {expected}. Check its address.");
         }
 
         if (await file.HashToEnd(Limits.FileBytes) is not { } hash)

@@ -170,7 +170,7 @@ public sealed class HoleRecordTests
 
     [Theory]
     [InlineData(HoleState.Fixable, "*", "Release the hold and install version 3.0.9-1")]
-    [InlineData(HoleState.OldCode, "*", "The fix is installed. Restart old code")]
+    [InlineData(HoleState.OldCode, "*", "The fix is installed. Restart the services")]
     [InlineData(HoleState.NoFix, "mc", null)]
     public void A_finding_says_what_closes_it(HoleState state, string held, string? cure)
     {

@@ -108,7 +108,7 @@ public sealed class MatchingTests
     }
 
     [Theory]
-    [InlineData("debian", "10", "buster", null, "say nothing of Debian 10")]
+    [InlineData("debian", "10", "buster", null, "do not cover Debian 10")]
     [InlineData("debian", null, "trixie", null, "no advisories for Debian trixie")]
     [InlineData("ubuntu", "24.04", "noble", null, "missing: Ubuntu's advisories")]
     [InlineData("devuan", "5", "daedalus", null, "no advisories for Devuan 5")]

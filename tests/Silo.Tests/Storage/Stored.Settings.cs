@@ -188,7 +188,8 @@ internal static partial class Stored
         },
     };
 
-    private static WantedFix Fix => new("linux", ["linux-image-amd64"], "6.12.48-1", ["CVE-2025-1000"]) { InKernel = true, WasHeld = true };
+    private static WantedFix Fix =>
+        new("linux", ["linux-image-amd64"], "6.12.48-1", ["CVE-2025-1000"]) { InKernel = true, AwaitsRestart = true, WasHeld = true };
 
     private static Ticket Turn => new(Running.Id, "web", ["db"]) { IsStarted = true, IsUnordered = true, StartBy = Noon };
 

@@ -74,7 +74,8 @@ public sealed record FixLine(FixView Fix)
         var fixedIn = holes.All(hole => hole.Fixed == first.Fixed) ? first.Fixed : null;
         string[] packages = [.. holes.SelectMany(hole => hole.Packages).Distinct()];
         HoleName[] names = [.. holes.Select(hole => new HoleName(hole.Cve, hole.Severity, hole.ExploitedSince))];
-        return new(new FixView(string.Empty, first.Source, fixedIn, first.State, packages, names, machines) { InKernel = first.InKernel })
+        var fix = new FixView(string.Empty, first.Source, fixedIn, first.State, packages, names, machines);
+        return new(fix with { InKernel = first.InKernel, IsOfProxmox = first.IsOfProxmox })
         {
             Installed = first.Installed,
             Note = holes.All(hole => hole.Note == first.Note) ? first.Note : null,
