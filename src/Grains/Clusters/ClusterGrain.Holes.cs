@@ -134,7 +134,7 @@ internal sealed partial class ClusterGrain
             var book = shown.Holes?.Book;
             if (readsBook)
             {
-                book = await GrainFactory.GetGrain<IAdvisoriesGrain>(0).Book().WaitAsync(FirstReadLimit, clock);
+                book = await GrainFactory.GetGrain<IAdvisoriesGrain>(0).Book();
             }
 
             shown.Holes = book is { IsOn: true } ? shown.Holes ?? HoleMatcher.Unread() : null;
