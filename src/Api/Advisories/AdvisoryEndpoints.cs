@@ -33,7 +33,7 @@ internal static class AdvisoryEndpoints
             .Accepts<Stream>("application/octet-stream", "*/*").WithMetadata(new RequestSizeLimitAttribute(FeedLimits.Default.FileBytes))
             .WithSummary("Import one file of advisories, which is the body. The answer comes when the file is read.");
         advisories.MapDelete("/feeds/{name}", RemoveFeed).NeedsEverywhere(Powers.Administer).WithName("DeleteFeed")
-            .WithSummary("Remove one feed.");
+            .WithSummary("Remove one feed, with all its advisories.");
         advisories.MapDelete("/feeds", RemoveFeeds).NeedsEverywhere(Powers.Administer).WithName("DeleteFeeds")
             .WithSummary("Remove all feeds and switch downloads off. Machines are then not judged by advisories.");
     }
