@@ -59,7 +59,7 @@ public sealed class ScheduledCallTests
     [InlineData(ScheduleAction.PatchGuests, """{"source":"packages","sources":["all"]}""", "sources", "only one of")]
     [InlineData(ScheduleAction.PatchGuests, """{"source":"docker","security_only":true}""", "security_only", "Only packages")]
     [InlineData(ScheduleAction.PatchGuests, """{"exclusions":["compose:shop/web"]}""", "exclusions[0]", "Add its source")]
-    [InlineData(ScheduleAction.Campaign, """{"sources":["all"]}""", "sources", "packages alone")]
+    [InlineData(ScheduleAction.Campaign, """{"sources":["all"]}""", "sources", "only for packages")]
     public void Sources_that_can_not_be_are_refused_with_words(ScheduleAction action, string options, string field, string words)
     {
         Dictionary<string, string[]> errors = [];
@@ -85,7 +85,7 @@ public sealed class ScheduledCallTests
     [InlineData(ScheduleAction.PatchGuests, "\"yes\"", "true or false")]
     [InlineData(ScheduleAction.PatchGuests, "true,\"security_only\":true", "Remove one")]
     [InlineData(ScheduleAction.PatchGuests, "true,\"packages\":[\"mc\"]", "option packages")]
-    [InlineData(ScheduleAction.PatchGuests, "true,\"sources\":[\"all\"]", "packages alone")]
+    [InlineData(ScheduleAction.PatchGuests, "true,\"sources\":[\"all\"]", "only for packages")]
     [InlineData(ScheduleAction.Campaign, "true,\"guests\":\"all\"", "hosts alone")]
     public void What_does_not_go_with_exploited_only_is_refused_with_its_cure(ScheduleAction action, string rest, string words)
     {
