@@ -59,7 +59,7 @@ public sealed class ScheduledCallTests
     [InlineData(ScheduleAction.PatchGuests, """{"source":"packages","sources":["all"]}""", "sources", "only one of")]
     [InlineData(ScheduleAction.PatchGuests, """{"source":"docker","security_only":true}""", "security_only", "Only packages")]
     [InlineData(ScheduleAction.PatchGuests, """{"exclusions":["compose:shop/web"]}""", "exclusions[0]", "Add its source")]
-    [InlineData(ScheduleAction.Campaign, """{"sources":["all"]}""", "sources", "only for packages")]
+    [InlineData(ScheduleAction.Campaign, """{"sources":["all"]}""", "sources", "packages alone")]
     public void Sources_that_can_not_be_are_refused_with_words(ScheduleAction action, string options, string field, string words)
     {
         Dictionary<string, string[]> errors = [];
