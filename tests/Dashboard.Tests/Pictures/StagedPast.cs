@@ -51,6 +51,7 @@ internal static class StagedPast
         foreach (var (index, machine) in MachinesOf(roster).Index())
         {
             machine["facets"]!["packages"]!["state"] = index < pending ? "needs-work" : "fine";
+            machine["facets"]!["vulnerabilities"]!["state"] = "fine"; // today's record may be from between two imports
         }
 
         using var packed = new MemoryStream();
