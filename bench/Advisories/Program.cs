@@ -8,7 +8,7 @@ using var large = new FeedFiles(times: 10);
 
 var (homelab, homelabLarge) = await MeasuredFleet.Measure(hosts: 1, guestsPerHost: 22, usual, large);
 var (small, _) = await MeasuredFleet.Measure(hosts: 12, guestsPerHost: 100, usual, large: null);
-var (fleet, fleetLarge) = await MeasuredFleet.Measure(hosts: 112, guestsPerHost: 100, usual, large);
+var (fleet, fleetLarge) = await MeasuredFleet.Measure(hosts: 100, guestsPerHost: 111, usual, large);
 
 Figures.AtMost("advisories-import-memory", homelab.PeakMiB, "MiB", 256);
 Figures.AtMost("advisories-match-10000-guests", fleet.MatchSeconds, "s", 30);
