@@ -48,7 +48,8 @@ public sealed class VersionJudgeTests
         var order = VersionOrder.Of(family);
         Assert.Equal(count, verdicts.Count);
         Assert.Equal([-1, 0, 1], verdicts.Distinct().Order());
-        Assert.DoesNotContain(pairs.Zip(verdicts), judged => Math.Sign(order.Compare(judged.First.One, judged.First.Other)) != judged.Second);
+        Assert.DoesNotContain(
+            pairs.Zip(verdicts), judged => Math.Sign(order.Compare(judged.First.One, judged.First.Other)) != judged.Second);
     }
 
     private static (string One, string Other) Pair(Random random, string[] pieces)
