@@ -9,19 +9,22 @@ namespace NannyOrleans.Bench.Advisories;
 /// <param name="ImportSeconds">From the request to its answer.</param>
 /// <param name="MatchSeconds">From then until a search finds the new hole on every guest.</param>
 /// <param name="SearchMilliseconds">The 95th percentile of searches for that hole and for others.</param>
-/// <param name="PeakMiB">The most memory that the server has held since its start.</param>
+/// <param name="PeakMiB">The most memory of the server since its start. Under a limit, the cache of files is left out.</param>
 internal sealed record Cost(double ImportSeconds, double MatchSeconds, double SearchMilliseconds, double PeakMiB);
 
 /// <summary>A server with played hosts, whose running guests have all been checked.</summary>
-internal sealed class MeasuredFleet(BenchServer server, int guests)
+internal sealed class MeasuredFleet(BenchServer server, MemoryLimit? limit, int guests)
 {
     private const int HostsPerCluster = 4;
     private const int Searches = 40;
 
     /// <summary>Measures a fleet with the usual file, and then with the large one.</summary>
-    public static async Task<(Cost Usual, Cost? Large)> Measure(int hosts, int guestsPerHost, FeedFiles usual, FeedFiles? large)
+    public static async Task<(Cost Usual, Cost? Large)> Measure(
+        int hosts, int guestsPerHost, FeedFiles usual, FeedFiles? large, int? limitMiB = null)
     {
-        using var server = await BenchServer.Start();
+        var program = $"{BenchServer.Repository}/artifacts/api/nanny-api";
+        using var limit = limitMiB is null ? null : new MemoryLimit(limitMiB.Value);
+        using var server = await BenchServer.Start(limit?.Command(program) ?? [program]);
         var perCluster = Math.Min(hosts, HostsPerCluster);
         var agents = Enumerable.Range(0, hosts).Select(number => new GeneratedAgent(number, perCluster, guestsPerHost)).ToArray();
         var checks = 0;
@@ -36,7 +39,7 @@ internal sealed class MeasuredFleet(BenchServer server, int guests)
                 await agent.ReportMetrics();
             }
 
-            var fleet = new MeasuredFleet(server, await server.CheckContainers());
+            var fleet = new MeasuredFleet(server, limit, await server.CheckContainers());
             var exploited = GeneratedFeeds.Bytes(file => GeneratedFeeds.Exploited(file, DateTimeOffset.UtcNow, others: 1500));
             await fleet.Import(new MemoryStream(exploited));
             return (await fleet.Measure(usual), large is null ? null : await fleet.Measure(large));
@@ -73,7 +76,7 @@ internal sealed class MeasuredFleet(BenchServer server, int guests)
 
         watch.Restart();
         await server.Http.GetByteArrayAsync("/api/vulnerabilities");
-        var cost = new Cost(importSeconds, matchSeconds, times.At(95), ProcessCost.Of(server.Pid).PeakMiB);
+        var cost = new Cost(importSeconds, matchSeconds, times.At(95), limit?.PeakMiB ?? ProcessCost.Of(server.Pid).PeakMiB);
         Figures.Say($"{guests} guests, {files.Bytes / 1_000_000} MB: imported in {importSeconds:F1} s, matched in {matchSeconds:F1} s");
         Figures.Say($"  search p50 {times.At(50):F0} ms, p95 {times.At(95):F0} ms; all holes {watch.ElapsedMilliseconds} ms");
         Figures.Say($"  at most {cost.PeakMiB:F0} MiB");

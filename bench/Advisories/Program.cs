@@ -3,10 +3,11 @@ using NannyOrleans.Bench.Advisories;
 
 // What advisories cost the server, one process on SQLite. Debian's file is generated in the real size and shape, and at ten times that.
 // Played hosts report real lists of 600 packages, and no two guests have the same list. They share this machine's cores with the server.
+// The homelab's server runs under a memory limit, so the kernel ends it when it needs more.
 using var usual = new FeedFiles(times: 1);
 using var large = new FeedFiles(times: 10);
 
-var (homelab, homelabLarge) = await MeasuredFleet.Measure(hosts: 1, guestsPerHost: 22, usual, large);
+var (homelab, homelabLarge) = await MeasuredFleet.Measure(hosts: 1, guestsPerHost: 22, usual, large, limitMiB: 256);
 var (small, _) = await MeasuredFleet.Measure(hosts: 12, guestsPerHost: 100, usual, large: null);
 var (fleet, fleetLarge) = await MeasuredFleet.Measure(hosts: 100, guestsPerHost: 111, usual, large);
 
