@@ -15,6 +15,9 @@ public static class SourceName
     /// <summary>Applications that a command or a helper script updates.</summary>
     public const string Application = "application";
 
+    /// <summary>The next release of a container's distribution. No other update includes it.</summary>
+    public const string Release = "release";
+
     /// <summary>True for the sources whose versions are digests of images.</summary>
     public static bool IsOfImages(string source) => source is Compose or Podman;
 

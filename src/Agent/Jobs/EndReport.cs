@@ -24,6 +24,8 @@ internal static class EndReport
             Code = end.Code,
             Evidence = end.Evidence,
             Commands = end.Commands,
+            Obstacles = end.Obstacles,
+            Rehearsal = end.Rehearsal,
         };
     }
 

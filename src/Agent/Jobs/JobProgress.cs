@@ -7,4 +7,8 @@ namespace NannyOrleans.Agent.Jobs;
 /// <param name="WaitsFor">To be called when what it waits for changes, in a person's words.</param>
 /// <param name="Output">To be called with pieces of what it prints, for whoever watches.</param>
 /// <param name="Cancelled">Cancelled when a person wants it ended. A handler that has ended the work finishes the job as cancelled.</param>
-internal sealed record JobProgress(Action Running, Action<string> WaitsFor, Action<JobOutput> Output, CancellationToken Cancelled);
+internal sealed record JobProgress(Action Running, Action<string> WaitsFor, Action<JobOutput> Output, CancellationToken Cancelled)
+{
+    /// <summary>To be called when a job with steps begins one of them.</summary>
+    public Action<StepProgress> Steps { get; init; } = _ => { };
+}

@@ -187,6 +187,16 @@ internal static class PatchChecks
             yield return $"NANNY_PACKAGES_KNOWN={list}";
         }
 
+        if (job.Fetches)
+        {
+            yield return "NANNY_FETCH=1";
+        }
+
+        if (job.IsOffline)
+        {
+            yield return "NANNY_OFFLINE=1";
+        }
+
         if (job.Stage is { } stage)
         {
             yield return $"NANNY_STAGE={stage}";

@@ -43,6 +43,14 @@ internal sealed record JobEnd(JobOutcome Outcome, string? Detail, int? ExitCode,
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<CommandRun>? Commands { get; init; }
 
+    /// <summary>What the host sees in the way of a release upgrade; null for nothing.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<Obstacle>? Obstacles { get; init; }
+
+    /// <summary>What the update did to a copy; null when none was tried.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public RehearsalReport? Rehearsal { get; init; }
+
     /// <summary>Of the preparation of an update: what it leaves to the next job; null when the update ends with it.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public HandOver? HandOver { get; init; }

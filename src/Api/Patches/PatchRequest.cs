@@ -82,6 +82,9 @@ internal sealed record PatchRequest(string? AgentId = null, [property: Required]
     /// </summary>
     public bool? RestartServices { get; init; }
 
+    /// <summary>With mode <c>dry-run</c>: also try the update on a copy of the container, whose network is down.</summary>
+    public bool Rehearse { get; init; }
+
     /// <summary>Fields that go before those of the guest's protection, for this update. Probes are set for a guest or group.</summary>
     public Protection? Protection { get; init; }
 
@@ -156,6 +159,7 @@ internal sealed record PatchRequest(string? AgentId = null, [property: Required]
             SecurityOnly = SecurityOnly ?? run?.SecurityOnly ?? false,
             Autoremove = Autoremove ?? run?.Autoremove ?? false,
             StartStopped = StartStopped,
+            Rehearse = Rehearse,
             RestartServices = RestartServices ?? run?.RestartServices ?? false,
             Protection = Protection ?? run?.Protection,
             TimeoutSeconds = TimeoutSeconds ?? PatchOrder.UsualTimeoutSeconds,

@@ -175,6 +175,15 @@ public sealed record PatchView : PatchOptions
     /// <summary>How the commands before and after it have ended, in order; null when none was due.</summary>
     public IReadOnlyList<CommandRun>? Commands { get; init; }
 
+    /// <summary>The details of a release upgrade, with all that stands in its way; null for another source.</summary>
+    public ReleaseFindings? Release { get; init; }
+
+    /// <summary>What the update did to a copy; null when none was tried.</summary>
+    public RehearsalReport? Rehearsal { get; init; }
+
+    /// <summary>How far it is, or was at its end; null when it has no steps.</summary>
+    public StepProgress? Steps { get; init; }
+
     /// <summary>Of an apply on a host or machine: <c>name=version</c> of what it replaced, to go back to by hand.</summary>
     public IReadOnlyList<string>? PreviousVersions { get; init; }
 
@@ -223,6 +232,11 @@ public sealed record PatchView : PatchOptions
             Packages = isUndone ? changed : found?.Packages,
             Evidence = operation.Evidence,
             Commands = operation.Commands,
+            Release = operation.Findings?.Release is { } release
+                ? release with { Obstacles = [.. operation.Obstacles ?? [], .. release.Obstacles] }
+                : null,
+            Rehearsal = operation.Rehearsal,
+            Steps = operation.Steps,
             PreviousVersions = operation.Vmid is null ? changed?.Select(one => $"{one.Name}={one.From}").Where(PackagePattern.IsPin)
                 .ToArray() : null,
             PackagesKeptBack = found?.KeptBack,

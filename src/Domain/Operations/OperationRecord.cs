@@ -195,6 +195,18 @@ public sealed record OperationRecord : PatchOptions
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<CommandRun>? Commands { get; init; }
 
+    /// <summary>What server and host see in the way of a release upgrade; null for nothing. Its findings have more.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<Obstacle>? Obstacles { get; init; }
+
+    /// <summary>What the update did to a copy; null when none was tried.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public RehearsalReport? Rehearsal { get; init; }
+
+    /// <summary>How far it is, or was at its end; null when it has no steps.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public StepProgress? Steps { get; init; }
+
     /// <summary>Of a later look, an acceptance or a rollback by hand: the update that it is about; null for other work.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public JobId? Follows { get; init; }

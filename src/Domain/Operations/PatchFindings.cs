@@ -71,6 +71,10 @@ public sealed record PatchFindings(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<ApplicationSeen>? Applications { get; init; }
 
+    /// <summary>The details of a release upgrade; null for another source.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ReleaseFindings? Release { get; init; }
+
     /// <summary>The id of the stored list of all installed packages; null when the run has none, or it was not taken.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? InstalledList { get; init; }

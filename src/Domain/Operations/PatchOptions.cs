@@ -38,6 +38,10 @@ public record PatchOptions
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool ServicesOnly { get; init; }
 
+    /// <summary>Whether a dry run also tries the update on a copy of its container.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Rehearse { get; init; }
+
     /// <summary>Versions to install instead of the newest, as <c>name=version</c>; null for none. Rings set them.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? Versions { get; init; }
@@ -65,10 +69,13 @@ public record PatchOptions
     };
 
     /// <summary>The job with these options.</summary>
-    protected PatchJob For(PatchJob job) => (job is PatchGuest guest ? guest with { StartStopped = StartStopped } : job) with
+    protected PatchJob For(PatchJob job)
     {
-        SecurityOnly = SecurityOnly,
-        Autoremove = Autoremove,
-        Versions = Versions,
-    };
+        if (job is PatchGuest guest)
+        {
+            job = guest with { StartStopped = StartStopped, Rehearse = Rehearse };
+        }
+
+        return job with { SecurityOnly = SecurityOnly, Autoremove = Autoremove, Versions = Versions };
+    }
 }

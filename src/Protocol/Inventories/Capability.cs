@@ -30,11 +30,21 @@ public static class Capability
     /// <summary>Running unsigned commands in guests. Not in <see cref="All"/>: the agent's configuration has to allow it.</summary>
     public const string UpdateCommands = "update-commands";
 
+    /// <summary>Release upgrades of containers.</summary>
+    public const string ReleaseUpgrades = "release-upgrades";
+
+    /// <summary>Trying an update on a copy of its container.</summary>
+    public const string Rehearsals = "rehearsals";
+
+    /// <summary>Proxmox's own check before a host's upgrade to the next release.</summary>
+    public const string UpgradeCheck = "upgrade-check";
+
     /// <summary>The most names in one list.</summary>
     public const int MaxCount = 200;
 
     /// <summary>All that an agent of this release can do.</summary>
-    public static IReadOnlyList<string> All { get; } = [Protection, Mail, TakeDown, Aftercare, Rollbacks, ServiceRestarts, Applications];
+    public static IReadOnlyList<string> All { get; } =
+        [Protection, Mail, TakeDown, Aftercare, Rollbacks, ServiceRestarts, Applications, ReleaseUpgrades, Rehearsals, UpgradeCheck];
 
     /// <summary>True when the agent of an inventory can do something. Older agents say that in two flags.</summary>
     public static bool Has(Inventory? inventory, string capability)

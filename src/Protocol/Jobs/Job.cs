@@ -129,6 +129,18 @@ public abstract record PatchJob(JobId Id, int TimeoutSeconds, PatchMode Mode, IR
     [JsonIgnore]
     public string? Stage { get; init; }
 
+    /// <summary>Whether one run of the script is a dry run that also downloads (<c>NANNY_FETCH</c>). The agent sets it.</summary>
+    [JsonIgnore]
+    public bool Fetches { get; init; }
+
+    /// <summary>Whether one run of the script installs what was downloaded before (<c>NANNY_OFFLINE</c>). The agent sets it.</summary>
+    [JsonIgnore]
+    public bool IsOffline { get; init; }
+
+    /// <summary>True for the plan, rehearsal or upgrade of a release.</summary>
+    [JsonIgnore]
+    public bool IsOfRelease => Source is "release";
+
     /// <summary>Which part of an update it is; null for a whole update.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public UpdatePart? Part { get; init; }
@@ -167,6 +179,12 @@ public sealed record PatchGuest(JobId Id, int TimeoutSeconds, Vmid Vmid, PatchMo
     /// <summary>Whether a stopped container is started for it and stopped again afterwards. Without it a stopped one is left alone.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool StartStopped { get; init; }
+
+    /// <summary>
+    /// Whether the update is also tried on a copy. Only with <see cref="PatchMode.DryRun"/>, so that an older agent installs nothing.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Rehearse { get; init; }
 
     /// <summary>How long a locked container (backup, snapshot, migrate, ...) is waited for before it has failed, 0 to 86400 seconds; not part of the timeout.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]

@@ -120,6 +120,15 @@ public static class JobCode
     /// <summary>A rollback or restore that was asked for could not be done.</summary>
     public const string RollbackFailed = "rollback-failed";
 
+    /// <summary>Something stands in the way of a release upgrade, so nothing was changed.</summary>
+    public const string UpgradeBlocked = "upgrade-blocked";
+
+    /// <summary>No copy of the container could be made or started, so nothing was tried.</summary>
+    public const string NoCopy = Obstacle.NoCopy;
+
+    /// <summary>The update has failed on the copy, or made it worse.</summary>
+    public const string RehearsalFailed = "rehearsal-failed";
+
     /// <summary>The job itself is not acceptable.</summary>
     public const string InvalidJob = "invalid-job";
 

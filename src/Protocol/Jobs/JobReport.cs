@@ -32,6 +32,18 @@ public sealed record JobReport(JobId Id, JobOutcome Outcome, string? Detail)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<CommandRun>? Commands { get; init; }
 
+    /// <summary>What the host sees in the way of a release upgrade; null for nothing.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<Obstacle>? Obstacles { get; init; }
+
+    /// <summary>What the update did to a copy; null when none was tried.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public RehearsalReport? Rehearsal { get; init; }
+
+    /// <summary>How far a running job is; null when it has no steps.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public StepProgress? Steps { get; init; }
+
     /// <summary>The script's exit code; null when it did not run to its end.</summary>
     public int? ExitCode { get; init; }
 
