@@ -139,7 +139,8 @@ refresh_lists() {
     fi
 }
 
-# Writes advising. Which updates are security updates only advisories say. The manager itself takes a repository without any for one without
+# Writes advising, and silent: the other repositories.
+# Which updates are security updates only advisories say. The manager itself takes a repository without any for one without
 # security updates; its index of what it has, which was fetched a moment ago, tells the two apart. Each address that a repository ever had
 # keeps its directory: the present one is that whose time stamp the manager has just touched.
 find_advising() {
@@ -160,10 +161,10 @@ find_advising() {
         while ((getline line <$0) > 0) if (index(line, "<data type=\"updateinfo")) { print id; break }
         close($0)
     }' >"$work/advising"
+    awk 'FILENAME ~ /\/advising$/ { advising[$1] = 1; next } !($1 in advising)' "$work/advising" "$work/repositories" >"$work/silent"
 }
 
 need_advisories() {
-    awk 'FILENAME ~ /\/advising$/ { advising[$1] = 1; next } !($1 in advising)' "$work/advising" "$work/repositories" >"$work/silent"
     [ "$(wc -l <"$work/silent")" -lt "$(wc -l <"$work/repositories")" ] \
         || fail no-advisories 'No repository has advisories, so it is not known which updates are security updates.'
     [ ! -s "$work/silent" ] || warn "Without advisories, so that security updates from there are not known: $(tr '\n' ' ' <"$work/silent" | sed 's/ $//')"

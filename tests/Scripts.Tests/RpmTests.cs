@@ -94,6 +94,20 @@ public sealed class RpmTests(FamilyLab lab)
     }
 
     [Long]
+    [Fact] // CentOS Stream with EPEL
+    public async Task Advisories_of_another_repository_say_nothing_of_a_system_whose_own_has_none()
+    {
+        var container = await lab.Container("dnf");
+        await container.Run("""
+            mkdir /srv/bare; createrepo_c -q /srv/bare
+            printf '[baseos]\nname=BaseOS\nbaseurl=file:///srv/bare\ngpgcheck=0\n' >/etc/yum.repos.d/baseos.repo
+            """);
+        await Advise(container, Closing(1, "lab-tls-3.0.13"));
+
+        Assert.False((await container.Patch("--dry-run")).Succeeded().List.System.HasAdvisories);
+    }
+
+    [Long]
     [Theory]
     [InlineData("dnf", "echo exclude=lab-tls >>/etc/dnf/dnf.conf")]
     [InlineData("zypper", "zypper -q addlock lab-tls")]
