@@ -42,7 +42,9 @@ internal static class InstalledPackageEndpoints
 
         if (!hasMachine)
         {
-            return TypedResults.Ok(await Search(grains, query, await grains.SeenClusters(who.Sight)));
+            var part = await grains.SeenClusters(who.Sight);
+            var hidden = new PackageAnswers([], await HiddenVms.Of(part, who.Sight, grains));
+            return TypedResults.Ok(PackageQuestions.Merge([await Search(grains, query, part), hidden]));
         }
 
         // A misspelled name would look like a machine without the package.
@@ -69,7 +71,7 @@ internal static class InstalledPackageEndpoints
         { Guest.Template: true } => "It is a template, and templates are not checked. Check a guest that was made from it.",
         { Guest.ReplacedBy: { } copy } => $"It was restored as guest {copy}. Ask for that one.",
         { Guest.Agent: not null } => "The agent inside it is not known now. Try again in a moment.",
-        _ when !who.Sight.Sees(machine.Cluster) => "It has an agent of its own, which you may not see. Ask an administrator for access.",
+        _ when !who.Sight.Sees(machine.Cluster) => HiddenVms.Reason,
         _ => null,
     };
 

@@ -54,13 +54,6 @@ public static class CveMerging
         WhyUnknown = "Some hosts' reports can't be read at the moment. Try again in a minute.",
     };
 
-    /// <summary>A report that has found nothing, while the reader may not see the agents inside some VMs.</summary>
-    public static CveReport WithHiddenMachines(CveReport report) => report with
-    {
-        Verdict = CveVerdict.Unknown,
-        WhyUnknown = "Some VMs have an agent of their own, and you may not see those machines. Ask an administrator.",
-    };
-
     private static string VerdictOf(CveAnswer[] answers, string? whyUnknown)
     {
         if (answers.Any(answer => answer.State <= HoleState.NoFix))

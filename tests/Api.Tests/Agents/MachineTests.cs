@@ -23,6 +23,21 @@ public sealed class MachineTests(SharedServer shared)
     }
 
     [Fact]
+    public async Task A_search_for_packages_names_a_VM_whose_agent_the_reader_may_not_see()
+    {
+        var vm = Some.Machine() with { SmbiosUuid = Some.Uuid() };
+        await using var machine = await Machine(vm.SmbiosUuid);
+        await using var host = await HostPeer.Register(shared.Admin, Some.Cluster());
+        await host.ConnectWith(shared.Server.Url, vm);
+        var reader = await shared.SignIn(("viewer", host.Cluster.Value));
+
+        var unknown = (await reader.Get("/api/installed-packages?name=tar")).Is(200).Json.GetProperty("unknown").EnumerateArray();
+
+        var named = Assert.Single(unknown, entry => entry.GetProperty("machine").GetProperty("name").GetString() == vm.Name);
+        Assert.Contains("may not see", named.GetProperty("reason").GetString(), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_machine_stands_alone_until_a_cluster_reports_the_VM_it_is()
     {
         var uuid = Some.Uuid();
