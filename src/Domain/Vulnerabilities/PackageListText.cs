@@ -1,8 +1,8 @@
 using System.Buffers;
 using System.Globalization;
-using System.Security.Cryptography;
 using System.Text;
 using NannyOrleans.Domain.Guests;
+using NannyOrleans.Domain.Operations;
 
 namespace NannyOrleans.Domain.Vulnerabilities;
 
@@ -49,7 +49,7 @@ public static class PackageListText
         SearchValues.Create([.. Enumerable.Range(' ', '~' - ' ' + 1).Select(code => (char)code), '\t', '\n']);
 
     /// <summary>The id of a text: its SHA-256 in lower case.</summary>
-    public static string IdOf(string text) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
+    public static string IdOf(string text) => ReportedList.IdOf(text);
 
     /// <summary>
     /// Reads a guest's text. Null for anything but a whole list of at least one package within the limits above. What is no CVE number is
