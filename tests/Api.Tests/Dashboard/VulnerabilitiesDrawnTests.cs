@@ -76,6 +76,18 @@ public sealed class VulnerabilitiesDrawnTests
         Assert.Null(line.RollingUpdatePage(Rights.None));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Who_installs_a_fix_of_Proxmox_is_told_that_all_updates_come_with_it(bool isOfProxmox)
+    {
+        await using var pages = DrawnPages.With(ClientWith(Clean));
+
+        var page = await pages.Draw<FixForecast>(new Dictionary<string, object?> { ["Fix"] = Openssl with { IsOfProxmox = isOfProxmox } });
+
+        Assert.Equal(isOfProxmox, page.Contains("This installs all pending updates.", StringComparison.Ordinal));
+    }
+
     [Fact]
     public async Task A_number_that_is_not_known_is_not_called_harmless()
     {

@@ -70,6 +70,20 @@ public sealed class SavingTests
     }
 
     [Fact]
+    public void A_ring_of_all_updates_cannot_follow_one_of_exploited_fixes_whichever_is_saved_last()
+    {
+        var test = new Schedule { Name = "test", Action = ScheduleAction.PatchGuests, Patch = new(PatchMode.Apply, [], "admin") };
+        var production = test with { Name = "production", Follows = new("test") };
+
+        Assert.Equal(["follows.schedule"], Faults(production, test.WithExploitedOnly()));
+        Assert.Equal(["options.exploited_only"], Faults(test.WithExploitedOnly(), test, production));
+        Assert.Empty(Faults(test.WithExploitedOnly(), test, production.WithExploitedOnly()));
+
+        static IEnumerable<string> Faults(Schedule saved, params Schedule[] stored) =>
+            ScheduleChecks.Faults(saved, new() { Schedules = stored }, []).Select(fault => fault.Field);
+    }
+
+    [Fact]
     public void A_source_that_could_not_be_checked_is_unknown_with_its_reason()
     {
         var good = new PatchState(Some.Id(1), Some.Noon, 0, false, null) { Source = "image" };
