@@ -56,8 +56,11 @@ public sealed class Preview(ScheduleContext context, IReadOnlyList<RunTarget> ta
     /// <summary>The most windows listed for one schedule: an hourly one has 744 in a month.</summary>
     public const int MostWindows = 750;
 
+    private const int MostConflicts = 5;
     private const int MostGapsNoted = 10;
     private const int MostFreezesPassed = 20;
+
+    private static readonly Comparer<ComingRun> ByEnd = Comparer<ComingRun>.Create((left, right) => left.End.CompareTo(right.End));
 
     private readonly Dictionary<string, ComingRun> alike = [];
 
@@ -93,28 +96,29 @@ public sealed class Preview(ScheduleContext context, IReadOnlyList<RunTarget> ta
     public static IEnumerable<ComingRun> Until(IReadOnlyList<Preview> all, DateTimeOffset end)
     {
         var runs = all.ToDictionary(preview => preview, preview => preview.RunsUntil(end));
-        var conflicts = new Dictionary<(Preview, Preview), string?>();
-        return
-            from preview in all
-            from run in runs[preview]
-            orderby run.Start
-            select WithConflicts(preview, run);
+        var working = runs.ToDictionary(ofOne => ofOne.Key, ofOne => Array.FindAll(ofOne.Value, run => run.Targets > 0));
+        return all.SelectMany(WithConflicts).OrderBy(run => run.Start);
 
-        ComingRun WithConflicts(Preview preview, ComingRun run)
+        // Few schedules share a machine, so times are compared only for those.
+        IEnumerable<ComingRun> WithConflicts(Preview preview)
         {
-            var rivals = all.Where(other => other != preview && run.Targets > 0 && WorksDuring(runs[other], run));
-            return run with { Conflicts = [.. rivals.Select(other => Conflict(preview, other)).OfType<string>().Take(5)] };
-        }
-
-        string? Conflict(Preview preview, Preview other)
-        {
-            if (!conflicts.TryGetValue((preview, other), out var conflict))
+            var rivals = (
+                from other in all
+                where other != preview
+                let conflict = preview.ConflictWith(other)
+                where conflict is not null
+                select (Runs: working[other], Conflict: conflict)).ToArray();
+            foreach (var run in runs[preview])
             {
-                conflict = preview.ConflictWith(other);
-                conflicts[(preview, other)] = conflict;
-            }
+                if (rivals is [] || run.Targets is 0)
+                {
+                    yield return run;
+                    continue;
+                }
 
-            return conflict;
+                var conflicts = rivals.Where(rival => WorksDuring(rival.Runs, run)).Select(rival => rival.Conflict);
+                yield return run with { Conflicts = [.. conflicts.Take(MostConflicts)] };
+            }
         }
     }
 
@@ -208,8 +212,13 @@ public sealed class Preview(ScheduleContext context, IReadOnlyList<RunTarget> ta
 
     private ComingRun[] RunsUntil(DateTimeOffset end) => [.. Windows.TakeWhile(window => window.Start < end).Take(MostWindows).Select(Of)];
 
-    private static bool WorksDuring(ComingRun[] otherRuns, ComingRun run) =>
-        otherRuns.TakeWhile(other => other.Start < run.End).Any(other => other.End > run.Start && other.Targets > 0);
+    // The windows of one schedule have one length, so they are in the order of their ends too.
+    private static bool WorksDuring(ComingRun[] otherRuns, ComingRun run)
+    {
+        var place = Array.BinarySearch(otherRuns, run with { End = run.Start }, ByEnd);
+        var firstNotOver = place < 0 ? ~place : place + 1;
+        return firstNotOver < otherRuns.Length && otherRuns[firstNotOver].Start < run.End;
+    }
 
     private ComingRun SumUp(Period window, ActiveFreeze[] freezes)
     {
