@@ -26,6 +26,11 @@ internal static class BackupWriting
         Directory.CreateDirectory(unfinished, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
         try
         {
+            if (BackupRoom.Lacking(options, unfinished) is { } noRoom)
+            {
+                throw new CannotStartException(noRoom);
+            }
+
             var now = TimeProvider.System.GetUtcNow();
             foreach (var key in BackupContents.Keys)
             {

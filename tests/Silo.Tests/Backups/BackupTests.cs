@@ -52,6 +52,14 @@ public sealed class BackupTests(SharedPostgres postgres) : IDisposable
         await SignIn(await Url(restored));
     }
 
+    [Theory]
+    [InlineData(100 + BackupRoom.Reserve, true, true)]
+    [InlineData(99 + BackupRoom.Reserve, true, false)]
+    [InlineData(100, false, true)] // another disk may become full
+    [InlineData(99, false, false)]
+    public void A_backup_leaves_room_for_the_server(long free, bool isDiskOfData, bool isMade) =>
+        Assert.Equal(isMade, BackupRoom.Lacking(bytes: 100, free, isDiskOfData) is null);
+
     [Fact]
     public async Task A_backup_that_is_not_whole_is_not_restored()
     {
