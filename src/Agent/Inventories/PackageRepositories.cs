@@ -103,6 +103,9 @@ internal sealed class PackageRepositories(Host host)
         return gaps.Count > 0 ? gaps : null;
     }
 
+    /// <summary>The installed version of <c>pve-container</c>; null when it can't be read.</summary>
+    public string? ContainerVersion() => Installed()?.Container is { } version ? PlainText.Of(version, 40) : null;
+
     /// <summary>The repositories that a file in apt's one-line or deb822 format enables, with their components.</summary>
     internal static List<AptSource> EnabledIn(string path, string text)
     {

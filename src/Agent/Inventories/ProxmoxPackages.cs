@@ -7,6 +7,9 @@ namespace NannyOrleans.Agent.Inventories;
 /// <param name="Ceph">The first number of the version of Ceph's daemons, 0 when it can't be read; null without any daemon.</param>
 internal sealed record ProxmoxPackages(bool HasMetapackage, int? Ceph)
 {
+    /// <summary>The version of <c>pve-container</c>; null when it is not installed.</summary>
+    public string? Container { get; init; }
+
     /// <summary>Reads the lines of dpkg's status.</summary>
     public static ProxmoxPackages In(IEnumerable<string> status)
     {
@@ -14,12 +17,13 @@ internal sealed record ProxmoxPackages(bool HasMetapackage, int? Ceph)
         string? package = null;
         var isInstalled = false;
         var number = 0;
+        string? version = null;
         foreach (var line in status.Append(string.Empty))
         {
             // Not ceph-common, which every host has.
-            if (line is Metapackage or "Package: ceph-osd" or "Package: ceph-mon" or "Package: ceph-mds")
+            if (line is Metapackage or ContainerPackage or "Package: ceph-osd" or "Package: ceph-mon" or "Package: ceph-mds")
             {
-                (package, isInstalled, number) = (line, false, 0);
+                (package, isInstalled, number, version) = (line, false, 0, null);
             }
             else if (package is null)
             {
@@ -32,13 +36,19 @@ internal sealed record ProxmoxPackages(bool HasMetapackage, int? Ceph)
             }
             else if (line.StartsWith(Version, StringComparison.Ordinal))
             {
-                number = int.TryParse(line[Version.Length..].Split('.')[0], CultureInfo.InvariantCulture, out var first) ? first : 0;
+                version = line[Version.Length..].Trim();
+                number = int.TryParse(version.Split('.')[0], CultureInfo.InvariantCulture, out var first) ? first : 0;
             }
             else if (line.Length is 0)
             {
                 if (isInstalled)
                 {
-                    found = package is Metapackage ? found with { HasMetapackage = true } : found with { Ceph = number };
+                    found = package switch
+                    {
+                        Metapackage => found with { HasMetapackage = true },
+                        ContainerPackage => found with { Container = version },
+                        _ => found with { Ceph = number },
+                    };
                 }
 
                 package = null;
@@ -49,5 +59,6 @@ internal sealed record ProxmoxPackages(bool HasMetapackage, int? Ceph)
     }
 
     private const string Metapackage = "Package: proxmox-ve";
+    private const string ContainerPackage = "Package: pve-container";
     private const string Version = "Version: ";
 }

@@ -52,6 +52,7 @@ internal sealed class PveHostFacts(Host host, PveCalls calls, TimeProvider clock
             RepositoryProblems = wrong,
             RepositoryGaps = repositories.Gaps(subscription),
             Subscription = subscription,
+            PveContainerVersion = repositories.ContainerVersion(),
         };
     }
 

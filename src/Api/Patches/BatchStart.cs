@@ -79,6 +79,11 @@ internal static class BatchStart
             targets = await tasks.OfSources(targets, order);
         }
 
+        if (order.Source is SourceName.Release)
+        {
+            targets = await tasks.OfRelease(targets, order);
+        }
+
         if (targets.Count > BatchState.MaxTargets)
         {
             var tooMany = $"These machines would get {targets.Count} tasks; the limit is {BatchState.MaxTargets}. Split the request.";

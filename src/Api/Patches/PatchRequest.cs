@@ -58,7 +58,9 @@ internal sealed record PatchRequest(string? AgentId = null, [property: Required]
     /// <summary>When a batch starts, within 30 days. A target that can't begin within four hours after that is left alone.</summary>
     public string? StartAt { get; init; }
 
-    /// <summary>The source of the updates. Absent: as the plan, or <c>packages</c>.</summary>
+    /// <summary>
+    /// The source of the updates. Absent: as the plan, or <c>packages</c>. <c>release</c> is the next release of a container's Debian.
+    /// </summary>
     public string? Source { get; init; }
 
     /// <summary>
@@ -97,7 +99,7 @@ internal sealed record PatchRequest(string? AgentId = null, [property: Required]
     /// </summary>
     public IReadOnlyDictionary<string, string?>? Plans { get; init; }
 
-    /// <summary>How long it may run, 1 to 86400 seconds; 3600 without it.</summary>
+    /// <summary>How long it may run, 1 to 86400 seconds; 3600 without it, and 14400 for a release upgrade or a rehearsal.</summary>
     public int? TimeoutSeconds { get; init; }
 
     /// <summary>How long a locked guest is waited for, 0 to 86400 seconds; 900 without it.</summary>
@@ -133,7 +135,7 @@ internal sealed record PatchRequest(string? AgentId = null, [property: Required]
         }
 
         string[] names = [.. Chosen(sources).Value!.Select(source => source.Name)];
-        if (names.Length is 1 && (Sources is null || !IsBatch))
+        if (names.Length is 1 && (Sources is null || !IsBatch || names[0] is SourceName.Release))
         {
             return this with { Source = names[0], Sources = null };
         }
@@ -152,9 +154,11 @@ internal sealed record PatchRequest(string? AgentId = null, [property: Required]
             return FixedOrder;
         }
 
-        var order = new PatchOrder(ModeOf(Mode)!.Value, ExclusionsWith(run?.Exclusions ?? []), requestedBy)
+        var mode = ModeOf(Mode)!.Value;
+        var source = Source ?? run?.Source ?? SourceName.Packages;
+        var order = new PatchOrder(mode, ExclusionsWith(run?.Exclusions ?? []), requestedBy)
         {
-            Source = Source ?? run?.Source ?? SourceName.Packages,
+            Source = source,
             Sources = Sources is { Count: > 1 } ? [.. Sources.OfType<string>()] : null,
             SecurityOnly = SecurityOnly ?? run?.SecurityOnly ?? false,
             Autoremove = Autoremove ?? run?.Autoremove ?? false,
@@ -162,7 +166,7 @@ internal sealed record PatchRequest(string? AgentId = null, [property: Required]
             Rehearse = Rehearse,
             RestartServices = RestartServices ?? run?.RestartServices ?? false,
             Protection = Protection ?? run?.Protection,
-            TimeoutSeconds = TimeoutSeconds ?? PatchOrder.UsualTimeoutSeconds,
+            TimeoutSeconds = TimeoutSeconds ?? PatchOrder.UsualTimeoutOf(source, mode, Rehearse),
             WaitSeconds = WaitSeconds ?? PatchOrder.UsualWaitSeconds,
             Plan = plan,
             Versions = run?.Versions,
@@ -309,6 +313,16 @@ internal sealed record PatchRequest(string? AgentId = null, [property: Required]
         if (SecurityOnly is true && chosen[0].Name is not SourceName.Packages)
         {
             errors["security_only"] = ["Only packages are marked as security updates. Remove this option, or add the source packages."];
+        }
+
+        if (chosen is [ReleaseSource] && Packages is not null)
+        {
+            errors["packages"] = ["A release upgrade is of all packages. Remove this option."];
+        }
+
+        if (Rehearse && RehearsalRequests.Problem(ModeOf(Mode), [.. chosen.Select(source => source.Name)], StartStopped) is { } problem)
+        {
+            errors["rehearse"] = [problem];
         }
 
         if (Plan is not null && chosen.Length > 1)

@@ -28,6 +28,11 @@ internal static class PatchStart
         }
 
         var order = request.Order(requestedBy, run, plan?.Value);
+        if (run is not null && (order.Source is SourceName.Release) != (run.Source is SourceName.Release))
+        {
+            return PinnedPlan.OfAnotherSource(run.Id);
+        }
+
         var entry = await grains.PreparePatch(settings, id, target, order, now);
         if (entry.IsRefused)
         {

@@ -232,9 +232,7 @@ public sealed record PatchView : PatchOptions
             Packages = isUndone ? changed : found?.Packages,
             Evidence = operation.Evidence,
             Commands = operation.Commands,
-            Release = operation.Findings?.Release is { } release
-                ? release with { Obstacles = [.. operation.Obstacles ?? [], .. release.Obstacles] }
-                : null,
+            Release = ReleaseOf(operation),
             Rehearsal = operation.Rehearsal,
             Steps = operation.Steps,
             PreviousVersions = operation.Vmid is null ? changed?.Select(one => $"{one.Name}={one.From}").Where(PackagePattern.IsPin)
@@ -268,6 +266,18 @@ public sealed record PatchView : PatchOptions
             Reason = operation.Reason,
             Diagnosis = OperationTarget.ChecksAfter(operation)?.Value,
         };
+    }
+
+    // The host may refuse before the script has named any release.
+    private static ReleaseFindings? ReleaseOf(OperationRecord operation)
+    {
+        var release = operation.Findings?.Release;
+        if (operation is { Source: SourceName.Release, Obstacles: not null, CompletedAt: not null })
+        {
+            release ??= new(string.Empty, ReleaseStep.PinnedIn(operation)?.To ?? string.Empty);
+        }
+
+        return release is null ? null : release with { Obstacles = operation.AllObstacles };
     }
 
     private static string? Unprotected(OperationRecord operation) => operation switch

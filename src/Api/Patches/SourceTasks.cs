@@ -8,6 +8,7 @@ using NannyOrleans.Domain.Targets;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Operations;
 using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Api.Patches;
 
@@ -49,6 +50,32 @@ internal sealed class SourceTasks(IGrainFactory grains, UpdateSources sources, D
         return [.. targets.Select(target => target with { Step = BatchStep.Refused, Refusal = target.Refusal ?? none })];
     }
 
+    /// <summary>
+    /// Refuses the machines that get no release upgrade, and pins the upgrade of each other one. The batch may start weeks later, and
+    /// must then do nothing that was not meant today.
+    /// </summary>
+    public async Task<List<BatchTarget>> OfRelease(IReadOnlyList<BatchTarget> targets, PatchOrder order)
+    {
+        var machines = await Machines(targets);
+        return [.. targets.Select(target => target.Step is BatchStep.Refused ? target : Judged(target))];
+
+        BatchTarget Judged(BatchTarget target)
+        {
+            if (machines.GetValueOrDefault(target.AgentId) is not { } machine)
+            {
+                var unused = new Refusal(ReleaseSource.NoUpgrade, "It is a template or not in use, so it is not upgraded.");
+                return target with { Step = BatchStep.Refused, Refusal = unused };
+            }
+
+            if (ReleaseSource.StepOf(machine) is not { } step)
+            {
+                return target with { Step = BatchStep.Refused, Refusal = ReleaseSource.Refused(machine, now) };
+            }
+
+            return order.Mode is PatchMode.Apply ? target with { Pins = new([step.Pin], target.Pins?.Excluded ?? []) } : target;
+        }
+    }
+
     /// <summary>A task for each plan of a machine, in the order of their sources.</summary>
     /// <param name="target">The machine.</param>
     /// <param name="plans">Its checks.</param>
@@ -69,6 +96,12 @@ internal sealed class SourceTasks(IGrainFactory grains, UpdateSources sources, D
             {
                 var other = new Refusal("plan-of-another-source", $"Check {plan} is of a source that is not in sources. Add that source.");
                 task = task with { Step = BatchStep.Refused, Refusal = other };
+            }
+
+            if (check is { Source: SourceName.Release } && plans.Count > 1)
+            {
+                var combined = new Refusal("plan-of-another-source", $"Check {plan} is of a release upgrade, which needs its own request.");
+                task = task with { Step = BatchStep.Refused, Refusal = combined };
             }
 
             tasks.Add(task);

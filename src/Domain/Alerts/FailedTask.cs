@@ -1,4 +1,5 @@
 using NannyOrleans.Domain.Operations;
+using NannyOrleans.Domain.Updates;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
 
@@ -41,7 +42,7 @@ public sealed record FailedTask(
             return null;
         }
 
-        var source = isInstallation ? ended.Source : null;
+        var source = isInstallation ? UpdateLedger.SourceOf(ended) : null;
         return new(ended.Id.Value, ended.Cluster, ended.Target, source, failure.Code, failure.Message, ended.ReportedAt ?? now);
     }
 }

@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
 using NannyOrleans.Domain.Exceptions;
 using NannyOrleans.Domain.Notifications;
+using NannyOrleans.Domain.Operations;
 using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Domain.Alerts;
@@ -31,6 +32,7 @@ public static partial class UndoneAlerts
         var sentence = hold?.PackageNames switch
         {
             null or [] => null,
+            [ReleaseStep.Item] => "The release upgrade is held.",
             [var name] when name.EndsWith('*') => $"All {noun}s are held.",
             [_] => $"1 {noun} is held.",
             var names => $"{names.Count} {noun}s are held.",
@@ -41,6 +43,6 @@ public static partial class UndoneAlerts
     /// <summary>True when an alert says that packages are held.</summary>
     public static bool HasHolds(Alert alert) => alert.Code is JobCode.RolledBack && HoldSentence().IsMatch(alert.Text);
 
-    [GeneratedRegex(@" (All|[0-9]{1,6}) (package|image|application)( is|s are) held\.$")]
+    [GeneratedRegex(@" ((All|[0-9]{1,6}) (package|image|application)|The release upgrade)( is|s are) held\.$")]
     private static partial Regex HoldSentence();
 }

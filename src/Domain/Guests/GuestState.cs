@@ -131,7 +131,12 @@ public sealed record PatchState(JobId Operation, DateTimeOffset At, int? Pending
 /// <summary>A check or install that failed.</summary>
 /// <param name="Operation">The operation.</param>
 /// <param name="Failure">Why.</param>
-public sealed record FailedPatch(JobId Operation, Refusal Failure);
+public sealed record FailedPatch(JobId Operation, Refusal Failure)
+{
+    /// <summary>True for a release upgrade. It stays in sight until a person checks or updates the machine.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsOfRelease { get; init; }
+}
 
 /// <summary>The place of an operation's end among the other ends of its machine.</summary>
 /// <param name="Operation">The operation.</param>

@@ -130,6 +130,7 @@ public static class InventoryMachine
         && one.Cluster?.Members.Count == other.Cluster?.Members.Count && one.Host?.RebootRequired == other.Host?.RebootRequired
         && one.Host?.PendingUpdates == other.Host?.PendingUpdates && one.Host?.KernelNewest == other.Host?.KernelNewest
         && one.Host?.OldCode == other.Host?.OldCode && one.Host?.RebootReason == other.Host?.RebootReason
+        && one.Host?.PveContainerVersion == other.Host?.PveContainerVersion
         && one.Problems.SequenceEqual(other.Problems, StringComparer.Ordinal);
 
     /// <summary>
@@ -268,6 +269,7 @@ public static class InventoryMachine
     private static string? Problem(HostSeen host) =>
         host.Cores is < 0 || host.MemoryBytes is < 0 || host.SwapBytes is < 0 || host.PendingUpdates is < 0
             || AnyLong(host.KernelRunning, host.KernelNewest, host.RebootReason, host.PrimaryAddress, host.SmbiosUuid, host.PendingUpdatesProblem, host.Subscription)
+            || IsLong(host.PveContainerVersion)
             || IsLong(host.Os) || AnyLong(host.Addresses) || AnyLong(host.Macs) || AnyLong(host.RepositoryProblems) ? "The host's facts have a text too long or a number below zero."
         : null;
 

@@ -9,6 +9,8 @@ public static class JobNeeds
 {
     private static readonly Need[] All =
     [
+        new(Capability.ReleaseUpgrades, "release upgrades", JobCode.UnsupportedJob, job => job is PatchJob { IsOfRelease: true }),
+        new(Capability.Rehearsals, "rehearsals", JobCode.UnsupportedJob, job => job is PatchGuest { Rehearse: true }),
         new(Capability.Protection, "snapshots, backups and probes", JobCode.NoProtection,
             job => job is ProtectionJob || job.Protection?.Policy.IsRequired() is true),
         new(Capability.Applications, "the names and digests of images", JobCode.UnsupportedJob,

@@ -17,6 +17,9 @@ public static class NodeMachine
     /// <summary>Diagnoses side by side on one host; more wait. They only read, but a thousand of them at once are work too.</summary>
     public const int DiagnosesAtOnce = 4;
 
+    /// <summary>Rehearsals side by side on one host; more wait. Each copy takes the disk space and memory of its container again.</summary>
+    public const int RehearsalsAtOnce = 2;
+
     /// <summary>Jobs that may wait for one host; one more is refused.</summary>
     public const int OutboxLimit = 1000;
 
@@ -59,9 +62,16 @@ public static class NodeMachine
         { Agent: null } => new Refusal("no-agent", "No agent is registered for the host this guest is on."),
         _ when WorkConflicts.TypeOf(entry.Operation) is WorkType.Check && !HasRoomForCheck(node, entry) =>
             new Refusal(WorkConflicts.Busy, "The host has other work."),
+        _ when EarlierUpgrade(node, entry) is { } earlier =>
+            new Refusal("update-under-way", $"Release upgrade {earlier.Job.Id} has not ended. Wait for it, or cancel it."),
         { Outbox.Count: >= OutboxLimit } => new Refusal("outbox-full", $"{OutboxLimit} tasks wait for this host already."),
         _ => node with { Outbox = [.. node.Outbox, entry] },
     };
+
+    // The second one would go out before the host has reported the release that the first one has left.
+    private static OutboxEntry? EarlierUpgrade(NodeState node, OutboxEntry added) => added.Operation.IsReleaseUpgrade
+        ? node.Outbox.FirstOrDefault(entry => entry.Operation.IsReleaseUpgrade && entry.Job.Target == added.Job.Target)
+        : null;
 
     // Only a few run at once, so that a person's work finds a free place.
     private static bool HasRoomForCheck(NodeState node, OutboxEntry check)
@@ -169,6 +179,7 @@ public static class NodeMachine
         var busy = new HashSet<Vmid>();
         var (hostHeld, anyBefore) = (false, false);
         var (guests, waiting, diagnoses) = (0, 0, 0);
+        var freeRehearsals = RehearsalsAtOnce;
         foreach (var entry in node.Outbox)
         {
             if (!IsWithAgent(node, entry) || entry.MovedTo is not null)
@@ -176,6 +187,7 @@ public static class NodeMachine
                 continue;
             }
 
+            freeRehearsals -= entry.Operation.Rehearse ? 1 : 0;
             diagnoses += entry.Job is SideJob ? 1 : 0;
             guests += entry.Job is not SideJob && entry.Job.Target is not null ? 1 : 0;
             waiting += entry.Waits && entry.Job is not SideJob && entry.Job.Target is not null ? 1 : 0;
@@ -218,8 +230,11 @@ public static class NodeMachine
             }
             else if ((entry.Job is RollBackGuest || (!hostHeld && free > 0)) && !busy.Contains(vmid) && !entry.IsHeld)
             {
-                due.Add(entry);
-                free--;
+                if (!entry.Operation.Rehearse || freeRehearsals-- > 0)
+                {
+                    due.Add(entry);
+                    free--;
+                }
             }
 
             if (entry.Job is not SideJob)

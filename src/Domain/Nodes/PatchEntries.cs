@@ -95,14 +95,14 @@ public static class PatchEntries
                 ExpiresAt = hold.ExpiresAt,
             }), .. ofGroups];
         var source = entry.Operation.Source;
-        holding.RemoveAll(hold => !hold.PackageNames.Any(name => SourcePatterns.IsFor(name, source)));
+        holding.RemoveAll(hold => !hold.PackageNames.Any(name => SourcePatterns.Reaches(name, source)));
         if (holding.Count is 0 || entry.Operation.IsServiceRestart || entry.Job is not PatchJob job)
         {
             return entry;
         }
 
         var excluded = holding.Where(hold => hold.Versions is null || !entry.Operation.IsCheck).SelectMany(hold => hold.PackageNames)
-            .Where(name => SourcePatterns.IsFor(name, source));
+            .Where(name => SourcePatterns.Reaches(name, source));
         string[] exclusions = [.. job.Exclusions.Concat(excluded).Distinct(StringComparer.Ordinal)];
         return exclusions.Length > PackagePattern.MaxCount
             ? new Refusal("too-many-exclusions", $"With its holds, {exclusions.Length} packages would be held or skipped; the limit is {PackagePattern.MaxCount}. Combine some of them with a pattern, such as php*.")

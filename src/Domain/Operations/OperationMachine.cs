@@ -61,6 +61,11 @@ public static class OperationMachine
                 JobOutcome.Accepted when operation.Status is OperationStatus.Pending => operation with { WaitingFor = Bounded(report.Detail) },
                 _ => operation,
             };
+            if (report.Outcome is JobOutcome.Running)
+            {
+                next = next with { Steps = ReleaseReports.Next(operation.Steps, report.Steps) };
+            }
+
             return next == operation ? operation : next;
         }
 
@@ -68,10 +73,18 @@ public static class OperationMachine
             ? HeldVersions.Sift(operation, PatchFindings.Read(report.StandardOutput, operation.Source))
             : null;
         var diagnosis = operation.Kind is OperationKind.Diagnosis && report.Outcome is JobOutcome.Succeeded ? DiagnosisText.Read(report.StandardOutput) : null;
-        var evidence = report.Evidence?.IsSound() is true ? report.Evidence : null;
+
+        // Evidence is about the machine itself, and leads to holds and aftercare. A rehearsal has none.
+        var evidence = !operation.Rehearse && report.Evidence?.IsSound() is true ? report.Evidence : null;
+        var rehearsal = operation.Rehearse ? ReleaseReports.Sound(report.Rehearsal) : null;
         var (status, failure) = VerdictOfProbes(operation, evidence) is { } worse
             ? (OperationStatus.Failed, worse)
             : Judge(operation, report, findings, diagnosis);
+        if (operation.Rehearse && failure is null && VerdictOfCopy(rehearsal, findings!) is { } notPassed)
+        {
+            (status, failure) = (OperationStatus.Failed, notPassed);
+        }
+
         return operation with
         {
             Status = status,
@@ -80,6 +93,9 @@ public static class OperationMachine
             Diagnosis = WithServerChecks(diagnosis, operation),
             Evidence = evidence,
             Commands = CommandRun.Sound(report.Commands),
+            Obstacles = ReleaseReports.Sound([.. operation.Obstacles ?? [], .. report.Obstacles ?? []]),
+            Rehearsal = rehearsal,
+            Steps = ReleaseReports.Next(operation.Steps, report.Steps),
             WaitingFor = null,
             Warning = Bounded(report.Warning),
             ExitCode = report.ExitCode,
@@ -116,6 +132,14 @@ public static class OperationMachine
         return evidence?.Verdict() is var (code, message) ? new(code, message) : null;
     }
 
+    // An agent that passes the option over ends with a good dry run. That is no rehearsal, unless there was nothing to try.
+    private static Refusal? VerdictOfCopy(RehearsalReport? rehearsal, PatchFindings found) => rehearsal switch
+    {
+        { Failed: [_, ..] } => new(JobCode.RehearsalFailed, $"The copy is worse after the update: {ProbeResult.Summary(rehearsal.Failed)}."),
+        null when found is not { Packages: [], Removed: [] } => new(JobCode.NoCopy, "The agent does not say that it has tried a copy."),
+        _ => null,
+    };
+
     // What the server has checked itself is in the operation from its start.
     private static Diagnosis? WithServerChecks(Diagnosis? ofAgent, OperationRecord operation)
     {
@@ -151,7 +175,8 @@ public static class OperationMachine
     {
         var isSame = known.Exclusions.SequenceEqual(prepared.Exclusions) && known.Exceptions?.Count == prepared.Exceptions?.Count
             && known.Protection == prepared.Protection && known.Script == prepared.Script && known.Node == prepared.Node
-            && known.ServiceOrder == prepared.ServiceOrder && known.Applications == prepared.Applications;
+            && known.ServiceOrder == prepared.ServiceOrder && known.Applications == prepared.Applications
+            && (known.Obstacles ?? []).SequenceEqual(prepared.Obstacles ?? []);
         if (isSame || known.Status is not OperationStatus.Pending || known.LeftNodes is not null || prepared.LeftNodes is not null)
         {
             return known;
@@ -166,6 +191,7 @@ public static class OperationMachine
             Protection = prepared.Protection,
             ServiceOrder = prepared.ServiceOrder,
             Applications = prepared.Applications,
+            Obstacles = prepared.Obstacles,
         };
     }
 

@@ -75,6 +75,14 @@ public sealed record OperationRecord : PatchOptions
     [JsonIgnore]
     public bool IsServiceRestart => Kind is OperationKind.Patch && ServicesOnly;
 
+    /// <summary>True when it installs the next release; false for the plan and the rehearsal of that.</summary>
+    [JsonIgnore]
+    public bool IsReleaseUpgrade => this is { Source: SourceName.Release, Mode: PatchMode.Apply };
+
+    /// <summary>All that server, host and script see in the way of a release upgrade.</summary>
+    [JsonIgnore]
+    public IReadOnlyList<Obstacle> AllObstacles => [.. Obstacles ?? [], .. Findings?.Release?.Obstacles ?? []];
+
     /// <summary>True when the target is a Proxmox VE host.</summary>
     [JsonIgnore]
     public bool IsOfHost => Vmid is null && !Cluster.IsMachine;

@@ -133,6 +133,16 @@ public sealed record PatchFindings(
     public static PatchFindings? Read(string standardOutput, string source)
     {
         var found = Read(standardOutput);
+        if (source is SourceName.Release)
+        {
+            return found is not null && IsOfRelease(found) ? found : null;
+        }
+
+        if (found is { Release: not null })
+        {
+            found = found with { Release = null };
+        }
+
         if (found is null || source is SourceName.Packages)
         {
             return found;
@@ -141,6 +151,14 @@ public sealed record PatchFindings(
         var names = found.Packages.Select(package => package?.Name).Concat(found.Held.Select(held => held?.Name))
             .Concat(found.KeptBack).Concat(found.Failed).Concat((found.Applications ?? []).Select(item => item.Name));
         return names.All(name => SourceName.IsPrefixOf(source, name)) ? found : null;
+    }
+
+    // A plan without its details would look like one without obstacles.
+    private static bool IsOfRelease(PatchFindings found)
+    {
+        var names = found.Packages.Select(package => package?.Name).Concat(found.Held.Select(held => held?.Name));
+        return names.All(name => name is ReleaseStep.Item)
+            && found is not { Mode: PatchMode.DryRun, Error: null, Packages: [_, ..], Release: null };
     }
 
     private static PatchFindings Of(ScriptDocument document, PatchMode mode, Refusal? error) =>
@@ -161,6 +179,7 @@ public sealed record PatchFindings(
         System = Sound(document.System),
         SourcesSeen = Names(document.SourcesSeen),
         Applications = document.Applications?.Take(ApplicationSeen.MaxCount).Select(Sound).ToArray(),
+        Release = ReleaseReports.Sound(document.Release),
     };
 
     // An item without a name gets one that is of no source, which makes its document unreadable.
@@ -288,6 +307,7 @@ internal sealed record ScriptDocument(
     SystemSeen? System,
     IReadOnlyList<string>? SourcesSeen,
     IReadOnlyList<ApplicationSeen?>? Applications,
+    ReleaseDocument? Release,
     JsonElement Installed);
 
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower)]

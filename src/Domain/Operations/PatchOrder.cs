@@ -13,6 +13,9 @@ public sealed record PatchOrder : PatchOptions
     /// <summary>How long a patch may take if nobody says otherwise. An hour is far beyond a slow mirror and short of a lost night.</summary>
     public const int UsualTimeoutSeconds = 3600;
 
+    /// <summary>The same for a release upgrade and for a rehearsal, which replace every package or copy a whole container.</summary>
+    public const int LongTimeoutSeconds = 4 * 3600;
+
     /// <summary>How long a locked guest is waited for if nobody says otherwise: most snapshots and backups of a container end within it.</summary>
     public const int UsualWaitSeconds = 900;
 
@@ -96,6 +99,10 @@ public sealed record PatchOrder : PatchOptions
     public static PatchOrder OfServiceRestart(string requestedBy) =>
         new(PatchMode.Apply, ["*"], requestedBy) { RestartServices = true, ServicesOnly = true };
 
+    /// <summary>The timeout of work for which nobody has named one, in seconds.</summary>
+    public static int UsualTimeoutOf(string source, PatchMode mode, bool rehearses) =>
+        rehearses || (source is SourceName.Release && mode is PatchMode.Apply) ? LongTimeoutSeconds : UsualTimeoutSeconds;
+
     /// <summary>The order for exactly what a dry run of the target listed, or why that run is no plan.</summary>
     public Outcome<PatchOrder> HeldTo(JobId id, OperationRecord? run, string target)
     {
@@ -105,7 +112,19 @@ public sealed record PatchOrder : PatchOptions
             return plan.Refusal;
         }
 
+        if (Source is SourceName.Release && run!.Source is not SourceName.Release)
+        {
+            return PinnedPlan.OfAnotherSource(id);
+        }
+
         var order = (PatchOrder)WithOptionsOfPlan(run!);
+        if (order.Source is SourceName.Release && Source is not SourceName.Release)
+        {
+            // Only its plan says that this is a release upgrade.
+            var seconds = TimeoutSeconds is UsualTimeoutSeconds ? LongTimeoutSeconds : TimeoutSeconds;
+            order = order.For(SourceName.Release) with { TimeoutSeconds = seconds };
+        }
+
         return order with { Plan = plan.Value, Exclusions = [.. Exclusions.Union(run!.Exclusions)] };
     }
 
@@ -132,6 +151,10 @@ public sealed record PinnedPlan(JobId Operation, string Fingerprint)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<ApplicationOrder>? Applications { get; init; }
 
+    /// <summary>The refusal of a release upgrade with the plan of another source, and the other way round.</summary>
+    public static Refusal OfAnotherSource(JobId id) =>
+        new("plan-of-another-source", $"Check {id} is of another source than this request. Name the source of the check.");
+
     /// <summary>The plan that a dry run is for a target, or why it is none.</summary>
     /// <param name="id">The dry run's id as it was given.</param>
     /// <param name="run">The operation of that id; null when there is none.</param>
@@ -143,6 +166,10 @@ public sealed record PinnedPlan(JobId Operation, string Fingerprint)
             new Refusal("plan-not-a-dry-run", $"Task {id} is not a check for updates, so it can't be the plan."),
         _ when run.Target != target => new Refusal("plan-of-another-target", $"Task {id} is a check of {run.Target}, not of {target}."),
         _ when !run.Status.IsFinal() => new Refusal("plan-not-ended", $"Check {id} has not ended yet."),
+        _ when run.AllObstacles.FirstOrDefault(obstacle => obstacle.Blocks) is { } blocking =>
+            new Refusal(JobCode.UpgradeBlocked, $"{blocking.Message} {blocking.Cure} Then make a new plan."),
+        { Rehearse: true, Status: not OperationStatus.Succeeded } => new Refusal(
+            "plan-failed", $"Rehearsal {id} did not succeed, so it can't be the plan. To install regardless, use a check without rehearse."),
         { Status: not OperationStatus.Succeeded } or { Findings: null } =>
             new Refusal("plan-failed", $"Check {id} did not succeed, so it has no list of packages."),
         _ => new PinnedPlan(

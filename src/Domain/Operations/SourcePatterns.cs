@@ -6,7 +6,7 @@ namespace NannyOrleans.Domain.Operations;
 /// <summary>Says which source a held or skipped name is about. <c>*</c> is about all; a name without a source is about packages.</summary>
 public static class SourcePatterns
 {
-    private static readonly string[] Prefixed = [SourceName.Compose, SourceName.Podman, SourceName.Application];
+    private static readonly string[] Prefixed = [SourceName.Compose, SourceName.Podman, SourceName.Application, SourceName.Release];
 
     /// <summary>True when a job of a source gets a name or glob. An older agent refuses a job with another source's names.</summary>
     public static bool IsFor(string pattern, string source)
@@ -23,6 +23,10 @@ public static class SourcePatterns
 
         return SourceName.IsPrefixOf(source, pattern) && !HeldNames.IsPackageWithArchitecture(pattern);
     }
+
+    /// <summary>True when a hold reaches a job of a source. A release upgrade also leaves held packages as they are.</summary>
+    public static bool Reaches(string pattern, string source) =>
+        IsFor(pattern, source) || (source is SourceName.Release && IsFor(pattern, SourceName.Packages));
 
     /// <summary>The source of this release that a name begins with; else packages.</summary>
     public static string SourceOf(string name)

@@ -9,6 +9,9 @@ public enum WorkType
     /// <summary>An installation, or a dry run that was asked for.</summary>
     Update,
 
+    /// <summary>An update that is tried on a copy. It holds its container as an installation does.</summary>
+    Rehearsal,
+
     /// <summary>A restart. In a cluster, that of a host is meant.</summary>
     Restart,
 
@@ -57,6 +60,7 @@ public static class WorkConflicts
         // What nobody asked for waits behind nothing, so that nothing waits behind much of it.
         new(WorkType.Check, WorkType.Check, ConflictScope.Machine, Busy),
         new(WorkType.Check, WorkType.Update, ConflictScope.Machine, Busy),
+        new(WorkType.Check, WorkType.Rehearsal, ConflictScope.Machine, Busy),
         new(WorkType.Check, WorkType.Restart, ConflictScope.Machine, Busy),
         new(WorkType.Check, WorkType.Rollback, ConflictScope.Machine, Busy),
         new(WorkType.Check, WorkType.AgentUpgrade, ConflictScope.Machine, Busy),
@@ -65,6 +69,9 @@ public static class WorkConflicts
         // The person has agreed to lose what the guest has now, not what it has after more work.
         new(WorkType.Rollback, WorkType.Rollback, ConflictScope.Machine, "rollback-under-way"),
         new(WorkType.Rollback, WorkType.Update, ConflictScope.Machine, "update-under-way"),
+
+        // It would wait for hours, and the guest would work on meanwhile.
+        new(WorkType.Rollback, WorkType.Rehearsal, ConflictScope.Machine, "update-under-way"),
 
         // Two hosts that are away at once may cost the quorum.
         new(WorkType.Restart, WorkType.Restart, ConflictScope.Cluster, ClusterNotReady),
@@ -83,6 +90,7 @@ public static class WorkConflicts
     {
         { IsCheck: true, IsScheduledCheck: false } => WorkType.Check,
         { IsLaterLook: true, Origin: OperationOrigin.Automatic } => WorkType.Check,
+        { Rehearse: true } => WorkType.Rehearsal,
         { Kind: OperationKind.Reboot } => WorkType.Restart,
         { Kind: OperationKind.Rollback } => WorkType.Rollback,
         { Kind: OperationKind.AgentUpgrade } => WorkType.AgentUpgrade,

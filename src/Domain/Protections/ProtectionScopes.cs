@@ -19,6 +19,9 @@ public static class ProtectionScopes
     /// <summary>The most scopes.</summary>
     public const int MaxCount = 1000;
 
+    /// <summary>The fewest days for which the snapshot before a release upgrade is kept. Some faults show only at a weekly job.</summary>
+    public const int ReleaseKeepDays = 14;
+
     /// <summary>The name of the group that a scope stands for; null for any other scope.</summary>
     public static string? GroupOf(string scope) => scope.StartsWith(Group, StringComparison.Ordinal) ? scope[Group.Length..] : null;
 
@@ -78,9 +81,21 @@ public static class ProtectionScopes
             policy = (policy ?? new()).Over(Of(scopes, guest, groups));
         }
 
+        // Only its job gets this. An installation takes the protection of its plan's operation, and must not get the method none.
+        if (operation.Rehearse)
+        {
+            var ofCopy = (policy ?? new()) with { Method = ProtectionMethod.None, Rollback = RollbackRule.Never };
+            return entry with { Job = entry.Job with { Protection = new(ofCopy, operation.RequestedBy) } };
+        }
+
         if (operation.Mode is not PatchMode.Apply)
         {
             return entry;
+        }
+
+        if (operation.IsReleaseUpgrade)
+        {
+            policy = OfReleaseUpgrade(operation.Protection, Of(scopes, guest!, groups));
         }
 
         policy = GuestAgents.WithSnapshot(policy ?? new(), target.Guest, target.Node);
@@ -112,6 +127,21 @@ public static class ProtectionScopes
         }
 
         return guarded;
+    }
+
+    /// <summary>The protection of a release upgrade: always a snapshot or backup, which neither request nor scopes can lower.</summary>
+    /// <param name="asked">The fields of the request; null for none.</param>
+    /// <param name="ofScopes">The merged scopes of its container.</param>
+    public static Protection OfReleaseUpgrade(Protection? asked, Protection ofScopes)
+    {
+        var policy = (asked ?? new()).Over(ofScopes);
+        var saving = policy.Saves() ? policy : ofScopes;
+        return policy with
+        {
+            Method = saving.Saves() ? saving.Method : ProtectionMethod.SnapshotOrBackup,
+            Need = ProtectionNeed.Required,
+            KeepDays = Math.Max(policy.KeepDays ?? 0, ReleaseKeepDays),
+        };
     }
 
     /// <summary>Why a required protection is refused for a host, or for a machine that is in no known VM.</summary>

@@ -135,7 +135,7 @@ public static class RememberedRollbacks
     {
         var applied = update.Operation.Exceptions ?? [];
         ExceptionRecord[] lacking = [.. holds.Where(hold => hold.IsOfRollback && applied.All(known => known.Id != hold.Id.Value))];
-        lacking = [.. lacking.Where(hold => hold.PackageNames.Any(name => SourcePatterns.IsFor(name, update.Operation.Source)))];
+        lacking = [.. lacking.Where(hold => hold.PackageNames.Any(name => SourcePatterns.Reaches(name, update.Operation.Source)))];
         if (lacking is [])
         {
             return update;

@@ -112,7 +112,19 @@ public static class RollbackHolds
     {
         var offered = pending.ToLookup(update => update.Package, update => update.Available);
         var versions = new Dictionary<string, string>();
-        foreach (var found in undone.Select(update => update.Findings).OfType<PatchFindings>())
+
+        // The document of an upgrade that has failed on its way may name no item, and its packages are not the cause one by one.
+        foreach (var upgrade in undone.Where(update => update.IsReleaseUpgrade))
+        {
+            var hasBegun = upgrade.Findings is { Packages: [_, ..] } || upgrade.Evidence is { RolledBack: true } or { Failed: [_, ..] }
+                || upgrade is { Status: not OperationStatus.Succeeded, Evidence: { Snapshot: not null } or { Backup: not null } };
+            if (hasBegun)
+            {
+                versions.TryAdd(ReleaseStep.Item, ReleaseStep.PinnedIn(upgrade)?.To ?? string.Empty);
+            }
+        }
+
+        foreach (var found in undone.Where(update => !update.IsReleaseUpgrade).Select(update => update.Findings).OfType<PatchFindings>())
         {
             var installed = found.Packages.OfType<PackageChange>().Select(package => (package.Name, Version: package.To));
             var failed = found.Failed.Select(name => (Name: name, Version: offered[name].FirstOrDefault() ?? string.Empty));

@@ -16,6 +16,8 @@ public sealed record Durations(IReadOnlyDictionary<string, Estimate> Known, Esti
     /// <summary>The age of the oldest work that counts: a slow day must not exclude a target for ever.</summary>
     public static readonly TimeSpan Memory = TimeSpan.FromDays(100);
 
+    private static readonly Estimate AssumedOfRelease = new(900, 1800);
+
     /// <summary>Sums up work that has succeeded.</summary>
     public static Durations Of(ScheduleAction action, IEnumerable<(string Target, int Seconds)> past)
     {
@@ -58,7 +60,11 @@ public sealed record Durations(IReadOnlyDictionary<string, Estimate> Known, Esti
     public static string KeyOf(string target, string? source) => source is null or SourceName.Packages ? target : $"{source}:{target}";
 
     /// <summary>The estimate of a target, else that of its kind.</summary>
-    public Estimate For(string target) => Known.GetValueOrDefault(target) ?? Known.GetValueOrDefault(KindOf(target)) ?? Assumed;
+    public Estimate For(string target)
+    {
+        var assumed = SourceName.IsPrefixOf(SourceName.Release, target) ? AssumedOfRelease : Assumed;
+        return Known.GetValueOrDefault(target) ?? Known.GetValueOrDefault(KindOf(target)) ?? assumed;
+    }
 
     /// <summary>Forecasts a run: groups go one after the other, and the busiest host or tightest group sets the pace.</summary>
     public static TimeSpan Forecast(ScheduleAction action, IEnumerable<RunTarget> targets, GroupRules rules, int perHost)

@@ -47,6 +47,11 @@ public sealed record MachineOutlook(string Id, string Name, OutlookKind Kind, st
                 return $"Installs {WantedFixes.Named(fixes)}";
             }
 
+            if (task.Source is SourceName.Release)
+            {
+                return "Upgrade to the next release";
+            }
+
             if (task.Source is null or SourceName.Packages)
             {
                 return Pending(member.Rows[0]);

@@ -75,6 +75,11 @@ public static class RunPlans
             }
 
             var check = dryRuns[target.Work!.Value];
+            if (check.AllObstacles.FirstOrDefault(obstacle => obstacle.Blocks) is { } blocking)
+            {
+                return target.Skip(new(JobCode.UpgradeBlocked, $"{blocking.Message} {blocking.Cure}"));
+            }
+
             var listed = check.Findings!;
             var unversioned = WithoutVersion(check);
             if (versions is not null)

@@ -19,7 +19,7 @@ public sealed class RunProtection(Schedule schedule, IReadOnlyList<FleetMember> 
         var refusals = new Dictionary<string, Refusal>();
         foreach (var member in updated)
         {
-            if (member.Gap(scopes, schedule.Patch.Protection) is { StopsUpdates: true } gap)
+            if (member.Gap(scopes, AskedFor(member)) is { StopsUpdates: true } gap)
             {
                 refusals[member.Target.Id] = new(JobCode.NoProtection, gap.Message);
             }
@@ -46,7 +46,13 @@ public sealed class RunProtection(Schedule schedule, IReadOnlyList<FleetMember> 
         var ids = targets.Select(target => target.Id).ToHashSet();
         if (schedule.Action is ScheduleAction.PatchGuests or ScheduleAction.PatchMachines)
         {
-            return fleet.Where(member => !member.Target.IsHost && ids.Contains(member.Target.Id)).Gaps(scopes, schedule.Patch.Protection);
+            var members = fleet.Where(member => !member.Target.IsHost && ids.Contains(member.Target.Id));
+            if (schedule.Patch.Source is SourceName.Release)
+            {
+                return [.. members.Select(member => member.Gap(scopes, AskedFor(member))).OfType<ProtectionGap>()];
+            }
+
+            return members.Gaps(scopes, schedule.Patch.Protection);
         }
 
         if (schedule.Campaign is not { } order)
@@ -61,6 +67,16 @@ public sealed class RunProtection(Schedule schedule, IReadOnlyList<FleetMember> 
             .Select(guest => guest.Target)
             .ToHashSet();
         return fleet.Where(member => guests.Contains(member.Target.Id)).Gaps(scopes, order.Protection);
+    }
+
+    private Protection? AskedFor(FleetMember member)
+    {
+        if (schedule.Patch.Source is not SourceName.Release || member.Guest is not { } guest)
+        {
+            return schedule.Patch.Protection;
+        }
+
+        return ProtectionScopes.OfReleaseUpgrade(schedule.Patch.Protection, ProtectionScopes.Of(scopes, guest.Id, member.Groups));
     }
 
     // They always need a snapshot or backup, also where packages are updated without one.

@@ -75,6 +75,11 @@ public static class ScheduleChecks
             yield return ($"options.{ExploitedFixes.Option}", cure);
         }
 
+        foreach (var ofRelease in ReleaseSchedules.Faults(schedule))
+        {
+            yield return ofRelease;
+        }
+
         if (schedule.Campaign is { } order && FaultOfNodes(order, clusters) is { } fault)
         {
             yield return fault;

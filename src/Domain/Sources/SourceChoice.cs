@@ -5,7 +5,8 @@ namespace NannyOrleans.Domain.Sources;
 /// <summary>Finds the sources that a person has chosen.</summary>
 public static class SourceChoice
 {
-    private const string Cure = "The word all means all of them, and applications means compose, podman and application.";
+    private const string Cure =
+        "The word all means all of them but release, and applications means compose, podman and application.";
 
     /// <summary>Reads names as people type them, also several with commas. The result is in the order of a machine's tasks.</summary>
     public static Outcome<IUpdateSource[]> Read(this UpdateSources sources, IEnumerable<string?> typed)
@@ -26,6 +27,11 @@ public static class SourceChoice
         if (chosen.Count is 0)
         {
             return new Refusal("unknown-source", $"Choose at least one source of updates: {Names(sources)}.");
+        }
+
+        if (chosen.Count > 1 && chosen.Contains(SourceName.Release))
+        {
+            return new Refusal("unknown-source", "A release upgrade is never combined with other updates. Name release alone.");
         }
 
         return sources.All.Where(source => chosen.Contains(source.Name)).ToArray();
@@ -52,7 +58,7 @@ public static class SourceChoice
 
         return word.ToUpperInvariant() switch
         {
-            "ALL" => [.. sources.All.Select(source => source.Name)],
+            "ALL" => [.. sources.All.Select(source => source.Name).Except([SourceName.Release])],
             "APPLICATIONS" or "APPS" => [SourceName.Compose, SourceName.Podman, SourceName.Application],
             "DOCKER" or "DOCKER-COMPOSE" => [SourceName.Compose],
             "PACKAGE" => [SourceName.Packages],

@@ -22,6 +22,11 @@ public static class SourceRequests
             return new(NotThere, $"{name} is a Proxmox VE host, where {what} are never checked or updated. Name a guest instead.");
         }
 
+        if (source is ReleaseSource && origin is OperationOrigin.Automatic or OperationOrigin.Campaign)
+        {
+            return new(ReleaseSource.NoUpgrade, "A release upgrade is never part of a rolling update or of automatic work.");
+        }
+
         if (source.IsOn(machine) || (source is ApplicationSource && origin is OperationOrigin.Person))
         {
             return null;

@@ -6,7 +6,7 @@ public sealed class UpdateSources(IEnumerable<IUpdateSource> added)
 {
     /// <summary>All of them, packages first.</summary>
     public IReadOnlyList<IUpdateSource> All { get; } =
-        [new Packages(), new ComposeImages(), new PodmanImages(), new CommandApplications(), .. added];
+        [new Packages(), new ComposeImages(), new PodmanImages(), new CommandApplications(), .. added, new ReleaseSource()];
 
     /// <summary>Finds a source by its name, or says which there are.</summary>
     public Outcome<IUpdateSource> Find(string name)

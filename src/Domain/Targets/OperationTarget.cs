@@ -108,6 +108,7 @@ public sealed partial record OperationTarget(
     /// <summary>The id of these checks.</summary>
     public static JobId? ChecksAfter(OperationRecord failed) =>
         failed is { Kind: OperationKind.Patch, IsCheck: false, CompletedAt: not null, Failure: { } why }
+            && failed is { Rehearse: false } and not { Source: SourceName.Release, Mode: PatchMode.DryRun }
             && FailureAdvice.All.TryGetValue(why.Code, out var advice) && advice.Help is FailureHelp.RunChecks
             ? IdOfChecksAfter(failed.Id)
             : null;

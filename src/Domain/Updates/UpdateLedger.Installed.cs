@@ -15,6 +15,11 @@ public static partial class UpdateLedger
     // Gives the known lists themselves when the operation says nothing about them.
     private static InstalledLists? InstalledAfter(InstalledLists? known, OperationRecord ended, DateTimeOffset? bootedAt)
     {
+        if (HasReplacedPackages(ended))
+        {
+            return null;
+        }
+
         var lists = known;
         if (ListFoundBy(ended) is { } id)
         {

@@ -35,13 +35,14 @@ public static partial class UpdateLedger
     /// <param name="others">The machine's other ended operations; those that ended earlier may be left out.</param>
     public static RowChange ChangeOf(OperationRecord ended, IEnumerable<OperationRecord> others)
     {
-        var newer = others.Where(other => other.Source == ended.Source && EndedBefore(ended, MarkOf(other)));
+        var newer = others.Where(other => SourceOf(other) == SourceOf(ended) && EndedBefore(ended, MarkOf(other)));
         return newer.Any(other => ChangeOf(other) is not RowChange.None) ? RowChange.None : ChangeOf(ended);
     }
 
     /// <summary>Says what an ended operation changes, unless something newer is known.</summary>
-    public static RowChange ChangeOf(OperationRecord ended) => ended switch
+    public static RowChange ChangeOf(OperationRecord ended) => AboutMachine(ended) switch
     {
+        { IsReleaseUpgrade: true } => HasReplacedPackages(ended) ? RowChange.Installs : RowChange.None,
         { Mode: PatchMode.Apply } when InstalledBy(ended) is not null => RowChange.Installs,
         { Mode: PatchMode.DryRun, Status: OperationStatus.Succeeded, SecurityOnly: false, Findings: not null } => RowChange.Lists,
         _ => RowChange.None,
@@ -52,7 +53,8 @@ public static partial class UpdateLedger
     {
         var found = installation.Findings!;
         var stillOpen = found.Failed.Concat(FixesThatWait(found)).Concat(found.SecurityLeftOpen ?? []);
-        return found.Packages.Select(package => package.Name).Except(stillOpen).Select(name => StorableText.Of(name));
+        var installed = found.Release?.Packages ?? found.Packages;
+        return installed.Select(package => package.Name).Except(stillOpen).Select(name => StorableText.Of(name));
     }
 
     /// <summary>Names the updates that a check lists.</summary>

@@ -19,8 +19,15 @@ public static partial class UpdateLedger
     /// <summary>The same for a machine whose agent says when it last started. No code from before that time runs.</summary>
     public static MachineUpdates Take(MachineUpdates known, OperationRecord ended, DateTimeOffset? bootedAt)
     {
+        if (AboutMachine(ended) is not { } aboutMachine)
+        {
+            return known;
+        }
+
+        ended = aboutMachine;
+
         // A rollback or restart is of the whole machine.
-        string[] sources = [ended.Source];
+        string[] sources = [SourceOf(ended)];
         if (ended.Kind is not OperationKind.Patch)
         {
             sources = [.. known.All.Select(summary => summary.Source).Union([SourceName.Packages])];
@@ -57,7 +64,7 @@ public static partial class UpdateLedger
     /// <param name="failedAt">When the server learned of the failure.</param>
     public static bool IsWellSince(PatchState? known, DateTimeOffset failedAt)
     {
-        if (known is null || ServiceLeftDown(known) is not null)
+        if (known is null || ServiceLeftDown(known) is not null || FailedUpgrade(known) is not null)
         {
             return false;
         }
@@ -99,6 +106,7 @@ public static partial class UpdateLedger
         {
             { Status: OperationStatus.Cancelled, StartedAt: null } => null,
             { IsServiceRestart: true } => known,
+            { IsReleaseUpgrade: true } => AfterUpgrade(known, ended),
             { Kind: OperationKind.Patch, Mode: PatchMode.Apply } => AfterInstallation(known, ended),
             { Kind: OperationKind.Patch } => AfterCheck(known, ended),
             { Kind: OperationKind.Rollback, Status: OperationStatus.Succeeded } => Unknown(ended) with { Applied = true },
@@ -142,13 +150,14 @@ public static partial class UpdateLedger
         // A restart of services asks no repository.
         if (ended is { Findings: { Error: null } found, IsServiceRestart: false } && ended.Evidence is not { RolledBack: true })
         {
+            var sourcesSeen = ended.IsReleaseUpgrade ? known?.SourcesSeen : found.SourcesSeen;
             return summary with
             {
                 Gaps = found.Gaps,
                 OldServices = found.ServicesToRestart,
                 NewConfigFiles = found.NewConfigFiles,
                 System = found.System,
-                SourcesSeen = found.SourcesSeen?.Where(MachineSources.IsOfApplications).Distinct().ToArray(),
+                SourcesSeen = sourcesSeen?.Where(MachineSources.IsOfApplications).Distinct().ToArray(),
             };
         }
 
@@ -192,7 +201,8 @@ public static partial class UpdateLedger
     private static PatchState WithFailedService(PatchState summary, PatchState? known, OperationRecord ended)
     {
         var isSeenTo = ended.Origin is OperationOrigin.Person && ended.StartedAt is not null;
-        if (ServiceLeftDown(known) is not { } failed)
+        var isUpgraded = ended.Status is OperationStatus.Succeeded && HasReplacedPackages(ended);
+        if ((ServiceLeftDown(known) ?? (isUpgraded ? null : FailedUpgrade(known))) is not { } failed)
         {
             return summary;
         }

@@ -15,6 +15,7 @@ public static class ApplicationWords
         SourceName.Compose => "Compose images",
         SourceName.Podman => "Podman images",
         SourceName.Application => "applications",
+        SourceName.Release => "release upgrades",
         _ => $"updates of source {source}",
     };
 

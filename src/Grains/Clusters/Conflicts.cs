@@ -12,6 +12,8 @@ namespace NannyOrleans.Grains.Clusters;
 /// <summary>Looks for the work that <see cref="WorkConflicts"/> names as being in the way.</summary>
 public static class Conflicts
 {
+    private const int MostDryRuns = 100;
+
     /// <summary>True while something in a cluster keeps some work from beginning.</summary>
     /// <param name="grains">The control plane.</param>
     /// <param name="asked">The work.</param>
@@ -57,12 +59,14 @@ public static class Conflicts
             {
                 WorkType.Rollback => rollbacks,
                 WorkType.Update => rollbacks with { Kind = OperationKind.Patch, Mode = PatchMode.Apply, Target = inside },
+                WorkType.Rehearsal => rollbacks with { Kind = OperationKind.Patch, Mode = PatchMode.DryRun, Take = MostDryRuns },
                 _ => throw new NotSupportedException($"Nothing looks for {conflict.Present} on a guest."),
             };
             var unended = await grains.GetGrain<IOperationsGrain>(0).List(query);
 
             // An update that hangs is cancelled first, and the rollback then waits in the outbox for its end.
-            if (unended.Operations is [var other] && !(other.CancelRequested && conflict.Present is WorkType.Update))
+            var other = unended.Operations.FirstOrDefault(operation => conflict.Present is not WorkType.Rehearsal || operation.Rehearse);
+            if (other is not null && !(other.CancelRequested && conflict.Present is WorkType.Update or WorkType.Rehearsal))
             {
                 return new(conflict.Refusal!, $"{conflict.Present} {other.Id} has not ended. Wait for it, or cancel it.");
             }

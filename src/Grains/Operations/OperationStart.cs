@@ -38,6 +38,14 @@ public static class OperationStart
     {
         target = await grains.Inside(target);
         var route = PatchRoutes.Of(target);
+
+        // For a VM, what keeps its packages from being updated is not the reason.
+        var isOfRelease = order.Source is SourceName.Release;
+        if (isOfRelease && !(route.IsRefused && target.Guest?.Type is GuestType.Lxc) && ReleaseSource.Refused(target, now) is { } noUpgrade)
+        {
+            return noUpgrade;
+        }
+
         if (route.IsRefused)
         {
             return route.Refusal;
@@ -74,12 +82,17 @@ public static class OperationStart
 
         var rules = await settings.For(ExceptionTarget.Of(target.Cluster, route.Value.Vmid, route.Value.Node));
 
-        // An administrator's script may not know that nothing is to be installed.
-        var customScripts = order.ServicesOnly ? [] : rules.Scripts;
+        // An administrator's script may not know that nothing is to be installed. None takes the place of a release upgrade.
+        var customScripts = order.ServicesOnly || isOfRelease ? [] : rules.Scripts;
         var script = customScripts.SelectScript(settings.Keys, source.Value, route.Value);
         if (script.IsRefused)
         {
             return script.Refusal;
+        }
+
+        if (RehearsalRequests.Refused(order, target, route.Value.Name, script.Value) is { } noRehearsal)
+        {
+            return noRehearsal;
         }
 
         // Such a script knows exclusions alone, so it would also install all that has come since the last check.
@@ -163,6 +176,7 @@ public static class OperationStart
         var rules = await settings.For(ExceptionTarget.Of(entry.Operation));
         var isOfApplications = ApplicationRules.IsOfApplications(entry.Operation);
         if (rules.Groups is { Groups: [], Protections.Count: 0 } && entry.Operation is { Protection: null, IsServiceRestart: false }
+            && entry.Operation is { Rehearse: false, Source: not SourceName.Release }
             && !isOfApplications && (rules.Groups.GuestSettings is null || entry.Operation.Mode is not PatchMode.Apply))
         {
             return PatchEntries.Merge(entry.WithServiceRestart(byGroup: false, never: []), rules.Holds);
@@ -181,6 +195,11 @@ public static class OperationStart
         if (isOfApplications || JobNeeds.HasCommands(waited.Job))
         {
             return ApplicationRules.Gone(entry.Operation);
+        }
+
+        if (entry.Operation.IsReleaseUpgrade)
+        {
+            return new Refusal(JobCode.UpgradeBlocked, $"{entry.Operation.Name} is not known any more, so it is not upgraded.");
         }
 
         // Its host was registered again, or the guest is gone, which its agent will say. It keeps what it had.
@@ -258,6 +277,17 @@ public static class OperationStart
             }
 
             entry = entry with { Job = job with { AsksSystem = GuestAgents.AsksSystem(vm) } };
+        }
+
+        if (entry.Operation.Source is SourceName.Release)
+        {
+            var withObstacles = ReleaseUpgrades.Apply(entry, target, (await grains.ReadView(target.Cluster)).Nodes);
+            if (withObstacles.IsRefused)
+            {
+                return withObstacles;
+            }
+
+            entry = withObstacles.Value;
         }
 
         var never = ProtectionScopes.NeverRestarted(rules.Groups.Protections, target, groups);

@@ -52,6 +52,11 @@ public static class SingleRequests
         }
 
         var asked = order with { Protection = entry.Asked?.Protection };
+        if (entry.Operation.IsReleaseUpgrade)
+        {
+            asked = asked with { Versions = entry.Operation.Versions }; // the step of today, whenever its turn comes
+        }
+
         await grains.GetGrain<IBatchGrain>(entry.Job.Id.Value).Start(BatchMachine.OfOne(entry.Operation, asked, groups));
         return entry.Operation;
     }

@@ -121,6 +121,10 @@ public sealed record HostSeen
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? BackupServerVersion { get; init; }
 
+    /// <summary>The version of the package <c>pve-container</c>, such as <c>6.1.10</c>; null from an older agent.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? PveContainerVersion { get; init; }
+
     /// <summary>Why no fix of Proxmox VE can arrive, each with its cure; null when they can.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<RepositoryGap>? RepositoryGaps { get; init; }

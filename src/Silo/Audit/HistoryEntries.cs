@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
+using NannyOrleans.Domain;
 using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Grains.History;
@@ -50,6 +51,8 @@ internal static class HistoryEntries
     private static string WhatOf(OperationRecord operation) => string.Concat(
         $"operation {operation.Id}, {(operation.IsServiceRestart ? "restart of services" : Word(operation.Kind))}",
         operation.Mode is { } mode ? $" {Word(mode)}" : string.Empty,
+        operation.Source is SourceName.Release ? " of the next release" : string.Empty,
+        operation.Rehearse ? " with a rehearsal on a copy" : string.Empty,
         operation is { Mode: PatchMode.Apply, ServiceOrder: not null } ? " with a restart of services" : string.Empty,
         operation.Batch is { } batch ? $", batch {batch}" : string.Empty,
         operation.Campaign is { } campaign ? $", campaign {campaign}" : string.Empty,

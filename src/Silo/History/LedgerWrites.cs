@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using Microsoft.EntityFrameworkCore;
+using NannyOrleans.Domain;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Updates;
 
@@ -52,6 +53,13 @@ internal static class LedgerWrites
         await database.Execute(FormattableStringFactory.Create(removal, installation.Target, installed));
         await database.Execute(
             FormattableStringFactory.Create(closing, installation.Target, installed, now.ToUnixTimeMilliseconds(), installation.Id.Value));
+
+        // What is left is of the old release. The next check lists what is still held.
+        if (installation.IsReleaseUpgrade)
+        {
+            var target = installation.Target;
+            await database.PendingUpdates.Where(row => row.Target == target && row.Source == SourceName.Packages).ExecuteDeleteAsync();
+        }
     }
 
     private static async Task ReplaceList(HistoryDb database, OperationRecord check, DateTimeOffset now)

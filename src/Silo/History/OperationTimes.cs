@@ -12,10 +12,12 @@ internal sealed class OperationTimes(IDbContextFactory<HistoryDb> databases) : I
     private const int MostRead = 200_000;
 
     /// <summary>
-    /// The seconds that an operation took if it has succeeded, by its host's clock; null when that clock was set meanwhile.
+    /// The seconds that an operation took if it has succeeded, by its host's clock; null when that clock was set meanwhile. A
+    /// rehearsal has none, since it would be counted among the checks.
     /// </summary>
     public static int? SecondsOf(OperationRecord operation) =>
-        operation.Status is OperationStatus.Succeeded && operation.CompletedAt - operation.StartedAt is { TotalDays: >= 0 and <= 1 } took
+        operation is { Status: OperationStatus.Succeeded, Rehearse: false }
+            && operation.CompletedAt - operation.StartedAt is { TotalDays: >= 0 and <= 1 } took
             ? (int)Math.Ceiling(took.TotalSeconds)
             : null;
 

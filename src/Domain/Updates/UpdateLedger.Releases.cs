@@ -1,0 +1,52 @@
+using NannyOrleans.Domain.Guests;
+using NannyOrleans.Domain.Operations;
+using NannyOrleans.Protocol.Jobs;
+
+namespace NannyOrleans.Domain.Updates;
+
+// Release upgrades and rehearsals. The next release is nothing that a machine lacks, so that source has no ledger. An upgrade is noted
+// with the packages, all of which it replaces.
+public static partial class UpdateLedger
+{
+    /// <summary>Names the source in whose ledger an operation's end is noted.</summary>
+    public static string SourceOf(OperationRecord operation) =>
+        operation.Source is SourceName.Release ? SourceName.Packages : operation.Source;
+
+    // Null for what says nothing of the machine's updates. What fails on a copy has not happened to the original.
+    private static OperationRecord? AboutMachine(OperationRecord ended)
+    {
+        if (ended is { Source: SourceName.Release, Mode: not PatchMode.Apply })
+        {
+            return null;
+        }
+
+        if (!ended.Rehearse)
+        {
+            return ended;
+        }
+
+        var hasCheckedOriginal = ended.Findings is { Mode: PatchMode.DryRun, Error: null };
+        return hasCheckedOriginal ? ended with { Status = OperationStatus.Succeeded, Failure = null } : null;
+    }
+
+    // Its document says nothing of the updates of the new release. Being applied and unknown makes a check due.
+    private static PatchState AfterUpgrade(PatchState? known, OperationRecord upgrade)
+    {
+        var failed = upgrade.Failure is { } failure ? new FailedPatch(upgrade.Id, failure) { IsOfRelease = true } : null;
+        var mayHaveBegun = upgrade.StartedAt is not null || upgrade.Status is OperationStatus.Interrupted or OperationStatus.Succeeded;
+        if (!mayHaveBegun && known is not null)
+        {
+            return known with { FailedInstall = failed };
+        }
+
+        return Unknown(upgrade) with { Applied = mayHaveBegun, FailedInstall = failed };
+    }
+
+    // Old packages must not be matched against the advisories of the new release.
+    private static bool HasReplacedPackages(OperationRecord ended) =>
+        ended.IsReleaseUpgrade && InstalledBy(ended) is { Packages: [_, ..] };
+
+    // A container that was rolled back lacks no package, so the next check would hide the failure before a person has seen it.
+    private static FailedPatch? FailedUpgrade(PatchState? known) =>
+        known?.FailedInstall is { IsOfRelease: true, Failure.Code: not Cancelled } failed ? failed : null;
+}
