@@ -100,6 +100,24 @@ public sealed class GoldenTests
                 new(CommandMoment.AfterRollback, false) { ExitCode = 1, Problem = "no" },
             ],
         }),
+        ["job.patch-guest.rehearse.json"] = (typeof(Job), new PatchGuest(Id, 14400, new(100), PatchMode.DryRun, [], Script)
+        {
+            Source = "release",
+            Rehearse = true,
+        }),
+        ["job-report.steps.json"] = (typeof(JobReport), new JobReport(Id, JobOutcome.Running, null)
+        {
+            Steps = new(["Download", "Install"], 1, 50, "Installing all other packages"),
+        }),
+        ["job-report.rehearsal.json"] = (typeof(JobReport), new JobReport(Id, JobOutcome.Failed, null)
+        {
+            Obstacles = [new("nesting-missing", "Nesting is off.", "Switch it on.", Blocks: true)],
+            Rehearsal = new(40, [new("unit dovecot.service", "failed")], [new("default route", "no network")], ["/etc/a.dpkg-dist"]),
+        }),
+        ["inventory.pve-container.json"] = (typeof(Inventory), new Inventory(Noon, "0.2.0", "pve1", null, null, null, null, [])
+        {
+            Host = new() { PveContainerVersion = "6.1.10" },
+        }),
         ["job.prune-snapshots.json"] = (typeof(Job), new PruneSnapshots(Id, 900, new(100), Id, Changed: true)),
         ["job.look-again.json"] = (typeof(Job), new LookAgain(Id, 900, new(100), Id)),
         ["job.settle-snapshots.json"] = (typeof(Job), new SettleSnapshots(Id, 900, new(100), Id, Keep: false) { Prune = true }),

@@ -27,6 +27,9 @@ internal abstract class PlayedFleet
     /// <summary>Plays a job of the machine of this name in the place of its packages; null leaves it to those.</summary>
     public Func<string, Job, Task<JobReport>?> OtherSources { get; set; } = (_, _) => null;
 
+    /// <summary>What the agents of hosts that are added from now on list that they can do; null for an earlier release.</summary>
+    public IReadOnlyList<string>? Capabilities { get; set; }
+
     /// <summary>The services of all machines, and what scripts find beside packages.</summary>
     public PlayedServices OldCode { get; } = new();
 

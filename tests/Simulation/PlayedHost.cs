@@ -15,6 +15,8 @@ namespace NannyOrleans.Tests.Simulation;
 /// <param name="guests">Its guests.</param>
 internal sealed class PlayedHost(PlayedFleet fleet, NodeKey key, int members, GuestSeen[] guests)
 {
+    private const string ReleaseItem = "release:debian";
+
     private readonly ConcurrentDictionary<JobId, Lazy<Task<JobReport>>> journal = [];
     private readonly ConcurrentDictionary<JobId, TaskCompletionSource<bool>> cancels = [];
     private readonly ConcurrentDictionary<(Vmid?, string), int> versions = [];
@@ -32,7 +34,7 @@ internal sealed class PlayedHost(PlayedFleet fleet, NodeKey key, int members, Gu
     public GuestSeen[] Guests { get; set; } = guests;
 
     /// <summary>What its agent lists that it can do; null for one of an earlier release.</summary>
-    public IReadOnlyList<string>? Capabilities { get; set; }
+    public IReadOnlyList<string>? Capabilities { get; set; } = fleet.Capabilities;
 
     /// <summary>Why no snapshot can be taken at the moment, though no inventory says so; null while one can.</summary>
     public string? NoRoom { get; set; }
@@ -80,6 +82,7 @@ internal sealed class PlayedHost(PlayedFleet fleet, NodeKey key, int members, Gu
                 PendingUpdates = 3,
                 RepositoryProblems = [],
                 RunningTasks = [],
+                PveContainerVersion = "6.1.10",
                 RootFreeBytes = 20L << 30,
                 BootFreeBytes = 1L << 30,
             },
@@ -100,7 +103,12 @@ internal sealed class PlayedHost(PlayedFleet fleet, NodeKey key, int members, Gu
     private async Task<JobReport> Run(Job job)
     {
         var guest = Guests.FirstOrDefault(one => one.Vmid == job.Target);
-        var pending = job is PatchJob { RestartServices: not { Alone: true } } asked ? Pending(asked) : [];
+        var pending = job switch
+        {
+            PatchJob { IsOfRelease: true } upgrade => NextRelease(upgrade, guest!),
+            PatchJob { RestartServices: not { Alone: true } } asked => Pending(asked),
+            _ => [],
+        };
         var work = new Work(guest?.Name ?? $"{key.Cluster}/{key.Node}", guest?.Tags ?? [], job, fleet.Now) { Installed = pending };
         var report = new JobReport(job.Id, JobOutcome.Succeeded, null) { StartedAt = work.Began, StandardOutput = Document(job, pending) };
         if (job is PatchJob { Plan: { } plan } && plan != PlanFingerprint.Of(pending.Select(one => (one.Key, $"{one.Value}")), []))
@@ -116,7 +124,7 @@ internal sealed class PlayedHost(PlayedFleet fleet, NodeKey key, int members, Gu
 
         if (job is PatchJob { Mode: PatchMode.DryRun } or Diagnose)
         {
-            return report;
+            return job is PatchGuest { Rehearse: true } ? report with { Rehearsal = new(40, [], [], []) } : report;
         }
 
         if (job is MailRoot mail)
@@ -154,8 +162,17 @@ internal sealed class PlayedHost(PlayedFleet fleet, NodeKey key, int members, Gu
         boots += job is RebootHost ? 1 : 0;
         needsReboot = job is not RebootHost && (needsReboot || (job is PatchHost && pending.ContainsKey("kernel")));
         fleet.Done.Enqueue(work with { Ended = fleet.Now });
-        return report with { CompletedAt = fleet.Now, Evidence = fleet.Probes(work.Name, job) };
+        var evidence = fleet.Probes(work.Name, job);
+        if (pending.TryGetValue(ReleaseItem, out var release) && evidence is not { RolledBack: true })
+        {
+            Guests = [.. Guests.Select(one => one == guest ? one with { Os = one.Os! with { VersionId = $"{release}" } } : one)];
+        }
+
+        return report with { CompletedAt = fleet.Now, Evidence = evidence };
     }
+
+    private static Dictionary<string, int> NextRelease(PatchJob job, GuestSeen guest) =>
+        job.Exclusions.Contains(ReleaseItem) ? [] : new() { [ReleaseItem] = guest.Os!.VersionId is "11" ? 12 : 13 };
 
     private TaskCompletionSource<bool> CancelOf(JobId job) => cancels.GetOrAdd(job, _ => new());
 
@@ -184,5 +201,6 @@ internal sealed class PlayedHost(PlayedFleet fleet, NodeKey key, int members, Gu
         failed = Array.Empty<string>(),
         sources_seen = Array.Empty<string>(),
         reboot_required = pending.ContainsKey("kernel"),
+        release = pending.TryGetValue(ReleaseItem, out var next) ? new { from = $"{next - 1}", to = $"{next}" } : null,
     });
 }

@@ -67,6 +67,10 @@ public sealed record PatchState(JobId Operation, DateTimeOffset At, int? Pending
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public InstalledLists? Installed { get; init; }
 
+    /// <summary>Of packages: the release, such as <c>13</c>, whose upgrade has stopped on its way; null for none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? UnfinishedRelease { get; init; }
+
     /// <summary>Of packages: the other sources that the machine has; null when no run has looked for them.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? SourcesSeen { get; init; }

@@ -135,7 +135,8 @@ public static class OperationMachine
     // An agent that passes the option over ends with a good dry run. That is no rehearsal, unless there was nothing to try.
     private static Refusal? VerdictOfCopy(RehearsalReport? rehearsal, PatchFindings found) => rehearsal switch
     {
-        { Failed: [_, ..] } => new(JobCode.RehearsalFailed, $"The copy is worse after the update: {ProbeResult.Summary(rehearsal.Failed)}."),
+        { Failed: [_, ..] } =>
+            new(JobCode.RehearsalFailed, $"The copy is worse after the update: {ProbeResult.Summary(rehearsal.Failed)}."),
         null when found is not { Packages: [], Removed: [] } => new(JobCode.NoCopy, "The agent does not say that it has tried a copy."),
         _ => null,
     };

@@ -169,7 +169,8 @@ public sealed record PinnedPlan(JobId Operation, string Fingerprint)
         _ when run.AllObstacles.FirstOrDefault(obstacle => obstacle.Blocks) is { } blocking =>
             new Refusal(JobCode.UpgradeBlocked, $"{blocking.Message} {blocking.Cure} Then make a new plan."),
         { Rehearse: true, Status: not OperationStatus.Succeeded } => new Refusal(
-            "plan-failed", $"Rehearsal {id} did not succeed, so it can't be the plan. To install regardless, use a check without rehearse."),
+            "plan-failed",
+            $"Rehearsal {id} did not succeed, so it can't be the plan. To install regardless, use a check without rehearse."),
         { Status: not OperationStatus.Succeeded } or { Findings: null } =>
             new Refusal("plan-failed", $"Check {id} did not succeed, so it has no list of packages."),
         _ => new PinnedPlan(

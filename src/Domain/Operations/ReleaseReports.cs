@@ -45,8 +45,9 @@ internal static class ReleaseReports
     }
 
     /// <summary>Takes what has happened on a copy.</summary>
-    public static RehearsalReport? Sound(RehearsalReport? report) =>
-        report is null ? null : new(Math.Max(0, report.Seconds), Probes(report.Failed), Probes(report.NotTried), Names(report.NewConfigFiles));
+    public static RehearsalReport? Sound(RehearsalReport? report) => report is null
+        ? null
+        : new(Math.Max(0, report.Seconds), Probes(report.Failed), Probes(report.NotTried), Names(report.NewConfigFiles));
 
     /// <summary>Takes the progress of a job. Gives <paramref name="known"/> itself when that is no news, or makes no sense.</summary>
     public static StepProgress? Next(StepProgress? known, StepProgress? said)

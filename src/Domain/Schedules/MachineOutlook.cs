@@ -72,7 +72,8 @@ public sealed record MachineOutlook(string Id, string Name, OutlookKind Kind, st
     {
         var row = member.Rows[0];
         var isUpdate = schedule.Action is ScheduleAction.PatchGuests or ScheduleAction.PatchMachines;
-        var gap = isUpdate ? member.Gap(scopes, schedule.Patch.Protection) : null;
+        var asked = ReleaseSchedules.ProtectionOf(schedule, member, scopes);
+        var gap = isUpdate ? member.Gap(scopes, asked) : null;
         if (ExploitedFixes.NeedsNothing(target))
         {
             return Says(OutlookKind.Plain, $"Nothing to install now: {target.Reason!.Message.TrimEnd('.')}");
@@ -101,7 +102,7 @@ public sealed record MachineOutlook(string Id, string Name, OutlookKind Kind, st
             return Says(OutlookKind.Warning, $"Updated without protection: {gap.Cause}");
         }
 
-        if (row.Facets?.Release is { Code: FacetCode.ReleaseEnded })
+        if (row.Facets?.Release is { Code: FacetCode.ReleaseEnded } && target.Source is not SourceName.Release)
         {
             return Says(OutlookKind.Urgent, $"{row.Release} gets no updates any more");
         }
@@ -111,7 +112,7 @@ public sealed record MachineOutlook(string Id, string Name, OutlookKind Kind, st
             return Says(OutlookKind.Plain, pending);
         }
 
-        var method = schedule.Patch.Protection?.Method ?? ProtectionScopes.Of(scopes, guest.Id, member.Groups).Method;
+        var method = asked?.Method ?? ProtectionScopes.Of(scopes, guest.Id, member.Groups).Method;
         if (target.Source is SourceName.Application)
         {
             method ??= ProtectionMethod.SnapshotOrBackup;

@@ -1,10 +1,24 @@
+using NannyOrleans.Domain.Groups;
+using NannyOrleans.Domain.Protections;
 using NannyOrleans.Protocol.Jobs;
+using NannyOrleans.Protocol.Protections;
 
 namespace NannyOrleans.Domain.Schedules;
 
 /// <summary>The rules of schedules with release upgrades or rehearsals. Each upgrade needs a person's word.</summary>
 internal static class ReleaseSchedules
 {
+    /// <summary>The protection that a schedule asks for on one machine. Of a release upgrade, the one that is forced.</summary>
+    public static Protection? ProtectionOf(Schedule schedule, FleetMember member, IReadOnlyDictionary<string, Protection> scopes)
+    {
+        if (schedule.Patch.Source is not SourceName.Release || member.Guest is not { } guest)
+        {
+            return schedule.Patch.Protection;
+        }
+
+        return ProtectionScopes.OfReleaseUpgrade(schedule.Patch.Protection, ProtectionScopes.Of(scopes, guest.Id, member.Groups));
+    }
+
     /// <summary>Lists the fields that a schedule may not have for that reason, each with its cure.</summary>
     public static IEnumerable<(string Field, string Cure)> Faults(Schedule schedule)
     {

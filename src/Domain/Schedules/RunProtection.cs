@@ -49,7 +49,8 @@ public sealed class RunProtection(Schedule schedule, IReadOnlyList<FleetMember> 
             var members = fleet.Where(member => !member.Target.IsHost && ids.Contains(member.Target.Id));
             if (schedule.Patch.Source is SourceName.Release)
             {
-                return [.. members.Select(member => member.Gap(scopes, AskedFor(member))).OfType<ProtectionGap>()];
+                var gaps = members.Select(member => member.Gap(scopes, AskedFor(member))).OfType<ProtectionGap>();
+                return [.. gaps.Select(gap => gap with { Choices = [.. gap.Choices.Where(way => way.Code != ProtectionChoice.Without)] })];
             }
 
             return members.Gaps(scopes, schedule.Patch.Protection);
@@ -69,15 +70,7 @@ public sealed class RunProtection(Schedule schedule, IReadOnlyList<FleetMember> 
         return fleet.Where(member => guests.Contains(member.Target.Id)).Gaps(scopes, order.Protection);
     }
 
-    private Protection? AskedFor(FleetMember member)
-    {
-        if (schedule.Patch.Source is not SourceName.Release || member.Guest is not { } guest)
-        {
-            return schedule.Patch.Protection;
-        }
-
-        return ProtectionScopes.OfReleaseUpgrade(schedule.Patch.Protection, ProtectionScopes.Of(scopes, guest.Id, member.Groups));
-    }
+    private Protection? AskedFor(FleetMember member) => ReleaseSchedules.ProtectionOf(schedule, member, scopes);
 
     // They always need a snapshot or backup, also where packages are updated without one.
     private Refusal? OfApplications(FleetMember member)

@@ -24,8 +24,22 @@ public sealed class ReleaseSource : IUpdateSource
     public bool HasStages => true;
 
     /// <summary>Finds the upgrade that a machine can get; null when there is none.</summary>
-    public static ReleaseStep? StepOf(Target machine) =>
-        machine.Guest is { Type: GuestType.Lxc } ? ReleaseStep.From(ReleaseOf(machine)) : null;
+    public static ReleaseStep? StepOf(Target machine)
+    {
+        if (machine.Guest is not { Type: GuestType.Lxc } container)
+        {
+            return null;
+        }
+
+        // os-release changes early in an upgrade. One that has failed after that is finished, and not followed by the next.
+        var release = ReleaseOf(machine);
+        if (container.Patches?.UnfinishedRelease is { } unfinished && release?.Name == $"Debian {unfinished}")
+        {
+            return new(unfinished);
+        }
+
+        return ReleaseStep.From(release);
+    }
 
     /// <summary>Says why a machine gets no release upgrade, and when its release ends; null when it can get one.</summary>
     public static Refusal? Refused(Target machine, DateTimeOffset now)
@@ -44,7 +58,7 @@ public sealed class ReleaseSource : IUpdateSource
                 "NannyOrleans does not upgrade hosts. Before you upgrade one from Proxmox VE 8, run the check for Proxmox VE 9.",
             { Guest.Type: GuestType.Qemu } or { Machine.Vm: not null } => $"NannyOrleans does not upgrade VMs. {OnlyDebian}",
             { Guest: null } => $"NannyOrleans does not upgrade machines outside Proxmox VE. {OnlyDebian}",
-            _ when release is null => "Start it, and wait until its host has read its system. Containers with Debian 11 or 12 are upgraded.",
+            _ when release is null => "Start it, and wait until its host has read its system.",
             _ => $"NannyOrleans does not upgrade this release. {OnlyDebian}",
         };
         return new(NoUpgrade, $"{support} {why}");

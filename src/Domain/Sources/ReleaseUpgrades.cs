@@ -15,7 +15,7 @@ public static class ReleaseUpgrades
 
     private const int MostNamed = 5;
 
-    /// <summary>Gives a plan or rehearsal the server's obstacles. Refuses an upgrade that has one, and pins any other to its step.</summary>
+    /// <summary>Gives a plan the server's obstacles. Refuses an upgrade that has one, and pins any other to its step.</summary>
     /// <param name="entry">Work of the source <c>release</c>.</param>
     /// <param name="container">Its container as it is now.</param>
     /// <param name="hosts">All hosts of its cluster: it may move to any of them.</param>
@@ -95,6 +95,9 @@ public static class ReleaseUpgrades
         return DebianVersion.Order.Compare(installed, "6") < 0 ? "5.3.1" : "6.0.10";
     }
 
-    private static string Some(List<string> hosts) =>
-        hosts.Count > MostNamed ? $"{string.Join(", ", hosts.Take(MostNamed))} and {hosts.Count - MostNamed} more" : string.Join(", ", hosts);
+    private static string Some(List<string> hosts)
+    {
+        var first = string.Join(", ", hosts.Take(MostNamed));
+        return hosts.Count > MostNamed ? $"{first} and {hosts.Count - MostNamed} more" : first;
+    }
 }

@@ -33,7 +33,7 @@ public static partial class UpdateLedger
     private static PatchState AfterUpgrade(PatchState? known, OperationRecord upgrade)
     {
         var failed = upgrade.Failure is { } failure ? new FailedPatch(upgrade.Id, failure) { IsOfRelease = true } : null;
-        var mayHaveBegun = upgrade.StartedAt is not null || upgrade.Status is OperationStatus.Interrupted or OperationStatus.Succeeded;
+        var mayHaveBegun = MayHaveBegun(upgrade);
         if (!mayHaveBegun && known is not null)
         {
             return known with { FailedInstall = failed };
@@ -41,6 +41,27 @@ public static partial class UpdateLedger
 
         return Unknown(upgrade) with { Applied = mayHaveBegun, FailedInstall = failed };
     }
+
+    private static string? UnfinishedAfter(string? known, OperationRecord ended)
+    {
+        if (ended is { Kind: OperationKind.Rollback, Status: OperationStatus.Succeeded })
+        {
+            return null;
+        }
+
+        var hasLeftNothing = ended.Evidence is { RolledBack: true } || ended.Findings is { Held: [_, ..] }
+            || ended.Failure?.Code is JobCode.UpgradeBlocked or JobCode.NoProtection or OperationMachine.PlanChanged;
+        if (!ended.IsReleaseUpgrade || !MayHaveBegun(ended) || hasLeftNothing)
+        {
+            return known;
+        }
+
+        return InstalledBy(ended) is null ? ReleaseStep.PinnedIn(ended)?.To : null;
+    }
+
+    // Of an end that was lost, not even the start may be known.
+    private static bool MayHaveBegun(OperationRecord upgrade) =>
+        upgrade.StartedAt is not null || upgrade.Status is OperationStatus.Interrupted or OperationStatus.Succeeded;
 
     // Old packages must not be matched against the advisories of the new release.
     private static bool HasReplacedPackages(OperationRecord ended) =>

@@ -138,6 +138,7 @@ public static partial class UpdateLedger
             summary = WithApplications(summary, known, ended);
         }
 
+        summary = summary with { UnfinishedRelease = UnfinishedAfter(known?.UnfinishedRelease, ended) };
         var mark = NextMark(last, ended);
         var isGoodInstallation = ended is { Mode: PatchMode.Apply, Status: OperationStatus.Succeeded };
         var installedAt = isGoodInstallation ? mark.ReportedAt : known?.InstalledAt;

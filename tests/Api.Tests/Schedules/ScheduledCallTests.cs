@@ -60,6 +60,12 @@ public sealed class ScheduledCallTests
     [InlineData(ScheduleAction.PatchGuests, """{"source":"docker","security_only":true}""", "security_only", "Only packages")]
     [InlineData(ScheduleAction.PatchGuests, """{"exclusions":["compose:shop/web"]}""", "exclusions[0]", "Add its source")]
     [InlineData(ScheduleAction.Campaign, """{"sources":["all"]}""", "sources", "packages alone")]
+    [InlineData(ScheduleAction.Campaign, """{"source":"release"}""", "source", "packages alone")]
+    [InlineData(ScheduleAction.PatchGuests, """{"sources":["all","release"]}""", "sources", "never combined")]
+    [InlineData(ScheduleAction.PatchGuests, """{"source":"release","packages":["release:debian"]}""", "packages", "of all packages")]
+    [InlineData(ScheduleAction.PatchGuests, """{"rehearse":true}""", "rehearse", "Use mode dry-run")]
+    [InlineData(ScheduleAction.Check, """{"rehearse":true,"source":"compose"}""", "rehearse", "packages or release")]
+    [InlineData(ScheduleAction.Check, """{"rehearse":true,"start_stopped":true}""", "rehearse", "running containers")]
     public void Sources_that_can_not_be_are_refused_with_words(ScheduleAction action, string options, string field, string words)
     {
         Dictionary<string, string[]> errors = [];
@@ -95,6 +101,38 @@ public sealed class ScheduledCallTests
         var (field, cure) = Assert.Single(faults);
         Assert.Equal("options.exploited_only", field);
         Assert.Contains(words, cure);
+    }
+
+    [Theory]
+    [InlineData(true, false, null)]
+    [InlineData(false, true, null)]
+    [InlineData(false, false, "approval_hours")] // it would go on from 11 to 12 to 13
+    public void A_schedule_of_release_upgrades_needs_one_window_or_approval(bool isOnce, bool isApproved, string? wrong)
+    {
+        var schedule = Read(ScheduleAction.PatchGuests, """{"sources":["Release"]}""") with
+        {
+            When = isOnce ? "once on 2027-01-31 at 03:00 UTC" : "Sunday 03:00",
+            ApprovalLead = isApproved ? TimeSpan.FromDays(1) : null,
+        };
+        Assert.Equal(wrong, ScheduleChecks.Faults(schedule, new(), []).Select(fault => fault.Field).SingleOrDefault());
+
+        // An export has the options, and release 990dc8d must install no package for it.
+        Assert.Equal("""{"sources":["release"]}""", schedule.Options);
+        var applied = Read(ScheduleAction.PatchGuests, schedule.Options).Patch;
+        Assert.Equal(("release", 4 * 3600, "**"), (applied.Source, applied.TimeoutSeconds, Assert.Single(applied.Exclusions)));
+    }
+
+    [Fact]
+    public void A_schedule_never_checks_releases_rehearses_or_cuts_an_upgrade_short()
+    {
+        var upgrade = Read(ScheduleAction.PatchGuests, """{"source":"release"}""") with { ApprovalLead = TimeSpan.FromDays(1) };
+        Assert.Equal(["at_end"], Wrong(upgrade with { CancelsAtEnd = true }));
+        Assert.Equal(["follows"], Wrong(upgrade with { Follows = new("test", Days: 1) }));
+        Assert.Equal(["options.source"], Wrong(Read(ScheduleAction.Check, """{"source":"release"}""")));
+        Assert.Equal(["options.source"], Wrong(Read(ScheduleAction.PatchMachines, """{"source":"release"}""")));
+        Assert.Equal(["options.rehearse"], Wrong(Read(ScheduleAction.Check, """{"rehearse":true}""")));
+
+        static string[] Wrong(Schedule schedule) => [.. ScheduleChecks.Faults(schedule, new(), []).Select(fault => fault.Field)];
     }
 
     private static Schedule Read(ScheduleAction action, string options)

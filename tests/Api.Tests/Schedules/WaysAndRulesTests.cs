@@ -3,6 +3,8 @@ using System.Text.Json;
 using NannyOrleans.Api.Dashboard.Pages.Patching;
 using NannyOrleans.Api.Tests.Support;
 using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Protocol.Inventories;
+using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Protocol.Protections;
 
 namespace NannyOrleans.Api.Tests.Schedules;
@@ -22,6 +24,7 @@ public sealed class RulesFleet : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         Fleet = await SimulatedFleet.Start(setsClock: false);
+        Fleet.Capabilities = [Capability.Protection, Capability.Applications, Capability.ReleaseUpgrades, Capability.Rehearsals];
         Fleet.Publish("openssl");
         Fleet.Publish("zlib");
         Fleet.AtWork = async work =>
@@ -42,23 +45,23 @@ public sealed class RulesFleet : IAsyncLifetime
 /// is a column and a case in <see cref="Ask"/>; a new rule is a row and a case in <see cref="Set"/> and <see cref="WasObeyed"/>.
 /// </summary>
 [NotQuick]
-public sealed class WaysAndRulesTests(RulesFleet own) : IClassFixture<RulesFleet>
+public sealed partial class WaysAndRulesTests(RulesFleet own) : IClassFixture<RulesFleet>
 {
     private const bool Yes = true;
     private const bool No = false;
 
-    private static readonly string[] Ways = ["one-by-one", "batch", "dashboard", "nannyctl", "schedule", "campaign"];
+    private static readonly string[] Ways = ["one-by-one", "batch", "dashboard", "nannyctl", "schedule", "campaign", "release"];
 
     private readonly SimulatedFleet fleet = own.Fleet;
 
     [Theory]
-    [InlineData("hold", Yes, Yes, Yes, Yes, Yes, Yes)]
-    [InlineData("limit", Yes, Yes, Yes, Yes, Yes, Yes)]
-    [InlineData("order", Yes, Yes, Yes, Yes, Yes, Yes)]
-    [InlineData("stop", No, Yes, Yes, Yes, Yes, Yes)] // failures are counted within one request
-    [InlineData("protection", Yes, Yes, Yes, Yes, Yes, Yes)]
-    [InlineData("freeze", No, No, No, No, Yes, No)] // a person may update during a freeze
-    [InlineData("role", Yes, Yes, Yes, Yes, Yes, Yes)]
+    [InlineData("hold", Yes, Yes, Yes, Yes, Yes, Yes, Yes)]
+    [InlineData("limit", Yes, Yes, Yes, Yes, Yes, Yes, Yes)]
+    [InlineData("order", Yes, Yes, Yes, Yes, Yes, Yes, Yes)]
+    [InlineData("stop", No, Yes, Yes, Yes, Yes, Yes, Yes)] // failures are counted within one request
+    [InlineData("protection", Yes, Yes, Yes, Yes, Yes, Yes, Yes)]
+    [InlineData("freeze", No, No, No, No, Yes, No, No)] // a person may update during a freeze
+    [InlineData("role", Yes, Yes, Yes, Yes, Yes, Yes, Yes)]
     public async Task A_rule_holds_for_these_ways(string rule, params bool[] holds)
     {
         var obeyed = await Task.WhenAll(Ways.Select(way => Try(rule, way)));
@@ -123,6 +126,8 @@ public sealed class WaysAndRulesTests(RulesFleet own) : IClassFixture<RulesFleet
         var second = Assert.Single(fleet.Done, work => work.Name == cell.Second);
         return rule switch
         {
+            "hold" when first.Job is PatchJob { IsOfRelease: true } upgrade =>
+                upgrade.Exclusions is ["openssl"] && second.Job is PatchJob { Exclusions: [] },
             "hold" => !first.Installed.ContainsKey("openssl") && second.Installed.ContainsKey("openssl"),
             "limit" => first.Ended <= second.Began || second.Ended <= first.Began,
             "order" => first.Ended <= second.Began,
@@ -145,6 +150,9 @@ public sealed class WaysAndRulesTests(RulesFleet own) : IClassFixture<RulesFleet
                 break;
             case "batch":
                 await Follow(await caller.PostJson("/api/patches", new { filter = $"tags=='{cell.Name}'", mode = "apply" }));
+                break;
+            case "release":
+                await Follow(await caller.PostJson("/api/patches", new { agent_ids = both, mode = "apply", source = "release" }));
                 break;
             case "dashboard":
                 await Follow(await caller.PostJson("/api/patches", new InstallChoice([], SecurityOnly: false).Body("agent_ids", both)));

@@ -60,6 +60,7 @@ internal static partial class Stored
         },
         OldCode = new(["chrony"], []),
         BackupServerVersion = "4.1.0-1",
+        PveContainerVersion = "6.1.10",
         RepositoryGaps = [new("proxmox-ve-missing", "Install it.")],
         KernelRunning = "6.17.2-1-pve",
         KernelNewest = "6.17.4-1-pve",
@@ -185,6 +186,15 @@ internal static partial class Stored
             KeptBackSecurity = ["libtls"],
             NewConfigFiles = ["/etc/shop.conf.dpkg-dist"],
             System = new("debian", "13", "Debian GNU/Linux 13 (trixie)", "2030-07-01", "4.1.0-1"),
+            Release = new("12", "13")
+            {
+                Packages = [new("libc6", "2.36-9", "2.41-12", false, null)],
+                Held = ["mc"],
+                DownloadBytes = 100,
+                NeededBytes = 300,
+                FreeBytes = 900,
+                Obstacles = [new("dovecot", "Its configuration is not read any more.", "Convert it.", Blocks: false)],
+            },
         },
         RestartServices = true,
         ServicesOnly = true,
@@ -207,6 +217,8 @@ internal static partial class Stored
         NewConfigFiles = ["/etc/shop.conf.dpkg-dist"],
         System = new("debian", "13"),
         SourcesSeen = ["compose"],
+        FailedInstall = new(Running.Id, new("hook-failed", "A script has failed.")) { IsOfRelease = true },
+        UnfinishedRelease = "13",
         Installed = new(
             [new(new string('d', 64), Noon.AddDays(-1)) { WasUpdated = true, HadOldCode = true }, new(new string('e', 64), Noon)], Noon),
     };
@@ -349,6 +361,10 @@ internal static partial class Stored
                 RolledBack = true,
             },
             Commands = [new(CommandMoment.After, Succeeded: false) { ExitCode = 1, Problem = "exit code 1" }],
+            Rehearse = true,
+            Obstacles = [new("nesting-missing", "Nesting is off.", "Switch it on.", Blocks: true)],
+            Rehearsal = new(40, [new("unit dovecot.service", "failed")], [new("default route", "no network")], ["/etc/a.dpkg-dist"]),
+            Steps = new(["Download", "Install"], 1, 50, "Installing all other packages"),
             Follows = Whole.Id,
             Accepts = true,
         },
@@ -357,6 +373,7 @@ internal static partial class Stored
             Id = JobId.Parse("01M83HW1FS84TGPXTCYJ45S8GC"),
             Order = new(PatchMode.Apply, ["nginx"], "admin")
             {
+                Rehearse = true,
                 Plan = new(Running.Id, new string('c', 64))
                 {
                     Applications = [new("wiki") { Address = "https://scripts.example/ct/wiki.sh" }],
