@@ -2,6 +2,7 @@ using System.Text.Json.Serialization;
 using NannyOrleans.Agent.Connection;
 using NannyOrleans.Agent.Journal;
 using NannyOrleans.Agent.Session;
+using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Agent;
 
@@ -14,5 +15,6 @@ namespace NannyOrleans.Agent;
 [JsonSerializable(typeof(JobStart))]
 [JsonSerializable(typeof(JobEnd))]
 [JsonSerializable(typeof(JobReported))]
+[JsonSerializable(typeof(StepProgress))]
 [JsonSerializable(typeof(ServerContact))]
 internal sealed partial class AgentJson : JsonSerializerContext;

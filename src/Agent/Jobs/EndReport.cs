@@ -26,6 +26,7 @@ internal static class EndReport
             Commands = end.Commands,
             Obstacles = end.Obstacles,
             Rehearsal = end.Rehearsal,
+            Steps = entry.Progress,
         };
     }
 

@@ -163,14 +163,9 @@ internal sealed partial class JobRuntime(JobJournal journal, PatchHandler patche
             return new(due.Job, entry.Outcome, "its journal cannot be read");
         }
 
-        if (due.Outcome is JobOutcome.Accepted)
+        if (due.Outcome is JobOutcome.Accepted or JobOutcome.Running)
         {
-            return new(due.Job, JobOutcome.Accepted, waitsFor.GetValueOrDefault(due.Job));
-        }
-
-        if (due.Outcome is JobOutcome.Running)
-        {
-            return new(due.Job, JobOutcome.Running, Detail: null) { StartedAt = entry.Started?.At };
+            return Unfinished(entry, due.Outcome);
         }
 
         var end = entry.End ?? throw new InvalidOperationException($"Job {due.Job} has no end and {due.Outcome} was due.");
@@ -445,7 +440,10 @@ internal sealed partial class JobRuntime(JobJournal journal, PatchHandler patche
             due.Writer.TryWrite(new(entry.Id, JobOutcome.Accepted));
         },
         piece => output.Writer.TryWrite(piece),
-        cancelled);
+        cancelled)
+    {
+        Steps = steps => NoteSteps(entry, steps),
+    };
 
     private const int OutputsWaiting = 32;
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(30);

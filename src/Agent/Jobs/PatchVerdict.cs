@@ -24,6 +24,7 @@ internal static class PatchVerdict
 
         var last = LastLines(stderr, Said);
         last.RemoveRange(0, last.LastIndexOf(Marker) + 1);
+        last.RemoveAll(line => line.StartsWith(StepReporter.Marker, StringComparison.Ordinal));
         var words = last is [] ? null : PlainText.Of(string.Join("; ", last), Longest);
         return exitCode switch
         {

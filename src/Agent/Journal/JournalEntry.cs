@@ -193,6 +193,25 @@ internal sealed class JournalEntry(JobId id, string directory, TimeProvider cloc
         }
     }
 
+    /// <summary>How far a job with steps is; null for another job, and when its file is damaged.</summary>
+    public StepProgress? Progress
+    {
+        get
+        {
+            try
+            {
+                return Read("progress", AgentJson.Default.StepProgress);
+            }
+            catch (JsonException)
+            {
+                return null;
+            }
+        }
+    }
+
+    /// <summary>Replaces <see cref="Progress"/>. Nothing is decided by it.</summary>
+    public void NoteProgress(StepProgress steps) => Write("progress", steps, AgentJson.Default.StepProgress);
+
     /// <summary>The directory of the steps of its protection.</summary>
     public string Steps => At("steps");
 
