@@ -20,6 +20,7 @@ main() {
     command -v apk >/dev/null || fail unsupported 'There is no apk on this system.'
     refuse_images
     [ -z "$security_only" ] || fail unsupported-option 'apk does not tell security updates from others: only all updates together.' 2
+    begin_downloads
     settle_database
     look_before
     [ -n "${http_proxy:-}${https_proxy:-}" ] || take_proxies /etc/profile.d/proxy.sh # Alpine's setup-proxy writes this
@@ -33,6 +34,7 @@ main() {
     find_held
     refuse_pending_release
     hold_to_plan
+    settle_download
 
     status=0
     if [ "$mode" = apply ] && [ -s "$work/plan" ]; then
@@ -273,6 +275,10 @@ look_for_gaps() {
 # gone a warning and ends with 0.
 refresh_lists() {
     [ -s "$work/repositories" ] || fail no-repositories 'apk has no repository: pending updates are unknown.'
+    if [ -n "$is_offline" ]; then
+        described=1 # the run that downloaded has looked at their release
+        return 0
+    fi
     with_lock end apk update || fail_because repository-unreachable
     if grep -q '^WARNING: \|^ERROR: ' "$work/log"; then
         fail_because repository-unreachable
@@ -286,7 +292,30 @@ refresh_lists() {
 planned_upgrade() {
     # shellcheck disable=SC2046 # names without blanks
     [ ! -s "$work/ignored" ] || set -- "$@" --ignore $(cat "$work/ignored")
-    exec setsid apk upgrade --no-self-upgrade "$@"
+    planned_apk upgrade --no-self-upgrade "$@"
+}
+
+planned_apk() {
+    [ -z "$is_offline" ] || set -- --no-network --cache-dir "$downloads" "$@"
+    exec setsid apk "$@"
+}
+
+# apk downloads ahead only into a cache, and then all packages that the system has after the upgrade. Their sizes now, and a half more,
+# stand for those. A repository in a directory needs no download.
+download_plan() {
+    file=/lib/apk/db/installed
+    [ -r "$file" ] || file=/usr/lib/apk/db/installed
+    need_room_for_download "$downloads" "$(awk 'sub(/^S:/, "") { bytes += $0 } END { printf "%.0f", bytes * 1.5 }' "$file")"
+    cut -f 1,3,5 "$work/plan" >"$work/expected" || fail no-space 'The plan cannot be written.'
+    with_lock end apk --cache-dir "$downloads" update || fail_of_download repository-unreachable
+    with_lock end apk --cache-dir "$downloads" cache --upgrade download || fail_of_download repository-unreachable
+    while IFS='	' read -r name version origin; do
+        case $origin in /* | file:*) continue ;; esac
+        set +f
+        set -- "$downloads/$name-$version".*.apk
+        set -f
+        [ -e "$1" ] || { forget_download; fail apk-failed "apk has not downloaded $name $version."; }
+    done <"$work/expected"
 }
 
 # simulate COMMAND...: writes planned and autoremovals.
@@ -313,7 +342,7 @@ keep_to_named() {
     among "$work/named" "$work/offered" >"$work/needed" || fail no-space 'The plan cannot be written.'
     if [ -s "$work/needed" ]; then
         # shellcheck disable=SC2046 # names without blanks
-        simulate apk upgrade --no-self-upgrade --simulate $(cat "$work/needed")
+        simulate planned_apk upgrade --no-self-upgrade --simulate $(cat "$work/needed")
         cut -f 1 "$work/planned" >>"$work/needed" || fail no-space 'The plan cannot be written.'
     fi
     beyond "$work/needed" "$work/offered" >>"$work/ignored" || fail no-space 'The plan cannot be written.'

@@ -75,12 +75,53 @@ has_failed_before() {
 # apt fetches everything before it changes anything, so that a dead repository or a full disk leaves the system whole. Before its first dpkg
 # it asks whether it may begin: until then a request to stop is followed at once.
 apply_plan() {
+    [ -z "${is_offline:-}" ] || need_whole_download
     # shellcheck disable=SC2086 # the command is one or two words of our own
     with_lock begin planned_apt_get -y --no-remove -o "DPkg::Pre-Invoke::=$(may_begin)" $command
     status=$?
     [ "$status" -eq 0 ] || { explain apt-failed && has_begun; } || fail "$cause" "$because"
     remove_downloads
     [ "$cause" != no-space ] || because=$because$(what_takes_room)
+}
+
+# Into apt's own cache, where the real update finds it. The hooks that empty that cache in images made for Docker run after a refresh and
+# after dpkg: neither comes between this and the installation on the copy.
+download_plan() {
+    find_missing_downloads
+    archives=/var/cache/apt/archives
+    eval "$(apt-config shell archives Dir::Cache::archives/d 2>/dev/null)"
+    need_room_for_download "$archives" "$(awk '{ bytes += $3 } END { printf "%.0f", bytes }' "$work/missing")"
+    # shellcheck disable=SC2086 # the command is one or two words of our own
+    with_lock end planned_apt_get -y --download-only $command || fail_of_download repository-unreachable
+    need_whole_download
+}
+
+# For recall_download. Also an empty plan must be the same on the copy.
+note_download() {
+    cat /etc/machine-id >"$downloads/machine-id" 2>/dev/null
+    cp "$work/complaints" "$downloads/complaints" 2>"$work/log" || fail_of_download no-space
+}
+
+# Writes missing: address, file and size of each package that apt would have to download. A repository in a directory needs no download.
+find_missing_downloads() {
+    # shellcheck disable=SC2086 # as above
+    with_lock end planned_apt_get -y -qq --print-uris $command || fail_because apt-failed
+    awk '/^\047/ && !/^\047file:/' "$work/log" >"$work/missing" || fail no-space 'The plan cannot be written.'
+}
+
+need_whole_download() {
+    find_missing_downloads
+    [ ! -s "$work/missing" ] \
+        || fail apt-failed "These packages are not in apt's cache: $(awk 'NR <= 10 { print $2 }' "$work/missing" | xargs)"
+}
+
+# In place of a refresh. The plan depends on the unsigned repositories that the refresh has named, and Ubuntu's phased updates depend on
+# the machine's id, which a copy does not inherit.
+recall_download() {
+    : >"$work/log"
+    cat "$downloads/complaints" >"$work/complaints" 2>/dev/null
+    machine_id=$(tr -cd 0-9a-f 2>/dev/null <"$downloads/machine-id")
+    [ -z "$machine_id" ] || printf 'APT::Machine-ID "%s";\n' "$machine_id" >>"$work/apt.conf"
 }
 
 # "apt" removes what it has downloaded and installed, apt-get keeps it. Only the files of this plan go, and after a failure only those of

@@ -29,6 +29,10 @@ refresh_lists() {
 
 # "stable" becomes "oldstable" and stays the same release. apt accepts that by itself since 2.1.10.
 all_lists_are_fetched() {
+    if [ -n "${is_offline:-}" ]; then
+        recall_download
+        return 0
+    fi
     logged end apt-get -q -c "$work/apt.conf" -o APT::Update::Error-Mode=any -o Acquire::AllowReleaseInfoChange::Suite=true \
         -o "DPkg::Lock::Timeout=$lock_timeout" update || return
     grep '^W: \(Failed to fetch\|Some index files failed\|The repository .*\( signed\|have a Release file\)\)' "$work/log" >"$work/complaints" || return 0

@@ -25,6 +25,7 @@ main() {
     export DEBIAN_FRONTEND=noninteractive UCF_FORCE_CONFFOLD=1 APT_LISTCHANGES_FRONTEND=none
     begin apt "package database of dpkg" "$@"
     command -v apt-get >/dev/null || fail unsupported 'There is no apt-get on this system.'
+    begin_downloads
     configure
     wait_for_dpkg
     look_before
@@ -62,6 +63,8 @@ main() {
         sort -u -o "$work/autoremovals" "$work/autoremovals" "$work/removals" || fail no-space 'The plan cannot be written.'
     fi
     hold_to_plan
+    [ -z "$is_fetching" ] || note_download
+    settle_download
 
     status=0
     if [ "$mode" = apply ] && [ -s "$work/plan" ]; then

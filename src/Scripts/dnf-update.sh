@@ -20,6 +20,7 @@ where_fixes_hide='Look for "priority" in /etc/yum.repos.d, and at "dnf versionlo
 main() {
     begin dnf "package database of rpm" "$@"
     refuse_images
+    begin_downloads
     find_manager
     settle_rpm
     look_before
@@ -44,6 +45,7 @@ main() {
     mv "$work/replaced" "$work/autoremovals"
     [ -z "$autoremove" ] || [ "$mode$wanted_plan" = apply ] || find_autoremovals
     hold_to_plan
+    settle_download
 
     status=0
     if [ "$mode" = apply ] && [ -s "$work/plan" ]; then
@@ -79,6 +81,7 @@ find_manager() {
 planned_manager() {
     [ "$kind" != dnf5 ] || need_lock
     [ "$kind" = yum ] || set -- --setopt=skip_if_unavailable=0 "$@"
+    [ -z "$is_offline" ] || set -- --cacheonly '--setopt=*.metadata_expire=-1' "$@"
     exec setsid "$manager" --setopt=exit_on_lock=1 --setopt=*.skip_if_unavailable=0 --color=never "$@"
 }
 
@@ -127,6 +130,7 @@ refresh_lists() {
     with_lock end planned_manager -q repolist || fail_because dnf-failed
     grep -q '[^[:space:]]' "$work/log" || fail no-repositories 'dnf has no repository: pending updates are unknown.'
     awk '$1 == "repo" { listed = 1; next } /^repolist:/ { exit } listed { sub(/^[!*]*/, "", $1); sub(/\/.*/, "", $1); print $1 }' "$work/log" >"$work/repositories"
+    [ -z "$is_offline" ] || return 0
     if [ "$kind" = yum ]; then
         with_lock end planned_manager -q clean expire-cache
         set -- makecache
@@ -355,9 +359,19 @@ find_autoremovals() {
 
 # Everything is fetched before anything is changed: a request to stop can be followed at once for the longer part.
 apply_plan() {
-    with_lock end planned_upgrade -y --downloadonly upgrade || fail_because repository-unreachable
+    [ -n "$is_offline" ] || with_lock end planned_upgrade -y --downloadonly upgrade || fail_because repository-unreachable
     with_lock wait planned_upgrade -y upgrade || { status=100; explain dnf-failed; return; }
     ! grep -qi 'scriptlet failed\|error in .*scriptlet' "$work/log" || warn_of_scripts
+}
+
+# Into the manager's own cache. Whatever keepcache says, it stays there until the next installation, which uses it.
+# The size is in "Total download size: 12 M", and in dnf 5 in "Need to download 12 MiB."; there is none when all is here.
+download_plan() {
+    ask_for_plan || fail_because dnf-failed
+    need_room_for_download "$cache" "$(LC_ALL=C awk '
+        sub(/^Total download size: |^.*Need to download /, "") { bytes = $1 * 1024 ^ index("KMGT", toupper(substr($2 "B", 1, 1))) }
+        END { printf "%.0f", bytes }' "$work/log")"
+    with_lock end planned_upgrade -y --downloadonly upgrade || fail_of_download repository-unreachable
 }
 
 # In braces, so that this line does nothing either unless all of it has arrived: "main" alone would apply.

@@ -25,6 +25,7 @@ main() {
     refuse_images
     [ -z "$security_only" ] || fail unsupported-option 'pacman does not tell security updates from others: only all updates together.' 2
     real=$(pacman-conf DBPath 2>/dev/null) || real=/var/lib/pacman/
+    begin_downloads
     look_before
     warn_of_idle_exclusions
     settle_lock
@@ -36,6 +37,7 @@ main() {
     find_held
     [ -z "$autoremove" ] || [ "$mode$wanted_plan" = apply ] || find_orphans
     hold_to_plan
+    settle_download
 
     status=0
     if [ "$mode" = apply ] && [ -s "$work/plan" ]; then
@@ -111,7 +113,13 @@ refresh_lists() {
     if ! chmod 711 "$copy" || ! mkdir "$copy/sync" || ! ln -s "${real%/}/local" "$copy/local"; then fail no-space 'The temporary directory cannot be written.'; fi
     repositories=$(pacman-conf --repo-list 2>"$work/log") || fail_because pacman-failed
     [ -n "$repositories" ] || fail no-repositories 'pacman has no repository: pending updates are unknown.'
-    logged end pacman --dbpath "$copy" --logfile /dev/null --noconfirm -Sy || fail_because repository-unreachable
+    if [ -n "$is_offline" ]; then
+        cp -pR "$downloads/sync" "$copy/" 2>"$work/log" || fail_because pacman-failed
+    else
+        logged end pacman --dbpath "$copy" --logfile /dev/null --noconfirm -Sy || fail_because repository-unreachable
+    fi
+    # Never into the real place: that would prepare a partial upgrade.
+    [ -z "$is_fetching" ] || cp -pR "$copy/sync" "$downloads/" 2>"$work/log" || fail_of_download no-space
     for repository in $repositories; do
         [ -s "$copy/sync/$repository.db" ] || fail_because repository-unreachable
     done
@@ -155,6 +163,7 @@ list_pending() {
 
 planned_upgrade() {
     [ -z "$exclusions" ] || set -- "$@" --ignore "$exclusions"
+    [ -z "$is_fetching$is_offline" ] || set -- "$@" --cachedir "$downloads"
     exec setsid pacman --noconfirm --ask 1 -Su "$@"
 }
 
@@ -206,6 +215,13 @@ apply_plan() {
     take_lists
     with_lock wait planned_upgrade || { status=100; explain pacman-failed; return; }
     remove_downloads
+}
+
+# Not into pacman's own cache, where it would stay for ever.
+download_plan() {
+    logged end planned_upgrade --dbpath "$copy" --logfile /dev/null --print-format 'size %s' --print || fail_because pacman-failed
+    need_room_for_download "$downloads" "$(awk '$1 == "size" { bytes += $2 } END { printf "%.0f", bytes }' "$work/log")"
+    logged end planned_upgrade --dbpath "$copy" --logfile /dev/null --downloadonly || fail_of_download repository-unreachable
 }
 
 # pacman never empties its cache, and people go back to an older version from there. So what is in it stays, and only what this run adds

@@ -26,6 +26,7 @@ main() {
     # Measured: where zypper has no history of its own (an image, a container template) it takes every package for one
     # that was installed for others, and so the ones a person wants for superfluous.
     [ -z "$autoremove" ] || fail unsupported-option 'zypper does not know reliably which packages nobody asked for: remove them by hand.' 2
+    begin_downloads
     settle_rpm
     look_before
     warn_of_idle_exclusions
@@ -46,6 +47,7 @@ main() {
     note_cves
     cp "$work/replaced" "$work/autoremovals"
     hold_to_plan
+    settle_download
 
     status=0
     if [ "$mode" = apply ] && [ -s "$work/plan" ]; then
@@ -117,6 +119,7 @@ merge_configuration() {
 planned_zypper() {
     export ZYPP_CONF="$1.conf" ZYPP_LOCK_TIMEOUT=0
     shift
+    [ -z "$is_offline" ] || [ "$1" = --no-refresh ] || set -- --no-refresh "$@"
     exec setsid zypper --non-interactive --no-color "$@"
 }
 
@@ -124,6 +127,7 @@ lock_is_taken() { grep -q 'System management is locked by the application' "$wor
 
 # A list that could not be fetched may hide updates: one failed repository fails the run, even where others answered.
 refresh_lists() {
+    [ -z "$is_offline" ] || return 0
     with_lock end planned_zypper "$work/locks" refresh
     case $rc in
         0) ;;
@@ -392,6 +396,22 @@ apply_plan() {
         107) warn_of_scripts ;;
         *) status=100; explain zypper-failed ;;
     esac
+}
+
+# Into zypper's own cache, where the real update finds it. Patches that wait for one of zypper itself are a second download.
+download_plan() {
+    download_with "$work/locks"
+    [ "$command" != "$security_patches" ] || [ ! -s "$work/stack" ] || download_with "$work/later"
+}
+
+# shellcheck disable=SC2086 # the command is one or more words of our own
+download_with() {
+    summary "$1" $command >/dev/null || fail_of_zypper zypper-failed
+    need_room_for_download /var/cache/zypp \
+        "$(LC_ALL=C awk -v RS='<' "$xml_functions"'/^install-summary / { print attribute("download-size"); exit }' "$work/log")"
+    with_lock end planned_zypper "$1" --no-refresh $command --auto-agree-with-licenses --download-only
+    [ -n "$wanted_restart" ] || rm -f /run/reboot-needed # as after a dry run
+    case $rc in 0 | 102 | 103) ;; *) fail_of_download repository-unreachable ;; esac
 }
 
 # The renewed zypper may see the rest otherwise than the old one did: what nobody approved, and any removal, is for the next plan.

@@ -61,6 +61,7 @@ internal sealed record PatchDocument(string Family, string Mode)
     public IReadOnlyList<string>? ServicesRestarted { get; init; }
     public IReadOnlyList<string>? ServicesFailed { get; init; }
     public IReadOnlyList<string>? SourcesSeen { get; init; }
+    public bool? Fetched { get; init; }
     public PatchError? Error { get; init; }
     public InstalledList? Installed { get; init; }
 
