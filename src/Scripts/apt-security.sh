@@ -272,9 +272,6 @@ find_others() {
         "$work/instead" >"$work/others" || fail no-space 'The plan cannot be written.'
 }
 
-# some_of FILE: its first fields, as many as a person reads.
-some_of() { awk -F '\t' 'NR <= 20 { printf "%s%s", sep, $1; sep = ", " } END { if (NR > 20) printf " and %d more", NR - 20 }' "$1"; }
-
 # Accounts for each update that the plan does not have.
 # - held has what stays because a person said so, before or now. A hold is named first: it would still stand without the exclusion. A fix
 #   that an earlier ring has not tested is excluded by the request. One above the candidate is hidden by the machine's preferences.

@@ -266,7 +266,10 @@ public sealed class RealGuestAgentTests(GuestAgentVm vm) : IClassFixture<GuestAg
     private static string AptScript()
     {
         string[] parts =
-            ["common", "services", "package-list", "apt-sources", "apt-install", "apt-security", "apt-removals", "apt-list", "apt-update"];
+        [
+            "common", "services", "package-list",
+            "apt-commands", "apt-sources", "apt-install", "apt-security", "apt-removals", "apt-list", "apt-update",
+        ];
         return string.Concat(parts.Select(part => File.ReadAllText($"{AppContext.BaseDirectory}Scripts/{part}.sh")));
     }
 
