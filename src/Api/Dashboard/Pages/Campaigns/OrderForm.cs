@@ -124,6 +124,10 @@ public sealed class OrderForm
         {
             Choices = [("dry-run", "check for updates"), ("apply", "install updates")],
         },
+        new("by_hand", "Who updates the hosts", "false", OrderFieldKind.Switch, "Each host is emptied, and then it waits for you.")
+        {
+            Choices = [("false", "the rolling update"), ("true", "a person")],
+        },
         new("reboot", "Restart a host", "if-needed", OrderFieldKind.Choice, "A new kernel needs it, for example.")
         {
             Choices = [("if-needed", "if it needs it"), ("always", "always"), ("never", "never")],

@@ -10,6 +10,9 @@ public sealed record Preset(string Name, string Label, string Hint, IReadOnlyLis
     /// <summary>No host is touched: that is no rolling update, but one of many containers at once.</summary>
     public const string Containers = "containers";
 
+    /// <summary>Each host is emptied and left to a person. Other pages link to <c>/campaigns/new?cluster=ID&amp;preset=by-hand</c>.</summary>
+    public const string ByHand = "by-hand";
+
     /// <summary>As the cluster's last one.</summary>
     public const string Last = "last";
 
@@ -21,8 +24,9 @@ public sealed record Preset(string Name, string Label, string Hint, IReadOnlyLis
         new("hosts", "Hosts only", "Guests are not updated", ["mode:apply"]),
         new("security", "Security updates only", "On guests and hosts",
             ["mode:apply", "guests:all", "security_only:true"]),
+        new(ByHand, "Empty each host and wait for me", "You upgrade and restart it", ["mode:apply", "by_hand:true"]),
     ];
 
     /// <summary>True for a setting that says what is updated, and so is a preset's.</summary>
-    public static bool Decides(string setting) => setting.Split(':')[0] is "mode" or "guests" or "guest_tag" or "security_only";
+    public static bool Decides(string setting) => setting.Split(':')[0] is "mode" or "guests" or "guest_tag" or "security_only" or "by_hand";
 }
