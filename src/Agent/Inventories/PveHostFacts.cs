@@ -18,6 +18,7 @@ internal sealed class PveHostFacts(Host host, PveCalls calls, TimeProvider clock
     private readonly BackupServerFacts backupServer = new(host);
     private readonly PackageRepositories repositories = new(host);
     private readonly PendingUpdates pending = new(host, calls, clock);
+    private readonly UnfinishedPackages unfinished = new(host);
     private readonly HostTexts texts = new(host);
     private readonly DiskSpace disks = new(DiskLimit);
 
@@ -49,6 +50,7 @@ internal sealed class PveHostFacts(Host host, PveCalls calls, TimeProvider clock
             PendingUpdatesProblem = unasked,
             PackageListsAt = listsAt,
             PackagesChangedAt = changedAt,
+            HasUnfinishedPackages = unfinished.Read(),
             RepositoryProblems = wrong,
             RepositoryGaps = repositories.Gaps(subscription),
             Subscription = subscription,

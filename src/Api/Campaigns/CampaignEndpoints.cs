@@ -56,7 +56,7 @@ internal static class CampaignEndpoints
         campaigns.MapPost("/{id}/skip-host", SkipEndpoint.SkipHost).Needs(Powers.Operate).WithName("SkipHost")
             .WithSummary("Skip the host at which a rolling update has halted, and go on with the next. Refused where that is not safe.");
         campaigns.MapPost("/{id}/approve", Approve).Needs(Powers.Approve).WithName("ApproveReboot")
-            .WithSummary("Approve the restart of a host that waits for it.");
+            .WithSummary("Approve the restart of a host that waits for it. With by_hand: say that your work on the host is done.");
     }
 
     /// <param name="query">What is wanted.</param>

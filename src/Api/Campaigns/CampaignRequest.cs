@@ -50,6 +50,12 @@ internal record CampaignRequest(string? Mode) : IAudited
     /// <summary>Whether a person approves each reboot.</summary>
     public bool ApproveReboots { get; init; }
 
+    /// <summary>
+    /// Whether each node is only emptied, and then waits without a time limit while a person upgrades and restarts it; <c>approve</c> goes
+    /// on. Nothing is installed or restarted.
+    /// </summary>
+    public bool ByHand { get; init; }
+
     /// <summary>Whether Ceph is told not to move data while a node reboots; true without it.</summary>
     public bool? CephFlags { get; init; }
 
@@ -99,6 +105,7 @@ internal record CampaignRequest(string? Mode) : IAudited
             OnFailure = Choice<FailurePolicy>(errors, "on_failure", OnFailure, FailurePolicy.Stop),
             WithoutQuorum = Choice<Domain.Campaigns.WithoutQuorum>(errors, "without_quorum", WithoutQuorum, Domain.Campaigns.WithoutQuorum.Stop),
             ApproveReboots = ApproveReboots,
+            ByHand = ByHand,
             CephFlags = CephFlags ?? true,
             AcceptRepositoryProblems = AcceptRepositoryProblems,
             WindowEnd = ReadWindowEnd(errors, WindowEnd, now),
@@ -120,7 +127,12 @@ internal record CampaignRequest(string? Mode) : IAudited
                 ["A rolling update installs packages alone. For images and applications, give the guests a schedule of their own."];
         }
 
-        return errors.Count > 0 ? (null, errors) : (order, errors);
+        if (ByHand)
+        {
+            RefuseBesideByHand(errors, order);
+        }
+
+        return errors.Count > 0 ? (null, errors) : (ByHandOrders.Stored(order), errors);
     }
 
     /// <summary>Says how its times were read.</summary>
@@ -137,6 +149,32 @@ internal record CampaignRequest(string? Mode) : IAudited
         }
 
         return end;
+    }
+
+    // Whoever gives one of these expects something that would not happen.
+    private void RefuseBesideByHand(Dictionary<string, string[]> errors, CampaignOrder order)
+    {
+        if (order.Mode is not PatchMode.Apply)
+        {
+            errors.TryAdd("mode", ["With by_hand it must be apply: guests are moved. To see what would happen, ask for the plan."]);
+        }
+
+        (string Field, bool IsGiven)[] others =
+        [
+            ("guests", order.Guests is not GuestsFirst.None),
+            ("reboot", Reboot is not null && order.Reboot is not RebootPolicy.Never),
+            ("without_quorum", order.WithoutQuorum is not Domain.Campaigns.WithoutQuorum.Stop),
+            ("approve_reboots", ApproveReboots),
+            ("window_end", WindowEnd is not null),
+            ("exclusions", Exclusions is [_, ..]),
+            ("security_only", SecurityOnly),
+            ("restart_services", RestartServices),
+            ("plans", Plans is not null),
+        ];
+        foreach (var (field, _) in others.Where(other => other.IsGiven))
+        {
+            errors[field] = ["It does not go with by_hand, which installs nothing, restarts nothing and has no time limit. Leave it out."];
+        }
     }
 
     private Dictionary<NodeName, JobId>? ReadPlans(Dictionary<string, string[]> errors)
@@ -268,5 +306,5 @@ internal sealed record StepLimitsRequest
 internal sealed record ResumeRequest(string? WindowEnd = null);
 
 /// <summary>What <c>approve</c> takes.</summary>
-/// <param name="Node">The node that may be rebooted.</param>
+/// <param name="Node">The node that may be rebooted; with <c>by_hand</c>, the one on which the work is done.</param>
 internal sealed record ApproveRequest(string? Node) : IAudited;

@@ -27,6 +27,10 @@ public sealed record CampaignView(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public HaltedHost? HaltedHost { get; init; }
 
+    /// <summary>The host that it keeps emptied while it waits for a person, and whether that may restart; absent otherwise.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public HeldHost? HeldHost { get; init; }
+
     /// <summary>What the request that this answers has not done, such as that it changed nothing; absent otherwise.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Notice { get; init; }
@@ -34,8 +38,9 @@ public sealed record CampaignView(
     /// <summary>The view of a campaign that was started.</summary>
     public static CampaignView Of(ClusterId cluster, CampaignState campaign) => new(
         campaign.Id!.Value, cluster, campaign.Status, campaign.Reason, campaign.IsOver ? null : campaign.Current?.Node, campaign.StartedAt, campaign.EndedAt,
-        campaign.Nodes, campaign.CephFlags, campaign.Order!)
+        campaign.Nodes, campaign.CephFlags, ByHandOrders.Shown(campaign.Order!))
     {
+        HeldHost = HeldHost.Of(campaign),
         HaltedAt = GuestSkips.HaltedAt(campaign),
         HaltedHost = campaign is { Status: CampaignStatus.Halted, Current: { } node } ? new(node.Node, HostSkips.Obstacle(campaign)) : null,
     };

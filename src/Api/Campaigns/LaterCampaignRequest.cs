@@ -34,6 +34,10 @@ internal sealed record LaterCampaignRequest(string? Mode) : CampaignRequest(Mode
         {
             errors["start_at"] = ["It must be a time within the next 30 days."];
         }
+        else if (ByHand)
+        {
+            errors["start_at"] = ["A rolling update that waits for a person can't start later. Start it when you are there."];
+        }
         else if (order?.WindowEnd < start?.AddMinutes(1) || order?.WindowEnd > start + OneTime.LongestWindow)
         {
             errors["window_end"] = ["It must be 1 minute to 7 days after the start."];

@@ -112,6 +112,12 @@ internal static class ScheduledCall
     private static (Schedule, IReadOnlyDictionary<string, string[]>) Campaign(Schedule schedule, CampaignRequest request)
     {
         var (order, errors) = request.Read(schedule.Patch.RequestedBy, schedule.ChangedAt);
+        if (request.ByHand)
+        {
+            errors["by_hand"] = ["A schedule can't wait for a person to upgrade a host. Start such a rolling update yourself."];
+            return (schedule, errors);
+        }
+
         var patch =
             schedule.Patch with { Mode = PatchMode.Apply, Exclusions = order?.Exclusions ?? [], SecurityOnly = request.SecurityOnly };
         return (schedule with { Campaign = order, Patch = patch }, errors);

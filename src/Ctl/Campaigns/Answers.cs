@@ -12,6 +12,9 @@ internal sealed record Campaign(string Id, string Cluster, string Status, string
     /// <summary>The host at which it has halted; null when it has not, and from an older server.</summary>
     public HaltedHost? HaltedHost { get; init; }
 
+    /// <summary>The host that it keeps emptied for a person; null when there is none, and from an older server.</summary>
+    public HeldHost? HeldHost { get; init; }
+
     /// <summary>Its status for a person.</summary>
     public string Word => WordOf(Status);
 
@@ -32,6 +35,18 @@ internal sealed record Campaign(string Id, string Cluster, string Status, string
 
 /// <summary>The host at which a campaign has halted, and why it can't be skipped.</summary>
 internal sealed record HaltedHost(string Node, Refused? Unskippable);
+
+/// <summary>The host that a campaign keeps emptied, and what the person has to know.</summary>
+internal sealed record HeldHost(string Node, string State, string Text)
+{
+    /// <summary>The command that ends the wait; null when the person has given it.</summary>
+    public string? NextCommand(string cluster) => State switch
+    {
+        "going-on" => null,
+        "ending" => $"To end without putting anything back: nannyctl rolling-update skip-host {cluster} {Node}",
+        _ => $"When you are done: nannyctl rolling-update approve {cluster} {Node}",
+    };
+}
 
 /// <summary>A campaign that starts later.</summary>
 internal sealed record Planned(string Id, string Cluster, string Status, string? Reason, DateTimeOffset StartAt, DateTimeOffset WindowEnd);
@@ -84,10 +99,15 @@ internal sealed record Plan(IReadOnlyList<PlannedNode> Nodes, Votes? Votes, Refu
     public PlannedOrder? Order { get; init; }
 
     public IReadOnlyList<PlanFreeze>? Freezes { get; init; }
+
+    public string? MixedReleases { get; init; }
 }
 
 /// <summary>What a plan is for.</summary>
-internal sealed record PlannedOrder(string Mode, string Guests, string? GuestTag);
+internal sealed record PlannedOrder(string Mode, string Guests, string? GuestTag)
+{
+    public bool ByHand { get; init; }
+}
 
 /// <summary>A freeze at the time of a plan.</summary>
 internal sealed record PlanFreeze(bool Stops, string Text);

@@ -181,9 +181,10 @@ internal static class CampaignCommands
 
     private static Command Approve()
     {
-        var node = new Argument<string>("HOST") { Description = "The host that may be restarted." };
+        const string Description = "Approve the restart of a host that waits for it. After --by-hand: go on, your work on the host is done.";
+        var node = new Argument<string>("HOST") { Description = "The host that may be restarted, or on which your work is done." };
         var id = Id();
-        var command = new Command("approve", "Approve the restart of a host that waits for it.") { Cluster, node, id };
+        var command = new Command("approve", Description) { Cluster, node, id };
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server => Say(await server.Post<Campaign>(
             $"{Path(parsed)}/{await Which(server, parsed, id, cancellation)}/approve", new JsonObject { ["node"] = parsed.GetValue(node) }, cancellation))));
         return command;
@@ -230,6 +231,11 @@ internal static class CampaignCommands
     private static int Say(Campaign campaign)
     {
         Console.WriteLine(Safe.Line($"Rolling update {campaign.Id} is {campaign.Word}. {campaign.Reason}"));
+        if (campaign.HeldHost is { } held)
+        {
+            Console.WriteLine(Safe.Line(held.Text));
+        }
+
         return ExitCodes.Done;
     }
 

@@ -37,6 +37,13 @@ internal sealed class CampaignDisplay
             rows.Add(Nodes(campaign, now));
         }
 
+        // Without the server, "you may restart" may not be true any more.
+        if (campaign?.HeldHost is { } held && trouble is null)
+        {
+            rows.Add(new Text(Safe.Line(held.Text), new Style(held.State is "do-not-restart" ? Color.Red : Color.Yellow)));
+            rows.Add(new Text(Safe.Line(held.NextCommand(campaign.Cluster))));
+        }
+
         rows.AddRange(last.Select(happened => new Text(Line(happened), new Style(Color.Grey)).Ellipsis()));
         if (trouble is not null)
         {

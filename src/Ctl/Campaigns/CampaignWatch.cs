@@ -11,13 +11,14 @@ internal sealed class CampaignWatch(NannyServer server, IAnsiConsole console, st
     private readonly Lock gate = new();
     private Campaign? campaign;
     private string? trouble;
+    private bool writesLines;
 
     /// <summary>Gives the exit code.</summary>
     public async Task<int> Run(CancellationToken cancellation)
     {
         try
         {
-            await (console.Profile.Capabilities is { Interactive: true, Ansi: true } ? Live(cancellation) : Follow(happened => console.WriteLine(CampaignDisplay.Line(happened)), cancellation));
+            await (console.Profile.Capabilities is { Interactive: true, Ansi: true } ? Live(cancellation) : InLines(cancellation));
         }
         catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
         {
@@ -47,6 +48,12 @@ internal sealed class CampaignWatch(NannyServer server, IAnsiConsole console, st
         }
 
         return ended.IsWhole ? ExitCodes.Done : ExitCodes.NotAll;
+    }
+
+    private Task InLines(CancellationToken cancellation)
+    {
+        writesLines = true;
+        return Follow(happened => console.WriteLine(CampaignDisplay.Line(happened)), cancellation);
     }
 
     private Task Live(CancellationToken cancellation) => console.Live(Text.Empty).StartAsync(async context =>
@@ -107,7 +114,13 @@ internal sealed class CampaignWatch(NannyServer server, IAnsiConsole console, st
                     tell(happened);
                     return false;
                 case "status" or "end":
+                    var before = campaign?.HeldHost?.NextCommand(cluster);
                     campaign = NannyServer.Read<Campaign>(data);
+                    if (writesLines && campaign.HeldHost?.NextCommand(cluster) is { } command && command != before)
+                    {
+                        console.WriteLine(Safe.Line(command));
+                    }
+
                     display.Show(campaign);
                     return type is "end" || campaign.IsOver || campaign.Status is "halted";
                 default:

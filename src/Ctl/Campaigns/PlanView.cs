@@ -22,7 +22,7 @@ internal sealed class PlanView
         foreach (var (index, node) in plan.Nodes.Index())
         {
             view.rows.Add(new Text(" "));
-            view.AddHost(index + 1, node);
+            view.AddHost(index + 1, node, plan.Order?.ByHand is true);
         }
 
         view.AddFoot(plan);
@@ -38,7 +38,16 @@ internal sealed class PlanView
             Add(0, "It only checks for updates. To install them, use --mode apply.");
         }
 
-        if (plan.Order?.Guests is "none")
+        if (plan.MixedReleases is { } releases)
+        {
+            Add(0, releases, Color.Yellow);
+        }
+
+        if (plan.Order?.ByHand is true)
+        {
+            Add(0, "Nothing is installed or restarted. Each host is emptied, and then it waits for you.");
+        }
+        else if (plan.Order?.Guests is "none")
         {
             Add(0, "Guests are not updated, only hosts. To update them too, add --guests all.", Color.Yellow);
         }
@@ -53,9 +62,9 @@ internal sealed class PlanView
         }
     }
 
-    private void AddHost(int place, PlannedNode node)
+    private void AddHost(int place, PlannedNode node, bool isByHand)
     {
-        Add(0, $"{place}. {node.Node}: {Updates(node)}", isBold: true);
+        Add(0, $"{place}. {node.Node}: {(isByHand ? "emptied for you" : Updates(node))}", isBold: true);
         AddGuestUpdates(node.PatchedFirst);
         if (node.Forecast is { } forecast)
         {

@@ -219,6 +219,16 @@ public sealed class FleetAlerts(ClusterView cluster, Roster roster, AlertSetting
             var text = $"the rolling update has halted. {campaign.Reason}";
             alert = Of("campaign-halted", AlertLevel.Error, $"{campaign.Id}/{node?.Node}/{node?.Since:O}", text);
         }
+        else if (HeldHost.Of(campaign) is { State: HeldHost.Ending } ending)
+        {
+            var text = $"the rolling update can't end yet. {ending.Text}";
+            alert = Of("approval", AlertLevel.Warning, $"{campaign.Id}/{ending.Node}/ending", text) with { AfterMinutes = SilentMinutes };
+        }
+        else if (HandOver.NodeOf(campaign) is { Approved: false } held)
+        {
+            var text = $"{held.Node} is emptied and waits for you. Upgrade and restart it, then let the rolling update go on";
+            alert = Of("approval", AlertLevel.Warning, $"{campaign.Id}/{held.Node}", text);
+        }
         else if (node is { Step: NodeStep.Approval, Approved: false })
         {
             alert = Of("approval", AlertLevel.Warning, $"{campaign.Id}/{node.Node}", $"the restart of {node.Node} waits for approval");
@@ -229,6 +239,19 @@ public sealed class FleetAlerts(ClusterView cluster, Roster roster, AlertSetting
         }
 
         return On(node?.Node, alert) with { Page = $"/campaigns/{cluster.Id}/{campaign.Id}" };
+    }
+
+    /// <summary>Warns the person who works on an emptied host that they must not restart it now; null while they may.</summary>
+    public Alert? OfHeldHost(CampaignState campaign)
+    {
+        if (HeldHost.Of(campaign) is not { State: HeldHost.DoNotRestart } held)
+        {
+            return null;
+        }
+
+        // HA and Ceph need a moment after each restart of the host.
+        var alert = Of("approval", AlertLevel.Error, $"{campaign.Id}/{held.Node}/{held.State}", held.Text);
+        return On(held.Node, alert) with { AfterMinutes = 1, Page = $"/campaigns/{cluster.Id}/{campaign.Id}" };
     }
 
     private bool IsOverdue(OpenUpdates updates, DateTimeOffset now)

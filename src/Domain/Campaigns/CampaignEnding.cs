@@ -16,8 +16,46 @@ internal static class CampaignEnding
         { Step: NodeStep.MaintenanceOff or NodeStep.CephFlagsOff or NodeStep.GuestsHome } node => PuttingBack(campaign, node, picture, now, next),
         // What runs on a host is awaited for as long as its step may take: what is put back beside it could collide with it.
         { } node when CampaignSteps.IsBusy(node) && now < node.Deadline => campaign,
+        { } node when Obstacles(campaign, node, picture, now) is var gates && !gates.Hold() =>
+            CampaignSteps.Waiting(campaign, node, gates, now),
         { } node => PutBack(campaign, node, picture, now, next),
     };
+
+    /// <summary>The node for which an aborted campaign waits, without a time limit, before it puts anything back; null for none.</summary>
+    public static NodeProgress? WaitingAt(CampaignState campaign)
+    {
+        if (campaign is not { Status: CampaignStatus.Aborting, Current: { WaitsFor: { } gates } node })
+        {
+            return null;
+        }
+
+        return HandOver.NodeOf(campaign) is not null || gates.Any(gate => gate.Name is ReleaseMoves.Gate) ? node : null;
+    }
+
+    /// <summary>Ends a campaign whose node will not come back. Nothing is put back, and its reason says what is left to a person.</summary>
+    public static CampaignState GiveUp(CampaignState campaign, NodeProgress node, string by, DateTimeOffset now)
+    {
+        var left = new List<string> { $"{by} gave up waiting for {node.Node}, so nothing was put back." };
+        if (node.Maintenance)
+        {
+            left.Add($"To end its maintenance mode: ha-manager crm-command node-maintenance disable {node.Node}.");
+        }
+
+        left.AddRange(campaign.CephFlags.Select(flag => $"To remove Ceph's flag: ceph osd unset {flag}."));
+        if (node.Guests is [_, ..] guests)
+        {
+            left.Add($"These guests ran there: {guests.Select(move => move.Vmid).Order().ToArray().Listed()}.");
+        }
+
+        return End(campaign, now, string.Join(' ', left));
+    }
+
+    // The person may be in the middle of the upgrade: guests must not return to that, and Ceph's flag is still needed.
+    private static IReadOnlyList<GateResult> Obstacles(CampaignState campaign, NodeProgress node, ClusterPicture picture, DateTimeOffset now)
+    {
+        var ofPerson = HandOver.NodeOf(campaign) is null ? [] : HandOverGates.BeforeEnding(node, picture, now);
+        return [.. ofPerson, .. ReleaseMoves.BeforeFailback(campaign, node, picture, now)];
+    }
 
     private static CampaignState PutBack(CampaignState campaign, NodeProgress node, ClusterPicture picture, DateTimeOffset now, Func<JobId> next)
     {

@@ -36,7 +36,7 @@ public static class CampaignMachine
         var begun = new CampaignState
         {
             Id = id,
-            Order = plan.Order,
+            Order = ByHandOrders.Stored(plan.Order),
             StartedAt = now,
             Nodes = [.. plan.Nodes.Select(node => new NodeProgress(node.Node, NodeStep.Pending) { Since = now, Deadline = now })],
         };
@@ -88,7 +88,7 @@ public static class CampaignMachine
         {
             Status = CampaignStatus.Running,
             Reason = null,
-            Order = windowEnd is null ? campaign.Order : campaign.Order! with { WindowEnd = windowEnd, Scheduled = null },
+            Order = windowEnd is null || campaign.Order!.ByHand ? campaign.Order : campaign.Order! with { WindowEnd = windowEnd, Scheduled = null },
         };
         on = on.Tell(on.Current?.Node, $"{by} resumed the rolling update.", now);
         return on.Current is not { } node ? on : on.With(Renew(node with { Anew = 0 }));
@@ -107,6 +107,11 @@ public static class CampaignMachine
     {
         { IsOver: true } => NotRunning(campaign),
         { Status: CampaignStatus.Aborting } => campaign,
+
+        // The step begins again: a report from before may be from before the person began the restart.
+        _ when HandOver.NodeOf(campaign) is { } held =>
+            (campaign with { Status = CampaignStatus.Aborting, Reason = $"Ended by {by}." })
+                .Go(held, NodeStep.Approval, $"{by} ended the rolling update.", now),
         _ => (campaign with { Status = CampaignStatus.Aborting, Reason = $"Ended by {by}." }).Tell(campaign.Current?.Node,
             $"{by} ended the rolling update.", now),
     };
@@ -117,6 +122,11 @@ public static class CampaignMachine
         if (campaign.IsOver)
         {
             return NotRunning(campaign);
+        }
+
+        if (HandOver.NodeOf(campaign) is { } held && held.Node == node)
+        {
+            return held.Approved ? campaign : HandOver.GoOn(campaign, held, by, now);
         }
 
         return campaign.Current is not { Step: NodeStep.Approval } current || current.Node != node
@@ -153,7 +163,8 @@ public static class CampaignMachine
             return [];
         }
 
-        var due = node.Work.Where(work => work.End is null && picture.Groups?.HoldsBack(work, node) is not true).ToArray();
+        var due = node.Work.Where(work => work.End is null && picture.Groups?.HoldsBack(work, node) is not true)
+            .Where(work => ReleaseMoves.Allows(picture, work)).ToArray();
         return due is [] || IsPuttingBack(node.Step) ? due
             : campaign.Status is CampaignStatus.Aborting ? []
             : (node.Step is NodeStep.PatchGuests or NodeStep.Patch ? Gates.BeforePatch(campaign, node.Node, picture, now) : Gates.BeforeTakeDown(campaign, node.Node, picture, now)).Hold() ? due
@@ -187,6 +198,7 @@ public static class CampaignMachine
     {
         NodeStep.PatchGuests or NodeStep.Patch => order.Limits.PatchSeconds,
         NodeStep.Drain or NodeStep.GuestsHome => order.Limits.DrainSeconds,
+        NodeStep.Back when order.ByHand => order.Limits.GateSeconds, // the stored time of a restart is for an older silo
         NodeStep.Reboot or NodeStep.Back => order.Limits.RebootSeconds,
         NodeStep.CephFlagsOn or NodeStep.CephFlagsOff or NodeStep.MaintenanceOn or NodeStep.MaintenanceOff => order.Limits.SwitchSeconds,
         _ => order.Limits.GateSeconds,
@@ -205,7 +217,7 @@ public static class CampaignMachine
     {
         { Status: CampaignStatus.Aborting } => CampaignEnding.Look(campaign, picture, now, next),
         { Current: null } => (campaign with { Status = CampaignStatus.Completed, Reason = null, EndedAt = now }).Tell(null, "Finished.", now),
-        { Status: CampaignStatus.Paused, Current: { } node } when node.Step.IsGate() => campaign,
+        { Status: CampaignStatus.Paused, Current: { } node } when node.Step.IsGate() && HandOver.NodeOf(campaign) is null => campaign,
         { Current: { } node } => CampaignSteps.Look(campaign, node, picture, now, next),
     };
 

@@ -76,6 +76,13 @@ public sealed record CampaignOrder(PatchMode Mode, string RequestedBy) : PatchOp
 
     /// <summary>How long each step may take.</summary>
     public StepLimits Limits { get; init; } = new();
+
+    /// <summary>Whether each node is only emptied, and then left to a person. It installs nothing and restarts nothing.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool ByHand { get; init; }
+
+    /// <summary>True when nodes may be emptied, for a restart by the campaign or by a person.</summary>
+    public bool TakesDown() => Mode is PatchMode.Apply && (ByHand || Reboot is not RebootPolicy.Never);
 }
 
 /// <summary>A node that a schedule has selected.</summary>

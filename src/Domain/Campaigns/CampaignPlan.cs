@@ -17,6 +17,10 @@ public sealed record CampaignPlan(CampaignOrder Order, IReadOnlyList<NodePlan> N
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<PlanFreeze>? Freezes { get; init; }
 
+    /// <summary>Which hosts run which major release of Proxmox VE, for a person; absent unless there are several.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? MixedReleases { get; init; }
+
     /// <summary>The plan for a cluster.</summary>
     /// <param name="order">What was asked for.</param>
     /// <param name="picture">The cluster.</param>
@@ -24,6 +28,7 @@ public sealed record CampaignPlan(CampaignOrder Order, IReadOnlyList<NodePlan> N
     /// <param name="now">The server's clock.</param>
     public static CampaignPlan Of(CampaignOrder order, ClusterPicture picture, NodeName? serverOn, DateTimeOffset now)
     {
+        order = ByHandOrders.Shown(order);
         var count = QuorumCount.Of(picture, now);
         var known = picture.Nodes.Select(node => node.Node).ToHashSet();
         if (order.Nodes is { } asked && (asked.Distinct().Count() != asked.Count || asked.Count is 0))
@@ -42,7 +47,10 @@ public sealed record CampaignPlan(CampaignOrder Order, IReadOnlyList<NodePlan> N
         }
 
         var nodes = Ordered(order, picture, serverOn, now).Select(node => NodePlan.Of(order, node, picture, count, now)).ToArray();
-        return new(order, nodes, count.Value?.View(), WouldLoseQuorum(order, nodes, count) ?? WouldHalt(order, nodes, count));
+        return new(order, nodes, count.Value?.View(), WouldLoseQuorum(order, nodes, count) ?? WouldHalt(order, nodes, count))
+        {
+            MixedReleases = ReleaseMoves.Describe(picture),
+        };
 
         CampaignPlan Refused(string code, string message) => new(order, [], count.Value?.View(), new(code, message));
     }
@@ -54,7 +62,7 @@ public sealed record CampaignPlan(CampaignOrder Order, IReadOnlyList<NodePlan> N
 
     private static Refusal? WouldLoseQuorum(CampaignOrder order, IReadOnlyList<NodePlan> nodes, Outcome<QuorumCount> count)
     {
-        var isWanted = order is { Mode: PatchMode.Apply, Reboot: not RebootPolicy.Never, WithoutQuorum: WithoutQuorum.Stop };
+        var isWanted = order.TakesDown() && order.WithoutQuorum is WithoutQuorum.Stop;
         if (!isWanted || count.IsRefused || nodes.FirstOrDefault(node => !KeepsQuorum(node, count)) is not { } down)
         {
             return null;
@@ -64,10 +72,13 @@ public sealed record CampaignPlan(CampaignOrder Order, IReadOnlyList<NodePlan> N
         var left = votes.Expected > votes.Held
             ? $" The members have {votes.Held} votes: correct quorum.expected_votes in corosync.conf."
             : string.Empty;
+        var cure = order.ByHand
+            ? "Give the cluster a quorum device first."
+            : "Ask for reboot \"never\" or without_quorum \"patch-only\", or give the cluster a quorum device.";
         return new(
             "would-lose-quorum",
             $"{down.Node} can never be restarted: {votes.Expected} votes, {votes.Needed} needed, and not enough without it.{left} "
-            + "Ask for reboot \"never\" or without_quorum \"patch-only\", or give the cluster a quorum device.");
+            + cure);
     }
 
     // A node that is sure to be rebooted, and for which a condition never holds. One that may need no reboot is patched first, and then it
@@ -82,7 +93,7 @@ public sealed record CampaignPlan(CampaignOrder Order, IReadOnlyList<NodePlan> N
     private static bool KeepsQuorum(NodePlan node, Outcome<QuorumCount> count) => count.Value?.CouldSurviveLossOf(node.Node) is true;
 
     private static bool IsSure(CampaignOrder order, NodePlan node, GateResult gate) =>
-        order.Reboot is RebootPolicy.Always
+        order.Reboot is RebootPolicy.Always || order.ByHand
             || (order.Reboot is RebootPolicy.IfNeeded && node.RebootRequired is true && gate.Name is Campaigns.Gates.HaPinned);
 
     // The canary first. Then those with the fewest running guests; last the one that leads HA, and after it the one this server runs on, so
@@ -139,9 +150,9 @@ public sealed record NodePlan(
     {
         var seen = picture.Find(node);
         var campaign = new CampaignState { Order = order };
-        var takeDown = order is { Mode: PatchMode.Apply, Reboot: not RebootPolicy.Never };
+        var takeDown = order.TakesDown();
         var moves = !takeDown ? [] : seen?.Guests is null ? null : GuestMoves.Of(order, node, picture, now);
-        var beforePatch = Campaigns.Gates.BeforePatch(campaign, node, picture, count, now);
+        var beforePatch = order.ByHand ? [] : Campaigns.Gates.BeforePatch(campaign, node, picture, count, now);
         var beforeTakeDown = takeDown ? Campaigns.Gates.BeforeTakeDown(campaign, node, picture, count, now) : [];
         GateResult[] gates = [.. beforePatch.Concat(beforeTakeDown).DistinctBy(gate => (gate.Name, gate.Reason))];
         var keepsQuorum = count.Value?.CouldSurviveLossOf(node) is true;
@@ -155,7 +166,7 @@ public sealed record NodePlan(
             moves)
         {
             Targets = GuestMoves.Targets(node, moves ?? [], picture, now),
-            FallbackKernel = takeDown ? seen?.KernelRunning : null,
+            FallbackKernel = takeDown && !order.ByHand ? seen?.KernelRunning : null,
             RebootReason = seen is { RebootRequired: true } ? seen.RebootReason : null,
         };
     }

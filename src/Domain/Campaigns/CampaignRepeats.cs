@@ -22,6 +22,13 @@ public static class CampaignRepeats
     };
 
     /// <summary>Of <see cref="CampaignMachine.Approve"/>.</summary>
-    public static string? OfApproval(CampaignState campaign, NodeName node) =>
-        campaign.Nodes.Any(progress => progress.Node == node && progress.Approved) ? $"The restart of {node} is approved already." : null;
+    public static string? OfApproval(CampaignState campaign, NodeName node)
+    {
+        if (!campaign.Nodes.Any(progress => progress.Node == node && progress.Approved))
+        {
+            return null;
+        }
+
+        return campaign.Order!.ByHand ? $"The work on {node} is marked as done already." : $"The restart of {node} is approved already.";
+    }
 }

@@ -40,14 +40,14 @@ public static class CampaignReports
     public static IReadOnlyList<NodeName> Wanted(CampaignState campaign, ClusterPicture picture, bool due, DateTimeOffset? ended, DateTimeOffset now)
     {
         if (campaign.IsOver || campaign.Status is CampaignStatus.Halted || campaign.Current is not { } node
-            || (campaign.Status is CampaignStatus.Paused && node.Step.IsGate()))
+            || (campaign.Status is CampaignStatus.Paused && node.Step.IsGate() && HandOver.NodeOf(campaign) is null))
         {
             return [];
         }
 
         TimeSpan? most = node.Step switch
         {
-            NodeStep.Approval => null,
+            NodeStep.Approval => campaign.Order!.ByHand ? Pace : null,
             NodeStep.Settle => now + Pace < node.Deadline ? null : Pace,
             NodeStep.Pending or NodeStep.Preflight or NodeStep.Ready or NodeStep.LastLook => Pace,
             _ when CampaignSteps.IsBusy(node) => due ? Pace : null,
@@ -80,6 +80,7 @@ public static class CampaignReports
         {
             NodeStep.Ready => true,
             NodeStep.LastLook => node.Sees?.Ceph is not null,
+            NodeStep.Approval => campaign.Order!.ByHand && node.Sees?.Ceph is not null,
             NodeStep.CephFlagsOn or NodeStep.MaintenanceOn or NodeStep.Drain or NodeStep.Reboot => due && node.Sees?.Ceph is not null,
             _ => false,
         };

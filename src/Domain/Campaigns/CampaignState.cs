@@ -345,7 +345,7 @@ public enum NodeStep
     [JsonStringEnumMemberName("assess")]
     Assess,
 
-    /// <summary>A person's approval of its reboot is awaited.</summary>
+    /// <summary>A person's approval of its reboot is awaited; in a <see cref="HandOver"/>, the end of their work on it.</summary>
     [JsonStringEnumMemberName("approval")]
     Approval,
 

@@ -14,11 +14,13 @@ internal static partial class CampaignSteps
         return node.Step switch
         {
             _ when OutOfTime(campaign, node, now) is { } note => LeaveForNextTime(campaign, node with { Note = note }, now),
+            NodeStep.Pending when campaign.Order!.ByHand => BeginByHand(campaign, node, picture, now),
             NodeStep.Pending => campaign.Go(node, NodeStep.Preflight, $"Checking {node.Node}.", now),
             NodeStep.Preflight => AtGates(campaign, node, Gates.BeforePatch(campaign, node.Node, picture, now), now, () => AfterPreflight(campaign, node, now, next)),
             NodeStep.PatchGuests => AfterWork(campaign, node, now, () => Patch(TellLeftOut(campaign, node, now), node, now, next)),
             NodeStep.Patch => AfterWork(campaign, node, now, () => Patched(TellLeftOut(campaign, node, now), node, now)),
             NodeStep.Assess => Assess(campaign, node, seen, picture, now),
+            NodeStep.Approval when campaign.Order!.ByHand => HandOver.Look(campaign, node, picture, now, next),
             NodeStep.Approval when node.Approved => campaign.Go(node, NodeStep.Ready, $"The restart of {node.Node} is approved.", now),
             NodeStep.Approval => campaign,
             NodeStep.Ready when WasRebooted(node, seen, now) => Return(campaign, node, now),
@@ -33,6 +35,8 @@ internal static partial class CampaignSteps
             // By words said since it was drained: who was cut off meanwhile may have been heard half a minute ago, and that still counts as fresh.
             NodeStep.LastLook when picture.Nodes.Any(one => one.At <= node.Since && one.IsFresh(now))
                 || Gates.IsToAnswerAgain(node, seen, now) => campaign,
+            NodeStep.LastLook when campaign.Order!.ByHand =>
+                AtGates(campaign, node, Gates.BeforeTakeDown(campaign, node.Node, picture, now), now, () => HandOver.Begin(campaign, node, now)),
             NodeStep.LastLook => AtGates(campaign, node, Gates.BeforeTakeDown(campaign, node.Node, picture, now), now, () => Reboot(campaign, node, seen!, now, next)),
             // While its job may still come to it, another boot id is not the end of it: it could go down once more.
             NodeStep.Reboot when !IsBusy(node) && WasRebooted(node, seen, now) => Return(campaign, node, now),
@@ -40,6 +44,8 @@ internal static partial class CampaignSteps
             NodeStep.Reboot when now < node.Deadline && node.Work.Any(work => work.End is { WrongKernel: true }) => campaign,
             NodeStep.Reboot => AfterWork(campaign, node, now,
                 () => AfterDeadline(campaign, node, $"{node.Node} has not reported since its restart.", now)),
+            NodeStep.Back when ReleaseMoves.BeforeFailback(campaign, node, picture, now) is [_, ..] down =>
+                now < node.Deadline ? Waiting(campaign, node, down, now) : Halt(campaign, node, down.Reasons(), now, down),
             NodeStep.Back => NotBack(campaign, node, seen, picture, now) is { } reason
                 ? AfterDeadline(campaign, node, reason, now, mustHalt: true)
                 : PutBack(campaign, WithReasonLeft(WithKernel(node, seen!), seen!), picture, $"{node.Node} is back.", now, next),
@@ -75,6 +81,10 @@ internal static partial class CampaignSteps
         var failed = node.Work.Where(work => work.End is { Succeeded: false, NeverRan: false }).ToArray();
         return IsBusy(node) || failed.Any(work => work.Kind is not WorkKind.MoveGuest) ? [] : failed;
     }
+
+    // Nothing is installed, so the conditions for taking it down are the first. Those of other machines are read for the next look.
+    private static CampaignState BeginByHand(CampaignState campaign, NodeProgress node, ClusterPicture picture, DateTimeOffset now) =>
+        picture.Duties is { } duties && duties.Node != node.Node ? campaign : campaign.Go(node, NodeStep.Ready, $"Checking {node.Node}.", now);
 
     private static string? OutOfTime(CampaignState campaign, NodeProgress node, DateTimeOffset now)
     {
@@ -126,7 +136,8 @@ internal static partial class CampaignSteps
     /// <summary>
     /// Says what is waited for. Once for as long as it is the same: the same words with other times and sizes are no news.
     /// </summary>
-    public static CampaignState Waiting(CampaignState campaign, NodeProgress node, IReadOnlyList<GateResult> gates, DateTimeOffset now)
+    public static CampaignState Waiting(
+        CampaignState campaign, NodeProgress node, IReadOnlyList<GateResult> gates, DateTimeOffset now, string? text = null)
     {
         GateResult[] waits = [.. gates.Where(gate => gate.Verdict is not GateVerdict.Pass)];
         if (node.WaitsFor?.Select(Words).SequenceEqual(waits.Select(Words)) is true)
@@ -135,7 +146,7 @@ internal static partial class CampaignSteps
         }
 
         var reasons = gates.Reasons();
-        var text = reasons.StartsWith("Waiting ", StringComparison.Ordinal) ? reasons : $"Waiting: {reasons}";
+        text ??= reasons.StartsWith("Waiting ", StringComparison.Ordinal) ? reasons : $"Waiting: {reasons}";
         return campaign.With(node with { WaitsFor = waits }).Tell(node.Node, text, now, gates);
 
         static string Words(GateResult gate) => $"{gate.Name} {Number().Replace(gate.Reason, string.Empty)}";
@@ -300,7 +311,8 @@ internal static partial class CampaignSteps
             : Halt(campaign, node, reason, now, gates);
     }
 
-    private static CampaignState Halt(CampaignState campaign, NodeProgress node, string reason, DateTimeOffset now, IReadOnlyList<GateResult>? gates = null) =>
+    /// <summary>Stops the campaign where it is, until a person resumes or aborts it.</summary>
+    public static CampaignState Halt(CampaignState campaign, NodeProgress node, string reason, DateTimeOffset now, IReadOnlyList<GateResult>? gates = null) =>
         (campaign with { Status = CampaignStatus.Halted, Reason = $"{node.Node}: {reason}" }).Tell(node.Node, $"Halted: {reason}", now, gates);
 
     /// <summary>The campaign with a node at the beginning of a step.</summary>
@@ -312,7 +324,8 @@ internal static partial class CampaignSteps
         CampaignState campaign, NodeProgress node, NodeStep step, CampaignWork[] work, string text, DateTimeOffset now) =>
         campaign.With(CampaignMachine.Enter(campaign, node, step, now, work)).Tell(node.Node, text, now).WithLast(news => news with { Work = work is [] ? null : work });
 
-    private static CampaignState Noting(this CampaignState campaign, NodeName node, IReadOnlyList<GateResult> gates) => campaign.News is [.., var last] && last.Node == node
+    /// <summary>The campaign with the conditions added to what has just been told of a node.</summary>
+    public static CampaignState Noting(this CampaignState campaign, NodeName node, IReadOnlyList<GateResult> gates) => campaign.News is [.., var last] && last.Node == node
         ? campaign.WithLast(news => news with { Gates = gates })
         : campaign;
 

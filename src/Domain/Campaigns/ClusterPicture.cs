@@ -111,6 +111,14 @@ public sealed record NodePicture
     /// <summary>Memory in all, bytes.</summary>
     public long? MemoryBytes { get; init; }
 
+    /// <summary>The major release of its Proxmox VE, such as 9. It is the last one that it reported, however long ago.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public int? PveRelease { get; init; }
+
+    /// <inheritdoc cref="HostSeen.HasUnfinishedPackages"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public bool? HasUnfinishedPackages { get; init; }
+
     /// <summary>The agent's version.</summary>
     public string? AgentVersion { get; init; }
 

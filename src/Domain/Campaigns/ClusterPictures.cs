@@ -33,9 +33,10 @@ public static class ClusterPictures
     private static NodePicture Node(ClusterIndex index, Member member, TimeSpan? pace, DateTimeOffset now, Vmid? server)
     {
         var known = index.Known.GetValueOrDefault(member.Node) ?? NodeKnown.Nothing;
+        var release = ReleaseMoves.MajorOf(known.Inventory?.Report?.PveVersion);
         if (known is not { Spoken: true, Inventory: { Report: { } report, ReceivedAt: { } received } inventory })
         {
-            return new() { Node = member.Node, Agent = member.Agent, IsHeard = known.IsOnline(now) };
+            return new() { Node = member.Node, Agent = member.Agent, IsHeard = known.IsOnline(now), PveRelease = release };
         }
 
         var usual = TimeSpan.FromSeconds(report.IntervalSeconds);
@@ -63,6 +64,8 @@ public static class ClusterPictures
             BootFreeBytes = report.Host?.BootFreeBytes,
             MemoryBytes = memory?.TotalBytes,
             MemoryFreeBytes = memory is null ? null : memory.TotalBytes - memory.UsedBytes,
+            PveRelease = release,
+            HasUnfinishedPackages = report.Host?.HasUnfinishedPackages,
             AgentVersion = report.AgentVersion,
             // The last list is kept when a newer one could not be made: it is not of now.
             Guests = inventory.GuestsAt == inventory.ReceivedAt

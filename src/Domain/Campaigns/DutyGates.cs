@@ -117,6 +117,11 @@ public static class DutyGates
             return false;
         }
 
+        if (campaign.Order!.ByHand && node.Step is NodeStep.Pending)
+        {
+            return true;
+        }
+
         return node.Step is (>= NodeStep.Assess and <= NodeStep.Reboot) || (node.Step is NodeStep.Patch && !CampaignSteps.IsBusy(node));
     }
 
@@ -125,6 +130,11 @@ public static class DutyGates
     /// </summary>
     public static NodeProgress? TakenDown(CampaignState campaign)
     {
+        if (HandOver.NodeOf(campaign) is { } held)
+        {
+            return held; // the person may restart it whatever the campaign's status is
+        }
+
         var isAtWork = campaign is { IsOver: false, Status: not CampaignStatus.Halted };
         return isAtWork && campaign.Current is { Step: >= NodeStep.CephFlagsOn and <= NodeStep.GuestsHome } node ? node : null;
     }
@@ -143,7 +153,7 @@ public static class DutyGates
     public static IReadOnlyList<GuestMove> Leaving(CampaignState campaign, ClusterPicture picture, DateTimeOffset now)
     {
         var node = campaign.Current!;
-        if (node.Step >= NodeStep.LastLook || picture.Find(node.Node)?.Guests is null)
+        if (node.Step >= NodeStep.LastLook || HandOver.NodeOf(campaign) is not null || picture.Find(node.Node)?.Guests is null)
         {
             return [];
         }
@@ -156,7 +166,7 @@ public static class DutyGates
     public static bool GoesOn(Duty duty, IReadOnlyList<GuestMove> leaving) =>
         leaving.Any(move => move.Vmid == duty.Guest && move.Type is GuestType.Qemu);
 
-    private static bool MayRestart(CampaignState campaign) => campaign.Order is { Mode: PatchMode.Apply, Reboot: not RebootPolicy.Never };
+    private static bool MayRestart(CampaignState campaign) => campaign.Order?.TakesDown() is true;
 
     private static string? WhyVoteIsNeeded(VotingCluster cluster, NodeName? together, DateTimeOffset now)
     {

@@ -96,6 +96,10 @@ public static class Gates
             gates.AddRange(Guests(campaign, node, picture, now));
             gates.AddRange(DutyGates.OfContainers(campaign, seen));
             gates.AddRange(picture.Duties?.For(node) ?? []);
+            if (order.ByHand)
+            {
+                gates.Add(HandOverGates.Packages(seen, node));
+            }
         }
         else
         {
@@ -148,7 +152,7 @@ public static class Gates
     private static string TooFew(QuorumCount votes, NodeName node) =>
         $"Only {votes.OnlineWithout(node)} votes would stay online without {node}; {votes.Needed} are needed.";
 
-    private static GateResult Nodes(ClusterPicture picture, Outcome<QuorumCount> count, DateTimeOffset now)
+    internal static GateResult Nodes(ClusterPicture picture, Outcome<QuorumCount> count, DateTimeOffset now)
     {
         if (picture.Disputed is [var number, ..])
         {
@@ -180,7 +184,7 @@ public static class Gates
         return picture.Awaited(now) is { } awaited ? Wait("nodes", awaited) : Pass("nodes", "Every host is up and part of the quorum.");
     }
 
-    private static GateResult Ha(CampaignState campaign, NodeName node, ClusterPicture picture, DateTimeOffset now)
+    internal static GateResult Ha(CampaignState campaign, NodeName node, ClusterPicture picture, DateTimeOffset now)
     {
         var own = campaign.Nodes.FirstOrDefault(one => one.Node == node)?.Maintenance ?? false;
         foreach (var voice in picture.Nodes.Where(one => one.IsFresh(now) && one.Sees is { Clustered: not false }))
@@ -278,7 +282,7 @@ public static class Gates
 
     // Healthy is not enough: two monitors, or pools that need all their copies, stop when one host does. Ceph itself says whether its
     // daemons may stop.
-    private static GateResult CephWithout(CampaignState campaign, NodePicture? seen, ClusterPicture picture, DateTimeOffset now)
+    internal static GateResult CephWithout(CampaignState campaign, NodePicture? seen, ClusterPicture picture, DateTimeOffset now)
     {
         var health = Ceph(campaign, picture, now);
         return seen switch
@@ -293,7 +297,7 @@ public static class Gates
         };
     }
 
-    private static GateResult Tasks(NodePicture? seen, NodeName node) => seen?.RunningTasks switch
+    internal static GateResult Tasks(NodePicture? seen, NodeName node) => seen?.RunningTasks switch
     {
         null => Wait("tasks", $"{node} could not say what backups, migrations and replications run there."),
         [] => Pass("tasks", $"No backup, migration or replication runs on {node}."),
@@ -328,6 +332,7 @@ public static class Gates
     // restarted for as long as the window is open.
     private static GateResult Window(CampaignState campaign, DateTimeOffset now, bool takesDown) => campaign switch
     {
+        { Order.ByHand: true } => Pass("window", "The window has no end."), // the stored one is for an older silo
         { Order.Scheduled: not null, Current.Work: not [] } => Pass("window", "Each task has its last moment to begin."),
         { Order.Scheduled: not null, Current.Guests: not null } => Window(campaign.Order, now, takesDown: false),
         _ => Window(campaign.Order!, now, takesDown),

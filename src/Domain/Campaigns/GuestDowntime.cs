@@ -76,6 +76,10 @@ public sealed record GuestDowntime(Vmid Vmid, GuestType Type, string Name, Downt
         GuestDowntime Is(DowntimeKind kind, int? minutes, string text) => new(move.Vmid, move.Type, move.Name, kind, minutes * 60, text);
     }
 
+    /// <summary>The same when a person upgrades its node, which may take any time.</summary>
+    public GuestDowntime WhilePersonWorks() =>
+        Kind is DowntimeKind.WholeRestart ? this with { Seconds = null, Text = "Down while you work on its host." } : this;
+
     /// <summary>Sums up the guests of one node, such as "4 containers go down twice."; null guests are not known.</summary>
     public static string Summary(IReadOnlyList<GuestDowntime>? guests)
     {

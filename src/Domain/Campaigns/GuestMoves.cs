@@ -161,7 +161,7 @@ public static class GuestMoves
             {
                 Condition = Awaits($"It is not known how much memory {Named(guest)} needs."),
             },
-            _ => Place(node, guest, room, now),
+            _ => WithWayBack(Place(node, guest, room, now), node.Node, picture),
         };
 
         Decision Is(GuestWay way, string reason) => new(Move(guest, way, reason), null);
@@ -179,7 +179,33 @@ public static class GuestMoves
             return new(Move(guest, GuestWay.Ha, $"HA is to move it, and it is locked ({held})."), IsLocked(guest, held));
         }
 
-        return Pinned(guest, node.Node, picture) is { } pinned ? OfPinned(order, node, guest, pinned) : new(ByHa(node, guest), null);
+        if (Pinned(guest, node.Node, picture) is { } pinned)
+        {
+            return OfPinned(order, node, guest, pinned);
+        }
+
+        return ReleaseMoves.AgainstHa(guest, node.Node, picture, isUpgraded: order.ByHand) is { } down
+            ? OfMixedReleases(order, node, guest, down)
+            : new(ByHa(node, guest), null);
+    }
+
+    // HA chooses the target, and knows nothing of releases. A service that it has stopped stays where it is.
+    private static Decision OfMixedReleases(CampaignOrder order, NodePicture node, GuestPicture guest, GateResult down)
+    {
+        var reason = $"HA could move {Named(guest)} to an older release: {down.Reason}.";
+        if (down.Verdict is GateVerdict.Wait)
+        {
+            return new(Move(guest, GuestWay.Ha, reason), Awaits(reason));
+        }
+
+        if (order.HaPinned is HaPinned.Stop && !guest.IsServer)
+        {
+            return OfPinned(order, node, guest, down.Reason);
+        }
+
+        var stop = guest.IsServer ? string.Empty : " Or ask for ha_pinned \"stop\" to have HA stop it first and start it again afterwards.";
+        var cure = $"Upgrade the older hosts first, or move the guest yourself.{stop}";
+        return new(Move(guest, GuestWay.Ha, reason), new(Gates.HaPinned, GateVerdict.Never, $"{reason} {cure}"));
     }
 
     private static GuestMove ByHa(NodePicture node, GuestPicture guest)
@@ -240,6 +266,17 @@ public static class GuestMoves
                 Move(guest, GuestWay.ShutDown, "No other host is known to have room for it."),
                 new("room", GateVerdict.Wait, $"It is not known yet {place.Unknown.Listed()}: guests of {node.Node} may go there.")),
         };
+    }
+
+    private static Decision WithWayBack(Decision decision, NodeName home, ClusterPicture picture)
+    {
+        if (decision.Move.Target is not { } target || ReleaseMoves.Against(picture, target, home) is not { } against)
+        {
+            return decision;
+        }
+
+        var reason = $"{decision.Move.Reason} It stays there unless {home} is upgraded: {against.Reason}.";
+        return decision with { Move = decision.Move with { Reason = reason } };
     }
 
     // Kept with what was decided: what the agent said no longer holds once the guest or the cluster is another.

@@ -30,6 +30,11 @@ internal static class Homecoming
             }
 
             Found[] all = [.. node.Guests!.Select(move => Find(move, node, picture, now))];
+            if (WithoutWayDown(campaign, node, all, picture, now) is { } kept)
+            {
+                return kept;
+            }
+
             Found[] away = [.. all.Where(guest => !IsHome(guest, node))];
             Found[] awaited = [.. away.Where(guest => !IsLeft(campaign, guest, node, now))];
             return awaited is [] ? Finish(Leave(campaign, node, away, now), node, all, now)
@@ -39,6 +44,29 @@ internal static class Homecoming
                         campaign, node, $"{missing.Move.Vmid} {missing.Move.Name} ran on {node.Node} before and does not now.", now)
                 : ForHa(campaign, node, awaited, now);
         });
+    }
+
+    // A guest on a newer release stays there, like one whose way home has failed. Null when that is no news for any guest.
+    private static CampaignState? WithoutWayDown(
+        CampaignState campaign, NodeProgress node, Found[] all, ClusterPicture picture, DateTimeOffset now)
+    {
+        foreach (var guest in all.Where(guest => guest is { IsHas: false, At: not null } && guest.Move.Barred?.Contains(node.Node) is not true))
+        {
+            if (ReleaseMoves.Against(picture, guest.At!.Value, node.Node) is not { } against)
+            {
+                continue;
+            }
+
+            if (against.Verdict is GateVerdict.Wait)
+            {
+                return AfterDeadline(campaign, node, $"{guest.Move.Vmid} {guest.Move.Name} is not moved back: {against.Reason}.", now);
+            }
+
+            var stays = guest.Move with { Barred = [.. guest.Move.Barred ?? [], node.Node], Failure = against.Reason };
+            return campaign.With(node with { Guests = [.. node.Guests!.Select(move => move.Vmid == stays.Vmid ? stays : move)] });
+        }
+
+        return null;
     }
 
     // However long it takes while HA is at it: a container has to stop first. One that HA leaves where it is needs a person.

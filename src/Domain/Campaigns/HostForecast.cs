@@ -31,6 +31,11 @@ public sealed record HostForecast(
         // The host counts by itself each day, so it may know of more than its last check did.
         var areAllKnown = plan.PendingUpdates <= (pending?.Count ?? 0);
         var listed = areAllKnown ? packages : null;
+        if (order.ByHand)
+        {
+            listed = [];
+        }
+
         var restart = RestartForecast.Of(order, plan, seen, packages, areAllKnown);
         if (restart.Outlook is RestartOutlook.None)
         {
@@ -39,8 +44,15 @@ public sealed record HostForecast(
 
         var undecided = GuestMoves.Undecided(order, plan.Node, picture, now);
         var staying = (seen?.Guests ?? []).Where(guest => guest.HaFailback is false).Select(guest => guest.Vmid).ToHashSet();
+        if (!order.ByHand)
+        {
+            var onNewer = (plan.Guests ?? []).Where(move => move.Target is { } to && ReleaseMoves.Against(picture, to, plan.Node) is not null);
+            staying.UnionWith(onNewer.Select(move => move.Vmid));
+        }
+
         var guests = plan.Guests?
             .Select(move => GuestDowntime.Of(move, !staying.Contains(move.Vmid), !undecided.Contains(move.Vmid)))
+            .Select(guest => order.ByHand ? guest.WhilePersonWorks() : guest)
             .OrderBy(guest => guest.Kind).ThenBy(guest => guest.Vmid).ToArray();
         return new(listed, restart, guests, GuestDowntime.Summary(guests));
     }

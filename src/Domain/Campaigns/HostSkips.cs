@@ -41,6 +41,11 @@ public static class HostSkips
     /// <param name="now">The server's clock.</param>
     public static Outcome<CampaignState> Skip(CampaignState campaign, NodeName host, ClusterPicture picture, string by, DateTimeOffset now)
     {
+        if (CampaignEnding.WaitingAt(campaign) is { } awaited && awaited.Node == host)
+        {
+            return CampaignEnding.GiveUp(campaign, awaited, by, now);
+        }
+
         if (IsSkipped(campaign, host))
         {
             return campaign;
@@ -77,6 +82,11 @@ public static class HostSkips
         if (CampaignSteps.IsBusy(node))
         {
             return $"A task there has not reported its end, and may still run. Check that its agent reports. {ResumeOrEnd}";
+        }
+
+        if (HandOver.NodeOf(campaign) is not null)
+        {
+            return $"Its upgrade may be half done, and guests of the next host could move there. Remove the cause. {ResumeOrEnd}";
         }
 
         if (node.Step is NodeStep.Reboot or NodeStep.Back)
@@ -126,7 +136,7 @@ public static class HostSkips
             return null;
         }
 
-        if (now >= campaign.Order.WindowEnd)
+        if (now >= ByHandOrders.Shown(campaign.Order).WindowEnd)
         {
             return new(Unsafe, $"{host} can't be skipped. The window has ended, so no other host may begin. Resume with a later end.");
         }

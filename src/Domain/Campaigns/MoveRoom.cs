@@ -17,8 +17,11 @@ internal sealed class MoveRoom(NodeName from, ClusterPicture picture, DateTimeOf
     public MovePlace Take(GuestPicture guest, IReadOnlyList<NodeName> refused)
     {
         var fits = picture.Nodes.Where(node => node.Node != from).Select(node => Look(node, guest, refused)).ToArray();
+
+        // From a newer release it could not come back.
         var best = fits.Where(fit => fit is { Against: null, Unknown: null })
-            .OrderByDescending(fit => memory[fit.Node])
+            .OrderBy(fit => ReleaseMoves.Against(picture, fit.Node, from) is not null)
+            .ThenByDescending(fit => memory[fit.Node])
             .ThenBy(fit => fit.Node.Value, StringComparer.Ordinal)
             .FirstOrDefault();
         if (best is null)
@@ -62,6 +65,14 @@ internal sealed class MoveRoom(NodeName from, ClusterPicture picture, DateTimeOf
         if (!node.IsFresh(now))
         {
             return new(node.Node, "it is not known how that host is", null) { IsSilent = true };
+        }
+
+        if (ReleaseMoves.Against(picture, from, node.Node) is { } release)
+        {
+            var unknown = picture.Find(from)?.PveRelease is null ? from : node.Node;
+            return release.Verdict is GateVerdict.Never
+                ? new(node.Node, release.Reason, null)
+                : new(node.Node, null, $"which Proxmox VE {unknown} runs");
         }
 
         if (!memory.TryGetValue(node.Node, out var free))

@@ -44,6 +44,11 @@ public sealed record RestartForecast(RestartOutlook Outlook, IReadOnlyList<strin
     public static RestartForecast Of(CampaignOrder order, NodePlan plan, NodePicture? seen, IReadOnlyList<string> packages,
         bool areAllKnown)
     {
+        if (order.ByHand)
+        {
+            return new(RestartOutlook.Expected, ["by hand"], "You upgrade and restart it");
+        }
+
         if (order.Mode is PatchMode.DryRun || order.Reboot is RebootPolicy.Never)
         {
             return new(RestartOutlook.None, [], "No restart");

@@ -34,7 +34,8 @@ public static class RestartGates
     public static IReadOnlyList<GateResult> Of(NodeName node, ClusterPicture picture, GateResult others, DateTimeOffset now)
     {
         var campaign = new CampaignState { Order = new(PatchMode.Apply, string.Empty) { Reboot = RebootPolicy.Always } };
-        return [.. Gates.BeforeTakeDown(campaign, node, Fresh(picture), now).Where(gate => OfCluster.Contains(gate.Name)), others];
+        var ofCluster = Gates.BeforeTakeDown(campaign, node, Fresh(picture), now).Where(gate => OfCluster.Contains(gate.Name));
+        return [.. ofCluster, .. ReleaseMoves.BeforeRestart(node, picture), others];
     }
 
     /// <summary>Another host's restart that stands in the way of this one, a campaign's among them; null when there is none.</summary>

@@ -89,11 +89,13 @@ internal sealed partial class ClusterWatchGrain(
         var exploited = await SearchHoles(recorder, WatchedHoles.Of(cluster, roster), isPartial, search.Now);
         var alerts = new FleetAlerts(cluster, roster, search.Limits) { IsPartial = isPartial };
         var failures = search.Failures.Select(alerts.OfFailure).Concat(alerts.StillUndone(search.Open));
+        var isRestarting = search.Campaigns.Any(campaign => campaign.Status is CampaignStatus.Running || HandOver.NodeOf(campaign) is not null);
         List<Alert> present =
         [
-            .. alerts.OfState(isRestarting: search.Campaigns.Any(campaign => campaign.Status is CampaignStatus.Running)),
+            .. alerts.OfState(isRestarting),
             .. new SnapshotAlerts(cluster, alerts.Machines).Find(search.Now),
             .. search.Campaigns.Select(alerts.OfCampaign).OfType<Alert>(),
+            .. search.Campaigns.Select(alerts.OfHeldHost).OfType<Alert>(),
             .. search.Campaigns.Select(campaign => alerts.OfPaused(campaign, search.Now)).OfType<Alert>(),
             .. alerts.OfWorse(),
             .. failures.Select(alert => UndoneAlerts.WithHolds(alert, search.Holds, search.Now)),

@@ -56,8 +56,7 @@ internal sealed partial class ClusterPatchOrchestrator(
 
     public async Task<CampaignPlan> Plan(CampaignOrder order)
     {
-        var takesDown = order is { Mode: PatchMode.Apply, Reboot: not RebootPolicy.Never };
-        var seen = takesDown ? await GrainFactory.PictureForTakeDown(Id, order.Nodes, clock) : await Cluster.Picture(pace: null);
+        var seen = order.TakesDown() ? await GrainFactory.PictureForTakeDown(Id, order.Nodes, clock) : await Cluster.Picture(pace: null);
         var plan = CampaignPlan.Of(order, await Groups.Into(seen.Picture), seen.ServerOn, clock.GetUtcNow());
         plan = plan with { Nodes = await Task.WhenAll(plan.Nodes.Select(node => WithForecast(order, node, seen.Picture))) };
         if (order.Guests is GuestsFirst.None)
@@ -314,6 +313,10 @@ internal sealed partial class ClusterPatchOrchestrator(
         try
         {
             gates = await new DutyLook(GrainFactory, clock).Before(Id, campaign, picture);
+            if (campaign.Order!.ByHand)
+            {
+                gates = [.. gates, await GrainFactory.LookBeforeHandOver(new(Id, campaign.Current!.Node))];
+            }
         }
         catch (Exception failure)
         {

@@ -40,7 +40,7 @@ public interface IClusterPatchOrchestrator : IGrainWithStringKey
     [Alias("Abort")]
     Task<Outcome<CampaignState>> Abort(JobId id, string by);
 
-    /// <summary>Allows the reboot of a node that awaits it; stored when this returns.</summary>
+    /// <summary>Allows the reboot of a node that awaits it, or takes one back from a person; stored when this returns.</summary>
     /// <param name="id">The campaign; another one is refused.</param>
     /// <param name="node">The node.</param>
     /// <param name="by">Who says so.</param>

@@ -39,6 +39,33 @@ public static class Conflicts
         return false;
     }
 
+    /// <summary>Says why work is refused while a person works on a host of its cluster; null when it is not.</summary>
+    public static async Task<Refusal?> RefusedByHandOver(this IGrainFactory grains, OperationRecord work)
+    {
+        if (!HandOver.MayDisturb(work))
+        {
+            return null;
+        }
+
+        var refusal = HandOver.Refused(await grains.GetGrain<IClusterPatchOrchestrator>(work.Cluster.Value).Get(), work);
+
+        // Whoever asks a second time for work that was queued before must not hear that it was refused.
+        return refusal is not null && await grains.NodeOf(work).Unended(work.Id) is null ? refusal : null;
+    }
+
+    /// <summary>The condition that no earlier update or restart is in the way of a person's work on a host.</summary>
+    public static async Task<GateResult> LookBeforeHandOver(this IGrainFactory grains, NodeKey host)
+    {
+        var updates = new OperationQuery(OperationKind.Patch, 0, int.MaxValue)
+        {
+            Cluster = host.Cluster.Value,
+            Statuses = [OperationStatus.Pending, OperationStatus.Running],
+        };
+        var operations = grains.GetGrain<IOperationsGrain>(0);
+        var pages = await Task.WhenAll(operations.List(updates), operations.List(updates with { Kind = OperationKind.Reboot }));
+        return HandOver.OtherWork(host.Node, pages.SelectMany(page => page.Operations));
+    }
+
     /// <summary>Says why some work is refused on a guest; null when nothing is in its way.</summary>
     /// <param name="grains">The control plane.</param>
     /// <param name="asked">The work.</param>

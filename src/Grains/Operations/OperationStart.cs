@@ -10,6 +10,7 @@ using NannyOrleans.Domain.Sources;
 using NannyOrleans.Domain.Targets;
 using NannyOrleans.Domain.Updates;
 using NannyOrleans.Domain.Vulnerabilities;
+using NannyOrleans.Grains.Clusters;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Forges;
 using NannyOrleans.Grains.Groups;
@@ -200,10 +201,15 @@ public static class OperationStart
     }
 
     /// <summary>Queues it at its node. An exception says nothing about whether it is queued; asking again with the same id is harmless.</summary>
-    public static Task<Outcome<OperationRecord>> Queue(this IGrainFactory grains, OutboxEntry entry)
+    public static async Task<Outcome<OperationRecord>> Queue(this IGrainFactory grains, OutboxEntry entry)
     {
         Traces.Mark(entry.Operation);
-        return grains.NodeOf(entry.Operation).Enqueue(entry);
+        if (await grains.RefusedByHandOver(entry.Operation) is { } refusal)
+        {
+            return refusal;
+        }
+
+        return await grains.NodeOf(entry.Operation).Enqueue(entry);
     }
 
     /// <summary>The node that carries an operation out.</summary>

@@ -78,6 +78,10 @@ public sealed record HostSeen
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DateTimeOffset? PackagesChangedAt { get; init; }
 
+    /// <summary>Whether dpkg has left a package half installed or is at work; null outside Proxmox VE, and from an older agent.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public bool? HasUnfinishedPackages { get; init; }
+
     /// <summary>Why <see cref="PendingUpdates"/> is not known; null when it is.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? PendingUpdatesProblem { get; init; }

@@ -28,7 +28,8 @@ internal sealed class Needs
 
     /// <summary>True for a rolling update that waits for a person.</summary>
     public static bool Waits(CampaignView campaign) =>
-        campaign.Status is CampaignStatus.Halted || CampaignWords.Awaiting(campaign) is not null;
+        campaign.Status is CampaignStatus.Halted || CampaignWords.Awaiting(campaign) is not null
+        || campaign.HeldHost?.State is HeldHost.Ending;
 
     private Need[] All()
     {
@@ -113,6 +114,14 @@ internal sealed class Needs
             row = new(NeedRank.Halted, cluster, cause, new(campaign.HaltedAt is [] ? "See why" : "Skip or resume", page))
             {
                 Detail = campaign.Reason,
+            };
+        }
+        else if (campaign.HeldHost is { } held)
+        {
+            var cause = $"{CampaignWords.Headline(held)}.";
+            row = new(NeedRank.Approval, cluster, cause, new("Review", page))
+            {
+                Detail = held.Text.Replace($"{cause} ", string.Empty, StringComparison.Ordinal),
             };
         }
         else

@@ -219,7 +219,8 @@ public partial class CampaignDetail
         const string Effects = "No further step starts, and running steps stop where they can.\n"
             + "Maintenance mode and Ceph's flags come off and guests move back. Installed updates stay.\n"
             + "The rolling update can't be resumed afterwards.";
-        if (await Dialogs.Confirm("End the rolling update?", Effects, "End", dangerous: true))
+        var first = campaign.Value?.HeldHost is { } held ? $"It first waits until {held.Node} is online and dpkg has finished.\n" : null;
+        if (await Dialogs.Confirm("End the rolling update?", first + Effects, "End", dangerous: true))
         {
             await Ask("abort", null, "Ending.");
         }
@@ -232,6 +233,26 @@ public partial class CampaignDetail
         if (await Dialogs.Confirm($"Approve the restart of {node.Node}?", text, "Approve the restart", dangerous: true))
         {
             await Ask("approve", new { node = node.Node.Value }, $"The restart of {node.Node} is approved.");
+        }
+    }
+
+    private async Task GoOn(HeldHost host)
+    {
+        const string Effects = "It waits until the host is online, dpkg has finished, no restart is pending and Ceph is healthy.\n"
+            + "Then the guests move back, and the next host is emptied.";
+        if (await Dialogs.Confirm($"Is your work on {host.Node} done?", Effects, "Go on"))
+        {
+            await Ask("approve", new { node = host.Node.Value }, $"It goes on when {host.Node} is well.");
+        }
+    }
+
+    private async Task GiveUp(HeldHost host)
+    {
+        const string Effects = "The rolling update ends at once. Maintenance mode and Ceph's flag stay set, and no guest moves back.\n"
+            + "This page then lists the commands that remove them.";
+        if (await Dialogs.Confirm($"Stop waiting for {host.Node}?", Effects, "Stop waiting", dangerous: true))
+        {
+            await Ask("skip-host", new { node = host.Node.Value }, "Ended.");
         }
     }
 

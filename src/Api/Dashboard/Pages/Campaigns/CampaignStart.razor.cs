@@ -104,6 +104,11 @@ public partial class CampaignStart
         get
         {
             var what = Cluster is { } one ? Show.Line(one.Name, 60) : Show.Count(picked.Count, "cluster");
+            if (Asked.IsByHand)
+            {
+                return Cluster is not null && plan is { Nodes: [var first, ..] } ? $"Empty {first.Node} now" : $"Start on {what} now";
+            }
+
             var later = StartAt is { } start ? CampaignWords.Clock(start, Clock.GetUtcNow(), Zone) : "later";
             return $"{(Asked["mode"] is "apply" ? "Update" : "Check")} {what} {(AskedStart is null ? "now" : later)}";
         }
@@ -129,6 +134,7 @@ public partial class CampaignStart
         var asked = $"{AskedCluster}?{string.Join('&', Asked.Settings)}@{AskedStart}";
         if (planned != asked)
         {
+            hosts = planned?.StartsWith($"{AskedCluster}?", StringComparison.Ordinal) is true ? hosts : [];
             (planned, plan, problem, stale, refused) = (asked, null, null, null, []);
         }
     }
@@ -163,7 +169,8 @@ public partial class CampaignStart
         if (answer.IsOk)
         {
             (plan, plannedAt, problem, stale) = (answer.Read<CampaignPlan>(), Clock.GetUtcNow(), null, null);
-            hosts = [.. plan.Nodes.Select(node => node.Node.Value).Order(StringComparer.Ordinal)];
+            var known = Asked.IsByHand ? hosts : []; // a plan for one host must not take the others out of the choice
+            hosts = [.. plan.Nodes.Select(node => node.Node.Value).Union(known).Order(StringComparer.Ordinal)];
         }
         else if (plan is null)
         {
@@ -187,6 +194,11 @@ public partial class CampaignStart
     private string Total(CampaignPlan shown)
     {
         var minutes = shown.Nodes.Sum(node => ExpectedTime.Of(node, shown.Order, last).Minutes);
+        if (shown.Order.ByHand)
+        {
+            return $"{Show.Count(shown.Nodes.Count, "host")}, no time limit";
+        }
+
         var restarts = shown.Nodes.Count(node => node.Forecast?.Restart.Outlook is RestartOutlook.Expected);
         var expected = restarts is 0 ? string.Empty : $", {Show.Count(restarts, "restart")} expected";
         return $"{Show.Count(shown.Nodes.Count, "host")}{expected}, about {CampaignWords.Time(TimeSpan.FromMinutes(minutes))}";
@@ -213,7 +225,9 @@ public partial class CampaignStart
 
     // A preset says what is updated; how, stays as it was chosen.
     private void Take(Preset preset) =>
-        Go(preset.Name, [.. preset.Settings, .. Asked.Settings.Where(setting => !Preset.Decides(setting))], AskedStart);
+        Go(
+            preset.Name, [.. preset.Settings, .. Asked.Settings.Where(setting => !Preset.Decides(setting))],
+            preset.Name is Preset.ByHand ? null : AskedStart);
 
     private void TakeLast() => Go(Preset.Last, lastSettings, AskedStart);
 

@@ -20,6 +20,7 @@ internal static partial class CampaignWords
     /// <summary>A campaign's status for a person.</summary>
     public static string Status(CampaignView campaign) => campaign.Status switch
     {
+        CampaignStatus.Running when campaign.Order.ByHand && Awaiting(campaign) is not null => "Waits for you",
         CampaignStatus.Running => Awaiting(campaign) is null ? "Running" : "Needs approval",
         CampaignStatus.Aborting => "Ending",
         CampaignStatus.Aborted => "Ended",
@@ -40,6 +41,8 @@ internal static partial class CampaignWords
         {
             _ when campaign.Status is CampaignStatus.Halted => $"Halted at {host}",
             _ when campaign.Status is CampaignStatus.Paused && current.Step.IsGate() => $"Paused at {host}",
+            _ when campaign.HeldHost is { } held => Headline(held),
+            _ when campaign.Order.ByHand && current.Step is NodeStep.Ready or NodeStep.LastLook or NodeStep.Approval => $"Checking {host}",
             _ when current.Step is NodeStep.Approval => $"The restart of {host} needs approval",
             _ when current.Step is NodeStep.Ready or NodeStep.LastLook => $"Checking before the restart of {host}",
             _ when campaign.Order.Mode is PatchMode.DryRun => $"Checking {host} for updates",
@@ -52,6 +55,15 @@ internal static partial class CampaignWords
             _ => $"Checking {host}",
         };
     }
+
+    /// <summary>How a host stands that is kept emptied for a person.</summary>
+    public static string Headline(HeldHost held) => held.State switch
+    {
+        HeldHost.DoNotRestart => $"Do not restart {held.Node} now",
+        HeldHost.GoingOn => $"Checking {held.Node} after your work",
+        HeldHost.Ending => $"The end waits for {held.Node}",
+        _ => $"{held.Node} waits for you",
+    };
 
     /// <summary>Why it is paused, halted or ended, without the host's name in front; null when it just runs.</summary>
     public static string? Cause(CampaignView campaign)
@@ -71,6 +83,11 @@ internal static partial class CampaignWords
     /// <summary>The main options in one line.</summary>
     public static string Options(CampaignOrder order)
     {
+        if (order.ByHand)
+        {
+            return "Empty each host and wait for a person";
+        }
+
         var what = order.Guests is GuestsFirst.None ? "Hosts only" : "Guests first";
         if (order.Mode is PatchMode.DryRun)
         {
@@ -189,6 +206,7 @@ internal static partial class CampaignWords
     /// <summary>How it stands, in one line: what it waits for, or what happens where.</summary>
     public static string Now(CampaignView campaign) => (campaign, WaitsFor(campaign)) switch
     {
+        ({ HeldHost: { } held }, _) => Headline(held),
         (_, { } waits) => $"waiting at {campaign.Current}: {waits}",
         ({ Status: CampaignStatus.Running, Current: { } node }, _) =>
             $"{campaign.Nodes.Count(one => one.Step is NodeStep.Done)} of {campaign.Nodes.Count} done, now {node}: "

@@ -16,7 +16,7 @@ internal sealed record ExpectedTime(int Minutes, bool IsMeasured)
     public static ExpectedTime Of(NodePlan node, CampaignOrder order, CampaignView? last)
     {
         var restarts = node.Forecast?.Restart.Outlook is RestartOutlook.Expected;
-        if (last is not null && (last.Order.Mode, last.Order.Guests) == (order.Mode, order.Guests)
+        if (last is not null && !last.Order.ByHand && (last.Order.Mode, last.Order.Guests) == (order.Mode, order.Guests)
             && last.Nodes.FirstOrDefault(one => one.Node == node.Node) is { Step: NodeStep.Done } done && done.Rebooted == restarts)
         {
             var began = last.Nodes.TakeWhile(one => one != done).LastOrDefault()?.Since ?? last.StartedAt;

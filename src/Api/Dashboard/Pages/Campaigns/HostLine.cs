@@ -83,7 +83,7 @@ public sealed record HostLine(
             }
 
             var phases = Enum.GetValues<HostPhase>().Where(IsOrdered).ToArray();
-            return 100 * phases.Count(phase => phase < PhaseOf(Host.Step)) / phases.Length;
+            return 100 * phases.Count(phase => phase < Phase(Host.Step)) / phases.Length;
         }
     }
 
@@ -138,6 +138,7 @@ public sealed record HostLine(
     {
         CampaignStatus.Halted => Mood.Bad,
         CampaignStatus.Paused when Host.Step.IsGate() => Mood.Waiting,
+        _ when Campaign.HeldHost?.State is HeldHost.GoingOn => Mood.Busy,
         _ when Host.Step is NodeStep.Approval => Mood.Warning,
         _ => Mood.Busy,
     };
@@ -156,18 +157,27 @@ public sealed record HostLine(
         _ => null,
     };
 
+    /// <summary>The same in this rolling update: the wait for a person's work takes the place of the restart.</summary>
+    private HostPhase? Phase(NodeStep step) => step switch
+    {
+        NodeStep.Approval when Campaign.Order.ByHand => HostPhase.Restart,
+        NodeStep.Ready when Campaign.Order.ByHand => HostPhase.Check,
+        _ => PhaseOf(step),
+    };
+
     private bool IsOrdered(HostPhase phase) => phase switch
     {
+        HostPhase.UpdateHost when Campaign.Order.ByHand => false,
         HostPhase.Check or HostPhase.UpdateHost => true,
         HostPhase.UpdateGuests => Campaign.Order.Guests is not GuestsFirst.None,
         HostPhase.Verify => Campaign.Order.Mode is PatchMode.Apply,
-        _ => Campaign.Order is { Mode: PatchMode.Apply, Reboot: not RebootPolicy.Never },
+        _ => Campaign.Order.TakesDown(),
     };
 
     private HostStep StepOf(HostPhase phase)
     {
         var name = NameOf(phase);
-        var current = PhaseOf(Host.Step);
+        var current = Phase(Host.Step);
         if (IsCurrent && phase == current)
         {
             return Current(phase, name);
@@ -179,7 +189,7 @@ public sealed record HostLine(
             return new(name, Mood.Waiting, "Waiting", Expected(phase), 0);
         }
 
-        var own = Stages.Where(stage => PhaseOf(stage.Step) == phase).ToArray();
+        var own = Stages.Where(stage => Phase(stage.Step) == phase).ToArray();
         if (Stages.Count is 0 && Host.Step is not NodeStep.Skipped)
         {
             return new(name, Mood.Unknown, "Not known", "not known", 0);
@@ -204,10 +214,11 @@ public sealed record HostLine(
 
     private HostStep Current(HostPhase phase, string name)
     {
-        var time = TimeOf([.. Stages.Where(stage => PhaseOf(stage.Step) == phase)]);
+        var time = TimeOf([.. Stages.Where(stage => Phase(stage.Step) == phase)]);
         if (MoodNow is not Mood.Busy)
         {
-            var word = Host.Step is NodeStep.Approval && Campaign.Status is CampaignStatus.Running ? "Needs approval" : State;
+            var asks = Campaign.Order.ByHand ? "Waits for you" : "Needs approval";
+            var word = Host.Step is NodeStep.Approval && Campaign.Status is CampaignStatus.Running ? asks : State;
             return new(name, MoodNow, word, word.ToLowerInvariant(), MoodNow is Mood.Bad ? 100 : 10);
         }
 
@@ -236,6 +247,9 @@ public sealed record HostLine(
 
         return phase switch
         {
+            HostPhase.Check when Campaign.Order.ByHand => Stages.Any(stage => Phase(stage.Step) is HostPhase.MoveGuests),
+            HostPhase.MoveGuests when Campaign.Order.ByHand => Stages.Any(stage => stage.Step is NodeStep.Approval),
+            HostPhase.Restart when Campaign.Order.ByHand => Host.Approved,
             HostPhase.Check => Stages.Any(stage => stage.Step is NodeStep.PatchGuests or NodeStep.Patch),
             HostPhase.UpdateGuests => Stages.Any(stage => stage.Step is NodeStep.Patch),
             HostPhase.UpdateHost => Host.PatchedAt is not null,
@@ -252,6 +266,7 @@ public sealed record HostLine(
         (HostPhase.UpdateHost, PatchMode.DryRun) => "Check host for updates",
         (HostPhase.UpdateGuests, _) => "Update guests",
         (HostPhase.UpdateHost, _) => "Update host",
+        (HostPhase.Restart, _) when Campaign.Order.ByHand => "Your work",
         (HostPhase.MoveGuests, _) => "Move guests",
         (HostPhase.MoveBack, _) => "Move back",
         _ => phase.ToString(),
@@ -277,6 +292,7 @@ public sealed record HostLine(
             (HostPhase.UpdateGuests, _) when Plan?.PatchedFirst is { } first =>
                 Show.Count(first.Count(guest => guest.Reason is null), "guest"),
             (HostPhase.UpdateHost, _) when (forecast?.Packages?.Count ?? Plan?.PendingUpdates) is { } count => Show.Count(count, "update"),
+            (HostPhase.Restart, _) when Campaign.Order.ByHand => "no time limit",
             (HostPhase.Restart, RestartOutlook.Expected) when forecast?.Restart.Reasons is ["new kernel", ..] => "for a new kernel",
             (HostPhase.Restart, RestartOutlook.Expected) => "expected",
             (HostPhase.Restart, RestartOutlook.Possible) => "possible",

@@ -11,6 +11,15 @@ public sealed class OrderForm
 {
     private readonly Dictionary<string, string> values = new(StringComparer.Ordinal);
 
+    private static readonly string[] NotByHand =
+    [
+        "reboot", "approve_reboots", "security_only", "guests", "guest_tag", "restart_services", "exclusions", "window_end",
+        "without_quorum", "accept_repository_problems", "limits.patch_seconds", "limits.reboot_seconds",
+    ];
+
+    /// <summary>True when each host is only emptied for a person.</summary>
+    public bool IsByHand => this["by_hand"] is "true";
+
     /// <summary>A field's text.</summary>
     /// <param name="field">Its name in the request, such as <c>limits.gate_seconds</c>.</param>
     public string this[string field]
@@ -58,7 +67,7 @@ public sealed class OrderForm
         var form = new OrderForm();
         foreach (var field in Fields.Where(field => field.Name is not "window_end"))
         {
-            if (Find(order, field.Name) is { } value)
+            if (form.Applies(field) && Find(order, field.Name) is { } value)
             {
                 form[field.Name] = value;
             }
@@ -82,7 +91,7 @@ public sealed class OrderForm
     public IReadOnlyDictionary<string, object?> Body()
     {
         var body = new Dictionary<string, object?>(StringComparer.Ordinal) { ["mode"] = this["mode"] };
-        foreach (var field in Fields.Where(field => values.ContainsKey(field.Name)))
+        foreach (var field in Fields.Where(field => values.ContainsKey(field.Name) && Applies(field)))
         {
             var value = Value(field, values[field.Name]);
             if (field.Name.Split('.') is [var outer, var inner])
@@ -102,6 +111,9 @@ public sealed class OrderForm
 
         return body;
     }
+
+    /// <summary>False for a field that means nothing when a person upgrades the hosts. It is then neither shown nor sent.</summary>
+    public bool Applies(OrderField field) => !IsByHand || !NotByHand.Contains(field.Name);
 
     /// <summary>The field of a name.</summary>
     public static OrderField Field(string name) => Fields.First(field => field.Name == name);

@@ -1,0 +1,172 @@
+using System.Globalization;
+using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Protocol.Inventories;
+
+namespace NannyOrleans.Domain.Campaigns;
+
+/// <summary>
+/// Keeps guests from moving to an older major release of Proxmox VE, which Proxmox does not support. In a cluster that is known to have
+/// several releases, one that is not known may be any. In other clusters nothing here applies.
+/// </summary>
+public static class ReleaseMoves
+{
+    /// <summary>The condition's name.</summary>
+    public const string Gate = "releases";
+
+    /// <summary>The major release in <see cref="Inventory.PveVersion"/>; null when it has none.</summary>
+    public static int? MajorOf(string? pveVersion)
+    {
+        if (pveVersion?.Split('/') is not [_, var version, ..])
+        {
+            return null;
+        }
+
+        return int.TryParse(version.Split('.')[0], NumberStyles.None, CultureInfo.InvariantCulture, out var major) ? major : null;
+    }
+
+    /// <summary>Names the hosts of each release, for a plan; null unless there are several.</summary>
+    public static string? Describe(ClusterPicture picture)
+    {
+        if (!IsMixed(picture))
+        {
+            return null;
+        }
+
+        var releases = picture.Nodes.GroupBy(node => node.PveRelease).OrderByDescending(hosts => hosts.Key)
+            .Select(hosts => $"{(hosts.Key is null ? "not known" : $"{hosts.Key}")} on {hosts.Select(node => node.Node).ToArray().Listed()}");
+        return $"This cluster has different releases of Proxmox VE: {string.Join("; ", releases)}. No guest moves to an older release.";
+    }
+
+    /// <summary>Says what is against a move: <c>never</c> for an older release, <c>wait</c> for an unknown one. Null when nothing is.</summary>
+    internal static GateResult? Against(ClusterPicture picture, NodeName from, NodeName to)
+    {
+        if (from == to || !IsMixed(picture))
+        {
+            return null;
+        }
+
+        var source = picture.Find(from)?.PveRelease;
+        var target = picture.Find(to)?.PveRelease;
+        if (source is null || target is null)
+        {
+            return new(Gate, GateVerdict.Wait, $"it is not known which Proxmox VE {(source is null ? from : to)} runs");
+        }
+
+        return target < source ? new(Gate, GateVerdict.Never, $"{to} runs Proxmox VE {target}, which is older than {source} on {from}") : null;
+    }
+
+    /// <summary>True unless work would move a guest to a release that may be older.</summary>
+    internal static bool Allows(ClusterPicture picture, CampaignWork work) =>
+        work is not { Kind: WorkKind.MoveGuest, Target: { } target } || Against(picture, work.Via, target) is null;
+
+    /// <summary>Says how HA could move a guest of a node down, away or on its way back; null when it can't.</summary>
+    /// <param name="guest">A guest that HA manages.</param>
+    /// <param name="node">Its node.</param>
+    /// <param name="picture">The cluster.</param>
+    /// <param name="isUpgraded">True when the node gets a newer release meanwhile. <see cref="BeforeFailback"/> checks that it did.</param>
+    internal static GateResult? AgainstHa(GuestPicture guest, NodeName node, ClusterPicture picture, bool isUpgraded)
+    {
+        if (!IsMixed(picture))
+        {
+            return null;
+        }
+
+        var targets = picture.Nodes.Select(other => other.Node).Where(other => guest.Route?.Barred.ContainsKey(other) is not true).ToArray();
+        var found = targets.Select(other => Against(picture, node, other));
+        if (!isUpgraded && guest.HaFailback is not false)
+        {
+            found = found.Concat(targets.Select(other => Against(picture, other, node)));
+        }
+
+        return found.OfType<GateResult>().MaxBy(gate => gate.Verdict);
+    }
+
+    /// <summary>The condition of a restart without a campaign: HA's shutdown policy may move guests away and back.</summary>
+    internal static IEnumerable<GateResult> BeforeRestart(NodeName node, ClusterPicture picture)
+    {
+        var managed = (picture.Find(node)?.Guests ?? []).Where(guest => guest is { HaManaged: not false, Status: not GuestStatus.Stopped });
+        foreach (var guest in managed)
+        {
+            if (AgainstHa(guest, node, picture, isUpgraded: false) is { } against)
+            {
+                return [Wait($"HA could move {guest.Vmid} {guest.Name} to an older release: {against.Reason}. Move or stop it first.")];
+            }
+        }
+
+        return [];
+    }
+
+    /// <summary>What keeps a node in maintenance mode, whose end has HA bring its guests back; empty when nothing does.</summary>
+    internal static IReadOnlyList<GateResult> BeforeFailback(
+        CampaignState campaign, NodeProgress node, ClusterPicture picture, DateTimeOffset now)
+    {
+        var newer = picture.Nodes.Select(other => Against(picture, other.Node, node.Node)).OfType<GateResult>().FirstOrDefault();
+        if (!node.Maintenance || newer is null)
+        {
+            return [];
+        }
+
+        foreach (var move in (node.Guests ?? []).Where(move => move.Way is GuestWay.Ha))
+        {
+            if (WhyDown(campaign, move, node, newer, picture, now) is { } reason)
+            {
+                return [Wait($"{node.Node} stays in maintenance mode. {reason}")];
+            }
+        }
+
+        return [];
+    }
+
+    private static string? WhyDown(
+        CampaignState campaign, GuestMove move, NodeProgress node, GateResult newer, ClusterPicture picture, DateTimeOffset now)
+    {
+        var named = $"{move.Vmid} {move.Name}";
+        var hosts = picture.Nodes.Where(host => host.IsFresh(now) && host.At > node.Since);
+        if (hosts.Where(host => host.Guests?.Any(guest => guest.Vmid == move.Vmid) is true).ToArray() is not [var at])
+        {
+            return $"It is not known where HA has {named}, and {newer.Reason}.";
+        }
+
+        var seen = at.Guests!.First(guest => guest.Vmid == move.Vmid);
+        if (seen is { HaManaged: false } or { HaFailback: false })
+        {
+            return null;
+        }
+
+        if (at.Node == node.Node)
+        {
+            // One that HA tries to move in vain is down for as long as maintenance mode lasts.
+            var isStuck = now - move.DownSince >= CampaignMachine.Limit(campaign.Order!, NodeStep.MaintenanceOn) && seen.Lock is null;
+            var isKeptStopped = seen.HaState is "stopped" or "disabled" or "error";
+            var isAsked = at.Sees?.Ha?.MaintenanceRequested?.Contains(node.Node.Value) is not false
+                || node.Work.Any(work => work is { Kind: WorkKind.MaintenanceOn, End.Succeeded: true });
+            return isAsked && !isStuck && !isKeptStopped ? $"HA is still moving {named} away, and {newer.Reason}." : null;
+        }
+
+        if (Against(picture, at.Node, node.Node) is not { } against)
+        {
+            return null;
+        }
+
+        var service = $"{(move.Type is GuestType.Lxc ? "ct" : "vm")}:{move.Vmid}";
+        return $"HA would move {named} back, but {against.Reason}. "
+            + $"Upgrade {node.Node}, or take the guest out of HA: ha-manager remove {service}.";
+    }
+
+    private static bool IsMixed(ClusterPicture picture)
+    {
+        int? first = null;
+        foreach (var node in picture.Nodes)
+        {
+            first ??= node.PveRelease;
+            if (node.PveRelease is not null && node.PveRelease != first)
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    private static GateResult Wait(string reason) => new(Gate, GateVerdict.Wait, reason);
+}
