@@ -67,6 +67,38 @@ public sealed class RollingUpdatePageTests : IAsyncLifetime
         Assert.True(faults is [], string.Join('\n', faults));
     }
 
+    [Fact]
+    public async Task A_host_is_emptied_and_waits_for_a_person()
+    {
+        await Stage();
+        await staged.Tab.Visit("/campaigns/new?cluster=home&preset=by-hand");
+        await Expect(Main).ToContainTextAsync("3 hosts, no time limit");
+        await Page.GetByLabel("Hosts to empty").SelectOptionAsync("pve3");
+        await Expect(Main).ToContainTextAsync("1 host, no time limit");
+        await Inspect("by-hand-plan");
+        await Click("Empty pve3 now");
+        await Move("pve3");
+        await Move("pve3");
+        await Expect(Main).ToContainTextAsync("You may upgrade and restart pve3 now.");
+        await Inspect("by-hand-waiting");
+
+        pve1 = Pve1.Down;
+        await Task.WhenAll(Report("pve2"), Report("pve3"));
+        await Expect(Main).ToContainTextAsync("Do not restart pve3 now");
+        await Inspect("by-hand-unsafe");
+        var address = new Uri(Page.Url).AbsolutePath;
+        await staged.Tab.Visit("/");
+        await Expect(Main).ToContainTextAsync("Do not restart pve3 now");
+
+        pve1 = Pve1.Old;
+        await Task.WhenAll(Names.Select(Report));
+        await staged.Tab.Visit(address);
+        await Confirm("I am done, go on…", "Go on");
+        await Expect(Main).ToContainTextAsync("Moving the guests back to pve3");
+        faults.AddRange(staged.Tab.Complaints);
+        Assert.True(faults is [], string.Join('\n', faults));
+    }
+
     private async Task ThePlanNamesRestartsAndDowntime()
     {
         await staged.Tab.Visit("/campaigns/new");
@@ -204,6 +236,7 @@ public sealed class RollingUpdatePageTests : IAsyncLifetime
         MemberSeen[] members =
             [.. Names.Select(member => new MemberSeen(NodeName.Parse(member), member is not "pve1" || pve1 is not Pve1.Down, 1))];
         var host = report.Host! with { Os = Debian, PendingUpdates = 2, RebootRequired = stage is Pve1.Updated };
+        host = host with { HasUnfinishedPackages = false };
         await hosts[name].ReportInventory(report with
         {
             BootId = stage is Pve1.Restarted ? "boot-2" : "boot-1",

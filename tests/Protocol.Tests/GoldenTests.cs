@@ -156,6 +156,10 @@ public sealed class GoldenTests
         }),
         ["inventory.pool.json"] = (typeof(Inventory), new Inventory(
             Noon, "0.1.0", "pve1", null, null, null, [new(new(100), GuestType.Lxc, "web-server-01", GuestStatus.Running, null, null, null, false, null) { Pool = "customers/acme" }], [])),
+        ["inventory.unfinished-packages.json"] = (typeof(Inventory), new Inventory(Noon, "0.1.0", "pve1", null, null, null, null, [])
+        {
+            Host = new() { HasUnfinishedPackages = true },
+        }),
         ["inventory.ostree.json"] = (typeof(Inventory), new Inventory(Noon, "0.1.0", "box", null, null, null, null, [])
         {
             Host = new() { Os = new("fedora", [], "42", "Fedora Linux 42.20250410.0 (Silverblue)") { Ostree = true } },

@@ -181,7 +181,8 @@ internal static class CampaignCommands
 
     private static Command Approve()
     {
-        const string Description = "Approve the restart of a host that waits for it. After --by-hand: go on, your work on the host is done.";
+        const string Description =
+            "Approve the restart of a host that waits for it. After --by-hand: go on, your work on the host is done.";
         var node = new Argument<string>("HOST") { Description = "The host that may be restarted, or on which your work is done." };
         var id = Id();
         var command = new Command("approve", Description) { Cluster, node, id };

@@ -25,7 +25,8 @@ internal sealed class OrderOptions : BodyOptions
         Text("--without-quorum", "A host without which the rest would lose quorum: stop (default), or patch-only.", "WHAT",
             "without_quorum");
         Flag("--approve-reboots", "A person approves each restart.", true, "approve_reboots");
-        Flag("--by-hand", "Empty each host and wait while you upgrade and restart it; then use approve. Installs nothing.", true, "by_hand");
+        Flag("--by-hand", "Empty each host and wait while you upgrade and restart it; then use approve. Installs nothing.", true,
+            "by_hand");
         Flag("--no-ceph-flags", "Do not tell Ceph to keep its data where it is while a host restarts.", false, "ceph_flags");
         Flag("--security", "Install only security updates, on hosts and guests.", true, "security_only");
         Flag("--restart-services", "In the guests that are updated, restart the services that run old code.", true, "restart_services");

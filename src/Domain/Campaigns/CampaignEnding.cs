@@ -51,7 +51,8 @@ internal static class CampaignEnding
     }
 
     // The person may be in the middle of the upgrade: guests must not return to that, and Ceph's flag is still needed.
-    private static IReadOnlyList<GateResult> Obstacles(CampaignState campaign, NodeProgress node, ClusterPicture picture, DateTimeOffset now)
+    private static IReadOnlyList<GateResult> Obstacles(
+        CampaignState campaign, NodeProgress node, ClusterPicture picture, DateTimeOffset now)
     {
         var ofPerson = HandOver.NodeOf(campaign) is null ? [] : HandOverGates.BeforeEnding(node, picture, now);
         return [.. ofPerson, .. ReleaseMoves.BeforeFailback(campaign, node, picture, now)];

@@ -88,7 +88,9 @@ public static class CampaignMachine
         {
             Status = CampaignStatus.Running,
             Reason = null,
-            Order = windowEnd is null || campaign.Order!.ByHand ? campaign.Order : campaign.Order! with { WindowEnd = windowEnd, Scheduled = null },
+            Order = windowEnd is null || campaign.Order!.ByHand
+                ? campaign.Order
+                : campaign.Order! with { WindowEnd = windowEnd, Scheduled = null },
         };
         on = on.Tell(on.Current?.Node, $"{by} resumed the rolling update.", now);
         return on.Current is not { } node ? on : on.With(Renew(node with { Anew = 0 }));

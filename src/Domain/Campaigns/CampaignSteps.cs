@@ -36,7 +36,8 @@ internal static partial class CampaignSteps
             NodeStep.LastLook when picture.Nodes.Any(one => one.At <= node.Since && one.IsFresh(now))
                 || Gates.IsToAnswerAgain(node, seen, now) => campaign,
             NodeStep.LastLook when campaign.Order!.ByHand =>
-                AtGates(campaign, node, Gates.BeforeTakeDown(campaign, node.Node, picture, now), now, () => HandOver.Begin(campaign, node, now)),
+                AtGates(campaign, node, Gates.BeforeTakeDown(campaign, node.Node, picture, now), now,
+                    () => HandOver.Begin(campaign, node, now)),
             NodeStep.LastLook => AtGates(campaign, node, Gates.BeforeTakeDown(campaign, node.Node, picture, now), now, () => Reboot(campaign, node, seen!, now, next)),
             // While its job may still come to it, another boot id is not the end of it: it could go down once more.
             NodeStep.Reboot when !IsBusy(node) && WasRebooted(node, seen, now) => Return(campaign, node, now),
@@ -84,7 +85,9 @@ internal static partial class CampaignSteps
 
     // Nothing is installed, so the conditions for taking it down are the first. Those of other machines are read for the next look.
     private static CampaignState BeginByHand(CampaignState campaign, NodeProgress node, ClusterPicture picture, DateTimeOffset now) =>
-        picture.Duties is { } duties && duties.Node != node.Node ? campaign : campaign.Go(node, NodeStep.Ready, $"Checking {node.Node}.", now);
+        picture.Duties is { } duties && duties.Node != node.Node
+            ? campaign
+            : campaign.Go(node, NodeStep.Ready, $"Checking {node.Node}.", now);
 
     private static string? OutOfTime(CampaignState campaign, NodeProgress node, DateTimeOffset now)
     {
@@ -312,7 +315,8 @@ internal static partial class CampaignSteps
     }
 
     /// <summary>Stops the campaign where it is, until a person resumes or aborts it.</summary>
-    public static CampaignState Halt(CampaignState campaign, NodeProgress node, string reason, DateTimeOffset now, IReadOnlyList<GateResult>? gates = null) =>
+    public static CampaignState Halt(
+        CampaignState campaign, NodeProgress node, string reason, DateTimeOffset now, IReadOnlyList<GateResult>? gates = null) =>
         (campaign with { Status = CampaignStatus.Halted, Reason = $"{node.Node}: {reason}" }).Tell(node.Node, $"Halted: {reason}", now, gates);
 
     /// <summary>The campaign with a node at the beginning of a step.</summary>
@@ -325,9 +329,8 @@ internal static partial class CampaignSteps
         campaign.With(CampaignMachine.Enter(campaign, node, step, now, work)).Tell(node.Node, text, now).WithLast(news => news with { Work = work is [] ? null : work });
 
     /// <summary>The campaign with the conditions added to what has just been told of a node.</summary>
-    public static CampaignState Noting(this CampaignState campaign, NodeName node, IReadOnlyList<GateResult> gates) => campaign.News is [.., var last] && last.Node == node
-        ? campaign.WithLast(news => news with { Gates = gates })
-        : campaign;
+    public static CampaignState Noting(this CampaignState campaign, NodeName node, IReadOnlyList<GateResult> gates) =>
+        campaign.News is [.., var last] && last.Node == node ? campaign.WithLast(news => news with { Gates = gates }) : campaign;
 
     private static bool WasRebooted(NodeProgress node, NodePicture? seen, DateTimeOffset now) =>
         node.BootId is { } before && seen is { BootId: { } boot } && seen.IsFresh(now) && boot != before;

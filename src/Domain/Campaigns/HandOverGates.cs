@@ -79,7 +79,8 @@ internal static class HandOverGates
         yield return Gates.Nodes(others, count, now);
         if (count.Value is { } votes && votes.Online < votes.Needed)
         {
-            yield return Wait("votes", $"Only {votes.Online} votes are known to stay online without {node.Node}; {votes.Needed} are needed.");
+            yield return Wait(
+                "votes", $"Only {votes.Online} votes are known to stay online without {node.Node}; {votes.Needed} are needed.");
         }
 
         yield return Gates.Ha(campaign, node.Node, others, now);
@@ -126,7 +127,8 @@ internal static class HandOverGates
         }
 
         var left = (node.Guests ?? []).Where(move => move.Way is GuestWay.Leave).Select(move => move.Vmid).ToHashSet();
-        var running = seen.Guests.Where(guest => guest is { Template: false, Status: not GuestStatus.Stopped } && !left.Contains(guest.Vmid));
+        var running = seen.Guests
+            .Where(guest => guest is { Template: false, Status: not GuestStatus.Stopped } && !left.Contains(guest.Vmid));
         if (running.FirstOrDefault() is { } first)
         {
             return Wait("guests", $"{first.Vmid} {first.Name} runs on {node.Node}. Move it away or shut it down first.");

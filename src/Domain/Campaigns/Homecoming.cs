@@ -50,7 +50,8 @@ internal static class Homecoming
     private static CampaignState? WithoutWayDown(
         CampaignState campaign, NodeProgress node, Found[] all, ClusterPicture picture, DateTimeOffset now)
     {
-        foreach (var guest in all.Where(guest => guest is { IsHas: false, At: not null } && guest.Move.Barred?.Contains(node.Node) is not true))
+        var toMove = all.Where(guest => guest is { IsHas: false, At: not null } && guest.Move.Barred?.Contains(node.Node) is not true);
+        foreach (var guest in toMove)
         {
             if (ReleaseMoves.Against(picture, guest.At!.Value, node.Node) is not { } against)
             {

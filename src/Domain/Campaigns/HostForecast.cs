@@ -46,7 +46,8 @@ public sealed record HostForecast(
         var staying = (seen?.Guests ?? []).Where(guest => guest.HaFailback is false).Select(guest => guest.Vmid).ToHashSet();
         if (!order.ByHand)
         {
-            var onNewer = (plan.Guests ?? []).Where(move => move.Target is { } to && ReleaseMoves.Against(picture, to, plan.Node) is not null);
+            var onNewer = (plan.Guests ?? [])
+                .Where(move => move.Target is { } to && ReleaseMoves.Against(picture, to, plan.Node) is not null);
             staying.UnionWith(onNewer.Select(move => move.Vmid));
         }
 

@@ -33,11 +33,12 @@ public static class ReleaseMoves
         }
 
         var releases = picture.Nodes.GroupBy(node => node.PveRelease).OrderByDescending(hosts => hosts.Key)
-            .Select(hosts => $"{(hosts.Key is null ? "not known" : $"{hosts.Key}")} on {hosts.Select(node => node.Node).ToArray().Listed()}");
+            .Select(hosts =>
+                $"{(hosts.Key is null ? "not known" : $"{hosts.Key}")} on {hosts.Select(node => node.Node).ToArray().Listed()}");
         return $"This cluster has different releases of Proxmox VE: {string.Join("; ", releases)}. No guest moves to an older release.";
     }
 
-    /// <summary>Says what is against a move: <c>never</c> for an older release, <c>wait</c> for an unknown one. Null when nothing is.</summary>
+    /// <summary>Says what is against a move: <c>never</c> for an older release, <c>wait</c> for an unknown one. Else null.</summary>
     internal static GateResult? Against(ClusterPicture picture, NodeName from, NodeName to)
     {
         if (from == to || !IsMixed(picture))
@@ -52,7 +53,9 @@ public static class ReleaseMoves
             return new(Gate, GateVerdict.Wait, $"it is not known which Proxmox VE {(source is null ? from : to)} runs");
         }
 
-        return target < source ? new(Gate, GateVerdict.Never, $"{to} runs Proxmox VE {target}, which is older than {source} on {from}") : null;
+        return target < source
+            ? new(Gate, GateVerdict.Never, $"{to} runs Proxmox VE {target}, which is older than {source} on {from}")
+            : null;
     }
 
     /// <summary>True unless work would move a guest to a release that may be older.</summary>
@@ -71,7 +74,8 @@ public static class ReleaseMoves
             return null;
         }
 
-        var targets = picture.Nodes.Select(other => other.Node).Where(other => guest.Route?.Barred.ContainsKey(other) is not true).ToArray();
+        var targets = picture.Nodes.Select(other => other.Node)
+            .Where(other => guest.Route?.Barred.ContainsKey(other) is not true).ToArray();
         var found = targets.Select(other => Against(picture, node, other));
         if (!isUpgraded && guest.HaFailback is not false)
         {

@@ -89,7 +89,8 @@ internal sealed partial class ClusterWatchGrain(
         var exploited = await SearchHoles(recorder, WatchedHoles.Of(cluster, roster), isPartial, search.Now);
         var alerts = new FleetAlerts(cluster, roster, search.Limits) { IsPartial = isPartial };
         var failures = search.Failures.Select(alerts.OfFailure).Concat(alerts.StillUndone(search.Open));
-        var isRestarting = search.Campaigns.Any(campaign => campaign.Status is CampaignStatus.Running || HandOver.NodeOf(campaign) is not null);
+        var isRestarting = search.Campaigns
+            .Any(campaign => campaign.Status is CampaignStatus.Running || HandOver.NodeOf(campaign) is not null);
         List<Alert> present =
         [
             .. alerts.OfState(isRestarting),

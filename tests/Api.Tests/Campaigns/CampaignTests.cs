@@ -28,6 +28,10 @@ public sealed class CampaignTests(SharedServer shared)
         { """{"mode":"apply","plans":{"no/node":"x","neither/one":"x"}}""", "plans.neither/one" },
         { """{"mode":"apply","limits":{"gate_seconds":0}}""", "limits.gate_seconds" },
         { """{"mode":"apply","limits":{"settle_seconds":86401}}""", "limits.settle_seconds" },
+        { """{"mode":"dry-run","by_hand":true}""", "mode" },
+        { """{"mode":"apply","by_hand":true,"reboot":"always"}""", "reboot" },
+        { """{"mode":"apply","by_hand":true,"guests":"all"}""", "guests" },
+        { """{"mode":"apply","by_hand":true,"window_end":"4h"}""", "window_end" },
         { """{"mode":"apply","colour":"red"}""", "colour" },
     };
 

@@ -22,6 +22,48 @@ public sealed class CtlTests(SharedServer shared)
     }
 
     [Fact]
+    public async Task A_host_is_emptied_for_a_person_who_is_told_the_command_that_goes_on()
+    {
+        await using var host = await HostPeer.Register(shared.Admin, Some.Cluster());
+        var (cluster, path) = (host.Cluster.Value, $"/api/clusters/{host.Cluster}/campaigns");
+        await host.Connect(shared.Server.Url);
+        await Report();
+        Assert.Contains("1. pve1: emptied for you", (await Ctl("rolling-update", "plan", cluster, "--by-hand")).Said,
+            StringComparison.Ordinal);
+        var later = new { mode = "apply", by_hand = true, start_at = DateTimeOffset.UtcNow.AddDays(1) };
+        Assert.Contains("waits for a person", (await shared.Admin.PostJson($"{path}/planned", later)).Is(400).Body,
+            StringComparison.Ordinal);
+
+        using var stop = new CancellationTokenSource();
+        _ = Task.Run(async () =>
+        {
+            while (!stop.IsCancellationRequested)
+            {
+                await host.NextDiscover();
+                await Report();
+            }
+        }, CancellationToken.None);
+        await using var start = Start("rolling-update", "start", cluster, "--mode", "apply", "--by-hand", "--settle-seconds", "0");
+        var command = $"When you are done: nannyctl rolling-update approve {cluster} pve1";
+        await Waiting.Until(() => Task.FromResult(start.Log), log => log.Contains(command, StringComparison.Ordinal), "the command");
+
+        // An older program sees an approval, and nothing of what is stored for an older silo.
+        var waiting = (await shared.Admin.Get(path)).Is(200).Json[0];
+        Assert.Equal("approval", waiting.GetProperty("nodes")[0].GetProperty("step").GetString());
+        Assert.Equal("may-restart", waiting.GetProperty("held_host").GetProperty("state").GetString());
+        Assert.Null(waiting.GetProperty("order").GetProperty("window_end").GetString());
+        Assert.Equal(0, waiting.GetProperty("order").GetProperty("exclusions").GetArrayLength());
+
+        Assert.Equal(0, (await Ctl("rolling-update", "approve", cluster, "pve1")).Code);
+        Assert.Equal(0, await start.Exit());
+        await stop.CancelAsync();
+        Assert.True(host.HasNoJob());
+
+        Task Report() =>
+            host.ReportInventory(Some.Healthy(host) with { Host = Some.Healthy(host).Host! with { HasUnfinishedPackages = false } });
+    }
+
+    [Fact]
     public async Task A_campaign_is_planned_started_and_watched_to_its_end_a_line_for_each_thing_that_happens()
     {
         await using var host = await HostPeer.Register(shared.Admin, Some.Cluster());

@@ -207,6 +207,7 @@ public sealed partial class ScheduleTests(OwnFleet own) : IClassFixture<OwnFleet
     [InlineData("schedules", """{"action":"check","options":{"Mode":"apply"}}""", "options.Mode")]
     [InlineData("schedules", """{"action":"check","options":{"drain":"leave"}}""", "options.drain")]
     [InlineData("schedules", """{"action":"campaign","options":{"drain":"away"}}""", "options.drain")]
+    [InlineData("schedules", """{"action":"campaign","options":{"by_hand":true}}""", "options.by_hand")]
     [InlineData("groups", """{"name":"g"}""", "tags")]
     [InlineData("groups", """{"name":"g","tags":["x"],"max_unavailable":0}""", "max_unavailable")]
     [InlineData("freezes", """{"name":"f","until":"2020-01-01"}""", "until")]

@@ -26,6 +26,9 @@ public sealed class ExhaustiveTests(ITestOutputHelper output)
 
     private static readonly Model Bound = Away with { HaGuest = HaGuest.Cannot };
 
+    private static readonly Model ByHand =
+        Away with { Releases = [8, 9, 8], Order = Plain with { ByHand = true, Nodes = [Model.Name(0)] } };
+
     public static TheoryData<string> Names => [.. Clusters.Keys];
 
     public static TheoryData<string> LargeNames => [.. LargeClusters.Keys];
@@ -41,6 +44,11 @@ public sealed class ExhaustiveTests(ITestOutputHelper output)
         ["two nodes and a quorum device, HA and a guest that is shut down"] = new(2) { Faults = 1, Device = 1, Ha = true, Guest = true, Order = Plain with { Drain = DrainPolicy.ShutDown } },
         ["a person skips one of two nodes"] = new(2) { Faults = 1, Device = 1, SkipsHosts = true },
         ["a person skips a node whose guest HA cannot move"] = Bound with { Faults = 1, SkipsHosts = true },
+        ["a person upgrades a node or not, and something goes wrong"] = ByHand with { Faults = 1, Ceph = true },
+        ["a person upgrades two nodes or not, and a guest can only move up"] =
+            Outside with { Releases = [8, 9, 9], Order = Away.Order with { ByHand = true, Nodes = [Model.Name(0), Model.Name(2)] } },
+        ["HA is to stop a guest that it could move to an older release"] =
+            Away with { Releases = [9, 8, 9], Order = Away.Order with { HaPinned = HaPinned.Stop } },
         ["four nodes"] = new(4) { Faults = 1 },
         ["HA takes a guest away for good"] = Away with { HaGuest = HaGuest.MovesForGood },
     };
@@ -58,6 +66,8 @@ public sealed class ExhaustiveTests(ITestOutputHelper output)
         ["HA cannot move a guest: its node is not taken down"] = Bound with { Faults = 1 },
         ["HA cannot move a guest, as an agent knows that cannot ask"] = Bound with { Answers = false, Faults = 1 },
         ["HA cannot move a guest, and is to stop it"] = Bound with { Order = Away.Order with { HaPinned = HaPinned.Stop } },
+        ["a person upgrades a node or not, and HA may take its guest to a newer release"] = ByHand,
+        ["a guest leaves a node of a newer release"] = Outside with { Releases = [9, 8, 9], Refused = 4 },
         ["HA tries in vain to move a guest, and nobody knew"] = Away with { HaGuest = HaGuest.CannotUnforeseen },
     };
 

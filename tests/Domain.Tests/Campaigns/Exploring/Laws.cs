@@ -1,5 +1,6 @@
 using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Domain.Tests.Campaigns.Exploring;
@@ -15,6 +16,16 @@ internal static class Laws
     public static void MayAsk(World world, CampaignWork work)
     {
         MayDisturb(world, work);
+        if (world.Model.Order.ByHand && work.Kind is WorkKind.PatchGuests or WorkKind.PatchNode or WorkKind.Reboot)
+        {
+            throw new BrokenLaw($"{work.Kind} is asked for, which a person was to do.");
+        }
+
+        if (world.Nodes.Any(node => node.IsHalfDone))
+        {
+            throw new BrokenLaw($"{work.Kind} is asked for on {work.Via} in the middle of a person's upgrade.");
+        }
+
         if (work.Kind is WorkKind.MaintenanceOff or WorkKind.CephFlagsOff or WorkKind.StartGuest
             || world.Campaign.Current!.Step is NodeStep.GuestsHome)
         {
@@ -40,6 +51,34 @@ internal static class Laws
         if (work.Kind is not (WorkKind.PatchNode or WorkKind.PatchGuests) && world.Nodes.Length > 1 && votes < world.Model.Needed)
         {
             throw new BrokenLaw($"{work.Kind} is asked for on {work.Via} though only {votes} of {world.Model.Needed} votes would stay.");
+        }
+    }
+
+    /// <summary>A node stays with its person until they speak, and they are told that they may restart it only while that is so.</summary>
+    public static void HasLooked(World world, CampaignState after)
+    {
+        if (!world.Model.Order.ByHand)
+        {
+            return;
+        }
+
+        var isSilent = world.Campaign is { Status: not CampaignStatus.Aborting, Current: { Step: NodeStep.Approval, Approved: false } };
+        if (isSilent && (after.Status != world.Campaign.Status || after.Current?.Step is not NodeStep.Approval))
+        {
+            throw new BrokenLaw("It has stopped waiting, and the person has said nothing.");
+        }
+
+        if (HeldHost.Of(after) is not { State: HeldHost.MayRestart } held)
+        {
+            return;
+        }
+
+        var isWhole = world.Nodes.All(
+            node => node.Heard is { Sees.Quorate: true } heard && heard.IsFresh(world.Now)
+                && heard.Sees.Members.All(member => member.Online));
+        if (!isWhole || world.Nodes[World.Index(held.Node)].Heard!.Guests!.Any(guest => guest.Status is GuestStatus.Running))
+        {
+            throw new BrokenLaw($"The person may restart {held.Node}, though a node is not known to be good or a guest runs there.");
         }
     }
 
@@ -79,7 +118,8 @@ internal static class Laws
             throw new BrokenLaw($"It halted at {at.Step}, in the middle of emptying the node.");
         }
 
-        var isGone = world.Model.Guest && (!world.GuestRuns || (world.GuestAt is not 0 && world.Model.HaGuest is not HaGuest.MovesForGood));
+        var mayStay = world.Model.HaGuest is HaGuest.MovesForGood || IsOnNewerRelease(world);
+        var isGone = world.Model.Guest && (!world.GuestRuns || (world.GuestAt is not 0 && !mayStay));
         if (at.Step is NodeStep.Ready or NodeStep.Preflight
             && world.Faults == world.Model.Faults
             && (world.Maintenance is not 0 || world.CephFlag || isGone))
@@ -89,6 +129,8 @@ internal static class Laws
                 + $"maintenance {world.Maintenance}, flag {world.CephFlag}, guest on n{world.GuestAt}, runs {world.GuestRuns}.");
         }
     }
+
+    private static bool IsOnNewerRelease(World world) => world.Nodes[world.GuestAt].Release > world.Nodes[0].Release;
 
     // Nothing that runs is taken down for nothing, and nobody touches what HA is moving.
     private static void MayDisturb(World world, CampaignWork work)
@@ -124,6 +166,7 @@ internal static class Laws
         var others = Enumerable.Range(0, world.Nodes.Length).Where(
             node =>
                 node != world.GuestAt && (world.Model.Barred & (1 << node)) is 0 && move?.Barred?.Contains(Model.Name(node)) is not true);
+        others = others.Where(node => !(world.Nodes[node].Release < world.Nodes[world.GuestAt].Release));
         if (work.Kind is WorkKind.StopGuest && !world.IsHas && world.Model.Order.Drain is DrainPolicy.Migrate && others.Any())
         {
             throw new BrokenLaw($"The guest is to be shut down, and {Model.Name(others.First())} could have it.");
@@ -133,6 +176,11 @@ internal static class Laws
     /// <summary>Holds in every world.</summary>
     public static void Hold(World world)
     {
+        if (world.GuestWentDown)
+        {
+            throw new BrokenLaw("The guest has moved to an older release.");
+        }
+
         if (world.Nodes.FirstOrDefault(node => node.Patched > 1) is not null)
         {
             throw new BrokenLaw("A node was patched twice.");
@@ -160,13 +208,14 @@ internal static class Laws
             throw new BrokenLaw("It is over, and something it asked for may still be started.");
         }
 
-        if (world.Campaign.Nodes.Any(node => node.Step is NodeStep.Done && node.PatchedAt is null))
+        if (world.Campaign.Nodes.Any(
+            node => node.Step is NodeStep.Done && (world.Model.Order.ByHand ? !node.Approved : node.PatchedAt is null)))
         {
             throw new BrokenLaw("A node is done and was not patched.");
         }
 
         if (world is { Campaign.Status: CampaignStatus.Completed, Model: { Guest: true, Faults: 0, HaGuest: not HaGuest.MovesForGood } }
-            && !(world.GuestAt is 0 && world.GuestRuns))
+            && !((world.GuestAt is 0 || IsOnNewerRelease(world)) && world.GuestRuns))
         {
             throw new BrokenLaw("It is completed, nothing went wrong, and the guest does not run at home.");
         }

@@ -36,6 +36,9 @@ public sealed record Model(int Nodes)
     /// <summary>Whether a person may skip the node at which it has halted.</summary>
     public bool SkipsHosts { get; init; }
 
+    /// <summary>Each node's major release of Proxmox VE at the beginning; null where no node says it.</summary>
+    public IReadOnlyList<int>? Releases { get; init; }
+
     /// <summary>Whether corosync has <c>two_node: 1</c>.</summary>
     public bool TwoNode { get; init; }
 

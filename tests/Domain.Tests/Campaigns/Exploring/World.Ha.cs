@@ -40,20 +40,20 @@ internal sealed partial record World
             yield break;
         }
 
-        if (IsInMaintenance(GuestAt)
-            && !IsBound
-            && Enumerable.Range(0, Nodes.Length)
-                .Where(node => Nodes[node].Up && !IsInMaintenance(node))
-                .Select(node => (int?)node)
-                .FirstOrDefault() is { } target)
+        if (IsInMaintenance(GuestAt) && !IsBound)
         {
-            yield return (
-                "HA has moved the guest", () => this with { HaMoves = false, GuestAt = target, GuestRuns = true, Answered = false });
+            // Which node HA chooses matters only where releases differ.
+            var targets = Enumerable.Range(0, Nodes.Length).Where(node => Nodes[node].Up && !IsInMaintenance(node));
+            foreach (var target in Model.Releases is null ? targets.Take(1) : targets)
+            {
+                yield return (
+                    "HA has moved the guest", () => MoveGuest(target) with { HaMoves = false, GuestRuns = true, Answered = false });
+            }
         }
         else if (!IsInMaintenance(GuestAt))
         {
             // It was away, or never got away: in both it runs on its own node again.
-            yield return ("HA has the guest at home", () => this with { HaMoves = false, GuestAt = 0, GuestRuns = true, Answered = false });
+            yield return ("HA has the guest at home", () => MoveGuest(0) with { HaMoves = false, GuestRuns = true, Answered = false });
         }
     }
 

@@ -15,6 +15,11 @@ internal sealed record WorldNode
     public bool Silent { get; init; }
     public int Patched { get; init; }
     public bool NeedsReboot { get; init; }
+    public int? Release { get; init; }
+
+    /// <summary>Whether a person is in the middle of its upgrade.</summary>
+    public bool IsHalfDone { get; init; }
+
     public NodePicture? Heard { get; init; }
 
     /// <summary>What was heard, of the cluster and the node's guest, and of the node itself.</summary>
@@ -57,7 +62,8 @@ internal sealed partial record World(
 
     public static World Begin(Model model)
     {
-        var world = new World(model, new(), [.. Enumerable.Repeat(new WorldNode(), model.Nodes)], NoJobs, Noon, model.Faults).Report();
+        var nodes = Enumerable.Range(0, model.Nodes).Select(node => new WorldNode { Release = model.Releases?[node] });
+        var world = new World(model, new(), [.. nodes], NoJobs, Noon, model.Faults).Report();
         var plan = CampaignPlan.Of(model.Order, world.Picture(), null, world.Now);
         var start = CampaignMachine.Start(new(), Id(900_000), plan, world.Now);
         return start.IsRefused ? throw new InvalidOperationException(start.Refusal.Message) : world with { Campaign = start.Value };
@@ -84,7 +90,7 @@ internal sealed partial record World(
             yield return ("the agents are answered by Proxmox VE", false, () => (this with { Answered = true }).Report());
         }
 
-        foreach (var (name, next) in HaWorks())
+        foreach (var (name, next) in HaWorks().Concat(PersonWorks()))
         {
             yield return (name, false, next);
         }
@@ -187,6 +193,7 @@ internal sealed partial record World(
             var next = steps < 100 ? CampaignMachine.Look(campaign, picture, Now, () => Id(++ids)) : throw new BrokenLaw("It looks for ever.");
             if (ReferenceEquals(next, campaign))
             {
+                Laws.HasLooked(this, campaign);
                 return this with { Campaign = CampaignMachine.Told(campaign, campaign.Events), Ids = ids };
             }
 
@@ -249,7 +256,7 @@ internal sealed partial record World(
         WorkKind.CephFlagsOff => this with { CephFlag = false },
         WorkKind.StopGuest when GuestAt == node => this with { GuestRuns = false, HaIsToStop = IsHas, Answered = false },
         WorkKind.StartGuest when GuestAt == node => this with { GuestRuns = true, HaIsToStop = false, Answered = false },
-        WorkKind.MoveGuest when GuestAt == node => this with { GuestAt = Index(work.Target!.Value), Answered = false },
+        WorkKind.MoveGuest when GuestAt == node => MoveGuest(Index(work.Target!.Value)) with { Answered = false },
         _ => this,
     };
 
@@ -314,12 +321,15 @@ internal sealed partial record World(
                     MemoryBytes = 8L << 30,
                     MemoryFreeBytes = 4L << 30,
                     AgentVersion = "1.0.0",
+                    PveRelease = node.Release,
+                    HasUnfinishedPackages = node.IsHalfDone,
                     Guests = Model.Guest && index == GuestAt ? [Guest()] : [],
                     AnswersTakeDown = Model.Answers,
                     TakeDownAt = Answered ? at : null,
                 },
                 HeardText = (
-                    $"{common}{(index != GuestAt ? '-' : GuestRuns ? 'g' : 'h')}{HaKey}", $"{node.Boot}{(node.NeedsReboot ? 'r' : '-')}"),
+                    $"{common}{(index != GuestAt ? '-' : GuestRuns ? 'g' : 'h')}{HaKey}",
+                    $"{node.Boot}{(node.NeedsReboot ? 'r' : '-')}{UpgradeKey(node)}"),
             })],
         };
     }
@@ -357,6 +367,7 @@ internal sealed partial record World(
             .Append(GuestRuns ? 'g' : '-')
             .Append(Answered ? 'a' : '-')
             .Append(HaKey)
+            .Append(PersonKey)
             .Append('|')
             .Append(Faults)
             .Append('|');

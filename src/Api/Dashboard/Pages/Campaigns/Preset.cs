@@ -10,7 +10,7 @@ public sealed record Preset(string Name, string Label, string Hint, IReadOnlyLis
     /// <summary>No host is touched: that is no rolling update, but one of many containers at once.</summary>
     public const string Containers = "containers";
 
-    /// <summary>Each host is emptied and left to a person. Other pages link to <c>/campaigns/new?cluster=ID&amp;preset=by-hand</c>.</summary>
+    /// <summary>Each host is emptied and left to a person. See <c>/campaigns/new?cluster=ID&amp;preset=by-hand</c>.</summary>
     public const string ByHand = "by-hand";
 
     /// <summary>As the cluster's last one.</summary>
@@ -28,5 +28,6 @@ public sealed record Preset(string Name, string Label, string Hint, IReadOnlyLis
     ];
 
     /// <summary>True for a setting that says what is updated, and so is a preset's.</summary>
-    public static bool Decides(string setting) => setting.Split(':')[0] is "mode" or "guests" or "guest_tag" or "security_only" or "by_hand";
+    public static bool Decides(string setting) =>
+        setting.Split(':')[0] is "mode" or "guests" or "guest_tag" or "security_only" or "by_hand";
 }
