@@ -2,6 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Schedules;
+using NannyOrleans.Grains.Clusters;
 using NannyOrleans.Grains.Exceptions;
 using NannyOrleans.Grains.Operations;
 using NannyOrleans.Grains.Requests;
@@ -46,6 +47,8 @@ public sealed class ReleaseUpgradeScenarioTests : IAsyncLifetime
         var (own, other) = (fleet.Agents[0], fleet.Agents[1]);
         own.IsSilent = true;
         await fleet.SetClockTo(fleet.Now.AddMinutes(2));
+        var rehearsal = (await Ask(Plan with { Rehearse = true })).Value!;
+        Assert.Contains($"{rehearsal.Id}", (await fleet.Grains.ConflictOnGuest(WorkType.Rollback, guest.Id, guest.Id))?.Message);
         var waiting = (await Ask(Upgrade)).Value!;
         Assert.Equal("update-under-way", (await Ask(Upgrade)).Refusal?.Code);
         other.Host.Says = report => report with { Host = report.Host! with { PveContainerVersion = "6.0.9" } };

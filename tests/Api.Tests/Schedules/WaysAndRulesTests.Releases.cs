@@ -17,7 +17,7 @@ public sealed partial class WaysAndRulesTests
         var rehearsal = await Ended(ask);
         Assert.Equal("13", rehearsal.Json.GetProperty("release").GetProperty("to").GetString());
         Assert.Equal(40, rehearsal.Json.GetProperty("rehearsal").GetProperty("seconds").GetInt32());
-        Assert.Contains("of the next release with a rehearsal on a copy", (await fleet.Admin.Get("/api/audit?per_page=1000")).Body);
+        Assert.Contains("of the next release with a rehearsal on a copy", (await fleet.Admin.Get("/api/audit?limit=1000")).Body);
 
         var plan = rehearsal.Text("operation_id");
         var asPackages = await fleet.Admin.PostJson("/api/patches", new { agent_id = "old", mode = "apply", source = "packages", plan });
