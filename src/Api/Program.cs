@@ -20,6 +20,7 @@ using NannyOrleans.Api.Freezes;
 using NannyOrleans.Api.Groups;
 using NannyOrleans.Api.Hosting;
 using NannyOrleans.Api.HostRegistration;
+using NannyOrleans.Api.HostUpgrades;
 using NannyOrleans.Api.Http;
 using NannyOrleans.Api.Leaving;
 using NannyOrleans.Api.Live;
@@ -199,6 +200,7 @@ static WebApplication Build(string[] args)
     audited.MapReboots();
     audited.MapServiceRestarts();
     audited.MapDiagnoses();
+    audited.MapUpgradeChecks();
     audited.MapOperations();
     audited.MapScripts();
     audited.MapTopology();

@@ -62,7 +62,7 @@ internal static class CommandLine
         [
             StatusCommand.Build(), UpdateCommands.Build(), .. PatchCommands.Build(), .. HoldCommands.Build(), MachineCommands.Build(),
             GuestSettingsCommands.AddTo(ApplicationCommands.Build()), TaskCommands.Build(), RestartCommand.Build(),
-            PackagesCommand.Build(),
+            PackagesCommand.Build(), UpgradeCheckCommand.Build(),
             DiagnoseCommand.Build(), CampaignCommands.Build(), HostCommands.Build(), PeopleCommands.Build(), TokenCommands.Build(),
             AuditCommand.Build(), .. LoginCommands.Build(),
             ProtectionCommands.Build(), RollbackCommand.Build(), AftercareCommands.Probe(), AftercareCommands.Accept(),

@@ -13,10 +13,10 @@ internal static class ExitCodes
     public const int Usage = 2;
 
     /// <summary>Some of it was not done: a machine failed or was skipped, a rolling update halted, a machine is not compliant.</summary>
-    /// <remarks>Of <c>cve</c>: a machine is affected.</remarks>
+    /// <remarks>Of <c>cve</c>: a machine is affected. Of <c>upgrade-check</c>: a host has failures.</remarks>
     public const int NotAll = 3;
 
-    /// <summary>Of <c>cve</c>: no machine is known to be affected, but one may be.</summary>
+    /// <summary>Of <c>cve</c>: no machine is known to be affected, but one may be. Of <c>upgrade-check</c>: a host has no result.</summary>
     public const int NotKnown = 4;
 
     /// <summary>A person ended the watching, not what is watched: 128 and SIGINT.</summary>

@@ -31,6 +31,12 @@ internal sealed class DiagnoseHandler(Host host, Doctor doctor, TimeProvider clo
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(stopping, progress.Cancelled, deadline.Token);
         try
         {
+            if (job.UpgradeCheck)
+            {
+                await CheckUpgrade(job, entry, ended.Token);
+                return;
+            }
+
             var (diagnosis, problem) = await Examine(job, ended.Token);
             if (diagnosis is null)
             {
@@ -50,6 +56,18 @@ internal sealed class DiagnoseHandler(Host host, Doctor doctor, TimeProvider clo
         {
             entry.Fail(new(JobCode.Timeout, $"timeout: the checks took longer than {job.TimeoutSeconds.ToString(CultureInfo.InvariantCulture)} s"));
         }
+    }
+
+    private async Task CheckUpgrade(Diagnose job, JournalEntry entry, CancellationToken cancellationToken)
+    {
+        var limit = TimeSpan.FromSeconds(job.TimeoutSeconds);
+        if (await new UpgradeChecker(host).Run(entry.Run.StandardOutput, limit, cancellationToken) is { } cause)
+        {
+            entry.Fail(cause);
+            return;
+        }
+
+        entry.Finish(JobOutcome.Succeeded, null);
     }
 
     private async Task<(Diagnosis? Diagnosis, string? Problem)> Examine(Diagnose job, CancellationToken cancellationToken)
@@ -72,6 +90,7 @@ internal sealed class DiagnoseHandler(Host host, Doctor doctor, TimeProvider clo
         { Vmid.Value: < Vmid.Smallest or > Vmid.Largest } => Cause.Invalid($"{job.Vmid} is not a vmid"),
         { TimeoutSeconds: < 1 or > 86400 } => Cause.Invalid($"a timeout of {job.TimeoutSeconds.ToString(CultureInfo.InvariantCulture)} s is not from 1 to 86400"),
         { Changelog: { } package } when !PackagePattern.IsName(package) => Cause.Invalid("the changelog's package is not a package name"),
+        { UpgradeCheck: true, Vmid: not null } => Cause.Invalid("only a host has an upgrade check"),
         _ => null,
     };
 }

@@ -70,7 +70,7 @@ internal sealed record OperationView(
         operation.StartedAt,
         operation.CompletedAt)
     {
-        Self = $"/api/{operation.Kind switch { OperationKind.Patch => "patches", OperationKind.Reboot => "reboots", OperationKind.Diagnosis => "diagnoses", _ => "operations" }}/{operation.Id}",
+        Self = $"/api/{operation.Kind switch { OperationKind.Patch => "patches", OperationKind.Reboot => "reboots", OperationKind.Diagnosis when operation.UpgradeCheck is null => "diagnoses", _ => "operations" }}/{operation.Id}",
         Origin = operation.Origin,
         Campaign = operation.Campaign?.Value,
         WaitingFor = operation.WaitingFor,
@@ -79,7 +79,10 @@ internal sealed record OperationView(
         Evidence = operation.Evidence,
         Commands = operation.Commands,
         Warning = operation.Warning,
-        Stdout = output?.StandardOutput,
+        Stdout = StdoutOf(operation, output?.StandardOutput),
         Stderr = output?.StandardError,
     };
+
+    private static string? StdoutOf(OperationRecord operation, string? printed) =>
+        operation.UpgradeCheck is null || printed is null ? printed : UpgradeCheckText.WithoutColours(printed);
 }

@@ -18,12 +18,18 @@ internal static class ClusterCommand
         Count("security", "security") with { Rank = 2 },
         Count("not_checked", "unknown"),
         Column.Of("id", 3) with { IsWhole = true },
+        new("mixed_releases", row => Releases(row["mixed_releases"])) { Rank = 1, After = "hosts", Lines = 4 },
     ];
 
     public static Command Build() => NamedThings.With(
         NamedThings.Plain("clusters", "List clusters, with their quorum and how many machines need updates.", call =>
             call.List("api/clusters", Columns, "No cluster is connected yet. Run nannyagent register on a host.")),
         Listing.Option);
+
+    /// <summary>Says which hosts run which release of Proxmox VE; null for a cluster with one release.</summary>
+    public static string? Releases(JsonNode? releases) => releases is JsonArray all
+        ? string.Join("; ", all.Select(one => $"{one?["release"]} on {Listing.Plain(one?["hosts"])}"))
+        : null;
 
     private static Column Count(string name, string field) =>
         new(name, row => row["patches"]?[field]) { Words = row => Listing.Plain(row["patches"]?[field]) ?? "?" };

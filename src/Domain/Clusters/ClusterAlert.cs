@@ -37,6 +37,11 @@ public sealed record ClusterAlert(AlertLevel Level, string Code, string Text)
             yield return new(AlertLevel.Warning, "not-a-member", text) { Node = outsider };
         }
 
+        if (cluster.MixedReleases is { } releases)
+        {
+            yield return new(AlertLevel.Warning, PveReleases.MixedCode, PveReleases.Sentence(releases));
+        }
+
         var byClaimants = nodes.SelectMany(node => node.Guests ?? []).Where(guest => guest.ClaimedBy is not null)
             .GroupBy(guest => string.Join(',', guest.ClaimedBy!.Select(node => node.Value).Order(StringComparer.Ordinal)));
         foreach (var guests in byClaimants)

@@ -98,6 +98,10 @@ public sealed record ClusterOverview(ClusterId Id, string Name, bool? Quorate, s
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<NodeName>? Outsiders { get; init; }
 
+    /// <summary>Its hosts by major version of Proxmox VE, the oldest first; null unless they run different ones.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<ReleaseHosts>? MixedReleases { get; init; }
+
     /// <summary>The most tags that are listed.</summary>
     public const int MostTags = 200;
 

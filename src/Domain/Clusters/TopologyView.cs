@@ -70,6 +70,7 @@ public static class TopologyView
                     .Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal).Take(ClusterOverview.MostTags)],
             LooksForUpdates = index.LooksForUpdates,
             Outsiders = Outsiders.Of(index.Stored, index.Known, now) is [_, ..] outsiders ? outsiders : null,
+            MixedReleases = PveReleases.Mixed(nodes),
         };
         return overview with { Alerts = ClusterAlert.Of(overview, nodes) };
     }

@@ -202,7 +202,7 @@ public static class NodeMachine
             {
                 due.Add(entry);
             }
-            else if (entry.Job is SideJob)
+            else if (RunsBesideOthers(entry.Job))
             {
                 if (freeDiagnoses-- > 0)
                 {
@@ -222,7 +222,7 @@ public static class NodeMachine
                 free--;
             }
 
-            if (entry.Job is not SideJob)
+            if (!RunsBesideOthers(entry.Job))
             {
                 anyBefore = true;
                 _ = entry.Job.Target is { } target ? busy.Add(target) : hostHeld = true;
@@ -231,6 +231,9 @@ public static class NodeMachine
 
         return due;
     }
+
+    // pve8to9 mounts the stopped containers without their locks. So it has the host for itself, as the host's own jobs have.
+    private static bool RunsBesideOthers(Job job) => job is SideJob and not Diagnose { UpgradeCheck: true };
 
     /// <summary>Whether any job has not gone to an agent yet.</summary>
     public static bool HasUnsent(NodeState node)

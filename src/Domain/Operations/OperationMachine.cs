@@ -64,6 +64,11 @@ public static class OperationMachine
             return next == operation ? operation : next;
         }
 
+        if (operation.UpgradeCheck is { } check)
+        {
+            operation = operation with { UpgradeCheck = check with { Result = UpgradeCheckText.Read(report.StandardOutput) } };
+        }
+
         var findings = operation.Kind is OperationKind.Patch
             ? HeldVersions.Sift(operation, PatchFindings.Read(report.StandardOutput, operation.Source))
             : null;
@@ -183,6 +188,8 @@ public static class OperationMachine
         JobOutcome.Failed => (OperationStatus.Failed, findings?.Error ?? new(CodeOf(report), report.Detail ?? $"Exit code {report.ExitCode}.")),
         _ when operation.Kind is not (OperationKind.Patch or OperationKind.Diagnosis) =>
             (OperationStatus.Succeeded, null),
+        _ when operation.UpgradeCheck?.Result is { Problem: { } problem } => (OperationStatus.Failed, new("unreadable-result", problem)),
+        _ when operation.UpgradeCheck is not null => (OperationStatus.Succeeded, null),
         _ when operation.Kind is OperationKind.Diagnosis => diagnosis is not null
             ? (OperationStatus.Succeeded, null)
             : (OperationStatus.Failed, new("unreadable-result", "The diagnosis ended, but its result could not be read.")),

@@ -15,6 +15,9 @@ public sealed record OperationQuery(OperationKind Kind, int Skip, int Take)
     /// <summary>Beside <see cref="Statuses"/> also restarts that timed out; failed ones are without them.</summary>
     public bool TimedOut { get; init; }
 
+    /// <summary>Instead of those of <see cref="Kind"/>, each host's newest upgrade check. These are in no other list.</summary>
+    public bool NewestUpgradeChecks { get; init; }
+
     /// <summary>List or install.</summary>
     public PatchMode? Mode { get; init; }
 

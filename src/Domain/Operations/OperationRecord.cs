@@ -223,6 +223,10 @@ public sealed record OperationRecord : PatchOptions
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public Diagnosis? Diagnosis { get; init; }
 
+    /// <summary>Of a diagnosis that runs <c>pve8to9</c> instead of the usual checks: that run; null for all other work.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public UpgradeCheck? UpgradeCheck { get; init; }
+
     /// <summary>What the agent said after the server had given up waiting for it; null when it said nothing. The status stays as it was.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public LateAnswer? LateAnswer { get; init; }

@@ -117,6 +117,7 @@ internal static class PveCommand
         if (program is "pvesh" or "ha-manager") { new Cluster.ClusterFiles(host.Directory, host.Plan).Publish(); }
         return program switch
         {
+            "pve8to9" => new Pve8to9(host).Run(words),
             "pvecm" => new Corosync(host).Pvecm(words),
             "pvesm" => new Pvesm(host).Run(words),
             "lvs" => new ThinPools(host).List(words),

@@ -35,6 +35,11 @@ internal static class HostRoot
             LabDirectory.Replace($"{root}/usr/{program}", Wrapper(directory, host.Name, Path.GetFileName(program)), Guests.SimulatedGuests.Executable);
         }
 
+        if (Pve8to9.IsIn(plan.ReleaseOf(host.Name)))
+        {
+            LabDirectory.Replace($"{root}/usr/bin/pve8to9", Wrapper(directory, host.Name, "pve8to9"), Guests.SimulatedGuests.Executable);
+        }
+
         var env = Resource.Text(plan.IsSimulated ? "host/env-simulated.sh" : "host/env.sh")
             .Replace("START", Command(directory, host.Name, "system", "</dev/null"), StringComparison.Ordinal)
             .Replace("LAB", Quote(directory.Path), StringComparison.Ordinal)

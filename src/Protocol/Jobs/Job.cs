@@ -269,6 +269,13 @@ public sealed record Diagnose(JobId Id, int TimeoutSeconds, Vmid? Vmid) : SideJo
     /// <summary>A package whose changelog is the one check that is wanted. An older agent makes its usual checks instead.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Changelog { get; init; }
+
+    /// <summary>
+    /// True to run Proxmox's <c>pve8to9 --full</c> on the host instead. The report's standard output is then that program's text. An
+    /// older agent would make its usual checks, so this needs <see cref="Inventories.Capability.UpgradeCheck"/>.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool UpgradeCheck { get; init; }
 }
 
 /// <summary>

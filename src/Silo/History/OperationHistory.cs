@@ -138,7 +138,16 @@ internal sealed class OperationHistory(IDbContextFactory<HistoryDb> databases, H
         var kind = $"{query.Kind}";
         // Routine checks are in no list but that of their own batch.
         var withChecks = query is { Kind: OperationKind.Patch, Batch: not null };
-        rows = withChecks ? rows.Where(row => row.Kind == kind || row.Kind == Check) : rows.Where(row => row.Kind == kind);
+        if (query.NewestUpgradeChecks)
+        {
+            var checks = rows.Where(row => row.Kind == UpgradeCheckKind);
+            rows = checks.Where(row => !checks.Any(newer => newer.Target == row.Target && newer.Created > row.Created));
+        }
+        else
+        {
+            rows = withChecks ? rows.Where(row => row.Kind == kind || row.Kind == Check) : rows.Where(row => row.Kind == kind);
+        }
+
         if (query.Statuses is { } statuses)
         {
             string[] names = [.. statuses.Select(status => $"{status}"), .. query.TimedOut ? new[] { TimedOut } : []];
@@ -181,6 +190,14 @@ internal sealed class OperationHistory(IDbContextFactory<HistoryDb> databases, H
     private const string Reboot = nameof(OperationKind.Reboot);
     private const string TimedOut = "Timeout";
     internal const string Check = "Check"; // no kind of an operation: lists of patches do not have them
+    private const string UpgradeCheckKind = "UpgradeCheck"; // the same for lists of diagnoses
+
+    private static string KindOf(OperationRecord operation) => operation switch
+    {
+        { IsCheck: true } => Check,
+        { UpgradeCheck: not null } => UpgradeCheckKind,
+        _ => $"{operation.Kind}",
+    };
 
     // Lists select and sort by what is shown.
     private static string Shown(OperationRecord operation) => operation.IsTimedOutReboot ? TimedOut : $"{operation.Status}";
@@ -194,7 +211,7 @@ internal sealed class OperationHistory(IDbContextFactory<HistoryDb> databases, H
         INSERT INTO "operations" ("Id", "Kind", "Cluster", "Node", "Target", "Name", "Mode", "Batch", "RequestedBy", "Status", "Created",
             "Completed", "Record",
             "Seconds", "Source")
-        VALUES ({operation.Id.Value}, {(operation.IsCheck ? Check : $"{operation.Kind}")}, {operation.Cluster.Value}, {operation.Node.Value}, {operation.Target}, {StorableText.Of(operation.Name)}, {operation.Mode?.ToString()},
+        VALUES ({operation.Id.Value}, {KindOf(operation)}, {operation.Cluster.Value}, {operation.Node.Value}, {operation.Target}, {StorableText.Of(operation.Name)}, {operation.Mode?.ToString()},
             {operation.Batch?.Value}, {operation.RequestedBy}, {Shown(operation)}, {operation.CreatedAt.ToUnixTimeMilliseconds()}, {operation.CompletedAt?.ToUnixTimeMilliseconds()},
             {JsonSerializer.Serialize(operation, Json)}, {OperationTimes.SecondsOf(operation)},
             {(operation.Source is SourceName.Packages ? null : operation.Source)})

@@ -50,7 +50,7 @@ internal static class MenuPlaces
         new("Graph", "/topology?view=graph"));
 
     public static readonly MenuPlace RollingUpdates =
-        new("Rolling updates", Glyph.Rolling, new MenuPage("All", "/campaigns", "/campaigns/"));
+        new("Rolling updates", Glyph.Rolling, new("All", "/campaigns", "/campaigns/"), new("Host upgrades", "/host-upgrades"));
 
     public static readonly MenuPlace Alerts = new(
         "Alerts",

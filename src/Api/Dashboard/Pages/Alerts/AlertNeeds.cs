@@ -1,4 +1,5 @@
 using NannyOrleans.Api.Dashboard.Pages.Clusters;
+using NannyOrleans.Api.Dashboard.Pages.HostUpgrades;
 using NannyOrleans.Api.Dashboard.Pages.Vulnerabilities;
 using NannyOrleans.Domain.Agents;
 using NannyOrleans.Domain.Alerts;
@@ -16,6 +17,12 @@ internal static class AlertNeeds
 
     /// <summary>The row. A text of another form than expected is shown whole.</summary>
     public static Need Of(Alert alert, NeedFacts facts)
+    {
+        var row = RowOf(alert, facts);
+        return HostUpgradeLinks.IsFor(alert) ? row with { Help = new(HostUpgradeLinks.Text, HostUpgradeLinks.Page) } : row;
+    }
+
+    private static Need RowOf(Alert alert, NeedFacts facts)
     {
         var row = new Need(RankOf(alert), "This server", AsSentence(alert.Text), HelpOf(alert)) { Alert = alert, Cure = alert.Cure };
         if (alert.Page.StartsWith(SchedulePages, StringComparison.Ordinal))

@@ -1,0 +1,174 @@
+using System.ComponentModel;
+using Microsoft.AspNetCore.Http.HttpResults;
+using Microsoft.AspNetCore.Mvc;
+using NannyOrleans.Api.Accounts;
+using NannyOrleans.Api.Audit;
+using NannyOrleans.Api.Clusters;
+using NannyOrleans.Api.Http;
+using NannyOrleans.Api.Operations;
+using NannyOrleans.Api.Patches;
+using NannyOrleans.Domain;
+using NannyOrleans.Domain.Access;
+using NannyOrleans.Domain.Clusters;
+using NannyOrleans.Domain.HostUpgrades;
+using NannyOrleans.Domain.Operations;
+using NannyOrleans.Domain.Targets;
+using NannyOrleans.Grains.Fleet;
+using NannyOrleans.Grains.Operations;
+
+namespace NannyOrleans.Api.HostUpgrades;
+
+/// <summary>Proxmox's own check for the upgrade from Proxmox VE 8 to 9.</summary>
+internal static class UpgradeCheckEndpoints
+{
+    private const int StartedAtOnce = 50;
+
+    public static void MapUpgradeChecks(this IEndpointRouteBuilder routes)
+    {
+        routes.MapGet("/api/upgrade-checks", Get).Needs(Powers.View).WithTags("Host upgrades").WithName("GetUpgradeChecks")
+            .WithSummary("Get the last result of pve8to9 for all hosts, a cluster or one host. Failures come first.");
+        routes.MapPost("/api/upgrade-checks", Start).Needs(Powers.Operate).WithTags("Host upgrades").WithName("StartUpgradeChecks")
+            .WithSummary("Run pve8to9 --full on all hosts, a cluster or one host. It installs nothing.");
+    }
+
+    /// <param name="cluster">Only this cluster, by its id or name.</param>
+    /// <param name="agentId">Only this host, by its id or name.</param>
+    /// <param name="who">Who asks.</param>
+    /// <param name="grains">The control plane.</param>
+    /// <param name="clock">The server's clock.</param>
+    internal static async Task<Results<Ok<UpgradeReport>, ValidationProblem, ProblemHttpResult>> Get(
+        string? cluster,
+        [FromQuery(Name = "agent_id"), Description("Only this host, by its id or name.")] string? agentId,
+        Requester who,
+        IGrainFactory grains,
+        TimeProvider clock)
+    {
+        var request = new UpgradeCheckRequest(cluster, agentId);
+        if (request.Errors() is { Count: > 0 } errors)
+        {
+            return Problems.Invalid(errors);
+        }
+
+        var (chosen, problem) = await Choose(request, who, grains);
+        if (chosen is null)
+        {
+            return problem!;
+        }
+
+        var clusters = chosen.Clusters.Select(view => view.Overview);
+        return TypedResults.Ok(UpgradeReport.Of(chosen.Hosts, clusters, await NewestChecks(chosen, grains), clock.GetUtcNow()));
+    }
+
+    internal static async Task<Results<Accepted<List<StartedCheck>>, ValidationProblem, ProblemHttpResult>> Start(
+        JsonBody<UpgradeCheckRequest> body, Requester who, IGrainFactory grains, OperationLog log, TimeProvider clock)
+    {
+        if (body.Value.Errors() is { Count: > 0 } errors)
+        {
+            return Problems.Invalid(errors);
+        }
+
+        var (chosen, problem) = await Choose(body.Value, who, grains);
+        if (chosen is null)
+        {
+            return problem!;
+        }
+
+        var newest = await NewestChecks(chosen, grains);
+        var started = new List<StartedCheck>();
+        foreach (var hosts in chosen.Hosts.Chunk(StartedAtOnce))
+        {
+            started.AddRange(await Task.WhenAll(hosts.Select(async host =>
+            {
+                var check = await Queue(host, newest.GetValueOrDefault(host.Id), who, log, clock.GetUtcNow());
+                return new StartedCheck(host.Node.Agent?.Value, host.Node.Name.Value, host.ClusterName, check.Value?.Id.Value, check.Refusal);
+            })));
+        }
+
+        return TypedResults.Accepted("/api/upgrade-checks", started);
+    }
+
+    private static async Task<(Chosen? Chosen, ProblemHttpResult? Problem)> Choose(
+        UpgradeCheckRequest request, Requester who, IGrainFactory grains)
+    {
+        if (request.AgentId is not null)
+        {
+            var (host, unknown) = await grains.ResolveAgent(request.AgentId, who);
+            if (host is not { IsHost: true })
+            {
+                return (null, unknown ?? TypedResults.Problem(Problems.NotFound("host", request.AgentId)));
+            }
+
+            return (new([await grains.ReadView(host.Cluster)], [host]), null);
+        }
+
+        if (request.Cluster is not null)
+        {
+            var (cluster, unknown) = await ClusterEndpoints.Find(request.Cluster, who, grains);
+            return cluster is null ? (null, unknown) : (AllOf([cluster]), null);
+        }
+
+        return (AllOf((await grains.ReadTopology(who.Reach)).Clusters), null);
+    }
+
+    private static Chosen AllOf(IReadOnlyList<ClusterView> clusters) =>
+        new(clusters, [.. clusters.SelectMany(cluster => cluster.Nodes.Select(node => new Target(cluster.Id, cluster.Name, node, null)))]);
+
+    private static async Task<Dictionary<string, OperationRecord>> NewestChecks(Chosen chosen, IGrainFactory grains)
+    {
+        // A replaced agent has a last check too. An older silo answers with ordinary diagnoses.
+        var query = new OperationQuery(OperationKind.Diagnosis, 0, (2 * chosen.Hosts.Count) + 100)
+        {
+            NewestUpgradeChecks = true,
+            Clusters = chosen.Clusters.Select(cluster => cluster.Id.Value).ToArray(),
+            Target = chosen.Hosts is [var only] ? only.Id : null,
+        };
+        var page = await grains.GetGrain<IOperationsGrain>(0).List(query);
+        return page.Operations.Where(check => check.UpgradeCheck is not null)
+            .DistinctBy(check => check.Target).ToDictionary(check => check.Target);
+    }
+
+    private static async Task<Outcome<OperationRecord>> Queue(
+        Target host, OperationRecord? last, Requester who, OperationLog log, DateTimeOffset now)
+    {
+        var entry = UpgradeChecks.Prepare(PatchStart.NewId(now), host, who.Name, now);
+        if (entry.IsRefused)
+        {
+            return entry.Refusal;
+        }
+
+        if (last is not null && UpgradeChecks.IsUnderWay(last, now))
+        {
+            return last;
+        }
+
+        return await log.Queue(entry.Value);
+    }
+
+    private sealed record Chosen(IReadOnlyList<ClusterView> Clusters, IReadOnlyList<Target> Hosts);
+}
+
+/// <summary>The hosts of an upgrade check. Without any field, all hosts.</summary>
+/// <param name="Cluster">Only this cluster, by its id or name.</param>
+/// <param name="AgentId">Only this host, by its id or name.</param>
+internal sealed record UpgradeCheckRequest(string? Cluster = null, string? AgentId = null) : IAudited
+{
+    /// <summary>What is wrong with each field.</summary>
+    public Dictionary<string, string[]> Errors()
+    {
+        var errors = new Dictionary<string, string[]>();
+        if (Cluster is not null && AgentId is not null)
+        {
+            errors["cluster"] = ["Name a cluster or a host, not both."];
+        }
+
+        return errors;
+    }
+}
+
+/// <summary>The start of one host's upgrade check.</summary>
+/// <param name="AgentId">Its agent; null when it has none.</param>
+/// <param name="Name">Its name in the cluster.</param>
+/// <param name="ClusterName">Its cluster's name.</param>
+/// <param name="OperationId">The task, which can be one that was under way already; null when it was refused.</param>
+/// <param name="Refusal">Why it was refused; null otherwise.</param>
+internal sealed record StartedCheck(string? AgentId, string Name, string ClusterName, string? OperationId, Refusal? Refusal);
