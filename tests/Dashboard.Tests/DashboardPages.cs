@@ -42,6 +42,7 @@ internal static class DashboardPages
         new("operation", async place => $"/operations/{(string)(await place.Server.PatchToEnd("lxc-101", "dry-run"))["operation_id"]!}") { IsForPhones = true },
         new("campaigns", _ => Task.FromResult("/campaigns")) { IsForPhones = true },
         new("campaign-new", place => Checked(place, $"/campaigns/new?cluster={place.ClusterId}")) { IsForPhones = true },
+        new("host-upgrades", _ => Task.FromResult("/host-upgrades")) { IsForPhones = true },
         new("schedules", place => SchedulePageTests.Homelab(place, "/schedules")),
         new("schedule", place => SchedulePageTests.Homelab(place, "/schedules/guests")) { IsForPhones = true },
         new("calendar", place => SchedulePageTests.Homelab(place, "/calendar")) { IsForPhones = true },

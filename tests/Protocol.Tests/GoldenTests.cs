@@ -61,6 +61,7 @@ public sealed class GoldenTests
             Repository = "http://debian.example.invalid/debian",
         }),
         ["job.diagnose.host.json"] = (typeof(Job), new Diagnose(Id, 120, Vmid: null)),
+        ["job.diagnose.upgrade-check.json"] = (typeof(Job), new Diagnose(Id, 900, Vmid: null) { UpgradeCheck = true }),
         ["job.set-maintenance.json"] = (typeof(Job), new SetMaintenance(Id, 300, NodeName.Parse("pve2"), On: true)),
         ["job.set-maintenance.campaign.json"] = (typeof(Job), new SetMaintenance(Id, 300, NodeName.Parse("pve2"), On: false) { Campaign = JobId.Parse("01M83HW1FS84TGPXTCYJ45S8GA") }),
         ["job.set-ceph-flag.json"] = (typeof(Job), new SetCephFlag(Id, 300, SetCephFlag.Allowed, On: false)),

@@ -61,6 +61,33 @@ public sealed class OtherKindsTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task An_upgrade_check_reports_what_pve8to9_printed_or_why_it_did_not_end()
+    {
+        await using var agent = RunningAgent.On(host);
+        await server.NextInventory();
+        var missing = await Check(1, 600);
+        Assert.Equal(JobOutcome.Failed, missing.Outcome);
+        Assert.Equal("pve8to9 is not installed. Update this host to Proxmox VE 8.4 first.", missing.Detail);
+
+        host.Command("pve8to9", "echo \"FAIL: $*\"");
+        var ended = await Check(2, 600);
+        Assert.Equal((JobOutcome.Succeeded, "FAIL: --full\n"), (ended.Outcome, ended.StandardOutput));
+
+        host.Command("pve8to9", "echo 'PASS: one'; echo died >&2; exit 255");
+        var died = await Check(3, 600);
+        Assert.Equal((JobOutcome.Failed, "pve8to9 --full: exit code 255: died", "PASS: one\n"), (died.Outcome, died.Detail, died.StandardOutput));
+
+        host.Command("pve8to9", "exec tail -f /dev/null");
+        Assert.Equal(JobOutcome.Failed, (await Check(4, 1)).Outcome);
+
+        async Task<JobReport> Check(int number, int seconds)
+        {
+            await server.Send(new Diagnose(Id(number), seconds, Vmid: null) { UpgradeCheck = true });
+            return await server.NextEnd("the upgrade check");
+        }
+    }
+
+    [Fact]
     public async Task A_guests_reboot_that_may_not_be_is_refused_with_the_reason()
     {
         host.Container(100, "lock: backup\n");

@@ -103,7 +103,7 @@ public sealed partial class CtlTerminalTests
     // A listing is a command that takes --output and needs neither an argument nor an answer.
     private static async Task Each_listing_fits(SimulatedFleet fleet)
     {
-        var listings = Listings(CommandLine.Build(), string.Empty).Except([" check", " diagnose"]).ToArray();
+        var listings = Listings(CommandLine.Build(), string.Empty).Except([" check", " diagnose", " upgrade-check"]).ToArray();
         Assert.True(listings.Length >= 20, string.Join(',', listings));
         foreach (var listing in listings)
         {

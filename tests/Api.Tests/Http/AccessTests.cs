@@ -35,6 +35,8 @@ public sealed class AccessTests(SharedServer shared)
         ["GET /api/agents/{id}/metrics"] = "view",
         ["POST /api/agents/{id}/diagnose"] = "operate",
         ["GET /api/diagnoses/{id}"] = "view",
+        ["GET /api/upgrade-checks"] = "view",
+        ["POST /api/upgrade-checks"] = "operate",
         ["GET /api/operations/{id}"] = "view",
         ["GET /api/topology"] = "view",
         ["GET /api/clusters"] = "view",

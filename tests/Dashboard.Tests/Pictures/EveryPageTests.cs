@@ -14,7 +14,7 @@ public sealed class EveryPageTests
     private static readonly string[] Lists =
     [
         "/", "/updates", "/updates?by=package", "/exceptions", "/guests", "/topology", "/topology?view=graph", "/search?q=next",
-        "/campaigns", "/campaigns/new", "/schedules", "/schedules?new=true",
+        "/campaigns", "/campaigns/new", "/schedules", "/schedules?new=true", "/host-upgrades",
         "/calendar", "/groups", "/freezes", "/protection", "/alerts", "/notifications",
         "/limits", "/compliance", "/operations", "/settings", "/tokens", "/agents", "/scripts", "/people", "/audit", "/help",
         "/settings/guests", "/settings/guests?scope=default", "/settings/advisories",
@@ -37,6 +37,10 @@ public sealed class EveryPageTests
 
     [Fact]
     public Task With_ten_thousand_machines() => LookAt("large", Scenes.Large, [.. Lists, .. Things]);
+
+    [Fact]
+    public Task With_a_cluster_in_its_upgrade() =>
+        LookAt("upgrading", StagedUpgrade.Checked, ["/host-upgrades", "/clusters/home", "/nodes/home/pve2"]);
 
     private static async Task LookAt(string scene, Func<StagedFleet, Task> stage, string[] paths)
     {
