@@ -70,7 +70,7 @@ internal static class CommandLine
             ClusterCommand.Build(), ScriptCommands.Build(), ServerCommand.Build(), AdvisoryCommands.Build(),
             ScheduleCommands.Build(), GroupCommands.Build(), FreezeCommands.Build(), LeavingCommands.Forget(), EditCommand.Build(),
             .. GuestSettingsCommands.Build(), ExportCommand.Build(), ApplyCommand.Build(),
-            CveCommand.Build(), VulnerabilityCommand.Build(), RiskCommands.Build(),
+            CveCommand.Build(), VulnerabilityCommand.Build(), RiskCommands.Build(), ReleaseCommands.Build(),
             CompletionCommand.Build(),
         ])
         {

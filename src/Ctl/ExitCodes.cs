@@ -19,6 +19,9 @@ internal static class ExitCodes
     /// <summary>Of <c>cve</c>: no machine is known to be affected, but one may be.</summary>
     public const int NotKnown = 4;
 
+    /// <summary>Of <c>release-upgrade</c>: nothing has failed, but an obstacle or a hold blocks a container's upgrade.</summary>
+    public const int Blocked = 5;
+
     /// <summary>A person ended the watching, not what is watched: 128 and SIGINT.</summary>
     public const int Left = 130;
 

@@ -115,6 +115,14 @@ internal sealed record BatchView(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool ServicesOnly { get; init; }
 
+    /// <summary>The source of its updates; absent for packages, and where it has several.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Source { get; init; }
+
+    /// <summary>True when its updates are tried on copies; absent otherwise.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Rehearse { get; init; }
+
     /// <summary>What the request that this answers has not done, such as that it changed nothing; absent otherwise.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Notice { get; init; }
@@ -136,6 +144,8 @@ internal sealed record BatchView(
             Machines = batch.NamesSources ? BatchSources.ByMachine(batch).Count() : null,
             StartAt = batch.Order.StartAt,
             ServicesOnly = batch.Order.ServicesOnly,
+            Source = batch.OtherSource,
+            Rehearse = batch.Order.Rehearse,
         };
     }
 }

@@ -178,7 +178,8 @@ internal sealed class Listing(IAnsiConsole console, OutputForm form, DateTimeOff
     {
         "succeeded" or "completed" or "online" or "ok" or "installed" or "restarted" or "fine" or "compliant" => new(Color.Green),
         "failed" or "interrupted" or "offline" or "problem" or "timeout" or "refused" or "urgent" => new(Color.Red),
-        "error" or "overdue" or "failing" => new(Color.Red),
+        "upgraded" or "worked" => new(Color.Green),
+        "error" or "overdue" or "failing" or "blocked" => new(Color.Red),
         "security" or "unknown" or "warning" or "waiting" or "cancelled" or "held" or "left" or "needs-work" => new(Color.Yellow),
         "not" or "needs" or "skipped" or "undone" => new(Color.Yellow),
         _ => null,

@@ -119,6 +119,14 @@ internal static class PatchCommands
                     }
                 }
 
+                foreach (var check in checks)
+                {
+                    foreach (var line in ReleaseLines.Of(check))
+                    {
+                        progress.Screen.WriteLine(Safe.Line($"{check.Name}: {line}"));
+                    }
+                }
+
                 if (!Consent.IsGiven(parsed, Question(due)))
                 {
                     return ExitCodes.Failed;
@@ -188,8 +196,12 @@ internal static class PatchCommands
             return [.. silent];
         }
 
-        var batch = await TaskBatch.Start(server, order(names.Keys), names, cancellation);
-        var checks = await batch.ToItsEnd(progress, $"Checking {Sentences.Count(names.Count, "machine")} for updates", cancellation);
+        var request = order(names.Keys);
+        var rehearses = request.ContainsKey("rehearse");
+        var batch = await TaskBatch.Start(server, request, names, cancellation);
+        var count = Sentences.Count(names.Count, "machine");
+        var what = rehearses ? $"Trying the updates of {count} on a copy" : $"Checking {count} for updates";
+        var checks = await batch.ToItsEnd(progress, what, cancellation, withSteps: rehearses);
         return [.. checks, .. silent];
     }
 

@@ -45,6 +45,12 @@ internal sealed class PatchOptions
         Arity = ArgumentArity.Zero,
     };
 
+    private readonly Option<bool> rehearse = new("--rehearse")
+    {
+        Description = "Also try the updates on a copy of each container, without a network. Nothing is installed where that fails.",
+        Arity = ArgumentArity.Zero,
+    };
+
     private readonly Option<string?> protect = new("--protect")
     {
         Description = "Instead of the guest's own protection: none, snapshot, backup or snapshot-or-backup.",
@@ -75,6 +81,7 @@ internal sealed class PatchOptions
         command.Options.Add(startStopped);
         command.Options.Add(protect);
         command.Options.Add(source);
+        command.Options.Add(rehearse);
         return command;
     }
 
@@ -101,6 +108,11 @@ internal sealed class PatchOptions
             check["restart_services"] = true;
         }
 
+        if (parsed.GetValue(rehearse))
+        {
+            check["rehearse"] = true;
+        }
+
         if (parsed.GetValue(only) is [_, ..] packages)
         {
             check["packages"] = new JsonArray([.. packages.Select(name => JsonValue.Create(name))]);
@@ -121,6 +133,12 @@ internal sealed class PatchOptions
     // With source, a machine is asked although no check has found that source in it. With sources, it gets those that it has.
     private static void AddSources(JsonObject order, string[] typed, bool isOneMachine)
     {
+        // These commands would neither show its obstacles nor ask the right question.
+        if (typed.Any(name => name.Trim().Equals(ReleaseLines.Source, StringComparison.OrdinalIgnoreCase)))
+        {
+            throw CtlFailure.Usage("--source: a release upgrade has its own command: nannyctl release-upgrade");
+        }
+
         if (typed is ["packages"] || (typed is [_] && isOneMachine))
         {
             order["source"] = typed[0];

@@ -14,7 +14,7 @@ internal static class PlannedTasks
     private static readonly Column[] Columns =
     [
         new("starts", row => row["start_at"]) { Words = StartOf },
-        new("task", row => Listing.Plain(row["mode"]) is "apply" ? "install updates" : "check for updates"),
+        new("task", row => WhatOf(row)),
         new("machines", row => row["total"]),
         Column.Of("id") with { IsId = true },
     ];
@@ -75,6 +75,14 @@ internal static class PlannedTasks
 
         return ExitCodes.Done;
     }
+
+    private static string WhatOf(JsonObject batch) => new TaskSeen(new()
+    {
+        ["kind"] = "patch",
+        ["mode"] = batch["mode"]?.DeepClone(),
+        ["source"] = batch["source"]?.DeepClone(),
+        ["rehearse"] = batch["rehearse"]?.DeepClone(),
+    }).What;
 
     private static string StartOf(JsonObject batch) => Times.Exact(Times.Read(batch["start_at"])!.Value, TimeForm.Minute);
 

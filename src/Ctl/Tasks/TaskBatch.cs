@@ -11,7 +11,10 @@ internal sealed class TaskBatch(NannyServer server, string id, IReadOnlyDictiona
 {
     // A host with a full outbox takes its targets later, and nobody said to wait for that.
     private const int MostPolls = 40;
+    private const int MostWithSteps = 10;
     private static readonly TimeSpan PollEvery = TimeSpan.FromMilliseconds(250);
+
+    public string Id => id;
 
     public static Task<TaskBatch> Start(
         NannyServer server, JsonObject order, IReadOnlyDictionary<string, string> names, CancellationToken cancellation) =>
@@ -25,8 +28,12 @@ internal sealed class TaskBatch(NannyServer server, string id, IReadOnlyDictiona
     }
 
     /// <summary>Waits for all targets, and gives what came of each.</summary>
-    public async Task<IReadOnlyList<TaskSeen>> ToItsEnd(TaskWait progress, string what, CancellationToken cancellation) =>
-        await WithOperations(await progress.ForAll(what, () => Targets(cancellation), cancellation), cancellation);
+    public async Task<IReadOnlyList<TaskSeen>> ToItsEnd(
+        TaskWait progress, string what, CancellationToken cancellation, bool withSteps = false)
+    {
+        var ended = await progress.ForAll(what, () => withSteps ? TargetsWithSteps(cancellation) : Targets(cancellation), cancellation);
+        return await WithOperations(ended, cancellation);
+    }
 
     /// <summary>Waits until each target has its operation, is refused, or waits for a group.</summary>
     public async Task<IReadOnlyList<TaskSeen>> UntilBegun(CancellationToken cancellation)
@@ -41,10 +48,22 @@ internal sealed class TaskBatch(NannyServer server, string id, IReadOnlyDictiona
         return await WithOperations(targets, cancellation);
     }
 
-    private async Task<IReadOnlyList<TaskSeen>> Targets(CancellationToken cancellation)
+    /// <summary>Reads how each target stands now.</summary>
+    public async Task<IReadOnlyList<TaskSeen>> Targets(CancellationToken cancellation)
     {
         var batch = await server.Get<JsonObject>($"api/patches/batches/{id}", cancellation);
         return [.. batch["targets"]!.AsArray().Select(target => Named(target!.AsObject()))];
+    }
+
+    private async Task<IReadOnlyList<TaskSeen>> TargetsWithSteps(CancellationToken cancellation)
+    {
+        var targets = await Targets(cancellation);
+        foreach (var target in targets.Where(target => target is { IsOver: false, Id: not null }).Take(MostWithSteps))
+        {
+            target.Row["steps"] = (await server.Get<JsonObject>($"api/patches/{target.Id}", cancellation))["steps"]?.DeepClone();
+        }
+
+        return targets;
     }
 
     private TaskSeen Named(JsonObject target)

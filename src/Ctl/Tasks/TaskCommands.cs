@@ -26,7 +26,7 @@ internal static class TaskCommands
         new("by", row => row["requested_by"]) { Rank = 3 },
         new("details", row => new TaskSeen(row).Trouble ?? Listing.Plain(row["waiting_for"]))
         {
-            Words = row => new TaskSeen(row).Why,
+            Words = row => new TaskSeen(row).Why ?? new TaskSeen(row).Step,
             Rank = 2,
             Lines = 3,
         },

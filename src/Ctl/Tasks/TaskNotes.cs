@@ -10,6 +10,11 @@ internal static class TaskNotes
 
     public static IEnumerable<string> Of(TaskSeen task)
     {
+        foreach (var line in ReleaseLines.Of(task))
+        {
+            yield return line;
+        }
+
         if (task.Names("services_restarted") is { } restarted)
         {
             yield return $"Restarted services: {restarted}.";

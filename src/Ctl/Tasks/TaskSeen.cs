@@ -63,7 +63,12 @@ internal sealed record TaskSeen(JsonObject Row)
         Row["failure"] is JsonObject failure ? Sentences.Join(Listing.Plain(failure["message"]), Listing.Plain(failure["cure"])) : null;
 
     /// <summary>Its status for a person. An update that failed and was rolled back is undone.</summary>
-    public string StatusWords => Status is "failed" && Why is "rolled-back" ? "undone" : Status;
+    public string StatusWords => Status switch
+    {
+        "failed" when Why is "rolled-back" => "undone",
+        "succeeded" when ReleaseLines.IsBlocked(this) => "blocked",
+        _ => Status,
+    };
 
     /// <summary>Why it did not succeed, or what it waits for, in a word or two for a table.</summary>
     public string? Why => Listing.Plain(Row["failure"]?["code"]) ?? Text("waiting_for");
@@ -71,12 +76,30 @@ internal sealed record TaskSeen(JsonObject Row)
     /// <summary>Whether nobody can expect it of this machine: a VM that is not updated from here, or a template.</summary>
     public bool IsOutOfReach => Listing.Plain(Row["failure"]?["code"]) is "requires-agent" or "not-covered" or "checks-only" or "template";
 
+    /// <summary>The step that runs, such as <c>step 2 of 6: Download</c>; null for a task that has ended or has no steps.</summary>
+    public string? Step
+    {
+        get
+        {
+            if (IsOver || Row["steps"]?["titles"] is not JsonArray titles || Row["steps"]!["current"]?.GetValue<int>() is not { } current)
+            {
+                return null;
+            }
+
+            return $"step {current + 1} of {titles.Count}: {titles.ElementAtOrDefault(current)}";
+        }
+    }
+
     /// <summary>What it does, in a person's words.</summary>
     public string What => (Text("kind"), Text("mode")) switch
     {
         ("reboot", _) => "restart",
         ("diagnosis", _) => "diagnose",
         ("patch", _) when IsSet("services_only") => "restart services",
+        ("patch", _) when IsSet("rehearse") => Source is ReleaseLines.Source ? "rehearsal of a release upgrade" : "rehearsal of updates",
+        ("patch", "dry-run") when Source is ReleaseLines.Source => "plan of a release upgrade",
+        ("patch", _) when Source is ReleaseLines.Source && ReleaseLines.TargetOf(this) is { } next => $"release upgrade to {next}",
+        ("patch", _) when Source is ReleaseLines.Source => "release upgrade",
         ("patch", "apply") => "install updates",
         ("patch", _) => "check for updates",
         var (kind, _) => kind ?? string.Empty,

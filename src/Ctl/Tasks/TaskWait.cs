@@ -42,13 +42,19 @@ internal sealed class TaskWait(IAnsiConsole screen)
                 return await Screen.Status().StartAsync(Markup.Escape(Safe.Line(doing)), status => Poll(
                     look, tasks =>
                         status.Status = Markup.Escape(
-                            Safe.Line($"{doing}: {tasks.Count(task => task.IsOver)} of {tasks.Count} done{Last(tasks)}")), cancellation));
+                            Safe.Line($"{doing}: {tasks.Count(task => task.IsOver)} of {tasks.Count} done{Steps(tasks) ?? Last(tasks)}")),
+                    cancellation));
             }
 
             Screen.WriteLine(Safe.Line(doing));
             var told = new HashSet<string>();
             return await Poll(look, tasks =>
             {
+                foreach (var task in tasks.Where(task => task.Step is { } step && told.Add($"{task.Id} {step}")))
+                {
+                    Screen.WriteLine(Safe.Line($"{task.Title}: {task.Step}"));
+                }
+
                 foreach (var task in tasks.Where(task => task.IsOver && told.Add(task.Id ?? task.Title)))
                 {
                     Screen.WriteLine(Safe.Line($"{task.Title}: {task.StatusWords}"));
@@ -60,6 +66,17 @@ internal sealed class TaskWait(IAnsiConsole screen)
             Screen.WriteLine("Tasks that have started keep running. To see them: nannyctl task --running");
             throw;
         }
+    }
+
+    private static string? Steps(IReadOnlyList<TaskSeen> tasks)
+    {
+        if (tasks.FirstOrDefault(task => task.Step is not null) is not { } first)
+        {
+            return null;
+        }
+
+        var percent = first.Row["steps"]!["percent"] is { } done ? $", {done} %" : null;
+        return $"; {first.Name} is at {first.Step}{percent}";
     }
 
     // Who is waited for says why it takes so long.

@@ -82,6 +82,7 @@ internal sealed record AgentField(FieldKind Kind, Func<AgentRow, object?> Read)
         ["gaps"] = new(FieldKind.List, row => row.Gaps),
         ["services_to_restart"] = new(FieldKind.List, row => row.ServicesToRestart),
         ["release"] = Text(row => row.Release),
+        ["upgrade_to"] = Text(row => (row as GuestRow)?.UpgradeTo),
         ["supported_until"] = Day(row => row.SupportedUntil),
         ["paid_support_until"] = Day(row => row.PaidSupportUntil),
         ["new_config_files"] = new(FieldKind.List, row => row.NewConfigFiles),

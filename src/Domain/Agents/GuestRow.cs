@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
 using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Guests;
+using NannyOrleans.Domain.Releases;
 using NannyOrleans.Domain.Verdicts;
 using NannyOrleans.Protocol.Inventories;
 
@@ -54,6 +55,9 @@ public sealed record GuestRow : AgentRow
 
     /// <summary>Whether the packages of such a container are updated; null for any other guest.</summary>
     public bool? UpdateImage { get; init; }
+
+    /// <summary>The release that a container can be upgraded to, such as <c>Debian 13</c>; null when there is no such upgrade.</summary>
+    public string? UpgradeTo { get; init; }
 
     /// <summary>Proxmox's lock on it; null when there is none.</summary>
     public string? Lock { get; init; }
@@ -139,6 +143,7 @@ public sealed record GuestRow : AgentRow
             Facets = guest.Standing?.Facets,
             ServicesToRestart = guest.Standing?.OldServices,
             Release = guest.Standing?.Release,
+            UpgradeTo = NextReleaseOf(guest),
             SupportedUntil = guest.Standing?.SupportedUntil,
             PaidSupportUntil = guest.PaidSupportUntil,
             NewConfigFiles = guest.Patches?.NewConfigFiles,
@@ -164,4 +169,10 @@ public sealed record GuestRow : AgentRow
             Problem = guest.Problem,
         };
     }
+
+    // Templates, spare and deleted guests have no standing.
+    private static string? NextReleaseOf(GuestView guest) =>
+        guest is { Type: GuestType.Lxc, Seen.Entrypoint: null, Standing.Release: not null }
+            ? NextRelease.Of(SystemSeen.ReleaseOf(guest.Seen, guest.Patches?.System))
+            : null;
 }

@@ -85,8 +85,12 @@ public sealed record AlertKind(string Title, string Cure, bool IsEvent = false)
         [VerdictAlerts.NoFixes] = new("Fixes can't arrive", "The page of each machine says which repository to add or change."),
         [VerdictAlerts.RestartNeeded] = new(
             "Updates need a restart to take effect", "Restart the services or the machine. The page of each machine says which."),
-        [VerdictAlerts.ReleaseEnds] = new("Releases end soon", "Upgrade to a newer release before that day, or record paid support."),
-        [VerdictAlerts.ReleaseEnded] = new("Releases get no more fixes", "Upgrade to a newer release, or record paid support."),
+        [VerdictAlerts.ReleaseEnds] = new(
+            "Releases end soon",
+            "Upgrade to a newer release before that day, or record paid support. For Debian containers, open Release upgrades."),
+        [VerdictAlerts.ReleaseEnded] = new(
+            "Releases get no more fixes",
+            "Upgrade to a newer release, or record paid support. For Debian containers, open Release upgrades."),
         [CalendarUnknown] = new(
             "Calendars of freezes are not known",
             "The list of freezes says why. Fix the calendar's address, or upload the calendar again."),

@@ -47,6 +47,17 @@ public sealed record BatchState
     [JsonIgnore]
     public bool NamesSources => Targets.Any(target => target.Source is not null);
 
+    /// <summary>The one source of all its targets; null for packages, and where they have several.</summary>
+    [JsonIgnore]
+    public string? OtherSource
+    {
+        get
+        {
+            var sources = Targets.Select(target => target.Source ?? Order?.Source).Distinct().ToArray();
+            return sources is [not SourceName.Packages and var only] ? only : null;
+        }
+    }
+
     /// <summary>All targets, in the order they were asked for.</summary>
     public IReadOnlyList<BatchTarget> Targets { get; init; } = [];
 }
@@ -59,10 +70,22 @@ public sealed record BatchState
 /// <param name="Clusters">Their clusters.</param>
 public sealed record PlannedBatch(JobId Id, PatchMode Mode, DateTimeOffset StartAt, int Total, IReadOnlyList<ClusterId> Clusters)
 {
+    /// <summary>The source of its updates; absent for packages, and where it has several.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Source { get; init; }
+
+    /// <summary>True when its updates are tried on copies; absent otherwise.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Rehearse { get; init; }
+
     /// <summary>Sums up a batch that has a start time.</summary>
     public static PlannedBatch Of(BatchState batch) => new(
         batch.Id!.Value, batch.Order!.Mode, batch.Order.StartAt!.Value, BatchSources.ByMachine(batch).Count(),
-        [.. batch.Targets.Select(target => target.Cluster).OfType<ClusterId>().Distinct()]);
+        [.. batch.Targets.Select(target => target.Cluster).OfType<ClusterId>().Distinct()])
+    {
+        Source = batch.OtherSource,
+        Rehearse = batch.Order.Rehearse,
+    };
 }
 
 /// <summary>One target of a batch.</summary>

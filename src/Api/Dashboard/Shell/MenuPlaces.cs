@@ -33,7 +33,12 @@ internal sealed record MenuPlace(string Text, Glyph Icon, params MenuPage[] Page
 internal static class MenuPlaces
 {
     public static readonly MenuPlace Updates = new(
-        "Updates", Glyph.Install, new("By machine", "/updates"), new("By package", "/updates?by=package"), new("Holds", "/exceptions"));
+        "Updates",
+        Glyph.Install,
+        new("By machine", "/updates"),
+        new("By package", "/updates?by=package"),
+        new("Holds", "/exceptions"),
+        new("Release upgrades", "/release-upgrades", "/release-upgrades/"));
 
     public static readonly MenuPlace Vulnerabilities = new(
         "Vulnerabilities",

@@ -1,4 +1,5 @@
 using NannyOrleans.Api.Dashboard.Pages.Clusters;
+using NannyOrleans.Api.Dashboard.Pages.ReleaseUpgrades;
 using NannyOrleans.Api.Dashboard.Pages.Vulnerabilities;
 using NannyOrleans.Domain.Agents;
 using NannyOrleans.Domain.Alerts;
@@ -25,6 +26,11 @@ internal static class AlertNeeds
         }
 
         var (cluster, text) = Split(alert);
+        if (IsOfRelease(alert))
+        {
+            row = row with { Help = UpgradeLinks.ForSeveral(text) ?? row.Help };
+        }
+
         if (facts.Machines.Where(machine => IsAbout(alert, machine)).ToArray() is [var only])
         {
             return OfMachine(row, text, only, facts);
@@ -62,6 +68,9 @@ internal static class AlertNeeds
         return $"{(beginsWithName ? first : char.ToUpperInvariant(first))}{rest}.";
     }
 
+    private static bool IsOfRelease(Alert alert) =>
+        alert is { Kind: VerdictAlerts.ReleaseEnded or VerdictAlerts.ReleaseEnds, EndedAt: null };
+
     private static bool IsAbout(Alert alert, AgentRow machine)
     {
         if (alert.Machine is not null)
@@ -82,6 +91,12 @@ internal static class AlertNeeds
         {
             var cause = text[..Math.Max(0, text.LastIndexOf(BeforeNames, StringComparison.Ordinal))];
             var help = alert.Kind is AlertKind.Exploited ? row.Help : new("See the machine", page);
+            if (IsOfRelease(alert))
+            {
+                var detail = machine is GuestRow { UpgradeTo: not null } ? null : UpgradeLinks.WhyNot(machine);
+                return row with { Cause = AsSentence(cause), Help = UpgradeLinks.For(machine) ?? help, Detail = detail };
+            }
+
             return row with { Cause = AsSentence(cause), Help = help };
         }
 

@@ -8,6 +8,7 @@ using NannyOrleans.Api.Dashboard.Shell;
 using NannyOrleans.Api.Groups;
 using NannyOrleans.Api.PackageHolds;
 using NannyOrleans.Api.Patches;
+using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Agents;
 using NannyOrleans.Domain.Campaigns;
@@ -182,6 +183,9 @@ public partial class AgentDetails
         }
     }
 
+    private async Task Rehearse() =>
+        await Follow(await Client.Send(HttpMethod.Post, "/api/patches", selection.Choice.BodyOfRehearsal(row!.Id)), InstallDialog.PageOf);
+
     private async Task Install()
     {
         if (IsInstalling)
@@ -223,7 +227,7 @@ public partial class AgentDetails
         // What is held by now is no part of what is installed, and a list from before that would not fit.
         var check = answer.Read<PatchView>();
         var heldNow = selection.Holds.SelectMany(hold => hold.PackageNames).ToHashSet();
-        return check is { Mode: PatchMode.DryRun, Status: OperationStatus.Succeeded, SecurityOnly: false }
+        return check is { Mode: PatchMode.DryRun, Status: OperationStatus.Succeeded, SecurityOnly: false, Source: not SourceName.Release }
             && heldNow.SetEquals(check.Exceptions.SelectMany(hold => hold.PackageNames));
     }
 

@@ -1,5 +1,7 @@
+using NannyOrleans.Api.Dashboard.Pages.ReleaseUpgrades;
 using NannyOrleans.Api.Dashboard.Shell;
 using NannyOrleans.Api.Patches;
+using NannyOrleans.Domain;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Protocol.Jobs;
 
@@ -14,6 +16,7 @@ internal static class TaskWords
     /// <summary>What it does, while it has not ended.</summary>
     public static string Now(PatchView task) => task switch
     {
+        _ when UpgradeTask.Of(task) is { } upgrade => $"{upgrade.Doing}…",
         { ServicesOnly: true } => "Restarting services…",
         { Mode: PatchMode.DryRun } => "Checking for updates…",
         { Status: OperationStatus.Pending } => "Waiting to install updates…",
@@ -24,9 +27,11 @@ internal static class TaskWords
     public static string Title(PatchView task) => task switch
     {
         { CompletedAt: null } => Now(task),
+        { Failure.Code: JobCode.RolledBack, Source: SourceName.Release } => $"{Kind(task)} undone",
         { Failure.Code: JobCode.RolledBack } => "Update undone",
         { Status: OperationStatus.Cancelled } => $"{Kind(task)} cancelled",
         { Status: not OperationStatus.Succeeded } => $"{Kind(task)} failed",
+        _ when UpgradeTask.Of(task) is { } upgrade => upgrade.Name,
         { ServicesOnly: true, ServicesRestarted: { } services } => $"{Show.Count(services.Count, "service")} restarted",
         { Mode: PatchMode.DryRun } => "Checked for updates",
         { PackagesUpgraded: [_, ..] packages } => $"{Show.Count(packages.Count, "update")} installed",
@@ -40,6 +45,7 @@ internal static class TaskWords
         { Failure.Message: var message } when message.StartsWith(Undone, StringComparison.Ordinal) =>
             MachineWords.Capital(message[Undone.Length..]),
         { Failure: { } failure } => failure.Message,
+        { CompletedAt: not null } when UpgradeTask.Of(task) is { } upgrade => $"{upgrade.Result} · by {task.RequestedBy}",
         { Mode: PatchMode.DryRun, TotalCount: 0, Gaps: [_, ..] } => $"Fixes can't arrive · by {task.RequestedBy}",
         { Mode: PatchMode.DryRun, TotalCount: 0 } => $"Found nothing to install · by {task.RequestedBy}",
         { Mode: PatchMode.DryRun, TotalCount: { } count } => $"Found {Show.Count(count, "update")} · by {task.RequestedBy}",
@@ -60,6 +66,7 @@ internal static class TaskWords
 
     private static string Kind(PatchView task) => task switch
     {
+        _ when UpgradeTask.Of(task) is { } upgrade => upgrade.Name,
         { ServicesOnly: true } => "Restart of services",
         { Mode: PatchMode.DryRun } => "Check for updates",
         _ => "Installation",

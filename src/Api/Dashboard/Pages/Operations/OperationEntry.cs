@@ -35,6 +35,21 @@ public sealed record OperationEntry
     /// <summary>dry-run or apply.</summary>
     public string? Mode { get; init; }
 
+    /// <summary>The source of a patch's updates.</summary>
+    public string? Source { get; init; }
+
+    /// <summary>Whether it is tried on a copy.</summary>
+    public bool Rehearse { get; init; }
+
+    /// <summary>The details of a release upgrade; null for other work.</summary>
+    public ReleaseFindings? Release { get; init; }
+
+    /// <summary>What the update did to a copy; null when none was tried.</summary>
+    public RehearsalReport? Rehearsal { get; init; }
+
+    /// <summary>Its steps; null when it has none.</summary>
+    public StepProgress? Steps { get; init; }
+
     /// <summary>How far it is.</summary>
     public string Status { get; init; } = string.Empty;
 

@@ -1,4 +1,6 @@
+using NannyOrleans.Api.Dashboard.Pages.ReleaseUpgrades;
 using NannyOrleans.Api.Dashboard.Shell;
+using NannyOrleans.Domain;
 using NannyOrleans.Domain.Operations;
 
 namespace NannyOrleans.Api.Dashboard.Pages.Operations;
@@ -18,9 +20,13 @@ internal static class OperationWords
         _ => Mood.Unknown,
     };
 
+    /// <summary>How a task's chip is meant. A plan that has found a blocking obstacle has succeeded, and is no good news.</summary>
+    public static Mood MoodOf(OperationEntry operation) => IsBlockedPlan(operation) ? Mood.Warning : MoodOf(operation.Status);
+
     /// <summary>What a task does, in words.</summary>
     public static string WhatOf(OperationEntry operation, string? kind) => (kind, operation.Mode) switch
     {
+        ("patch", _) when UpgradeTask.Of(operation) is { } upgrade => upgrade.Name,
         ("patch", _) when operation.ServicesOnly => "Restart services",
         ("patch", "dry-run") => "Check for updates",
         ("patch", _) => "Install updates",
@@ -35,7 +41,8 @@ internal static class OperationWords
     {
         if (operation.Failure?.Code is "rolled-back")
         {
-            return $"The update of {operation.Called} failed and was undone";
+            var what = operation.Source is SourceName.Release ? "release upgrade" : "update";
+            return $"The {what} of {operation.Called} failed and was undone";
         }
 
         return $"{HeadingOf(operation, kind)} {operation.Called}";
@@ -46,6 +53,7 @@ internal static class OperationWords
     {
         { Failure.Code: "rolled-back" } => "undone",
         { Status: "pending" } => "waiting",
+        _ when IsBlockedPlan(operation) => "blocked",
         _ => operation.Status,
     };
 
@@ -63,6 +71,7 @@ internal static class OperationWords
     {
         var (now, done, failed) = (kind, operation.Mode) switch
         {
+            ("patch", _) when UpgradeTask.Of(operation) is { } upgrade => upgrade.Headings,
             ("patch", _) when operation.ServicesOnly =>
                 ("Restarting services of", "Restarted services of", "Could not restart services of"),
             ("patch", "dry-run") => ("Checking", "Checked", "Could not check"),
@@ -84,6 +93,9 @@ internal static class OperationWords
         };
     }
 
+    private static bool IsBlockedPlan(OperationEntry operation) =>
+        operation.Status is "succeeded" && UpgradeTask.Of(operation) is { IsDryRun: true, Blockers: > 0 };
+
     private static string Step(OperationEntry operation) => $"{Show.Line(operation.Reason ?? "Step of a rolling update", 200)} of";
 
     /// <summary>What came of it, in a few words; null while nothing is known.</summary>
@@ -94,7 +106,9 @@ internal static class OperationWords
             : failure.Message,
         { IsOver: false, CancelRequested: true } => "Cancelling",
         { IsOver: false, WaitingFor: { } waits } => waits,
+        { IsOver: false, Steps: { } steps } => UpgradeTask.StepOf(steps),
         { Warning: { } warning } => $"Warning: {warning}",
+        { Status: "succeeded" } when UpgradeTask.Of(operation) is { } upgrade => upgrade.Result,
         { Packages: null or [], ServicesRestarted: [_, ..] restarted } => $"{Show.Count(restarted.Count, "service")} restarted",
         { ServicesOnly: true, ServicesRestarted: [] } => "no service restarted",
         { Packages: null } => null,

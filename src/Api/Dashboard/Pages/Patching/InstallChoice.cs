@@ -51,6 +51,10 @@ public sealed record InstallChoice(IReadOnlyList<string> Exclusions, bool Securi
             : choice;
     }
 
+    /// <summary>The body of the request that tries these updates on a copy of a container.</summary>
+    public Dictionary<string, object?> BodyOfRehearsal(string container) =>
+        new(Body("agent_id", container, "dry-run")) { ["rehearse"] = true };
+
     /// <summary>The request's body.</summary>
     /// <param name="field"><c>agent_id</c>, <c>agent_ids</c> or <c>filter</c>.</param>
     /// <param name="targets">That field's value.</param>

@@ -1,6 +1,7 @@
 using System.Globalization;
 using NannyOrleans.Api.Campaigns;
 using NannyOrleans.Api.Dashboard.Pages.Campaigns;
+using NannyOrleans.Api.Dashboard.Pages.ReleaseUpgrades;
 using NannyOrleans.Api.Dashboard.Shell;
 using NannyOrleans.Api.Patches;
 using NannyOrleans.Api.Schedules;
@@ -155,6 +156,11 @@ internal sealed class GlanceRows(TimeZoneInfo zone)
     private GlanceRow OfPlanned(PlannedBatch batch)
     {
         var what = batch.Mode is PatchMode.DryRun ? "Check" : "Install updates on";
+        if (UpgradeTask.Of(batch.Source, batch.Mode, batch.Rehearse) is { } upgrade)
+        {
+            what = $"{upgrade.Name} on";
+        }
+
         return Coming(batch.StartAt, $"{what} {Show.Count(batch.Total, "machine")}", $"/operations?batch={batch.Id}");
     }
 
@@ -181,6 +187,7 @@ internal sealed class GlanceRows(TimeZoneInfo zone)
 
     private static string Doing(PatchView task) => task.Mode switch
     {
+        _ when UpgradeTask.Of(task) is { } upgrade => $"{upgrade.Headings.Now} {task.Name}",
         PatchMode.DryRun => $"Checking {task.Name}",
         null => $"Restarting services of {task.Name}",
         _ => $"Updating {task.Name}",

@@ -1,0 +1,209 @@
+using System.CommandLine;
+using System.Text.Json.Nodes;
+using NannyOrleans.Ctl.Campaigns;
+using NannyOrleans.Ctl.Listings;
+using NannyOrleans.Ctl.Machines;
+using NannyOrleans.Ctl.Schedules;
+
+namespace NannyOrleans.Ctl.Tasks;
+
+/// <summary>
+/// <c>nannyctl release-upgrade</c>. These are no subcommands of <c>release</c>, which takes the names of held packages: Debian has one
+/// that is called <c>plan</c>.
+/// </summary>
+internal static class ReleaseCommands
+{
+    private const string Codes = "Exit code 5: blocked.";
+    private const int MostTasks = 30;
+
+    private static readonly Column[] Releases =
+    [
+        new("machine", row => new Machine(row).Name),
+        new("kind", row => new Machine(row).Kind) { Rank = 2 },
+        Column.Of("release"),
+        Column.Of("supported_until", 1),
+        Column.Of("upgrade_to") with { Words = row => Listing.Plain(row["upgrade_to"]) ?? "not from here" },
+    ];
+
+    public static Command Build() => CommandLine.Group(
+        "release-upgrade",
+        "Upgrade containers to the next Debian release: list, plan, rehearse on a copy, start.",
+        List(),
+        Plan("plan", $"Show what the upgrade would install and remove, and its obstacles. Changes nothing. {Codes}", rehearse: false),
+        Plan("rehearse", $"Try the upgrade on a copy without a network. The container keeps running. {Codes}", rehearse: true),
+        Start());
+
+    private static Command List()
+    {
+        var machines = new MachineOptions(isNeeded: false);
+        var command = machines.AddTo(new("list", "List the containers that can be upgraded, and other machines whose release ends."));
+        command.Options.Add(Listing.Option);
+        command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
+        {
+            var all = await machines.Read(parsed, server, cancellation);
+            var listed = all.Where(machine => HasNext(machine) || Listing.Plain(machine.Row["release_state"]) is "needs-work" or "urgent");
+            Listing.For(parsed).Write(
+                Releases, [.. listed.Select(machine => machine.Row)], "No container can be upgraded, and no release is known to end soon.");
+            return ExitCodes.Done;
+        }));
+        return command;
+    }
+
+    private static Command Plan(string name, string description, bool rehearse)
+    {
+        var machines = new MachineOptions(isNeeded: true);
+        var command = machines.AddTo(new(name, description));
+        command.Options.Add(Listing.Option);
+        command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
+        {
+            var chosen = await machines.Read(parsed, server, cancellation);
+            var plans = await MakePlans(new(server, parsed, cancellation), TaskWait.OnStandardError(), chosen, rehearse);
+            ReleaseResults.Write(Listing.For(parsed), plans);
+            return ReleaseResults.ExitCode(plans, ReleaseResults.IsGood);
+        }));
+        return command;
+    }
+
+    private static Command Start()
+    {
+        var machines = new MachineOptions(isNeeded: true);
+        var rehearse = new Option<bool>("--rehearse")
+        {
+            Description = "Try it on a copy first, and upgrade only where that has worked.",
+            Arity = ArgumentArity.Zero,
+        };
+        var wait = new Option<bool>("--wait")
+        {
+            Description = "Wait for the end and show each result. With false, return once all have started or wait for their groups.",
+            DefaultValueFactory = _ => true,
+        };
+        var later = LaterCommands.At("Upgrade at a later time, within 30 days");
+        var command = machines.AddTo(new("start", $"Make the plan, show it, ask, and upgrade after a snapshot or backup. {Codes}"));
+        command.Aliases.Add("upgrade");
+        foreach (var option in new Option[] { rehearse, later, TimeOption.Zone(), wait, Consent.Yes, Listing.Option })
+        {
+            command.Options.Add(option);
+        }
+
+        command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
+        {
+            Consent.MustBePossible(parsed);
+            var call = new Invocation(server, parsed, cancellation);
+            var progress = TaskWait.OnStandardError();
+            var start = later.Read(parsed);
+            var chosen = await machines.Read(parsed, server, cancellation);
+            var plans = await MakePlans(call, progress, chosen, parsed.GetValue(rehearse));
+            var ready = plans.Where(ReleaseResults.IsGood).ToArray();
+            IReadOnlyList<TaskSeen> started = [];
+            if (ready is not [])
+            {
+                // What will happen is no result: whoever reads json gets that alone.
+                await Explain(call, new(progress.Screen, OutputForm.Table, null), plans);
+                var when = start is null ? "now" : $"on {start.InWords()}";
+                if (!Consent.IsGiven(parsed, $"Upgrade {Sentences.Some([.. ready.Select(plan => plan.Name)])} {when}?"))
+                {
+                    return ExitCodes.Failed;
+                }
+
+                var names = ready.ToDictionary(plan => plan.Machine, plan => plan.Name);
+                var batch = await TaskBatch.Start(server, UpgradeOrder(ready, start?.At), names, cancellation);
+                if (start is not null)
+                {
+                    started = await batch.Targets(cancellation);
+                    progress.Screen.Profile.Out.Writer.WriteLine(
+                        Safe.Line($"It starts {when}. To cancel it: nannyctl task {batch.Id} --cancel"));
+                }
+                else if (parsed.GetValue(wait))
+                {
+                    var what = $"Upgrading {Sentences.Count(ready.Length, "container")}";
+                    started = await batch.ToItsEnd(progress, what, cancellation, withSteps: true);
+                }
+                else
+                {
+                    started = await batch.UntilBegun(cancellation);
+                }
+            }
+
+            TaskSeen[] all = [.. plans.Except(ready).Concat(started).OrderBy(task => task.Name, StringComparer.OrdinalIgnoreCase)];
+            ReleaseResults.Write(Listing.For(parsed), all);
+            return ReleaseResults.ExitCode(all, task => ReleaseResults.IsGood(task) || !task.IsOver);
+        }));
+        return command;
+    }
+
+    private static bool HasNext(Machine machine) => machine.Row["upgrade_to"] is not null;
+
+    private static async Task<IReadOnlyList<TaskSeen>> MakePlans(
+        Invocation call, TaskWait progress, IReadOnlyList<Machine> chosen, bool rehearse)
+    {
+        // A pattern takes in machines that nobody means. Where none has a next release, the server says why for each.
+        if (chosen.Any(HasNext) && !chosen.All(HasNext))
+        {
+            var others = Sentences.Some([.. chosen.Where(machine => !HasNext(machine)).Select(machine => machine.Name)]);
+            Sentences.Warn($"Only containers with Debian 11 or 12 are upgraded. Skipped: {others}.");
+            chosen = [.. chosen.Where(HasNext)];
+        }
+
+        var plans = chosen.Where(machine => machine.IsSilent).Select(TaskSeen.Silent).ToList();
+        var names = chosen.Where(machine => !machine.IsSilent).ToDictionary(machine => machine.Id, machine => machine.Name);
+        if (names.Count > 0)
+        {
+            var order = Order(names.Keys, "dry-run");
+            order["rehearse"] = rehearse;
+            var batch = await TaskBatch.Start(call.Server, order, names, call.Cancellation);
+            var what = $"{(rehearse ? "Rehearsing" : "Planning")} the upgrade of {Sentences.Count(names.Count, "container")}";
+            plans.AddRange(await batch.ToItsEnd(progress, what, call.Cancellation, withSteps: true));
+        }
+
+        return [.. plans.OrderBy(plan => plan.Name, StringComparer.OrdinalIgnoreCase)];
+    }
+
+    private static async Task Explain(Invocation call, Listing screen, IReadOnlyList<TaskSeen> plans)
+    {
+        ReleaseResults.Write(screen, plans);
+        foreach (var plan in plans.Where(plan => ReleaseResults.IsGood(plan) && !plan.IsSet("rehearse")))
+        {
+            screen.Say($"{plan.Name}: {await LastRehearsal(call, plan)}");
+        }
+
+        screen.Say("A snapshot or backup is made first, and kept for at least 14 days. Services are interrupted during the upgrade. "
+            + "Then the container is stopped and started. If it is worse afterwards, it is rolled back as its protection says.");
+    }
+
+    private static async Task<string> LastRehearsal(Invocation call, TaskSeen plan)
+    {
+        var path = $"api/patches?agent_id={Uri.EscapeDataString(plan.Machine)}&mode=dry-run&per_page={MostTasks}";
+        var last = (await call.Get<JsonObject[]>(path)).Select(row => new TaskSeen(row)).FirstOrDefault(task =>
+            task.Source is ReleaseLines.Source
+            && (ReleaseLines.Took(task) is not null || task.Why is "rehearsal-failed")
+            && (ReleaseLines.TargetOf(task) is null || ReleaseLines.TargetOf(task) == ReleaseLines.TargetOf(plan)));
+        if (last is null || Times.Read(last.Row["completed_at"]) is not { } ended)
+        {
+            return "It was not tried on a copy. To do that first, add --rehearse.";
+        }
+
+        var day = Times.Exact(ended, TimeForm.Day);
+        return last.IsGood
+            ? $"It worked on a copy on {day}, and took {ReleaseLines.Took(last)}."
+            : $"Warning: It failed on a copy on {day}. To see why: nannyctl task {last.Id}";
+    }
+
+    private static JsonObject UpgradeOrder(TaskSeen[] plans, DateTimeOffset? start)
+    {
+        var order = Order(plans.Select(plan => plan.Machine), "apply");
+        order["plans"] = new JsonObject(plans.Select(plan => KeyValuePair.Create(plan.Machine, (JsonNode?)plan.Id)));
+        if (start is { } at)
+        {
+            order["start_at"] = Times.ForServer(at);
+        }
+
+        return order;
+    }
+
+    private static JsonObject Order(IEnumerable<string> machines, string mode) => new()
+    {
+        ["agent_ids"] = new JsonArray([.. machines.Select(id => JsonValue.Create(id))]),
+        ["mode"] = mode,
+        ["source"] = ReleaseLines.Source,
+    };
+}
