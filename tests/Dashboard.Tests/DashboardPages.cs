@@ -26,6 +26,8 @@ internal static class DashboardPages
         new("fleet", place => Checked(place, "/")) { IsForPhones = true },
         new("updates", place => Checked(place, "/updates")) { IsForPhones = true },
         new("updates-packages", place => Checked(place, "/updates?by=package")) { IsForPhones = true },
+        new("release-upgrades", _ => Task.FromResult("/release-upgrades")) { IsForPhones = true },
+        new("release-upgrade", place => Task.FromResult($"/release-upgrades/{place.ClusterId}-lxc-100")) { IsForPhones = true },
         new("vulnerabilities", _ => Task.FromResult("/vulnerabilities")) { IsForPhones = true },
         new("topology", _ => Task.FromResult("/topology")) { IsForPhones = true },
         new("graph", _ => Task.FromResult("/topology?view=graph")),

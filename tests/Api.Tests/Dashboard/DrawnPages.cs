@@ -69,6 +69,8 @@ internal sealed class SaidClient(Func<string, ApiAnswer> answer) : IDashboardCli
 
     public bool CameAlong { get; init; }
 
+    public Rights Rights { get; init; } = Rights.None;
+
     public FeedHealth Health => new(IsLive: true, default);
 
     public Task<ApiAnswer> Get(string path)
@@ -79,7 +81,7 @@ internal sealed class SaidClient(Func<string, ApiAnswer> answer) : IDashboardCli
 
     public Task<ApiAnswer> Send(HttpMethod method, string path, object? body = null) => Get(path);
 
-    public Task<Rights> ReadRights() => Task.FromResult(Rights.None);
+    public Task<Rights> ReadRights() => Task.FromResult(Rights);
 
     public IDisposable Listen(IReadOnlyList<Topic> topics, Action news)
     {

@@ -14,6 +14,7 @@ public sealed class EveryPageTests
     private static readonly string[] Lists =
     [
         "/", "/updates", "/updates?by=package", "/exceptions", "/guests", "/topology", "/topology?view=graph", "/search?q=next",
+        "/release-upgrades",
         "/campaigns", "/campaigns/new", "/schedules", "/schedules?new=true",
         "/calendar", "/groups", "/freezes", "/protection", "/alerts", "/notifications",
         "/limits", "/compliance", "/operations", "/settings", "/tokens", "/agents", "/scripts", "/people", "/audit", "/help",
@@ -24,7 +25,7 @@ public sealed class EveryPageTests
     private static readonly string[] Things =
     [
         "/clusters/home", "/nodes/home/pve1", "/agents/nextcloud", "/campaigns/new?cluster=home", "/schedules/Guests",
-        "/settings/guests?scope=nextcloud",
+        "/settings/guests?scope=nextcloud", "/release-upgrades/nextcloud",
     ];
 
     private static readonly Look Wide = new("wide", ColorScheme.Light, 2560, 1440);

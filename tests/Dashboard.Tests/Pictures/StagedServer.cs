@@ -27,14 +27,20 @@ internal sealed class StagedServer : IAsyncDisposable
     public Tab Tab { get; private set; } = null!;
 
     /// <param name="likeProduction">Whether it checks for updates and searches for alerts by itself, as a real server does.</param>
-    public static async Task<StagedServer> Start(bool likeProduction = false)
+    /// <param name="searchesAlerts">Whether it searches for alerts, also without those checks.</param>
+    public static async Task<StagedServer> Start(bool likeProduction = false, bool searchesAlerts = false)
     {
         Assert.SkipUnless(File.Exists(Chromium.Path), "A browser needs the Debian package chromium-headless-shell.");
         var limit = (float)Waiting.Limit.TotalMilliseconds;
         Assertions.SetDefaultExpectTimeout(limit);
         var staged = new StagedServer();
         var browser = Chromium.Start();
-        (string, string)[] settings = likeProduction ? [("NANNY_Silo__UpdateChecks", "daily"), ("NANNY_Silo__AlertSeconds", "1")] : [];
+        (string, string)[] settings = likeProduction ? [("NANNY_Silo__UpdateChecks", "daily")] : [];
+        if (likeProduction || searchesAlerts)
+        {
+            settings = [.. settings, ("NANNY_Silo__AlertSeconds", "1")];
+        }
+
         staged.server = await ServerProcess.Start(staged.data.Path, Person.Password, more: settings);
         staged.chromium = await browser;
         staged.Admin = await new Caller(staged.Url).SignIn("admin", Person.Password);

@@ -1,0 +1,135 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using NannyOrleans.Api.Tests.Support;
+using NannyOrleans.Ctl;
+using NannyOrleans.Ctl.Tasks;
+using NannyOrleans.Protocol.Jobs;
+
+namespace NannyOrleans.Api.Tests.CommandLines;
+
+/// <summary><c>nannyctl release-upgrade</c> and <c>--rehearse</c>, with a played host.</summary>
+[NotQuick]
+public sealed class CtlReleaseTests(SharedServer shared) : IDisposable
+{
+    private const string Good = """{"status":"succeeded","packages":[{}],"release":{"obstacles":[{"blocks":false}]}}""";
+    private const string Blocked = """{"status":"succeeded","packages":[{}],"release":{"obstacles":[{"blocks":true}]}}""";
+    private const string Refused = """{"status":"refused","failure":{"code":"upgrade-blocked"}}""";
+    private const string Held = """{"status":"succeeded","packages":[],"packages_held":["release:debian"]}""";
+    private const string Failed = """{"status":"failed","failure":{"code":"rehearsal-failed"}}""";
+
+    private readonly DataDirectory config = new();
+
+    public void Dispose() => config.Dispose();
+
+    [Theory]
+    [InlineData(0, Good)]
+    [InlineData(5, Blocked)]
+    [InlineData(5, Good, Refused, Held)]
+    [InlineData(1, Failed, Blocked)]
+    [InlineData(3, Good, Failed, Blocked)]
+    [InlineData(1, """{"status":"succeeded","packages":[]}""")]
+    public void The_exit_code_tells_blocked_and_failed_from_good(int code, params string[] rows) => Assert.Equal(
+        code, ReleaseResults.ExitCode([.. rows.Select(row => new TaskSeen(JsonNode.Parse(row)!.AsObject()))], ReleaseResults.IsGood));
+
+    [Fact]
+    public void Release_still_takes_any_word_for_a_held_package()
+    {
+        var parsed = CommandLine.Build().Parse("release plan upgrade");
+        Assert.Equal("release", parsed.CommandResult.Command.Name);
+        Assert.Equal(["plan", "upgrade"], parsed.GetValue<string[]>("PACKAGE")!);
+    }
+
+    [Fact]
+    public async Task Only_a_container_whose_plan_is_not_blocked_is_upgraded_and_it_is_held_to_that_plan()
+    {
+        var (shop, wiki) = (PlayedUpgrades.Container("shop"), PlayedUpgrades.Container("wiki"));
+        await using var host = await Connect(shop, wiki, Some.Machine("vm"));
+        await using var program = Start("start", "--cluster", host.ClusterName, "--yes");
+        for (var answered = 0; answered < 2; answered++)
+        {
+            var plan = await host.NextJob();
+            await host.Report(PlayedUpgrades.Listed(plan, plan.Vmid == wiki.Vmid ? PlayedUpgrades.ThirdParty : PlayedUpgrades.Postgres));
+        }
+
+        var upgrade = await host.NextJob();
+        await host.Report(PlayedUpgrades.Installing(upgrade));
+        await program.Line("shop: step 3 of 4");
+        await host.Report(PlayedUpgrades.Upgraded(upgrade));
+
+        Assert.Equal(5, await program.Exit());
+        Assert.True(upgrade is { Mode: PatchMode.Apply, IsOfRelease: true, Plan: not null });
+        Assert.Equal(shop.Vmid, upgrade.Vmid);
+        Assert.True(host.HasNoJob());
+        Assert.Matches(@"shop .* Debian 12 .* ready, 1 warning .* 240 .* 2 .* 212 MiB", program.Log);
+        Assert.Matches(@"shop .* Debian 12 .* upgraded", program.Log);
+        Assert.Contains("Skipped: vm.", program.Log);
+        Assert.Contains("shop: Removes: libssl1.1, python3.9.", program.Log);
+        Assert.Contains("shop: It was not tried on a copy.", program.Log);
+        Assert.Contains("wiki: Blocks the upgrade: The repository packages.example.com has nothing for bookworm. Remove", program.Log);
+        Assert.Contains("nannyctl rollback shop", program.Log);
+    }
+
+    [Fact]
+    [Long]
+    public async Task A_failed_rehearsal_upgrades_nothing_and_is_named_when_the_upgrade_is_planned_for_later()
+    {
+        var mail = PlayedUpgrades.Container($"mail-{Some.Vmid()}");
+        await using var host = await Connect(mail);
+        await using var list = Start("list", mail.Name, "-o", "json");
+        Assert.Equal(0, await list.Exit());
+        Assert.Equal("Debian 12", JsonElement.Parse(list.Log)[0].GetProperty("upgrade_to").GetString());
+
+        await using var careful = Start("upgrade", mail.Name, "--rehearse", "--yes");
+        await host.Report(PlayedUpgrades.Listed(await host.NextJob()) with { Rehearsal = PlayedUpgrades.Broke });
+        Assert.Equal(1, await careful.Exit());
+        Assert.Contains("Failing on the copy afterwards: unit dovecot.service (failed).", careful.Log);
+
+        await using var later = Start("start", mail.Name, "--at", "2d", "--yes");
+        await host.Report(PlayedUpgrades.Listed(await host.NextJob()));
+        Assert.Equal(0, await later.Exit());
+        Assert.Contains("Warning: It failed on a copy", later.Log);
+        Assert.True(host.HasNoJob());
+
+        var batch = (await later.Line("To cancel it")).Split(' ')[^2];
+        await using var cancel = Program("task", batch, "--cancel");
+        Assert.Equal(0, await cancel.Exit());
+        Assert.Contains("release upgrade", cancel.Log);
+    }
+
+    [Fact]
+    [Long]
+    public async Task Ordinary_updates_are_tried_on_a_copy_and_a_release_is_no_source_of_them()
+    {
+        var web = Some.Container();
+        await using var host = await Connect(web);
+        await using var check = Program("check", web.Name, "--rehearse");
+        var job = await host.NextJob();
+        await host.Report(Some.Success(job) with { Rehearsal = PlayedUpgrades.Worked });
+        Assert.Equal(0, await check.Exit());
+        Assert.True(job is { Mode: PatchMode.DryRun, Rehearse: true, IsOfRelease: false });
+        Assert.Contains("It worked on a copy without a network, and took 6 min 12 s.", check.Log);
+
+        await using var install = Program("install", web.Name, "--source", "release", "--yes");
+        Assert.Equal(2, await install.Exit());
+        Assert.Contains("nannyctl release-upgrade", install.Log);
+    }
+
+    private async Task<HostPeer> Connect(params Protocol.Inventories.GuestSeen[] guests)
+    {
+        var host = await HostPeer.Register(shared.Admin, Some.Cluster());
+        await host.Connect(shared.Server.Url);
+        await host.ReportInventory(PlayedUpgrades.Inventory(host, guests));
+        return host;
+    }
+
+    private RunningProgram Start(params string[] arguments) => Program(["release-upgrade", .. arguments]);
+
+    private RunningProgram Program(params string[] arguments) => new(
+        [BuiltProgram.Of("Ctl"), .. arguments],
+        new Dictionary<string, string>
+        {
+            ["NANNY_URL"] = shared.Server.Url.ToString(),
+            ["NANNY_TOKEN"] = shared.Admin.Token!,
+            ["XDG_CONFIG_HOME"] = config.Path,
+        });
+}
