@@ -15,8 +15,8 @@ public sealed class HostUpgradePageTests
         var page = staged.Tab.Page;
 
         await staged.Tab.Visit("/nodes/home/pve2");
-        await page.GetByRole(AriaRole.Link, new() { Name = "Prepare the upgrade" }).ClickAsync();
-        await Expect(page.GetByText("4 not checked")).ToBeVisibleAsync();
+        await page.GetByRole(AriaRole.Link, new() { Name = "Check the upgrade" }).ClickAsync();
+        await Expect(page.GetByText("4 not checked", new() { Exact = true })).ToBeVisibleAsync();
         await page.GetByRole(AriaRole.Button, new() { Name = "Check all hosts" }).ClickAsync();
         await Expect(page.GetByText("4 being checked")).ToBeVisibleAsync();
         await StagedUpgrade.AnswerChecks(staged.Fleet);

@@ -3,7 +3,7 @@ using NannyOrleans.Agent.Linux;
 
 namespace NannyOrleans.Agent.Diagnoses;
 
-/// <summary>Runs Proxmox's own <c>pve8to9 --full</c>. The server reads its output, so a newer server needs no newer agent for that.</summary>
+/// <summary>Runs Proxmox's own <c>pve8to9 --full</c>. The server reads its output.</summary>
 internal sealed class UpgradeChecker(Host host)
 {
     private const string Program = "pve8to9";

@@ -80,7 +80,8 @@ internal static class UpgradeCheckEndpoints
             started.AddRange(await Task.WhenAll(hosts.Select(async host =>
             {
                 var check = await Queue(host, newest.GetValueOrDefault(host.Id), who, log, clock.GetUtcNow());
-                return new StartedCheck(host.Node.Agent?.Value, host.Node.Name.Value, host.ClusterName, check.Value?.Id.Value, check.Refusal);
+                return new StartedCheck(
+                    host.Node.Agent?.Value, host.Node.Name.Value, host.ClusterName, check.Value?.Id.Value, check.Refusal);
             })));
         }
 

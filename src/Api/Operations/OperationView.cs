@@ -70,7 +70,7 @@ internal sealed record OperationView(
         operation.StartedAt,
         operation.CompletedAt)
     {
-        Self = $"/api/{operation.Kind switch { OperationKind.Patch => "patches", OperationKind.Reboot => "reboots", OperationKind.Diagnosis when operation.UpgradeCheck is null => "diagnoses", _ => "operations" }}/{operation.Id}",
+        Self = $"/api/{ResourceOf(operation)}/{operation.Id}",
         Origin = operation.Origin,
         Campaign = operation.Campaign?.Value,
         WaitingFor = operation.WaitingFor,
@@ -81,6 +81,14 @@ internal sealed record OperationView(
         Warning = operation.Warning,
         Stdout = StdoutOf(operation, output?.StandardOutput),
         Stderr = output?.StandardError,
+    };
+
+    private static string ResourceOf(OperationRecord operation) => operation.Kind switch
+    {
+        OperationKind.Patch => "patches",
+        OperationKind.Reboot => "reboots",
+        OperationKind.Diagnosis when operation.UpgradeCheck is null => "diagnoses",
+        _ => "operations",
     };
 
     private static string? StdoutOf(OperationRecord operation, string? printed) =>

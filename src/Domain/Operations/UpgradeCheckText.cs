@@ -85,7 +85,8 @@ public static partial class UpgradeCheckText
             }
         }
 
-        return (found.ConvertAll(one => new UpgradeFinding(one.Level, one.Section, Bounded(string.Join('\n', one.Lines), MaxText))), summary);
+        var findings = found.ConvertAll(one => new UpgradeFinding(one.Level, one.Section, Bounded(string.Join('\n', one.Lines), MaxText)));
+        return (findings, summary);
     }
 
     // Lines such as "Checking running kernel version.." belong to no finding. Each finding ends with a reset after its last line break.

@@ -34,7 +34,11 @@ public sealed class HostUpgradesDrawnTests
     {
         var finding = new SharedFinding(FindingLevel.Fail, "A", "<script>no quorum", [new(Pve1, "home")], MoreHosts: 70);
         SharedFinding[] findings =
-            [finding, finding with { Level = FindingLevel.Warn, Text = "guests run" }, finding with { Level = FindingLevel.Pass, Text = "ok!" }];
+        [
+            finding,
+            finding with { Level = FindingLevel.Warn, Text = "guests run" },
+            finding with { Level = FindingLevel.Pass, Text = "ok!" },
+        ];
         MixedCluster mixed = new(Home, "home", [new(8, [Pve1]), new(9, [NodeName.Parse("pve2")])]);
 
         var page = await Draw(new([Host with { Verdict = UpgradeVerdict.Unknown, Reason = "It does not report." }], findings, [mixed]));

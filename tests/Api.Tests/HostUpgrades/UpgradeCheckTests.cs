@@ -93,8 +93,12 @@ public sealed class UpgradeCheckTests(SharedServer shared)
     [InlineData("running", false, 4)]
     [InlineData("", false, 4)]
     [InlineData("unknown failures", false, 3)]
-    public void The_exit_code_is_0_only_when_every_host_is_known_to_have_no_failure(string verdicts, bool isAnyRefused, int code) =>
-        Assert.Equal(code, Ctl.Tasks.UpgradeCheckCommand.ExitCode(verdicts.Split(' ', StringSplitOptions.RemoveEmptyEntries), isAnyRefused));
+    public void The_exit_code_is_0_only_when_every_host_is_known_to_have_no_failure(string verdicts, bool isAnyRefused, int code)
+    {
+        var ofHosts = verdicts.Split(' ', StringSplitOptions.RemoveEmptyEntries);
+
+        Assert.Equal(code, Ctl.Tasks.UpgradeCheckCommand.ExitCode(ofHosts, isAnyRefused));
+    }
 
     private static async Task Answer(HostPeer host, string output) =>
         await host.Report(new((await host.NextJob<Diagnose>()).Id, JobOutcome.Succeeded, null) { StandardOutput = output });
