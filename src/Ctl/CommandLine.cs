@@ -62,7 +62,7 @@ internal static class CommandLine
         [
             StatusCommand.Build(), UpdateCommands.Build(), .. PatchCommands.Build(), .. HoldCommands.Build(), MachineCommands.Build(),
             GuestSettingsCommands.AddTo(ApplicationCommands.Build()), TaskCommands.Build(), RestartCommand.Build(),
-            PackagesCommand.Build(),
+            PackagesCommand.Build(), UpgradeCheckCommand.Build(),
             DiagnoseCommand.Build(), CampaignCommands.Build(), HostCommands.Build(), PeopleCommands.Build(), TokenCommands.Build(),
             AuditCommand.Build(), .. LoginCommands.Build(),
             ProtectionCommands.Build(), RollbackCommand.Build(), AftercareCommands.Probe(), AftercareCommands.Accept(),
@@ -70,7 +70,7 @@ internal static class CommandLine
             ClusterCommand.Build(), ScriptCommands.Build(), ServerCommand.Build(), AdvisoryCommands.Build(),
             ScheduleCommands.Build(), GroupCommands.Build(), FreezeCommands.Build(), LeavingCommands.Forget(), EditCommand.Build(),
             .. GuestSettingsCommands.Build(), ExportCommand.Build(), ApplyCommand.Build(),
-            CveCommand.Build(), VulnerabilityCommand.Build(), RiskCommands.Build(),
+            CveCommand.Build(), VulnerabilityCommand.Build(), RiskCommands.Build(), ReleaseCommands.Build(),
             CompletionCommand.Build(),
         ])
         {
