@@ -203,6 +203,10 @@ internal static partial class Stored
         Warning = "the container was stopped before and could not be stopped again: exit code 1",
         LateAnswer = new(JobOutcome.Succeeded, "came back with kernel 6.17.4-1-pve", Noon.AddHours(1)),
         Diagnosis = new([new("disk-space", CheckResult.Problem, "/var has 10 MB left.", "Make room.")]),
+        UpgradeCheck = new("pve-manager/8.4.14/0", "6.8.12-17-pve")
+        {
+            Result = new([new(FindingLevel.Fail, "CLUSTER", "no quorum")]) { Failures = 1, Warnings = 0, Problem = "It was cut." },
+        },
     };
 
     private static readonly PatchState Patches = new(Running.Id, Noon, 3, true, new("interrupted", "Power loss."))
