@@ -61,6 +61,7 @@ public sealed class GoldenTests
             Repository = "http://debian.example.invalid/debian",
         }),
         ["job.diagnose.host.json"] = (typeof(Job), new Diagnose(Id, 120, Vmid: null)),
+        ["job.diagnose.upgrade-check.json"] = (typeof(Job), new Diagnose(Id, 900, Vmid: null) { UpgradeCheck = true }),
         ["job.set-maintenance.json"] = (typeof(Job), new SetMaintenance(Id, 300, NodeName.Parse("pve2"), On: true)),
         ["job.set-maintenance.campaign.json"] = (typeof(Job), new SetMaintenance(Id, 300, NodeName.Parse("pve2"), On: false) { Campaign = JobId.Parse("01M83HW1FS84TGPXTCYJ45S8GA") }),
         ["job.set-ceph-flag.json"] = (typeof(Job), new SetCephFlag(Id, 300, SetCephFlag.Allowed, On: false)),
@@ -99,6 +100,24 @@ public sealed class GoldenTests
                 new(CommandMoment.Before, Succeeded: true),
                 new(CommandMoment.AfterRollback, false) { ExitCode = 1, Problem = "no" },
             ],
+        }),
+        ["job.patch-guest.rehearse.json"] = (typeof(Job), new PatchGuest(Id, 14400, new(100), PatchMode.DryRun, [], Script)
+        {
+            Source = "release",
+            Rehearse = true,
+        }),
+        ["job-report.steps.json"] = (typeof(JobReport), new JobReport(Id, JobOutcome.Running, null)
+        {
+            Steps = new(["Download", "Install"], 1, 50, "Installing all other packages"),
+        }),
+        ["job-report.rehearsal.json"] = (typeof(JobReport), new JobReport(Id, JobOutcome.Failed, null)
+        {
+            Obstacles = [new("nesting-missing", "Nesting is off.", "Switch it on.", Blocks: true)],
+            Rehearsal = new(40, [new("unit dovecot.service", "failed")], [new("default route", "no network")], ["/etc/a.dpkg-dist"]),
+        }),
+        ["inventory.pve-container.json"] = (typeof(Inventory), new Inventory(Noon, "0.2.0", "pve1", null, null, null, null, [])
+        {
+            Host = new() { PveContainerVersion = "6.1.10" },
         }),
         ["job.prune-snapshots.json"] = (typeof(Job), new PruneSnapshots(Id, 900, new(100), Id, Changed: true)),
         ["job.look-again.json"] = (typeof(Job), new LookAgain(Id, 900, new(100), Id)),
@@ -156,6 +175,10 @@ public sealed class GoldenTests
         }),
         ["inventory.pool.json"] = (typeof(Inventory), new Inventory(
             Noon, "0.1.0", "pve1", null, null, null, [new(new(100), GuestType.Lxc, "web-server-01", GuestStatus.Running, null, null, null, false, null) { Pool = "customers/acme" }], [])),
+        ["inventory.unfinished-packages.json"] = (typeof(Inventory), new Inventory(Noon, "0.1.0", "pve1", null, null, null, null, [])
+        {
+            Host = new() { HasUnfinishedPackages = true },
+        }),
         ["inventory.ostree.json"] = (typeof(Inventory), new Inventory(Noon, "0.1.0", "box", null, null, null, null, [])
         {
             Host = new() { Os = new("fedora", [], "42", "Fedora Linux 42.20250410.0 (Silverblue)") { Ostree = true } },

@@ -67,6 +67,10 @@ public sealed record PatchState(JobId Operation, DateTimeOffset At, int? Pending
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public InstalledLists? Installed { get; init; }
 
+    /// <summary>Of packages: the release, such as <c>13</c>, whose upgrade has stopped on its way; null for none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? UnfinishedRelease { get; init; }
+
     /// <summary>Of packages: the other sources that the machine has; null when no run has looked for them.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? SourcesSeen { get; init; }
@@ -131,7 +135,12 @@ public sealed record PatchState(JobId Operation, DateTimeOffset At, int? Pending
 /// <summary>A check or install that failed.</summary>
 /// <param name="Operation">The operation.</param>
 /// <param name="Failure">Why.</param>
-public sealed record FailedPatch(JobId Operation, Refusal Failure);
+public sealed record FailedPatch(JobId Operation, Refusal Failure)
+{
+    /// <summary>True for a release upgrade. It stays in sight until a person checks or updates the machine.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsOfRelease { get; init; }
+}
 
 /// <summary>The place of an operation's end among the other ends of its machine.</summary>
 /// <param name="Operation">The operation.</param>

@@ -75,6 +75,14 @@ public sealed record OperationRecord : PatchOptions
     [JsonIgnore]
     public bool IsServiceRestart => Kind is OperationKind.Patch && ServicesOnly;
 
+    /// <summary>True when it installs the next release; false for the plan and the rehearsal of that.</summary>
+    [JsonIgnore]
+    public bool IsReleaseUpgrade => this is { Source: SourceName.Release, Mode: PatchMode.Apply };
+
+    /// <summary>All that server, host and script see in the way of a release upgrade.</summary>
+    [JsonIgnore]
+    public IReadOnlyList<Obstacle> AllObstacles => [.. Obstacles ?? [], .. Findings?.Release?.Obstacles ?? []];
+
     /// <summary>True when the target is a Proxmox VE host.</summary>
     [JsonIgnore]
     public bool IsOfHost => Vmid is null && !Cluster.IsMachine;
@@ -222,6 +230,10 @@ public sealed record OperationRecord : PatchOptions
     /// <summary>What a diagnosis found; null when it is none, or has not ended.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public Diagnosis? Diagnosis { get; init; }
+
+    /// <summary>Of a diagnosis that runs <c>pve8to9</c> instead of the usual checks: that run; null for all other work.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public UpgradeCheck? UpgradeCheck { get; init; }
 
     /// <summary>What the agent said after the server had given up waiting for it; null when it said nothing. The status stays as it was.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]

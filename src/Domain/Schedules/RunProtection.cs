@@ -19,7 +19,7 @@ public sealed class RunProtection(Schedule schedule, IReadOnlyList<FleetMember> 
         var refusals = new Dictionary<string, Refusal>();
         foreach (var member in updated)
         {
-            if (member.Gap(scopes, schedule.Patch.Protection) is { StopsUpdates: true } gap)
+            if (member.Gap(scopes, AskedFor(member)) is { StopsUpdates: true } gap)
             {
                 refusals[member.Target.Id] = new(JobCode.NoProtection, gap.Message);
             }
@@ -46,7 +46,14 @@ public sealed class RunProtection(Schedule schedule, IReadOnlyList<FleetMember> 
         var ids = targets.Select(target => target.Id).ToHashSet();
         if (schedule.Action is ScheduleAction.PatchGuests or ScheduleAction.PatchMachines)
         {
-            return fleet.Where(member => !member.Target.IsHost && ids.Contains(member.Target.Id)).Gaps(scopes, schedule.Patch.Protection);
+            var members = fleet.Where(member => !member.Target.IsHost && ids.Contains(member.Target.Id));
+            if (schedule.Patch.Source is SourceName.Release)
+            {
+                var gaps = members.Select(member => member.Gap(scopes, AskedFor(member))).OfType<ProtectionGap>();
+                return [.. gaps.Select(gap => gap with { Choices = [.. gap.Choices.Where(way => way.Code != ProtectionChoice.Without)] })];
+            }
+
+            return members.Gaps(scopes, schedule.Patch.Protection);
         }
 
         if (schedule.Campaign is not { } order)
@@ -62,6 +69,8 @@ public sealed class RunProtection(Schedule schedule, IReadOnlyList<FleetMember> 
             .ToHashSet();
         return fleet.Where(member => guests.Contains(member.Target.Id)).Gaps(scopes, order.Protection);
     }
+
+    private Protection? AskedFor(FleetMember member) => ReleaseSchedules.ProtectionOf(schedule, member, scopes);
 
     // They always need a snapshot or backup, also where packages are updated without one.
     private Refusal? OfApplications(FleetMember member)

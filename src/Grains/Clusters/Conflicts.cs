@@ -12,6 +12,8 @@ namespace NannyOrleans.Grains.Clusters;
 /// <summary>Looks for the work that <see cref="WorkConflicts"/> names as being in the way.</summary>
 public static class Conflicts
 {
+    private const int MostDryRuns = 100;
+
     /// <summary>True while something in a cluster keeps some work from beginning.</summary>
     /// <param name="grains">The control plane.</param>
     /// <param name="asked">The work.</param>
@@ -39,6 +41,33 @@ public static class Conflicts
         return false;
     }
 
+    /// <summary>Says why work is refused while a person works on a host of its cluster; null when it is not.</summary>
+    public static async Task<Refusal?> RefusedByHandOver(this IGrainFactory grains, OperationRecord work)
+    {
+        if (!HandOver.MayDisturb(work))
+        {
+            return null;
+        }
+
+        var refusal = HandOver.Refused(await grains.GetGrain<IClusterPatchOrchestrator>(work.Cluster.Value).Get(), work);
+
+        // Whoever asks a second time for work that was queued before must not hear that it was refused.
+        return refusal is not null && await grains.NodeOf(work).Unended(work.Id) is null ? refusal : null;
+    }
+
+    /// <summary>The condition that no earlier update or restart is in the way of a person's work on a host.</summary>
+    public static async Task<GateResult> LookBeforeHandOver(this IGrainFactory grains, NodeKey host)
+    {
+        var updates = new OperationQuery(OperationKind.Patch, 0, int.MaxValue)
+        {
+            Cluster = host.Cluster.Value,
+            Statuses = [OperationStatus.Pending, OperationStatus.Running],
+        };
+        var operations = grains.GetGrain<IOperationsGrain>(0);
+        var pages = await Task.WhenAll(operations.List(updates), operations.List(updates with { Kind = OperationKind.Reboot }));
+        return HandOver.OtherWork(host.Node, pages.SelectMany(page => page.Operations));
+    }
+
     /// <summary>Says why some work is refused on a guest; null when nothing is in its way.</summary>
     /// <param name="grains">The control plane.</param>
     /// <param name="asked">The work.</param>
@@ -57,12 +86,14 @@ public static class Conflicts
             {
                 WorkType.Rollback => rollbacks,
                 WorkType.Update => rollbacks with { Kind = OperationKind.Patch, Mode = PatchMode.Apply, Target = inside },
+                WorkType.Rehearsal => rollbacks with { Kind = OperationKind.Patch, Mode = PatchMode.DryRun, Take = MostDryRuns },
                 _ => throw new NotSupportedException($"Nothing looks for {conflict.Present} on a guest."),
             };
             var unended = await grains.GetGrain<IOperationsGrain>(0).List(query);
 
             // An update that hangs is cancelled first, and the rollback then waits in the outbox for its end.
-            if (unended.Operations is [var other] && !(other.CancelRequested && conflict.Present is WorkType.Update))
+            var other = unended.Operations.FirstOrDefault(operation => conflict.Present is not WorkType.Rehearsal || operation.Rehearse);
+            if (other is not null && !(other.CancelRequested && conflict.Present is WorkType.Update or WorkType.Rehearsal))
             {
                 return new(conflict.Refusal!, $"{conflict.Present} {other.Id} has not ended. Wait for it, or cancel it.");
             }

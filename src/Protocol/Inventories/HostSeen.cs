@@ -78,6 +78,10 @@ public sealed record HostSeen
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DateTimeOffset? PackagesChangedAt { get; init; }
 
+    /// <summary>Whether dpkg has left a package half installed or is at work; null outside Proxmox VE, and from an older agent.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public bool? HasUnfinishedPackages { get; init; }
+
     /// <summary>Why <see cref="PendingUpdates"/> is not known; null when it is.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? PendingUpdatesProblem { get; init; }
@@ -120,6 +124,10 @@ public sealed record HostSeen
     /// <summary>The version of Proxmox Backup Server on it, such as <c>4.1.0-1</c>; null without one.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? BackupServerVersion { get; init; }
+
+    /// <summary>The version of the package <c>pve-container</c>, such as <c>6.1.10</c>; null from an older agent.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? PveContainerVersion { get; init; }
 
     /// <summary>Why no fix of Proxmox VE can arrive, each with its cure; null when they can.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]

@@ -33,7 +33,12 @@ internal sealed record MenuPlace(string Text, Glyph Icon, params MenuPage[] Page
 internal static class MenuPlaces
 {
     public static readonly MenuPlace Updates = new(
-        "Updates", Glyph.Install, new("By machine", "/updates"), new("By package", "/updates?by=package"), new("Holds", "/exceptions"));
+        "Updates",
+        Glyph.Install,
+        new("By machine", "/updates"),
+        new("By package", "/updates?by=package"),
+        new("Holds", "/exceptions"),
+        new("Release upgrades", "/release-upgrades", "/release-upgrades/"));
 
     public static readonly MenuPlace Vulnerabilities = new(
         "Vulnerabilities",
@@ -50,7 +55,7 @@ internal static class MenuPlaces
         new("Graph", "/topology?view=graph"));
 
     public static readonly MenuPlace RollingUpdates =
-        new("Rolling updates", Glyph.Rolling, new MenuPage("All", "/campaigns", "/campaigns/"));
+        new("Rolling updates", Glyph.Rolling, new("All", "/campaigns", "/campaigns/"), new("Host upgrades", "/host-upgrades"));
 
     public static readonly MenuPlace Alerts = new(
         "Alerts",

@@ -1,0 +1,59 @@
+using NannyOrleans.Domain.Groups;
+using NannyOrleans.Domain.Protections;
+using NannyOrleans.Protocol.Jobs;
+using NannyOrleans.Protocol.Protections;
+
+namespace NannyOrleans.Domain.Schedules;
+
+/// <summary>The rules of schedules with release upgrades or rehearsals. Each upgrade needs a person's word.</summary>
+internal static class ReleaseSchedules
+{
+    /// <summary>The protection that a schedule asks for on one machine. Of a release upgrade, the one that is forced.</summary>
+    public static Protection? ProtectionOf(Schedule schedule, FleetMember member, IReadOnlyDictionary<string, Protection> scopes)
+    {
+        if (schedule.Patch.Source is not SourceName.Release || member.Guest is not { } guest)
+        {
+            return schedule.Patch.Protection;
+        }
+
+        return ProtectionScopes.OfReleaseUpgrade(schedule.Patch.Protection, ProtectionScopes.Of(scopes, guest.Id, member.Groups));
+    }
+
+    /// <summary>Lists the fields that a schedule may not have for that reason, each with its cure.</summary>
+    public static IEnumerable<(string Field, string Cure)> Faults(Schedule schedule)
+    {
+        if (schedule.Patch.Rehearse)
+        {
+            yield return ("options.rehearse", "A schedule does not rehearse. For a rehearsal at a later time, use start_at.");
+        }
+
+        if (schedule.Patch.Source is not SourceName.Release)
+        {
+            yield break;
+        }
+
+        if (schedule.Action is not ScheduleAction.PatchGuests || schedule.Patch.Mode is not PatchMode.Apply)
+        {
+            yield return ("options.source", "The source release is for the action patch-guests.");
+            yield break;
+        }
+
+        if (OneTime.Parse(schedule.When) is null && schedule.ApprovalLead is null)
+        {
+            yield return (
+                "approval_hours",
+                "This schedule would upgrade from one release to the next, and each new container too, without a person. "
+                + "Set approval_hours, or give it one window.");
+        }
+
+        if (schedule.Follows is not null)
+        {
+            yield return ("follows", "The upgrade of one container tests nothing for another. Remove this field, and rehearse instead.");
+        }
+
+        if (schedule.CancelsAtEnd)
+        {
+            yield return ("at_end", "A release upgrade that is cancelled leaves its container between two releases. Use finish.");
+        }
+    }
+}
