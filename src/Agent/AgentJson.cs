@@ -16,5 +16,6 @@ namespace NannyOrleans.Agent;
 [JsonSerializable(typeof(JobEnd))]
 [JsonSerializable(typeof(JobReported))]
 [JsonSerializable(typeof(StepProgress))]
+[JsonSerializable(typeof(Obstacle[]))]
 [JsonSerializable(typeof(ServerContact))]
 internal sealed partial class AgentJson : JsonSerializerContext;

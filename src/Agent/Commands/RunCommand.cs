@@ -154,6 +154,7 @@ internal static partial class RunCommand
         {
             Memory = new RollbackMemory(host),
             Vms = vms,
+            ReleasePlans = pve is null ? null : new ReleasePlanHandler(pve, patches),
             Protections = protections,
             GuestReboots = protections.GuestReboots,
             HostReboots = protections.HostReboots,

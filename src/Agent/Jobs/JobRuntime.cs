@@ -42,6 +42,9 @@ internal sealed partial class JobRuntime(JobJournal journal, PatchHandler patche
     /// <summary>Carries out jobs with snapshots, backups and probes.</summary>
     public IJobHandler<Job>? Protections { get; init; }
 
+    /// <summary>Makes the plans of release upgrades.</summary>
+    public IJobHandler<PatchGuest>? ReleasePlans { get; init; }
+
     /// <summary>Examines guests and this machine.</summary>
     public IJobHandler<Diagnose>? Diagnoses { get; init; }
 
@@ -412,6 +415,8 @@ internal sealed partial class JobRuntime(JobJournal journal, PatchHandler patche
         _ when entry.End is not null => Task.CompletedTask,
         { Protection: not null } or PatchJob { CommandBefore: not null } or PatchJob { CommandAfter: not null } =>
             Protections?.Run(job, entry, Progress(entry, cancelled), stopping) ?? Refuse(entry, job),
+        PatchGuest { IsOfRelease: true, Mode: PatchMode.DryRun } plan when ReleasePlans is not null =>
+            ReleasePlans.Run(plan, entry, Progress(entry, cancelled), stopping),
         PatchGuest or PatchHost => patches.Run((PatchJob)job, entry, Progress(entry, cancelled), stopping),
         PatchVm vm when Vms is not null => Vms.Run(vm, entry, Progress(entry, cancelled), stopping),
         RebootGuest reboot when GuestReboots is not null => GuestReboots.Run(reboot, entry, Progress(entry, cancelled), stopping),

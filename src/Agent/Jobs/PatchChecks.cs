@@ -11,7 +11,38 @@ namespace NannyOrleans.Agent.Jobs;
 internal static class PatchChecks
 {
     /// <summary>Why the job itself is not acceptable; null when it is.</summary>
-    public static Cause? Refusal(PatchJob job) => Wrong(job) is { } wrong ? Cause.Invalid(wrong) : null;
+    public static Cause? Refusal(PatchJob job) => Wrong(job) is { } wrong ? Cause.Invalid(wrong) : OfRelease(job);
+
+    private static Cause? OfRelease(PatchJob job)
+    {
+        if (!job.IsOfRelease)
+        {
+            return null;
+        }
+
+        if (job is not PatchGuest)
+        {
+            return new(JobCode.UnsupportedJob, "only containers are upgraded to the next release");
+        }
+
+        // No server can set a stage or ask for an offline run: those are runs within a job that has passed this check.
+        if (job.Mode is PatchMode.DryRun || job.Stage is not null || job.IsOffline)
+        {
+            return null;
+        }
+
+        if (job.Protection is not { OnlyRestartedServices: false } order || !order.Policy.IsRequired())
+        {
+            return new(JobCode.NoProtection, "a release upgrade needs a snapshot or backup, and this task does not require one");
+        }
+
+        if (job is not { HasStages: true, Part: null, RestartServices: not { Alone: true } })
+        {
+            return Cause.Invalid("a release upgrade is one task, with the stages fetch, install and tidy");
+        }
+
+        return null;
+    }
 
     private static string? Wrong(PatchJob job) => job switch
     {

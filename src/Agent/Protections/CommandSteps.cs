@@ -129,7 +129,7 @@ internal sealed class CommandAfter : IUpdateStep
             return;
         }
 
-        var (run, took) = await update.Runs.After(update.Job, UpdateResult.Of(end.Outcome));
+        var (run, took) = await update.Runs.After(update.Job, UpdateResult.Of(end.Outcome), boots: update.Restart is not null);
         update.Commands.Add(run);
         update.TimeOfCommandAfter = took;
     }

@@ -51,7 +51,9 @@ internal sealed class GuestAftercare(PveGuest guest, JobId update, ProtectionOrd
         {
             // With keep_days 0 the later ones go too: their updates have only waited for this look.
             var own = Array.Find(snapshots, snapshot => snapshot.Name == RestorePoint.NameFor(update));
-            await guest.Remove(snapshot => !snapshot.Kept && (order.Policy.KeepDays is 0 || snapshot.At < own?.At));
+            var now = guest.Node.Clock.GetUtcNow();
+            await guest.Remove(snapshot =>
+                !snapshot.Kept && !UpgradeKeeping.Keeps(snapshot, now) && (order.Policy.KeepDays is 0 || snapshot.At < own?.At));
         }
         else
         {

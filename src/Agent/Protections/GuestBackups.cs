@@ -43,7 +43,8 @@ internal sealed class GuestBackups(PveGuest guest, string? only = null)
 
         var storages = await node.Storages();
         var ours = archives.Where(archive => IsOurs(archive.Notes) && !archive.Protected);
-        foreach (var old in ours.Skip(MostOfOurs).Where(archive => archive != inUse))
+        var now = node.Clock.GetUtcNow();
+        foreach (var old in ours.Skip(MostOfOurs).Where(archive => archive != inUse && !UpgradeKeeping.Keeps(archive, now)))
         {
             var volume = old.Point.Name;
             var end = await node.Try(["pvesm", "free", volume], CommandLimits.Other);
@@ -100,7 +101,7 @@ internal sealed class GuestBackups(PveGuest guest, string? only = null)
 
     private static bool IsOurs(string? notes) =>
         notes is not null && notes.StartsWith(Mark, StringComparison.Ordinal)
-            && JobId.TryParse(notes[Mark.Length..].TrimEnd(), null, out _);
+            && JobId.TryParse(notes[Mark.Length..].Replace(UpgradeKeeping.Mark, "", StringComparison.Ordinal).TrimEnd(), null, out _);
 
     // A Backup Server compresses, and stores no chunk twice.
     private static long GrowthOf(StorageCfg storage, long size, List<Archive> earlier)

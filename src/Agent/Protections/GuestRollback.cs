@@ -91,7 +91,7 @@ internal sealed class GuestRollback(PveGuest guest, JobSteps steps)
     }
 
     // Empty for a guest without HA.
-    private static string AskedOfHa(GuestPlacement place)
+    internal static string AskedOfHa(GuestPlacement place)
     {
         if (!place.HaManaged)
         {

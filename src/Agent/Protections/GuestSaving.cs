@@ -52,7 +52,8 @@ internal sealed class GuestSaving(PveGuest guest, JobId update, ProtectionOrder 
     {
         if (snapshot.Name != name)
         {
-            return changed || snapshot.Until < node.Clock.GetUtcNow();
+            var now = node.Clock.GetUtcNow();
+            return (changed && !UpgradeKeeping.Keeps(snapshot, now)) || snapshot.Until < now;
         }
 
         return !changed || policy.KeepDays is 0;
@@ -210,7 +211,7 @@ internal sealed class GuestSaving(PveGuest guest, JobId update, ProtectionOrder 
     private async Task<Evidence> Backup(JobProgress progress)
     {
         var backups = new GuestBackups(guest, policy.Storage);
-        var notes = GuestBackups.NotesFor(update);
+        var notes = GuestBackups.NotesFor(update) + (UpgradeKeeping.IsMarked(order.Owner) ? UpgradeKeeping.Mark : string.Empty);
         var now = node.Clock.GetUtcNow();
         var diskBytes = (await guest.Read()).Conf.Disks.Sum(disk => disk.SizeBytes ?? 0);
         var limit = CommandLimits.WithCopying(CommandLimits.Backup, diskBytes);

@@ -20,11 +20,11 @@ internal static class LaterVerdict
         findings.RemoveAll(finding => !IsInQuestion(finding.Probe.Name, order) || order.Policy.Ignores(finding.Probe.Name));
         findings.RemoveAll(finding => WasDeleted(finding.Probe));
         findings.AddRange(asked.Probes.Select(name => OfStart(name, order, look)).OfType<Finding>());
-        if (asked.Probes.Contains(UpdateVerdict.Application))
+        if (asked.Probes.FirstOrDefault(name => name is UpdateVerdict.Application or UpdateVerdict.Upgrade) is { } broken)
         {
             // The probes have passed while it was broken, so they can't show that it is well.
             var unfinished = "its update did not finish; check it, then accept or roll back";
-            findings.Add(new(new(UpdateVerdict.Application, unfinished), Weight.Doubt));
+            findings.Add(new(new(broken, unfinished), Weight.Doubt));
         }
 
         if (findings is not [] || !asked.IsWorse)

@@ -34,6 +34,11 @@ internal static class PatchResult
             return PatchEffect.Restarted; // however it has ended
         }
 
+        if (job.IsOfRelease)
+        {
+            return OfUpgrade(report, effect);
+        }
+
         // The script of an image or application says what it has done in a document. Without one it may have stopped anywhere.
         var isOfApplications = job.HasStages || job.Applications is not null;
         var hasRun = report.Code is JobCode.Killed or JobCode.Timeout or JobCode.ScriptFailed;
@@ -57,6 +62,19 @@ internal static class PatchResult
         { Outcome: JobOutcome.Failed } when Count(report, "packages") is null or 0 => PatchEffect.Tried,
         _ => PatchEffect.Changed,
     };
+
+    // A release upgrade that has not succeeded is half done, unless its script says otherwise.
+    private static PatchEffect OfUpgrade(JobReport report, PatchEffect effect)
+    {
+        if (report.Outcome is JobOutcome.Succeeded)
+        {
+            return effect is PatchEffect.Nothing or PatchEffect.Broken ? effect : PatchEffect.Changed;
+        }
+
+        var code = Member(report, "error") is { } error ? LenientJson.Text(error, "code") : null;
+        var isRefused = SaidEffect(report) is null && code is JobCode.UpgradeBlocked or "plan-changed";
+        return effect is PatchEffect.Nothing || isRefused ? PatchEffect.Nothing : PatchEffect.Broken;
+    }
 
     // The lists of an application's script prove nothing: its command may change much, and leave the version as it was.
     private static PatchEffect? SaidEffect(JobReport report) => Member(report, "effect") switch

@@ -28,7 +28,8 @@ internal sealed class ProbeWatch(IReadOnlyList<ProbeResult> before, ProtectionOr
     /// <summary>How long a service must have run that systemd had to restart.</summary>
     public static readonly TimeSpan SteadyAfter = TimeSpan.FromSeconds(30);
 
-    private static readonly TimeSpan BootTime = TimeSpan.FromMinutes(3);
+    /// <summary>How long a guest that boots may be silent.</summary>
+    public static readonly TimeSpan BootTime = TimeSpan.FromMinutes(3);
 
     private readonly Protection policy = order.Policy;
     private int triesLeft = order.Policy.Tries ?? 20;

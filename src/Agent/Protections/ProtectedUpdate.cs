@@ -76,6 +76,15 @@ internal sealed class ProtectedUpdate(
     /// </summary>
     public TimeSpan TimeOfCommandAfter { get; set; }
 
+    /// <summary>Reports the steps of a release upgrade; null for another update.</summary>
+    public StepReporter? Reporter { get; init; }
+
+    /// <summary>What the host sees in the way of a release upgrade.</summary>
+    public IReadOnlyList<Obstacle> Obstacles { get; set; } = [];
+
+    /// <summary>How the stop and start of a release upgrade went; null when there was none.</summary>
+    public RestartEnd? Restart { get; set; }
+
     /// <summary>The end of the job that has prepared this update; null when there is none.</summary>
     public JobEnd? Preparation => entry.EndOf(UpdatePart.PreparationOf(job.Id));
 
@@ -86,7 +95,7 @@ internal sealed class ProtectedUpdate(
     public async Task Run(PatchHandler patches, CancellationToken stopping)
     {
         runs.StartAfterBoot = StartAfterBoot;
-        IUpdateStep[] preparation = [new ProbeBefore(patches), new Fetch(), new BetweenCommands("before", new CommandBefore())];
+        IUpdateStep[] preparation = [new ProbeBefore(patches), new CheckHost(), new Fetch(), new BetweenCommands("before", new CommandBefore())];
         await Run(job.Part?.Step is UpdateStep.Install ? [new TakeOver()] : preparation, stopping);
         if (job.Part?.Step is UpdateStep.Prepare && GoesOn)
         {
@@ -99,7 +108,16 @@ internal sealed class ProtectedUpdate(
         // Work that belongs to the update goes between Install and ProbeAfter: it is then probed, and rolled back, with the update.
         // Services are restarted by the script, as the last part of Install.
         await Run([new BetweenCommands("save", new Save()), new BetweenCommands("install", new Install())], stopping);
-        await Run([new CommandAfter(), new ProbeAfter(), new Judge(), new Tidy()], stopping);
+        if (job.IsOfRelease)
+        {
+            await Run([new RestartAfterUpgrade(), new CommandAfter(), new ProbeAfterUpgrade()], stopping);
+            await Run([new Judge(), new TidyAfterUpgrade()], stopping);
+        }
+        else
+        {
+            await Run([new CommandAfter(), new ProbeAfter(), new Judge(), new Tidy()], stopping);
+        }
+
         var end = WithCommandAfter(Installation.End!);
         if (Evidence.Verdict() is var (code, message))
         {
@@ -112,6 +130,15 @@ internal sealed class ProtectedUpdate(
         runs.Log.Save();
         var saysNothing = (HasNoProtection || job.Part?.Step is UpdateStep.Prepare) && Evidence.Failed is null;
         Finish(end with { Evidence = saysNothing ? null : Evidence });
+    }
+
+    /// <summary>Reports the step of a release upgrade that begins. One that has ended early stays at the step where it did.</summary>
+    public void Show(string title)
+    {
+        if (GoesOn)
+        {
+            Reporter?.Begin(title);
+        }
     }
 
     /// <summary>Ends the installation before it begins, as another run has ended.</summary>
@@ -217,6 +244,7 @@ internal sealed class ProtectedUpdate(
             StartedAt = runs.StartedAt,
             Warning = warning is "" ? null : warning,
             Commands = Commands is [] ? null : Commands,
+            Obstacles = Obstacles is [] ? null : Obstacles,
         });
     }
 }

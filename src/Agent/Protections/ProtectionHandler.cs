@@ -45,6 +45,15 @@ internal sealed class ProtectionHandler(Host host, PveNode? node, PatchHandler p
             return;
         }
 
+        StepReporter? reporter = null;
+        if (job is PatchGuest { IsOfRelease: true, Mode: PatchMode.Apply })
+        {
+            order = UpgradeKeeping.For(order);
+            job = job with { Protection = order };
+            reporter = new(progress, UpgradeTitles.All);
+            progress = reporter.Progress;
+        }
+
         var update = job switch
         {
             ProtectGuest protect => protect.Update,
@@ -76,7 +85,8 @@ internal sealed class ProtectionHandler(Host host, PveNode? node, PatchHandler p
             {
                 // A restart of services changes nothing that a snapshot could bring back.
                 var savingOfPatch = patch.RestartServices is { Alone: true } ? null : saving;
-                await new ProtectedUpdate(patch, entry, steps, guest, savingOfPatch, prober, runs, progress).Run(patches, stopping);
+                await new ProtectedUpdate(patch, entry, steps, guest, savingOfPatch, prober, runs, progress) { Reporter = reporter }
+                    .Run(patches, stopping);
             }
             else if (job is Diagnose && order.Look is not null)
             {

@@ -16,6 +16,7 @@ internal sealed class Fetch : IUpdateStep
             return;
         }
 
+        update.Show(UpgradeTitles.Download);
         await update.NoteBoot();
         var run = await update.Runs.Stage(update.Job with { Stage = "fetch" }, "Download");
         var end = run.End!;

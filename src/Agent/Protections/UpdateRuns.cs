@@ -58,10 +58,13 @@ internal sealed class UpdateRuns(
     }
 
     /// <summary>Runs another stage of the job's script. Those may be repeated, so one that a crash has cut off is.</summary>
-    public Task<JournalEntry> Stage(PatchJob job, string title)
+    public Task<JournalEntry> Stage(PatchJob job, string title) => Stage(job, title, progress.Cancelled);
+
+    /// <summary>The same, for a stage that the job's cancel does not end.</summary>
+    public Task<JournalEntry> Stage(PatchJob job, string title, CancellationToken cancelled)
     {
         Log.Heading(title);
-        return Repeated(job.Stage!, name => Attempt(name, job, script: null, progress.Cancelled), waitsForVm: false);
+        return Repeated(job.Stage!, name => Attempt(name, job, script: null, cancelled), waitsForVm: false);
     }
 
     /// <summary>Runs the command before an update, at most once.</summary>
@@ -77,13 +80,14 @@ internal sealed class UpdateRuns(
     /// </summary>
     /// <param name="job">The update.</param>
     /// <param name="result">One of <see cref="UpdateResult"/>.</param>
-    public async Task<(CommandRun Run, TimeSpan Took)> After(PatchJob job, string result)
+    /// <param name="boots">True when the guest was started just now.</param>
+    public async Task<(CommandRun Run, TimeSpan Took)> After(PatchJob job, string result, bool boots = false)
     {
         var isRolledBack = result is UpdateResult.RolledBack;
         Log.Heading(isRolledBack ? "Command after the rollback" : "Command after the update");
         var run = await Repeated(
             isRolledBack ? "after-rollback" : "after",
-            name => Command(name, job with { StartBy = null }, job.CommandAfter!, result, boots: isRolledBack),
+            name => Command(name, job with { StartBy = null }, job.CommandAfter!, result, boots || isRolledBack),
             waitsForVm: job is PatchVm);
         var end = run.End!;
         var took = end.ExitCode is null ? null : end.CompletedAt - end.StartedAt;

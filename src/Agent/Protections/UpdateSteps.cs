@@ -18,6 +18,8 @@ internal sealed class ProbeBefore(PatchHandler patches) : IUpdateStep
             return;
         }
 
+        update.Show(UpgradeTitles.Before);
+
         // It is here only for its commands.
         if (update is { HasNoProtection: true, Job.RestartServices: null })
         {
@@ -70,6 +72,7 @@ internal sealed class Save : IUpdateStep
             return;
         }
 
+        update.Show(UpgradeTitles.Save);
         await update.NoteBoot();
         var made = new Evidence();
         if (update.Saving is not null)
@@ -107,6 +110,7 @@ internal sealed class Install : IUpdateStep
 {
     public Task Run(ProtectedUpdate update, CancellationToken stopping)
     {
+        update.Show(UpgradeTitles.Install);
         var job = update.Job;
         if (update.HasStages)
         {
@@ -227,6 +231,12 @@ internal sealed class Judge : IUpdateStep
         var took = end.ExitCode is null ? null : end.CompletedAt - end.StartedAt;
         var snapshot = update.Evidence.Snapshot!;
         var by = update.Policy.RollbackBy(snapshot, took) + update.TimeOfCommandAfter;
+        if (update.Restart is { } restart)
+        {
+            by += restart.Took + ProbeWatch.BootTime;
+        }
+
+        update.Show(UpgradeTitles.Rollback);
         var back = await new GuestRollback(update.Guest!, update.Journal).Run(snapshot.Name, by, async () =>
         {
             await CommandAgain(update);

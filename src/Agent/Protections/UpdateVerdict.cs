@@ -28,6 +28,9 @@ internal static class UpdateVerdict
     /// <summary>Stands among the probes for an application that its own update has left broken. No look has a probe of this name.</summary>
     public const string Application = "application";
 
+    /// <summary>Stands among the probes for a release upgrade that did not finish. No look has a probe of this name.</summary>
+    public const string Upgrade = "release upgrade";
+
     /// <summary>Says why a guest is not updated, by its probes before the update; null when it can be.</summary>
     public static Cause? CannotProbe(IReadOnlyList<ProbeResult> before, bool isVm)
     {
@@ -112,6 +115,22 @@ internal static class UpdateVerdict
 
         var doubt = probed.Doubt ?? OtherCause(failed, stoppedBy);
         return saved with { Failed = failed, NoRollback = doubt ?? saved.NoRollback, InDoubt = doubt is not null };
+    }
+
+    /// <summary>Adds that a release upgrade ended in the middle. Its guest is worse, whatever its probes would say.</summary>
+    public static Evidence HalfUpgraded(Evidence saved, string? reason) =>
+        saved with { Failed = [new(Upgrade, $"it did not finish: {PlainText.Of(reason ?? "no reason is known", 600).TrimEnd('.')}")] };
+
+    /// <summary>Adds that the guest was not stopped after its upgrade, if so. It is not known then whether it would start.</summary>
+    public static Evidence WithRestart(Evidence probed, string? problem)
+    {
+        if (problem is null || probed.Failed is not [])
+        {
+            return probed;
+        }
+
+        const string Reason = "its probes pass; stop and start it yourself, then accept or roll back";
+        return probed with { Failed = [new(Upgrade, problem)], Watched = null, NoRollback = Reason, InDoubt = true };
     }
 
     /// <summary>Adds what is worse after an update that has installed nothing, and whose commands have run.</summary>

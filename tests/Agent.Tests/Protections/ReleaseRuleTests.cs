@@ -1,0 +1,86 @@
+using NannyOrleans.Agent.Jobs;
+using NannyOrleans.Agent.Protections;
+using NannyOrleans.Agent.Proxmox;
+using NannyOrleans.Agent.Tests.Support;
+using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Protocol.Jobs;
+using NannyOrleans.Protocol.Protections;
+
+namespace NannyOrleans.Agent.Tests.Protections;
+
+public sealed class ReleaseRuleTests
+{
+    private const string Nesting = "features: nesting=1\n";
+
+    [Theory]
+    [InlineData("", "pct set 100 --features nesting=1 && pct reboot 100")]
+    [InlineData("features: nesting=0,keyctl=1\n", "pct set 100 --features keyctl=1,nesting=1 && pct reboot 100")]
+    [InlineData("features: mount=nfs;cifs\n", "pct set 100 --features 'mount=nfs;cifs,nesting=1' && pct reboot 100")]
+    [InlineData($"\n[old]\n{Nesting}", "pct set 100 --features nesting=1 && pct reboot 100")]
+    [InlineData($"\n[pve:pending]\n{Nesting}", "its host: pct reboot 100")]
+    public void The_cure_for_nesting_keeps_the_other_features(string lines, string command)
+    {
+        var obstacle = Assert.Single(Obstacles(UpgradeHost.Disk + lines));
+        Assert.True(obstacle.Blocks);
+        Assert.EndsWith(command, obstacle.Cure);
+        Assert.DoesNotContain("privileged", obstacle.Cure);
+    }
+
+    [Fact]
+    public void Nesting_is_said_to_weaken_a_privileged_container() =>
+        Assert.Contains("weakens", Assert.Single(Obstacles("rootfs: sparse:subvol-100-disk-0,size=8G\n")).Cure);
+
+    [Theory]
+    [InlineData(Nesting, null, "")]
+    [InlineData($"{Nesting}mp0: /srv,mp=/srv\n", null, "no-snapshot no-copy")]
+    [InlineData($"{Nesting}mp0: /srv,mp=/srv\n", ProtectionMethod.Snapshot, "no-protection! no-copy")]
+    [InlineData("features: nesting=1,fuse=1\n", null, "no-protection! no-copy")]
+    [InlineData(Nesting, ProtectionMethod.Backup, "no-snapshot")]
+    public void Only_a_container_without_any_way_back_is_blocked(string lines, ProtectionMethod? method, string codes)
+    {
+        var found = Obstacles(UpgradeHost.Disk + lines, method is null ? null : new() { Method = method });
+        Assert.Equal(codes, string.Join(' ', found.Select(obstacle => obstacle.Code + (obstacle.Blocks ? "!" : ""))));
+    }
+
+    [Fact]
+    public void No_host_or_machine_is_upgraded()
+    {
+        var job = new PatchHost(JobId.Parse(RunningAgent.AgentUlid), 600, PatchMode.DryRun, [], new("a.sh", new string('a', 64)));
+        Assert.Equal(JobCode.UnsupportedJob, PatchChecks.Refusal(job with { Source = "release" })?.Code);
+    }
+
+    [Theory]
+    [InlineData(1, true)]
+    [InlineData(-1, false)]
+    public async Task Later_updates_leave_the_snapshot_of_an_upgrade_until_its_end(int days, bool stays)
+    {
+        using var host = new StorageHost();
+        var owner = UpgradeKeeping.For(new(new(), new string('a', 200))).Owner;
+        var conf = UpgradeHost.Disk + StorageHost.Snapshot(days).Replace("admin", owner, StringComparison.Ordinal);
+        var aftercare = new GuestAftercare(host.Guest, JobId.Parse(RunningAgent.AgentUlid), new(new() { KeepDays = 0 }, "admin"));
+        Func<Task>[] removals = [() => host.Saving().Prune(changed: true), () => aftercare.Settle(keep: false, prune: true)];
+        foreach (var removal in removals)
+        {
+            host.Container(conf);
+            await removal();
+            Assert.Equal(stays, (await host.Guest.Read()).Lists(StorageHost.Old));
+        }
+    }
+
+    [Theory]
+    [InlineData(13, 0)]
+    [InlineData(15, 1)]
+    public async Task Later_backups_leave_that_of_an_upgrade_for_two_weeks(int age, int removed)
+    {
+        using var host = new StorageHost();
+        host.Container(UpgradeHost.Disk);
+        var notes = GuestBackups.NotesFor(JobId.Parse(RunningAgent.AgentUlid));
+        var later = new Archive(new("local:backup/later", host.Clock.GetUtcNow()), null, null, notes);
+        var ofUpgrade = new Archive(new("local:backup/old", later.Point.At.AddDays(-age)), null, null, notes + UpgradeKeeping.Mark);
+        await new GuestBackups(host.Guest).Prune([later, later, later, ofUpgrade], later);
+        Assert.Equal(removed, host.Calls.Length);
+    }
+
+    private static Obstacle[] Obstacles(string conf, Protection? policy = null) =>
+        ReleaseObstacles.Of(new(100), conf, StorageCfg.Parse(StorageHost.StorageFile, NodeName.Parse("pve1")), [], null, policy);
+}
