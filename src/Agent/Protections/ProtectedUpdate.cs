@@ -95,7 +95,8 @@ internal sealed class ProtectedUpdate(
     public async Task Run(PatchHandler patches, CancellationToken stopping)
     {
         runs.StartAfterBoot = StartAfterBoot;
-        IUpdateStep[] preparation = [new ProbeBefore(patches), new CheckHost(), new Fetch(), new BetweenCommands("before", new CommandBefore())];
+        IUpdateStep[] preparation =
+            [new ProbeBefore(patches), new CheckHost(), new Fetch(), new BetweenCommands("before", new CommandBefore())];
         await Run(job.Part?.Step is UpdateStep.Install ? [new TakeOver()] : preparation, stopping);
         if (job.Part?.Step is UpdateStep.Prepare && GoesOn)
         {

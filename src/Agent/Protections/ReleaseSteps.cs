@@ -42,7 +42,7 @@ internal sealed class CheckHost : IUpdateStep
     }
 }
 
-/// <summary>Stops and starts a container that has its new release. One that is half upgraded is not stopped: it might never start.</summary>
+/// <summary>Stops and starts an upgraded container. One that is half upgraded is not stopped: it might never start again.</summary>
 internal sealed class RestartAfterUpgrade : IUpdateStep
 {
     public async Task Run(ProtectedUpdate update, CancellationToken stopping)
