@@ -59,9 +59,15 @@ internal sealed partial class JobRuntime
     {
         var steps = entry.Progress;
         var waiting = waitsFor.GetValueOrDefault(entry.Id);
-        if (outcome is JobOutcome.Accepted && (steps is null || waiting is not null))
+        if (outcome is JobOutcome.Accepted && (steps is null || (steps.Current is 0 && waiting is not null)))
         {
-            return new(entry.Id, JobOutcome.Accepted, waiting) { Steps = steps };
+            return new(entry.Id, JobOutcome.Accepted, waiting);
+        }
+
+        // The server shows no wait of a job that runs, so the step names it.
+        if (steps is not null && waiting is not null)
+        {
+            steps = steps with { Detail = waiting.StartsWith("waiting", StringComparison.Ordinal) ? waiting : $"waiting for {waiting}" };
         }
 
         return new(entry.Id, JobOutcome.Running, Detail: null) { StartedAt = entry.Started?.At, Steps = steps };

@@ -66,12 +66,16 @@ public sealed class StepProgressTests
             progress.Steps(new(Titles, 0, 100));
             progress.Steps(new(Titles, 1));
             progress.Steps(new(Titles, 1, 6));
+            progress.WaitsFor("its backup");
             await mayEnd.Task;
             entry.Finish(JobOutcome.Failed, "it broke");
         });
         Assert.Equal((JobOutcome.Running, 5), Summary(second.Report(Assert.Single(second.Unacknowledged()))));
         second.Resume(default);
         Assert.Equal((JobOutcome.Running, 6), Summary(second.Report(await second.Due.ReadAsync().AsTask().Within("a report"))));
+        await second.Due.ReadAsync().AsTask().Within("the wait's report");
+        var waiting = second.Report(new(job.Id, JobOutcome.Accepted))!;
+        Assert.Equal((JobOutcome.Running, "waiting for its backup"), (waiting.Outcome, waiting.Steps!.Detail));
         mayEnd.SetResult();
         Assert.Equal((JobOutcome.Failed, 6), Summary(second.Report(await second.Due.ReadAsync().AsTask().Within("the end"))));
 
