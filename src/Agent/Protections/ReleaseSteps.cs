@@ -156,7 +156,7 @@ internal sealed class TidyAfterUpgrade : IUpdateStep
             job = job with { CommandBefore = null, CommandAfter = null };
         }
 
-        var run = await update.Runs.Stage(job, UpgradeTitles.Tidy, CancellationToken.None);
+        var run = await update.Runs.StageUntil(job, UpgradeTitles.Tidy, CancellationToken.None);
         var end = run.End!;
         if (end.Outcome is JobOutcome.Succeeded)
         {

@@ -58,10 +58,10 @@ internal sealed class UpdateRuns(
     }
 
     /// <summary>Runs another stage of the job's script. Those may be repeated, so one that a crash has cut off is.</summary>
-    public Task<JournalEntry> Stage(PatchJob job, string title) => Stage(job, title, progress.Cancelled);
+    public Task<JournalEntry> Stage(PatchJob job, string title) => StageUntil(job, title, progress.Cancelled);
 
     /// <summary>The same, for a stage that the job's cancel does not end.</summary>
-    public Task<JournalEntry> Stage(PatchJob job, string title, CancellationToken cancelled)
+    public Task<JournalEntry> StageUntil(PatchJob job, string title, CancellationToken cancelled)
     {
         Log.Heading(title);
         return Repeated(job.Stage!, name => Attempt(name, job, script: null, cancelled), waitsForVm: false);
