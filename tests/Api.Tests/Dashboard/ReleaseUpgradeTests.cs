@@ -81,7 +81,7 @@ public sealed class ReleaseUpgradeTests
     [InlineData("Debian 11", "shop, wiki", "Debian 12", "/release-upgrades?release=Debian%2011")]
     [InlineData("Ubuntu 20.04", "shop", null, "/guests/c0123456789abcdef-lxc-100")]
     [InlineData("Ubuntu 20.04", "shop, wiki", null, "/guests?state=release")]
-    public void The_alert_of_an_ended_release_leads_to_an_upgrade_where_there_is_one(string release, string names, string? next, string page)
+    public void The_alert_of_an_ended_release_leads_to_its_upgrade_if_it_has_one(string release, string names, string? next, string page)
     {
         var text = $"home: {release} ended on 2026-08-31, on {names}";
         var alert = new Alert(VerdictAlerts.ReleaseEnded, AlertLevel.Error, "key", text, "/compliance") { Cluster = Home, Count = 1 };

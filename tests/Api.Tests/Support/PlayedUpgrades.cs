@@ -58,7 +58,7 @@ internal static class PlayedUpgrades
             {
                 from = "11",
                 to = "12",
-                packages = Enumerable.Range(1, 240).Select(n => new { name = $"libshop{n}", from = n > 200 ? null : "1.0-1", to = "2.0-1" }),
+                packages = Enumerable.Range(1, 240).Select(n => new { name = $"lib{n}", from = n > 200 ? null : "1.0-1", to = "2.0-1" }),
                 held = Held,
                 download_bytes = 212L << 20,
                 needed_bytes = 640L << 20,

@@ -135,7 +135,8 @@ public abstract class UpgradesPage : LivePage
         await Read(all, $"{BatchEndpoints.Path}/planned");
         UnreadTasks ??= all.Problem;
         var found = new List<BatchView>();
-        foreach (var later in (all.Value ?? []).Where(one => one is { Source: SourceName.Release, Mode: PatchMode.Apply }).Take(MostPlanned))
+        var upgrades = (all.Value ?? []).Where(later => later is { Source: SourceName.Release, Mode: PatchMode.Apply });
+        foreach (var later in upgrades.Take(MostPlanned))
         {
             var whole = new Reading<BatchView>();
             if (await Read(whole, $"{BatchEndpoints.Path}/{later.Id}"))

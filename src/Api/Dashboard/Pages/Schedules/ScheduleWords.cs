@@ -84,7 +84,7 @@ internal static class ScheduleWords
         }
         else if (spec.Options?.GetValueOrDefault("source") is { ValueKind: JsonValueKind.String } source)
         {
-            yield return Show.Line(source.GetString(), 100);
+            yield return source.GetString() is SourceName.Release ? "release upgrade" : Show.Line(source.GetString(), 100);
         }
 
         if (IsOn("security_only"))
