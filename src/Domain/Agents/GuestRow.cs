@@ -173,6 +173,6 @@ public sealed record GuestRow : AgentRow
     // Templates, spare and deleted guests have no standing.
     private static string? NextReleaseOf(GuestView guest) =>
         guest is { Type: GuestType.Lxc, Seen.Entrypoint: null, Standing.Release: not null }
-            ? NextRelease.Of(SystemSeen.ReleaseOf(guest.Seen, guest.Patches?.System))
+            ? NextRelease.Of(SystemSeen.ReleaseOf(guest.Seen, guest.Patches?.System), guest.Patches?.UnfinishedRelease)
             : null;
 }

@@ -18,7 +18,8 @@ public sealed record ReleaseStep(string To)
     public string Pin => PinPrefix + To;
 
     /// <summary>Finds the step that begins at a release; null when there is none.</summary>
-    public static ReleaseStep? From(ReleaseSupport? release) => NextRelease.Of(release) is { } next ? new(next.Split(' ')[^1]) : null;
+    public static ReleaseStep? From(ReleaseSupport? release, string? unfinished = null) =>
+        NextRelease.Of(release, unfinished) is { } next ? new(next.Split(' ')[^1]) : null;
 
     /// <summary>Finds the step that an order or operation is pinned to; null when it is pinned to none.</summary>
     public static ReleaseStep? PinnedIn(PatchOptions options) =>

@@ -31,14 +31,7 @@ public sealed class ReleaseSource : IUpdateSource
             return null;
         }
 
-        // os-release changes early in an upgrade. One that has failed after that is finished, and not followed by the next.
-        var release = ReleaseOf(machine);
-        if (container.Patches?.UnfinishedRelease is { } unfinished && release?.Name == $"Debian {unfinished}")
-        {
-            return new(unfinished);
-        }
-
-        return ReleaseStep.From(release);
+        return ReleaseStep.From(ReleaseOf(machine), container.Patches?.UnfinishedRelease);
     }
 
     /// <summary>Says why a machine gets no release upgrade, and when its release ends; null when it can get one.</summary>
