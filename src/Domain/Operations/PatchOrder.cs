@@ -112,20 +112,13 @@ public sealed record PatchOrder : PatchOptions
             return plan.Refusal;
         }
 
-        if (Source is SourceName.Release && run!.Source is not SourceName.Release)
+        if ((Source is SourceName.Release) != (run!.Source is SourceName.Release))
         {
             return PinnedPlan.OfAnotherSource(id);
         }
 
-        var order = (PatchOrder)WithOptionsOfPlan(run!);
-        if (order.Source is SourceName.Release && Source is not SourceName.Release)
-        {
-            // Only its plan says that this is a release upgrade.
-            var seconds = TimeoutSeconds is UsualTimeoutSeconds ? LongTimeoutSeconds : TimeoutSeconds;
-            order = order.For(SourceName.Release) with { TimeoutSeconds = seconds };
-        }
-
-        return order with { Plan = plan.Value, Exclusions = [.. Exclusions.Union(run!.Exclusions)] };
+        var order = (PatchOrder)WithOptionsOfPlan(run);
+        return order with { Plan = plan.Value, Exclusions = [.. Exclusions.Union(run.Exclusions)] };
     }
 
     internal PatchJob JobOf(JobId id, PatchRoute route, ScriptReference script)

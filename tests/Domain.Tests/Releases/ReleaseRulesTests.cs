@@ -123,8 +123,10 @@ public sealed class ReleaseRulesTests
         Assert.Equal((ProtectionMethod.None, 5), (entry.Job.Protection!.Policy.Method, entry.Job.Protection.Policy.Tries));
 
         var passed = End(entry, Report(PatchMode.DryRun) with { Rehearsal = new(1, [], [], []) });
-        var order = new PatchOrder(PatchMode.Apply, [], "admin").HeldTo(passed.Id, passed, passed.Target).Value!;
-        Assert.Equal(("release", false, null, 14400), (order.Source, order.Rehearse, order.Protection, order.TimeoutSeconds));
+        var ofPackages = new PatchOrder(PatchMode.Apply, [], "admin");
+        var order = (ofPackages with { Source = SourceName.Release }).HeldTo(passed.Id, passed, passed.Target).Value!;
+        Assert.Equal((false, null), (order.Rehearse, order.Protection));
+        Assert.Equal("plan-of-another-source", ofPackages.HeldTo(passed.Id, passed, passed.Target).Refusal?.Code);
         Assert.Null(ProtectionScopes.Apply(Entry(PatchMode.DryRun), Machine(), NoScopes, []).Value!.Job.Protection);
     }
 
