@@ -33,7 +33,7 @@ public static class ClusterPictures
     private static NodePicture Node(ClusterIndex index, Member member, TimeSpan? pace, DateTimeOffset now, Vmid? server)
     {
         var known = index.Known.GetValueOrDefault(member.Node) ?? NodeKnown.Nothing;
-        var release = ReleaseMoves.MajorOf(known.Inventory?.Report?.PveVersion);
+        var release = PveReleases.MajorOf(known.Inventory?.Report?.PveVersion);
         if (known is not { Spoken: true, Inventory: { Report: { } report, ReceivedAt: { } received } inventory })
         {
             return new() { Node = member.Node, Agent = member.Agent, IsHeard = known.IsOnline(now), PveRelease = release };

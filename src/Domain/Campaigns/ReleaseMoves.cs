@@ -1,4 +1,3 @@
-using System.Globalization;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
 
@@ -12,17 +11,6 @@ public static class ReleaseMoves
 {
     /// <summary>The condition's name.</summary>
     public const string Gate = "releases";
-
-    /// <summary>The major release in <see cref="Inventory.PveVersion"/>; null when it has none.</summary>
-    public static int? MajorOf(string? pveVersion)
-    {
-        if (pveVersion?.Split('/') is not [_, var version, ..])
-        {
-            return null;
-        }
-
-        return int.TryParse(version.Split('.')[0], NumberStyles.None, CultureInfo.InvariantCulture, out var major) ? major : null;
-    }
 
     /// <summary>Names the hosts of each release, for a plan; null unless there are several.</summary>
     public static string? Describe(ClusterPicture picture)

@@ -1,4 +1,5 @@
 using NannyOrleans.Domain.Campaigns;
+using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Domain.Tests.Campaigns;
@@ -15,7 +16,7 @@ public sealed class ReleaseMovesTests
     [InlineData("pve-manager/99999999999/0", null)]
     [InlineData("9.2", null)]
     [InlineData(null, null)]
-    public void The_major_release_is_read_or_unknown(string? version, int? major) => Assert.Equal(major, ReleaseMoves.MajorOf(version));
+    public void The_major_release_is_read_or_unknown(string? version, int? major) => Assert.Equal(major, PveReleases.MajorOf(version));
 
     [Theory]
     [InlineData("989", GuestWay.Migrate, "pve3", DowntimeKind.MovedTwice)]
