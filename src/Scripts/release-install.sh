@@ -49,7 +49,9 @@ install_upgrade() {
 install_downloaded() {
     goal=$1
     shift
-    with_progress pmstatus "$goal" wait -y --no-remove --no-download "$@" || fail_because apt-failed
+    # apt cannot install from a repository in a directory with that option. That all else is downloaded was checked with the plan.
+    [ -n "$has_local_packages" ] || set -- --no-download "$@"
+    with_progress pmstatus "$goal" wait -y --no-remove "$@" || fail_because apt-failed
 }
 
 # The stop of a package's own script has a short limit, and goes on when it fails. Sets mariadb_ran.

@@ -162,11 +162,13 @@ ask_for_addresses() {
     (planned_apt_get -y --print-uris --allow-downgrades --allow-remove-essential --allow-change-held-packages "$@") \
         >"$work/answer" 2>"$work/log" 3>&- &
     wait $! || fail_because apt-failed
+    ! grep -q "^'file:" "$work/answer" || has_local_packages=1
     grep -v "^'file:" "$work/answer" >>"$work/addresses" || fail no-space 'The plan cannot be written.'
 }
 
-# Sets download_bytes, needed_bytes and free_bytes. The first step may upgrade a package that the second one removes.
+# Sets download_bytes, needed_bytes, free_bytes and has_local_packages. The first step may upgrade a package that the second one removes.
 measure_room() {
+    has_local_packages=
     : >"$work/addresses"
     [ -n "$is_resumed" ] || ask_for_addresses upgrade
     # shellcheck disable=SC2086 # words of our own, and names of packages

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Vulnerabilities;
 
 namespace NannyOrleans.Scripts.Tests;
@@ -63,6 +64,8 @@ internal sealed record PatchDocument(string Family, string Mode)
     public IReadOnlyList<string>? SourcesSeen { get; init; }
     public bool? Fetched { get; init; }
     public PatchError? Error { get; init; }
+    public string? Effect { get; init; }
+    public ReleaseFindings? Release { get; init; }
     public InstalledList? Installed { get; init; }
 
     /// <summary>All installed packages as the server reads them; fails unless they are there, whole, and have their id.</summary>

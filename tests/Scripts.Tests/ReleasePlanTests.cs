@@ -1,0 +1,176 @@
+using NannyOrleans.Protocol.Jobs;
+
+namespace NannyOrleans.Scripts.Tests;
+
+/// <summary>What the plan of a release upgrade finds in the way.</summary>
+public sealed class ReleasePlanTests
+{
+    private const string Helper = "bash -c \"$(curl -fsSL https://forge.example/community-scripts/ProxmoxVE/main/ct/NAME.sh)\"\n";
+
+    [Fact]
+    public async Task All_obstacles_are_listed_at_once_and_one_that_blocks_keeps_everything_as_it_is()
+    {
+        await using var machine = await ReleaseMachine.Start(
+            [new("dovecot-core", "2.3"), new("postgresql-15", "15.1")],
+            [new("dovecot-core", "2.4") { Fields = "Breaks: postgresql-15", IndexFields = "Installed-Size: 9000000000\n" }]);
+        await machine.Publish("debian", "Debian", "bookworm", new Package("dovecot-core", "2.3.1"));
+        await machine.Publish("vendor", "Vendor", "bookworm");
+        machine.Debian.Write("/etc/apt/sources.list.d/vendor.list", "deb [trusted=yes] copy:/srv/vendor bookworm main\n");
+        machine.Debian.Write("/usr/bin/update", Helper.Replace("NAME", "odoo", StringComparison.Ordinal));
+        var before = await machine.State();
+
+        var plan = (await machine.Run("--dry-run", "NANNY_FETCH=1")).Succeeded();
+        var refused = (await machine.Run()).Failed("upgrade-blocked");
+
+        Assert.Equal(["updates-pending", "repository-lacks-release", "removes-data", "no-room", "helper-script-release"], Blocking(plan));
+        Assert.Equal(["postgresql", "dovecot"], Warnings(plan));
+        Assert.Contains("/etc/apt/sources.list.d/vendor.list", Of(plan, "repository-lacks-release").Message, StringComparison.Ordinal);
+        Assert.Null(plan.Fetched);
+        Assert.Equal("nothing", refused.Effect);
+        Assert.Equal(before, await machine.State());
+    }
+
+    [Fact]
+    [Trait(TestSize.Trait, TestSize.Long)]
+    public async Task Stable_is_not_pending_and_never_skips_a_release()
+    {
+        await using var machine = await ReleaseMachine.Start([], []);
+        await machine.Publish("debian", "Debian", "forky", ReleaseMachine.BaseFiles(14, "forky"));
+        await machine.Debian.Succeed("ln -s forky /srv/debian/dists/stable && ln -s forky /srv/debian/dists/testing");
+        machine.Debian.Write("/etc/apt/sources.list", "deb [trusted=yes] copy:/srv/debian stable main\n");
+
+        var plan = (await machine.Run("--dry-run")).Succeeded();
+        machine.Debian.Write("/etc/apt/sources.list.d/later.list", "deb [trusted=yes] copy:/srv/debian testing main\n");
+        var withTesting = (await machine.Run("--dry-run")).Succeeded();
+
+        Assert.Empty(plan.Release!.Obstacles);
+        Assert.Equal("13.9", plan.Release.Packages.Single().To);
+        Assert.Contains("later-release", Blocking(withTesting));
+    }
+
+    [Theory]
+    [Trait(TestSize.Trait, TestSize.Long)]
+    [InlineData("leaf", false, null)]
+    [InlineData("leaf", true, null)]
+    [InlineData("base-files", false, "holds-prevent")]
+    [InlineData("base-files", true, "holds-prevent")]
+    [InlineData("old-plugin", false, "holds-prevent")]
+    [InlineData("old-plugin", true, "holds-prevent")]
+    public async Task A_hold_stays_and_blocks_where_the_release_needs_the_package(string held, bool isOfDpkg, string? code)
+    {
+        await using var machine = await ReleaseMachine.Start(
+            [new("leaf", "1"), new("old-plugin", "1") { Fields = "Depends: base-files (<< 13)" }],
+            [new("leaf", "2"), new("old-plugin", "2")]);
+        if (isOfDpkg)
+        {
+            await machine.Debian.Succeed($"apt-mark hold {held}");
+        }
+
+        var plan = (await machine.Run(isOfDpkg ? ["--dry-run"] : ["--dry-run", "--exclude", held])).Succeeded();
+
+        Assert.Equal(code, Blocking(plan).SingleOrDefault());
+        Assert.Equal([held], plan.Release!.Held);
+        Assert.DoesNotContain(plan.Release.Packages, package => package.Name == held);
+    }
+
+    [Fact]
+    [Trait(TestSize.Trait, TestSize.Long)]
+    public async Task MariaDB_gets_its_successor_and_a_removal_that_apt_can_avoid_is_avoided()
+    {
+        await using var machine = await ReleaseMachine.Start(
+            [
+                new("mariadb-server-10.5", "1"), new("libold", "1"), new("tool", "1"),
+                new("store", "1") { Fields = "Depends: libold | libnew" },
+            ],
+            [
+                new("mariadb-server", "2") { Fields = "Breaks: mariadb-server-10.5\nReplaces: mariadb-server-10.5" },
+                new("libnew", "1"),
+                new("tool", "2") { Fields = "Essential: yes\nBreaks: mariadb-server-10.5, libold" },
+            ]);
+        machine.Debian.Write("/var/lib/store/rows", "1");
+
+        var done = (await machine.Run()).Succeeded();
+
+        Assert.Equal(["libold", "mariadb-server-10.5"], done.Removed);
+        Assert.Equal("2 installed", await machine.Debian.Version("mariadb-server"));
+        Assert.Equal("1 installed", await machine.Debian.Version("store"));
+    }
+
+    [Fact]
+    [Trait(TestSize.Trait, TestSize.Long)]
+    public async Task The_traps_of_the_release_notes_are_warnings()
+    {
+        string[] names = ["rabbitmq-server", "bacula-director", "slapd", "samba", "python3", "systemd", "mariadb-server"];
+        await using var machine = await ReleaseMachine.Start(
+            [new("php8.2-common", "1"), .. names.Select(name => new Package(name, "1"))],
+            [.. names.Select(name => new Package(name, "2"))]);
+        machine.Debian.Write("/usr/bin/update", Helper.Replace("NAME", "adguard", StringComparison.Ordinal));
+        machine.Debian.Write("/etc/samba/smb.conf", "[global]\n  server role = active directory domain controller\n");
+        machine.Debian.Write("/opt/app/venv/pyvenv.cfg", "home = /usr/bin\n");
+        machine.Debian.Write("/opt/own/venv/pyvenv.cfg", "home = /root/.local/share/uv/python/bin\n");
+        machine.Debian.Write("/etc/sysctl.conf", "net.ipv4.ip_forward=1\n");
+        machine.Debian.Write("/root/.ssh/authorized_keys", "ssh-dss AAAA old\n");
+        await machine.Debian.Succeed("ln -sf /usr/share/zoneinfo/US/Eastern /etc/localtime");
+
+        var plan = (await machine.Run("--dry-run")).Succeeded();
+
+        Assert.Empty(Blocking(plan));
+        Assert.Equal(
+            "helper-script-unknown mariadb php python rabbitmq bacula openldap samba sysctl dsa-keys time-zone tmp-in-memory",
+            string.Join(' ', Warnings(plan)));
+        Assert.EndsWith("modules in /opt/app/venv.", Of(plan, "python").Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [Trait(TestSize.Trait, TestSize.Long)]
+    [InlineData("echo 'deb [trusted=yes] copy:/srv/none stable main' >/etc/apt/sources.list.d/a.list", "repository-gone")]
+    [InlineData("rm -r /srv/debian/dists/trixie", "repository-lacks-release")]
+    [InlineData("echo 'deb [trusted=yes] file:/srv/repo ./' >/etc/apt/sources.list", "release-not-reached")]
+    [InlineData("printf 'Package: *\\nPin: release n=trixie\\nPin-Priority: -1\\n' >/etc/apt/preferences", "release-not-reached")]
+    [InlineData("sed -i '/^Package: tar$/,/^$/s/ok installed/ok unpacked/' /var/lib/dpkg/status", "dpkg-interrupted")]
+    [InlineData("sed -i 's/^Package: tar$/&\\nDepends: nothing-has-this/' /var/lib/dpkg/status", "no-solution")]
+    [InlineData("mount --bind -o ro /etc/apt/sources.list /etc/apt/sources.list", "sources-read-only")]
+    public async Task A_system_that_cannot_reach_the_release_is_blocked(string damage, string code)
+    {
+        await using var machine = await ReleaseMachine.Start([], []);
+        await machine.Debian.Succeed(damage);
+
+        Assert.Equal([code], Blocking((await machine.Run("--dry-run")).Succeeded()));
+    }
+
+    [Fact]
+    [Trait(TestSize.Trait, TestSize.Long)]
+    public async Task A_repository_that_does_not_answer_is_a_failure_and_no_finding()
+    {
+        await using var machine = await ReleaseMachine.Start([], []);
+        machine.Debian.Write("/etc/apt/sources.list.d/a.list", "deb http://127.0.0.1:9/vendor bookworm main\n");
+        machine.Debian.Write("/etc/apt/apt.conf.d/95once", "Acquire::Retries \"0\";\n");
+
+        (await machine.Run("--dry-run")).Failed("repository-unreachable");
+    }
+
+    [Fact]
+    public async Task Hosts_and_other_systems_are_refused_and_an_excluded_upgrade_is_held()
+    {
+        await using var machine = new ReleaseMachine(await DebianMachine.Start(release: "bookworm"));
+
+        var excluded = (await machine.Run("--exclude", "release:debian")).Succeeded();
+        Assert.Equal([new HeldPackage("release:debian", "excluded")], excluded.Held);
+        Assert.Empty(excluded.Packages);
+        Assert.Empty((await machine.Run("NANNY_VERSIONS=release:debian=12")).Succeeded().Packages);
+        (await machine.Run("NANNY_VERSIONS=release:debian=14")).Failed("plan-changed");
+        (await machine.Run("--host")).Failed("unsupported");
+        await machine.Debian.Install(new Package("proxmox-backup-server", "3"));
+        Assert.Contains("Proxmox", (await machine.Run()).Failed("unsupported").Error!.Message, StringComparison.Ordinal);
+        machine.Debian.Write("/usr/lib/os-release", "ID=ubuntu\nVERSION_ID=\"24.04\"\nPRETTY_NAME=\"Ubuntu 24.04\"\n");
+        Assert.Contains("Ubuntu 24.04", (await machine.Run()).Failed("unsupported").Error!.Message, StringComparison.Ordinal);
+    }
+
+    private static IEnumerable<string> Blocking(PatchDocument plan) =>
+        plan.Release!.Obstacles.Where(one => one.Blocks).Select(one => one.Code);
+
+    private static IEnumerable<string> Warnings(PatchDocument plan) =>
+        plan.Release!.Obstacles.Where(one => !one.Blocks).Select(one => one.Code);
+
+    private static Obstacle Of(PatchDocument plan, string code) => plan.Release!.Obstacles.Single(one => one.Code == code);
+}
