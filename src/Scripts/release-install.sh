@@ -51,7 +51,11 @@ install_downloaded() {
     shift
     # apt cannot install from a repository in a directory with that option. That all else is downloaded was checked with the plan.
     [ -n "$has_local_packages" ] || set -- --no-download "$@"
-    with_progress pmstatus "$goal" wait -y --no-remove "$@" || fail_because apt-failed
+    with_progress pmstatus "$goal" wait -y --no-remove "$@" && return
+    # dpkg says this of each library that is replaced. It is never why the upgrade has failed.
+    sed -i '/^dpkg: .*: dependency problems, but removing anyway/d' "$work/log"
+    explain apt-failed
+    fail "$cause" "${because:-$silence}"
 }
 
 # The stop of a package's own script has a short limit, and goes on when it fails. Sets mariadb_ran.
@@ -145,6 +149,9 @@ end_upgrade() {
     # The document still needs the list of before.
     cp "$unfinished_upgrade/before" "$work/before" || fail no-space 'The result cannot be written to the temporary directory.'
     is_resumed='' effect=changed
+    sed -i '/^upgrade-unfinished	/d' "$work/obstacles"
+    sed -i '/^An earlier update did not end with these packages/d' "$work/warnings"
+    [ -z "$was_interrupted" ] || warn "An earlier upgrade to Debian $to had been interrupted. It is finished now."
     rm -f "$unfinished_upgrade/step"
     rm -rf "$unfinished_upgrade"
 }

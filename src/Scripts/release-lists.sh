@@ -122,12 +122,17 @@ find_pending_updates() {
             'Install the updates of this container. That repairs it.'
         return
     fi
-    awk -F '\t' -v name="$old_name" '$4 == "there" && $6 == name { found = 1 } END { exit !found }' "$work/sources" \
-        || warns updates-unknown "No source has the packages of Debian $from, so it is not known whether updates are pending." \
+    if ! awk -F '\t' -v name="$old_name" '$4 == "there" && $6 == name { found = 1 } END { exit !found }' "$work/sources"; then
+        warns updates-unknown "No source has the packages of Debian $from, so it is not known whether updates are pending." \
             "If you can, install the last updates of Debian $from from a mirror that still has them."
+        return
+    fi
     pin_exclusions
     command='upgrade --with-new-pkgs'
-    simulate planned_apt_get || return 0 # the plan of the upgrade says why
+    if ! simulate planned_apt_get; then
+        grep -q '^E: Unmet dependencies' "$work/log" || fail_because apt-failed
+        return # the plan of the upgrade names them
+    fi
     [ ! -s "$work/plan" ] || blocks updates-pending "Updates for Debian $from are pending: $(some_of "$work/plan")." \
         'Install the updates of this container first.'
 }

@@ -18,8 +18,8 @@ find_traps() {
     traps_of_system_in_13
 }
 
-# installed_like PATTERN: prints the installed packages whose whole name fits.
-installed_like() { awk -F '\t' -v pattern="^($1)\$" '$4 == "installed" && $1 ~ pattern { print $1 }' "$work/before"; }
+# installed_like PATTERN: prints the packages of the old release whose whole name fits.
+installed_like() { first_look | awk -F '\t' -v pattern="^($1)\$" '$4 == "installed" && $1 ~ pattern { print $1 }'; }
 
 has_package() { [ -n "$(installed_like "$1")" ]; }
 

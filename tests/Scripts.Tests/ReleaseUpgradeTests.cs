@@ -139,6 +139,7 @@ public sealed class ReleaseUpgradeTests
 
         var done = (await machine.Run([.. keepsDownload ? ["NANNY_OFFLINE=1"] : (string[])[], "--plan", plan.Fingerprint])).Succeeded();
         Assert.Equal(plan.Fingerprint, done.Fingerprint);
+        Assert.Empty(done.Release!.Obstacles);
         await AssertFinished(machine);
     }
 
