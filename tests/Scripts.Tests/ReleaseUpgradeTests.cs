@@ -14,6 +14,7 @@ public sealed class ReleaseUpgradeTests
     public async Task An_approved_plan_is_downloaded_and_then_installed_without_the_mirror()
     {
         await using var machine = await Start();
+        await machine.Publish("debian", "Debian", "bookworm", new Package("unused", "1")); // apt knows no release whose list is empty
         machine.Debian.Write("/etc/web.conf", "mine");
         machine.Debian.Write("/etc/apt/apt.conf.d/95release", "APT::Default-Release \"bookworm\";\n");
         await machine.Debian.Succeed($"chmod 600 {Vendor}");
