@@ -165,7 +165,7 @@ public sealed class ByHandTests
     public void A_silo_that_drops_the_option_at_any_step_installs_nothing_and_restarts_nothing()
     {
         var steps = new HashSet<NodeStep>();
-        for (var world = World.Begin(Eight); world.Campaign.Current!.Step is not NodeStep.Settle; world = Approved(Round(world)))
+        for (var world = World.Begin(Eight); world.Campaign.Current!.Step <= NodeStep.LastLook; world = Approved(Round(world)))
         {
             if (!steps.Add(world.Campaign.Current.Step))
             {

@@ -8,7 +8,8 @@ internal sealed partial record World
     /// <summary>Whether the guest has ever moved to an older release.</summary>
     public bool GuestWentDown { get; init; }
 
-    private bool IsToldToUpgrade => Campaign.Current?.WaitsFor?.Any(gate => gate.Name is ReleaseMoves.Gate) is true;
+    private bool IsToldToUpgrade =>
+        Campaign.Current?.WaitsFor?.Any(gate => gate.Reason.Contains("Upgrade n", StringComparison.Ordinal)) is true;
 
     private string PersonKey =>
         Model.Releases is null ? string.Empty : $"{string.Concat(Nodes.Select(UpgradeKey))}{IsToldToUpgrade}{GuestWentDown}";
