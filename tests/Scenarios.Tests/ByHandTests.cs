@@ -38,7 +38,12 @@ public sealed class ByHandTests
 
         fleet.Agents[2].Host.Says = report => report with { Cluster = report.Cluster! with { Quorate = false } };
         await Says("Do not restart pve1 now. pve3 is not known to be part of the quorum.");
-        Assert.Contains(await fleet.OpenAlerts("approval", 2), alert => alert.Text.Contains("Do not restart", StringComparison.Ordinal));
+        if (TestSize.Of(usual: false, whenLong: true)) // minutes of the fleet's clock
+        {
+            var alerts = await fleet.OpenAlerts("approval", 2);
+            Assert.Contains(alerts, alert => alert.Text.Contains("Do not restart", StringComparison.Ordinal));
+        }
+
         fleet.Agents[2].Host.Says = report => report;
 
         isHalfDone = true;

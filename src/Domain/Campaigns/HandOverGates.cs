@@ -79,8 +79,7 @@ internal static class HandOverGates
         yield return Gates.Nodes(others, count, now);
         if (count.Value is { } votes && votes.Online < votes.Needed)
         {
-            yield return Wait(
-                "votes", $"Only {votes.Online} votes are known to stay online without {node.Node}; {votes.Needed} are needed.");
+            yield return Wait("votes", $"Without {node.Node}, only {votes.Online} of the {votes.Needed} needed votes are known to stay.");
         }
 
         yield return Gates.Ha(campaign, node.Node, others, now);

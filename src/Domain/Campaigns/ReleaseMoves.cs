@@ -104,15 +104,16 @@ public static class ReleaseMoves
     internal static IReadOnlyList<GateResult> BeforeFailback(
         CampaignState campaign, NodeProgress node, ClusterPicture picture, DateTimeOffset now)
     {
-        var newer = picture.Nodes.Select(other => Against(picture, other.Node, node.Node)).OfType<GateResult>().FirstOrDefault();
-        if (!node.Maintenance || newer is null)
+        if (!node.Maintenance)
         {
             return [];
         }
 
         foreach (var move in (node.Guests ?? []).Where(move => move.Way is GuestWay.Ha))
         {
-            if (WhyDown(campaign, move, node, newer, picture, now) is { } reason)
+            var newer = picture.Nodes.Where(other => move.Barred?.Contains(other.Node) is not true)
+                .Select(other => Against(picture, other.Node, node.Node)).OfType<GateResult>().FirstOrDefault();
+            if (newer is not null && WhyDown(campaign, move, node, newer, picture, now) is { } reason)
             {
                 return [Wait($"{node.Node} stays in maintenance mode. {reason}")];
             }
@@ -137,24 +138,31 @@ public static class ReleaseMoves
             return null;
         }
 
+        var cure = $"take the guest out of HA: ha-manager remove {(move.Type is GuestType.Lxc ? "ct" : "vm")}:{move.Vmid}.";
         if (at.Node == node.Node)
         {
-            // One that HA tries to move in vain is down for as long as maintenance mode lasts.
-            var isStuck = now - move.DownSince >= CampaignMachine.Limit(campaign.Order!, NodeStep.MaintenanceOn) && seen.Lock is null;
             var isKeptStopped = seen.HaState is "stopped" or "disabled" or "error";
-            var isAsked = at.Sees?.Ha?.MaintenanceRequested?.Contains(node.Node.Value) is not false
-                || node.Work.Any(work => work is { Kind: WorkKind.MaintenanceOn, End.Succeeded: true });
-            return isAsked && !isStuck && !isKeptStopped ? $"HA is still moving {named} away, and {newer.Reason}." : null;
+            return !isKeptStopped && MayBeInMaintenance(campaign, node, at)
+                ? $"HA is still moving {named} away, and {newer.Reason}. If it does not leave, {cure}"
+                : null;
         }
 
-        if (Against(picture, at.Node, node.Node) is not { } against)
+        return Against(picture, at.Node, node.Node) is { } against
+            ? $"HA would move {named} back, but {against.Reason}. Upgrade {node.Node}, or {cure}"
+            : null;
+    }
+
+    // The report may be older than the request, until that can't take effect any more.
+    private static bool MayBeInMaintenance(CampaignState campaign, NodeProgress node, NodePicture seen)
+    {
+        var request = node.Work.FirstOrDefault(work => work.Kind is WorkKind.MaintenanceOn);
+        var lastEffect = node.Deadline + CampaignMachine.Limit(campaign.Order!, NodeStep.MaintenanceOn);
+        if (request is { End.Succeeded: true } || (request is { End: null } && seen.At <= lastEffect))
         {
-            return null;
+            return true;
         }
 
-        var service = $"{(move.Type is GuestType.Lxc ? "ct" : "vm")}:{move.Vmid}";
-        return $"HA would move {named} back, but {against.Reason}. "
-            + $"Upgrade {node.Node}, or take the guest out of HA: ha-manager remove {service}.";
+        return seen.Sees?.Ha?.MaintenanceRequested?.Contains(node.Node.Value) is not false;
     }
 
     private static bool IsMixed(ClusterPicture picture)
