@@ -38,12 +38,13 @@ internal static class ReleaseSchedules
             yield break;
         }
 
-        if (OneTime.Parse(schedule.When) is null && schedule.ApprovalLead is null)
+        // Also with one window: its containers, and the release that each has, are only read when that opens.
+        if (schedule.ApprovalLead is null)
         {
             yield return (
                 "approval_hours",
                 "This schedule would upgrade from one release to the next, and each new container too, without a person. "
-                + "Set approval_hours, or give it one window.");
+                + "Set approval_hours. For one upgrade at a later time, you can also use start_at.");
         }
 
         if (schedule.Follows is not null)

@@ -104,10 +104,11 @@ public sealed class ScheduledCallTests
     }
 
     [Theory]
-    [InlineData(true, false, null)]
+    [InlineData(true, false, "approval_hours")] // a container that was upgraded meanwhile would get the release after that
+    [InlineData(true, true, null)]
     [InlineData(false, true, null)]
     [InlineData(false, false, "approval_hours")] // it would go on from 11 to 12 to 13
-    public void A_schedule_of_release_upgrades_needs_one_window_or_approval(bool isOnce, bool isApproved, string? wrong)
+    public void A_schedule_of_release_upgrades_needs_approval(bool isOnce, bool isApproved, string? wrong)
     {
         var schedule = Read(ScheduleAction.PatchGuests, """{"sources":["Release"]}""") with
         {
