@@ -19,8 +19,8 @@ internal sealed record TaskSeen(JsonObject Row)
     /// <summary>Its source of updates; null for packages.</summary>
     public string? Source => Text("source") is "packages" ? null : Text("source");
 
-    /// <summary>Its machine, with its source unless that is packages.</summary>
-    public string Title => Source is null ? Name : $"{Name} ({Source})";
+    /// <summary>Its machine, with its source unless that is packages or the release, which stands alone.</summary>
+    public string Title => Source is null or ReleaseLines.Source ? Name : $"{Name} ({Source})";
 
     /// <summary>The applications that an installation runs although their newest version is not known.</summary>
     public JsonNode[] WithoutVersion => [.. (Row["without_version"] as JsonArray ?? []).OfType<JsonNode>()];
