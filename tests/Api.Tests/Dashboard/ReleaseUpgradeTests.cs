@@ -44,6 +44,7 @@ public sealed class ReleaseUpgradeTests
     [InlineData("plan blocked", "Blocked", null)]
     [InlineData("blocked worked", "Worked on a copy", "1")]
     [InlineData("broke", "Failed on a copy", null)]
+    [InlineData("blocked broke", "Failed on a copy", null)]
     [InlineData("plan broke", "Failed on a copy", "0")]
     [InlineData("removes-more broke", "Failed on a copy", null)] // the plan that would be sent is not the one that is shown
     [InlineData("worked broke plan", "Failed on a copy", "2")]

@@ -118,7 +118,7 @@ public sealed record UpgradeStory(AgentRow Row)
         }
 
         var basis = plans.FirstOrDefault(plan => plan.Status is OperationStatus.Succeeded);
-        if (basis is not { Packages: [_, ..], PackagesRemoved: { } removed } || shown.PackagesRemoved is null)
+        if (basis is not { Packages: [_, ..], PackagesRemoved: { } removed } || IsBlocked(basis) || shown.PackagesRemoved is null)
         {
             return null;
         }
