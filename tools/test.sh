@@ -123,7 +123,8 @@ build_tests() {
     if has Chaos Dashboard Demo EndToEnd Lab; then systems+=(host-9.2); fi
     if has EndToEnd Lab Scripts; then systems+=(dnf zypper pacman); fi
     if has EndToEnd; then systems+=(systemd docker); fi
-    if has EndToEnd && [[ $size == long ]]; then systems+=(services); fi
+    if has EndToEnd Lab; then systems+=(debian12-small); fi
+    if has EndToEnd && [[ $size == long ]]; then systems+=(services debian12-services); fi
     if has Scripts; then systems+=(bookworm); fi
     if needs_thin_pool; then systems+=(thin-pool guest-agent); fi
     if [[ ${#systems[@]} -gt 0 ]]; then

@@ -12,8 +12,19 @@ internal static class GuestCommands
         OfGuest("unlock", "Take a guest's lock away.", (verbs, vmid) => verbs.Lock(vmid, null)),
         OfGuest("freeze", "Stop all of a container's processes.", (verbs, vmid) => verbs.Freeze(vmid, frozen: true)),
         OfGuest("thaw", "Let a frozen container go on.", (verbs, vmid) => verbs.Freeze(vmid, frozen: false)),
-        Conf(), Snapshot(),
+        Conf(), Snapshot(), Heard(),
     ];
+
+    private static Command Heard()
+    {
+        var command = new Command("heard", "Count the frames that the bridge has heard, by the MAC address of their sender.");
+        command.SetAction((parsed, _) => CommandLine.Guarded(() =>
+        {
+            Console.Out.Write(new Guests.Bridge(LabDirectory.At(parsed.GetValue(CommandLine.Dir))).Heard());
+            return Task.FromResult(0);
+        }));
+        return command;
+    }
 
     private static Command Conf()
     {

@@ -50,6 +50,12 @@ public sealed record PlannedGuest(
     /// <summary>True for a Debian container that boots with systemd, and has nginx, PostgreSQL, ssh and cron.</summary>
     public bool HasSystemd { get; init; }
 
+    /// <summary>True for a container of Debian 12 that can be upgraded to 13. It is on the bridge, where its archive is.</summary>
+    public bool IsDebian12 { get; init; }
+
+    /// <summary>True for a container whose interfaces end at the lab's bridge.</summary>
+    public bool IsBridged { get; init; }
+
     /// <summary><c>docker</c> or <c>podman</c> where that engine and a registry run in it; else null. A VM has only Docker.</summary>
     public string? Engine { get; init; }
 
@@ -63,8 +69,8 @@ public sealed record PlannedGuest(
     public string OsType => Family switch { "dnf" => "centos", "zypper" => "opensuse", "pacman" => "archlinux", _ => "debian" };
 
     /// <summary>
-    /// Reads a line <c>guest VMID KIND HOST on|off NAME [family=FAMILY] [privileged] [systemd|docker|podman] [image|bare-image]</c>
-    /// without its first word.
+    /// Reads a line <c>guest VMID KIND HOST on|off NAME [family=FAMILY] [privileged] [systemd|docker|podman] [image|bare-image]
+    /// [debian12] [bridge]</c> without its first word.
     /// </summary>
     public static PlannedGuest Parse(string value)
     {
@@ -77,18 +83,25 @@ public sealed record PlannedGuest(
                 ["privileged"] => guest with { IsPrivileged = true },
                 ["systemd"] => guest with { HasSystemd = true },
                 ["docker" or "podman"] => guest with { Engine = word },
+                ["debian12"] => guest with { IsDebian12 = true },
+                ["bridge"] => guest with { IsBridged = true },
                 ["image"] => guest with { IsImage = true },
                 ["bare-image"] => guest with { IsImage = true, HasNoShell = true },
                 ["family", var family] when Families.Contains(family) => guest with { Family = family },
                 _ => throw new LabFailure(
                     $"`{word}` in a line `guest`: family= takes one of {string.Join(' ', Families)}; "
-                    + "other words are privileged, systemd, docker, podman, image and bare-image"),
+                    + "other words are privileged, systemd, docker, podman, debian12, bridge, image and bare-image"),
             };
         }
 
         if (guest is { HasSystemd: true, Family: not "apt" })
         {
             throw new LabFailure($"guest {guest.Vmid}: only a container of the family apt can have systemd");
+        }
+
+        if (guest is { IsDebian12: true } and not { Kind: "lxc", Family: "apt", Engine: null })
+        {
+            throw new LabFailure($"guest {guest.Vmid}: debian12 needs a container of the family apt without an engine");
         }
 
         var isVmWithDocker = guest is { Kind: "qemu", Engine: "docker" };
@@ -109,6 +122,7 @@ public sealed record PlannedGuest(
     public string Format() => string.Create(CultureInfo.InvariantCulture,
         $"{Vmid} {Kind} {Node} {(IsWanted ? "on" : "off")} {Name}{(Family is "apt" ? "" : $" family={Family}")}{(IsPrivileged ? " privileged" : "")}")
         + (HasSystemd ? " systemd" : "") + (Engine is null ? "" : $" {Engine}")
+        + (IsDebian12 ? " debian12" : "") + (IsBridged ? " bridge" : "")
         + this switch { { HasNoShell: true } => " bare-image", { IsImage: true } => " image", _ => "" };
 }
 

@@ -28,6 +28,7 @@ internal sealed class BaseSystems(string cache, string? mirror, Action<string> s
         .. PveRelease.All.Select(release => Host + release.Name),
         Systemd,
         .. DebianLayer.All.Select(layer => layer.Name),
+        .. Debian12Layer.All.Select(layer => layer.Name),
         ThinPool,
         GuestAgent,
         Receivers,
@@ -41,6 +42,7 @@ internal sealed class BaseSystems(string cache, string? mirror, Action<string> s
         var systems = new SystemCache(cache, say);
         var debian = new DebianSystem(systems, mirror);
         if (DebianSystem.Releases.Contains(name)) { return await debian.Ready(name, cancellationToken); }
+        if (Debian12Layer.All.FirstOrDefault(layer => layer.Name == name) is { } old) { return old.Ready(cache, mirror).Layers; }
         if (name is Systemd or Receivers)
         {
             var below = await debian.Ready(BaseRootfs.Release, cancellationToken);

@@ -1,7 +1,5 @@
 using System.Security.Cryptography;
 using System.Text;
-using CliWrap;
-using CliWrap.Buffered;
 using NannyOrleans.Lab.Hosts;
 using NannyOrleans.Lab.Linux;
 
@@ -30,33 +28,8 @@ internal sealed class HostLayer(string baseDirectory)
     /// <summary>Each Release with a key made for this layer, which its hosts trust for whatever they trust Proxmox' and Debian's.</summary>
     private static void Sign(string layer, PveRelease release)
     {
-        var home = Directory.CreateTempSubdirectory("nanny-lab-gpg-").FullName;
-        try
-        {
-            Gpg(home, "--quick-generate-key", "--passphrase", "", "Lab archive <lab@example.invalid>", "rsa2048", "sign", "never");
-            foreach (var file in Directory.EnumerateFiles($"{layer}/upper/srv/mirror", "Release", SearchOption.AllDirectories))
-            {
-                Gpg(home, "--digest-algo", "SHA256", "--clearsign", "--output", $"{Path.GetDirectoryName(file)}/InRelease", file);
-            }
-
-            Directory.CreateDirectory($"{layer}/upper/usr/share/keyrings");
-            foreach (var name in new[] { "proxmox", "debian" }) { Gpg(home, "--yes", "--output", $"{layer}/upper/usr/share/keyrings/{name}-archive-keyring.gpg", "--export"); }
-            if (release.Major >= 9) { return; }
-            Directory.CreateDirectory($"{layer}/own/etc/apt/trusted.gpg.d");
-            Gpg(home, "--yes", "--output", $"{layer}/own/etc/apt/trusted.gpg.d/proxmox-release-{release.CodeName}.gpg", "--export");
-        }
-        finally
-        {
-            _ = Cli.Wrap(Programs.Find("gpgconf") ?? "/bin/true").WithArguments(["--homedir", home, "--kill", "all"]).WithValidation(CommandResultValidation.None).ExecuteAsync().Task.GetAwaiter().GetResult();
-            Directory.Delete(home, recursive: true);
-        }
-    }
-
-    private static void Gpg(string home, params string[] words)
-    {
-        var ended = Cli.Wrap(Programs.Need("gpg", "gpg gpg-agent")).WithArguments(["--batch", "--homedir", home, "--pinentry-mode", "loopback", .. words])
-            .WithEnvironmentVariables(e => e.Set("LC_ALL", "C").Set("PATH", "/usr/bin:/bin"))
-            .WithValidation(CommandResultValidation.None).ExecuteBufferedAsync().Task.GetAwaiter().GetResult();
-        if (ended.ExitCode is not 0) { throw new LabFailure($"gpg {words[0]} failed: {ended.StandardError.Trim()}"); }
+        var keyrings = new[] { "proxmox", "debian" }.Select(name => $"{layer}/upper/usr/share/keyrings/{name}-archive-keyring.gpg").ToList();
+        if (release.Major < 9) { keyrings.Add($"{layer}/own/etc/apt/trusted.gpg.d/proxmox-release-{release.CodeName}.gpg"); }
+        ArchiveKey.Sign($"{layer}/upper/srv/mirror", keyrings);
     }
 }

@@ -92,15 +92,18 @@ internal sealed record Arguments(int Vmid, IReadOnlyList<int> Rest, IReadOnlyDic
     public bool Is(string option, bool unlessGiven = false) =>
         Options.TryGetValue(option, out var value) ? CommandOption.BooleanOf(value)!.Value : unlessGiven;
 
-    private static string CheckVmid(string word, out int vmid)
+    /// <summary>The lines that say why a word is no vmid; empty for a good one.</summary>
+    public static string CheckVmid(string word, out int vmid, string name = "vmid")
     {
         if (!int.TryParse(word, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out vmid))
         {
-            return $"vmid: type check ('integer') failed - got '{word}'\n";
+            return $"{name}: type check ('integer') failed - got '{word}'\n";
         }
 
         // This reason ends with a newline of its own on a real host, so a blank line follows.
-        return vmid is < 100 or > 999999999 || word[0] is '0' ? "vmid: invalid format - value does not look like a valid VM ID\n\n" : "";
+        return vmid is < 100 or > 999999999 || word[0] is '0'
+            ? $"{name}: invalid format - value does not look like a valid VM ID\n\n"
+            : "";
     }
 
     private static Arguments Bad(int code, string message) => new(0, [], new Dictionary<string, string>(), new Answer.Ends(code, "", message));

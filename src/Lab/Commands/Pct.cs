@@ -17,9 +17,9 @@ internal sealed class Pct(LabHost host)
         CommandOption.Integer("cores", 1), CommandOption.Text("delete"), CommandOption.Text("description"), CommandOption.Text("features"),
         CommandOption.Text("hostname"),
         new("lock", v => Locks.Contains(v) ? null : $"value '{v}' does not have a value in the enumeration '{string.Join(", ", Locks)}'"),
-        CommandOption.Integer("memory", 16), CommandOption.Text("net0"), CommandOption.Boolean("onboot"), CommandOption.Text("ostype"),
+        CommandOption.Integer("memory", 16), CommandOption.Boolean("onboot"), CommandOption.Text("ostype"),
         CommandOption.Boolean("protection"), CommandOption.Text("startup"), CommandOption.Integer("swap", 0), CommandOption.Text("tags"),
-        CommandOption.Boolean("template"),
+        CommandOption.Boolean("template"), CommandOption.Text("hookscript"), CommandOption.Integer("cpuunits", 0), .. NetworkOption.All,
     ];
 
     /// <summary>The sub-commands a lab has, as one release knows them: `--keep-env` came with 8.2.</summary>
@@ -40,6 +40,8 @@ internal sealed class Pct(LabHost host)
         WithVmid("reboot", CommandOption.Integer("timeout", 0)),
         MigrateCommand.PctSpec,
         Backups.RestoreSpec,
+        Clones.Spec,
+        Destruction.Spec,
         .. Snapshots.Specs("pct"),
         WithVmid("set", SetOptions),
         new("unlock", TakesVmid: true, TakesRest: false, [], "pct unlock <vmid>"),
@@ -59,11 +61,13 @@ internal sealed class Pct(LabHost host)
         "status" => Status(arguments.Vmid, arguments.Is("verbose")),
         "config" => Config(arguments),
         "exec" => Exec(arguments, rest),
-        "start" => Start(arguments.Vmid),
+        "start" => Start(arguments.Vmid, arguments.Is("debug")),
         "stop" => Stop(arguments.Vmid),
         "shutdown" => Shutdown(arguments),
         "reboot" => Reboot(arguments),
         "migrate" => MigrateCommand.Run(host, isContainer: true, arguments, [.. rest.Select(System.Text.Encoding.UTF8.GetString)]),
+        "clone" => new Clones(host, arguments).Run([.. rest.Select(System.Text.Encoding.UTF8.GetString)]),
+        "destroy" => new Destruction(host, arguments).Run(),
         "set" => Set(arguments),
         "unlock" => Unlock(arguments.Vmid),
         _ => throw new InvalidOperationException(command.Name),
@@ -125,11 +129,11 @@ internal sealed class Pct(LabHost host)
         return host.Guests.Attach(arguments.Vmid, arguments.Is("keep-env", unlessGiven: true), rest);
     }
 
-    private Answer Start(int vmid)
+    private Answer Start(int vmid, bool debug)
     {
         if (IsRunning(vmid)) { return Answer.Dies(255, $"CT {vmid} already running"); }
         if (!host.IsQuorate) { return Answer.Dies(255, "cluster not ready - no quorum?"); }
-        return ThroughHa(vmid, "start", "started", () => StartHere(vmid));
+        return ThroughHa(vmid, "start", "started", () => StartHere(vmid, debug));
     }
 
     /// <summary>Stops one as an LRM does: cleanly, and after a minute by force.</summary>
@@ -140,7 +144,7 @@ internal sealed class Pct(LabHost host)
     });
 
     /// <summary>Starts one on this host, whoever asks.</summary>
-    public Answer StartHere(int vmid)
+    public Answer StartHere(int vmid, bool debug = false)
     {
         var (held, timedOut) = host.LockGuest(vmid);
         if (held is null) { return timedOut!; }
@@ -152,7 +156,7 @@ internal sealed class Pct(LabHost host)
             if (conf["template"] is "1") { return Answer.Dies(255, "you can't start a CT if it's a template"); }
             if (conf["lock"] is { } why) { return Answer.Dies(255, $"CT is locked ({why})"); }
             if (new ThinPools(host).Missing(conf) is { } missing) { return Answer.Dies(255, missing); }
-            return Started(vmid, host.Guests.Start(vmid, conf));
+            return Boot(vmid, conf, debug);
         }
     }
 
@@ -194,16 +198,8 @@ internal sealed class Pct(LabHost host)
             var warnings = "";
             var conf = host.Conf(Folder, vmid, ref warnings);
             if (conf is null) { return host.Missing(Folder, vmid, 255); }
-            if (conf["lock"] is not null)
-            {
-                return new Answer.Ends(255,
-                    "run_buffer: 322 Script exited with status 255\n"
-                    + $"lxc_init: 844 Failed to run lxc.hook.pre-start for container \"{vmid}\"\n"
-                    + $"__lxc_start: 2027 Failed to initialize container \"{vmid}\"\n",
-                    $"startup for container '{vmid}' failed\n");
-            }
-
-            return Started(vmid, host.Guests.Start(vmid, conf));
+            if (conf["lock"] is not null) { return Started(vmid, new PreStartHook(host.Directory, host.Name, vmid).Failure()); }
+            return Boot(vmid, conf, debug: false);
         }
     }
 
@@ -231,8 +227,18 @@ internal sealed class Pct(LabHost host)
                     "delete" => value.Split([',', ';', ' '], StringSplitOptions.RemoveEmptyEntries).Aggregate(conf, (c, key) => c.With(key, null)),
                     "tags" => conf.With("tags", Tags(value)),
                     "onboot" or "protection" or "template" => conf.With(name, arguments.Is(name) ? "1" : "0"),
+                    _ when folder is Folder && NetworkOption.IsKey(name) => conf.With(name, NetworkOption.Stored(value)),
                     _ => conf.With(name, value),
                 };
+            }
+
+            var bridge = new Bridge(host.Directory);
+            if (folder is Folder && host.IsQuorate && bridge.Has(vmid) && IsRunning(vmid))
+            {
+                foreach (var (name, value) in arguments.Options.Where(option => NetworkOption.IsKey(option.Key)))
+                {
+                    bridge.Replug(vmid, name, value);
+                }
             }
 
             return host.Save(folder, vmid, conf, warnings);
@@ -282,6 +288,18 @@ internal sealed class Pct(LabHost host)
             var warnings = "";
             return host.Conf(Folder, vmid, ref warnings)?["lock"] is { } why ? Answer.Dies(255, $"CT is locked ({why})") : work();
         }
+    }
+
+    private Answer Boot(int vmid, GuestConf conf, bool debug)
+    {
+        var hook = new PreStartHook(host.Directory, host.Name, vmid);
+        if (hook.Refusal() is { } refusal)
+        {
+            var script = $"Script exec /usr/share/lxc/hooks/lxc-pve-prestart-hook {vmid} lxc pre-start";
+            return Started(vmid, hook.Failure() + (debug ? $"DEBUG    utils - {script} produced output: {refusal}\n" : ""));
+        }
+
+        return host.Guests.Start(vmid, conf) is { } failure ? Started(vmid, failure) : Answer.Says(hook.Warnings(conf));
     }
 
     private static Answer Started(int vmid, string? failure) => failure is null

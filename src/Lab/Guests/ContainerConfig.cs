@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using NannyOrleans.Lab.Base;
+using NannyOrleans.Lab.Commands;
 using NannyOrleans.Lab.Linux;
 
 namespace NannyOrleans.Lab.Guests;
@@ -45,7 +46,7 @@ internal static class ContainerConfig
             lxc.cgroup.dir.monitor = {directory.Tag}/lxc.monitor/{vmid}
             lxc.pty.max = 1024
             lxc.environment = TERM=linux
-            {Init(container)}
+            {Init(container, conf)}
 
             """));
         if (isUnprivileged && directory.ClosedAbove is { } closed)
@@ -66,7 +67,14 @@ internal static class ContainerConfig
 
         var interfaces = network is ContainerNetwork.Loopback ? [] : Interfaces(conf).ToList();
         if (interfaces.Count is 0) { text.Append("lxc.net.0.type = empty\n"); }
-        foreach (var (name, value) in interfaces) { Interface(text, vmid, name["net".Length..], GuestConf.SubKeys(value), network); }
+        var bridge = new Bridge(directory);
+        foreach (var (name, value) in interfaces)
+        {
+            Interface(text, vmid, name["net".Length..], GuestConf.SubKeys(value), network);
+            var plug = bridge.Has(vmid) ? bridge.PlugCommand(vmid, name, value) : LooseEnd(value);
+            text.Append(CultureInfo.InvariantCulture, $"lxc.net.{name["net".Length..]}.script.up = {plug}\n");
+        }
+
         return text.ToString();
     }
 
@@ -74,20 +82,20 @@ internal static class ContainerConfig
     public static bool NamesTaken(int vmid, GuestConf conf) =>
         Interfaces(conf).Any(net => Path.Exists($"/sys/class/net/veth{vmid}i{net.Key["net".Length..]}"));
 
-    private static string Init(string container)
+    private static string Init(string container, GuestConf conf)
     {
-        var below = File.Exists($"{container}/base") ? File.ReadAllText($"{container}/base") : "";
+        var below = new ContainerFiles(container).Below;
         if (DebianLayer.Docker.IsIn(below))
         {
             return $"{Nesting}\nlxc.init.cmd = /usr/bin/tini -- /usr/local/sbin/lab-docker-init";
         }
 
-        if (DebianLayer.Podman.IsIn(below))
+        if (DebianLayer.Podman.IsIn(below) || (Debian12Layer.Services.IsIn(below) && conf.HasNesting))
         {
             return $"{Nesting}\n{Systemd}";
         }
 
-        if (DebianLayer.Services.IsIn(below))
+        if (DebianLayer.Services.IsIn(below) || Debian12Layer.Services.IsIn(below))
         {
             return $"lxc.mount.auto = cgroup:mixed\n{Systemd}";
         }
@@ -99,13 +107,19 @@ internal static class ContainerConfig
     private static IEnumerable<KeyValuePair<string, string>> Interfaces(GuestConf conf) =>
         conf.Keys.Where(k => k.Key.StartsWith("net", StringComparison.Ordinal));
 
-    /// <summary>No bridge: nothing answers at the other end. An address that DHCP would give stays out.</summary>
+    /// <summary>The command for the host's end of an interface without a bridge: nothing answers there.</summary>
+    private static string LooseEnd(string value)
+    {
+        // On the host's side nobody speaks IPv6. Otherwise it gets an address there, and a browser on this machine breaks off what it
+        // loads whenever addresses change.
+        var last = NetworkOption.IsDown(value) ? $"{Programs.Need("ip", "iproute2")} link set dev \"$4\" down" : ":";
+        return $"/bin/sh -c 'echo 1 2>/dev/null >\"/proc/sys/net/ipv6/conf/$4/disable_ipv6\"; {last}'";
+    }
+
+    /// <summary>An address that DHCP would give stays out.</summary>
     private static void Interface(StringBuilder text, int vmid, string index, IReadOnlyDictionary<string, string> keys, ContainerNetwork network)
     {
         text.Append(CultureInfo.InvariantCulture, $"lxc.net.{index}.type = veth\nlxc.net.{index}.flags = up\nlxc.net.{index}.name = {keys.GetValueOrDefault("name", $"eth{index}")}\n");
-        // On the host's side nobody speaks IPv6. Otherwise it gets an address there, and a browser on this machine breaks off what it loads whenever addresses change.
-        text.Append(CultureInfo.InvariantCulture,
-            $"lxc.net.{index}.script.up = /bin/sh -c 'echo 1 2>/dev/null >\"/proc/sys/net/ipv6/conf/$4/disable_ipv6\"; :'\n");
         if (network is ContainerNetwork.Named) { text.Append(CultureInfo.InvariantCulture, $"lxc.net.{index}.veth.pair = veth{vmid}i{index}\n"); }
         if (keys.TryGetValue("hwaddr", out var address)) { text.Append(CultureInfo.InvariantCulture, $"lxc.net.{index}.hwaddr = {address}\n"); }
         foreach (var (key, setting) in new[] { ("ip", "ipv4.address"), ("ip6", "ipv6.address") })

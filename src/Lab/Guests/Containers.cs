@@ -44,6 +44,8 @@ internal sealed class Containers(LabDirectory directory) : IGuests
         foreach (var network in Enum.GetValues<ContainerNetwork>())
         {
             if (network is ContainerNetwork.Named && ContainerConfig.NamesTaken(vmid, conf)) { continue; }
+            // A port of the bridge gets its name there. A container that cannot be heard must not look like one that is silent.
+            if (network is not ContainerNetwork.Unnamed && new Bridge(directory).Has(vmid)) { continue; }
             LabDirectory.Replace($"{directory.Container(vmid)}/config", ContainerConfig.Generate(directory, vmid, conf, network));
             var why = TryStart(vmid, log);
             if (why is null) { return null; }
@@ -126,7 +128,13 @@ internal sealed class Containers(LabDirectory directory) : IGuests
         LabDirectory.Replace($"{container}/way.sh", Resource.Text("way.sh"));
         // Several are laid over each other, the first on top.
         var below = guest.Family is "apt" ? baseDirectory : $"{new FamilyLayer(baseDirectory).Ready(guest.Family)}/upper:{baseDirectory}";
-        if (guest.HasSystemd)
+        if (guest.IsDebian12)
+        {
+            var layer = guest.HasSystemd ? Debian12Layer.Services : Debian12Layer.Small;
+            (below, var archive) = layer.Ready(Path.GetDirectoryName(baseDirectory)!);
+            new Bridge(directory).Serve(layer.Name, archive);
+        }
+        else if (guest.HasSystemd)
         {
             below = DebianLayer.Services.Over(baseDirectory);
         }
@@ -136,6 +144,7 @@ internal sealed class Containers(LabDirectory directory) : IGuests
             below = new DebianLayer(engine).Over(baseDirectory);
         }
 
+        if (guest.IsBridged || guest.IsDebian12) { File.WriteAllText($"{container}/{Bridge.Mark}", ""); }
         LabDirectory.Replace($"{container}/base", below);
     }
 
@@ -166,6 +175,24 @@ internal sealed class Containers(LabDirectory directory) : IGuests
         Make(guest, baseDirectory);
     }
 
+    public void Clone(int vmid, string? snapshot, int newId)
+    {
+        var (original, container) = (new GuestDisk(directory, isContainer: true, vmid), directory.Container(newId));
+        Remove(newId);
+        Directory.CreateDirectory(container);
+        var archive = snapshot is null ? $"{container}/clone.tar" : original.SnapshotFile(snapshot);
+        if (snapshot is null) { original.Keep(archive); }
+        if (!new GuestDisk(directory, isContainer: true, newId).PutBack(archive)) { throw new LabFailure($"cannot copy {archive}"); }
+        File.Delete($"{container}/clone.tar");
+        if (!new ContainerFiles(container).HasSystemd) { return; }
+
+        // Proxmox VE empties it, and systemd makes a new one. It is unlinked first: a link in there must not be followed out here.
+        File.Delete($"{container}/upper/etc/machine-id");
+        File.WriteAllText($"{container}/upper/etc/machine-id", "\n");
+        _ = Cli.Wrap("/bin/chown").WithArguments([$"--reference={container}/upper", $"{container}/upper/etc/machine-id"])
+            .ExecuteAsync().Task.GetAwaiter().GetResult();
+    }
+
     public void Remove(int vmid)
     {
         if (Directory.Exists(directory.Container(vmid))) { Directory.Delete(directory.Container(vmid), recursive: true); }
@@ -177,6 +204,7 @@ internal sealed class Containers(LabDirectory directory) : IGuests
         // Monitors and starts that a killed `up` left behind come first: they could make what is removed below anew.
         Processes.KillAll(() => ControlGroups.Under(directory.Tag).SelectMany(ControlGroups.Members).Concat(Processes.Find(IsOurs)).Distinct());
         ControlGroups.Remove(directory.Tag);
+        new Bridge(directory).Remove();
     }
 
     /// <summary>LXC's monitors and tools working in this lab's lxcpath.</summary>

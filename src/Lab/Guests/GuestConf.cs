@@ -19,6 +19,9 @@ public sealed record GuestConf(
     /// <summary>A key of the main section, or null.</summary>
     public string? this[string key] => Keys.Where(k => k.Key == key).Select(k => k.Value).FirstOrDefault();
 
+    /// <summary>True for a container with the feature <c>nesting</c>.</summary>
+    public bool HasNesting => SubKeys(this["features"] ?? "").GetValueOrDefault("nesting") is "1";
+
     /// <summary>Reads a conf file, leniently as Proxmox VE does.</summary>
     public static GuestConf Parse(string text)
     {

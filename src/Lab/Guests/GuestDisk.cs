@@ -14,7 +14,7 @@ internal sealed class GuestDisk(LabDirectory directory, bool isContainer, int vm
     public void Keep(string archive)
     {
         Directory.CreateDirectory($"{folder}/upper");
-        string[] parts = ["upper", "base", "way.sh"];
+        string[] parts = ["upper", "base", "way.sh", Bridge.Mark];
 
         // 1: a file changed while it was read, as one does at a crash.
         if (Tar(["-cf", archive, .. parts.Where(part => Path.Exists($"{folder}/{part}"))]) > 1) { throw new LabFailure($"tar: {archive}"); }

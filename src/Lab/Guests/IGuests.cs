@@ -29,6 +29,9 @@ internal interface IGuests
     /// <summary>Throws away all a stopped guest changed, so that its updates are pending again.</summary>
     void Reset(PlannedGuest guest, string baseDirectory);
 
+    /// <summary>Gives a new guest the files of another: those of a snapshot, or without one those of now.</summary>
+    void Clone(int vmid, string? snapshot, int newId);
+
     /// <summary>Takes a stopped guest's files away for good.</summary>
     void Remove(int vmid);
 

@@ -44,7 +44,12 @@ internal sealed class PlacedGuests(LabDirectory directory, LabPlan plan)
     public string? Start(int vmid)
     {
         if (Find(vmid) is not { } guest) { return "no host has its conf"; }
-        if (guest.Kind is "lxc") { return Containers.Start(vmid, guest.Conf); }
+        if (guest.Kind is "lxc")
+        {
+            var hook = new PreStartHook(directory, guest.Host, vmid);
+            return hook.Refusal() is null ? Containers.Start(vmid, guest.Conf) : hook.Failure();
+        }
+
         Machines.Start(guest.Host, vmid, guest.Conf);
         return null;
     }

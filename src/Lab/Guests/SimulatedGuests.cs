@@ -126,6 +126,16 @@ internal sealed class SimulatedGuests(LabDirectory directory) : IGuests
         Make(guest, baseDirectory);
     }
 
+    /// <summary>Snapshots of simulated guests keep nothing: the copy has the packages of now.</summary>
+    public void Clone(int vmid, string? snapshot, int newId)
+    {
+        var (from, to) = (directory.SimulatedGuest(vmid), directory.SimulatedGuest(newId));
+        Remove(newId);
+        File.Copy($"{from}/packages", $"{Directory.CreateDirectory(to).FullName}/packages");
+        var packages = Base.LocalRepository.Packages.Select(package => (package.Name, package.Installed, package.Candidate));
+        MakeSystem(to, File.ReadAllText($"{from}/etc/hostname").Trim(), packages);
+    }
+
     public void Remove(int vmid)
     {
         if (Directory.Exists(directory.SimulatedGuest(vmid))) { Directory.Delete(directory.SimulatedGuest(vmid), recursive: true); }

@@ -47,6 +47,11 @@ internal sealed class LabVerbs(LabDirectory directory, Action<string> say)
             throw new LabFailure($"guest {foreign.Vmid} is of the family {foreign.Family}, which cannot be simulated: it needs root and LXC");
         }
 
+        if (plan.IsSimulated && plan.Guests.FirstOrDefault(g => g.IsDebian12 || g.IsBridged) is { } bridged)
+        {
+            throw new LabFailure($"guest {bridged.Vmid} is on the bridge, which cannot be simulated: it needs root and LXC");
+        }
+
         if (!plan.IsSimulated && ShiftedLayers.Missing is { } missing && plan.Guests.Any(g => g is { Kind: "lxc", IsPrivileged: false }))
         {
             say($"all containers are PRIVILEGED: {missing}");
@@ -451,7 +456,9 @@ internal sealed class LabVerbs(LabDirectory directory, Action<string> say)
 
         // What HA manages is the LRM's to start, in its round.
         var managed = plan.IsClustered ? new HaOnDisk(directory, plan, hosts).World().Resources.Select(r => r.Vmid).ToHashSet() : [];
-        StartAll(plan, plan.Guests.Select(g => g.Vmid).Where(vmid => !managed.Contains(vmid) && due.Any(host => guests.On(host, vmid) is { } g && g.Conf["onboot"] is "1" && g.Conf["lock"] is null)));
+        // Not only those of the plan: a clone starts too, with the `onboot` that it has inherited.
+        var vmids = due.SelectMany(host => ClusterFiles.GuestFiles(directory.EtcPve(host))).Select(file => file.Vmid).Distinct().Order();
+        StartAll(plan, vmids.Where(vmid => !managed.Contains(vmid) && due.Any(host => guests.On(host, vmid) is { } g && g.Conf["onboot"] is "1" && g.Conf["lock"] is null)));
         Change(plan, host => due.Contains(host.Name) ? host with { OnbootDone = true } : host);
     }
 
