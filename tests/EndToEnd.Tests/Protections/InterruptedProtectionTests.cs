@@ -76,18 +76,7 @@ public sealed partial class InterruptedProtectionTests(ProtectionLab lab)
             return;
         }
 
-        await lab.Lab.KillAgent("pve1");
-        if (victim is "power")
-        {
-            var runners = Directory.GetFiles($"{lab.Lab.RootOf("pve1")}/var/lib/nannyagent/jobs", "runner", SearchOption.AllDirectories)
-                .Where(file => !File.Exists($"{Path.GetDirectoryName(file)}/exit"))
-                .Select(file => $"-{File.ReadAllText(file).Split(' ')[0]}");
-            var paused = Directory.GetFiles(lab.State(""), "pause-*.reached").Where(file => File.Exists(Path.ChangeExtension(file, null)));
-            await Scripts.Tests.Command.Run("kill", ["-KILL", "--", .. runners, .. paused.Select(File.ReadAllText)]);
-            await lab.Lab.Verb("host", "pve1", "off");
-            await lab.Lab.Verb("host", "pve1", "on");
-        }
-
+        await lab.KillAgent(isPowerCut: victim is "power");
         lab.Lab.StartAgent("pve1");
         await release();
     }

@@ -21,6 +21,9 @@ public sealed class ProtectionLab : IAsyncLifetime
     /// <summary>A VM with Docker, which is off. Only long runs have it.</summary>
     internal const int VmWithDocker = 205;
 
+    /// <summary>The first of the small containers of Debian 12, which are off. Long runs have more of them.</summary>
+    internal const int FirstOfDebian12 = 170;
+
     private const int First = 300;
 
     private const string Storages = """
@@ -89,12 +92,16 @@ public sealed class ProtectionLab : IAsyncLifetime
 
     private readonly DataDirectory directory = new();
     private int taken;
+    private int takenOfDebian12;
 
     /// <summary>The folder with the server and agent of a release to begin with; null for this build's.</summary>
     internal string? Release { get; init; }
 
     /// <summary>The numbers of further containers, which boot with systemd.</summary>
     internal IReadOnlyList<int> WithSystemd { get; init; } = [];
+
+    /// <summary>The numbers of further containers of Debian 12, with systemd and Debian's real services.</summary>
+    internal IReadOnlyList<int> WithDebian12Services { get; init; } = [];
 
     internal Server Server { get; private set; } = null!;
 
@@ -113,6 +120,8 @@ public sealed class ProtectionLab : IAsyncLifetime
             .. Enumerable.Range(1, 3).Select(at => $"host {at} pve{at} 10.97.0.1{at}"),
             .. Enumerable.Range(First, 95 + Many).Select(vmid => $"guest {vmid} lxc pve1 off web-{vmid}"),
             .. WithSystemd.Select(vmid => $"guest {vmid} lxc pve1 off systemd-{vmid} systemd"),
+            .. WithDebian12Services.Select(vmid => $"guest {vmid} lxc pve1 off services-{vmid} debian12 systemd"),
+            .. Enumerable.Range(FirstOfDebian12, TestSize.Of(1, 20)).Select(vmid => $"guest {vmid} lxc pve1 off old-{vmid} debian12"),
             .. Enumerable.Range(FirstWithDocker, TestSize.Of(4, 6)).Select(vmid => $"guest {vmid} lxc pve1 off docker-{vmid} docker"),
             .. TestSize.Of<string[]>([], [$"guest {WithPodman} lxc pve1 off podman-{WithPodman} podman"]),
             .. TestSize.Of<string[]>([], [$"guest {VmWithDocker} qemu pve1 off docker-{VmWithDocker} docker"]),
@@ -141,6 +150,9 @@ public sealed class ProtectionLab : IAsyncLifetime
         return vmid;
     }
 
+    /// <summary>The number of a small container of Debian 12 that no test has used.</summary>
+    internal int TakeDebian12() => FirstOfDebian12 + takenOfDebian12++;
+
     internal Task Break(int vmid, string postInstall) => Lab.Inside(vmid, "sh", "-ec", Package, "sh", "2.0", postInstall);
 
     internal Task BreakVm(int vmid) =>
@@ -156,6 +168,22 @@ public sealed class ProtectionLab : IAsyncLifetime
     /// <summary>How many tasks of a type Proxmox VE has begun for a guest.</summary>
     internal int Tasks(string type, int vmid) =>
         Directory.GetFiles($"{Lab.RootOf("pve1")}/var/log/pve/tasks", $"UPID:*:{type}:{vmid}:*", SearchOption.AllDirectories).Length;
+
+    /// <summary>Kills the agent of pve1. A power cut also kills its jobs and the commands that wait at a pause point, and boots the host.</summary>
+    internal async Task KillAgent(bool isPowerCut)
+    {
+        await Lab.KillAgent("pve1");
+        if (isPowerCut)
+        {
+            var runners = Directory.GetFiles($"{Lab.RootOf("pve1")}/var/lib/nannyagent/jobs", "runner", SearchOption.AllDirectories)
+                .Where(file => !File.Exists($"{Path.GetDirectoryName(file)}/exit"))
+                .Select(file => $"-{File.ReadAllText(file).Split(' ')[0]}");
+            var paused = Directory.GetFiles(State(""), "pause-*.reached").Where(file => File.Exists(Path.ChangeExtension(file, null)));
+            await Scripts.Tests.Command.Run("kill", ["-KILL", "--", .. runners, .. paused.Select(File.ReadAllText)]);
+            await Lab.Verb("host", "pve1", "off");
+            await Lab.Verb("host", "pve1", "on");
+        }
+    }
 
     internal string Data => directory.PathOf("data");
 

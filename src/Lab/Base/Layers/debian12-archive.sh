@@ -39,7 +39,7 @@ suite() {
 # Writes both releases, and makes the archive the only source. The index of Debian 13 is the input.
 publish() {
     suite debian Debian trixie stable 13.1
-    installed | suite debian Debian bookworm oldstable 12.12
+    installed '' | suite debian Debian bookworm oldstable 12.12
     suite debian Debian trixie-updates stable-updates 13-updates </dev/null
     suite debian Debian bookworm-updates oldstable-updates 12-updates </dev/null
     suite debian-security Debian-Security trixie-security stable-security 13 </dev/null
