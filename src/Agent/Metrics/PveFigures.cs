@@ -81,9 +81,15 @@ internal sealed class PveFigures(Host host, NodeName node)
             {
                 foreach (var path in Directory.EnumerateFiles(directory, "*.conf"))
                 {
-                    if (Vmid.TryParse(Path.GetFileNameWithoutExtension(path), null, out var vmid) && found.Count < NodeMetrics.MaxItems)
+                    if (!Vmid.TryParse(Path.GetFileNameWithoutExtension(path), null, out var vmid) || found.Count >= NodeMetrics.MaxItems)
                     {
-                        found.Add(new(vmid, type, limited.Contains(vmid) ? default : Limits(type, vmid, path)));
+                        continue;
+                    }
+
+                    var ofGuest = limited.Contains(vmid) ? default(GuestLimits) : Limits(type, vmid, path);
+                    if (ofGuest is not null)
+                    {
+                        found.Add(new(vmid, type, ofGuest.Value));
                     }
                 }
             }
@@ -103,7 +109,8 @@ internal sealed class PveFigures(Host host, NodeName node)
         return found;
     }
 
-    private GuestLimits Limits(GuestType type, Vmid vmid, string path)
+    // Null for the copy of a rehearsal, and for a number without settings, which may become one within the same second.
+    private GuestLimits? Limits(GuestType type, Vmid vmid, string path)
     {
         var changed = File.GetLastWriteTimeUtc(path);
         if (limits.TryGetValue(vmid, out var known) && known.Changed == changed)
@@ -113,7 +120,12 @@ internal sealed class PveFigures(Host host, NodeName node)
 
         if (file.Read(path) is not 0)
         {
-            return default; // it has just moved away, or the inventory says why
+            return default(GuestLimits); // it has just moved away, or the inventory says why
+        }
+
+        if (type is GuestType.Lxc && CopyTrace.Of(vmid, System.Text.Encoding.UTF8.GetString(file.Content)) is { CopiedTo: null })
+        {
+            return null;
         }
 
         var read = Limits(type, file.Content);
