@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text.Json;
 using NannyOrleans.Agent.Journal;
 using NannyOrleans.Agent.Protections;
+using NannyOrleans.Agent.Rehearsals;
 using NannyOrleans.Agent.Session;
 using NannyOrleans.Protocol.Jobs;
 
@@ -67,6 +68,7 @@ internal static class PrepareRemovalCommand
                 var leftovers = new Leftovers(node, jobs, line => terminal.Output.WriteLine(PlainText.Of(line, 1000)));
                 await leftovers.RemoveOrNameSnapshots(mayRemove: !force);
                 await leftovers.NameBackups();
+                await NameCopies(terminal, node);
             }
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or JsonException)
@@ -80,6 +82,25 @@ internal static class PrepareRemovalCommand
         }
 
         return AgentCommands.Done;
+    }
+
+    private static async Task NameCopies(Terminal terminal, PveNode node)
+    {
+        foreach (var mark in await node.Read(() => CopySweep.Marks(node)))
+        {
+            var copy = new GuestCopy(node, mark);
+            if (await copy.Read() is not null)
+            {
+                terminal.Output.WriteLine($"Guest {mark.Copy} is a copy of guest {mark.Original} from a rehearsal. Remove it:");
+                terminal.Output.WriteLine($"  pct destroy {mark.Copy} --force --purge");
+            }
+
+            if (await copy.MarkOfSnapshot() is not null)
+            {
+                terminal.Output.WriteLine($"Guest {mark.Original} keeps a snapshot from a rehearsal. Check its lock, and remove it:");
+                terminal.Output.WriteLine($"  pct delsnapshot {mark.Original} {mark.Snapshot}");
+            }
+        }
     }
 
     // Without quorum, the other hosts would leave the mail about a dead server to this one.
@@ -104,6 +125,7 @@ internal static class PrepareRemovalCommand
         var work = job switch
         {
             RollBackGuest => "A rollback",
+            PatchGuest { Rehearse: true } => "A rehearsal",
             ProtectionJob or PatchJob { Protection: not null } => "A protected update",
             RebootGuest or PowerGuest => "A start, stop or restart",
             MigrateGuest => "A migration",

@@ -12,6 +12,7 @@ using NannyOrleans.Agent.Machines;
 using NannyOrleans.Agent.Metrics;
 using NannyOrleans.Agent.Protections;
 using NannyOrleans.Agent.Proxmox;
+using NannyOrleans.Agent.Rehearsals;
 using NannyOrleans.Agent.Session;
 using NannyOrleans.Protocol.Ids;
 
@@ -150,12 +151,17 @@ internal static partial class RunCommand
                 Probe = config.ContainerProbe,
             },
         };
+        using var rehearsals = pve is null ? null : new RehearsalHandler(pve, patches, vms, protections.Room)
+        {
+            RunsCommands = config.CustomScripts,
+        };
         var jobs = new JobRuntime(journal, patches, clock, loggers.CreateLogger<JobRuntime>())
         {
             Memory = new RollbackMemory(host),
             Vms = vms,
             ReleasePlans = pve is null ? null : new ReleasePlanHandler(pve, patches),
             Protections = protections,
+            Rehearsals = rehearsals,
             GuestReboots = protections.GuestReboots,
             HostReboots = protections.HostReboots,
             HostCommands = new HostCommandHandler(host, node, terminal.Reads, clock, loggers.CreateLogger<HostCommandHandler>())
@@ -196,6 +202,7 @@ internal static partial class RunCommand
 
         jobs.Resume(stopping);
         await Task.WhenAll(
+            pve is null ? Task.CompletedTask : new CopySweep(pve, journal, jobs, logger).Run(config.GuestDiscoveryInterval),
             watch.Run(stopping), session.Run(stopping), Prune(journal, clock, logger, stopping),
             new ClockWatch(clock, logger).Run(stopping),
             pve is null ? Task.CompletedTask : new SnapshotSweep(pve, jobs, logger).Run(config.GuestDiscoveryInterval));

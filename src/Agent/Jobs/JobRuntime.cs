@@ -42,6 +42,9 @@ internal sealed partial class JobRuntime(JobJournal journal, PatchHandler patche
     /// <summary>Carries out jobs with snapshots, backups and probes.</summary>
     public IJobHandler<Job>? Protections { get; init; }
 
+    /// <summary>Tries updates on copies of containers.</summary>
+    public IJobHandler<PatchGuest>? Rehearsals { get; init; }
+
     /// <summary>Makes the plans of release upgrades.</summary>
     public IJobHandler<PatchGuest>? ReleasePlans { get; init; }
 
@@ -413,6 +416,7 @@ internal sealed partial class JobRuntime(JobJournal journal, PatchHandler patche
     private Task Handled(JournalEntry entry, Job job, CancellationToken cancelled) => job switch
     {
         _ when entry.End is not null => Task.CompletedTask,
+        PatchGuest { Rehearse: true } guest => Rehearsals?.Run(guest, entry, Progress(entry, cancelled), stopping) ?? Refuse(entry, job),
         { Protection: not null } or PatchJob { CommandBefore: not null } or PatchJob { CommandAfter: not null } =>
             Protections?.Run(job, entry, Progress(entry, cancelled), stopping) ?? Refuse(entry, job),
         PatchGuest { IsOfRelease: true, Mode: PatchMode.DryRun } plan when ReleasePlans is not null =>

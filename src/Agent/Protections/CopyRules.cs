@@ -71,8 +71,8 @@ internal static class CopyRules
 
         if (GuestSnapshots.Danger(conf) is { } danger)
         {
-            var cure = conf.UsesFuse ? $"Turn FUSE off if the container does not need it. {WithoutRehearsal}" : "Finish the rollback first.";
-            return No(danger, cure);
+            var cure = conf.UsesFuse ? "Turn FUSE off if the container does not need it." : "Finish the rollback first.";
+            return No(danger, $"{cure} {WithoutRehearsal}");
         }
 
         if (GuestSnapshots.Obstacle(conf, storages) is { } noSnapshot)

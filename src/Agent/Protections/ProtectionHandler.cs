@@ -20,6 +20,9 @@ internal sealed class ProtectionHandler(Host host, PveNode? node, PatchHandler p
     /// <summary>Whether probes may run commands that the server names, which nobody has signed.</summary>
     public bool RunsCommands { get; init; }
 
+    /// <summary>The room on this host's storages, which rehearsals use too.</summary>
+    public StorageRoom Room => room;
+
     /// <summary>Restarts guests.</summary>
     public IJobHandler<RebootGuest>? GuestReboots { get; init; }
 

@@ -67,6 +67,20 @@ internal sealed class UpdateRuns(
         return Repeated(job.Stage!, name => Attempt(name, job, script: null, cancelled), waitsForVm: false);
     }
 
+    /// <summary>Runs the job's script in a way that may be repeated. A run that a crash has cut off is.</summary>
+    public Task<JournalEntry> Repeatable(string step, PatchJob job, string title)
+    {
+        Log.Heading(title);
+        return Repeated(step, name => Attempt(name, job, script: null, progress.Cancelled), waitsForVm: false);
+    }
+
+    /// <summary>Runs the job's script at most once, with a standard output of its own.</summary>
+    public Task<JournalEntry> AtMostOnce(string step, PatchJob job, string title)
+    {
+        Log.Heading(title);
+        return Attempt(step, job, script: null, progress.Cancelled);
+    }
+
     /// <summary>Runs the command before an update, at most once.</summary>
     public async Task<JobEnd> Before(PatchJob job)
     {

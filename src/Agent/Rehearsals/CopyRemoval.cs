@@ -1,0 +1,213 @@
+using NannyOrleans.Agent.Jobs;
+using NannyOrleans.Agent.Linux;
+using NannyOrleans.Agent.Protections;
+using NannyOrleans.Agent.Proxmox;
+using NannyOrleans.Protocol.Inventories;
+
+namespace NannyOrleans.Agent.Rehearsals;
+
+/// <summary>
+/// Removes what a rehearsal has made: the copy, the original's lock and its snapshot, in this order. It asks only the guests' files, and
+/// may be repeated. The snapshot goes last, since it is what shows that the lock is ours.
+/// </summary>
+internal sealed class CopyRemoval(GuestCopy copy)
+{
+    private static readonly TimeSpan TaskWait = TimeSpan.FromMinutes(3);
+
+    private readonly PveNode node = copy.Node;
+    private readonly CopyMark mark = copy.Mark;
+
+    // Exists from the removal of our lock until the start that the lock has prevented.
+    private string OwedStart => Path.Combine(node.Host.State, $"start-after-rehearsal-{mark.Original}");
+
+    /// <summary>Destroys the copy. Does nothing to a container without its mark.</summary>
+    /// <param name="isRetry">True when the journal says that we have begun to destroy it before.</param>
+    public async Task Destroy(bool isRetry = false)
+    {
+        // The task of a clone goes by the number of its original.
+        await UntilEnded(task => task.Type is "vzclone");
+        if (!await IsOurs(isRetry))
+        {
+            return;
+        }
+
+        if ((await copy.Guest.Read()).Conf.Lock is "create")
+        {
+            await FreeHalfCopiedVolumes();
+        }
+
+        await copy.Guest.Unlock("create", "destroyed", "backup", "snapshot", "snapshot-delete");
+        if (await copy.Read() is { } text)
+        {
+            await PrepareDestruction(text);
+        }
+        else if (await copy.FileOf(mark.Copy) is not { } rest || !string.IsNullOrWhiteSpace(rest))
+        {
+            return; // a task that was at it has destroyed it, or has made a person's guest of it
+        }
+
+        await copy.Guest.Run("destroy", "--purge", "1");
+    }
+
+    /// <summary>Removes the original's lock, and starts it if that lock has kept it from starting with its host.</summary>
+    public async Task Unlock()
+    {
+        if (await copy.MarkOfSnapshot() is null)
+        {
+            return;
+        }
+
+        // A person who moves a volume has the lock disk, too.
+        await UntilEnded(task => task.WorksOnGuests);
+        if (await copy.MarkOfSnapshot() is not null && await OurLock() is { } held)
+        {
+            if ((await copy.Original.Read()).Conf.OnBoot && await copy.Original.IsStopped())
+            {
+                DurableFile.Write(OwedStart, []);
+            }
+
+            await copy.Original.Unlock(held);
+        }
+
+        if (File.Exists(OwedStart))
+        {
+            try
+            {
+                await copy.Original.Start();
+            }
+            finally
+            {
+                if (!node.Stopping.IsCancellationRequested)
+                {
+                    File.Delete(OwedStart);
+                }
+            }
+        }
+    }
+
+    /// <summary>Removes the original's snapshot, whole or half done.</summary>
+    public async Task RemoveSnapshot()
+    {
+        if (await copy.MarkOfSnapshot() is null)
+        {
+            return;
+        }
+
+        var removal = new SnapshotRemoval(copy.Original, mark.Snapshot);
+        if (await Unfinished() is [])
+        {
+            try
+            {
+                await removal.Run();
+                return;
+            }
+            catch (StepException failure) when (!GuestLock.IsRefusal(failure.Message))
+            {
+                // It may be half removed now.
+            }
+        }
+
+        var unfinished = await Unfinished();
+        if (unfinished.Exists(name => name != mark.Snapshot))
+        {
+            throw new StepException($"guest {mark.Original} has another snapshot that is half made or half removed");
+        }
+
+        await removal.Finish();
+    }
+
+    private async Task UntilEnded(Func<RunningTask, bool> counts)
+    {
+        if (!await node.Until(() => Task.FromResult(!TasksOfOriginal().Any(counts)), TaskWait))
+        {
+            throw new StepException($"a task of Proxmox VE still works on guest {mark.Original}");
+        }
+    }
+
+    private IEnumerable<RunningTask> TasksOfOriginal()
+    {
+        var active = HaFiles.Text(node.Host, "/var/log/pve/tasks/active") ?? string.Empty;
+        return RunningTasks.Read(active, process => process.IsAlive()).Tasks.Where(task => task.Id == $"{mark.Original}");
+    }
+
+    // A file without a description has no volumes either. It is ours only while something else of ours names its number.
+    private async Task<bool> IsOurs(bool isRetry)
+    {
+        if (await copy.FileOf(mark.Copy) is not { } text)
+        {
+            return false;
+        }
+
+        if (CopyMark.OfCopy(mark.Copy, text) == mark)
+        {
+            return true;
+        }
+
+        var isEmpty = string.IsNullOrWhiteSpace(text);
+        if (isRetry && (isEmpty || CopyMark.IsOnlyLock(text, "destroyed")))
+        {
+            return true;
+        }
+
+        return (isEmpty || CopyMark.IsOnlyLock(text, "create")) && await copy.MarkOfSnapshot() == mark && await OurLock() is "disk";
+    }
+
+    // A clone names a volume in its file only when that is complete.
+    private async Task FreeHalfCopiedVolumes()
+    {
+        if (await copy.Read() is not { } text || await copy.MarkOfSnapshot() != mark)
+        {
+            return;
+        }
+
+        var disks = (await copy.Original.Read()).DisksOf(mark.Snapshot);
+        string[] storages = [.. disks.Select(GuestSnapshots.StorageOf).OfType<string>().Distinct()];
+        var complete = GuestConf.Parse(GuestType.Lxc, text).Disks;
+        foreach (var volume in await new CopyNumbers(node).Volumes(storages))
+        {
+            if (volume.Owner == mark.Copy && !complete.Any(disk => disk.Volume == volume.Id))
+            {
+                await node.Run("pvesm", "free", volume.Id);
+            }
+        }
+    }
+
+    // The original's hookscript would run at the stop of a copy that somebody has started before its isolation.
+    private async Task PrepareDestruction(string text)
+    {
+        var present = CopyMark.Sections(text)[0];
+        if (present.Any(line => line.StartsWith("hookscript:", StringComparison.Ordinal)))
+        {
+            await copy.Guest.Run("set", "--protection", "0", "--delete", "hookscript");
+        }
+        else if (present.Any(line => line.StartsWith("protection:", StringComparison.Ordinal) && line is not "protection: 0"))
+        {
+            await copy.Guest.Run("set", "--protection", "0");
+        }
+
+        if (!await copy.Guest.IsStopped())
+        {
+            await copy.Guest.Run("stop");
+        }
+    }
+
+    // The lock of a snapshot is another's while another snapshot is half done.
+    private async Task<string?> OurLock()
+    {
+        var held = (await copy.Original.Read()).Conf.Lock;
+        var unfinished = await Unfinished();
+        if (unfinished.Exists(name => name != mark.Snapshot))
+        {
+            return null;
+        }
+
+        return held is "disk" or "snapshot-delete" || (held is "snapshot" && unfinished is not []) ? held : null;
+    }
+
+    private async Task<List<string>> Unfinished()
+    {
+        var sections = CopyMark.Sections(await copy.FileOf(mark.Original) ?? string.Empty).Skip(1);
+        var unfinished = sections.Where(lines => lines.Any(line => line.StartsWith("snapstate:", StringComparison.Ordinal)));
+        return [.. unfinished.Select(lines => lines[0].TrimEnd(']'))];
+    }
+}
