@@ -1,6 +1,7 @@
 using System.Globalization;
 using NannyOrleans.Agent.Commands;
 using NannyOrleans.Agent.Connection;
+using NannyOrleans.Agent.Linux;
 using NannyOrleans.Agent.Machines;
 using NannyOrleans.Agent.Proxmox;
 using NannyOrleans.Protocol.Ids;
@@ -16,10 +17,10 @@ public sealed class RunningAgent : IAsyncDisposable
 
     private readonly TextWriter shared;
 
-    private RunningAgent(LabHost host)
+    private RunningAgent(Host host)
     {
         shared = TextWriter.Synchronized(error);
-        Exit = Task.Run(() => AgentCommands.Run(["--root", host.Directory, "run"], host.SearchPath, TextWriter.Null, shared, stopping.Token));
+        Exit = Task.Run(() => AgentCommands.Run(["--root", host.Root, "run"], host.SearchPath, TextWriter.Null, shared, stopping.Token));
     }
 
     /// <summary>Its exit code, once it has ended.</summary>
@@ -37,7 +38,9 @@ public sealed class RunningAgent : IAsyncDisposable
         }
     }
 
-    public static RunningAgent On(LabHost host) => new(host);
+    public static RunningAgent On(LabHost host) => new(host.Host);
+
+    internal static RunningAgent On(Host host) => new(host);
 
     /// <summary>Registers the host with the server without asking anybody.</summary>
     public static void Register(LabHost host, ControlPlane server, string accessToken = "access-1", DateTimeOffset? expires = null, string refreshToken = "refresh-1", params ControlPlane[] others)

@@ -1,0 +1,123 @@
+using Microsoft.Extensions.Logging.Abstractions;
+using NannyOrleans.Agent.Jobs;
+using NannyOrleans.Agent.Journal;
+using NannyOrleans.Agent.Metrics;
+using NannyOrleans.Agent.Moves;
+using NannyOrleans.Agent.Proxmox;
+using NannyOrleans.Agent.Rehearsals;
+using NannyOrleans.Agent.Tests.Protections;
+using NannyOrleans.Agent.Tests.Support;
+using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Protocol.Jobs;
+
+namespace NannyOrleans.Agent.Tests.Rehearsals;
+
+public sealed class CopyMarkTests : IDisposable
+{
+    private static readonly PatchGuest Job = RunningAgent.Job(new("apt-update.sh", new string('a', 64)));
+    private static readonly CopyMark Mark = new(new(100), new(101), Job.Id);
+    private static readonly string Snapshot = $"\n[{Mark.Snapshot}]\n#{Mark.Description}\nrootfs: zfs:subvol-100-disk-0\nsnaptime: 1\n";
+
+    private readonly StorageHost host = new();
+
+    public CopyMarkTests()
+    {
+        host.Files.Runs();
+        Directory.CreateDirectory(host.Files.Host.At("/var/lib/lxc"));
+        host.Files.Command("pct", """
+            echo "$*" >>$root/calls
+            conf=$root/etc/pve/nodes/pve1/lxc/$2.conf
+            case $1 in
+              unlock) sed -i /^lock:/d $conf ;;
+              destroy) rm $conf ;;
+              delsnapshot) sed -i "/^\[$3\]/,\$d" $conf ;;
+            esac
+            """);
+    }
+
+    public void Dispose() => host.Dispose();
+
+    [Theory]
+    [InlineData(101, "#MARK\nhostname: a\n", true)]
+    [InlineData(102, "#MARK\nhostname: a\n", false)] // a person's clone of the copy
+    [InlineData(101, "#MARK Keep it.\n", false)]
+    [InlineData(101, "#MARK\n#mine\n", false)]
+    [InlineData(101, "#See MARK\n", false)]
+    [InlineData(101, "#MARK\ntemplate: 1\n", false)]
+    [InlineData(101, "hostname: a\n\n[old]\n#MARK\n", false)]
+    public void Only_the_exact_mark_under_its_own_number_makes_a_copy(int vmid, string conf, bool isCopy) =>
+        Assert.Equal(isCopy ? Mark : null, CopyMark.OfCopy(new(vmid), conf.Replace("MARK", Mark.Description, StringComparison.Ordinal)));
+
+    [Fact]
+    public async Task No_report_names_a_copy_of_this_node_or_of_another()
+    {
+        host.Container($"lock: disk\n{Snapshot}");
+        host.Files.Container(101, "lock: create\n");
+        host.Files.Container(102, "lock: create\n");
+        host.Files.Container(103, $"#{(Mark with { Copy = new(103) }).Description}\n");
+        host.Files.Write("etc/pve/nodes/pve2/lxc/104.conf", $"#{(Mark with { Copy = new(104) }).Description}\nlock: create\n");
+        host.Files.Write("etc/pve/nodes/pve2/lxc/105.conf", "hostname: theirs\n");
+        var ids = Enumerable.Range(100, 6).Select(id => $$"""
+            "{{id}}": {"node": "pve{{(id < 104 ? 1 : 2)}}", "type": "lxc", "version": 1}
+            """);
+        host.Files.Write("etc/pve/.vmlist", $$$"""{"ids": {{{{string.Join(',', ids)}}}}}""");
+
+        var inventory = await host.Inventory();
+        var moved = MoveFiles.Read(host.Files.Host, host.Node.Name, DateTimeOffset.UnixEpoch).Guests!;
+        var measured = new PveFigures(host.Files.Host, host.Node.Name).Read(new HashSet<Vmid>()).Guests!;
+
+        Assert.Equal([100, 102], inventory.Guests!.Select(guest => guest.Vmid.Value));
+        Assert.Equal([100, 102, 105], inventory.Cluster!.GuestsByNode!.Values.SelectMany(all => all).Select(vmid => vmid.Value).Order());
+        Assert.Equal([100, 102], moved.Select(guest => guest.Vmid.Value));
+        Assert.Equal([100], measured.Select(guest => guest.Vmid.Value));
+    }
+
+    [Fact]
+    public async Task The_sweep_removes_a_half_made_copy_with_its_unlisted_volume_and_frees_the_original()
+    {
+        host.Container($"lock: disk\n{Snapshot}");
+        host.Files.Container(101, $"#{Mark.Description}\nlock: create\nprotection: 1\nrootfs: zfs:subvol-101-disk-0\n");
+        var rows = ((string[])["100-disk-0", "101-disk-0", "101-disk-1"])
+            .Select(name => $$"""{"volid":"zfs:subvol-{{name}}","vmid":{{name[..3]}},"content":"rootdir"}""");
+        host.Files.Write("content-zfs", $$"""[{{string.Join(',', rows)}},{"volid":"zfs:backup/101","vmid":101,"content":"backup"}]""");
+
+        Assert.True(await Sweep());
+        Assert.Equal(
+            [
+                "pvesm free zfs:subvol-101-disk-1", "unlock 101", "set 101 --protection 0", "destroy 101 --purge 1", "unlock 100",
+                $"delsnapshot 100 {Mark.Snapshot}",
+            ],
+            host.Calls);
+    }
+
+    [Theory]
+    [InlineData("hostname: theirs\n")]
+    [InlineData("lock: create\n")] // a person's restore
+    [InlineData("lock: destroyed\n")]
+    public async Task The_sweep_leaves_a_guest_that_has_taken_the_number(string conf)
+    {
+        host.Container($"hostname: original\n{Snapshot}");
+        host.Files.Container(101, conf);
+
+        Assert.True(await Sweep());
+        Assert.Equal([$"delsnapshot 100 {Mark.Snapshot}"], host.Calls);
+    }
+
+    [Fact]
+    public async Task The_sweep_leaves_the_copy_of_a_job_that_has_not_ended()
+    {
+        host.Container($"lock: disk\n{Snapshot}");
+        host.Files.Container(101, $"#{Mark.Description}\n");
+        new JobJournal(host.Files.Host, host.Clock).Add(Job);
+
+        Assert.True(await Sweep());
+        Assert.Empty(host.Calls);
+    }
+
+    private Task<bool> Sweep()
+    {
+        var journal = new JobJournal(host.Files.Host, host.Clock);
+        var jobs = new JobRuntime(journal, null!, host.Clock, NullLogger.Instance);
+        return new CopySweep(host.Node, journal, jobs, NullLogger.Instance).Sweep();
+    }
+}

@@ -1,0 +1,63 @@
+using NannyOrleans.Agent.Journal;
+using NannyOrleans.Agent.Protections;
+using NannyOrleans.Agent.Rehearsals;
+using NannyOrleans.Agent.Tests.Support;
+using NannyOrleans.Protocol.Jobs;
+using NannyOrleans.Protocol.Protections;
+
+namespace NannyOrleans.Agent.Tests.Rehearsals;
+
+public sealed class RehearsalVerdictTests
+{
+    private const string Installed = """{"packages":[{"name":"a"}]}""";
+
+    [Theory]
+    [InlineData("""{"packages":[{}],"fetched":true}""", null, null)]
+    [InlineData("""{"packages":[]}""", false, null)] // nothing to try
+    [InlineData("""{"packages":[],"removed":["a"]}""", null, JobCode.NoCopy)]
+    [InlineData("""{"packages":[{}],"fetched":"true"}""", null, JobCode.NoCopy)]
+    [InlineData("""{"packages":[{}],"fetched":true}""", false, JobCode.NoCopy)]
+    [InlineData("""{"packages":[{}]}""", true, JobCode.UpgradeBlocked)]
+    [InlineData("""{"packages":[{}],"release":{"obstacles":[{"blocks":false},{"blocks":true}]}}""", false, JobCode.UpgradeBlocked)]
+    [InlineData("""{"fetched":true}""", null, JobCode.ScriptFailed)]
+    [InlineData("done", null, JobCode.ScriptFailed)]
+    public void A_copy_is_made_only_of_a_whole_download(string document, bool? hostBlocks, string? code)
+    {
+        Obstacle[] obstacles = hostBlocks is { } blocks ? [new(blocks ? "nesting-missing" : Obstacle.NoCopy, "So.", "Do.", blocks)] : [];
+
+        Assert.Equal(code, RehearsalPlan.Refusal(RehearsalPlan.Of(document), obstacles)?.Code);
+    }
+
+    [Theory]
+    [InlineData(JobOutcome.Succeeded, null, Installed, false, null)]
+    [InlineData(JobOutcome.Succeeded, null, Installed, true, JobCode.RehearsalFailed)]
+    [InlineData(JobOutcome.Succeeded, null, """{"packages":[]}""", false, JobCode.RehearsalFailed)]
+    [InlineData(JobOutcome.Succeeded, null, "", false, JobCode.RehearsalFailed)]
+    [InlineData(JobOutcome.Failed, JobCode.Timeout, "", false, JobCode.RehearsalFailed)]
+    [InlineData(JobOutcome.Failed, JobCode.ContainerNotRunning, "", false, JobCode.NoCopy)]
+    [InlineData(JobOutcome.Interrupted, null, Installed, false, JobCode.NoCopy)]
+    public void It_passes_only_when_the_update_is_installed_and_nothing_is_worse(
+        JobOutcome outcome, string? ofInstallation, string document, bool isWorse, string? code)
+    {
+        var end = new JobEnd(outcome, null, null, DateTimeOffset.UnixEpoch, DateTimeOffset.UnixEpoch) { Code = ofInstallation };
+        ProbeResult[] failed = isWorse ? [new("unit dovecot.service", "failed")] : [];
+
+        Assert.Equal(code, RehearsalVerdict.Failure(end, document, failed)?.Code);
+    }
+
+    [Fact]
+    public void The_originals_address_is_never_asked_and_what_says_nothing_is_named()
+    {
+        var policy = new Protection { Probes = [new() { Port = 80 }], Ignore = ["unit fwupd.service"] };
+        var order = new ProtectionOrder(policy, "admin") { Address = "192.0.2.7", FromOutside = true };
+        var job = RunningAgent.Job(new("apt-update.sh", "")) with { Protection = order, CommandAfter = new("true") };
+        ProbeResult[] original =
+            [new("guest"), new(ProbeScript.Route), new("tcp port 80"), new("tcp port 5432"), new("unit fwupd.service")];
+        ProbeResult[] before = [new("guest"), new(ProbeScript.Dns, "no"), new("tcp port 80"), new("unit db.service", "failed")];
+
+        Assert.True(RehearsalVerdict.OrderForCopy(order) is { Address: null, FromOutside: false });
+        Assert.Equal(
+            ["command after the update", "connections to 192.0.2.7", "default route", "DNS", "unit db.service", "tcp port 5432"],
+            RehearsalVerdict.NotTried(job, original, before).Select(probe => probe.Name));
+    }
+}
