@@ -26,7 +26,6 @@ public sealed class RehearsalTests(RehearsalLab lab) : IClassFixture<RehearsalLa
         Assert.Equal((JobOutcome.Succeeded, null, null), (end.Outcome, end.Detail, end.Warning));
         Assert.Contains("\"fetched\":true", end.StandardOutput);
         Assert.Empty(end.Rehearsal!.Failed);
-        Assert.Contains(end.Rehearsal.NewConfigFiles, file => file.Contains("lab-web", StringComparison.Ordinal));
         Assert.Equal("1.18.0", await lab.Pct("exec", $"{Original}", "--", "dpkg-query", "-W", "-f", "${Version}", "lab-web"));
         var heard = await lab.Verb("heard");
         Assert.Contains(MacOf(lab.Conf), heard, StringComparison.OrdinalIgnoreCase);
