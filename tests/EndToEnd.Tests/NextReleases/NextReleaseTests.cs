@@ -56,14 +56,15 @@ public sealed partial class NextReleaseTests(ProtectionLab lab)
         // The new tag proves that the list is from a look at the host while the copy ran.
         await lab.Pct("set", $"{old.Vmid}", "--tags", "while-copied");
         var machines = await lab.Server.Until(() => lab.Server.Get("/api/agents"), all => $"{all}".Contains("while-copied"), "the new tag");
-        Assert.Contains($"{old.Vmid}", Members(machines, "vmid"));
-        Assert.DoesNotContain($"{OldContainer.Copy}", Members(machines, "vmid"));
+        Assert.Single(Members(machines, "name"), IsOriginalOrCopy);
         Assert.Equal("12 bookworm", await old.Release());
 
         await lab.Lab.Inside(OldContainer.Copy, "rm", "/hold");
         await old.Ends(rehearsal, null);
-        Assert.DoesNotContain($"{OldContainer.Copy}", Members(await lab.Server.Get("/api/agents"), "vmid"));
+        Assert.Single(Members(await lab.Server.Get("/api/agents"), "name"), IsOriginalOrCopy);
         await old.WasHeardAndNoCopy();
+
+        bool IsOriginalOrCopy(string name) => name.EndsWith($"old-{old.Vmid}", StringComparison.Ordinal);
     }
 
     [Theory]

@@ -35,7 +35,7 @@ internal sealed class OldContainer(ProtectionLab lab, int vmid)
         await lab.Server.Client.PostAsync($"/api/agents/{vmid}/discover", content: null);
         await lab.Server.Until(
             () => lab.Server.Get($"/api/agents/{vmid}"),
-            row => (string?)row["status"] is "running" && (string?)row["os"]?["version_id"] == release,
+            row => (string?)row["status"] is "running" && $"{row["release"]}" == $"Debian {release}",
             $"{vmid} to be known as Debian {release}");
     }
 
