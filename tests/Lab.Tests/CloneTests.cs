@@ -33,7 +33,8 @@ public sealed class CloneLab : IAsyncLifetime
 public sealed class CloneTests : IClassFixture<CloneLab>
 {
     // Ends with 0 when the archives' server answers. Without a carrier the connection fails only after the timeout.
-    private const string Connect = "perl -MIO::Socket::INET -e 'exit !IO::Socket::INET->new(PeerAddr => q(10.99.255.254:80), Timeout => {0})'";
+    private const string Connect =
+        "perl -MIO::Socket::INET -e 'exit !IO::Socket::INET->new(PeerAddr => q(10.99.255.254:80), Timeout => {0})'";
 
     private readonly LabUnderTest lab;
 
@@ -142,7 +143,8 @@ public sealed class CloneTests : IClassFixture<CloneLab>
         (await lab.Run("pve1", $"pct exec {vmid} -- {Connect.Replace("{0}", seconds, StringComparison.Ordinal)}")).IsSuccess;
 
     private Task<string> HeardOnceWith(string address) => Must(
-        $"timeout 60 sh -c 'until nanny-lab heard --dir {lab.Directory} | grep -q {address}; do :; done'; nanny-lab heard --dir {lab.Directory}");
+        $"timeout 60 sh -c 'until nanny-lab heard --dir {lab.Directory} | grep -q {address}; do :; done'; "
+        + $"nanny-lab heard --dir {lab.Directory}");
 
     private async Task Refused(string line, string message)
     {

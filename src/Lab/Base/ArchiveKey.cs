@@ -36,7 +36,8 @@ internal static class ArchiveKey
 
     private static void Gpg(string home, params string[] words)
     {
-        var ended = Cli.Wrap(Programs.Need("gpg", "gpg gpg-agent")).WithArguments(["--batch", "--homedir", home, "--pinentry-mode", "loopback", .. words])
+        var ended = Cli.Wrap(Programs.Need("gpg", "gpg gpg-agent"))
+            .WithArguments(["--batch", "--homedir", home, "--pinentry-mode", "loopback", .. words])
             .WithEnvironmentVariables(e => e.Set("LC_ALL", "C").Set("PATH", "/usr/bin:/bin"))
             .WithValidation(CommandResultValidation.None).ExecuteBufferedAsync().Task.GetAwaiter().GetResult();
         if (ended.ExitCode is not 0) { throw new LabFailure($"gpg {words[0]} failed: {ended.StandardError.Trim()}"); }

@@ -92,7 +92,8 @@ internal sealed class Clones(LabHost host, Arguments arguments)
         {
             if (volume.StartsWith('/'))
             {
-                return $"unable to clone mountpoint '{key}' (type {(volume.StartsWith("/dev/", StringComparison.Ordinal) ? "device" : "bind")})";
+                var kind = volume.StartsWith("/dev/", StringComparison.Ordinal) ? "device" : "bind";
+                return $"unable to clone mountpoint '{key}' (type {kind})";
             }
 
             if (isFull && snapshot is null && host.Guests.Running().Contains(vmid))
@@ -107,7 +108,7 @@ internal sealed class Clones(LabHost host, Arguments arguments)
         return null;
     }
 
-    /// <summary>The conf comes first, without volumes. They follow one by one, and the locks go last: the original's, then the copy's.</summary>
+    /// <summary>The conf comes first, without volumes. They follow one by one, and the locks go last.</summary>
     private Answer Copy(GuestConf source, bool isFull, int newId)
     {
         var volumes = Snapshots.Volumes(host.EtcPve, source).ToList();
@@ -122,7 +123,7 @@ internal sealed class Clones(LabHost host, Arguments arguments)
         var said = "";
         foreach (var (index, (key, volume, _)) in volumes.OrderBy(one => one.Key is not "rootfs").Index())
         {
-            said += isFull ? $"create full clone of mountpoint {key} ({volume})\n" : $"create linked clone of mount point {key} ({volume})\n";
+            said += $"create {(isFull ? "full clone of mountpoint" : "linked clone of mount point")} {key} ({volume})\n";
             copy = copy.With(key, NewVolume(storage ?? volume.Split(':')[0], newId, index) + source[key]![volume.Length..]);
             Save(newId, copy);
         }
@@ -154,12 +155,14 @@ internal sealed class Clones(LabHost host, Arguments arguments)
             .With("description", arguments.Options.GetValueOrDefault("description")?.TrimEnd('\n') ?? source.Description);
     }
 
-    private string NewVolume(string on, int newId, int index) => Storages.ReadFile(host.EtcPve).FirstOrDefault(one => one.Id == on)?.Type switch
+    private string NewVolume(string on, int newId, int index) => TypeOf(on) switch
     {
         "zfspool" => $"{on}:subvol-{newId}-disk-{index}",
         "lvmthin" or "lvm" or "rbd" => $"{on}:vm-{newId}-disk-{index}",
         _ => $"{on}:{newId}/vm-{newId}-disk-{index}.raw",
     };
+
+    private string? TypeOf(string id) => Storages.ReadFile(host.EtcPve).FirstOrDefault(one => one.Id == id)?.Type;
 
     private bool IsFull(GuestConf original) => arguments.Is("full", unlessGiven: original["template"] is not "1");
 

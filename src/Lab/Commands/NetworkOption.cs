@@ -7,7 +7,7 @@ namespace NannyOrleans.Lab.Commands;
 internal static class NetworkOption
 {
     private static readonly string[] Known =
-        ["bridge", "firewall", "gw", "gw6", "host-managed", "hwaddr", "ip", "ip6", "link_down", "mtu", "name", "rate", "tag", "trunks", "type"];
+        "bridge firewall gw gw6 hwaddr ip ip6 link_down mtu name rate tag trunks type".Split(' ');
 
     /// <summary>The options <c>--net0</c> to <c>--net31</c> of `pct set`.</summary>
     public static IReadOnlyList<CommandOption> All { get; } =
@@ -49,6 +49,8 @@ internal static class NetworkOption
                 + "property is not defined in schema and the schema does not allow additional properties\n";
         }
 
-        return names.Contains("name") ? null : $"invalid format - format error\n{option}.name: property is missing and it is not optional\n";
+        return names.Contains("name")
+            ? null
+            : $"invalid format - format error\n{option}.name: property is missing and it is not optional\n";
     }
 }

@@ -29,14 +29,15 @@ public sealed partial class NextReleaseTests
     [InlineData("power")]
     public async Task Killed_at_each_step_a_rehearsal_leaves_nothing(string victim)
     {
-        var old = await OldContainer.Start(lab, lab.TakeDebian12(), Hook);
+        var old = await shared.Start(Hook);
         foreach (var (step, isOfCopy) in RehearsalSteps)
         {
             var ended = await KilledAt(victim, old, isOfCopy ? OldContainer.Copy : old.Vmid, step, () => old.Rehearse());
 
             // The agent alone takes nothing with it, so its successor finishes the rehearsal.
             Assert.True(victim is "power" || ended["failure"] is null, $"{step}: {ended["failure"]}");
-            await lab.Server.Until(() => Task.FromResult(string.Join(' ', old.Leftovers())), left => left is "", $"a clean host after {step}");
+            await lab.Server.Until(
+                () => Task.FromResult(string.Join(' ', old.Leftovers())), left => left is "", $"a clean host after {step}");
             Assert.Equal((step, "12 bookworm"), (step, await old.Release()));
             Assert.Empty(lab.Snapshots(old.Vmid));
             await old.WasHeardAndNoCopy();
@@ -52,7 +53,7 @@ public sealed partial class NextReleaseTests
     {
         foreach (var step in (string[])["snapshot-locked", Installing, "shutdown", "start"])
         {
-            var old = await OldContainer.Start(lab, lab.TakeDebian12(), Hook);
+            var old = await shared.Start(Hook);
 
             var ended = await KilledAt(victim, old, old.Vmid, step, () => old.Upgrade());
 

@@ -4,8 +4,7 @@ using NannyOrleans.EndToEnd.Tests.Protections;
 namespace NannyOrleans.EndToEnd.Tests.NextReleases;
 
 /// <summary>Plan, rehearsal and upgrade of small containers of Debian 12, whose Debian 13 is made up.</summary>
-[Collection(nameof(ProtectionLab))]
-public sealed partial class NextReleaseTests(ProtectionLab lab)
+public sealed partial class NextReleaseTests(Debian12Lab shared) : IClassFixture<Debian12Lab>
 {
     // The new lab-web tries the network while it is installed, so a copy on the bridge would be heard. It waits while there is a /hold.
     private const string Hook = """
@@ -16,17 +15,19 @@ public sealed partial class NextReleaseTests(ProtectionLab lab)
         END
         """;
 
+    private readonly ProtectionLab lab = shared.Lab;
+
     [Fact]
     public async Task Debian_12_is_planned_rehearsed_and_upgraded_to_13()
     {
-        var old = await OldContainer.Start(lab, lab.TakeDebian12(), Hook);
+        var old = await shared.Start(Hook);
         var before = await old.Fingerprint();
 
         var plan = await old.Ends(old.Plan(), null);
         Assert.Equal(("12", "13"), ($"{plan["release"]!["from"]}", $"{plan["release"]!["to"]}"));
         Assert.Equal(["base-files", "lab-web", "liblab1t64"], Members(plan["release"]!["packages"], "name").Order());
         Assert.Equal(["liblab1"], PatchingTests.Texts(plan["packages_removed"]));
-        Assert.Empty(plan["release"]!["obstacles"]!.AsArray());
+        Assert.Empty(Members(plan["release"]!["obstacles"], "message"));
 
         var rehearsal = await old.Ends(old.Rehearse(), null);
         Assert.Equal(["/etc/lab-web.conf.dpkg-dist"], PatchingTests.Texts(rehearsal["rehearsal"]!["new_config_files"]));
@@ -48,7 +49,7 @@ public sealed partial class NextReleaseTests(ProtectionLab lab)
     [Long]
     public async Task A_running_copy_is_not_among_the_machines_and_its_original_answers_meanwhile()
     {
-        var old = await OldContainer.Start(lab, lab.TakeDebian12(), $"{Hook}\ntouch /hold");
+        var old = await shared.Start($"{Hook}\ntouch /hold");
         var rehearsal = old.Rehearse();
         await rehearsal;
         await Reached(OldContainer.Copy);
@@ -90,7 +91,7 @@ public sealed partial class NextReleaseTests(ProtectionLab lab)
     [Long]
     public async Task Without_nesting_the_plan_names_the_cure_and_the_upgrade_changes_nothing()
     {
-        var old = await OldContainer.Start(lab, lab.TakeDebian12());
+        var old = await shared.Start();
         await lab.Pct("set", $"{old.Vmid}", "--delete", "features");
         var before = await old.Fingerprint();
 
@@ -107,9 +108,10 @@ public sealed partial class NextReleaseTests(ProtectionLab lab)
     internal static string[] Members(JsonNode? list, string name) => [.. list!.AsArray().Select(one => $"{one![name]}")];
 
     // A container that does not run yet makes pct fail.
-    private Task<bool> Reached(int vmid) => lab.Server.Until(
-        async () => (await CliWrap.Cli.Wrap($"{lab.Lab.RootOf("pve1")}/usr/sbin/pct").WithArguments(["exec", $"{vmid}", "--", "test", "-e", "/reached"])
-            .WithValidation(CliWrap.CommandResultValidation.None).ExecuteAsync()).IsSuccess,
-        isThere => isThere,
-        $"the installation in {vmid}");
+    private async Task Reached(int vmid)
+    {
+        var look = CliWrap.Cli.Wrap($"{lab.Lab.RootOf("pve1")}/usr/sbin/pct")
+            .WithArguments(["exec", $"{vmid}", "--", "test", "-e", "/reached"]).WithValidation(CliWrap.CommandResultValidation.None);
+        await lab.Server.Until(async () => await look.ExecuteAsync(), end => end.IsSuccess, $"the installation in {vmid}");
+    }
 }

@@ -3,7 +3,7 @@ using NannyOrleans.EndToEnd.Tests.Protections;
 
 namespace NannyOrleans.EndToEnd.Tests.NextReleases;
 
-/// <summary>A running container of Debian 12 on the lab's bridge, with the requests for its upgrade and the looks beside the agent.</summary>
+/// <summary>A running container of Debian 12 on the lab's bridge: the requests for its upgrade, and direct looks at it.</summary>
 internal sealed class OldContainer(ProtectionLab lab, int vmid)
 {
     /// <summary>The number that a copy gets: the lowest that the lab has free.</summary>
@@ -57,11 +57,12 @@ internal sealed class OldContainer(ProtectionLab lab, int vmid)
     public async Task<JsonNode> Ends(Task<string> started, string? code)
     {
         var ended = await End(started);
-        Assert.True((string?)ended["failure"]?["code"] == code, $"{ended["failure"]} {ended["rehearsal"]} {ended["evidence"]} {ended["stderr"]}");
+        var details = $"{ended["failure"]} {ended["rehearsal"]} {ended["evidence"]} {ended["stderr"]}";
+        Assert.True((string?)ended["failure"]?["code"] == code, details);
         return ended;
     }
 
-    /// <summary>Its release and the suites of its sources, such as <c>12 bookworm</c>. A package that is half installed adds to it.</summary>
+    /// <summary>Its release and the suites of its sources, such as <c>12 bookworm</c>. A half-installed package adds to it.</summary>
     public async Task<string> Release() => (await Run("""
         . /etc/os-release
         echo $VERSION_ID $(cat /etc/apt/sources.list /etc/apt/sources.list.d/*.list /etc/apt/sources.list.d/*.sources 2>/dev/null |
@@ -85,7 +86,8 @@ internal sealed class OldContainer(ProtectionLab lab, int vmid)
     public async Task WasHeardAndNoCopy()
     {
         // A copy gets a random address. The plan's guests have their number in theirs.
-        var senders = (await lab.Lab.Verb("heard")).Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(line => line.Split(' ')[0]).ToList();
+        var senders = (await lab.Lab.Verb("heard")).Split('\n', StringSplitOptions.RemoveEmptyEntries)
+            .Select(line => line.Split(' ')[0]).ToList();
         Assert.Contains($"BC:24:11:00:00:{vmid:X2}", senders);
         Assert.All(senders, sender => Assert.StartsWith("BC:24:11:00:00:", sender));
     }

@@ -25,7 +25,8 @@ public sealed class RealReleaseTests(ITestOutputHelper output) : IAsyncLifetime
         cd /
         runuser -u postgres -- psql -Atc 'select sum(n) from orders'
         mariadb -Ne 'select sum(n) from shop.orders'
-        perl -MIO::Socket::INET -e '$s = IO::Socket::INET->new("127.0.0.1:80"); print $s "GET / HTTP/1.0\r\n\r\n"; @all = <$s>; print $all[-1]'
+        perl -MIO::Socket::INET -e '$s = IO::Socket::INET->new("127.0.0.1:80");
+            print $s "GET / HTTP/1.0\r\n\r\n"; @all = <$s>; print $all[-1]'
         """;
 
     // Dovecot 2.4 does not know mail_location.
@@ -36,7 +37,7 @@ public sealed class RealReleaseTests(ITestOutputHelper output) : IAsyncLifetime
         systemctl enable --now dovecot
         """;
 
-    private readonly ProtectionLab lab = new() { WithDebian12Services = [Vmid] };
+    private readonly ProtectionLab lab = new() { Plan = [Debian12Lab.Host, $"guest {Vmid} lxc pve1 off services debian12 systemd"] };
 
     public ValueTask InitializeAsync() => lab.InitializeAsync();
 

@@ -21,9 +21,6 @@ public sealed class ProtectionLab : IAsyncLifetime
     /// <summary>A VM with Docker, which is off. Only long runs have it.</summary>
     internal const int VmWithDocker = 205;
 
-    /// <summary>The first of the small containers of Debian 12, which are off. Long runs have more of them.</summary>
-    internal const int FirstOfDebian12 = 170;
-
     private const int First = 300;
 
     private const string Storages = """
@@ -92,7 +89,6 @@ public sealed class ProtectionLab : IAsyncLifetime
 
     private readonly DataDirectory directory = new();
     private int taken;
-    private int takenOfDebian12;
 
     /// <summary>The folder with the server and agent of a release to begin with; null for this build's.</summary>
     internal string? Release { get; init; }
@@ -100,8 +96,8 @@ public sealed class ProtectionLab : IAsyncLifetime
     /// <summary>The numbers of further containers, which boot with systemd.</summary>
     internal IReadOnlyList<int> WithSystemd { get; init; } = [];
 
-    /// <summary>The numbers of further containers of Debian 12, with systemd and Debian's real services.</summary>
-    internal IReadOnlyList<int> WithDebian12Services { get; init; } = [];
+    /// <summary>The lines of a plan with the host pve1, in place of the usual one.</summary>
+    internal IReadOnlyList<string>? Plan { get; init; }
 
     internal Server Server { get; private set; } = null!;
 
@@ -115,13 +111,11 @@ public sealed class ProtectionLab : IAsyncLifetime
         }
 
         Lab = new(directory.PathOf("lab"));
-        await File.WriteAllLinesAsync(directory.PathOf("plan"),
+        await File.WriteAllLinesAsync(directory.PathOf("plan"), Plan ??
         [
             .. Enumerable.Range(1, 3).Select(at => $"host {at} pve{at} 10.97.0.1{at}"),
             .. Enumerable.Range(First, 95 + Many).Select(vmid => $"guest {vmid} lxc pve1 off web-{vmid}"),
             .. WithSystemd.Select(vmid => $"guest {vmid} lxc pve1 off systemd-{vmid} systemd"),
-            .. WithDebian12Services.Select(vmid => $"guest {vmid} lxc pve1 off services-{vmid} debian12 systemd"),
-            .. Enumerable.Range(FirstOfDebian12, TestSize.Of(1, 20)).Select(vmid => $"guest {vmid} lxc pve1 off old-{vmid} debian12"),
             .. Enumerable.Range(FirstWithDocker, TestSize.Of(4, 6)).Select(vmid => $"guest {vmid} lxc pve1 off docker-{vmid} docker"),
             .. TestSize.Of<string[]>([], [$"guest {WithPodman} lxc pve1 off podman-{WithPodman} podman"]),
             .. TestSize.Of<string[]>([], [$"guest {VmWithDocker} qemu pve1 off docker-{VmWithDocker} docker"]),
@@ -150,9 +144,6 @@ public sealed class ProtectionLab : IAsyncLifetime
         return vmid;
     }
 
-    /// <summary>The number of a small container of Debian 12 that no test has used.</summary>
-    internal int TakeDebian12() => FirstOfDebian12 + takenOfDebian12++;
-
     internal Task Break(int vmid, string postInstall) => Lab.Inside(vmid, "sh", "-ec", Package, "sh", "2.0", postInstall);
 
     internal Task BreakVm(int vmid) =>
@@ -169,7 +160,7 @@ public sealed class ProtectionLab : IAsyncLifetime
     internal int Tasks(string type, int vmid) =>
         Directory.GetFiles($"{Lab.RootOf("pve1")}/var/log/pve/tasks", $"UPID:*:{type}:{vmid}:*", SearchOption.AllDirectories).Length;
 
-    /// <summary>Kills the agent of pve1. A power cut also kills its jobs and the commands that wait at a pause point, and boots the host.</summary>
+    /// <summary>Kills the agent of pve1. A power cut also kills its jobs and the commands at a pause point, and boots the host.</summary>
     internal async Task KillAgent(bool isPowerCut)
     {
         await Lab.KillAgent("pve1");
