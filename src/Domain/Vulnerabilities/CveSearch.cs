@@ -63,7 +63,7 @@ public sealed class CveSearch(CveQuery query, AdvisoryData data)
             return new(open.Min(hole => hole.State), open, null, []);
         }
 
-        if (machine.Doubt is { } doubt)
+        if (machine is { Doubt: { } doubt, RunsUnlistedCode: false })
         {
             return new(doubt.Kind is DoubtKind.NotCovered ? HoleState.NotCovered : HoleState.Unknown, [], doubt.Reason, []);
         }
@@ -92,7 +92,8 @@ public sealed class CveSearch(CveQuery query, AdvisoryData data)
         }
 
         var isInItsFeed = query.Releases?.Contains(release) is not false;
-        if (!isInItsFeed && (isOfKernel ? machine.Code.Kernel is not null : machine.Code.Current.Packages.Any(IsRelated)))
+        var hasItsKernel = isOfKernel && machine.Code.Kernel is not null;
+        if (!isInItsFeed && (hasItsKernel || machine.Code.Current.Packages.Any(package => package.Kernel is null && IsRelated(package))))
         {
             var reason = $"The advisories for {machine.Cover.Name} do not have this number yet. Those of another distribution have it.";
             return new(HoleState.Unknown, [], reason, []);
@@ -109,9 +110,9 @@ public sealed class CveSearch(CveQuery query, AdvisoryData data)
 
     private string? Unnamed(InstalledCode code, string release)
     {
-        if (isOfKernel)
+        if (isOfKernel && code.Kernel is { } kernel && !data.Names(release, kernel.Source, query.Cve))
         {
-            return code.Kernel is { } kernel && !data.Names(release, kernel.Source, query.Cve) ? kernel.Source : null;
+            return kernel.Source;
         }
 
         var sources = code.Current.Packages.Select(package => package.Source).Where(IsRelated).Distinct().ToArray();
@@ -119,7 +120,11 @@ public sealed class CveSearch(CveQuery query, AdvisoryData data)
     }
 
     private bool IsRelated(InstalledPackage package) =>
-        package.Kernel is not null ? isOfKernel : !isOfKernel && (IsRelated(package.Source) || IsRelated(package.Name));
+        package.Kernel is not null ? isOfKernel : IsRelated(package.Source) || IsRelated(package.Name);
+
+    // Such as linux-6.1 and linux-aws.
+    private bool IsKernelOrFlavour(string source) =>
+        Kernels.IsSource(source) || (isOfKernel && source.StartsWith("linux-", StringComparison.Ordinal));
 
     // Others give their builds longer names: pve-qemu-kvm has qemu, lxc-pve has lxc, docker-ce has docker.io.
     private bool IsRelated(string name)
@@ -127,7 +132,8 @@ public sealed class CveSearch(CveQuery query, AdvisoryData data)
         if (!related.TryGetValue(name, out var isRelated))
         {
             var words = WordsOf(name);
-            var sources = query.Sources!.Concat(query.Sources!.Select(ShippedIn.GetValueOrDefault).OfType<string>());
+            var named = query.Sources!.Where(source => !IsKernelOrFlavour(source)).ToArray();
+            var sources = named.Concat(named.Select(ShippedIn.GetValueOrDefault).OfType<string>());
             isRelated = sources.Any(source => source == name || (WordsOf(source) is [_, ..] own && own.All(words.Contains)));
             related[name] = isRelated;
         }

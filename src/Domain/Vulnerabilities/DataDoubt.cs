@@ -20,7 +20,8 @@ public static class DataDoubt
             return Off;
         }
 
-        if (book.Feeds.MinBy(feed => feed.DataAt) is not { } oldest)
+        // The feed of a release that has ended gets no newer. The machines with that release have a doubt of their own.
+        if (book.Feeds.Where(feed => !FeedFiles.HasEnded(feed.Name, now)).MinBy(feed => feed.DataAt) is not { } oldest)
         {
             return "No advisories were downloaded yet. To see why, run: nannyctl advisories";
         }

@@ -19,7 +19,7 @@ internal sealed class ListMatching(InstalledCode code, string? release, Advisory
     private readonly IComparer<string> order = VersionOrder.Of(code.Current.System.Family);
     private readonly ILookup<string, NamedFix> fixes = code.Fixes.ToLookup(fix => fix.Package);
     private readonly Func<InstalledPackage, bool> isOfKernel = Kernels.PartsOf(code.Current);
-    private readonly ILookup<string, InstalledPackage> earlier = (code.Earlier?.Packages ?? []).ToLookup(package => package.Name);
+    private readonly ILookup<string, InstalledPackage> earlier = (code.Earlier?.Packages ?? []).ToLookup(package => package.Source);
 
     /// <summary>Finds all open holes; null when the advisories of a source package have not been added to the data.</summary>
     public List<HoleSet>? Find()
@@ -67,7 +67,9 @@ internal sealed class ListMatching(InstalledCode code, string? release, Advisory
 
         var judged = hasFeed ? packages[0] : packages.First(package => package.Name == named[0].Package);
         var installed = VersionOf(judged, hasFeed);
-        var before = earlier[judged.Name].Where(package => package.Source == judged.Source && package.Origin == judged.Origin);
+
+        // An update may add or rename the packages of a source.
+        var before = earlier[judged.Source].Where(package => package.Origin == judged.Origin && (hasFeed || package.Name == judged.Name));
         var running = before.Select(package => VersionOf(package, hasFeed)).Max(order);
         if (running is null || Commands.Contains(judged.Source))
         {

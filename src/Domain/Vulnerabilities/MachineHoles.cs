@@ -11,6 +11,9 @@ public sealed class MachineHoles
 
     private const string Unmatched = "Its packages are not compared with the advisories yet. If this stays so, check it for updates.";
 
+    private static readonly HoleDoubt UnlistedCode =
+        new(DoubtKind.NotChecked, "Old code runs on it, and its versions are not known. Restart its services or the machine.");
+
     private MachineHoles(InstalledCode? code, ReleaseCover? cover, HoleDoubt? doubt, IReadOnlyList<HoleSet> sets, string? looseKernel)
     {
         Code = code;
@@ -31,8 +34,8 @@ public sealed class MachineHoles
     /// <summary>True when only repositories speak for the machine. They name no hole that has no fix.</summary>
     public bool KnowsFixesOnly => Code?.Current.System.Family is not PlatformFamily.Debian;
 
-    /// <inheritdoc cref="MachineCode.RunsUnlistedCode"/>
-    internal bool RunsUnlistedCode { get; private init; }
+    /// <summary>True when the only doubt is old code of unknown versions. That is no doubt about packages that it does not have.</summary>
+    internal bool RunsUnlistedCode => Doubt == UnlistedCode;
 
     internal InstalledCode? Code { get; }
 
@@ -93,9 +96,14 @@ public sealed class MachineHoles
             doubt ??= new(DoubtKind.NotChecked, "Fixes are installed, and it is not known whether old code runs. Check it for updates.");
         }
 
+        if (machine.RunsUnlistedCode)
+        {
+            doubt ??= UnlistedCode;
+        }
+
         var looseKernel = machine.HasKernel && kernel is null ? machine.Kernel : null;
         HoleSet[] open = [.. risks.Count is 0 ? sets : sets.Select(set => data.WithAccepted(set, risks))];
-        return new(code, cover, doubt, open, looseKernel) { RunsUnlistedCode = machine.RunsUnlistedCode };
+        return new(code, cover, doubt, open, looseKernel);
     }
 
     /// <summary>The holes: exploited ones first, then by state.</summary>
@@ -151,8 +159,10 @@ public sealed class MachineHoles
 
     private static HoleDoubt? DoubtOfKernel(MachineCode machine, InstalledCode code)
     {
-        if (!machine.HasKernel || code.Kernel is not null
-            || !code.Current.Packages.Any(package => package is { Kernel: not null, Origin: PackageOrigin.Distribution }))
+        // A kernel of other makers is named as not covered.
+        var isOfOthers = machine.Kernel is not null
+            && !code.Current.Packages.Any(package => package is { Kernel: not null, Origin: PackageOrigin.Distribution });
+        if (!machine.HasKernel || code.Kernel is not null || isOfOthers)
         {
             return null;
         }

@@ -149,7 +149,44 @@ public sealed class MatchingTests
         machine = machine with { OldSince = machine.Lists!.Seen[1].Since.AddMinutes(1), IsOldCodeUnseen = false };
         Assert.Equal(HoleState.NotAffected, Search(One));
         machine = machine with { OldSince = null, RunsUnlistedCode = true };
+        Advise("nginx", Two, "2");
+        Assert.Equal((HoleState.Unknown, HoleState.NotAffected, FacetState.Unknown), (Search(One), Search(Two), Judged().State));
+    }
+
+    [Fact]
+    public void Old_code_counts_also_when_the_update_has_renamed_its_package()
+    {
+        Advise("openssl", One, "2");
+        Install(Debian, Package("libssl3") with { Source = "openssl" });
+        Install(Debian, Package("libssl3t64", "2") with { Source = "openssl" });
+        machine = machine with { OldSince = machine.Lists!.Seen[1].Since.AddMinutes(-1) };
+        Assert.Equal(HoleState.OldCode, Search(One));
+    }
+
+    [Fact]
+    public void A_kernel_that_is_not_known_is_not_called_unaffected()
+    {
+        Advise("linux", One, "2");
+        Install(Debian, Package("tar"));
+        machine = machine with { HasKernel = true };
         Assert.Equal(HoleState.Unknown, Search(One));
+    }
+
+    [Fact]
+    public void A_number_of_the_kernel_and_of_another_package_finds_a_third_party_build_of_that()
+    {
+        Advise("linux", One, "2");
+        Advise("qemu", One, "2");
+        Install(Debian, Package("tar"), Package("pve-qemu-kvm") with { Origin = PackageOrigin.Proxmox });
+        Assert.Equal(HoleState.NotCovered, Search(One));
+    }
+
+    [Fact]
+    public void The_old_feed_of_a_release_that_has_ended_is_no_doubt_about_all_machines()
+    {
+        book = book with { Feeds = [.. book.Feeds, new(FeedName.Alpine("3.17", "main"), "5", Noon.AddYears(-1), ["alpine/3.17"], 1)] };
+        Assert.Null(DataDoubt.Of(book, Noon));
+        Assert.NotNull(DataDoubt.Of(book, Noon.AddDays(8)));
     }
 
     [Theory]
