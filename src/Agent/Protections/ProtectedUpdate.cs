@@ -108,7 +108,7 @@ internal sealed class ProtectedUpdate(
 
         // Work that belongs to the update goes between Install and ProbeAfter: it is then probed, and rolled back, with the update.
         // Services are restarted by the script, as the last part of Install.
-        await Run([new BetweenCommands("save", new Save()), new BetweenCommands("install", new Install())], stopping);
+        await Run([new BetweenCommands("save", new Save()), new CheckBackup(), new BetweenCommands("install", new Install())], stopping);
         if (job.IsOfRelease)
         {
             await Run([new RestartAfterUpgrade(), new CommandAfter(), new ProbeAfterUpgrade()], stopping);

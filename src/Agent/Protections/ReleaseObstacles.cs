@@ -46,10 +46,12 @@ internal static class ReleaseObstacles
         Protection? policy)
     {
         var conf = GuestConf.Parse(GuestType.Lxc, text);
+        var wayBack = OfWayBack(conf, storages, figures, policy);
         Obstacle?[] found =
         [
             OfNesting(vmid, text, isPrivileged: conf.Unprivileged is not true),
-            OfWayBack(conf, storages, figures, policy),
+            wayBack,
+            .. wayBack is { Blocks: true } ? [] : OmittedMounts.Of(text, isBackup: wayBack is not null),
             CopyRules.WhyNot(text, storages, figures, availableMemory),
         ];
         return [.. found.OfType<Obstacle>()];

@@ -42,6 +42,31 @@ internal sealed class CheckHost : IUpdateStep
     }
 }
 
+/// <summary>Refuses a release upgrade whose snapshot has failed, if the backup in its place lacks data.</summary>
+internal sealed class CheckBackup : IUpdateStep
+{
+    public async Task Run(ProtectedUpdate update, CancellationToken stopping)
+    {
+        if (!update.Job.IsOfRelease || !update.GoesOn || update.Evidence.Backup is null)
+        {
+            return;
+        }
+
+        var policy = update.Policy with { Method = ProtectionMethod.Backup };
+        var json = await update.Journal.Once("backup-obstacles", async () =>
+            JsonSerializer.Serialize(await ReleaseObstacles.Find(update.Guest!, policy), AgentJson.Default.ObstacleArray));
+        var found = JsonSerializer.Deserialize(json, AgentJson.Default.ObstacleArray)!;
+        update.Obstacles = [.. update.Obstacles.Where(obstacle => !IsOfMounts(obstacle)), .. found.Where(IsOfMounts)];
+        if (ReleaseObstacles.Refusal(update.Obstacles) is { } cause)
+        {
+            update.Refuse(cause);
+        }
+    }
+
+    private static bool IsOfMounts(Obstacle obstacle) =>
+        obstacle.Code is OmittedMounts.DataNotSaved or OmittedMounts.MountNotSaved or JobCode.StateUnknown;
+}
+
 /// <summary>Stops and starts an upgraded container. One that is half upgraded is not stopped: it might never start again.</summary>
 internal sealed class RestartAfterUpgrade : IUpdateStep
 {

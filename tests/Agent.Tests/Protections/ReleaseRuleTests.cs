@@ -32,7 +32,7 @@ public sealed class ReleaseRuleTests
 
     [Theory]
     [InlineData(Nesting, null, "")]
-    [InlineData($"{Nesting}mp0: /srv,mp=/srv\n", null, "no-snapshot no-copy")]
+    [InlineData($"{Nesting}mp0: /srv,mp=/srv\n", null, "no-snapshot mount-not-saved no-copy")]
     [InlineData($"{Nesting}mp0: /srv,mp=/srv\n", ProtectionMethod.Snapshot, "no-protection! no-copy")]
     [InlineData("features: nesting=1,fuse=1\n", null, "no-protection! no-copy")]
     [InlineData(Nesting, ProtectionMethod.Backup, "no-snapshot")]
@@ -40,6 +40,23 @@ public sealed class ReleaseRuleTests
     {
         var found = Obstacles(UpgradeHost.Disk + lines, method is null ? null : new() { Method = method });
         Assert.Equal(codes, string.Join(' ', found.Select(obstacle => obstacle.Code + (obstacle.Blocks ? "!" : ""))));
+    }
+
+    [Theory]
+    [InlineData("mp0: /tank/db,mp=/var/lib/mysql,backup=1", true, OmittedMounts.DataNotSaved)]
+    [InlineData("mp0: sparse:subvol-100-disk-1,mp=/var/lib/postgresql/15/", true, OmittedMounts.DataNotSaved)]
+    [InlineData("mp0: sparse:subvol-100-disk-1,mp=/var,backup=0", true, OmittedMounts.DataNotSaved)]
+    [InlineData("mp0: sparse:subvol-100-disk-1,mp=/var", false, null)]
+    [InlineData("mp0: sparse:subvol-100-disk-1,mp=/var,backup=1", true, null)]
+    [InlineData("mp0: /tank/dumps,mp=/var/lib/mysql-dumps", true, OmittedMounts.MountNotSaved)]
+    [InlineData("mp0: /tank/usr,mp=/usr,ro=1", true, null)]
+    [InlineData("lxc.mount.entry = /tank/etc etc none bind 0 0", false, OmittedMounts.DataNotSaved)]
+    [InlineData("lxc.mount.entry: /dev/net/tun dev/net/tun none bind,create=file", false, null)]
+    [InlineData("\n[old]\nlxc.mount.entry: /tank/etc etc none bind 0 0", true, null)]
+    public void A_mount_that_is_not_saved_blocks_where_the_upgrade_changes_it(string line, bool isBackup, string? code)
+    {
+        var found = OmittedMounts.Of($"{UpgradeHost.Disk}{line}\n", isBackup).SingleOrDefault();
+        Assert.Equal((code, code is OmittedMounts.DataNotSaved), (found?.Code, found?.Blocks is true));
     }
 
     [Fact]
