@@ -4,12 +4,20 @@ using NannyOrleans.Protocol.Protections;
 namespace NannyOrleans.Agent.Protections;
 
 /// <summary>
-/// Finds the units that a container no longer has after its release upgrade, since their packages were replaced or removed. They are
-/// not missed by the probes. Their ports still are, and so is a unit that exists and does not run.
+/// Finds the units that a container no longer has after its release upgrade, since their packages were replaced or removed. The
+/// container is worse without one, unless it was a helper of the system or has a successor.
 /// </summary>
 internal static class DroppedUnits
 {
     private const string Prefix = "unit ";
+
+    // Releases add and drop these. Name resolution and the network of systemd are not among them.
+    private static readonly string[] OfSystem =
+    [
+        "systemd-journald", "systemd-udevd", "systemd-initctl", "systemd-fsckd", "systemd-ask-password", "systemd-tmpfiles",
+        "systemd-timesyncd", "systemd-rfkill", "getty@", "console-getty.", "container-getty@", "apt-daily", "dpkg-db-backup.",
+        "e2scrub_", "fstrim.", "man-db.",
+    ];
 
     // The removal of a package may leave its unit masked. systemd needs a moment after the start until it answers.
     private const string Script = """
@@ -53,6 +61,20 @@ internal static class DroppedUnits
         return [.. before.Where(probe => !names.Contains(probe.Name))];
     }
 
+    /// <summary>Lists those of the named units that nothing has replaced.</summary>
+    public static IEnumerable<Finding> Missed(IReadOnlyList<ProbeResult> before, string dropped, GuestLook look)
+    {
+        if (look.Probes is [{ Name: ProbeResult.Guest, Problem: not null }])
+        {
+            return [];
+        }
+
+        return dropped.Split('\n', StringSplitOptions.RemoveEmptyEntries)
+            .Where(name => !OfSystem.Any(start => name.StartsWith(Prefix + start, StringComparison.Ordinal)))
+            .Where(name => !HasSuccessor(name, before, look))
+            .Select(name => new Finding(new(name, "the upgrade has removed it, and nothing runs in its place"), Weight.Evidence));
+    }
+
     /// <summary>The warning that names them; null when there are none.</summary>
     public static string? Warning(string dropped)
     {
@@ -64,4 +86,20 @@ internal static class DroppedUnits
         var units = dropped.Split('\n').Select(name => name[Prefix.Length..]);
         return $"these units no longer exist in the new release: {PlainText.Of(string.Join(", ", units))}";
     }
+
+    // A new unit with the same name apart from its version, or whatever has taken over all of its ports.
+    private static bool HasSuccessor(string name, IReadOnlyList<ProbeResult> before, GuestLook look)
+    {
+        var ports = before.Where(probe => probe.Owner == name).ToArray();
+        if (ports is not [] && ports.All(port => look.Probes.Any(probe => probe.Name == port.Name)))
+        {
+            return true;
+        }
+
+        return look.Units.Values.Any(unit =>
+            unit.Runs && WithoutVersion(unit.Name) == WithoutVersion(name) && before.All(probe => probe.Name != unit.Name));
+    }
+
+    private static string WithoutVersion(string name) =>
+        string.Concat(name.Where(letter => letter is not ('.' or '-' or (>= '0' and <= '9'))));
 }

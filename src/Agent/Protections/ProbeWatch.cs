@@ -17,7 +17,9 @@ internal sealed record ProbeOutcome(IReadOnlyList<ProbeResult> Failed, string? D
 /// <param name="order">The protection.</param>
 /// <param name="boots">True when the guest is booting.</param>
 /// <param name="only">The probes that count; null for all.</param>
-internal sealed class ProbeWatch(IReadOnlyList<ProbeResult> before, ProtectionOrder order, bool boots, IReadOnlySet<string>? only = null)
+/// <param name="dropped">What <see cref="DroppedUnits.Find"/> has named after a release upgrade.</param>
+internal sealed class ProbeWatch(
+    IReadOnlyList<ProbeResult> before, ProtectionOrder order, bool boots, IReadOnlySet<string>? only = null, string dropped = "")
 {
     /// <summary>How long a service that the update has started again must have run.</summary>
     public static readonly TimeSpan FirstSeconds = TimeSpan.FromSeconds(5);
@@ -40,7 +42,8 @@ internal sealed class ProbeWatch(IReadOnlyList<ProbeResult> before, ProtectionOr
     /// <summary>Takes a look, and the time since the update's end. Null when another look is needed.</summary>
     public ProbeOutcome? Take(GuestLook look, TimeSpan elapsed)
     {
-        var findings = new ProbeFindings(before, look, boots, SteadyAfter).All();
+        var findings = new ProbeFindings(DroppedUnits.Without(before, dropped), look, boots, SteadyAfter).All();
+        findings.AddRange(DroppedUnits.Missed(before, dropped, look));
         findings.RemoveAll(finding => !Counts(finding.Probe.Name));
         if (findings is [])
         {

@@ -60,11 +60,13 @@ internal sealed class Prober(Host host, PveGuest? guest, ProtectionOrder order, 
     /// <param name="before">The probes before.</param>
     /// <param name="boots">True when the guest is booting.</param>
     /// <param name="only">The probes that count; null for all.</param>
-    public async Task<ProbeOutcome> Watch(IReadOnlyList<ProbeResult> before, bool boots = false, IReadOnlySet<string>? only = null)
+    /// <param name="dropped">What <see cref="DroppedUnits.Find"/> has named after a release upgrade.</param>
+    public async Task<ProbeOutcome> Watch(
+        IReadOnlyList<ProbeResult> before, bool boots = false, IReadOnlySet<string>? only = null, string dropped = "")
     {
         var began = clock.GetTimestamp();
         var frozenBefore = Frozen;
-        var watch = new ProbeWatch(before, order, boots, only);
+        var watch = new ProbeWatch(before, order, boots, only, dropped);
         await Task.Delay(TimeSpan.FromSeconds(order.Policy.SettleSeconds ?? 2), clock, stopping);
         while (true)
         {

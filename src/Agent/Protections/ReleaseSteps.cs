@@ -124,8 +124,7 @@ internal sealed class ProbeAfterUpgrade : IUpdateStep
     private static async Task<Evidence> Probe(ProtectedUpdate update, RestartEnd restart, string dropped)
     {
         var hostRestarted = await update.StartAfterBoot();
-        var before = DroppedUnits.Without(update.Evidence.Before!, dropped);
-        var probed = await update.Prober.Watch(before, boots: restart.WasStopped || hostRestarted);
+        var probed = await update.Prober.Watch(update.Evidence.Before!, boots: restart.WasStopped || hostRestarted, dropped: dropped);
 
         // A container that is stopped again can't be looked at later.
         if (update.Policy.LookAgainSeconds is 0 || update.IsStartedForIt)

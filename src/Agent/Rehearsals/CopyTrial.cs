@@ -56,8 +56,9 @@ internal sealed class CopyTrial(GuestCopy copy, PatchGuest job, JournalEntry ent
                 dropped = await steps.Once("dropped", () => DroppedUnits.Find(copy.Guest, before));
             }
 
-            var kept = DroppedUnits.Without(before, dropped);
-            failed = (await steps.Once("after", async () => new Evidence { Failed = await prober.Worse(kept, boots: restarts) })).Failed!;
+            var after = await steps.Once("after", async () =>
+                new Evidence { Failed = (await prober.Watch(before, boots: restarts, dropped: dropped)).Failed });
+            failed = after.Failed!;
         }
 
         var report = new RehearsalReport(

@@ -59,6 +59,20 @@ public sealed class ReleaseRuleTests
         Assert.Equal((code, code is OmittedMounts.DataNotSaved), (found?.Code, found?.Blocks is true));
     }
 
+    [Theory]
+    [InlineData("php8.2-fpm", "php8.4-fpm", "active", false)]
+    [InlineData("php8.2-fpm", "php8.4-fpm", "inactive", true)]
+    [InlineData("php8.2-fpm", "nginx", "active", true)]
+    [InlineData("php8.2-fpm", "php7.4-fpm", "active", true)] // it ran before
+    [InlineData("systemd-fsckd", "nginx", "active", false)]
+    [InlineData("systemd-resolved", "nginx", "active", true)]
+    public void A_removed_unit_is_missed_unless_a_new_version_runs(string gone, string other, string state, bool isMissed)
+    {
+        var before = GuestLook.Parse($"guest\n{UpgradeHost.Unit(gone)}{UpgradeHost.Unit("php7.4-fpm")}end\n", []).Probes;
+        var look = GuestLook.Parse($"guest\n{UpgradeHost.Unit(other, state)}end\n", []);
+        Assert.Equal(isMissed, DroppedUnits.Missed(before, $"unit {gone}.service", look).Any());
+    }
+
     [Fact]
     public void No_host_or_machine_is_upgraded()
     {

@@ -95,13 +95,14 @@ public sealed class ReleaseUpgradeTests : IAsyncLifetime
 
     [Theory]
     [Long]
-    [InlineData(true, true, null)] // its package was replaced
-    [InlineData(true, false, JobCode.RolledBack)] // and nothing has its port
-    [InlineData(false, true, JobCode.ProbeFailed)] // it exists, and was disabled
-    public async Task A_unit_is_not_missed_if_it_no_longer_exists_and_its_ports_answer(bool isGone, bool hasPort, string? code)
+    [InlineData(true, "worker2", true, null)] // its package was replaced
+    [InlineData(true, "other", true, JobCode.RolledBack)] // it was only removed
+    [InlineData(true, "worker2", false, JobCode.RolledBack)] // nothing has the port of mail
+    [InlineData(false, "worker2", true, JobCode.ProbeFailed)] // it exists, and was disabled
+    public async Task A_unit_that_no_longer_exists_needs_a_successor(bool isGone, string next, bool hasPort, string? code)
     {
         host.Files.Write("units-12", Unit("worker") + Unit("mail") + Port(25, "mail"));
-        host.Files.Write("units-13", hasPort ? Unit("post", run: "new") + Port(25, "post") : string.Empty);
+        host.Files.Write("units-13", Unit(next) + (hasPort ? Unit("post", run: "new") + Port(25, "post") : string.Empty));
         host.Files.Write("gone-mail.service", string.Empty);
         host.Files.Write(isGone ? "gone-worker.service" : "gone-other.service", string.Empty);
         var end = await host.Run(host.Job);
