@@ -11,4 +11,7 @@ internal sealed record JobProgress(Action Running, Action<string> WaitsFor, Acti
 {
     /// <summary>To be called when a job with steps begins one of them.</summary>
     public Action<StepProgress> Steps { get; init; } = _ => { };
+
+    /// <summary>True when a cancel only keeps a script from starting, and does not end one that has started.</summary>
+    public bool RunsToItsEnd { get; init; }
 }

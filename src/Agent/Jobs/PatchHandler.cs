@@ -34,6 +34,11 @@ internal sealed partial class PatchHandler(Host host, NodeName? node, BoundedRea
             return;
         }
 
+        if (progress.RunsToItsEnd)
+        {
+            progress = progress with { Cancelled = CancellationToken.None };
+        }
+
         progress.Running();
         var (end, exitCode, at) = await new PatchWatch(host, Grace, clock, logger).UntilEnd(job, entry, started, progress, stopping);
         var warning = await Stopped.StopAgain(job, entry, stopping);

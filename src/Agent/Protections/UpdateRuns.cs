@@ -39,11 +39,11 @@ internal sealed class UpdateRuns(
         or { Code: JobCode.VmNotRunning or JobCode.GuestAgentSilent or JobCode.ScriptRefused };
 
     /// <summary>Runs the installation, whose standard output is the job's.</summary>
-    public async Task Install(PatchJob job, JournalEntry installation, bool hasOtherRuns)
+    public async Task Install(PatchJob job, JournalEntry installation, bool hasOtherRuns, bool runsToItsEnd)
     {
         if (!hasOtherRuns)
         {
-            await Run(job, installation, progress);
+            await Run(job, installation, progress with { RunsToItsEnd = runsToItsEnd });
             return;
         }
 
@@ -53,7 +53,7 @@ internal sealed class UpdateRuns(
         }
 
         Log.Heading("Installation");
-        await Run(job, installation, Log.Next(showsDocument: true));
+        await Run(job, installation, Log.Next(showsDocument: true) with { RunsToItsEnd = runsToItsEnd });
         Log.Take(installation);
     }
 

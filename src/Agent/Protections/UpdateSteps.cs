@@ -118,7 +118,10 @@ internal sealed class Install : IUpdateStep
         }
 
         var hasOtherRuns = update.HasStages || job is not { CommandBefore: null, CommandAfter: null };
-        return update.Runs.Install(job, update.Installation, hasOtherRuns);
+
+        // A cancel kills dpkg after a minute. Only a snapshot undoes half a release upgrade.
+        var runsToItsEnd = job.IsOfRelease && update.Evidence.Snapshot is null;
+        return update.Runs.Install(job, update.Installation, hasOtherRuns, runsToItsEnd);
     }
 }
 

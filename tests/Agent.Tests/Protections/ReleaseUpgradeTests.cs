@@ -159,6 +159,40 @@ public sealed class ReleaseUpgradeTests : IAsyncLifetime
 
     [Theory]
     [Long]
+    [InlineData(true, null, "13")]
+    [InlineData(false, JobCode.RolledBack, "12")]
+    public async Task A_cancel_ends_the_installation_only_if_there_is_a_snapshot(bool hasOnlyBackup, string? code, string release)
+    {
+        if (hasOnlyBackup)
+        {
+            host.HasOnlyBackups();
+        }
+
+        using var cancel = new CancellationTokenSource();
+        host.Files.Write("hold-install", string.Empty);
+        host.Files.Write("on-install", "sleep 2"); // the time in which a cancel would end it
+        var running = host.Run(host.Job, cancel.Token);
+        await host.Reaches("install");
+        await cancel.CancelAsync();
+        File.Delete(host.Files.Host.At("/hold-install"));
+
+        Assert.Equal((code, (release, true, false)), ((await running).Code, host.State));
+    }
+
+    [Fact]
+    [Long]
+    public async Task A_backup_in_the_place_of_a_failed_snapshot_must_have_the_database()
+    {
+        host.Storage.Container($"{Disk}features: nesting=1\nmp0: sparse:subvol-100-disk-1,mp=/var/lib/mysql,size=1G\n");
+        host.HasOnlyBackups();
+        var end = await host.Run(host.Job);
+
+        Assert.Equal((JobCode.UpgradeBlocked, ("12", true, false)), (end.Code, host.State));
+        Assert.Contains("/var/lib/mysql (mp0 does not have backup=1)", end.Detail);
+    }
+
+    [Theory]
+    [Long]
     [InlineData("probes", false)]
     [InlineData("fetch", false)]
     [InlineData("snapshot", false)]

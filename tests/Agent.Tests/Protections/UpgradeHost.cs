@@ -122,6 +122,18 @@ internal sealed class UpgradeHost : IAsyncDisposable
 
     public static string Port(int port, string unit) => $"@port\ttcp\t{port:X4}\t{unit}\t0::/system.slice/{unit}.service\t1\n";
 
+    /// <summary>Lets its snapshot fail, so that a backup is made.</summary>
+    public void HasOnlyBackups()
+    {
+        Files.Write("on-snapshot", "fail full");
+        storage.Free("local", 50, 100);
+        storage.Free("pbs", 0, 100);
+        Files.Command("vzdump", """
+            for notes; do :; done
+            printf '[{"volid":"local:backup/new","ctime":%s,"notes":"%s"}]' $(date +%s) "$notes" >$root/content-local
+            """);
+    }
+
     public void JoinHa() => Files.Write("etc/pve/ha/resources.cfg", "ct: 100\n\tstate started\n");
 
     /// <summary>Runs a job, or goes on with it as a restarted agent does.</summary>
