@@ -6,7 +6,7 @@
 #   NANNY_STAGE=fetch              the same, and an obstacle that blocks is a failure
 #   NANNY_STAGE=install            the upgrade from that download
 #   NANNY_OFFLINE=1                the same; with --dry-run the plan of that download
-#   NANNY_STAGE=tidy               removes the download, also in a dry run
+#   NANNY_STAGE=tidy               removes the download, also in a dry run, unless an upgrade is unfinished
 #   none of these                  fetch, install and tidy in one run
 
 item=release:debian
@@ -24,7 +24,11 @@ main() {
     begin apt 'package database of dpkg' "$@"
     begin_release
     if [ "$stage" = tidy ]; then
-        remove_download
+        if [ -e "$unfinished_upgrade/step" ]; then
+            warn "The download in $release_cache is kept, since the upgrade is not finished."
+        else
+            remove_download
+        fi
         finish 0
     fi
     find_step

@@ -129,9 +129,10 @@ public sealed class ReleaseUpgradeTests
 
         Assert.Equal(NewSources, machine.Debian.Read("/etc/apt/sources.list"));
         await machine.Debian.Succeed("rm -r /tmp/tmp.*");
+        (await machine.Run("--dry-run", "NANNY_STAGE=tidy")).Succeeded();
         if (!keepsDownload)
         {
-            (await machine.Run("--dry-run", "NANNY_STAGE=tidy")).Succeeded();
+            await machine.Debian.Succeed("rm -r /var/cache/nannyorleans");
         }
 
         var again = (await machine.Run("--dry-run")).Succeeded();
