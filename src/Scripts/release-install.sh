@@ -86,6 +86,7 @@ start_mariadb() {
 # give_up CODE MESSAGE: ends the run before the first source is changed.
 give_up() {
     start_mariadb
+    [ -z "$mariadb_ran" ] || ! mariadb_is_running || effect=nothing # a rollback would only lose its latest data
     fail "$1" "$2 Nothing was installed."
 }
 

@@ -197,6 +197,7 @@ public sealed class ReleaseUpgradeTests
         var run = await machine.Run();
 
         Assert.Equal(stops ? null : "service-failed", run.Document.Error?.Code);
+        Assert.Equal(stops ? "changed" : "nothing", run.Document.Effect);
         Assert.Equal(stops ? NewSources : ReleaseMachine.Sources, machine.Debian.Read("/etc/apt/sources.list"));
         Assert.True(File.Exists(machine.Debian.Outside("/run/database")));
     }
