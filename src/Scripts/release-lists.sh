@@ -1,6 +1,8 @@
 # shellcheck shell=sh disable=SC2016,SC2034,SC2154 # awk's own text; common.sh and release-update.sh set and ask for variables
 # The package lists of both releases, and what they say about the sources. Part of release-update.sh.
 
+lists_mebibytes=300
+
 # Sets scratch, and archives. apt downloads as a user of its own, who may not enter the work directory.
 make_scratch() {
     { scratch=$(mktemp -d) && chmod 755 "$scratch"; } || fail no-space 'No temporary directory can be made.'
@@ -9,8 +11,22 @@ make_scratch() {
     mkdir -p "$archives/partial" || fail no-space "$archives cannot be made."
 }
 
+# The lists of both releases and apt's caches must not fill the disk of a running container.
+need_room_for_lists() {
+    for directory in "${work%/*}" /var/cache; do
+        free=$(df -Pk "$directory/" | awk 'NR == 2 { print $4 }')
+        case $free in '' | *[!0-9]*) fail apt-failed 'df cannot say how much space is free.' ;; esac
+        [ "$free" -lt $((lists_mebibytes * 1024)) ] || continue
+        is_planned=1 free_bytes=$((free * 1024))
+        blocks no-room "The plan needs $lists_mebibytes MiB in $directory for package lists, and $((free / 1024)) MiB are free." \
+            "Make the container's disk larger, or free some space. The upgrade needs more than the plan.$(what_takes_room)"
+        end_if_blocked
+    done
+}
+
 # Sets place, where sources and lists are kept: beside the download, or for a mere plan in a temporary directory.
 make_lists() {
+    need_room_for_lists
     if [ -n "$is_fetching" ]; then
         rm -f "$release_cache/ready"
         rm -rf "$release_cache/sources" "$release_cache/lists"

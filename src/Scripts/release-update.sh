@@ -44,10 +44,7 @@ main() {
     if [ -n "$is_offline" ]; then recall_lists; else make_lists; fi
     plan_upgrade
     find_traps
-    if is_blocked; then
-        [ "$mode" = apply ] || finish 0
-        finish 100 upgrade-blocked "Nothing was changed. $(blocking_obstacles)"
-    fi
+    end_if_blocked
     hold_to_approved_step
     [ -z "$is_fetching" ] || download_upgrade
     if [ "$mode" = dry-run ] || [ "$stage" = fetch ]; then finish 0; fi
@@ -55,6 +52,12 @@ main() {
     install_upgrade
     [ -n "$stage" ] || remove_download
     finish 0
+}
+
+end_if_blocked() {
+    is_blocked || return 0
+    [ "$mode" = apply ] || finish 0
+    finish 100 upgrade-blocked "Nothing was changed. $(blocking_obstacles)"
 }
 
 # No service is restarted here: the agent stops and starts the whole container.

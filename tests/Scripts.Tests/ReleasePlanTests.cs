@@ -149,6 +149,22 @@ public sealed class ReleasePlanTests
         (await machine.Run("--dry-run")).Failed("repository-unreachable");
     }
 
+    [Theory]
+    [Trait(TestSize.Trait, TestSize.Long)]
+    [InlineData("/tmp")]
+    [InlineData("/var/cache")]
+    public async Task No_list_is_fetched_without_room_for_it(string directory)
+    {
+        await using var machine = await ReleaseMachine.Start([], []);
+        await machine.Debian.Succeed($"mount -t tmpfs -o size=200m small {directory}");
+
+        var run = await machine.Run("--dry-run");
+
+        Assert.Equal(["no-room"], Blocking(run.Succeeded()));
+        Assert.DoesNotContain("copy:/srv/debian", run.Log, StringComparison.Ordinal);
+        (await machine.Run()).Failed("upgrade-blocked");
+    }
+
     [Fact]
     public async Task Hosts_and_other_systems_are_refused_and_an_excluded_upgrade_is_held()
     {
