@@ -156,3 +156,11 @@ end_upgrade() {
     rm -f "$unfinished_upgrade/step"
     rm -rf "$unfinished_upgrade"
 }
+
+# The new apt is stricter about signatures than the one that has made the plan. The system's own lists are left as they are.
+try_refresh() {
+    [ -z "$stopping" ] || return 0
+    logged wait timeout 120 apt-get -q -c "$work/apt.conf" -o APT::Update::Error-Mode=any update && return
+    explain apt-failed
+    warn "The upgrade is done, but \"apt-get update\" fails now. Correct that, or later updates fail too. $because"
+}

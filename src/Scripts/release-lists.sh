@@ -53,6 +53,7 @@ make_lists() {
     make_view new "$new_name"
     use_view new "$place/lists" "$new_name"
     refresh_view
+    find_legacy_keys
     judge_new_sources
     cp "$work/obstacles" "$place/obstacles" || fail no-space 'The plan cannot be written.'
 }
@@ -159,6 +160,15 @@ pin_exclusions() {
     : >"$work/preferences"
     [ ! -f "$preferences" ] || cat "$preferences" >"$work/preferences" || fail no-space 'The list of held packages cannot be written.'
     write_preferences
+}
+
+# The apt of Debian 12 warns of such a key in the log of a refresh. That of Debian 13 does not read the file.
+find_legacy_keys() {
+    [ "$to" = 13 ] || return 0
+    sed -n 's|//[^/]*@|//|; s|^W: \(.*\): Key is stored in legacy trusted.gpg keyring.*|\1|p' "$work/log" >"$work/found"
+    [ -s "$work/found" ] || return 0
+    blocks legacy-key "Debian 13 does not trust the keys in /etc/apt/trusted.gpg, so each later update would fail. These need them:\
+ $(some_of "$work/found")." 'Run in the container: mv -i /etc/apt/trusted.gpg /etc/apt/trusted.gpg.d/legacy.gpg'
 }
 
 judge_new_sources() {

@@ -50,6 +50,7 @@ main() {
     if [ "$mode" = dry-run ] || [ "$stage" = fetch ]; then finish 0; fi
 
     install_upgrade
+    [ "${NANNY_OFFLINE:-}" = 1 ] || try_refresh
     [ -n "$stage" ] || remove_download
     finish 0
 }

@@ -166,6 +166,44 @@ public sealed class ReleasePlanTests
     }
 
     [Fact]
+    [Trait(TestSize.Trait, TestSize.Long)]
+    public async Task A_key_of_apt_key_blocks_until_its_cure_has_run()
+    {
+        await using var machine = await ReleaseMachine.Start([], []);
+        await File.WriteAllBytesAsync(machine.Debian.Outside("/etc/apt/trusted.gpg"), Convert.FromBase64String("""
+            mDMEXgvhABYJKwYBBAHaRw8BAQdAwBiraUV8UVhToVLZNjq8eVcxYJe5qYld+FOqJrW++F+0BlZlbmRvcoiQBBMWCAA4FiEEwjgL
+            qD8q6bYBnugTjw27AMHZFWkFAl4L4QACGwMFCwkIBwIGFQoJCAsCBBYCAwECHgECF4AACgkQjw27AMHZFWkmswEA8FDYH2gbM27r
+            Zyx1JGm2uda1AaZC6fsIa9Mn7X6ZofkBANhWp9NuqwxNlyYjEBGZ9GthQ4tGnn3kkbqnCKBbsekF
+            """));
+        machine.Debian.Write("/srv/signed/InRelease", """
+            -----BEGIN PGP SIGNED MESSAGE-----
+            Hash: SHA256
+
+            Origin: V
+            Date: Thu, 01 Jan 1970 00:00:00 UTC
+            SHA256:
+             e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855 0 Packages
+            -----BEGIN PGP SIGNATURE-----
+
+            iHUEARYIAB0WIQTCOAuoPyrptgGe6BOPDbsAwdkVaQUCXgvhAAAKCRCPDbsAwdkV
+            aQJ+AP9GyajqSvKfP1gE95ExVypHa8kDpGR7pRjYSficyjrnVwEAme5rkveovnE7
+            hzEom0O4THc+m6P3hmbcI504GpY4sg8=
+            =+nqU
+            -----END PGP SIGNATURE-----
+
+            """);
+        machine.Debian.Write("/srv/signed/Packages", "");
+        machine.Debian.Write("/etc/apt/sources.list.d/signed.list", "deb copy:/srv/signed ./\n");
+
+        var obstacle = Of((await machine.Run("--dry-run")).Succeeded(), "legacy-key");
+        await machine.Debian.Succeed(obstacle.Cure.Split(": ")[1]);
+
+        Assert.True(obstacle.Blocks);
+        Assert.Contains("copy:/srv/signed", obstacle.Message, StringComparison.Ordinal);
+        Assert.Empty(Blocking((await machine.Run("--dry-run")).Succeeded()));
+    }
+
+    [Fact]
     public async Task Hosts_and_other_systems_are_refused_and_an_excluded_upgrade_is_held()
     {
         await using var machine = new ReleaseMachine(await DebianMachine.Start(release: "bookworm"));

@@ -35,6 +35,7 @@ public sealed class ReleaseUpgradeTests
         Assert.Equal((plan.Fingerprint, "changed", "13"), (done.Fingerprint, done.Effect, done.System!["version_id"]));
         Assert.Equal(["agent", "base-files", "libweb2", "web"], done.Release!.Packages.Select(package => package.Name));
         Assert.Equal(["/etc/web.conf.dpkg-dist"], done.NewConfigFiles);
+        Assert.Contains("\"apt-get update\" fails now", Assert.Single(done.Warnings), StringComparison.Ordinal);
         Assert.Equal("mine", machine.Debian.Read("/etc/web.conf"));
         Assert.Equal("APT::Default-Release \"trixie\";\n", machine.Debian.Read("/etc/apt/apt.conf.d/95release"));
         Assert.Equal("600\n", await machine.Debian.Succeed($"stat -c %a {Vendor}"));
@@ -61,7 +62,7 @@ public sealed class ReleaseUpgradeTests
 
         (await machine.Run("--dry-run", "NANNY_FETCH=1")).Succeeded();
         await machine.Debian.Succeed("rm -r /srv/debian");
-        (await machine.Run("NANNY_OFFLINE=1")).Succeeded();
+        Assert.Empty((await machine.Run("NANNY_OFFLINE=1")).Succeeded().Warnings);
         await AssertFinished(machine);
     }
 
@@ -177,6 +178,7 @@ public sealed class ReleaseUpgradeTests
         var done = (await machine.Run()).Succeeded();
 
         Assert.DoesNotContain(done.Release!.Packages, package => package.Name is "suggested");
+        Assert.Empty(done.Warnings);
         await AssertFinished(machine);
     }
 
