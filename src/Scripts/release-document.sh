@@ -135,7 +135,10 @@ fail() {
     if [ "$effect" = broken ]; then
         [ -z "$stopping" ] || set -- stopped 'Told to stop in the middle of the upgrade.' 143
         set -- "$1" "$2 The upgrade to Debian $to is not finished. Roll the container back, or run the upgrade again." "${3:-100}"
-        [ "$1" = no-space ] || finish "$3" "$1" "$2"
+        if [ "$1" != no-space ]; then
+            [ -z "$mariadb_ran" ] || ! mariadb_is_whole || start_mariadb
+            finish "$3" "$1" "$2"
+        fi
     elif [ -n "$stopping" ]; then
         set -- stopped 'Told to stop before anything was installed.' 143
     fi

@@ -83,6 +83,15 @@ start_mariadb() {
     mariadb_is_running || setsid service mariadb start >"$work/log" 2>&1 3>&- || warn 'MariaDB ran before, and does not start now.'
 }
 
+# Whether dpkg has finished with all of its packages, and those of the server have one version.
+mariadb_is_whole() {
+    dpkg-query -W -f '${Package} ${db:Status-Status} ${Version}\n' 2>/dev/null | awk '
+        $1 !~ /^(mariadb|libmariadb|galera)/ || $2 == "not-installed" || $2 == "config-files" { next }
+        $2 != "installed" { is_half_done = 1 }
+        $1 ~ /^mariadb-server/ && !seen[$3]++ { versions++ }
+        END { exit is_half_done || versions != 1 }'
+}
+
 # give_up CODE MESSAGE: ends the run before the first source is changed.
 give_up() {
     start_mariadb

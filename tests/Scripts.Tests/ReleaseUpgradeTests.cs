@@ -190,11 +190,7 @@ public sealed class ReleaseUpgradeTests
     {
         await using var machine = await ReleaseMachine.Start(
             [new("mariadb-server", "1")], [new("mariadb-server", "2") { PostInstall = "test ! -e /run/database" }]);
-        machine.Debian.Write("/etc/init.d/mariadb", $"""
-            #!/bin/sh
-            case $1 in status) test -e /run/database ;; start) : >/run/database ;; stop) {(stops ? "rm /run/database" : "false")} ;; esac
-            """);
-        await machine.Debian.Succeed("chmod +x /etc/init.d/mariadb && : >/run/database");
+        await RunMariaDb(machine, stops);
 
         var run = await machine.Run();
 
@@ -202,6 +198,30 @@ public sealed class ReleaseUpgradeTests
         Assert.Equal(stops ? "changed" : "nothing", run.Document.Effect);
         Assert.Equal(stops ? NewSources : ReleaseMachine.Sources, machine.Debian.Read("/etc/apt/sources.list"));
         Assert.True(File.Exists(machine.Debian.Outside("/run/database")));
+    }
+
+    [Theory]
+    [Trait(TestSize.Trait, TestSize.Long)]
+    [InlineData("web", true)]
+    [InlineData("mariadb-server", false)]
+    public async Task After_a_failure_MariaDB_is_started_if_its_packages_are_whole(string failing, bool runs)
+    {
+        await using var machine = await ReleaseMachine.Start(
+            [new("mariadb-server", "1"), new("web", "1")], [Hooked("mariadb-server"), Hooked("web")]);
+        await RunMariaDb(machine, stops: true);
+        machine.Debian.Write($"/{failing}.hook", "exit 1");
+
+        Assert.Equal("broken", (await machine.Run()).Failed("hook-failed").Effect);
+        Assert.Equal(runs, File.Exists(machine.Debian.Outside("/run/database")));
+    }
+
+    private static async Task RunMariaDb(ReleaseMachine machine, bool stops)
+    {
+        machine.Debian.Write("/etc/init.d/mariadb", $"""
+            #!/bin/sh
+            case $1 in status) test -e /run/database ;; start) : >/run/database ;; stop) {(stops ? "rm /run/database" : "false")} ;; esac
+            """);
+        await machine.Debian.Succeed("chmod +x /etc/init.d/mariadb && : >/run/database");
     }
 
     // agent needs nothing new, so it belongs to the first step. web needs a new library, so it belongs to the second.
