@@ -21,6 +21,13 @@ database-damaged files list file|/var/lib/dpkg/(status|available|updates|info)
 broken-dependencies unmet dependencies|dependency problems|held broken packages
 '
 
+# Of a release upgrade. Has lists, archives, sources (see release-sources.sh) and, once all is downloaded, the file ready.
+release_cache=/var/cache/nannyorleans/release
+
+# Is there from before a release upgrade changes the first source until it has ended well. It has step, with both releases; before, with the
+# packages of the old one; and packages, with its plan. os-release changes early in an upgrade, so it proves nothing while this is there.
+unfinished_upgrade=/var/lib/nanny-release
+
 # Every package dpkg knows: name as apt prints it (an architecture only when it is a foreign one), architecture,
 # version, state, what is wanted of it. On the way it writes unfinished (what dpkg has started on and not ended with), holds, and how many
 # there are; and of-proxmox where one of Proxmox's products or kernels is installed, as on a Backup Server.

@@ -9,6 +9,7 @@ main() {
     configure
     wait_for_dpkg
     look_before
+    refuse_unfinished_upgrade
     need_whole_database
     wished=0
     [ ! -s "$work/patterns" ] || wished=$(wc -l <"$work/patterns")
@@ -61,6 +62,26 @@ main() {
         status=100 cause=would-remove because=$refused_removals
     fi
     finish "$status"
+}
+
+# An ordinary update would install the rest of a release upgrade, with no clean stop of a database and no restart by Proxmox VE.
+refuse_unfinished_upgrade() {
+    [ -s "$unfinished_upgrade/step" ] || return 0
+    read -r _ next_release <"$unfinished_upgrade/step"
+    is_upgraded_by_hand || fail release-mismatch "The upgrade to Debian $next_release is not finished. Nothing was installed.\
+ Run the release upgrade again, or roll the container back. If you have repaired it by hand, remove $unfinished_upgrade."
+    [ "$mode" = apply ] || return 0
+    rm -f "$unfinished_upgrade/step" "$release_cache/ready"
+    rm -rf "$unfinished_upgrade" "$release_cache"
+}
+
+# Whether the system has the new release, dpkg has finished, and no package of the upgrade's plan has its old version without a hold.
+is_upgraded_by_hand() {
+    [ "$(sed -n 's/^VERSION_ID=//p' /etc/os-release | tr -cd 0-9)" -ge "$next_release" ] 2>/dev/null || return 1
+    ! dpkg_is_unsettled || return 1
+    awk -F '\t' '
+        FILENAME == ARGV[1] { was[$1, $2] = 1; next }
+        $4 == "installed" && $5 != "hold" && (($1, $3) in was) { exit 1 }' "$unfinished_upgrade/packages" "$work/before"
 }
 
 # A new kernel is a new package, brought in by a metapackage, and Proxmox VE 8 renamed them all: whoever excludes one

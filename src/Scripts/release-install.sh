@@ -106,7 +106,8 @@ begin_upgrade() {
     if [ -z "$is_resumed" ]; then
         rm -rf "$unfinished_upgrade"
         {
-            mkdir "$unfinished_upgrade" && cp "$work/before" "$unfinished_upgrade/before" && sync "$unfinished_upgrade/before" \
+            mkdir "$unfinished_upgrade" && cp "$work/before" "$work/packages" "$unfinished_upgrade/" \
+                && sync "$unfinished_upgrade/before" "$unfinished_upgrade/packages" \
                 && echo "$from $to" >"$unfinished_upgrade/step" && sync "$unfinished_upgrade/step" "$unfinished_upgrade"
         } || { rm -rf "$unfinished_upgrade"; give_up no-space "$unfinished_upgrade cannot be written."; }
     fi

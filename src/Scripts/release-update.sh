@@ -11,13 +11,6 @@
 
 item=release:debian
 
-# Has lists, archives, sources (see release-sources.sh) and, once all is downloaded, the file ready.
-release_cache=/var/cache/nannyorleans/release
-
-# Is there from before the first source is changed until the upgrade has ended well. It has step, with both releases, and before, with the
-# packages of the old one. os-release changes early in an upgrade, so it proves nothing while this is there.
-unfinished_upgrade=/var/lib/nanny-release
-
 main() {
     export DEBIAN_FRONTEND=noninteractive UCF_FORCE_CONFFOLD=1 APT_LISTCHANGES_FRONTEND=none APT_LISTBUGS_FRONTEND=none
     effect=nothing # or changed, or broken: what this run has done to the machine. The agent probes and rolls back by it

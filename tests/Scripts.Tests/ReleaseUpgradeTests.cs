@@ -1,4 +1,5 @@
 using System.Globalization;
+using NannyOrleans.Domain.Operations;
 
 namespace NannyOrleans.Scripts.Tests;
 
@@ -163,6 +164,23 @@ public sealed class ReleaseUpgradeTests
         await machine.Debian.Succeed($"rm /{package}.hook");
         (await machine.Run()).Succeeded();
         await AssertFinished(machine);
+    }
+
+    [Fact]
+    [Trait(TestSize.Trait, TestSize.Long)]
+    public async Task Ordinary_updates_are_refused_until_an_upgrade_is_finished_by_hand()
+    {
+        await using var machine = await Start();
+        machine.Debian.Write("/agent.hook", "kill -TERM $(cat /run/patch.pid)"); // os-release says 13, and dpkg has finished
+        (await machine.Run()).Failed("stopped", 143);
+
+        var message = (await machine.Debian.Patch()).Failed("release-mismatch").Error!.Message;
+        Assert.True(FailureAdvice.HasOwnCure("release-mismatch", message), message);
+        Assert.Equal("1 installed", await machine.Debian.Version("web"));
+
+        await machine.Debian.Succeed("apt-get -y -o Dpkg::Options::=--force-confold dist-upgrade");
+        (await machine.Debian.Patch()).Succeeded();
+        Assert.Equal("", await machine.Debian.Succeed("find /var -path '*nanny*release*'"));
     }
 
     [Fact]

@@ -256,7 +256,8 @@ public sealed partial record FailureAdvice(string Cause, string Cure, FailureHel
     /// <summary>Whether a failure's text has a cure that is more exact than <see cref="Cure"/>, such as one with a file's name.</summary>
     public static bool HasOwnCure(string? code, string text) => code switch
     {
-        "release-mismatch" => text.Contains(". Write ", StringComparison.Ordinal),
+        "release-mismatch" => text.Contains(". Write ", StringComparison.Ordinal)
+            || text.Contains("Run the release upgrade again", StringComparison.Ordinal),
         "database-damaged" => text.Contains("Restore it from a backup", StringComparison.Ordinal),
         "unsupported-option" => text.Contains("Install all updates instead", StringComparison.Ordinal),
         _ => false,
