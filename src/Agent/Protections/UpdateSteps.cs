@@ -231,7 +231,7 @@ internal sealed class Judge : IUpdateStep
     {
         // Only an exit code has a time of its own: another end is as late as the agent that noticed it.
         var end = update.Installation.End!;
-        var took = end.ExitCode is null ? null : end.CompletedAt - end.StartedAt;
+        var took = end.ExitCode is null ? TimeOfCutOffUpgrade(update) : end.CompletedAt - end.StartedAt;
         var snapshot = update.Evidence.Snapshot!;
         var by = update.Policy.RollbackBy(snapshot, took) + update.TimeOfCommandAfter;
         if (update.Restart is { } restart)
@@ -253,6 +253,19 @@ internal sealed class Judge : IUpdateStep
         }
 
         return back;
+    }
+
+    // A release upgrade may have run for an hour when its host crashes. It writes its log all the time.
+    private static TimeSpan? TimeOfCutOffUpgrade(ProtectedUpdate update)
+    {
+        var log = new FileInfo(update.Installation.Run.StandardError);
+        if (!update.Job.IsOfRelease || !log.Exists || update.Installation.End!.StartedAt is not { } began)
+        {
+            return null;
+        }
+
+        var seconds = (new DateTimeOffset(log.LastWriteTimeUtc) - began).TotalSeconds;
+        return TimeSpan.FromSeconds(Math.Clamp(seconds, 0, update.Job.TimeoutSeconds));
     }
 
     // The snapshot has the state that the command before has left.

@@ -1,3 +1,4 @@
+using NannyOrleans.Agent.Journal;
 using NannyOrleans.Agent.Protections;
 using NannyOrleans.Agent.Tests.Support;
 using NannyOrleans.Protocol.Jobs;
@@ -223,6 +224,27 @@ public sealed class ReleaseUpgradeTests : IAsyncLifetime
         Assert.Contains("state started", host.Files.Read("etc/pve/ha/resources.cfg"));
         var once = host.Trace.Split(", ").Select(done => done.Split(' ')[0]).Where(done => done is "snapshot" or "install" or "rollback");
         Assert.Equal(isWorse ? ["snapshot", "install", "rollback"] : ["snapshot", "install"], once);
+    }
+
+    [Theory]
+    [Long]
+    [InlineData(35, JobCode.RolledBack)]
+    [InlineData(5, JobCode.ProbeFailed)] // the container has worked for too long since
+    public async Task After_a_crash_the_time_for_a_rollback_begins_with_the_last_line_of_the_log(int minutes, string code)
+    {
+        var job = host.Job with { TimeoutSeconds = 7200 };
+        host.Files.Write("hold-install", string.Empty);
+        using var stopping = new CancellationTokenSource();
+        var first = host.Run(job, stopping: stopping.Token);
+        await host.Reaches("install");
+        await stopping.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => first);
+        var log = new JobJournal(host.Files.Host, host.Storage.Clock).Find(job.Id)!.Run.StandardError;
+        File.SetLastWriteTimeUtc(log, DateTime.UtcNow.AddMinutes(minutes));
+        host.Files.Write("proc/sys/kernel/random/boot_id", "another\n");
+        host.Storage.Clock.WallOffset = TimeSpan.FromMinutes(40);
+
+        Assert.Equal(code, (await host.Run(job)).Code);
     }
 
     private PatchGuest With(Func<Protection, Protection> change) =>
