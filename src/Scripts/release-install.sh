@@ -83,9 +83,19 @@ start_mariadb() {
     mariadb_is_running || setsid service mariadb start >"$work/log" 2>&1 3>&- || warn 'MariaDB ran before, and does not start now.'
 }
 
+# Whether dpkg has finished with all of its packages, and those of the server have one version.
+mariadb_is_whole() {
+    dpkg-query -W -f '${Package} ${db:Status-Status} ${Version}\n' 2>/dev/null | awk '
+        $1 !~ /^(mariadb|libmariadb|galera)/ || $2 == "not-installed" || $2 == "config-files" { next }
+        $2 != "installed" { is_half_done = 1 }
+        $1 ~ /^mariadb-server/ && !seen[$3]++ { versions++ }
+        END { exit is_half_done || versions != 1 }'
+}
+
 # give_up CODE MESSAGE: ends the run before the first source is changed.
 give_up() {
     start_mariadb
+    [ -z "$mariadb_ran" ] || ! mariadb_is_running || effect=nothing # a rollback would only lose its latest data
     fail "$1" "$2 Nothing was installed."
 }
 
@@ -96,7 +106,8 @@ begin_upgrade() {
     if [ -z "$is_resumed" ]; then
         rm -rf "$unfinished_upgrade"
         {
-            mkdir "$unfinished_upgrade" && cp "$work/before" "$unfinished_upgrade/before" && sync "$unfinished_upgrade/before" \
+            mkdir "$unfinished_upgrade" && cp "$work/before" "$work/packages" "$unfinished_upgrade/" \
+                && sync "$unfinished_upgrade/before" "$unfinished_upgrade/packages" \
                 && echo "$from $to" >"$unfinished_upgrade/step" && sync "$unfinished_upgrade/step" "$unfinished_upgrade"
         } || { rm -rf "$unfinished_upgrade"; give_up no-space "$unfinished_upgrade cannot be written."; }
     fi
@@ -154,4 +165,12 @@ end_upgrade() {
     [ -z "$was_interrupted" ] || warn "An earlier upgrade to Debian $to had been interrupted. It is finished now."
     rm -f "$unfinished_upgrade/step"
     rm -rf "$unfinished_upgrade"
+}
+
+# The new apt is stricter about signatures than the one that has made the plan. The system's own lists are left as they are.
+try_refresh() {
+    [ -z "$stopping" ] || return 0
+    logged wait timeout 120 apt-get -q -c "$work/apt.conf" -o APT::Update::Error-Mode=any update && return
+    explain apt-failed
+    warn "The upgrade is done, but \"apt-get update\" fails now. Correct that, or later updates fail too. $because"
 }

@@ -6,17 +6,10 @@
 #   NANNY_STAGE=fetch              the same, and an obstacle that blocks is a failure
 #   NANNY_STAGE=install            the upgrade from that download
 #   NANNY_OFFLINE=1                the same; with --dry-run the plan of that download
-#   NANNY_STAGE=tidy               removes the download, also in a dry run
+#   NANNY_STAGE=tidy               removes the download, also in a dry run, unless an upgrade is unfinished
 #   none of these                  fetch, install and tidy in one run
 
 item=release:debian
-
-# Has lists, archives, sources (see release-sources.sh) and, once all is downloaded, the file ready.
-release_cache=/var/cache/nannyorleans/release
-
-# Is there from before the first source is changed until the upgrade has ended well. It has step, with both releases, and before, with the
-# packages of the old one. os-release changes early in an upgrade, so it proves nothing while this is there.
-unfinished_upgrade=/var/lib/nanny-release
 
 main() {
     export DEBIAN_FRONTEND=noninteractive UCF_FORCE_CONFFOLD=1 APT_LISTCHANGES_FRONTEND=none APT_LISTBUGS_FRONTEND=none
@@ -24,7 +17,11 @@ main() {
     begin apt 'package database of dpkg' "$@"
     begin_release
     if [ "$stage" = tidy ]; then
-        remove_download
+        if [ -e "$unfinished_upgrade/step" ]; then
+            warn "The download in $release_cache is kept, since the upgrade is not finished."
+        else
+            remove_download
+        fi
         finish 0
     fi
     find_step
@@ -40,17 +37,21 @@ main() {
     if [ -n "$is_offline" ]; then recall_lists; else make_lists; fi
     plan_upgrade
     find_traps
-    if is_blocked; then
-        [ "$mode" = apply ] || finish 0
-        finish 100 upgrade-blocked "Nothing was changed. $(blocking_obstacles)"
-    fi
+    end_if_blocked
     hold_to_approved_step
     [ -z "$is_fetching" ] || download_upgrade
     if [ "$mode" = dry-run ] || [ "$stage" = fetch ]; then finish 0; fi
 
     install_upgrade
+    [ "${NANNY_OFFLINE:-}" = 1 ] || try_refresh
     [ -n "$stage" ] || remove_download
     finish 0
+}
+
+end_if_blocked() {
+    is_blocked || return 0
+    [ "$mode" = apply ] || finish 0
+    finish 100 upgrade-blocked "Nothing was changed. $(blocking_obstacles)"
 }
 
 # No service is restarted here: the agent stops and starts the whole container.

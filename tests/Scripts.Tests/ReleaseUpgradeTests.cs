@@ -1,4 +1,5 @@
 using System.Globalization;
+using NannyOrleans.Domain.Operations;
 
 namespace NannyOrleans.Scripts.Tests;
 
@@ -35,6 +36,7 @@ public sealed class ReleaseUpgradeTests
         Assert.Equal((plan.Fingerprint, "changed", "13"), (done.Fingerprint, done.Effect, done.System!["version_id"]));
         Assert.Equal(["agent", "base-files", "libweb2", "web"], done.Release!.Packages.Select(package => package.Name));
         Assert.Equal(["/etc/web.conf.dpkg-dist"], done.NewConfigFiles);
+        Assert.Contains("\"apt-get update\" fails now", Assert.Single(done.Warnings), StringComparison.Ordinal);
         Assert.Equal("mine", machine.Debian.Read("/etc/web.conf"));
         Assert.Equal("APT::Default-Release \"trixie\";\n", machine.Debian.Read("/etc/apt/apt.conf.d/95release"));
         Assert.Equal("600\n", await machine.Debian.Succeed($"stat -c %a {Vendor}"));
@@ -61,7 +63,7 @@ public sealed class ReleaseUpgradeTests
 
         (await machine.Run("--dry-run", "NANNY_FETCH=1")).Succeeded();
         await machine.Debian.Succeed("rm -r /srv/debian");
-        (await machine.Run("NANNY_OFFLINE=1")).Succeeded();
+        Assert.Empty((await machine.Run("NANNY_OFFLINE=1")).Succeeded().Warnings);
         await AssertFinished(machine);
     }
 
@@ -129,9 +131,10 @@ public sealed class ReleaseUpgradeTests
 
         Assert.Equal(NewSources, machine.Debian.Read("/etc/apt/sources.list"));
         await machine.Debian.Succeed("rm -r /tmp/tmp.*");
+        (await machine.Run("--dry-run", "NANNY_STAGE=tidy")).Succeeded();
         if (!keepsDownload)
         {
-            (await machine.Run("--dry-run", "NANNY_STAGE=tidy")).Succeeded();
+            await machine.Debian.Succeed("rm -r /var/cache/nannyorleans");
         }
 
         var again = (await machine.Run("--dry-run")).Succeeded();
@@ -165,6 +168,23 @@ public sealed class ReleaseUpgradeTests
 
     [Fact]
     [Trait(TestSize.Trait, TestSize.Long)]
+    public async Task Ordinary_updates_are_refused_until_an_upgrade_is_finished_by_hand()
+    {
+        await using var machine = await Start();
+        machine.Debian.Write("/agent.hook", "kill -TERM $(cat /run/patch.pid)"); // os-release says 13, and dpkg has finished
+        (await machine.Run()).Failed("stopped", 143);
+
+        var message = (await machine.Debian.Patch()).Failed("release-mismatch").Error!.Message;
+        Assert.True(FailureAdvice.HasOwnCure("release-mismatch", message), message);
+        Assert.Equal("1 installed", await machine.Debian.Version("web"));
+
+        await machine.Debian.Succeed("apt-get -y -o Dpkg::Options::=--force-confold dist-upgrade");
+        (await machine.Debian.Patch()).Succeeded();
+        Assert.Equal("", await machine.Debian.Succeed("find /var -path '*nanny*release*'"));
+    }
+
+    [Fact]
+    [Trait(TestSize.Trait, TestSize.Long)]
     public async Task When_apt_chooses_otherwise_after_the_first_step_it_is_told_the_plan()
     {
         await using var machine = await Start();
@@ -176,6 +196,7 @@ public sealed class ReleaseUpgradeTests
         var done = (await machine.Run()).Succeeded();
 
         Assert.DoesNotContain(done.Release!.Packages, package => package.Name is "suggested");
+        Assert.Empty(done.Warnings);
         await AssertFinished(machine);
     }
 
@@ -187,17 +208,38 @@ public sealed class ReleaseUpgradeTests
     {
         await using var machine = await ReleaseMachine.Start(
             [new("mariadb-server", "1")], [new("mariadb-server", "2") { PostInstall = "test ! -e /run/database" }]);
+        await RunMariaDb(machine, stops);
+
+        var run = await machine.Run();
+
+        Assert.Equal(stops ? null : "service-failed", run.Document.Error?.Code);
+        Assert.Equal(stops ? "changed" : "nothing", run.Document.Effect);
+        Assert.Equal(stops ? NewSources : ReleaseMachine.Sources, machine.Debian.Read("/etc/apt/sources.list"));
+        Assert.True(File.Exists(machine.Debian.Outside("/run/database")));
+    }
+
+    [Theory]
+    [Trait(TestSize.Trait, TestSize.Long)]
+    [InlineData("web", true)]
+    [InlineData("mariadb-server", false)]
+    public async Task After_a_failure_MariaDB_is_started_if_its_packages_are_whole(string failing, bool runs)
+    {
+        await using var machine = await ReleaseMachine.Start(
+            [new("mariadb-server", "1"), new("web", "1")], [Hooked("mariadb-server"), Hooked("web")]);
+        await RunMariaDb(machine, stops: true);
+        machine.Debian.Write($"/{failing}.hook", "exit 1");
+
+        Assert.Equal("broken", (await machine.Run()).Failed("hook-failed").Effect);
+        Assert.Equal(runs, File.Exists(machine.Debian.Outside("/run/database")));
+    }
+
+    private static async Task RunMariaDb(ReleaseMachine machine, bool stops)
+    {
         machine.Debian.Write("/etc/init.d/mariadb", $"""
             #!/bin/sh
             case $1 in status) test -e /run/database ;; start) : >/run/database ;; stop) {(stops ? "rm /run/database" : "false")} ;; esac
             """);
         await machine.Debian.Succeed("chmod +x /etc/init.d/mariadb && : >/run/database");
-
-        var run = await machine.Run();
-
-        Assert.Equal(stops ? null : "service-failed", run.Document.Error?.Code);
-        Assert.Equal(stops ? NewSources : ReleaseMachine.Sources, machine.Debian.Read("/etc/apt/sources.list"));
-        Assert.True(File.Exists(machine.Debian.Outside("/run/database")));
     }
 
     // agent needs nothing new, so it belongs to the first step. web needs a new library, so it belongs to the second.

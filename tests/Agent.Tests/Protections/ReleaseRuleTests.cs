@@ -32,7 +32,7 @@ public sealed class ReleaseRuleTests
 
     [Theory]
     [InlineData(Nesting, null, "")]
-    [InlineData($"{Nesting}mp0: /srv,mp=/srv\n", null, "no-snapshot no-copy")]
+    [InlineData($"{Nesting}mp0: /srv,mp=/srv\n", null, "no-snapshot mount-not-saved no-copy")]
     [InlineData($"{Nesting}mp0: /srv,mp=/srv\n", ProtectionMethod.Snapshot, "no-protection! no-copy")]
     [InlineData("features: nesting=1,fuse=1\n", null, "no-protection! no-copy")]
     [InlineData(Nesting, ProtectionMethod.Backup, "no-snapshot")]
@@ -40,6 +40,37 @@ public sealed class ReleaseRuleTests
     {
         var found = Obstacles(UpgradeHost.Disk + lines, method is null ? null : new() { Method = method });
         Assert.Equal(codes, string.Join(' ', found.Select(obstacle => obstacle.Code + (obstacle.Blocks ? "!" : ""))));
+    }
+
+    [Theory]
+    [InlineData("mp0: /tank/db,mp=/var/lib/mysql,backup=1", true, OmittedMounts.DataNotSaved)]
+    [InlineData("mp0: sparse:subvol-100-disk-1,mp=/var/lib/postgresql/15/", true, OmittedMounts.DataNotSaved)]
+    [InlineData("mp0: sparse:subvol-100-disk-1,mp=/var,backup=0", true, OmittedMounts.DataNotSaved)]
+    [InlineData("mp0: sparse:subvol-100-disk-1,mp=/var", false, null)]
+    [InlineData("mp0: sparse:subvol-100-disk-1,mp=/var,backup=1", true, null)]
+    [InlineData("mp0: /tank/dumps,mp=/var/lib/mysql-dumps", true, OmittedMounts.MountNotSaved)]
+    [InlineData("mp0: /tank/usr,mp=/usr,ro=1", true, null)]
+    [InlineData("lxc.mount.entry = /tank/etc etc none bind 0 0", false, OmittedMounts.DataNotSaved)]
+    [InlineData("lxc.mount.entry: /dev/net/tun dev/net/tun none bind,create=file", false, null)]
+    [InlineData("\n[old]\nlxc.mount.entry: /tank/etc etc none bind 0 0", true, null)]
+    public void A_mount_that_is_not_saved_blocks_where_the_upgrade_changes_it(string line, bool isBackup, string? code)
+    {
+        var found = OmittedMounts.Of($"{UpgradeHost.Disk}{line}\n", isBackup).SingleOrDefault();
+        Assert.Equal((code, code is OmittedMounts.DataNotSaved), (found?.Code, found?.Blocks is true));
+    }
+
+    [Theory]
+    [InlineData("php8.2-fpm", "php8.4-fpm", "active", false)]
+    [InlineData("php8.2-fpm", "php8.4-fpm", "inactive", true)]
+    [InlineData("php8.2-fpm", "nginx", "active", true)]
+    [InlineData("php8.2-fpm", "php7.4-fpm", "active", true)] // it ran before
+    [InlineData("systemd-fsckd", "nginx", "active", false)]
+    [InlineData("systemd-resolved", "nginx", "active", true)]
+    public void A_removed_unit_is_missed_unless_a_new_version_runs(string gone, string other, string state, bool isMissed)
+    {
+        var before = GuestLook.Parse($"guest\n{UpgradeHost.Unit(gone)}{UpgradeHost.Unit("php7.4-fpm")}end\n", []).Probes;
+        var look = GuestLook.Parse($"guest\n{UpgradeHost.Unit(other, state)}end\n", []);
+        Assert.Equal(isMissed, DroppedUnits.Missed(before, $"unit {gone}.service", look).Any());
     }
 
     [Fact]

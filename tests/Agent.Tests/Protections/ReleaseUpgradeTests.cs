@@ -1,3 +1,4 @@
+using NannyOrleans.Agent.Journal;
 using NannyOrleans.Agent.Protections;
 using NannyOrleans.Agent.Tests.Support;
 using NannyOrleans.Protocol.Jobs;
@@ -95,13 +96,14 @@ public sealed class ReleaseUpgradeTests : IAsyncLifetime
 
     [Theory]
     [Long]
-    [InlineData(true, true, null)] // its package was replaced
-    [InlineData(true, false, JobCode.RolledBack)] // and nothing has its port
-    [InlineData(false, true, JobCode.ProbeFailed)] // it exists, and was disabled
-    public async Task A_unit_is_not_missed_if_it_no_longer_exists_and_its_ports_answer(bool isGone, bool hasPort, string? code)
+    [InlineData(true, "worker2", true, null)] // its package was replaced
+    [InlineData(true, "other", true, JobCode.RolledBack)] // it was only removed
+    [InlineData(true, "worker2", false, JobCode.RolledBack)] // nothing has the port of mail
+    [InlineData(false, "worker2", true, JobCode.ProbeFailed)] // it exists, and was disabled
+    public async Task A_unit_that_no_longer_exists_needs_a_successor(bool isGone, string next, bool hasPort, string? code)
     {
         host.Files.Write("units-12", Unit("worker") + Unit("mail") + Port(25, "mail"));
-        host.Files.Write("units-13", hasPort ? Unit("post", run: "new") + Port(25, "post") : string.Empty);
+        host.Files.Write("units-13", Unit(next) + (hasPort ? Unit("post", run: "new") + Port(25, "post") : string.Empty));
         host.Files.Write("gone-mail.service", string.Empty);
         host.Files.Write(isGone ? "gone-worker.service" : "gone-other.service", string.Empty);
         var end = await host.Run(host.Job);
@@ -158,6 +160,40 @@ public sealed class ReleaseUpgradeTests : IAsyncLifetime
 
     [Theory]
     [Long]
+    [InlineData(true, null, "13")]
+    [InlineData(false, JobCode.RolledBack, "12")]
+    public async Task A_cancel_ends_the_installation_only_if_there_is_a_snapshot(bool hasOnlyBackup, string? code, string release)
+    {
+        if (hasOnlyBackup)
+        {
+            host.HasOnlyBackups();
+        }
+
+        using var cancel = new CancellationTokenSource();
+        host.Files.Write("hold-install", string.Empty);
+        host.Files.Write("on-install", "sleep 2"); // the time in which a cancel would end it
+        var running = host.Run(host.Job, cancel.Token);
+        await host.Reaches("install");
+        await cancel.CancelAsync();
+        File.Delete(host.Files.Host.At("/hold-install"));
+
+        Assert.Equal((code, (release, true, false)), ((await running).Code, host.State));
+    }
+
+    [Fact]
+    [Long]
+    public async Task A_backup_in_the_place_of_a_failed_snapshot_must_have_the_database()
+    {
+        host.Storage.Container($"{Disk}features: nesting=1\nmp0: sparse:subvol-100-disk-1,mp=/var/lib/mysql,size=1G\n");
+        host.HasOnlyBackups();
+        var end = await host.Run(host.Job);
+
+        Assert.Equal((JobCode.UpgradeBlocked, ("12", true, false)), (end.Code, host.State));
+        Assert.Contains("/var/lib/mysql (mp0 does not have backup=1)", end.Detail);
+    }
+
+    [Theory]
+    [Long]
     [InlineData("probes", false)]
     [InlineData("fetch", false)]
     [InlineData("snapshot", false)]
@@ -188,6 +224,27 @@ public sealed class ReleaseUpgradeTests : IAsyncLifetime
         Assert.Contains("state started", host.Files.Read("etc/pve/ha/resources.cfg"));
         var once = host.Trace.Split(", ").Select(done => done.Split(' ')[0]).Where(done => done is "snapshot" or "install" or "rollback");
         Assert.Equal(isWorse ? ["snapshot", "install", "rollback"] : ["snapshot", "install"], once);
+    }
+
+    [Theory]
+    [Long]
+    [InlineData(35, JobCode.RolledBack)]
+    [InlineData(5, JobCode.ProbeFailed)] // the container has worked for too long since
+    public async Task After_a_crash_the_time_for_a_rollback_begins_with_the_last_line_of_the_log(int minutes, string code)
+    {
+        var job = host.Job with { TimeoutSeconds = 7200 };
+        host.Files.Write("hold-install", string.Empty);
+        using var stopping = new CancellationTokenSource();
+        var first = host.Run(job, stopping: stopping.Token);
+        await host.Reaches("install");
+        await stopping.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => first);
+        var log = new JobJournal(host.Files.Host, host.Storage.Clock).Find(job.Id)!.Run.StandardError;
+        File.SetLastWriteTimeUtc(log, DateTime.UtcNow.AddMinutes(minutes));
+        host.Files.Write("proc/sys/kernel/random/boot_id", "another\n");
+        host.Storage.Clock.WallOffset = TimeSpan.FromMinutes(40);
+
+        Assert.Equal(code, (await host.Run(job)).Code);
     }
 
     private PatchGuest With(Func<Protection, Protection> change) =>
