@@ -144,7 +144,7 @@ internal sealed record BatchView(
             Machines = batch.NamesSources ? BatchSources.ByMachine(batch).Count() : null,
             StartAt = batch.Order.StartAt,
             ServicesOnly = batch.Order.ServicesOnly,
-            Source = batch.OtherSource,
+            Source = batch.OtherSource(),
             Rehearse = batch.Order.Rehearse,
         };
     }

@@ -48,14 +48,10 @@ public sealed record BatchState
     public bool NamesSources => Targets.Any(target => target.Source is not null);
 
     /// <summary>The one source of all its targets; null for packages, and where they have several.</summary>
-    [JsonIgnore]
-    public string? OtherSource
+    public string? OtherSource()
     {
-        get
-        {
-            var sources = Targets.Select(target => target.Source ?? Order?.Source).Distinct().ToArray();
-            return sources is [not SourceName.Packages and var only] ? only : null;
-        }
+        var sources = Targets.Select(target => target.Source ?? Order?.Source).Distinct().ToArray();
+        return sources is [not SourceName.Packages and var only] ? only : null;
     }
 
     /// <summary>All targets, in the order they were asked for.</summary>
@@ -83,7 +79,7 @@ public sealed record PlannedBatch(JobId Id, PatchMode Mode, DateTimeOffset Start
         batch.Id!.Value, batch.Order!.Mode, batch.Order.StartAt!.Value, BatchSources.ByMachine(batch).Count(),
         [.. batch.Targets.Select(target => target.Cluster).OfType<ClusterId>().Distinct()])
     {
-        Source = batch.OtherSource,
+        Source = batch.OtherSource(),
         Rehearse = batch.Order.Rehearse,
     };
 }

@@ -31,7 +31,10 @@ internal static class PlayedUpgrades
     public static Inventory Inventory(HostPeer host, params GuestSeen[] guests)
     {
         var healthy = Some.Healthy(host, guests);
-        return healthy with { Capabilities = Capability.All, Host = healthy.Host! with { PveContainerVersion = "6.1.10" } };
+
+        // An installation would wait for the rollbacks of an agent that says it reports them.
+        string[] capabilities = [.. Capability.All.Except([Capability.Rollbacks])];
+        return healthy with { Capabilities = capabilities, Host = healthy.Host! with { PveContainerVersion = "6.1.10" } };
     }
 
     /// <summary>A job in the middle of its third step.</summary>
