@@ -7,7 +7,7 @@ using NannyOrleans.Protocol.Inventories;
 namespace NannyOrleans.Agent.Inventories;
 
 /// <summary>
-/// Finds the copies of rehearsals in the whole cluster. A copy often gets the number of a guest that was just deleted, which would seem
+/// Finds the copies of rehearsals in the whole cluster. A copy may get the number of a guest that was just deleted, which would seem
 /// to have moved. Another node's file is read again only when <c>.vmlist</c> gives it a new version. Not for use from two places at once.
 /// </summary>
 internal sealed class ClusterCopies(Host host, NodeName node)

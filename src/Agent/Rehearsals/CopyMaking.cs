@@ -146,7 +146,7 @@ internal sealed class CopyMaking(PveGuest original, PatchGuest job, JobSteps ste
         return kibibytes << 10 ?? throw new StepException("the host does not say how much memory is available");
     }
 
-    // /cluster/nextid reserves nothing.
+    // A number that was free is not reserved.
     private async Task<string> Clone()
     {
         var bytes = (await original.Read()).Conf.Disks.Sum(disk => disk.SizeBytes ?? 0);

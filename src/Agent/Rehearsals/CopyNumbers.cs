@@ -1,3 +1,4 @@
+using System.Globalization;
 using NannyOrleans.Agent.Jobs;
 using NannyOrleans.Agent.Protections;
 using NannyOrleans.Agent.Proxmox;
@@ -9,30 +10,33 @@ namespace NannyOrleans.Agent.Rehearsals;
 /// <summary>Finds a number for a copy, and the volumes that a number owns.</summary>
 internal sealed class CopyNumbers(PveNode node)
 {
+    // Proxmox VE's default for the upper end of next-id, which is not part of the range.
+    private const int DefaultUpper = 1_000_000;
+
     /// <summary>
     /// Finds a free number that owns no volume on these storages: any volume that it owns afterwards is the copy's, and may be removed.
     /// Nothing is reserved by this.
     /// </summary>
+    /// <remarks>
+    /// It is the highest of the cluster's range. The lowest is usually that of a deleted guest, whose last backup a job for all guests
+    /// would prune after it has taken the copy along.
+    /// </remarks>
     public async Task<Vmid> Free(string[] storages)
     {
-        if (!Vmid.TryParse((await node.Ask("/cluster/nextid")).ToString(), null, out var next))
+        var (lower, upper) = Range(await node.Text("/etc/pve/datacenter.cfg"));
+        var taken = (await Volumes(storages)).Select(volume => volume.Owner).ToHashSet();
+        taken.UnionWith(await WithBackups());
+        taken.UnionWith(UserCfg.Pools(await node.Text("/etc/pve/user.cfg")).Keys);
+        taken.UnionWith(ClusterFiles.ParseVmList(await node.Text("/etc/pve/.vmlist")).Keys);
+        for (var number = upper - 1; number >= lower; number--)
         {
-            throw new StepException("no guest number is free");
-        }
-
-        var volumes = await Volumes(storages);
-        var places = ClusterFiles.ParseVmList(await node.Text("/etc/pve/.vmlist"));
-        var pools = UserCfg.Pools(await node.Text("/etc/pve/user.cfg"));
-        for (var number = next.Value; number <= Vmid.Largest; number++)
-        {
-            var vmid = new Vmid(number);
-            if (!places.ContainsKey(vmid) && !pools.ContainsKey(vmid) && !volumes.Exists(volume => volume.Owner == vmid))
+            if (!taken.Contains(new(number)))
             {
-                return vmid;
+                return new(number);
             }
         }
 
-        throw new StepException("no guest number is free");
+        throw new StepException($"no guest number from {lower} to {upper - 1} is unused");
     }
 
     /// <summary>Lists the disks of guests on some storages. Backups are not among them.</summary>
@@ -52,6 +56,40 @@ internal sealed class CopyNumbers(PveNode node)
         }
 
         return volumes;
+    }
+
+    private static (int Lower, int Upper) Range(string datacenter)
+    {
+        const string Key = "next-id:";
+        var line = Array.Find(datacenter.Split('\n'), candidate => candidate.StartsWith(Key, StringComparison.Ordinal));
+        var range = line?[Key.Length..].Trim() ?? string.Empty;
+        var lower = int.TryParse(SubKeys.Get(range, "lower"), CultureInfo.InvariantCulture, out var first) ? first : Vmid.Smallest;
+        var upper = int.TryParse(SubKeys.Get(range, "upper"), CultureInfo.InvariantCulture, out var end) ? end : DefaultUpper;
+        return (Math.Max(lower, Vmid.Smallest), Math.Clamp(upper, Vmid.Smallest, Vmid.Largest + 1));
+    }
+
+    private async Task<List<Vmid>> WithBackups()
+    {
+        var owners = new List<Vmid>();
+        foreach (var storage in (await node.Storages()).Where(storage => storage.Content.Contains("backup") && !storage.Disabled))
+        {
+            try
+            {
+                foreach (var row in Items(await node.Ask($"storage/{storage.Name}/content", "--content", "backup")))
+                {
+                    if (Vmid.TryParse(Property(row, "vmid")?.ToString(), null, out var owner))
+                    {
+                        owners.Add(owner);
+                    }
+                }
+            }
+            catch (StepException)
+            {
+                // Many backup servers are switched on only at night. The height of the number has to do then.
+            }
+        }
+
+        return owners;
     }
 }
 

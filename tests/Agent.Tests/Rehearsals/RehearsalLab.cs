@@ -18,8 +18,8 @@ public class RehearsalLab : IAsyncLifetime
 {
     public const int Original = 7300;
 
-    /// <summary>The lowest free number.</summary>
-    public const int Copy = 100;
+    /// <summary>The highest free number.</summary>
+    public const int Copy = 999_999;
 
     // A release script in small. The files /on-plan and /on-install of the container are run where their names say.
     private const string Script = """
@@ -153,7 +153,7 @@ public class RehearsalLab : IAsyncLifetime
         }
     }
 
-    /// <summary>Sends a job, and holds it at a pause point of the lab, such as <c>100-start</c>.</summary>
+    /// <summary>Sends a job, and holds it at a pause point of the lab, such as <c>999999-start</c>.</summary>
     public async Task SendUntil(Job job, string point)
     {
         var pause = $"{directory}/lab/state/pause-{point}";

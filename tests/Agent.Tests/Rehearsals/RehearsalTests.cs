@@ -60,13 +60,13 @@ public sealed class RehearsalTests(RehearsalLab lab) : IClassFixture<RehearsalLa
     [InlineData("7300-snapshot-locked")]
     [InlineData("7300-clone-reserved")]
     [InlineData("7300-clone-locked")]
-    [InlineData("100-set")]
+    [InlineData("999999-set")]
     [InlineData("7300-delsnapshot-locked")]
-    [InlineData("100-start")]
-    [InlineData("100-exec")]
-    [InlineData("100-shutdown")]
-    [InlineData("100-stop")]
-    [InlineData("100-destroy-locked")]
+    [InlineData("999999-start")]
+    [InlineData("999999-exec")]
+    [InlineData("999999-shutdown")]
+    [InlineData("999999-stop")]
+    [InlineData("999999-destroy-locked")]
     public async Task A_restarted_agent_goes_on_and_reports_no_copy(string point)
     {
         await lab.Begin();
@@ -93,13 +93,13 @@ public sealed class RehearsalTests(RehearsalLab lab) : IClassFixture<RehearsalLa
     [InlineData("7300-clone-reserved", false)]
     [InlineData("7300-clone-locked", true)]
     [InlineData("7300-clone-locked", false)]
-    [InlineData("100-set", true)]
-    [InlineData("100-set", false)]
+    [InlineData("999999-set", true)]
+    [InlineData("999999-set", false)]
     [InlineData("7300-delsnapshot-locked", true)]
     [InlineData("7300-delsnapshot-locked", false)]
-    [InlineData("100-shutdown", true)]
-    [InlineData("100-shutdown", false)]
-    [InlineData("100-destroy-locked", true)]
+    [InlineData("999999-shutdown", true)]
+    [InlineData("999999-shutdown", false)]
+    [InlineData("999999-destroy-locked", true)]
     public async Task After_a_power_cut_no_twin_starts_and_nothing_stays(string point, bool keepsJournal)
     {
         await lab.Begin();
@@ -129,14 +129,14 @@ public sealed class RehearsalTests(RehearsalLab lab) : IClassFixture<RehearsalLa
     [Theory]
     [Long]
     [InlineData("7300-clone-locked")]
-    [InlineData("100-start")]
+    [InlineData("999999-start")]
     public async Task A_cancel_leaves_nothing(string point)
     {
         await lab.Begin();
         var job = lab.Job();
         await lab.SendUntil(job, point);
         await lab.Server.Cancel(job);
-        var noted = point is "100-start" ? "cancel" : "steps/clone-was-ended";
+        var noted = point is "999999-start" ? "cancel" : "steps/clone-was-ended";
         await lab.Until(() => File.Exists($"{lab.Host.State}/jobs/{job.Id}/{noted}"), "the cancel");
         lab.Release();
         var end = await lab.End(job);
@@ -171,7 +171,7 @@ public sealed class RehearsalTests(RehearsalLab lab) : IClassFixture<RehearsalLa
         var end = await lab.End(job);
 
         Assert.Equal((JobOutcome.Succeeded, null), (end.Outcome, end.Warning));
-        Assert.Contains($"on the copy {Copy + 1}", end.StandardError);
+        Assert.Contains($"on the copy {Copy - 1}", end.StandardError);
         Assert.Equal(theirs, await File.ReadAllTextAsync(lab.ConfFile(Copy)));
         await lab.Pct("set", $"{Copy}", "--protection", "0");
         await lab.Pct("destroy", $"{Copy}");

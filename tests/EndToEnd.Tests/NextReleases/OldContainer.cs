@@ -6,8 +6,8 @@ namespace NannyOrleans.EndToEnd.Tests.NextReleases;
 /// <summary>A running container of Debian 12 on the lab's bridge, with the requests for its upgrade and the looks beside the agent.</summary>
 internal sealed class OldContainer(ProtectionLab lab, int vmid)
 {
-    /// <summary>The number that a copy gets: the lowest that the lab has free.</summary>
-    public const int Copy = 100;
+    /// <summary>The number that a copy gets: the highest that the lab has free.</summary>
+    public const int Copy = 999_999;
 
     // A real upgrade on two shared cores.
     private static readonly TimeSpan Limit = TestSize.Of(usual: Waiting.Limit, whenLong: TimeSpan.FromMinutes(30));

@@ -1,0 +1,35 @@
+using NannyOrleans.Agent.Jobs;
+using NannyOrleans.Agent.Rehearsals;
+using NannyOrleans.Agent.Tests.Protections;
+
+namespace NannyOrleans.Agent.Tests.Rehearsals;
+
+public sealed class CopyNumbersTests : IDisposable
+{
+    private readonly StorageHost host = new();
+
+    public void Dispose() => host.Dispose();
+
+    [Theory]
+    [InlineData("etc/pve/datacenter.cfg", "keyboard: de\n", 999_999)]
+    [InlineData("etc/pve/datacenter.cfg", "keyboard: de\nnext-id: lower=200,upper=300\n", 299)]
+    [InlineData("etc/pve/.vmlist", """{"ids": {"999999": {"node": "pve2", "type": "qemu", "version": 1}}}""", 999_998)]
+    [InlineData("content-zfs", """[{"volid":"zfs:subvol-999999-disk-0","vmid":999999,"content":"rootdir"}]""", 999_998)]
+    [InlineData("content-pbs", """[{"volid":"pbs:backup/ct/999999/1","vmid":999999,"content":"backup"}]""", 999_998)]
+    [InlineData("content-pbs", "storage 'pbs' is not online", 999_999)]
+    public async Task A_copy_gets_the_highest_number_that_nothing_names(string file, string text, int number)
+    {
+        host.Files.Write(file, text);
+
+        Assert.Equal(number, (await new CopyNumbers(host.Node).Free(["zfs"])).Value);
+    }
+
+    [Fact]
+    public async Task No_number_outside_the_clusters_range_is_taken()
+    {
+        host.Files.Write("etc/pve/.vmlist", """{"ids": {"200": {"node": "pve2", "type": "lxc", "version": 1}}}""");
+        host.Files.Write("etc/pve/datacenter.cfg", "next-id: upper=201,lower=200\n");
+
+        await Assert.ThrowsAsync<StepException>(() => new CopyNumbers(host.Node).Free([]));
+    }
+}
