@@ -92,7 +92,7 @@ internal static class PrepareRemovalCommand
             if (await copy.Read() is not null)
             {
                 terminal.Output.WriteLine($"Guest {mark.Copy} is a copy of guest {mark.Original} from a rehearsal. Remove it:");
-                terminal.Output.WriteLine($"  pct destroy {mark.Copy} --force --purge");
+                terminal.Output.WriteLine($"  pct destroy {mark.Copy} --force");
             }
 
             if (await copy.MarkOfSnapshot() is not null)

@@ -13,6 +13,9 @@ internal sealed class CopyNumbers(PveNode node)
     // Proxmox VE's default for the upper end of next-id, which is not part of the range.
     private const int DefaultUpper = 1_000_000;
 
+    // What these say of a number would apply to the copy: a job, HA, a pool, or a permission, which Proxmox VE removes with the guest.
+    private static readonly string[] FilesWithNumbers = ["jobs.cfg", "vzdump.cron", "replication.cfg", "ha/resources.cfg", "user.cfg"];
+
     /// <summary>
     /// Finds a free number that owns no volume on these storages: any volume that it owns afterwards is the copy's, and may be removed.
     /// Nothing is reserved by this.
@@ -26,7 +29,7 @@ internal sealed class CopyNumbers(PveNode node)
         var (lower, upper) = Range(await node.Text("/etc/pve/datacenter.cfg"));
         var taken = (await Volumes(storages)).Select(volume => volume.Owner).ToHashSet();
         taken.UnionWith(await WithBackups());
-        taken.UnionWith(UserCfg.Pools(await node.Text("/etc/pve/user.cfg")).Keys);
+        taken.UnionWith(await NamedInFiles());
         taken.UnionWith(ClusterFiles.ParseVmList(await node.Text("/etc/pve/.vmlist")).Keys);
         for (var number = upper - 1; number >= lower; number--)
         {
@@ -66,6 +69,26 @@ internal sealed class CopyNumbers(PveNode node)
         var lower = int.TryParse(SubKeys.Get(range, "lower"), CultureInfo.InvariantCulture, out var first) ? first : Vmid.Smallest;
         var upper = int.TryParse(SubKeys.Get(range, "upper"), CultureInfo.InvariantCulture, out var end) ? end : DefaultUpper;
         return (Math.Max(lower, Vmid.Smallest), Math.Clamp(upper, Vmid.Smallest, Vmid.Largest + 1));
+    }
+
+    // Any run of digits counts. A number that is skipped for nothing does no harm.
+    private async Task<List<Vmid>> NamedInFiles()
+    {
+        var named = new List<Vmid>();
+        foreach (var file in FilesWithNumbers)
+        {
+            var text = await node.Text($"/etc/pve/{file}");
+            var digits = string.Concat(text.Select(letter => char.IsAsciiDigit(letter) ? letter : ' '));
+            foreach (var word in digits.Split(' ', StringSplitOptions.RemoveEmptyEntries))
+            {
+                if (Vmid.TryParse(word, null, out var vmid))
+                {
+                    named.Add(vmid);
+                }
+            }
+        }
+
+        return named;
     }
 
     private async Task<List<Vmid>> WithBackups()

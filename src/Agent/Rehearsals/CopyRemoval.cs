@@ -46,7 +46,8 @@ internal sealed class CopyRemoval(GuestCopy copy)
             return; // a task that was at it has destroyed it, or has made a person's guest of it
         }
 
-        await copy.Guest.Run("destroy", "--purge", "1");
+        // Not with --purge, which edits people's backup jobs. The firewall's file and the permissions go without it.
+        await copy.Guest.Run("destroy");
     }
 
     /// <summary>Removes the original's lock, and starts it if that lock has kept it from starting with its host.</summary>

@@ -84,7 +84,7 @@ public sealed class CopyMarkTests : IDisposable
         Assert.True(await Sweep());
         Assert.Equal(
             [
-                "pvesm free zfs:subvol-101-disk-1", "unlock 101", "set 101 --protection 0", "destroy 101 --purge 1", "unlock 100",
+                "pvesm free zfs:subvol-101-disk-1", "unlock 101", "set 101 --protection 0", "destroy 101", "unlock 100",
                 $"delsnapshot 100 {Mark.Snapshot}",
             ],
             host.Calls);
