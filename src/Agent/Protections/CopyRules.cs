@@ -1,4 +1,5 @@
 using NannyOrleans.Agent.Proxmox;
+using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
 
@@ -39,6 +40,25 @@ internal static class CopyRules
     /// </summary>
     public static bool IsLinked(GuestConf conf, IReadOnlyList<StorageCfg>? storages) =>
         conf.Disks.All(disk => GuestSnapshots.TypeOf(disk, storages) is "lvmthin");
+
+    /// <summary>
+    /// Refuses a full clone of a container that HA manages. The original has the lock <c>disk</c> all that time, and HA does not remove
+    /// that lock when it recovers a guest of a failed host.
+    /// </summary>
+    /// <param name="vmid">The container.</param>
+    /// <param name="haAsked">The state that HA is asked to have it in; null when it is none of its resources.</param>
+    /// <param name="isLinked">See <see cref="IsLinked"/>.</param>
+    public static Obstacle? OfHa(Vmid vmid, string? haAsked, bool isLinked)
+    {
+        if (isLinked || haAsked is null or "ignored")
+        {
+            return null;
+        }
+
+        return No(
+            "HA manages the container, and could not start it on another host if this one fails during the copying",
+            $"If you accept that, run: ha-manager set ct:{vmid} --state ignored. Set the state back afterwards. {WithoutRehearsal}");
+    }
 
     /// <summary>The first raw line of a container's file that may reach the host, by its key; null when there is none.</summary>
     public static string? RawLineToHost(string text)

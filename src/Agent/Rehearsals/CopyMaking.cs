@@ -127,7 +127,8 @@ internal sealed class CopyMaking(PveGuest original, PatchGuest job, JobSteps ste
         }
 
         var text = await copy.FileOf(original.Vmid) ?? string.Empty;
-        if (CopyRules.WhyNot(text, storages, figures, AvailableMemory()) is { } obstacle)
+        var obstacle = CopyRules.WhyNot(text, storages, figures, AvailableMemory()) ?? await CopyHazards.Find(original);
+        if (obstacle is not null)
         {
             throw new NoCopyException(obstacle);
         }

@@ -84,6 +84,11 @@ internal sealed class Rehearsal(RehearsalHandler handler, PatchGuest job, Journa
     {
         var all = await ReleaseObstacles.Find(original);
         var counted = Array.FindAll(all, obstacle => job.IsOfRelease || obstacle.Code is Obstacle.NoCopy);
+        if (!counted.Any(obstacle => obstacle.Blocks || obstacle.Code is Obstacle.NoCopy) && await CopyHazards.Find(original) is { } hazard)
+        {
+            counted = [.. counted, hazard];
+        }
+
         return JsonSerializer.Serialize(counted, AgentJson.Default.ObstacleArray);
     }
 

@@ -1,0 +1,17 @@
+using NannyOrleans.Agent.Protections;
+using NannyOrleans.Protocol.Jobs;
+
+namespace NannyOrleans.Agent.Rehearsals;
+
+/// <summary>Finds what a clone would do to its original through the settings of the cluster.</summary>
+internal static class CopyHazards
+{
+    /// <summary>Says why no copy may be made; null when the cluster has nothing against it.</summary>
+    public static async Task<Obstacle?> Find(PveGuest original)
+    {
+        var node = original.Node;
+        var conf = (await original.Read()).Conf;
+        var isLinked = CopyRules.IsLinked(conf, await node.Storages());
+        return CopyRules.OfHa(original.Vmid, (await original.Placement()).HaAsked, isLinked);
+    }
+}
