@@ -60,6 +60,32 @@ internal static class CopyRules
             $"If you accept that, run: ha-manager set ct:{vmid} --state ignored. Set the state back afterwards. {WithoutRehearsal}");
     }
 
+    /// <summary>
+    /// Refuses a container in an SDN zone with DHCP and DNS. There a clone gets an address of its own, and Proxmox VE registers that
+    /// under the host name, which is the original's.
+    /// </summary>
+    /// <param name="conf">The container.</param>
+    /// <param name="vnets"><c>sdn/vnets.cfg</c>.</param>
+    /// <param name="zones"><c>sdn/zones.cfg</c>.</param>
+    public static Obstacle? OfSdn(GuestConf conf, string vnets, string zones)
+    {
+        var registering = ConfigSection.Parse(zones)
+            .Where(zone => zone["dhcp"] is not null && (zone["dns"] ?? zone["reversedns"]) is not null)
+            .Select(zone => zone.Id)
+            .ToHashSet();
+        foreach (var vnet in ConfigSection.Parse(vnets))
+        {
+            if (vnet["zone"] is { } zone && registering.Contains(zone) && conf.Networks.Any(network => network.Bridge == vnet.Id))
+            {
+                return No(
+                    $"SDN zone {PlainText.Of(zone, 40)} would register the copy's address in DNS under the original's name",
+                    $"Move the container to a VNet whose zone has no DNS server. {WithoutRehearsal}");
+            }
+        }
+
+        return null;
+    }
+
     /// <summary>The first raw line of a container's file that may reach the host, by its key; null when there is none.</summary>
     public static string? RawLineToHost(string text)
     {

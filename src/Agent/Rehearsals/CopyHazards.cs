@@ -12,6 +12,7 @@ internal static class CopyHazards
         var node = original.Node;
         var conf = (await original.Read()).Conf;
         var isLinked = CopyRules.IsLinked(conf, await node.Storages());
-        return CopyRules.OfHa(original.Vmid, (await original.Placement()).HaAsked, isLinked);
+        return CopyRules.OfHa(original.Vmid, (await original.Placement()).HaAsked, isLinked)
+            ?? CopyRules.OfSdn(conf, await node.Text("/etc/pve/sdn/vnets.cfg"), await node.Text("/etc/pve/sdn/zones.cfg"));
     }
 }

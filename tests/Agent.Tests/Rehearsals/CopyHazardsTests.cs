@@ -22,4 +22,19 @@ public sealed class CopyHazardsTests : IDisposable
 
         Assert.Equal(isRefused ? Obstacle.NoCopy : null, (await CopyHazards.Find(host.Guest))?.Code);
     }
+
+    [Theory]
+    [InlineData("inner", "\tdhcp dnsmasq\n\tdns powerdns\n", true)]
+    [InlineData("inner", "\tdhcp dnsmasq\n\treversedns powerdns\n", true)]
+    [InlineData("inner", "\tdhcp dnsmasq\n", false)] // an address without a name
+    [InlineData("inner", "\tdns powerdns\n", false)] // no address is given
+    [InlineData("vmbr1", "\tdhcp dnsmasq\n\tdns powerdns\n", false)]
+    public async Task No_copy_is_registered_under_the_name_of_its_original(string bridge, string zone, bool isRefused)
+    {
+        host.Container($"net0: name=eth0,bridge=vmbr0\nnet1: name=eth1,bridge={bridge}\nrootfs: zfs:subvol-100-disk-0,size=8G\n");
+        host.Files.Write("etc/pve/sdn/vnets.cfg", "vnet: inner\n\tzone home\n");
+        host.Files.Write("etc/pve/sdn/zones.cfg", $"simple: home\n\tipam pve\n{zone}");
+
+        Assert.Equal(isRefused ? Obstacle.NoCopy : null, (await CopyHazards.Find(host.Guest))?.Code);
+    }
 }
