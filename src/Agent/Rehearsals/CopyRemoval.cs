@@ -94,6 +94,12 @@ internal sealed class CopyRemoval(GuestCopy copy)
             return;
         }
 
+        // Only the snapshot says on which storages a half-copied volume may be.
+        if (await copy.Read() is { } text && GuestConf.Parse(GuestType.Lxc, text).Lock is "create")
+        {
+            throw new StepException($"the snapshot of guest {mark.Original} is kept until its half-made copy {mark.Copy} is removed");
+        }
+
         var removal = new SnapshotRemoval(copy.Original, mark.Snapshot);
         if (await Unfinished() is [])
         {

@@ -90,6 +90,23 @@ public sealed class CopyMarkTests : IDisposable
             host.Calls);
     }
 
+    [Fact]
+    public async Task A_storage_that_fails_once_frees_the_original_and_keeps_no_half_copied_volume()
+    {
+        host.Container($"lock: disk\n{Snapshot}");
+        host.Files.Container(101, $"#{Mark.Description}\nlock: create\n");
+        host.Files.Write("content-zfs", "storage 'zfs' is not online");
+
+        Assert.False(await Sweep());
+        Assert.Equal(["unlock 100"], host.Calls);
+
+        host.Files.Write("content-zfs", """[{"volid":"zfs:subvol-101-disk-0","vmid":101,"content":"rootdir"}]""");
+
+        Assert.True(await Sweep());
+        Assert.Equal(
+            ["pvesm free zfs:subvol-101-disk-0", "unlock 101", "destroy 101", $"delsnapshot 100 {Mark.Snapshot}"], host.Calls[1..]);
+    }
+
     [Theory]
     [InlineData("hostname: theirs\n")]
     [InlineData("lock: create\n")] // a person's restore
