@@ -65,7 +65,9 @@ internal sealed class CopyTrial(GuestCopy copy, PatchGuest job, JournalEntry ent
             [.. failed.Take(RehearsalVerdict.MostProbes)],
             RehearsalVerdict.NotTried(job, original, before),
             RehearsalPlan.Of(document)?.NewConfigFiles ?? []);
-        return (RehearsalVerdict.Failure(end, document, failed), report, DroppedUnits.Warning(dropped));
+        string?[] warnings = [RehearsalVerdict.Warning(job, original, before), DroppedUnits.Warning(dropped)];
+        var warning = string.Join("; ", warnings.OfType<string>());
+        return (RehearsalVerdict.Failure(end, document, failed), report, warning is "" ? null : warning);
     }
 
     // Only the automatic probes: they say what the copy should have.

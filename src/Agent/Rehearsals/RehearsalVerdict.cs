@@ -13,6 +13,8 @@ internal static class RehearsalVerdict
     /// <summary>The most probes in one list of a report.</summary>
     public const int MostProbes = 200;
 
+    private const int MostNamed = 5;
+
     /// <summary>
     /// The protection for the probes of a copy. It has no address, which is the original's: each connection, also for a public name, goes
     /// to the loopback interface inside the copy.
@@ -29,7 +31,8 @@ internal static class RehearsalVerdict
     /// <param name="before">The probes of the copy before the update.</param>
     public static ProbeResult[] NotTried(PatchJob job, IReadOnlyList<ProbeResult> original, IReadOnlyList<ProbeResult> before)
     {
-        var all = new List<ProbeResult>();
+        // These first, so that a long list does not lose them.
+        var all = Missed(job, original, before).ToList();
         if (job.CommandBefore is not null)
         {
             all.Add(new("command before the update", "it is not run on a copy"));
@@ -52,6 +55,19 @@ internal static class RehearsalVerdict
         all.AddRange(missing.Select(probe => new ProbeResult(probe.Name, "the original has it, and the copy did not before the update")));
         var counted = all.Where(probe => job.Protection?.Policy.Ignores(probe.Name) is not true);
         return [.. counted.DistinctBy(probe => probe.Name).Take(MostProbes)];
+    }
+
+    /// <summary>Warns that the rehearsal is only partial; null when all that works in the original has worked on the copy.</summary>
+    public static string? Warning(PatchJob job, IReadOnlyList<ProbeResult> original, IReadOnlyList<ProbeResult> before)
+    {
+        var names = Missed(job, original, before).Select(probe => probe.Name).ToArray();
+        if (names is [])
+        {
+            return null;
+        }
+
+        var more = names.Length > MostNamed ? $" and {names.Length - MostNamed} more" : null;
+        return $"partly tried: {string.Join(", ", names.Take(MostNamed))}{more} did not work on the copy before the update";
     }
 
     /// <summary>The probes of the original that its copy should pass once it has booted.</summary>
@@ -87,6 +103,34 @@ internal static class RehearsalVerdict
 
         return null;
     }
+
+    // What starts on demand may be absent from a copy that has just booted, so that counts only when it fails there.
+    private static IEnumerable<ProbeResult> Missed(PatchJob job, IReadOnlyList<ProbeResult> original, IReadOnlyList<ProbeResult> before)
+    {
+        foreach (var probe in original.Where(probe => probe.Problem is null && !IsOfNetwork(probe) && !SetsUpNetwork(probe)))
+        {
+            if (job.Protection?.Policy.Ignores(probe.Name) is true)
+            {
+                continue;
+            }
+
+            var ofCopy = before.FirstOrDefault(other => other.Name == probe.Name);
+            if (ofCopy is { Problem: { } problem })
+            {
+                yield return new(probe.Name, $"{RehearsalReport.OnlyInOriginal}: {problem}");
+            }
+            else if (ofCopy is null && probe.Kind is null)
+            {
+                yield return new(probe.Name, RehearsalReport.OnlyInOriginal);
+            }
+        }
+    }
+
+    // These fail on each copy that waits for a carrier or for DHCP.
+    private static bool SetsUpNetwork(ProbeResult probe) =>
+        probe.Name is "unit networking.service"
+        || probe.Name.StartsWith("unit ifup@", StringComparison.Ordinal)
+        || probe.Name.EndsWith("-wait-online.service", StringComparison.Ordinal);
 
     private static bool IsOfNetwork(ProbeResult probe) => probe.Name is ProbeScript.Dns or ProbeScript.Route;
 }

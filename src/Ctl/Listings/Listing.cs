@@ -181,7 +181,7 @@ internal sealed class Listing(IAnsiConsole console, OutputForm form, DateTimeOff
         "upgraded" or "worked" => new(Color.Green),
         "error" or "overdue" or "failing" or "blocked" => new(Color.Red),
         "security" or "unknown" or "warning" or "waiting" or "cancelled" or "held" or "left" or "needs-work" => new(Color.Yellow),
-        "not" or "needs" or "skipped" or "undone" => new(Color.Yellow),
+        "not" or "needs" or "skipped" or "undone" or "partly" => new(Color.Yellow),
         _ => null,
     };
 }

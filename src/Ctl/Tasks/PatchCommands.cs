@@ -105,7 +105,7 @@ internal static class PatchCommands
             var checks = await Look(
                 server, progress, (ids, areContainers) => updates.Check(parsed, ids, areContainers, chosen is [_]), chosen, cancellation);
             await KnownNames.WarnOfPackages(server, updates.Named(parsed), chosen, cancellation);
-            var due = checks.Where(check => check is { IsGood: true, HasWork: true }).ToArray();
+            var due = checks.Where(check => check is { IsGood: true, HasWork: true } && !ReleaseLines.IsPartlyTried(check)).ToArray();
             if (due.Length > 0)
             {
                 // What will happen is no result: whoever reads json gets that alone.
@@ -159,7 +159,7 @@ internal static class PatchCommands
                 listing.Say("To see their progress: nannyctl task --running");
             }
 
-            return TaskSeen.ExitCode(all, task => task is { IsGood: true, LeavesOpen: false } || (!parsed.GetValue(wait) && !task.IsOver));
+            return TaskSeen.ExitCode(all, task => IsDone(task) || (!parsed.GetValue(wait) && !task.IsOver));
         }));
         return command;
     }
@@ -205,6 +205,8 @@ internal static class PatchCommands
         return [.. checks, .. silent];
     }
 
+    private static bool IsDone(TaskSeen task) => task is { IsGood: true, LeavesOpen: false } && !ReleaseLines.IsPartlyTried(task);
+
     private static Column[] WithSource(Column[] columns, IEnumerable<TaskSeen> tasks) =>
         tasks.Any(task => task.Source is not null) ? [columns[0], Source, .. columns[1..]] : columns;
 
@@ -242,6 +244,7 @@ internal static class PatchCommands
 
     private static string WithoutWork(TaskSeen check) => check switch
     {
+        _ when ReleaseLines.IsPartlyTried(check) => "partly tried",
         { LeavesOpen: true } => "security updates left open",
         { Source: not null } when (check.Row["not_checked"] ?? check.Row["gaps"]) is JsonArray { Count: > 0 } => "not all checked",
         { Source: not null } => "nothing to install",

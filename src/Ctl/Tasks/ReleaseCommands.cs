@@ -183,6 +183,11 @@ internal static class ReleaseCommands
         }
 
         var day = Times.Exact(ended, TimeForm.Day);
+        if (ReleaseLines.IsPartlyTried(last))
+        {
+            return $"Warning: It was only partly tried on a copy on {day}. To see what was not: nannyctl task {last.Id}";
+        }
+
         return last.IsGood
             ? $"It worked on a copy on {day}, and took {ReleaseLines.Took(last)}."
             : $"Warning: It failed on a copy on {day}. To see why: nannyctl task {last.Id}";

@@ -12,12 +12,22 @@ internal static class ReleaseLines
 
     private const int MostProbes = 20;
 
+    // RehearsalReport.OnlyInOriginal.
+    private const string OnlyInOriginal = "it works in the original, but not on the copy";
+
     /// <summary>The release that a task leads to, such as <c>Debian 13</c>; null when it names none.</summary>
     public static string? TargetOf(TaskSeen task) =>
         Listing.Plain(task.Row["release"]?["to"]) is { Length: > 0 } version ? $"Debian {version}" : null;
 
     /// <summary>Whether an obstacle keeps the upgrade from running.</summary>
     public static bool IsBlocked(TaskSeen task) => task.Why is "upgrade-blocked" || Obstacles(task).Any(Blocks);
+
+    /// <summary>Whether a rehearsal has succeeded on a copy on which a service of the container did not run.</summary>
+    public static bool IsPartlyTried(TaskSeen task)
+    {
+        var reasons = (task.Row["rehearsal"]?["not_tried"] as JsonArray ?? []).Select(probe => Listing.Plain(probe?["problem"]));
+        return task.IsGood && reasons.Any(reason => reason?.StartsWith(OnlyInOriginal, StringComparison.Ordinal) is true);
+    }
 
     /// <summary>How many obstacles are only warnings.</summary>
     public static int Warnings(TaskSeen task) => Obstacles(task).Count(obstacle => !Blocks(obstacle));
@@ -72,7 +82,8 @@ internal static class ReleaseLines
             yield break;
         }
 
-        yield return $"It {(task.IsGood ? "worked" : "failed")} on a copy without a network, and took {Took(task)}.";
+        var verdict = task.IsGood ? "worked" : "failed";
+        yield return $"It {(IsPartlyTried(task) ? "was only partly tried" : verdict)} on a copy without a network, and took {Took(task)}.";
         if (Probes(rehearsal["failed"]) is { } failed)
         {
             yield return $"Failing on the copy afterwards: {failed}.";
@@ -81,6 +92,11 @@ internal static class ReleaseLines
         if (Probes(rehearsal["not_tried"]) is { } untried)
         {
             yield return $"Not tried on the copy: {untried}.";
+        }
+
+        if (IsPartlyTried(task))
+        {
+            yield return "To install it anyway, leave out --rehearse.";
         }
 
         if (rehearsal["new_config_files"] is JsonArray { Count: > 0 } files)

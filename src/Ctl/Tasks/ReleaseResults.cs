@@ -23,7 +23,8 @@ internal static class ReleaseResults
     ];
 
     /// <summary>Whether a plan or rehearsal allows the upgrade, or the upgrade is done.</summary>
-    public static bool IsGood(TaskSeen task) => task is { IsGood: true, Updates: > 0 } && !ReleaseLines.IsBlocked(task);
+    public static bool IsGood(TaskSeen task) =>
+        task is { IsGood: true, Updates: > 0 } && !ReleaseLines.IsBlocked(task) && !ReleaseLines.IsPartlyTried(task);
 
     /// <summary>The exit code. A failure counts before an obstacle.</summary>
     /// <param name="tasks">A task for each container.</param>
@@ -31,7 +32,7 @@ internal static class ReleaseResults
     public static int ExitCode(IReadOnlyList<TaskSeen> tasks, Func<TaskSeen, bool> isDone)
     {
         var others = tasks.Where(task => !isDone(task)).ToArray();
-        if (others is not [] && others.All(task => ReleaseLines.IsBlocked(task) || IsHeld(task)))
+        if (others is not [] && others.All(task => ReleaseLines.IsBlocked(task) || IsHeld(task) || ReleaseLines.IsPartlyTried(task)))
         {
             return ExitCodes.Blocked;
         }
@@ -96,6 +97,7 @@ internal static class ReleaseResults
             { Status: "refused" } => "skipped",
             { Why: "rehearsal-failed" } => "failed on a copy",
             { IsGood: false } => task.StatusWords,
+            _ when ReleaseLines.IsPartlyTried(task) => $"partly tried{warnings}",
             _ when !IsGood(task) => "no next release",
             _ when Listing.Plain(task.Row["mode"]) is "apply" => "upgraded",
             _ when ReleaseLines.Took(task) is not null => $"worked on a copy{warnings}",

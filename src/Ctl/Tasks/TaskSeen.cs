@@ -67,6 +67,7 @@ internal sealed record TaskSeen(JsonObject Row)
     {
         "failed" when Why is "rolled-back" => "undone",
         "succeeded" when ReleaseLines.IsBlocked(this) => "blocked",
+        "succeeded" when ReleaseLines.IsPartlyTried(this) => "partly tried",
         _ => Status,
     };
 

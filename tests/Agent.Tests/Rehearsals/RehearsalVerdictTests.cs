@@ -57,7 +57,29 @@ public sealed class RehearsalVerdictTests
 
         Assert.True(RehearsalVerdict.OrderForCopy(order) is { Address: null, FromOutside: false });
         Assert.Equal(
-            ["command after the update", "connections to 192.0.2.7", "default route", "DNS", "unit db.service", "tcp port 5432"],
+            ["tcp port 5432", "command after the update", "connections to 192.0.2.7", "default route", "DNS", "unit db.service"],
             RehearsalVerdict.NotTried(job, original, before).Select(probe => probe.Name));
+    }
+
+    [Theory]
+    [InlineData("unit db.service", null, "failed", true)]
+    [InlineData("tcp port 5432", null, "absent", true)]
+    [InlineData("unit db.service", null, null, false)]
+    [InlineData("unit db.service", "failed", "failed", false)] // the update cannot make it worse in the original either
+    [InlineData("unit ignored.service", null, "failed", false)]
+    [InlineData(ProbeScript.Route, null, "absent", false)]
+    [InlineData(ProbeScript.Dns, null, "not resolved", false)]
+    [InlineData("unit networking.service", null, "failed", false)]
+    [InlineData("unit systemd-networkd-wait-online.service", null, "failed", false)]
+    public void What_works_only_in_the_original_makes_it_partial(string name, string? inOriginal, string? onCopy, bool isPartial)
+    {
+        var order = new ProtectionOrder(new() { Ignore = ["unit ignored.service"] }, "admin");
+        var job = RunningAgent.Job(new("apt-update.sh", "")) with { Protection = order };
+        ProbeResult[] original = [new(name, inOriginal)];
+        ProbeResult[] before = onCopy is "absent" ? [] : [new(name, onCopy)];
+
+        var warning = isPartial ? $"partly tried: {name} did not work on the copy before the update" : null;
+        Assert.Equal(warning, RehearsalVerdict.Warning(job, original, before));
+        Assert.Equal(isPartial, new RehearsalReport(1, [], RehearsalVerdict.NotTried(job, original, before), []).IsPartial());
     }
 }

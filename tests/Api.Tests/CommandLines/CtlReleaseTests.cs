@@ -17,6 +17,10 @@ public sealed class CtlReleaseTests(SharedServer shared) : IDisposable
     private const string Held = """{"status":"succeeded","packages":[],"packages_held":["release:debian"]}""";
     private const string Failed = """{"status":"failed","failure":{"code":"rehearsal-failed"}}""";
 
+    private const string Partial = $$$"""
+        {"status":"succeeded","packages":[{}],"rehearsal":{"not_tried":[{"problem":"{{{RehearsalReport.OnlyInOriginal}}}: failed"}]}}
+        """;
+
     private readonly DataDirectory config = new();
 
     public void Dispose() => config.Dispose();
@@ -24,12 +28,32 @@ public sealed class CtlReleaseTests(SharedServer shared) : IDisposable
     [Theory]
     [InlineData(0, Good)]
     [InlineData(5, Blocked)]
+    [InlineData(5, Good, Partial)]
     [InlineData(5, Good, Refused, Held)]
     [InlineData(1, Failed, Blocked)]
     [InlineData(3, Good, Failed, Blocked)]
     [InlineData(1, """{"status":"succeeded","packages":[]}""")]
     public void The_exit_code_tells_blocked_and_failed_from_good(int code, params string[] rows) => Assert.Equal(
         code, ReleaseResults.ExitCode([.. rows.Select(row => new TaskSeen(JsonNode.Parse(row)!.AsObject()))], ReleaseResults.IsGood));
+
+    [Fact]
+    [Long]
+    public async Task Nothing_is_installed_after_a_rehearsal_that_is_only_partial()
+    {
+        var db = PlayedUpgrades.Container($"db-{Some.Vmid()}");
+        await using var host = await Connect(db);
+        await using var upgrade = Start("start", db.Name, "--rehearse", "--yes");
+        await host.Report(PlayedUpgrades.Listed(await host.NextJob()) with { Rehearsal = PlayedUpgrades.Partial });
+        Assert.Equal(5, await upgrade.Exit());
+        Assert.Matches("Debian 12 .* partly tried", upgrade.Log);
+        Assert.Contains("Not tried on the copy: tcp port 5432", upgrade.Log);
+
+        await using var install = Program("install", db.Name, "--rehearse", "--yes");
+        await host.Report(Some.Success(await host.NextJob()) with { Rehearsal = PlayedUpgrades.Partial });
+        Assert.Equal(1, await install.Exit());
+        Assert.Contains("It was only partly tried", install.Log);
+        Assert.True(host.HasNoJob());
+    }
 
     [Fact]
     public void Release_still_takes_any_word_for_a_held_package()

@@ -43,6 +43,7 @@ public sealed class ReleaseUpgradeTests
     [InlineData("plan", "Not tried on a copy", "0")]
     [InlineData("plan blocked", "Blocked", null)]
     [InlineData("blocked worked", "Worked on a copy", "1")]
+    [InlineData("worked partial", "Partly tried", "1")]
     [InlineData("broke", "Failed on a copy", null)]
     [InlineData("plan broke", "Failed on a copy", "0")]
     [InlineData("removes-more broke", "Failed on a copy", null)] // the plan that would be sent is not the one that is shown
@@ -65,6 +66,7 @@ public sealed class ReleaseUpgradeTests
     [InlineData("plan", "Plan of the upgrade to Debian 12", "1 package, no obstacles")]
     [InlineData("blocked", "Plan of the upgrade to Debian 12", "Blocked by 1 obstacle")]
     [InlineData("worked", "Rehearsal of the upgrade to Debian 12", "Worked on a copy in 6 min 12 s, 1 probe not tried")]
+    [InlineData("partial", "Rehearsal of the upgrade to Debian 12", "Partly tried on a copy in 6 min 12 s, 1 probe not tried")]
     [InlineData("broke", "Rehearsal of the upgrade to Debian 12 failed", "It broke.")]
     [InlineData("upgraded", "Release upgrade to Debian 12", "1 package installed")]
     [InlineData("undone", "Release upgrade to Debian 12 undone", "It broke.")]
@@ -113,6 +115,16 @@ public sealed class ReleaseUpgradeTests
         Assert.Equal(mayOperate, html.Contains("Try it on a copy", StringComparison.Ordinal));
     }
 
+    [Theory]
+    [InlineData("worked", "It worked on a copy.")]
+    [InlineData("partial", "It was only partly tried")]
+    public async Task The_result_of_a_rehearsal_says_how_much_was_tried(string kind, string words)
+    {
+        await using var pages = DrawnPages.With(new SaidClient(_ => new(404, [])));
+
+        Assert.Contains(words, await pages.Draw<RehearsalResult>(new Dictionary<string, object?> { ["Of"] = Task(kind) }));
+    }
+
     [Fact]
     public async Task Tasks_that_cannot_be_read_are_not_taken_for_none()
     {
@@ -158,6 +170,7 @@ public sealed class ReleaseUpgradeTests
             "held" => plan with { Packages = [], PackagesHeld = ["release:debian"], Release = null },
             "blocked" => plan with { Release = release with { Obstacles = obstacles } },
             "worked" => plan with { Rehearse = true, Rehearsal = PlayedUpgrades.Worked },
+            "partial" => plan with { Rehearse = true, Rehearsal = PlayedUpgrades.Partial },
             "broke" => failed with { Rehearse = true, Rehearsal = PlayedUpgrades.Broke, Failure = new("rehearsal-failed", "It broke.") },
             "cancelled" => plan with { Rehearse = true, Status = OperationStatus.Cancelled, Release = null },
             "upgraded" => plan with { Mode = PatchMode.Apply },

@@ -19,6 +19,8 @@ internal static class PlayedUpgrades
     public static readonly RehearsalReport Worked =
         new(372, [], [new("unit postfix.service", "failed before the update")], ["/etc/nginx/nginx.conf.dpkg-dist"]);
 
+    public static readonly RehearsalReport Partial = Worked with { NotTried = [new("tcp port 5432", RehearsalReport.OnlyInOriginal)] };
+
     public static readonly RehearsalReport Broke = Worked with { Failed = [new("unit dovecot.service", "failed")] };
 
     private static readonly string[] Titles = ["Download the packages", "Copy the container", "Install on the copy", "Remove the copy"];

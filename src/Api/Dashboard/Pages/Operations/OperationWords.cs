@@ -21,7 +21,8 @@ internal static class OperationWords
     };
 
     /// <summary>How a task's chip is meant. A plan that has found a blocking obstacle has succeeded, and is no good news.</summary>
-    public static Mood MoodOf(OperationEntry operation) => IsBlockedPlan(operation) ? Mood.Warning : MoodOf(operation.Status);
+    public static Mood MoodOf(OperationEntry operation) =>
+        IsBlockedPlan(operation) || IsPartlyTried(operation) ? Mood.Warning : MoodOf(operation.Status);
 
     /// <summary>What a task does, in words.</summary>
     public static string WhatOf(OperationEntry operation, string? kind) => (kind, operation.Mode) switch
@@ -54,6 +55,7 @@ internal static class OperationWords
         { Failure.Code: "rolled-back" } => "undone",
         { Status: "pending" } => "waiting",
         _ when IsBlockedPlan(operation) => "blocked",
+        _ when IsPartlyTried(operation) => "partly tried",
         _ => operation.Status,
     };
 
@@ -95,6 +97,9 @@ internal static class OperationWords
 
     private static bool IsBlockedPlan(OperationEntry operation) =>
         operation.Status is "succeeded" && UpgradeTask.Of(operation) is { IsDryRun: true, Blockers: > 0 };
+
+    private static bool IsPartlyTried(OperationEntry operation) =>
+        operation.Status is "succeeded" && operation.Rehearsal?.IsPartial() is true;
 
     private static string Step(OperationEntry operation) => $"{Show.Line(operation.Reason ?? "Step of a rolling update", 200)} of";
 

@@ -47,6 +47,9 @@ public sealed record UpgradeStory(AgentRow Row)
     /// <summary>Whether the upgrade has worked on a copy.</summary>
     public bool IsRehearsed => Rehearsal is { Status: OperationStatus.Succeeded, Rehearsal: not null };
 
+    /// <summary>Whether it has worked on a copy on which a service of the container did not run.</summary>
+    public bool IsPartlyTried => IsRehearsed && Rehearsal!.Rehearsal!.IsPartial();
+
     /// <summary>Whether the upgrade has failed on a copy, or made it worse.</summary>
     public bool HasFailedOnCopy => Rehearsal?.Failure?.Code is JobCode.RehearsalFailed;
 
@@ -75,6 +78,7 @@ public sealed record UpgradeStory(AgentRow Row)
         { Latest.Failure.Code: JobCode.NoCopy } => ("No copy possible", Mood.Warning),
         { Latest: { Rehearse: true, Failure: not null } } => ("Rehearsal failed", Mood.Bad),
         { Latest.Failure: not null } => ("Plan failed", Mood.Bad),
+        { IsPartlyTried: true, Plan: not null } => ("Partly tried", Mood.Warning),
         { IsRehearsed: true, Plan: not null } => ("Worked on a copy", Mood.Good),
         { Plan: not null } => ("Not tried on a copy", Mood.Unknown),
         _ => ("No plan yet", Mood.Unknown),

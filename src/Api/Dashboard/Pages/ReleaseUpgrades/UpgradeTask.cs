@@ -98,5 +98,6 @@ internal sealed record UpgradeTask(bool IsOfRelease, bool IsDryRun, bool IsRehea
         return isOfRelease || rehearse ? new(isOfRelease, isDryRun, rehearse, release, rehearsal) : null;
     }
 
-    private static string Worked(RehearsalReport tried) => $"Worked on a copy in {Show.Span(TimeSpan.FromSeconds(tried.Seconds))}";
+    private static string Worked(RehearsalReport tried) =>
+        $"{(tried.IsPartial() ? "Partly tried" : "Worked")} on a copy in {Show.Span(TimeSpan.FromSeconds(tried.Seconds))}";
 }
