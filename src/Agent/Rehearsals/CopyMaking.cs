@@ -127,7 +127,8 @@ internal sealed class CopyMaking(PveGuest original, PatchGuest job, JobSteps ste
         }
 
         var text = await copy.FileOf(original.Vmid) ?? string.Empty;
-        if (CopyRules.WhyNot(text, storages, figures, AvailableMemory()) is { } obstacle)
+        var obstacle = CopyRules.WhyNot(text, storages, figures, AvailableMemory()) ?? await CopyHazards.Find(original);
+        if (obstacle is not null)
         {
             throw new NoCopyException(obstacle);
         }
@@ -146,7 +147,7 @@ internal sealed class CopyMaking(PveGuest original, PatchGuest job, JobSteps ste
         return kibibytes << 10 ?? throw new StepException("the host does not say how much memory is available");
     }
 
-    // /cluster/nextid reserves nothing.
+    // A number that was free is not reserved.
     private async Task<string> Clone()
     {
         var bytes = (await original.Read()).Conf.Disks.Sum(disk => disk.SizeBytes ?? 0);

@@ -84,10 +84,27 @@ public sealed class CopyMarkTests : IDisposable
         Assert.True(await Sweep());
         Assert.Equal(
             [
-                "pvesm free zfs:subvol-101-disk-1", "unlock 101", "set 101 --protection 0", "destroy 101 --purge 1", "unlock 100",
+                "pvesm free zfs:subvol-101-disk-1", "unlock 101", "set 101 --protection 0", "destroy 101", "unlock 100",
                 $"delsnapshot 100 {Mark.Snapshot}",
             ],
             host.Calls);
+    }
+
+    [Fact]
+    public async Task A_storage_that_fails_once_frees_the_original_and_keeps_no_half_copied_volume()
+    {
+        host.Container($"lock: disk\n{Snapshot}");
+        host.Files.Container(101, $"#{Mark.Description}\nlock: create\n");
+        host.Files.Write("content-zfs", "storage 'zfs' is not online");
+
+        Assert.False(await Sweep());
+        Assert.Equal(["unlock 100"], host.Calls);
+
+        host.Files.Write("content-zfs", """[{"volid":"zfs:subvol-101-disk-0","vmid":101,"content":"rootdir"}]""");
+
+        Assert.True(await Sweep());
+        Assert.Equal(
+            ["pvesm free zfs:subvol-101-disk-0", "unlock 101", "destroy 101", $"delsnapshot 100 {Mark.Snapshot}"], host.Calls[1..]);
     }
 
     [Theory]
