@@ -69,7 +69,7 @@ public sealed partial record FailureAdvice(string Cause, string Cure, FailureHel
         ["repository-changed"] = new("has a repository whose name or release has changed",
             "Read what has changed. Accept it on the machine only if the release stays the same: "
             + "apt-get update --allow-releaseinfo-change."),
-        ["release-mismatch"] = new("has a repository of a later release than the installed one",
+        ["release-mismatch"] = new("has a repository of a later release than the installed one, or an unfinished upgrade",
             "Write the installed release, such as bookworm, in the file that the message names."),
         ["repository-inconsistent"] = new("reached its package repository while that was being updated", "Try again in an hour."),
         ["engine-down"] = new(
