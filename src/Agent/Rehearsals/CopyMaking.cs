@@ -1,4 +1,5 @@
 using NannyOrleans.Agent.Jobs;
+using NannyOrleans.Agent.Linux;
 using NannyOrleans.Agent.Protections;
 using NannyOrleans.Agent.Proxmox;
 using NannyOrleans.Protocol.Ids;
@@ -166,6 +167,8 @@ internal sealed class CopyMaking(PveGuest original, PatchGuest job, JobSteps ste
             {
                 throw new StepException(problem);
             }
+
+            File.Delete(copy.Proof);
         }
     }
 
@@ -186,6 +189,7 @@ internal sealed class CopyMaking(PveGuest original, PatchGuest job, JobSteps ste
         }
 
         await KeepFromStartingWithHost(copy);
+        DurableFile.Write(copy.Proof, []);
         var full = CopyRules.IsLinked((await original.Read()).Conf, await node.Storages()) ? "0" : "1";
         string[] options = ["--snapname", mark.Snapshot, "--full", full, "--description", mark.Description];
         return await original.Command("clone", [$"{mark.Copy}", .. options]);

@@ -24,30 +24,15 @@ internal sealed class CopyRemoval(GuestCopy copy)
     /// <param name="isRetry">True when the journal says that we have begun to destroy it before.</param>
     public async Task Destroy(bool isRetry = false)
     {
-        // The task of a clone goes by the number of its original.
-        await UntilEnded(task => task.Type is "vzclone");
-        if (!await IsOurs(isRetry))
+        if (File.Exists(copy.Proof))
         {
-            return;
+            await DestroyIfOurs(isRetry);
+            File.Delete(copy.Proof);
         }
-
-        if ((await copy.Guest.Read()).Conf.Lock is "create")
+        else if (await copy.Read() is not null)
         {
-            await FreeHalfCopiedVolumes();
+            throw new StepException($"container {mark.Copy} has the description of a copy, but this agent has not made it, so it stays");
         }
-
-        await copy.Guest.Unlock("create", "destroyed", "backup", "snapshot", "snapshot-delete");
-        if (await copy.Read() is { } text)
-        {
-            await PrepareDestruction(text);
-        }
-        else if (await copy.FileOf(mark.Copy) is not { } rest || !string.IsNullOrWhiteSpace(rest))
-        {
-            return; // a task that was at it has destroyed it, or has made a person's guest of it
-        }
-
-        // Not with --purge, which edits people's backup jobs. The firewall's file and the permissions go without it.
-        await copy.Guest.Run("destroy");
     }
 
     /// <summary>Removes the original's lock, and starts it if that lock has kept it from starting with its host.</summary>
@@ -121,6 +106,34 @@ internal sealed class CopyRemoval(GuestCopy copy)
         }
 
         await removal.Finish();
+    }
+
+    private async Task DestroyIfOurs(bool isRetry)
+    {
+        // The task of a clone goes by the number of its original.
+        await UntilEnded(task => task.Type is "vzclone");
+        if (!await IsOurs(isRetry))
+        {
+            return;
+        }
+
+        if ((await copy.Guest.Read()).Conf.Lock is "create")
+        {
+            await FreeHalfCopiedVolumes();
+        }
+
+        await copy.Guest.Unlock("create", "destroyed", "backup", "snapshot", "snapshot-delete");
+        if (await copy.Read() is { } text)
+        {
+            await PrepareDestruction(text);
+        }
+        else if (await copy.FileOf(mark.Copy) is not { } rest || !string.IsNullOrWhiteSpace(rest))
+        {
+            return; // a task that was at it has destroyed it, or has made a person's guest of it
+        }
+
+        // Not with --purge, which edits people's backup jobs. The firewall's file and the permissions go without it.
+        await copy.Guest.Run("destroy");
     }
 
     private async Task UntilEnded(Func<RunningTask, bool> counts)

@@ -131,8 +131,24 @@ public sealed class CopyMarkTests : IDisposable
         Assert.Empty(host.Calls);
     }
 
-    private Task<bool> Sweep()
+    [Fact]
+    public async Task The_sweep_leaves_a_container_that_somebody_has_given_the_description()
     {
+        host.Container($"hostname: original\n{Snapshot}");
+        host.Files.Container(101, $"#{Mark.Description}\nprotection: 1\n");
+
+        Assert.False(await Sweep(hasCloned: false));
+        Assert.DoesNotContain(host.Calls, call => call.Contains(" 101", StringComparison.Ordinal));
+    }
+
+    private Task<bool> Sweep(bool hasCloned = true)
+    {
+        if (hasCloned)
+        {
+            Directory.CreateDirectory(host.Node.Host.State);
+            File.WriteAllText(new GuestCopy(host.Node, Mark).Proof, string.Empty);
+        }
+
         var journal = new JobJournal(host.Files.Host, host.Clock);
         var jobs = new JobRuntime(journal, null!, host.Clock, NullLogger.Instance);
         return new CopySweep(host.Node, journal, jobs, NullLogger.Instance).Sweep();
