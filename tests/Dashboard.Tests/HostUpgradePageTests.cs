@@ -17,6 +17,7 @@ public sealed class HostUpgradePageTests
         await staged.Tab.Visit("/nodes/home/pve2");
         await page.GetByRole(AriaRole.Link, new() { Name = "Check the upgrade" }).ClickAsync();
         await Expect(page.GetByText("4 not checked", new() { Exact = true })).ToBeVisibleAsync();
+        await staged.Tab.IsLive();
         await page.GetByRole(AriaRole.Button, new() { Name = "Check all hosts" }).ClickAsync();
         await Expect(page.GetByText("4 being checked")).ToBeVisibleAsync();
         await StagedUpgrade.AnswerChecks(staged.Fleet);

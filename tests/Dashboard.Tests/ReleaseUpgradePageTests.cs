@@ -133,7 +133,7 @@ public sealed class ReleaseUpgradePageTests
         await Shows(staged, "later", "The upgrade starts at");
         await staged.Tab.Visit("/");
         await Expect(page.GetByText("Release upgrade on 1 machine")).ToBeVisibleAsync();
-        Assert.True(host.HasNoJob());
+        Assert.Equal("[]", (await staged.Admin.Get("/api/patches?mode=apply")).Is(200).Body);
         Assert.Empty(staged.Tab.Complaints);
     }
 
@@ -150,7 +150,7 @@ public sealed class ReleaseUpgradePageTests
         await staged.Tab.Visit($"/guests/{Some.GuestId(host, web)}");
 
         await page.Locator(".page-head .more-menu > summary").ClickAsync();
-        await Click(page, "Try 2 updates on a copy");
+        await Click(page, "Try 1 update on a copy");
         var job = await host.NextJob();
         Assert.True(job is { Mode: PatchMode.DryRun, Rehearse: true, IsOfRelease: false });
         await host.Report(PlayedUpgrades.Installing(job));

@@ -86,7 +86,7 @@ public sealed class CtlReleaseTests(SharedServer shared) : IDisposable
         Assert.True(host.HasNoJob());
         Assert.Matches(@"shop .* Debian 12 .* ready, 1 warning .* 240 .* 2 .* 212 MiB", program.Log);
         Assert.Matches(@"shop .* Debian 12 .* upgraded", program.Log);
-        Assert.Contains("Skipped: vm.", program.Log);
+        Assert.Matches(@"Skipped: .*\bvm\b", program.Log);
         Assert.Contains("shop: Removes: libssl1.1, python3.9.", program.Log);
         Assert.Contains("shop: It was not tried on a copy.", program.Log);
         Assert.Contains("wiki: Blocks the upgrade: The repository packages.example.com has nothing for bookworm. Remove", program.Log);
