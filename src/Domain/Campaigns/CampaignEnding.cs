@@ -29,7 +29,8 @@ internal static class CampaignEnding
             return null;
         }
 
-        return HandOver.NodeOf(campaign) is not null || gates.Any(gate => gate.Name is ReleaseMoves.Gate) ? node : null;
+        var isForRelease = gates.Any(gate => gate.Name is ReleaseMoves.Gate or ReleaseMoves.UpgradeGate);
+        return HandOver.NodeOf(campaign) is not null || isForRelease ? node : null;
     }
 
     /// <summary>Ends a campaign whose node will not come back. Nothing is put back, and its reason says what is left to a person.</summary>
@@ -54,7 +55,7 @@ internal static class CampaignEnding
     private static IReadOnlyList<GateResult> Obstacles(
         CampaignState campaign, NodeProgress node, ClusterPicture picture, DateTimeOffset now)
     {
-        var ofPerson = HandOver.NodeOf(campaign) is null ? [] : HandOverGates.BeforeEnding(node, picture, now);
+        var ofPerson = HandOver.NodeOf(campaign) is null ? [] : HandOverGates.BeforeEnding(campaign, node, picture, now);
         return [.. ofPerson, .. ReleaseMoves.BeforeFailback(campaign, node, picture, now)];
     }
 

@@ -46,7 +46,9 @@ internal static partial class CampaignSteps
             NodeStep.Reboot => AfterWork(campaign, node, now,
                 () => AfterDeadline(campaign, node, $"{node.Node} has not reported since its restart.", now)),
             NodeStep.Back when ReleaseMoves.BeforeFailback(campaign, node, picture, now) is [_, ..] down =>
-                now < node.Deadline ? Waiting(campaign, node, down, now) : Halt(campaign, node, down.Reasons(), now, down),
+                now < node.Deadline
+                    ? Waiting(campaign, node, down, now)
+                    : Halt(campaign.With(node with { WaitsFor = down }), node, down.Reasons(), now, down),
             NodeStep.Back => NotBack(campaign, node, seen, picture, now) is { } reason
                 ? AfterDeadline(campaign, node, reason, now, mustHalt: true)
                 : PutBack(campaign, WithReasonLeft(WithKernel(node, seen!), seen!), picture, $"{node.Node} is back.", now, next),

@@ -43,10 +43,9 @@ internal static class HandOverGates
     public static IReadOnlyList<GateResult> BeforeGoingOn(
         CampaignState campaign, NodeProgress node, ClusterPicture picture, DateTimeOffset now)
     {
-        var gates = BeforeEnding(node, picture, now).ToList();
+        var gates = BeforeEnding(campaign, node, picture, now).ToList();
         if (picture.Find(node.Node) is { } seen && IsSince(seen, node, now))
         {
-            gates.Add(Restarted(seen, WhileHeld(campaign, node, picture, now)));
             gates.Add(seen.PveRelease is { } release
                 ? new("release", GateVerdict.Pass, $"{node.Node} runs Proxmox VE {release}.")
                 : Wait("release", $"{node.Node} does not say which Proxmox VE it runs. Check pveversion there."));
@@ -58,7 +57,8 @@ internal static class HandOverGates
     }
 
     /// <summary>The least that must hold before guests return to the node, also when the campaign is aborted.</summary>
-    public static IReadOnlyList<GateResult> BeforeEnding(NodeProgress node, ClusterPicture picture, DateTimeOffset now)
+    public static IReadOnlyList<GateResult> BeforeEnding(
+        CampaignState campaign, NodeProgress node, ClusterPicture picture, DateTimeOffset now)
     {
         if (picture.Find(node.Node) is not { } seen || !IsSince(seen, node, now))
         {
@@ -69,7 +69,16 @@ internal static class HandOverGates
         GateResult online = isUp
             ? new(Online, GateVerdict.Pass, $"{node.Node} is online and part of the quorum.")
             : Wait(Online, $"{node.Node} is not part of the quorum.");
-        return [online, Packages(seen, node.Node)];
+
+        // Only a node that is handed over is emptied, and has the conditions of its restart watched.
+        var warning = " Restart it only when no guest runs there and the other hosts are well.";
+        if (HandOver.NodeOf(campaign) is not null)
+        {
+            var ofRestart = WhileHeld(campaign, node, picture, now);
+            warning = ofRestart.Hold() ? string.Empty : $" Do not restart it now. {ofRestart.Reasons()}";
+        }
+
+        return [online, Packages(seen, node.Node), Restarted(seen, warning)];
     }
 
     private static IEnumerable<GateResult> OfOthers(CampaignState campaign, NodeProgress node, ClusterPicture picture, DateTimeOffset now)
@@ -136,9 +145,8 @@ internal static class HandOverGates
         return new("guests", GateVerdict.Pass, $"No guest has come to {node.Node}.");
     }
 
-    private static GateResult Restarted(NodePicture seen, IReadOnlyList<GateResult> ofRestart)
+    private static GateResult Restarted(NodePicture seen, string warning)
     {
-        var warning = ofRestart.Hold() ? string.Empty : $" Do not restart it now. {ofRestart.Reasons()}";
         return seen.RebootRequired switch
         {
             null => Wait("restart", $"{seen.Node} does not say whether it needs a restart."),

@@ -12,6 +12,9 @@ public static class ReleaseMoves
     /// <summary>The condition's name.</summary>
     public const string Gate = "releases";
 
+    /// <summary>Its name once a person was told to upgrade the node. The stored name is what remembers that they may have begun.</summary>
+    public const string UpgradeGate = "upgrade";
+
     /// <summary>Names the hosts of each release, for a plan; null unless there are several.</summary>
     public static string? Describe(ClusterPicture picture)
     {
@@ -97,27 +100,39 @@ public static class ReleaseMoves
             return [];
         }
 
+        var wasTold = node.WaitsFor?.Any(gate => gate.Name is UpgradeGate) is true;
+        var stays = $"{node.Node} stays in maintenance mode.";
         foreach (var move in (node.Guests ?? []).Where(move => move.Way is GuestWay.Ha))
         {
             var newer = picture.Nodes.Where(other => move.Barred?.Contains(other.Node) is not true)
                 .Select(other => Against(picture, other.Node, node.Node)).OfType<GateResult>().FirstOrDefault();
-            if (newer is not null && WhyDown(campaign, move, node, newer, picture, now) is { } reason)
+            if (newer is not null && WhyDown(campaign, move, node, newer, picture, now) is { } down)
             {
-                return [Wait($"{node.Node} stays in maintenance mode. {reason}")];
+                return [down with { Name = wasTold ? UpgradeGate : down.Name, Reason = $"{stays} {down.Reason}" }];
+            }
+        }
+
+        // pveversion names the new release long before the upgrade ends. A hand-over has these conditions in any case.
+        if (wasTold && HandOver.NodeOf(campaign) is null)
+        {
+            var gates = HandOverGates.BeforeEnding(campaign, node, picture, now);
+            if (!gates.Hold())
+            {
+                return [new(UpgradeGate, GateVerdict.Wait, $"{stays} {gates.Reasons()}")];
             }
         }
 
         return [];
     }
 
-    private static string? WhyDown(
+    private static GateResult? WhyDown(
         CampaignState campaign, GuestMove move, NodeProgress node, GateResult newer, ClusterPicture picture, DateTimeOffset now)
     {
         var named = $"{move.Vmid} {move.Name}";
         var hosts = picture.Nodes.Where(host => host.IsFresh(now) && host.At > node.Since);
         if (hosts.Where(host => host.Guests?.Any(guest => guest.Vmid == move.Vmid) is true).ToArray() is not [var at])
         {
-            return $"It is not known where HA has {named}, and {newer.Reason}.";
+            return Wait($"It is not known where HA has {named}, and {newer.Reason}.");
         }
 
         var seen = at.Guests!.First(guest => guest.Vmid == move.Vmid);
@@ -131,12 +146,12 @@ public static class ReleaseMoves
         {
             var isKeptStopped = seen.HaState is "stopped" or "disabled" or "error";
             return !isKeptStopped && MayBeInMaintenance(campaign, node, at)
-                ? $"HA is still moving {named} away, and {newer.Reason}. If it does not leave, {cure}"
+                ? Wait($"HA is still moving {named} away, and {newer.Reason}. If it does not leave, {cure}")
                 : null;
         }
 
         return Against(picture, at.Node, node.Node) is { } against
-            ? $"HA would move {named} back, but {against.Reason}. Upgrade {node.Node}, or {cure}"
+            ? new(UpgradeGate, GateVerdict.Wait, $"HA would move {named} back, but {against.Reason}. Upgrade {node.Node}, or {cure}")
             : null;
     }
 

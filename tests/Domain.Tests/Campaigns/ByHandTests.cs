@@ -149,7 +149,27 @@ public sealed class ByHandTests
         Assert.Equal(1, world.Maintenance);
         Assert.EndsWith("Upgrade n0, or take the guest out of HA: ha-manager remove ct:100.", Held(world).Text, StringComparison.Ordinal);
         world = Calm(Do(world, "a person upgrades it after all"));
+        world = Calm(Do(world, "a person finishes the upgrade"));
+        Assert.Equal((1, true), (world.Maintenance, world.CephFlag));
+        world = Calm(Approved(Calm(Do(Do(world, "a person restarts the node"), "n0 comes up"))));
         Assert.Equal((true, 0, 0), (world.Campaign.IsOver, world.Maintenance, world.GuestAt));
+    }
+
+    [Theory]
+    [InlineData(CampaignStatus.Running)]
+    [InlineData(CampaignStatus.Aborting)]
+    public void A_host_that_is_upgraded_after_a_failed_drain_gets_its_guests_only_after_its_restart(CampaignStatus status)
+    {
+        var world = Calm(World.Begin(Eight with { Releases = [8, 9, 9], HaGuest = HaGuest.Moves }));
+        var failed = world.Campaign.Current! with { Step = NodeStep.Back, Halts = true };
+        world = Calm(world with { Campaign = world.Campaign with { Status = status, Nodes = [failed] } });
+
+        world = Calm(Do(world, "a person upgrades it after all"));
+        Assert.Contains("dpkg has not finished", world.Campaign.Current!.WaitsFor!.Reasons(), StringComparison.Ordinal);
+        world = Calm(Do(world, "a person finishes the upgrade"));
+        Assert.Equal((1, true), (world.Maintenance, world.CephFlag));
+        world = Calm(Do(Calm(Do(world, "a person restarts the node")), "n0 comes up"));
+        Assert.Equal((0, false, 0), (world.Maintenance, world.CephFlag, world.GuestAt));
     }
 
     [Fact]
@@ -185,10 +205,10 @@ public sealed class ByHandTests
         }
 
         Assert.Superset(new HashSet<NodeStep> { NodeStep.Pending, NodeStep.Drain, NodeStep.LastLook, NodeStep.Approval }, steps);
-
-        static World Approved(World world) =>
-            world.Campaign.Current is { Step: NodeStep.Approval, Approved: false } ? Do(world, "a person approves") : world;
     }
+
+    private static World Approved(World world) =>
+        world.Campaign.Current is { Step: NodeStep.Approval, Approved: false } ? Do(world, "a person approves") : world;
 
     private static HeldHost Held(World world) =>
         HeldHost.Of(world.Campaign) ?? throw new InvalidOperationException($"{world.Campaign.Current} {world.Campaign.Reason}");

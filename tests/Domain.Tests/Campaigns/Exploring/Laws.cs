@@ -26,6 +26,11 @@ internal static class Laws
             throw new BrokenLaw($"{work.Kind} is asked for on {work.Via} in the middle of a person's upgrade.");
         }
 
+        if (world.Model.Order.ByHand && world.Nodes.Any(node => node.NeedsReboot))
+        {
+            throw new BrokenLaw($"{work.Kind} is asked for on {work.Via} before the restart that ends a person's upgrade.");
+        }
+
         if (work.Kind is WorkKind.MaintenanceOff or WorkKind.CephFlagsOff or WorkKind.StartGuest
             || world.Campaign.Current!.Step is NodeStep.GuestsHome)
         {

@@ -11,8 +11,11 @@ internal sealed partial record World
     private bool IsToldToUpgrade =>
         Campaign.Current?.WaitsFor?.Any(gate => gate.Reason.Contains("Upgrade n", StringComparison.Ordinal)) is true;
 
-    private string PersonKey =>
-        Model.Releases is null ? string.Empty : $"{string.Concat(Nodes.Select(UpgradeKey))}{IsToldToUpgrade}{GuestWentDown}";
+    private bool WasToldToUpgrade => Campaign.Current?.WaitsFor?.Any(gate => gate.Name is ReleaseMoves.UpgradeGate) is true;
+
+    private string PersonKey => Model.Releases is null
+        ? string.Empty
+        : $"{string.Concat(Nodes.Select(UpgradeKey))}{IsToldToUpgrade}{WasToldToUpgrade}{GuestWentDown}";
 
     private static string UpgradeKey(WorldNode node) =>
         node.Release is null ? string.Empty : $"{node.Release}{(node.IsHalfDone ? 'h' : '-')}";
@@ -40,9 +43,9 @@ internal sealed partial record World
         }
         else if (node.Release is 8 && IsToldToUpgrade)
         {
-            yield return ("a person upgrades it after all", () => With(index, node with { Release = 9 }));
+            yield return ("a person upgrades it after all", () => With(index, node with { Release = 9, IsHalfDone = true }));
         }
-        else if (node.NeedsReboot && isHeld)
+        else if (node.NeedsReboot)
         {
             yield return ("a person restarts the node", () => Down(index));
         }

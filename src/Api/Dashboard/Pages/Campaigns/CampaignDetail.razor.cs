@@ -219,7 +219,9 @@ public partial class CampaignDetail
         const string Effects = "No further step starts, and running steps stop where they can.\n"
             + "Maintenance mode and Ceph's flags come off and guests move back. Installed updates stay.\n"
             + "The rolling update can't be resumed afterwards.";
-        var first = campaign.Value?.HeldHost is { } held ? $"It first waits until {held.Node} is online and dpkg has finished.\n" : null;
+        var first = campaign.Value?.HeldHost is { } held
+            ? $"It first waits until {held.Node} is online and dpkg has finished. No restart may be pending.\n"
+            : null;
         if (await Dialogs.Confirm("End the rolling update?", first + Effects, "End", dangerous: true))
         {
             await Ask("abort", null, "Ending.");
