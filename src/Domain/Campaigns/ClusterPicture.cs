@@ -115,6 +115,10 @@ public sealed record NodePicture
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public int? PveRelease { get; init; }
 
+    /// <summary>The release of its Debian, such as 13, however old the report is. It is known also when <c>pveversion</c> fails.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? DebianRelease { get; init; }
+
     /// <inheritdoc cref="HostSeen.HasUnfinishedPackages"/>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public bool? HasUnfinishedPackages { get; init; }

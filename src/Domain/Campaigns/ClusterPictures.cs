@@ -34,9 +34,17 @@ public static class ClusterPictures
     {
         var known = index.Known.GetValueOrDefault(member.Node) ?? NodeKnown.Nothing;
         var release = PveReleases.MajorOf(known.Inventory?.Report?.PveVersion);
+        var debian = known.Inventory?.Report?.Host?.Os?.VersionId;
         if (known is not { Spoken: true, Inventory: { Report: { } report, ReceivedAt: { } received } inventory })
         {
-            return new() { Node = member.Node, Agent = member.Agent, IsHeard = known.IsOnline(now), PveRelease = release };
+            return new()
+            {
+                Node = member.Node,
+                Agent = member.Agent,
+                IsHeard = known.IsOnline(now),
+                PveRelease = release,
+                DebianRelease = debian,
+            };
         }
 
         var usual = TimeSpan.FromSeconds(report.IntervalSeconds);
@@ -65,6 +73,7 @@ public static class ClusterPictures
             MemoryBytes = memory?.TotalBytes,
             MemoryFreeBytes = memory is null ? null : memory.TotalBytes - memory.UsedBytes,
             PveRelease = release,
+            DebianRelease = debian,
             HasUnfinishedPackages = report.Host?.HasUnfinishedPackages,
             AgentVersion = report.AgentVersion,
             // The last list is kept when a newer one could not be made: it is not of now.

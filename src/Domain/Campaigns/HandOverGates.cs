@@ -46,9 +46,6 @@ internal static class HandOverGates
         var gates = BeforeEnding(campaign, node, picture, now).ToList();
         if (picture.Find(node.Node) is { } seen && IsSince(seen, node, now))
         {
-            gates.Add(seen.PveRelease is { } release
-                ? new("release", GateVerdict.Pass, $"{node.Node} runs Proxmox VE {release}.")
-                : Wait("release", $"{node.Node} does not say which Proxmox VE it runs. Check pveversion there."));
             gates.AddRange(Gates.Settled(campaign, node.Node, picture, now));
             gates.AddRange(ReleaseMoves.BeforeFailback(campaign, node, picture, now));
         }
@@ -78,7 +75,7 @@ internal static class HandOverGates
             warning = ofRestart.Hold() ? string.Empty : $" Do not restart it now. {ofRestart.Reasons()}";
         }
 
-        return [online, Packages(seen, node.Node), Restarted(seen, warning)];
+        return [online, Packages(seen, node.Node), Restarted(seen, warning), Release(seen)];
     }
 
     private static IEnumerable<GateResult> OfOthers(CampaignState campaign, NodeProgress node, ClusterPicture picture, DateTimeOffset now)
@@ -154,6 +151,10 @@ internal static class HandOverGates
             false => new("restart", GateVerdict.Pass, $"{seen.Node} needs no restart."),
         };
     }
+
+    private static GateResult Release(NodePicture seen) => seen.PveRelease is { } release
+        ? new("release", GateVerdict.Pass, $"{seen.Node} runs Proxmox VE {release}.")
+        : Wait("release", $"{seen.Node} does not say which Proxmox VE it runs. Check pveversion there.");
 
     private static bool IsSince(NodePicture seen, NodeProgress node, DateTimeOffset now) => seen.IsFresh(now) && seen.At > node.Since;
 

@@ -178,6 +178,13 @@ public static class ReleaseMoves
             {
                 return true;
             }
+
+            // Each major release has a Debian of its own, so a host whose pveversion fails still shows that it is different.
+            if (node is { PveRelease: null, DebianRelease: { } debian }
+                && picture.Nodes.Any(other => other.DebianRelease is not null && other.DebianRelease != debian))
+            {
+                return true;
+            }
         }
 
         return false;

@@ -131,6 +131,16 @@ public sealed class ByHandTests
     }
 
     [Fact]
+    public void An_abort_puts_nothing_back_while_the_release_of_the_host_is_unknown()
+    {
+        var world = Calm(World.Begin(Eight));
+        world = world with { Nodes = world.Nodes.SetItem(0, world.Nodes[0] with { Release = null }) };
+        world = Calm(Do(world, "a person aborts it"));
+        Assert.Equal((HeldHost.Ending, 1), (Held(world).State, world.Maintenance));
+        Assert.EndsWith("Check pveversion there.", Held(world).Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_guest_stays_on_9_when_its_host_is_left_at_8()
     {
         var world = Calm(Do(Calm(World.Begin(Eight with { Releases = [8, 9, 9] })), "a person approves"));

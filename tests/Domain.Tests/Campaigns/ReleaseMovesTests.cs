@@ -85,6 +85,16 @@ public sealed class ReleaseMovesTests
         Assert.Equal(asked, CampaignMachine.Due(campaign, Cluster(releases, Seen.Guest(100)), Some.Noon).Count);
     }
 
+    [Theory]
+    [InlineData("13", false)]
+    [InlineData("12", true)]
+    public void A_host_whose_pveversion_fails_keeps_its_guests_when_its_Debian_is_another(string debian, bool mayMove)
+    {
+        var nodes = Cluster("?88", Seen.Guest(100)).Nodes.Select((node, index) => node with { DebianRelease = index is 0 ? debian : "12" });
+        var plan = CampaignPlan.Of(Order, new([.. nodes]), null, Some.Noon).Nodes[0];
+        Assert.Equal((mayMove, mayMove), (plan.Gates.Hold(), plan.Guests![0].Target is not null));
+    }
+
     // One digit for each host; the guest is on the first.
     private static ClusterPicture Cluster(string releases, GuestPicture guest) => new(
     [
