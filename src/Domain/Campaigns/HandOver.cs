@@ -66,6 +66,14 @@ public static class HandOver
     internal static CampaignState Look(
         CampaignState campaign, NodeProgress node, ClusterPicture picture, DateTimeOffset now, Func<JobId> next)
     {
+        // The restart is still the person's, so they need to be told again whether they may.
+        if (node.Approved && picture.Find(node.Node) is { RebootRequired: true } seen && HandOverGates.IsSince(seen, node, now))
+        {
+            node = node with { Approved = false, WaitsFor = null };
+            var text = $"{node.Node} still needs a restart: {seen.RebootReason ?? "it gives no reason"}. Approve again after it.";
+            campaign = campaign.With(node).Tell(node.Node, text, now);
+        }
+
         if (!node.Approved || campaign.Status is CampaignStatus.Paused)
         {
             return Watch(campaign, node, HandOverGates.WhileHeld(campaign, node, picture, now), now);

@@ -78,6 +78,9 @@ internal static class HandOverGates
         return [online, Packages(seen, node.Node), Restarted(seen, warning), Release(seen)];
     }
 
+    /// <summary>True for a fresh report that was made after the node's step began.</summary>
+    public static bool IsSince(NodePicture seen, NodeProgress node, DateTimeOffset now) => seen.IsFresh(now) && seen.At > node.Since;
+
     private static IEnumerable<GateResult> OfOthers(CampaignState campaign, NodeProgress node, ClusterPicture picture, DateTimeOffset now)
     {
         var others = picture with { Nodes = [.. picture.Nodes.Where(one => one.Node != node.Node).Select(one => Without(one, node.Node))] };
@@ -155,8 +158,6 @@ internal static class HandOverGates
     private static GateResult Release(NodePicture seen) => seen.PveRelease is { } release
         ? new("release", GateVerdict.Pass, $"{seen.Node} runs Proxmox VE {release}.")
         : Wait("release", $"{seen.Node} does not say which Proxmox VE it runs. Check pveversion there.");
-
-    private static bool IsSince(NodePicture seen, NodeProgress node, DateTimeOffset now) => seen.IsFresh(now) && seen.At > node.Since;
 
     private static GateResult Wait(string name, string reason) => new(name, GateVerdict.Wait, reason);
 }

@@ -89,18 +89,27 @@ public sealed class ByHandTests
     }
 
     [Fact]
-    public void After_the_word_it_waits_for_dpkg_and_the_restart_and_halts_in_the_end_with_nothing_put_back()
+    public void After_the_word_it_waits_for_dpkg_and_halts_in_the_end_with_nothing_put_back()
     {
         var world = Calm(Do(Do(Calm(World.Begin(Eight)), "a person begins the upgrade"), "a person approves"));
         Assert.Contains("dpkg has not finished on n0", Held(world).Text, StringComparison.Ordinal);
-        world = Calm(Do(world, "a person finishes the upgrade"));
-        Assert.Contains("n0 still needs a restart", Held(world).Text, StringComparison.Ordinal);
 
         world = Calm(Do(world, "time passes"));
         Assert.Equal((CampaignStatus.Halted, 1, true), (world.Campaign.Status, world.Maintenance, world.CephFlag));
         Assert.Contains("may be half done", HostSkips.Obstacle(world.Campaign)!.Message, StringComparison.Ordinal);
-        world = Calm(Do(Do(Do(world, "a person restarts the node"), "n0 comes up"), "a person resumes it"));
+        world = Do(Do(world, "a person finishes the upgrade"), "a person restarts the node");
+        world = Calm(Do(Do(world, "n0 comes up"), "a person resumes it"));
         Assert.Equal((Model.Name(1), 0), (Held(world).Node, world.GuestAt));
+    }
+
+    [Fact]
+    public void A_word_before_the_restart_is_dropped_and_the_conditions_are_watched_again()
+    {
+        var world = Do(Do(Calm(World.Begin(Eight)), "a person begins the upgrade"), "a person finishes the upgrade");
+        world = Calm(Do(world, "a person approves"));
+        Assert.Equal(HeldHost.MayRestart, Held(world).State);
+        world = Calm(Do(world with { Now = world.Now.AddHours(1), Faults = 1 }, "n2 loses power"));
+        Assert.Equal((CampaignStatus.Running, HeldHost.DoNotRestart), (world.Campaign.Status, Held(world).State));
     }
 
     [Fact]
