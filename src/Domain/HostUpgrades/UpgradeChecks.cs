@@ -1,3 +1,4 @@
+using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Targets;
@@ -44,6 +45,21 @@ public static class UpgradeChecks
                 UpgradeCheck = new(host.Node.PveVersion, host.Node.Host?.KernelRunning),
             },
         };
+    }
+
+    /// <summary>Refuses a check for which the steps of its cluster's campaign would have to wait; null when there are none.</summary>
+    public static Refusal? Refused(CampaignState campaign)
+    {
+        var waitsForPerson = campaign
+            is { Status: CampaignStatus.Halted }
+            or { Status: not CampaignStatus.Aborting, Current: { Step: NodeStep.Approval, Approved: false } };
+        var isPaused = campaign.Status is CampaignStatus.Paused && campaign.Current?.Step.IsGate() is true;
+        if (campaign.IsOver || waitsForPerson || isPaused || HeldHost.Of(campaign) is { State: HeldHost.Ending })
+        {
+            return null;
+        }
+
+        return new("campaign-running", $"Rolling update {campaign.Id} is under way. Try again when it has ended or waits for you.");
     }
 
     /// <summary>True while a check can still come to its end. A second one would only wait behind it.</summary>

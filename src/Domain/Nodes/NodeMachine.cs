@@ -180,6 +180,7 @@ public static class NodeMachine
         var (hostHeld, anyBefore) = (false, false);
         var (guests, waiting, diagnoses) = (0, 0, 0);
         var freeRehearsals = RehearsalsAtOnce;
+        var isBehindWork = false; // behind anything but an upgrade check
         foreach (var entry in node.Outbox)
         {
             if (!IsWithAgent(node, entry) || entry.MovedTo is not null)
@@ -207,6 +208,7 @@ public static class NodeMachine
             if (entry is { Vm.HoldsJob: true, Asked: null })
             {
                 anyBefore = true;
+                isBehindWork = true;
                 continue;
             }
 
@@ -223,7 +225,9 @@ public static class NodeMachine
             }
             else if (entry.Job.Target is not { } vmid)
             {
-                if (!anyBefore && !entry.IsHeld)
+                // A campaign's switches touch no container, and their step is shorter than an upgrade check may take.
+                var mustWait = entry.Job is SetCephFlag or SetMaintenance ? isBehindWork : anyBefore;
+                if (!mustWait && !entry.IsHeld)
                 {
                     due.Add(entry);
                 }
@@ -240,6 +244,7 @@ public static class NodeMachine
             if (!RunsBesideOthers(entry.Job))
             {
                 anyBefore = true;
+                isBehindWork |= entry.Job is not Diagnose;
                 _ = entry.Job.Target is { } target ? busy.Add(target) : hostHeld = true;
             }
         }

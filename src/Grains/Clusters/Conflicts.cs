@@ -1,5 +1,6 @@
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Campaigns;
+using NannyOrleans.Domain.HostUpgrades;
 using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Grains.Campaigns;
@@ -53,6 +54,17 @@ public static class Conflicts
 
         // Whoever asks a second time for work that was queued before must not hear that it was refused.
         return refusal is not null && await grains.NodeOf(work).Unended(work.Id) is null ? refusal : null;
+    }
+
+    /// <summary>Says why an upgrade check is refused during a campaign; null when it is not, and for other work.</summary>
+    public static async Task<Refusal?> RefusedUpgradeCheck(this IGrainFactory grains, OperationRecord work)
+    {
+        if (work.UpgradeCheck is null)
+        {
+            return null;
+        }
+
+        return UpgradeChecks.Refused(await grains.GetGrain<IClusterPatchOrchestrator>(work.Cluster.Value).Get());
     }
 
     /// <summary>The condition that no earlier update or restart is in the way of a person's work on a host.</summary>

@@ -223,7 +223,8 @@ public static class OperationStart
     public static async Task<Outcome<OperationRecord>> Queue(this IGrainFactory grains, OutboxEntry entry)
     {
         Traces.Mark(entry.Operation);
-        if (await grains.RefusedByHandOver(entry.Operation) is { } refusal)
+        var refusal = await grains.RefusedByHandOver(entry.Operation) ?? await grains.RefusedUpgradeCheck(entry.Operation);
+        if (refusal is not null)
         {
             return refusal;
         }

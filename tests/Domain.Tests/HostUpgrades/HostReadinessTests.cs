@@ -1,3 +1,4 @@
+using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.HostUpgrades;
 using NannyOrleans.Domain.Nodes;
@@ -89,12 +90,35 @@ public sealed class HostReadinessTests
     [Fact]
     public void It_runs_beside_no_work_on_a_guest()
     {
-        var node = NodeMachine.Enrol(new(), new(Agent, "pve1", "lab"));
-
         Assert.Equal([Id(1)], Due(Entry(1), Asked(Host), Entry(2, vmid: 101)));
         Assert.Equal([Id(9)], Due(Asked(Host), Entry(2, vmid: 101)));
+    }
 
-        JobId[] Due(params OutboxEntry[] outbox) => [.. NodeMachine.Due(node with { Outbox = outbox }).Select(entry => entry.Job.Id)];
+    [Fact]
+    public void A_flag_and_maintenance_mode_pass_it_and_no_other_work()
+    {
+        var check = Asked(Host) with { Agent = Agent };
+        var flag = Entry(2) with { Job = new SetCephFlag(Id(2), 60, SetCephFlag.Allowed, On: false) };
+        var maintenance = Entry(3) with { Job = new SetMaintenance(Id(3), 60, Pve1, On: false) };
+
+        Assert.Equal([Id(9), Id(2)], Due(check, flag, maintenance));
+        Assert.Equal([Id(9), Id(3)], Due(check, maintenance));
+        Assert.Equal([Id(1)], Due(Entry(1), Asked(Host), flag));
+    }
+
+    [Theory]
+    [InlineData(CampaignStatus.Running, NodeStep.Drain, true)]
+    [InlineData(CampaignStatus.Paused, NodeStep.Drain, true)]
+    [InlineData(CampaignStatus.Aborting, NodeStep.Approval, true)]
+    [InlineData(CampaignStatus.Running, NodeStep.Approval, false)]
+    [InlineData(CampaignStatus.Paused, NodeStep.Ready, false)]
+    [InlineData(CampaignStatus.Halted, NodeStep.Back, false)]
+    [InlineData(CampaignStatus.Completed, NodeStep.Done, false)]
+    public void It_is_refused_during_a_campaign_that_waits_for_no_person(CampaignStatus status, NodeStep step, bool isRefused)
+    {
+        var campaign = new CampaignState { Id = Id(1), Order = new(PatchMode.Apply, "ann"), Status = status, Nodes = [new(Pve1, step)] };
+
+        Assert.Equal(isRefused, UpgradeChecks.Refused(campaign) is not null);
     }
 
     [Theory]
@@ -114,6 +138,9 @@ public sealed class HostReadinessTests
     }
 
     private static Target TargetOf(NodeView host) => new(Cluster, "lab", host, null);
+
+    private static JobId[] Due(params OutboxEntry[] outbox) =>
+        [.. NodeMachine.Due(new() { Agent = Agent, Outbox = outbox }).Select(entry => entry.Job.Id)];
 
     private static OutboxEntry Asked(NodeView host) => UpgradeChecks.Prepare(Id(9), TargetOf(host), "ann", Noon).Value!;
 
