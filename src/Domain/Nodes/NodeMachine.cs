@@ -1,6 +1,7 @@
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Protocol;
 using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Domain.Nodes;
@@ -181,6 +182,8 @@ public static class NodeMachine
         var (guests, waiting, diagnoses) = (0, 0, 0);
         var freeRehearsals = RehearsalsAtOnce;
         var isBehindWork = false; // behind anything but an upgrade check
+        var isChecking = false;
+        var isRollingBack = false;
         foreach (var entry in node.Outbox)
         {
             if (!IsWithAgent(node, entry) || entry.MovedTo is not null)
@@ -188,6 +191,8 @@ public static class NodeMachine
                 continue;
             }
 
+            isChecking |= entry.Job is Diagnose { UpgradeCheck: true };
+            isRollingBack |= IsRollbackOfContainer(entry);
             freeRehearsals -= entry.Operation.Rehearse ? 1 : 0;
             diagnoses += entry.Job is SideJob ? 1 : 0;
             guests += entry.Job is not SideJob && entry.Job.Target is not null ? 1 : 0;
@@ -227,14 +232,17 @@ public static class NodeMachine
             {
                 // A campaign's switches touch no container, and their step is shorter than an upgrade check may take.
                 var mustWait = entry.Job is SetCephFlag or SetMaintenance ? isBehindWork : anyBefore;
-                if (!mustWait && !entry.IsHeld)
+                var isCheck = entry.Job is Diagnose { UpgradeCheck: true };
+                if (!mustWait && !entry.IsHeld && !(isCheck && isRollingBack))
                 {
                     due.Add(entry);
+                    isChecking |= isCheck;
                 }
             }
             else if ((entry.Job is RollBackGuest || (!hostHeld && free > 0)) && !busy.Contains(vmid) && !entry.IsHeld)
             {
-                if (!entry.Operation.Rehearse || freeRehearsals-- > 0)
+                var waitsForCheck = isChecking && IsRollbackOfContainer(entry);
+                if (!waitsForCheck && (!entry.Operation.Rehearse || freeRehearsals-- > 0))
                 {
                     due.Add(entry);
                     free--;
@@ -254,6 +262,9 @@ public static class NodeMachine
 
     // pve8to9 mounts the stopped containers without their locks. So it has the host for itself, as the host's own jobs have.
     private static bool RunsBesideOthers(Job job) => job is SideJob and not Diagnose { UpgradeCheck: true };
+
+    // A rollback passes the host's jobs, but must not replace a file system that pve8to9 has mounted.
+    private static bool IsRollbackOfContainer(OutboxEntry entry) => entry is { Job: RollBackGuest, Operation.Type: not GuestType.Qemu };
 
     /// <summary>Whether any job has not gone to an agent yet.</summary>
     public static bool HasUnsent(NodeState node)

@@ -95,6 +95,19 @@ public sealed class HostReadinessTests
     }
 
     [Fact]
+    public void It_runs_beside_no_rollback_of_a_container()
+    {
+        var rollback = Entry(2, vmid: 101) with { Job = new RollBackGuest(Id(2), 60, new(101), "before") };
+        var ofVm = rollback with { Operation = rollback.Operation with { Type = GuestType.Qemu } };
+
+        Assert.Equal([Id(9)], Due(Asked(Host), rollback));
+        Assert.Equal([Id(9)], Due(Asked(Host) with { Agent = Agent }, rollback));
+        Assert.Equal([Id(1), Id(2)], Due(Entry(1), Asked(Host), rollback));
+        Assert.Equal([Id(2)], Due(Asked(Host), rollback with { Agent = Agent }));
+        Assert.Equal([Id(9), Id(2)], Due(Asked(Host), ofVm));
+    }
+
+    [Fact]
     public void A_flag_and_maintenance_mode_pass_it_and_no_other_work()
     {
         var check = Asked(Host) with { Agent = Agent };
