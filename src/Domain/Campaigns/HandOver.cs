@@ -13,6 +13,9 @@ public static class HandOver
     /// <summary>The refusal of work that would disturb the person.</summary>
     public const string Busy = "host-by-hand";
 
+    /// <summary>How long after a look at the conditions the person may still be told that they hold.</summary>
+    public static readonly TimeSpan LookLife = 2 * CampaignReports.Pace;
+
     /// <summary>The node that a person works on, until putting back begins; null when there is none.</summary>
     public static NodeProgress? NodeOf(CampaignState campaign) =>
         campaign is { IsOver: false, Order.ByHand: true, Current: { Step: NodeStep.Approval } node } ? node : null;
@@ -52,6 +55,21 @@ public static class HandOver
 
         var what = other.Kind is OperationKind.Reboot ? "restart" : "update";
         return new("other-work", GateVerdict.Wait, $"The {what} of {other.Name} has not ended (task {other.Id}).");
+    }
+
+    /// <summary>Takes back the permission to restart when the last look is too old. The next look gives it again.</summary>
+    /// <param name="campaign">The campaign.</param>
+    /// <param name="lookedAt">When the conditions were last looked at; null when that is not known.</param>
+    /// <param name="now">The server's clock.</param>
+    public static CampaignState Expire(CampaignState campaign, DateTimeOffset? lookedAt, DateTimeOffset now)
+    {
+        if (now - lookedAt <= LookLife || HeldHost.Of(campaign) is not { State: HeldHost.MayRestart } held)
+        {
+            return campaign;
+        }
+
+        GateResult[] gates = [new("look", GateVerdict.Wait, "The server has no recent check of the conditions.")];
+        return CampaignSteps.Waiting(campaign, campaign.Current!, gates, now, HeldHost.Watched(held.Node, gates).Text);
     }
 
     /// <summary>Leaves the emptied node to the person.</summary>

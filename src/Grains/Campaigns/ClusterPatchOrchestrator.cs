@@ -32,6 +32,7 @@ internal sealed partial class ClusterPatchOrchestrator(
 {
     private readonly Dictionary<NodeName, DateTimeOffset> asked = [];
     private DateTimeOffset? lastEnd;
+    private DateTimeOffset? lookedAt;
     private CampaignWorkers? workers;
     private TaskCompletionSource news = NewNews();
     private IGrainTimer? timer;
@@ -43,6 +44,9 @@ internal sealed partial class ClusterPatchOrchestrator(
     private CampaignWorkers Workers => workers ??= new(Id, GrainFactory, settings, clock);
 
     private CampaignGroups Groups => field ??= new(Id, GrainFactory);
+
+    // Also for readers: a turn that hangs, or can't store, takes back nothing.
+    private CampaignState Expired => HandOver.Expire(stored.State, lookedAt, clock.GetUtcNow());
 
     private IClusterGrain Cluster => GrainFactory.GetGrain<IClusterGrain>(this.GetPrimaryKeyString());
 
@@ -128,7 +132,7 @@ internal sealed partial class ClusterPatchOrchestrator(
         return await Change(id, (campaign, now) => HostSkips.Skip(campaign, node, seen.Picture, by, now));
     }
 
-    public Task<CampaignState> Get() => Task.FromResult(stored.State);
+    public Task<CampaignState> Get() => Task.FromResult(Expired);
 
     public async Task<CampaignPage> Watch(long version, TimeSpan wait)
     {
@@ -236,6 +240,14 @@ internal sealed partial class ClusterPatchOrchestrator(
     {
         try
         {
+            // Before anything that may fail. Lists, alerts and streams read it from history.
+            var expired = Expired;
+            if (!ReferenceEquals(expired, stored.State))
+            {
+                await Store(expired);
+                await Tell();
+            }
+
             while (HasMore && await TakeSteps())
             {
             }
@@ -273,6 +285,7 @@ internal sealed partial class ClusterPatchOrchestrator(
         }
 
         await Store(next);
+        lookedAt = now;
         if (next.IsOver)
         {
             await Groups.Reserve(next, picture, now); // while its news wait, a crash here brings another turn

@@ -58,6 +58,20 @@ public sealed class ByHandTests
         Assert.Equal(HeldHost.MayRestart, Held(Calm(Do(world, "n2 comes up"))).State);
     }
 
+    [Theory]
+    [InlineData(2, HeldHost.MayRestart)]
+    [InlineData(31, HeldHost.DoNotRestart)]
+    [InlineData(null, HeldHost.DoNotRestart)]
+    public void The_permission_to_restart_needs_a_recent_look(int? age, string state)
+    {
+        var world = Calm(World.Begin(Eight));
+        var lookedAt = world.Now - (age * TimeSpan.FromSeconds(1));
+        world = world with { Campaign = HandOver.Expire(world.Campaign, lookedAt, world.Now) };
+        Assert.Equal(state, Held(world).State);
+        Assert.Same(world.Campaign, HandOver.Expire(world.Campaign, lookedAt, world.Now));
+        Assert.Equal(HeldHost.MayRestart, Held(Calm(world)).State);
+    }
+
     [Fact]
     public void The_person_is_told_not_to_restart_when_a_guest_appears_or_maintenance_mode_ends()
     {
