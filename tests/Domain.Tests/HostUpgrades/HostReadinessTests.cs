@@ -107,6 +107,17 @@ public sealed class HostReadinessTests
         Assert.Equal([Id(9), Id(2)], Due(Asked(Host), ofVm));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_restart_has_its_turn_after_it_and_beside_another_diagnosis(bool isCheck)
+    {
+        var diagnosis = Asked(Host) with { Job = new Diagnose(Id(9), 60, Vmid: null) { UpgradeCheck = isCheck } };
+        var restart = Entry(2) with { Job = new RebootHost(Id(2), 60), IsHeld = true };
+
+        Assert.Equal(!isCheck, HeldRestarts.IsAtItsTurn(new() { Outbox = [diagnosis, restart] }, restart));
+    }
+
     [Fact]
     public void A_flag_and_maintenance_mode_pass_it_and_no_other_work()
     {
