@@ -13,6 +13,9 @@ public static class HandOver
     /// <summary>The refusal of work that would disturb the person.</summary>
     public const string Busy = "host-by-hand";
 
+    /// <summary>How long after a look at the conditions the person may still be told that they hold.</summary>
+    public static readonly TimeSpan LookLife = 2 * CampaignReports.Pace;
+
     /// <summary>The node that a person works on, until putting back begins; null when there is none.</summary>
     public static NodeProgress? NodeOf(CampaignState campaign) =>
         campaign is { IsOver: false, Order.ByHand: true, Current: { Step: NodeStep.Approval } node } ? node : null;
@@ -54,6 +57,21 @@ public static class HandOver
         return new("other-work", GateVerdict.Wait, $"The {what} of {other.Name} has not ended (task {other.Id}).");
     }
 
+    /// <summary>Takes back the permission to restart when the last look is too old. The next look gives it again.</summary>
+    /// <param name="campaign">The campaign.</param>
+    /// <param name="lookedAt">When the conditions were last looked at; null when that is not known.</param>
+    /// <param name="now">The server's clock.</param>
+    public static CampaignState Expire(CampaignState campaign, DateTimeOffset? lookedAt, DateTimeOffset now)
+    {
+        if (now - lookedAt <= LookLife || HeldHost.Of(campaign) is not { State: HeldHost.MayRestart } held)
+        {
+            return campaign;
+        }
+
+        GateResult[] gates = [new("look", GateVerdict.Wait, "The server has no recent check of the conditions.")];
+        return CampaignSteps.Waiting(campaign, campaign.Current!, gates, now, HeldHost.Watched(held.Node, gates).Text);
+    }
+
     /// <summary>Leaves the emptied node to the person.</summary>
     internal static CampaignState Begin(CampaignState campaign, NodeProgress node, DateTimeOffset now) =>
         campaign.Go(node, NodeStep.Approval, $"{node.Node} is ready for you. Upgrade and restart it, then approve to go on.", now);
@@ -66,6 +84,14 @@ public static class HandOver
     internal static CampaignState Look(
         CampaignState campaign, NodeProgress node, ClusterPicture picture, DateTimeOffset now, Func<JobId> next)
     {
+        // The restart is still the person's, so they need to be told again whether they may.
+        if (node.Approved && picture.Find(node.Node) is { RebootRequired: true } seen && HandOverGates.IsSince(seen, node, now))
+        {
+            node = node with { Approved = false, WaitsFor = null };
+            var text = $"{node.Node} still needs a restart: {seen.RebootReason ?? "it gives no reason"}. Approve again after it.";
+            campaign = campaign.With(node).Tell(node.Node, text, now);
+        }
+
         if (!node.Approved || campaign.Status is CampaignStatus.Paused)
         {
             return Watch(campaign, node, HandOverGates.WhileHeld(campaign, node, picture, now), now);

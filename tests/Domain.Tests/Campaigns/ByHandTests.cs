@@ -58,6 +58,20 @@ public sealed class ByHandTests
         Assert.Equal(HeldHost.MayRestart, Held(Calm(Do(world, "n2 comes up"))).State);
     }
 
+    [Theory]
+    [InlineData(2, HeldHost.MayRestart)]
+    [InlineData(31, HeldHost.DoNotRestart)]
+    [InlineData(null, HeldHost.DoNotRestart)]
+    public void The_permission_to_restart_needs_a_recent_look(int? age, string state)
+    {
+        var world = Calm(World.Begin(Eight));
+        var lookedAt = world.Now - (age * TimeSpan.FromSeconds(1));
+        world = world with { Campaign = HandOver.Expire(world.Campaign, lookedAt, world.Now) };
+        Assert.Equal(state, Held(world).State);
+        Assert.Same(world.Campaign, HandOver.Expire(world.Campaign, lookedAt, world.Now));
+        Assert.Equal(HeldHost.MayRestart, Held(Calm(world)).State);
+    }
+
     [Fact]
     public void The_person_is_told_not_to_restart_when_a_guest_appears_or_maintenance_mode_ends()
     {
@@ -89,18 +103,27 @@ public sealed class ByHandTests
     }
 
     [Fact]
-    public void After_the_word_it_waits_for_dpkg_and_the_restart_and_halts_in_the_end_with_nothing_put_back()
+    public void After_the_word_it_waits_for_dpkg_and_halts_in_the_end_with_nothing_put_back()
     {
         var world = Calm(Do(Do(Calm(World.Begin(Eight)), "a person begins the upgrade"), "a person approves"));
         Assert.Contains("dpkg has not finished on n0", Held(world).Text, StringComparison.Ordinal);
-        world = Calm(Do(world, "a person finishes the upgrade"));
-        Assert.Contains("n0 still needs a restart", Held(world).Text, StringComparison.Ordinal);
 
         world = Calm(Do(world, "time passes"));
         Assert.Equal((CampaignStatus.Halted, 1, true), (world.Campaign.Status, world.Maintenance, world.CephFlag));
         Assert.Contains("may be half done", HostSkips.Obstacle(world.Campaign)!.Message, StringComparison.Ordinal);
-        world = Calm(Do(Do(Do(world, "a person restarts the node"), "n0 comes up"), "a person resumes it"));
+        world = Do(Do(world, "a person finishes the upgrade"), "a person restarts the node");
+        world = Calm(Do(Do(world, "n0 comes up"), "a person resumes it"));
         Assert.Equal((Model.Name(1), 0), (Held(world).Node, world.GuestAt));
+    }
+
+    [Fact]
+    public void A_word_before_the_restart_is_dropped_and_the_conditions_are_watched_again()
+    {
+        var world = Do(Do(Calm(World.Begin(Eight)), "a person begins the upgrade"), "a person finishes the upgrade");
+        world = Calm(Do(world, "a person approves"));
+        Assert.Equal(HeldHost.MayRestart, Held(world).State);
+        world = Calm(Do(world with { Now = world.Now.AddHours(1), Faults = 1 }, "n2 loses power"));
+        Assert.Equal((CampaignStatus.Running, HeldHost.DoNotRestart), (world.Campaign.Status, Held(world).State));
     }
 
     [Fact]
@@ -131,6 +154,16 @@ public sealed class ByHandTests
     }
 
     [Fact]
+    public void An_abort_puts_nothing_back_while_the_release_of_the_host_is_unknown()
+    {
+        var world = Calm(World.Begin(Eight));
+        world = world with { Nodes = world.Nodes.SetItem(0, world.Nodes[0] with { Release = null }) };
+        world = Calm(Do(world, "a person aborts it"));
+        Assert.Equal((HeldHost.Ending, 1), (Held(world).State, world.Maintenance));
+        Assert.EndsWith("Check pveversion there.", Held(world).Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_guest_stays_on_9_when_its_host_is_left_at_8()
     {
         var world = Calm(Do(Calm(World.Begin(Eight with { Releases = [8, 9, 9] })), "a person approves"));
@@ -149,7 +182,27 @@ public sealed class ByHandTests
         Assert.Equal(1, world.Maintenance);
         Assert.EndsWith("Upgrade n0, or take the guest out of HA: ha-manager remove ct:100.", Held(world).Text, StringComparison.Ordinal);
         world = Calm(Do(world, "a person upgrades it after all"));
+        world = Calm(Do(world, "a person finishes the upgrade"));
+        Assert.Equal((1, true), (world.Maintenance, world.CephFlag));
+        world = Calm(Approved(Calm(Do(Do(world, "a person restarts the node"), "n0 comes up"))));
         Assert.Equal((true, 0, 0), (world.Campaign.IsOver, world.Maintenance, world.GuestAt));
+    }
+
+    [Theory]
+    [InlineData(CampaignStatus.Running)]
+    [InlineData(CampaignStatus.Aborting)]
+    public void A_host_that_is_upgraded_after_a_failed_drain_gets_its_guests_only_after_its_restart(CampaignStatus status)
+    {
+        var world = Calm(World.Begin(Eight with { Releases = [8, 9, 9], HaGuest = HaGuest.Moves }));
+        var failed = world.Campaign.Current! with { Step = NodeStep.Back, Halts = true };
+        world = Calm(world with { Campaign = world.Campaign with { Status = status, Nodes = [failed] } });
+
+        world = Calm(Do(world, "a person upgrades it after all"));
+        Assert.Contains("dpkg has not finished", world.Campaign.Current!.WaitsFor!.Reasons(), StringComparison.Ordinal);
+        world = Calm(Do(world, "a person finishes the upgrade"));
+        Assert.Equal((1, true), (world.Maintenance, world.CephFlag));
+        world = Calm(Do(Calm(Do(world, "a person restarts the node")), "n0 comes up"));
+        Assert.Equal((0, false, 0), (world.Maintenance, world.CephFlag, world.GuestAt));
     }
 
     [Fact]
@@ -185,10 +238,10 @@ public sealed class ByHandTests
         }
 
         Assert.Superset(new HashSet<NodeStep> { NodeStep.Pending, NodeStep.Drain, NodeStep.LastLook, NodeStep.Approval }, steps);
-
-        static World Approved(World world) =>
-            world.Campaign.Current is { Step: NodeStep.Approval, Approved: false } ? Do(world, "a person approves") : world;
     }
+
+    private static World Approved(World world) =>
+        world.Campaign.Current is { Step: NodeStep.Approval, Approved: false } ? Do(world, "a person approves") : world;
 
     private static HeldHost Held(World world) =>
         HeldHost.Of(world.Campaign) ?? throw new InvalidOperationException($"{world.Campaign.Current} {world.Campaign.Reason}");
