@@ -1,6 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
 using NannyOrleans.Domain.Campaigns;
-using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Targets;
 using NannyOrleans.Grains.Campaigns;
 using NannyOrleans.Grains.Operations;

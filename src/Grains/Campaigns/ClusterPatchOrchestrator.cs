@@ -11,7 +11,6 @@ using NannyOrleans.Grains.Operations;
 using NannyOrleans.Grains.Telemetry;
 using NannyOrleans.Grains.Updates;
 using NannyOrleans.Protocol.Ids;
-using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Grains.Campaigns;
 

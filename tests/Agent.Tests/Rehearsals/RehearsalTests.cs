@@ -1,5 +1,4 @@
 using NannyOrleans.Agent.Proxmox;
-using NannyOrleans.Agent.Tests.Support;
 using NannyOrleans.Protocol.Jobs;
 using static NannyOrleans.Agent.Tests.Rehearsals.RehearsalLab;
 

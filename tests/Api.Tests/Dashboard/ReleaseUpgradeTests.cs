@@ -150,7 +150,7 @@ public sealed class ReleaseUpgradeTests
     private static PatchView Task(string kind)
     {
         var release = new ReleaseFindings("11", "12") { Packages = [new("libc6", "2.31", "2.36", false, null)] };
-        var plan = JsonSerializer.Deserialize<PatchView>(
+        var read = JsonSerializer.Deserialize<PatchView>(
             """
             {"operation_id":"","agent_id":"","name":"shop","node":"pve1","source":"release","mode":"dry-run","exclusions":[],
             "status":"succeeded","failure":null,"requested_by":"ann","created_at":"2026-11-23T12:00:00Z","started_at":null,
@@ -159,7 +159,8 @@ public sealed class ReleaseUpgradeTests
             "packages_kept_back":[],"packages_failed":[],"reboot_required":false,"warnings":[],"stdout":null,"stderr":null,
             "packages_removed":["libssl1.1"]}
             """,
-            Json)! with { Release = release };
+            Json)!;
+        var plan = read with { Release = release };
         var failed = plan with { Status = OperationStatus.Failed };
         Obstacle[] obstacles = [PlayedUpgrades.Postgres, new("old", "<script> is old.", "Update it.", Blocks: true)];
         return kind switch
