@@ -220,7 +220,7 @@ internal static class Laws
         }
 
         if (world is { Campaign.Status: CampaignStatus.Completed, Model: { Guest: true, Faults: 0, HaGuest: not HaGuest.MovesForGood } }
-            && !((world.GuestAt is 0 || IsOnNewerRelease(world)) && world.GuestRuns))
+            && !((world.GuestAt is 0 || IsOnNewerRelease(world) || world.WasResumedWithoutGuest) && world.GuestRuns))
         {
             throw new BrokenLaw("It is completed, nothing went wrong, and the guest does not run at home.");
         }

@@ -8,6 +8,11 @@ internal sealed partial record World
     /// <summary>Whether the guest has ever moved to an older release.</summary>
     public bool GuestWentDown { get; init; }
 
+    /// <summary>Whether a person has resumed a halt while the guest could not come home. The host's turn then begins without it.</summary>
+    public bool WasResumedWithoutGuest { get; init; }
+
+    private bool IsHaltedWithoutGuest => Campaign.Status is CampaignStatus.Halted && Nodes[GuestAt].Release > Nodes[0].Release;
+
     private bool IsToldToUpgrade =>
         Campaign.Current?.WaitsFor?.Any(gate => gate.Reason.Contains("Upgrade n", StringComparison.Ordinal)) is true;
 
@@ -15,7 +20,7 @@ internal sealed partial record World
 
     private string PersonKey => Model.Releases is null
         ? string.Empty
-        : $"{string.Concat(Nodes.Select(UpgradeKey))}{IsToldToUpgrade}{WasToldToUpgrade}{GuestWentDown}";
+        : $"{string.Concat(Nodes.Select(UpgradeKey))}{IsToldToUpgrade}{WasToldToUpgrade}{GuestWentDown}{WasResumedWithoutGuest}";
 
     private static string UpgradeKey(WorldNode node) =>
         node.Release is null ? string.Empty : $"{node.Release}{(node.IsHalfDone ? 'h' : '-')}";

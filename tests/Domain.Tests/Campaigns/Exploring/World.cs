@@ -164,7 +164,8 @@ internal sealed partial record World(
         {
             if (!outcome.IsRefused && !ReferenceEquals(outcome.Value, Campaign))
             {
-                yield return (name, false, () => this with { Campaign = outcome.Value });
+                var isWithoutGuest = WasResumedWithoutGuest || (IsHaltedWithoutGuest && outcome.Value.Status is CampaignStatus.Running);
+                yield return (name, false, () => this with { Campaign = outcome.Value, WasResumedWithoutGuest = isWithoutGuest });
             }
         }
     }
