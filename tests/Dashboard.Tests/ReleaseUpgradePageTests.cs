@@ -150,7 +150,7 @@ public sealed class ReleaseUpgradePageTests
         await staged.Tab.Visit($"/guests/{Some.GuestId(host, web)}");
 
         await page.Locator(".page-head .more-menu > summary").ClickAsync();
-        await Click(page, "Try 1 update on a copy");
+        await Click(page, "Try 3 updates on a copy");
         var job = await host.NextJob();
         Assert.True(job is { Mode: PatchMode.DryRun, Rehearse: true, IsOfRelease: false });
         await host.Report(PlayedUpgrades.Installing(job));
