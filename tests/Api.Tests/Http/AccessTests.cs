@@ -422,7 +422,8 @@ public sealed class AccessTests(SharedServer shared)
         var fields = request.GetProperty("properties");
         Assert.Equal(
             ["agent_id", "agent_ids", "autoremove", "exclusions", "filter", "mode", "packages", "plan", "plans", "protection",
-                "restart_services", "security_only", "source", "sources", "start_at", "start_stopped", "timeout_seconds", "wait_seconds"],
+                "rehearse", "restart_services", "security_only", "source", "sources", "start_at", "start_stopped", "timeout_seconds",
+                "wait_seconds"],
                 fields.EnumerateObject().Select(field => field.Name).Order(StringComparer.Ordinal));
     }
 

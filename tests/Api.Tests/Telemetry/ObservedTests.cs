@@ -104,8 +104,11 @@ public sealed class ObservedTests(ObservedServer observed) : IClassFixture<Obser
         Assert.Superset(
             new HashSet<string?> { "NannyOrleans.Api.Operations.OperationLog", "NannyOrleans.Grains.Nodes.NodeGrain", "NannyOrleans.Api.Agents.AgentHub" },
             about.Select(line => line.GetProperty("Category").GetString()).ToHashSet());
+
+        // On a busy machine Orleans warns of a slow turn, and names the grain.
+        const string SlowTurn = "Orleans.Runtime.Scheduler.WorkItemGroup";
         Assert.All(
-            about.Where(line => line.GetProperty("Category").GetString() is not "NannyOrleans.Api.Agents.AgentHub"),
+            about.Where(line => line.GetProperty("Category").GetString() is not ("NannyOrleans.Api.Agents.AgentHub" or SlowTurn)),
             line => Assert.Contains(line.GetProperty("Scopes").EnumerateArray(), scope => scope.TryGetProperty("operation", out var id) && id.GetString() == observed.DryRun));
     }
 
