@@ -60,7 +60,7 @@ internal static class ReleaseLines
 
         if (release["held"] is JsonArray { Count: > 0 } held)
         {
-            yield return $"These packages are held, and stay as they are: {Listing.Plain(held)}.";
+            yield return $"These packages are held, and are not upgraded: {Listing.Plain(held)}.";
         }
 
         if (Listing.Plain(task.Row["mode"]) is "dry-run" && release["needed_bytes"] is { } needed)
