@@ -42,6 +42,10 @@ public record PatchOptions
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Rehearse { get; init; }
 
+    /// <summary>Whether a dry run also downloads its updates, for a later installation.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Download { get; init; }
+
     /// <summary>Versions to install instead of the newest, as <c>name=version</c>; null for none. Rings set them.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? Versions { get; init; }

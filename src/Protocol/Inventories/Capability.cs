@@ -39,12 +39,18 @@ public static class Capability
     /// <summary>Proxmox's own check before a host's upgrade to the next release.</summary>
     public const string UpgradeCheck = "upgrade-check";
 
+    /// <summary>Downloading updates before their installation.</summary>
+    public const string Downloads = "downloads";
+
     /// <summary>The most names in one list.</summary>
     public const int MaxCount = 200;
 
     /// <summary>All that an agent of this release can do.</summary>
     public static IReadOnlyList<string> All { get; } =
-        [Protection, Mail, TakeDown, Aftercare, Rollbacks, ServiceRestarts, Applications, ReleaseUpgrades, Rehearsals, UpgradeCheck];
+    [
+        Protection, Mail, TakeDown, Aftercare, Rollbacks, ServiceRestarts, Applications, ReleaseUpgrades, Rehearsals, UpgradeCheck,
+        Downloads,
+    ];
 
     /// <summary>True when the agent of an inventory can do something. Older agents say that in two flags.</summary>
     public static bool Has(Inventory? inventory, string capability)

@@ -125,6 +125,19 @@ public abstract record PatchJob(JobId Id, int TimeoutSeconds, PatchMode Mode, IR
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool HasStages { get; init; }
 
+    /// <summary>
+    /// Makes a dry run a download: the machine keeps the updates until then, for a later installation. Null for any other job.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DateTimeOffset? KeepDownloadUntil { get; init; }
+
+    /// <summary>
+    /// Whether a protected update of packages downloads before its snapshot, and ends without one when it has nothing to do. An older
+    /// agent passes it over.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool DownloadsFirst { get; init; }
+
     /// <summary>The <c>NANNY_STAGE</c> of one run of the script; null for a whole run. The agent sets it, and it is never sent.</summary>
     [JsonIgnore]
     public string? Stage { get; init; }
