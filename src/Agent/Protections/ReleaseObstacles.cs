@@ -40,6 +40,27 @@ internal static class ReleaseObstacles
         }
     }
 
+    /// <summary>Lists the obstacles of a plan or a rehearsal: also what the cluster has against a copy.</summary>
+    public static async Task<Obstacle[]> FindForPlan(PveGuest guest)
+    {
+        var found = await Find(guest);
+        if (found.Any(obstacle => obstacle.Code is Obstacle.NoCopy or JobCode.StateUnknown))
+        {
+            return found;
+        }
+
+        try
+        {
+            var hazard = await CopyHazards.Find(guest);
+            return hazard is null ? found : [.. found, hazard];
+        }
+        catch (Exception e) when (e is StepException or UnreadableException)
+        {
+            var message = $"No copy can be made for a rehearsal: {PlainText.Of(e.Message).TrimEnd('.')}.";
+            return [.. found, new(Obstacle.NoCopy, message, "Check the host, and try again.", Blocks: false)];
+        }
+    }
+
     /// <summary>Lists the obstacles by what was read. It does no I/O.</summary>
     public static Obstacle[] Of(
         Vmid vmid, string text, IReadOnlyList<StorageCfg> storages, IReadOnlyList<StorageSeen> figures, long? availableMemory,

@@ -82,13 +82,8 @@ internal sealed class Rehearsal(RehearsalHandler handler, PatchGuest job, Journa
     // Of all that stands in the way of a release, only the lack of a copy is about an update of packages.
     private async Task<string> Check()
     {
-        var all = await ReleaseObstacles.Find(original);
+        var all = await ReleaseObstacles.FindForPlan(original);
         var counted = Array.FindAll(all, obstacle => job.IsOfRelease || obstacle.Code is Obstacle.NoCopy);
-        if (!counted.Any(obstacle => obstacle.Blocks || obstacle.Code is Obstacle.NoCopy) && await CopyHazards.Find(original) is { } hazard)
-        {
-            counted = [.. counted, hazard];
-        }
-
         return JsonSerializer.Serialize(counted, AgentJson.Default.ObstacleArray);
     }
 

@@ -1,8 +1,7 @@
-using NannyOrleans.Agent.Rehearsals;
-using NannyOrleans.Agent.Tests.Protections;
+using NannyOrleans.Agent.Protections;
 using NannyOrleans.Protocol.Jobs;
 
-namespace NannyOrleans.Agent.Tests.Rehearsals;
+namespace NannyOrleans.Agent.Tests.Protections;
 
 public sealed class CopyHazardsTests : IDisposable
 {
@@ -21,6 +20,19 @@ public sealed class CopyHazardsTests : IDisposable
         host.Files.Write("etc/pve/ha/resources.cfg", resources);
 
         Assert.Equal(isRefused ? Obstacle.NoCopy : null, (await CopyHazards.Find(host.Guest))?.Code);
+    }
+
+    [Fact]
+    public async Task A_plan_says_that_HA_is_against_a_copy()
+    {
+        host.Container("features: nesting=1\nrootfs: zfs:subvol-100-disk-0,size=8G\n");
+        Assert.DoesNotContain(await ReleaseObstacles.FindForPlan(host.Guest), obstacle => obstacle.Code is Obstacle.NoCopy);
+
+        host.Files.Write("etc/pve/ha/resources.cfg", "ct: 100\n");
+
+        var noCopy = Assert.Single(await ReleaseObstacles.FindForPlan(host.Guest), obstacle => obstacle.Code is Obstacle.NoCopy);
+        Assert.Contains("HA manages the container", noCopy.Message, StringComparison.Ordinal);
+        Assert.False(noCopy.Blocks);
     }
 
     [Theory]

@@ -1,7 +1,6 @@
-using NannyOrleans.Agent.Protections;
 using NannyOrleans.Protocol.Jobs;
 
-namespace NannyOrleans.Agent.Rehearsals;
+namespace NannyOrleans.Agent.Protections;
 
 /// <summary>Finds what a clone would do to its original through the settings of the cluster.</summary>
 internal static class CopyHazards
