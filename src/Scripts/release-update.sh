@@ -29,7 +29,7 @@ main() {
     wait_for_dpkg
     look_before
     [ -n "$is_resumed" ] || need_whole_database
-    [ ! -e "$work/of-proxmox" ] || fail unsupported 'This system has a product of Proxmox. Upgrade it by hand, as its manual says.'
+    [ ! -e "$work/of-proxmox" ] || fail no-release-upgrade 'This system has a product of Proxmox. Upgrade it by hand, as its manual says.'
     end_unless_wanted
 
     divide_progress
@@ -95,13 +95,13 @@ system_says() { sed -n "s/^$1=//p" /etc/os-release 2>/dev/null | tr -d "\"'\r"; 
 # Sets from and to, their code names old_name and new_name, and is_resumed. Ends the run where there is no next release.
 find_step() {
     if [ -n "$host" ] || has_program pveversion; then
-        fail unsupported 'The release of a Proxmox VE host is not upgraded from here. Upgrade it by hand, as its manual says.'
+        fail no-release-upgrade 'The release of a Proxmox VE host is not upgraded from here. Upgrade it by hand, as its manual says.'
     fi
-    is_container || fail unsupported 'Only the release of a container can be upgraded from here, and this system is not one.'
+    is_container || fail no-release-upgrade 'Only the release of a container can be upgraded from here, and this system is not one.'
     from=$(system_says VERSION_ID)
     case $(system_says ID):$from in
         debian:1[1-9] | debian:[2-9][0-9]) ;;
-        *) fail unsupported "Only Debian 11 and 12 can be upgraded from here. This is $(system_says PRETTY_NAME | cut -c 1-100)." ;;
+        *) fail no-release-upgrade "Only Debian 11 and 12 can be upgraded from here. This is $(system_says PRETTY_NAME | cut -c 1-100)." ;;
     esac
     [ -z "$security_only" ] || fail unsupported-option 'A release upgrade cannot be limited to security updates.' 2
     [ -z "$autoremove" ] || warn 'A release upgrade does not remove unused packages: an old database server may still have the data.'

@@ -213,11 +213,11 @@ public sealed class ReleasePlanTests
         Assert.Empty(excluded.Packages);
         Assert.Empty((await machine.Run("NANNY_VERSIONS=release:debian=12")).Succeeded().Packages);
         (await machine.Run("NANNY_VERSIONS=release:debian=14")).Failed("plan-changed");
-        (await machine.Run("--host")).Failed("unsupported");
+        (await machine.Run("--host")).Failed("no-release-upgrade");
         await machine.Debian.Install(new Package("proxmox-backup-server", "3"));
-        Assert.Contains("Proxmox", (await machine.Run()).Failed("unsupported").Error!.Message, StringComparison.Ordinal);
+        Assert.Contains("Proxmox", (await machine.Run()).Failed("no-release-upgrade").Error!.Message, StringComparison.Ordinal);
         machine.Debian.Write("/usr/lib/os-release", "ID=ubuntu\nVERSION_ID=\"24.04\"\nPRETTY_NAME=\"Ubuntu 24.04\"\n");
-        Assert.Contains("Ubuntu 24.04", (await machine.Run()).Failed("unsupported").Error!.Message, StringComparison.Ordinal);
+        Assert.Contains("Ubuntu 24.04", (await machine.Run()).Failed("no-release-upgrade").Error!.Message, StringComparison.Ordinal);
     }
 
     private static IEnumerable<string> Blocking(PatchDocument plan) =>
