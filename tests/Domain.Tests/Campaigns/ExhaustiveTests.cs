@@ -44,7 +44,10 @@ public sealed class ExhaustiveTests(ITestOutputHelper output)
         ["two nodes and a quorum device, HA and a guest that is shut down"] = new(2) { Faults = 1, Device = 1, Ha = true, Guest = true, Order = Plain with { Drain = DrainPolicy.ShutDown } },
         ["a person skips one of two nodes"] = new(2) { Faults = 1, Device = 1, SkipsHosts = true },
         ["a person skips a node whose guest HA cannot move"] = Bound with { Faults = 1, SkipsHosts = true },
-        ["a person upgrades a node or not, and something goes wrong"] = ByHand with { Faults = 1, Ceph = true },
+        ["a person upgrades a node with HA and Ceph or not, and something goes wrong"] =
+            new(3) { Faults = 1, Ha = true, Ceph = true, Releases = ByHand.Releases, Order = ByHand.Order },
+        ["a person upgrades a node with a guest or not, and something goes wrong"] =
+            ByHand with { Faults = 1, Ha = false, HaGuest = HaGuest.None, Answers = false },
         ["a person upgrades two nodes or not, and a guest can only move up"] =
             Outside with { Releases = [8, 9, 9], Order = Away.Order with { ByHand = true, Nodes = [Model.Name(0), Model.Name(2)] } },
         ["HA is to stop a guest that it could move to an older release"] =
