@@ -56,11 +56,11 @@ internal static class UpgradeCheckCommand
 
             var address = NannyServer.Address(Path, ("agent_id", name), ("cluster", ofCluster));
             var report = await Wait(server, address, started, cancellation);
-            var refused = Array.FindAll(started, one => one["refusal"] is not null);
+            var refused = Array.FindAll(started, host => host["refusal"] is not null);
             Write(Listing.For(parsed), report);
-            foreach (var one in refused)
+            foreach (var host in refused)
             {
-                await Console.Error.WriteLineAsync(Safe.Line($"The check did not start on {one["name"]}: {one["refusal"]!["message"]}"));
+                await Console.Error.WriteLineAsync(Safe.Line($"The check did not start on {host["name"]}: {host["refusal"]!["message"]}"));
             }
 
             return ExitCode([.. Rows(report["hosts"]).Select(row => Listing.Plain(row["verdict"]))], refused.Length > 0);
@@ -84,7 +84,7 @@ internal static class UpgradeCheckCommand
     private static async Task<JsonObject> Wait(NannyServer server, string address, JsonObject[] started, CancellationToken cancellation)
     {
         var report = await server.Get<JsonObject>(address, cancellation);
-        var agents = started.Where(one => one["refusal"] is null).Select(one => Listing.Plain(one["agent_id"])).ToHashSet();
+        var agents = started.Where(host => host["refusal"] is null).Select(host => Listing.Plain(host["agent_id"])).ToHashSet();
         if (agents.Count is 0)
         {
             return report;
@@ -127,7 +127,7 @@ internal static class UpgradeCheckCommand
         var namesClusters = hosts.DistinctBy(row => Listing.Plain(row["cluster"])).Count() > 1;
         foreach (var finding in Rows(report["findings"]).Where(row => Listing.Plain(row["level"]) is "fail" or "warn" or "notice"))
         {
-            var names = Rows(finding["hosts"]).Select(one => namesClusters ? $"{one["cluster_name"]}/{one["name"]}" : $"{one["name"]}");
+            var names = Rows(finding["hosts"]).Select(at => namesClusters ? $"{at["cluster_name"]}/{at["name"]}" : $"{at["name"]}");
             var more = (int?)finding["more_hosts"] > 0 ? $" and {finding["more_hosts"]} more" : string.Empty;
             listing.Say($"{Listing.Plain(finding["level"])!.ToUpperInvariant()} on {string.Join(", ", names)}{more}:");
             foreach (var line in $"{finding["text"]}".Split('\n'))

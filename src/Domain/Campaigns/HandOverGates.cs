@@ -83,7 +83,8 @@ internal static class HandOverGates
 
     private static IEnumerable<GateResult> OfOthers(CampaignState campaign, NodeProgress node, ClusterPicture picture, DateTimeOffset now)
     {
-        var others = picture with { Nodes = [.. picture.Nodes.Where(one => one.Node != node.Node).Select(one => Without(one, node.Node))] };
+        var otherNodes = picture.Nodes.Where(other => other.Node != node.Node).Select(other => Without(other, node.Node));
+        var others = picture with { Nodes = [.. otherNodes] };
         var count = QuorumCount.Of(others, now);
         yield return Gates.Nodes(others, count, now);
         if (count.Value is { } votes && votes.Online < votes.Needed)
@@ -92,7 +93,7 @@ internal static class HandOverGates
         }
 
         yield return Gates.Ha(campaign, node.Node, others, now);
-        var requested = others.Nodes.Where(one => IsSince(one, node, now)).Select(one => one.Sees?.Ha?.MaintenanceRequested);
+        var requested = others.Nodes.Where(other => IsSince(other, node, now)).Select(other => other.Sees?.Ha?.MaintenanceRequested);
         if (node.Maintenance && requested.Any(names => names?.Contains(node.Node.Value) is false))
         {
             var cure = $"To set it again: ha-manager crm-command node-maintenance enable {node.Node}";

@@ -43,7 +43,7 @@ public static class PveReleases
     /// <summary>Says which hosts run which release.</summary>
     public static string Sentence(IReadOnlyList<ReleaseHosts> releases)
     {
-        var parts = releases.Select(one => $"Proxmox VE {one.Release} on {string.Join(", ", one.Hosts)}");
+        var parts = releases.Select(part => $"Proxmox VE {part.Release} on {string.Join(", ", part.Hosts)}");
         return $"The hosts run different releases: {string.Join("; ", parts)}. Guests can't move back to an older release";
     }
 }

@@ -36,8 +36,8 @@ public sealed record UpgradeReport(
             found.AddRange(own.Select(finding => (finding, name)));
         }
 
-        var shared = found.GroupBy(one => (one.Finding.Level, one.Finding.Text))
-            .Select(alike => Share(alike.First().Finding, [.. alike.Select(one => one.Host)]));
+        var shared = found.GroupBy(seen => (seen.Finding.Level, seen.Finding.Text))
+            .Select(alike => Share(alike.First().Finding, [.. alike.Select(seen => seen.Host)]));
         var mixed = clusters.Where(cluster => cluster.MixedReleases is not null)
             .Select(cluster => new MixedCluster(cluster.Id, cluster.Name, cluster.MixedReleases!));
         return new([.. rows.OrderBy(row => row.Verdict)], [.. shared.OrderBy(finding => finding.Level)], [.. mixed]);

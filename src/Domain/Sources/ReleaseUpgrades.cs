@@ -38,7 +38,8 @@ public static class ReleaseUpgrades
 
         if (obstacles is not [])
         {
-            return new Refusal(JobCode.UpgradeBlocked, string.Join(' ', obstacles.Select(one => $"{one.Message} {one.Cure}")));
+            var reasons = obstacles.Select(obstacle => $"{obstacle.Message} {obstacle.Cure}");
+            return new Refusal(JobCode.UpgradeBlocked, string.Join(' ', reasons));
         }
 
         string[] pins = [step.Pin];
