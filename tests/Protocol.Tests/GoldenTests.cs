@@ -106,6 +106,11 @@ public sealed class GoldenTests
             Source = "release",
             Rehearse = true,
         }),
+        ["job.patch-guest.release-plan.json"] = (typeof(Job), new PatchGuest(Id, 3600, new(100), PatchMode.DryRun, [], Script)
+        {
+            Source = "release",
+            UpgradeProtection = new() { Method = ProtectionMethod.Backup, Storage = "pbs" },
+        }),
         ["job-report.steps.json"] = (typeof(JobReport), new JobReport(Id, JobOutcome.Running, null)
         {
             Steps = new(["Download", "Install"], 1, 50, "Installing all other packages"),

@@ -22,7 +22,7 @@ internal static class ReleaseObstacles
     /// <summary>Reads the host's files, and lists the obstacles. What cannot be read is a blocking one.</summary>
     /// <param name="guest">The container.</param>
     /// <param name="policy">The protection of the upgrade; null when it may be a snapshot or a backup.</param>
-    public static async Task<Obstacle[]> Find(PveGuest guest, Protection? policy = null)
+    public static async Task<Obstacle[]> Find(PveGuest guest, Protection? policy)
     {
         var node = guest.Node;
         try
@@ -41,9 +41,9 @@ internal static class ReleaseObstacles
     }
 
     /// <summary>Lists the obstacles of a plan or a rehearsal: also what the cluster has against a copy.</summary>
-    public static async Task<Obstacle[]> FindForPlan(PveGuest guest)
+    public static async Task<Obstacle[]> FindForPlan(PveGuest guest, Protection? policy)
     {
-        var found = await Find(guest);
+        var found = await Find(guest, policy);
         if (found.Any(obstacle => obstacle.Code is Obstacle.NoCopy or JobCode.StateUnknown))
         {
             return found;
@@ -160,7 +160,7 @@ internal static class ReleaseObstacles
         return new(
             NoSnapshot,
             $"A backup is made instead of a snapshot, so a failed upgrade is not rolled back automatically. The cause: {noSnapshot}.",
-            "Remove the cause, or be ready to restore the backup.",
+            "Remove the cause, or be ready to restore the backup in Proxmox VE.",
             Blocks: false);
     }
 

@@ -28,7 +28,7 @@ internal sealed class ReleasePlanHandler(PveNode node, PatchHandler patches) : I
         Obstacle[] obstacles = [];
         if (end.Outcome is JobOutcome.Succeeded)
         {
-            obstacles = await ReleaseObstacles.FindForPlan(new(node, job.Vmid));
+            obstacles = await ReleaseObstacles.FindForPlan(new(node, job.Vmid), job.UpgradeProtection);
         }
 
         entry.Finish(end with { Warning = warning, Obstacles = obstacles is [] ? null : obstacles });

@@ -82,7 +82,7 @@ internal sealed class Rehearsal(RehearsalHandler handler, PatchGuest job, Journa
     // Of all that stands in the way of a release, only the lack of a copy is about an update of packages.
     private async Task<string> Check()
     {
-        var all = await ReleaseObstacles.FindForPlan(original);
+        var all = await ReleaseObstacles.FindForPlan(original, job.UpgradeProtection);
         var counted = Array.FindAll(all, obstacle => job.IsOfRelease || obstacle.Code is Obstacle.NoCopy);
         return JsonSerializer.Serialize(counted, AgentJson.Default.ObstacleArray);
     }

@@ -81,6 +81,12 @@ public static class ProtectionScopes
             policy = (policy ?? new()).Over(Of(scopes, guest, groups));
         }
 
+        if (entry.Job is PatchGuest { IsOfRelease: true, Mode: PatchMode.DryRun } plan)
+        {
+            var ofUpgrade = OfReleaseUpgrade(operation.Protection, Of(scopes, guest!, groups));
+            entry = entry with { Job = plan with { UpgradeProtection = new() { Method = ofUpgrade.Method, Storage = ofUpgrade.Storage } } };
+        }
+
         // Only its job gets this. An installation takes the protection of its plan's operation, and must not get the method none.
         if (operation.Rehearse)
         {

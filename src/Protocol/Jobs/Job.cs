@@ -199,6 +199,12 @@ public sealed record PatchGuest(JobId Id, int TimeoutSeconds, Vmid Vmid, PatchMo
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Rehearse { get; init; }
 
+    /// <summary>
+    /// For the plan or rehearsal of a release upgrade: the method and storage of the upgrade's protection. Null for any other job.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public Protection? UpgradeProtection { get; init; }
+
     /// <summary>How long a locked container (backup, snapshot, migrate, ...) is waited for before it has failed, 0 to 86400 seconds; not part of the timeout.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public int WaitSeconds { get; init; }

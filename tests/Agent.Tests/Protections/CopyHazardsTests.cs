@@ -26,11 +26,11 @@ public sealed class CopyHazardsTests : IDisposable
     public async Task A_plan_says_that_HA_is_against_a_copy()
     {
         host.Container("features: nesting=1\nrootfs: zfs:subvol-100-disk-0,size=8G\n");
-        Assert.DoesNotContain(await ReleaseObstacles.FindForPlan(host.Guest), obstacle => obstacle.Code is Obstacle.NoCopy);
+        Assert.DoesNotContain(await ReleaseObstacles.FindForPlan(host.Guest, null), obstacle => obstacle.Code is Obstacle.NoCopy);
 
         host.Files.Write("etc/pve/ha/resources.cfg", "ct: 100\n");
 
-        var noCopy = Assert.Single(await ReleaseObstacles.FindForPlan(host.Guest), obstacle => obstacle.Code is Obstacle.NoCopy);
+        var noCopy = Assert.Single(await ReleaseObstacles.FindForPlan(host.Guest, null), obstacle => obstacle.Code is Obstacle.NoCopy);
         Assert.Contains("HA manages the container", noCopy.Message, StringComparison.Ordinal);
         Assert.False(noCopy.Blocks);
     }

@@ -115,6 +115,16 @@ public sealed class ReleaseRulesTests
         Assert.Equal(30, ProtectionScopes.OfReleaseUpgrade(null, new() { KeepDays = 30 }).KeepDays);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_plan_is_made_for_the_protection_that_the_upgrade_gets(bool rehearses)
+    {
+        Dictionary<string, Protection> scopes = new() { ["default"] = new() { Method = ProtectionMethod.Backup, Storage = "pbs" } };
+        var job = (PatchGuest)ProtectionScopes.Apply(Entry(PatchMode.DryRun, rehearses: rehearses), Machine(), scopes, []).Value!.Job;
+        Assert.Equal((ProtectionMethod.Backup, "pbs"), (job.UpgradeProtection!.Method, job.UpgradeProtection.Storage));
+    }
+
     [Fact]
     public void A_rehearsal_has_probes_and_no_method_and_passes_neither_that_nor_itself_on_as_a_plan()
     {
