@@ -71,10 +71,10 @@ internal sealed class CopyTrial(GuestCopy copy, PatchGuest job, JournalEntry ent
         return (RehearsalVerdict.Failure(end, document, failed), report, warning is "" ? null : warning);
     }
 
-    // Only the automatic probes: they say what the copy should have.
+    // What works there is what the copy should have. Like the copy, it is asked at localhost.
     private async Task<Evidence> LookAtOriginal(CancellationToken wanted)
     {
-        var prober = new Prober(node.Host, copy.Original, new(new(), order.Owner), node.Clock, wanted);
+        var prober = new Prober(node.Host, copy.Original, new(new() { Probes = order.Policy.Probes }, order.Owner), node.Clock, wanted);
         return new() { Before = await LookOrThrow(prober, "the original") };
     }
 
@@ -114,6 +114,13 @@ internal sealed class CopyTrial(GuestCopy copy, PatchGuest job, JournalEntry ent
             Gentle = false,
             WaitSeconds = (int)GuestCopy.LockWait.TotalSeconds,
         };
+
+        // A service that fails with a new library shows that only when it is restarted.
+        if (job.ListsRestarts)
+        {
+            offline = offline with { RestartServices = new(job.NeverRestart ?? []), NeverRestart = null, ListsRestarts = false };
+        }
+
         return await runs.AtMostOnce(Installation, offline, $"Installation on the copy {copy.Mark.Copy}");
     }
 
