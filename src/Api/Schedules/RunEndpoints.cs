@@ -131,7 +131,12 @@ internal static class RunEndpoints
             });
             var unversioned = RunPlans.WithoutVersion(check)
                 .Select(item => new PlannedPackage(item.Name, item.Installed, PlannedPackage.Unknown, false) { Origin = item.Origin });
-            return unknown with { Packages = [.. packages, .. unversioned], Removed = findings.Removed };
+            return unknown with
+            {
+                Packages = [.. packages, .. unversioned],
+                Removed = findings.Removed,
+                Obstacles = check.AllObstacles.Any() ? [.. check.AllObstacles] : null,
+            };
         }
     }
 

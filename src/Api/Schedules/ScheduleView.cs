@@ -4,6 +4,7 @@ using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Api.Schedules;
 
@@ -98,6 +99,10 @@ public sealed record PlannedMachine(
     /// <summary>The source of this part of its plan; absent in a schedule of packages alone.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Source { get; init; }
+
+    /// <summary>The warnings of a release upgrade's plan; absent when there are none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<Obstacle>? Obstacles { get; init; }
 }
 
 /// <summary>A package of a plan.</summary>

@@ -36,7 +36,8 @@ internal static class RunPlan
 
         var check = new TaskSeen(plan ?? []);
         var title = check.Source is null ? $"{target["name"]}:" : $"{target["name"]} ({check.Source}):";
-        return PlanLines.Of(check).DefaultIfEmpty("no packages").Select(change => $"  {Safe.Line(change)}").Prepend(Safe.Line(title));
+        var lines = PlanLines.Of(check).DefaultIfEmpty("no packages").Concat(ReleaseLines.Of(check));
+        return lines.Select(line => $"  {Safe.Line(line)}").Prepend(Safe.Line(title));
     }
 
     private static string Time(JsonNode? value) => Times.Exact(Times.Read(value)!.Value, TimeForm.Minute);
