@@ -172,10 +172,10 @@ internal static class ReleaseCommands
 
     private static async Task<string> LastRehearsal(Invocation call, TaskSeen plan)
     {
-        var path = $"api/patches?agent_id={Uri.EscapeDataString(plan.Machine)}&mode=dry-run&per_page={MostTasks}";
+        var path = $"api/patches?agent_id={Uri.EscapeDataString(plan.Machine)}&per_page={MostTasks}";
         var last = (await call.Get<JsonObject[]>(path)).Select(row => new TaskSeen(row)).FirstOrDefault(task =>
             task.Source is ReleaseLines.Source
-            && (ReleaseLines.Took(task) is not null || task.Why is "rehearsal-failed")
+            && (ReleaseLines.Took(task) is not null || task.Why is "rehearsal-failed" or "rolled-back")
             && (ReleaseLines.TargetOf(task) is null || ReleaseLines.TargetOf(task) == ReleaseLines.TargetOf(plan)));
         if (last is null || Times.Read(last.Row["completed_at"]) is not { } ended)
         {
@@ -183,6 +183,11 @@ internal static class ReleaseCommands
         }
 
         var day = Times.Exact(ended, TimeForm.Day);
+        if (last.Why is "rolled-back")
+        {
+            return $"Warning: This upgrade was rolled back on {day}. To see why: nannyctl task {last.Id}";
+        }
+
         if (ReleaseLines.IsPartlyTried(last))
         {
             return $"Warning: It was only partly tried on a copy on {day}. To see what was not: nannyctl task {last.Id}";

@@ -73,10 +73,11 @@ internal static class ReleaseResults
 
         yield return task.Trouble;
         var evidence = task.Row["evidence"];
-        if ((evidence?["snapshot"] ?? evidence?["backup"]) is not null && task.Why is not "rolled-back")
+        if ((evidence?["snapshot"] ?? evidence?["backup"]) is { } point && task.Why is not "rolled-back")
         {
+            // Without its name the newest snapshot is taken, which may be that of a later update.
             var kept = Times.Read(evidence!["snapshot"]?["until"]) is { } end ? $" until {Times.Exact(end, TimeForm.Day)}" : null;
-            yield return $"To go back{kept}: nannyctl rollback {task.Name}";
+            yield return $"To go back{kept}: nannyctl rollback {task.Name} --to {Listing.Plain(point["name"])}";
         }
 
         if (task is { Status: "failed", Id: not null })

@@ -90,7 +90,7 @@ public sealed class CtlReleaseTests(SharedServer shared) : IDisposable
         Assert.Contains("shop: Removes: libssl1.1, python3.9.", program.Log);
         Assert.Contains("shop: It was not tried on a copy.", program.Log);
         Assert.Contains("wiki: Blocks the upgrade: The repository packages.example.com has nothing for bookworm. Remove", program.Log);
-        Assert.Contains("nannyctl rollback shop", program.Log);
+        Assert.Matches(@"nannyctl rollback shop --to \S", program.Log);
     }
 
     [Fact]

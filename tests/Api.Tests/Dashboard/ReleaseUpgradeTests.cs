@@ -52,6 +52,7 @@ public sealed class ReleaseUpgradeTests
     [InlineData("broke cancelled plan", "Failed on a copy", "2")]
     [InlineData("worked undone", "Undone", null)]
     [InlineData("worked undone held", "Held", null)]
+    [InlineData("worked undone plan", "Not tried on a copy", "2")]
     [InlineData("worked upgraded", "No plan yet", null)] // and rolled back by hand: it has Debian 11 again
     [InlineData("other-step", "No plan yet", null)]
     public void A_container_has_the_state_of_its_tasks_and_is_upgraded_only_by_the_plan_that_is_shown(

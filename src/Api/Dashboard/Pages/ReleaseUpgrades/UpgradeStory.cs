@@ -95,7 +95,9 @@ public sealed record UpgradeStory(AgentRow Row)
         // Even an upgrade that has failed may have changed what is installed, so earlier plans are void.
         var plans = ended.TakeWhile(task => task.Mode is PatchMode.DryRun).Where(task => task.Release is not null && Fits(task)).ToArray();
         var sinceUpgraded = ended.TakeWhile(task => task is not { Mode: PatchMode.Apply, Status: OperationStatus.Succeeded });
-        var rehearsals = sinceUpgraded.Where(task => task.Rehearse && Fits(task)).ToArray();
+        var sinceUndone = ended.TakeWhile(task => !HasMadeItWorse(task)).ToHashSet();
+        var rehearsals = sinceUpgraded.Where(task => task.Rehearse && Fits(task))
+            .Where(task => task.Status is not OperationStatus.Succeeded || sinceUndone.Contains(task)).ToArray();
         return new(row)
         {
             Running = own.LastOrDefault(task => task.CompletedAt is null),
@@ -110,6 +112,10 @@ public sealed record UpgradeStory(AgentRow Row)
 
         bool Fits(PatchView task) => task.Release is null or { To: "" } || UpgradeTask.TargetOf(task.Release) == next;
     }
+
+    // The container itself has shown that what worked on a copy is not enough.
+    private static bool HasMadeItWorse(PatchView task) =>
+        task is { Mode: PatchMode.Apply } and ({ Failure.Code: JobCode.RolledBack } or { Evidence.Failed: [_, ..] });
 
     private static bool IsBlocked(PatchView plan) => plan.Release!.Obstacles.Any(obstacle => obstacle.Blocks);
 
