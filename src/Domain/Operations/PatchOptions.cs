@@ -65,7 +65,7 @@ public record PatchOptions
     protected PatchOptions WithOptionsOfPlan(PatchOptions plan) => this with
     {
         Source = plan.Source,
-        Versions = plan.Versions,
+        Versions = Source is SourceName.Release ? Versions : plan.Versions, // the pin of its step, which no plan has
         SecurityOnly = SecurityOnly || plan.SecurityOnly,
         Autoremove = Autoremove || plan.Autoremove,
         RestartServices = RestartServices || plan.RestartServices,

@@ -26,7 +26,7 @@ public sealed class ReleaseSource : IUpdateSource
     /// <summary>Finds the upgrade that a machine can get; null when there is none.</summary>
     public static ReleaseStep? StepOf(Target machine)
     {
-        if (machine.Guest is not { Type: GuestType.Lxc } container)
+        if (machine.Guest is not { Type: GuestType.Lxc } container || container.Seen?.Entrypoint is not null)
         {
             return null;
         }
@@ -51,6 +51,7 @@ public sealed class ReleaseSource : IUpdateSource
                 "NannyOrleans does not upgrade hosts. Before you upgrade one from Proxmox VE 8, run the check for Proxmox VE 9.",
             { Guest.Type: GuestType.Qemu } or { Machine.Vm: not null } => $"NannyOrleans does not upgrade VMs. {OnlyDebian}",
             { Guest: null } => $"NannyOrleans does not upgrade machines outside Proxmox VE. {OnlyDebian}",
+            { Guest.Seen.Entrypoint: not null } => "It is made from an image. Create it again from a newer image.",
             _ when release is null => "Start it, and wait until its host has read its system.",
             _ => $"NannyOrleans does not upgrade this release. {OnlyDebian}",
         };

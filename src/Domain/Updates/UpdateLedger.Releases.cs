@@ -49,6 +49,13 @@ public static partial class UpdateLedger
             return null;
         }
 
+        // The script of packages fails while an upgrade is unfinished, so a person has repaired it. A custom script does not look.
+        var hasRunOnPackages = ended is { Source: SourceName.Packages, Mode: not null, Script.Signer: ScriptSigner.Catalogue };
+        if (hasRunOnPackages && ended.Status is OperationStatus.Succeeded)
+        {
+            return null;
+        }
+
         var hasLeftNothing = ended.Evidence is { RolledBack: true } || ended.Findings is { Held: [_, ..] }
             || ended.Failure?.Code is JobCode.UpgradeBlocked or JobCode.NoProtection or OperationMachine.PlanChanged;
         if (!ended.IsReleaseUpgrade || !MayHaveBegun(ended) || hasLeftNothing)

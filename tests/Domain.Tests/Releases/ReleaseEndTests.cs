@@ -140,17 +140,21 @@ public sealed class ReleaseEndTests
     }
 
     [Fact]
-    public void An_upgrade_that_stops_halfway_stays_in_sight_until_a_person_checks_and_unfinished_until_it_is_run_again()
+    public void An_upgrade_that_stops_halfway_stays_in_sight_until_a_person_checks_and_unfinished_until_it_is_repaired()
     {
         var failed = Upgraded(Unreachable with { Code = "hook-failed", Evidence = new() { Snapshot = new("nanny-1", Some.Noon) } });
         Assert.Equal("13", RollbackHolds.Of(failed, [failed], [], Some.Noon)!.Versions!["release:debian"]);
-        var known = UpdateLedger.Take(UpdateLedger.Take(UpToDate, failed), Check(2, OperationOrigin.Automatic));
+        var unfinished = UpdateLedger.Take(UpToDate, failed);
+        var refusedCheck = End(Some.Entry(5), Unreachable with { Code = "release-mismatch" });
+        Assert.Equal("13", UpdateLedger.Take(unfinished, refusedCheck).Patches!.UnfinishedRelease);
+        Assert.Null(UpdateLedger.Take(unfinished, Upgraded(Report(PatchMode.Apply)) with { Id = Some.Id(4) }).Patches!.UnfinishedRelease);
+
+        var known = UpdateLedger.Take(unfinished, Check(2, OperationOrigin.Automatic));
         Assert.Equal((0, "hook-failed"), (known.Patches!.Pending, known.Trouble?.Failure.Code));
         Assert.False(UpdateLedger.IsWellSince(known.Patches, failed.ReportedAt!.Value));
 
         known = UpdateLedger.Take(known, Check(3, OperationOrigin.Person));
-        Assert.Equal((null, "13"), (known.Trouble, known.Patches!.UnfinishedRelease));
-        Assert.Null(UpdateLedger.Take(known, Upgraded(Report(PatchMode.Apply)) with { Id = Some.Id(4) }).Patches!.UnfinishedRelease);
+        Assert.Equal((null, null), (known.Trouble, known.Patches!.UnfinishedRelease));
 
         static OperationRecord Check(int number, OperationOrigin origin) =>
             End(Some.Entry(number).From(origin), Report(PatchMode.DryRun) with { StandardOutput = Some.Findings() });

@@ -39,6 +39,7 @@ public sealed class ReleaseRulesTests
         var host = vm with { Guest = null, Node = vm.Node with { PveVersion = "pve-manager/8.4.1/0" } };
         Assert.Matches("Proxmox VE 8, whose updates ended on 2026-08-31.* check for Proxmox VE 9", Why(host));
         Assert.Contains("is not known", Why(Machine(Some.Container() with { Os = null })));
+        Assert.Contains("from a newer image", Why(Machine(Some.Container() with { Entrypoint = "/app" })));
 
         static string Why(Target machine) => ReleaseSource.Refused(machine, Some.Noon)!.Message;
     }
