@@ -2,6 +2,7 @@ using NannyOrleans.Agent.Jobs;
 using NannyOrleans.Agent.Linux;
 using NannyOrleans.Agent.Protections;
 using NannyOrleans.Agent.Proxmox;
+using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
 
 namespace NannyOrleans.Agent.Rehearsals;
@@ -44,7 +45,7 @@ internal sealed class CopyRemoval(GuestCopy copy)
         }
 
         // A person who moves a volume has the lock disk, too.
-        await UntilEnded(task => task.WorksOnGuests);
+        await UntilEnded(mark.Original, task => task.WorksOnGuests);
         if (await copy.MarkOfSnapshot() is not null && await OurLock() is { } held)
         {
             if ((await copy.Original.Read()).Conf.OnBoot && await copy.Original.IsStopped())
@@ -110,8 +111,9 @@ internal sealed class CopyRemoval(GuestCopy copy)
 
     private async Task DestroyIfOurs(bool isRetry)
     {
-        // The task of a clone goes by the number of its original.
-        await UntilEnded(task => task.Type is "vzclone");
+        // The task of a clone goes by the number of its original. A removal outlives the agent that has begun it.
+        await UntilEnded(mark.Original, task => task.Type is "vzclone");
+        await UntilEnded(mark.Copy, task => task.Type is "vzdestroy");
         if (!await IsOurs(isRetry))
         {
             return;
@@ -136,18 +138,18 @@ internal sealed class CopyRemoval(GuestCopy copy)
         await copy.Guest.Run("destroy");
     }
 
-    private async Task UntilEnded(Func<RunningTask, bool> counts)
+    private async Task UntilEnded(Vmid guest, Func<RunningTask, bool> counts)
     {
-        if (!await node.Until(() => Task.FromResult(!TasksOfOriginal().Any(counts)), TaskWait))
+        if (!await node.Until(() => Task.FromResult(!TasksOf(guest).Any(counts)), TaskWait))
         {
-            throw new StepException($"a task of Proxmox VE still works on guest {mark.Original}");
+            throw new StepException($"a task of Proxmox VE still works on guest {guest}");
         }
     }
 
-    private IEnumerable<RunningTask> TasksOfOriginal()
+    private IEnumerable<RunningTask> TasksOf(Vmid guest)
     {
         var active = HaFiles.Text(node.Host, "/var/log/pve/tasks/active") ?? string.Empty;
-        return RunningTasks.Read(active, process => process.IsAlive()).Tasks.Where(task => task.Id == $"{mark.Original}");
+        return RunningTasks.Read(active, process => process.IsAlive()).Tasks.Where(task => task.Id == $"{guest}");
     }
 
     // A file without a description has no volumes either. It is ours only while something else of ours names its number.
