@@ -87,6 +87,9 @@ internal sealed record PatchRequest(string? AgentId = null, [property: Required]
     /// <summary>With mode <c>dry-run</c>: also try the update on a copy of the container, whose network is down.</summary>
     public bool Rehearse { get; init; }
 
+    /// <summary>With mode <c>dry-run</c>: also download the updates. The machine keeps them for a week, for an installation.</summary>
+    public bool Download { get; init; }
+
     /// <summary>Fields that go before those of the guest's protection, for this update. Probes are set for a guest or group.</summary>
     public Protection? Protection { get; init; }
 
@@ -164,6 +167,7 @@ internal sealed record PatchRequest(string? AgentId = null, [property: Required]
             Autoremove = Autoremove ?? run?.Autoremove ?? false,
             StartStopped = StartStopped,
             Rehearse = Rehearse,
+            Download = Download,
             RestartServices = RestartServices ?? run?.RestartServices ?? false,
             Protection = Protection ?? run?.Protection,
             TimeoutSeconds = TimeoutSeconds ?? PatchOrder.UsualTimeoutOf(source, mode, Rehearse),
@@ -323,6 +327,12 @@ internal sealed record PatchRequest(string? AgentId = null, [property: Required]
         if (Rehearse && RehearsalRequests.Problem(ModeOf(Mode), [.. chosen.Select(source => source.Name)], StartStopped) is { } problem)
         {
             errors["rehearse"] = [problem];
+        }
+
+        string[] names = [.. chosen.Select(source => source.Name)];
+        if (Download && DownloadRequests.Problem(ModeOf(Mode), names, StartStopped, Rehearse) is { } noDownload)
+        {
+            errors["download"] = [noDownload];
         }
 
         if (Plan is not null && chosen.Length > 1)

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Operations;
@@ -163,6 +164,14 @@ public sealed record PatchView : PatchOptions
     /// <summary>Of a dry run: the images and applications that it could not compare with a newest version; null for none.</summary>
     public IReadOnlyList<string>? NotChecked { get; init; }
 
+    /// <summary>True when a check has also downloaded its updates; absent otherwise.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Fetched { get; init; }
+
+    /// <summary>The bytes that the machine keeps of that download; absent when not known.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public long? DownloadBytes { get; init; }
+
     /// <summary>Whether the target is a Proxmox VE host, whose services are never restarted one by one.</summary>
     public bool OnHost { get; init; }
 
@@ -262,6 +271,8 @@ public sealed record PatchView : PatchOptions
             HelperScript = operation.Applications?.Orders.FirstOrDefault(order => order.Address is not null)?.Address,
             WithoutVersion = dryRun && RunPlans.WithoutVersion(operation) is [_, ..] unversioned ? unversioned : null,
             NotChecked = dryRun && operation.Findings?.NotCompared() is [_, ..] unknown ? unknown : null,
+            Fetched = found?.Fetched is true,
+            DownloadBytes = found?.DownloadBytes,
             OnHost = operation.IsOfHost,
             Reason = operation.Reason,
             Diagnosis = OperationTarget.ChecksAfter(operation)?.Value,

@@ -15,7 +15,7 @@ namespace NannyOrleans.Api.Schedules;
 internal static class ScheduledCall
 {
     private static readonly string[] OwnFields =
-        ["mode", "agent_id", "agent_ids", "filter", "plan", "plans", "start_at", "window_end", "force"];
+        ["mode", "agent_id", "agent_ids", "filter", "plan", "plans", "start_at", "window_end", "force", "download"];
 
     /// <summary>Adds the options to a schedule, and notes what is wrong with each.</summary>
     public static Schedule Read(

@@ -23,7 +23,7 @@ public static class HandOver
     /// <summary>True for the kinds of work that <see cref="Refused"/> may refuse. Others need no look at the campaign.</summary>
     public static bool MayDisturb(OperationRecord work)
     {
-        var isCheckOfGuest = work is { IsCheck: true, Vmid: not null };
+        var isCheckOfGuest = work.Vmid is not null && (work.IsCheck || work.Download);
         return work is { Kind: OperationKind.Patch or OperationKind.Reboot, Campaign: null, Cluster.IsMachine: false } && !isCheckOfGuest;
     }
 

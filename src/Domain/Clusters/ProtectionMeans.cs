@@ -13,6 +13,10 @@ public sealed record ProtectionMeans(bool Protects, bool? RunsCommands, IReadOnl
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool RunsUpdateCommands { get; init; }
 
+    /// <summary>True when its agent can download updates before their installation.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Downloads { get; init; }
+
     /// <summary>Reads them from an inventory; null without one.</summary>
     public static ProtectionMeans? Of(Inventory? inventory)
     {
@@ -28,6 +32,7 @@ public sealed record ProtectionMeans(bool Protects, bool? RunsCommands, IReadOnl
             forBackups?.Select(storage => storage.Name).ToArray())
         {
             RunsUpdateCommands = Capability.Has(inventory, Capability.UpdateCommands),
+            Downloads = Capability.Has(inventory, Capability.Downloads),
         };
     }
 }

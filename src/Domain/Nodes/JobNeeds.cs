@@ -11,6 +11,7 @@ public static class JobNeeds
     [
         new(Capability.ReleaseUpgrades, "release upgrades", JobCode.UnsupportedJob, job => job is PatchJob { IsOfRelease: true }),
         new(Capability.Rehearsals, "rehearsals", JobCode.UnsupportedJob, job => job is PatchGuest { Rehearse: true }),
+        new(Capability.Downloads, "downloads", JobCode.UnsupportedJob, job => job is PatchJob { KeepDownloadUntil: not null }),
         new(Capability.Protection, "snapshots, backups and probes", JobCode.NoProtection,
             job => job is ProtectionJob || job.Protection?.Policy.IsRequired() is true),
         new(Capability.Applications, "the names and digests of images", JobCode.UnsupportedJob,

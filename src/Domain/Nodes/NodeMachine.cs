@@ -66,7 +66,9 @@ public static class NodeMachine
         _ when EarlierUpgrade(node, entry) is { } earlier =>
             new Refusal("update-under-way", $"Release upgrade {earlier.Job.Id} has not ended. Wait for it, or cancel it."),
         { Outbox.Count: >= OutboxLimit } => new Refusal("outbox-full", $"{OutboxLimit} tasks wait for this host already."),
-        _ => node with { Outbox = [.. node.Outbox, entry] },
+        { Outbox.Count: >= DownloadTurns.OutboxLimit } when entry.Operation.Download =>
+            new Refusal("outbox-full", $"{DownloadTurns.OutboxLimit} tasks wait for this host already."),
+        _ => node with { Outbox = DownloadTurns.Add(node.Outbox, entry) },
     };
 
     // The second one would go out before the host has reported the release that the first one has left.
@@ -79,8 +81,9 @@ public static class NodeMachine
     {
         var inTheWay = WorkConflicts.Of(WorkType.Check, ConflictScope.Machine).Select(conflict => conflict.Present).ToHashSet();
         var onItsMachine = node.Outbox.Where(
-            entry => entry.Job.Target is null || check.Job.Target is null || entry.Job.Target == check.Job.Target);
-        return node.Outbox.Count(entry => entry.Operation.IsCheck) < ChecksAtOnce
+            entry => entry.Job.Target is null || check.Job.Target is null || entry.Job.Target == check.Job.Target)
+            .Where(entry => !entry.Operation.Download || entry.Job.Target == check.Job.Target);
+        return node.Outbox.Count(entry => entry.Operation is { IsCheck: true, Download: false }) < ChecksAtOnce
             && !onItsMachine.Any(entry => inTheWay.Contains(WorkConflicts.TypeOf(entry.Operation)));
     }
 
@@ -165,7 +168,7 @@ public static class NodeMachine
     /// <summary>
     /// Jobs the present agent should have by now, in the order they came. Sending one again is always safe. One job at a time for each
     /// target; guests' side by side up to a limit; a job of the host itself waits for all that came before it and holds back all that came
-    /// after. A diagnosis only reads, and waits for other diagnoses alone.
+    /// after. A diagnosis only reads, and waits for other diagnoses alone. Downloads come last: see <see cref="DownloadTurns"/>.
     /// </summary>
     /// <param name="node">The node.</param>
     /// <param name="guestsAtOnce">Guest jobs side by side, 1 or more, beside as many that wait for something. What was sent under a greater limit is due all the same.</param>
@@ -181,13 +184,23 @@ public static class NodeMachine
         var (hostHeld, anyBefore) = (false, false);
         var (guests, waiting, diagnoses) = (0, 0, 0);
         var freeRehearsals = RehearsalsAtOnce;
+        var freeDownloads = DownloadTurns.AtOnce;
+        var downloads = new List<Job>();
         var isBehindWork = false; // behind anything but an upgrade check
         var isChecking = false;
         var isRollingBack = false;
+        var awaitsSnapshot = false;
         foreach (var entry in node.Outbox)
         {
             if (!IsWithAgent(node, entry) || entry.MovedTo is not null)
             {
+                continue;
+            }
+
+            if (entry.Operation.Download)
+            {
+                freeDownloads--;
+                downloads.Add(entry.Job);
                 continue;
             }
 
@@ -210,10 +223,27 @@ public static class NodeMachine
                 continue;
             }
 
+            if (entry.Operation.Download)
+            {
+                if (IsWithAgent(node, entry))
+                {
+                    due.Add(entry);
+                }
+                else if (freeDownloads > 0 && !hostHeld && !awaitsSnapshot && !IsInUse(entry.Job.Target))
+                {
+                    due.Add(entry);
+                    downloads.Add(entry.Job);
+                    freeDownloads--;
+                }
+
+                continue;
+            }
+
             if (entry is { Vm.HoldsJob: true, Asked: null })
             {
                 anyBefore = true;
                 isBehindWork = true;
+                awaitsSnapshot = true;
                 continue;
             }
 
@@ -227,6 +257,10 @@ public static class NodeMachine
                 {
                     due.Add(entry);
                 }
+            }
+            else if (downloads.Count > 0 && WaitsForDownload(entry.Job))
+            {
+                // It goes when that download has ended, and holds back what comes after it.
             }
             else if (entry.Job.Target is not { } vmid)
             {
@@ -258,10 +292,15 @@ public static class NodeMachine
         }
 
         return due;
+
+        bool IsInUse(Vmid? machine) =>
+            (machine is { } guest && busy.Contains(guest)) || downloads.Exists(download => download.Target == machine);
+
+        bool WaitsForDownload(Job work) => downloads.Exists(download => DownloadTurns.WaitsFor(work, download));
     }
 
     // pve8to9 mounts the stopped containers without their locks. So it has the host for itself, as the host's own jobs have.
-    private static bool RunsBesideOthers(Job job) => job is SideJob and not Diagnose { UpgradeCheck: true };
+    internal static bool RunsBesideOthers(Job job) => job is SideJob and not Diagnose { UpgradeCheck: true };
 
     // A rollback passes the host's jobs, but must not replace a file system that pve8to9 has mounted.
     private static bool IsRollbackOfContainer(OutboxEntry entry) => entry is { Job: RollBackGuest, Operation.Type: not GuestType.Qemu };

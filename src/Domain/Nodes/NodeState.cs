@@ -84,6 +84,7 @@ public sealed record OutboxEntry(Job Job, OperationRecord Operation, JobOutcome?
         {
             Exclusions = Asked!.Exclusions,
             Protection = null,
+            DownloadsFirst = false,
             AllowsCommands = false,
             CommandBefore = null,
             CommandAfter = null,

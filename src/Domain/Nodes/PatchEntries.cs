@@ -14,7 +14,7 @@ public static class PatchEntries
         this PatchOrder order, JobId id, ClusterId cluster, PatchRoute route, ScriptReference script, DateTimeOffset now)
     {
         var entry = new OutboxEntry(
-            order.JobOf(id, route, script),
+            order.JobOf(id, route, script, now),
             new(order)
             {
                 Id = id,
@@ -101,7 +101,8 @@ public static class PatchEntries
             return entry;
         }
 
-        var excluded = holding.Where(hold => hold.Versions is null || !entry.Operation.IsCheck).SelectMany(hold => hold.PackageNames)
+        var looksPastVersions = entry.Operation is { IsCheck: true, Download: false };
+        var excluded = holding.Where(hold => hold.Versions is null || !looksPastVersions).SelectMany(hold => hold.PackageNames)
             .Where(name => SourcePatterns.Reaches(name, source));
         string[] exclusions = [.. job.Exclusions.Concat(excluded).Distinct(StringComparer.Ordinal)];
         return exclusions.Length > PackagePattern.MaxCount

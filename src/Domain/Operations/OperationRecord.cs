@@ -150,7 +150,7 @@ public sealed record OperationRecord : PatchOptions
         init => origin = value;
     }
 
-    /// <summary>True for the dry run of a schedule that only checks for updates.</summary>
+    /// <summary>True for the dry run of a schedule that only checks for updates, and for a download that the server starts.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsScheduledCheck { get; init; }
 

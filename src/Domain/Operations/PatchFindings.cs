@@ -83,6 +83,14 @@ public sealed record PatchFindings(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsListLost { get; init; }
 
+    /// <summary>True when a dry run has also downloaded its updates.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Fetched { get; init; }
+
+    /// <summary>The bytes that the machine keeps of that download; null when not known.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public long? DownloadBytes { get; init; }
+
     /// <summary>Names the items whose state is not known. A stopped container is left out: nothing of it runs.</summary>
     public string[] NotCompared() =>
     [
@@ -180,6 +188,8 @@ public sealed record PatchFindings(
         SourcesSeen = Names(document.SourcesSeen),
         Applications = document.Applications?.Take(ApplicationSeen.MaxCount).Select(Sound).ToArray(),
         Release = ReleaseReports.Sound(document.Release),
+        Fetched = document.Fetched is true,
+        DownloadBytes = document is { Fetched: true, DownloadBytes: >= 0 } ? document.DownloadBytes : null,
     };
 
     // An item without a name gets one that is of no source, which makes its document unreadable.
@@ -308,6 +318,8 @@ internal sealed record ScriptDocument(
     IReadOnlyList<string>? SourcesSeen,
     IReadOnlyList<ApplicationSeen?>? Applications,
     ReleaseDocument? Release,
+    bool? Fetched,
+    long? DownloadBytes,
     JsonElement Installed);
 
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower)]

@@ -19,6 +19,9 @@ public sealed record PatchOrder : PatchOptions
     /// <summary>How long a locked guest is waited for if nobody says otherwise: most snapshots and backups of a container end within it.</summary>
     public const int UsualWaitSeconds = 900;
 
+    /// <summary>How long a machine keeps a download for which no installation is planned.</summary>
+    public static readonly TimeSpan UsualDownloadLife = TimeSpan.FromDays(7);
+
     /// <summary>An order with the usual options.</summary>
     [JsonConstructor]
     public PatchOrder(PatchMode mode, IReadOnlyList<string> exclusions, string requestedBy)
@@ -74,6 +77,10 @@ public sealed record PatchOrder : PatchOptions
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DateTimeOffset? StartAt { get; init; }
 
+    /// <summary>When a machine may remove a download; null for <see cref="UsualDownloadLife"/> after its request.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DateTimeOffset? KeepDownloadUntil { get; init; }
+
     /// <summary>The packages that are wanted; null for all. Agents know exclusions alone: see <c>WantedUpdates</c>.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? Packages { get; init; }
@@ -121,7 +128,7 @@ public sealed record PatchOrder : PatchOptions
         return order with { Plan = plan.Value, Exclusions = [.. Exclusions.Union(run.Exclusions)] };
     }
 
-    internal PatchJob JobOf(JobId id, PatchRoute route, ScriptReference script)
+    internal PatchJob JobOf(JobId id, PatchRoute route, ScriptReference script, DateTimeOffset now)
     {
         PatchJob job = route switch
         {
@@ -131,6 +138,12 @@ public sealed record PatchOrder : PatchOptions
             { Vmid: { } vmid } => new PatchVm(id, TimeoutSeconds, vmid, Mode, Exclusions, script) { WaitSeconds = WaitSeconds },
         };
         job = job with { Source = Source is SourceName.Packages ? null : Source };
+        if (Download)
+        {
+            // It has the options of its plan. The fingerprint is for the installation, which alone has something to refuse.
+            return For(job) with { StartBy = StartBy, Gentle = true, KeepDownloadUntil = KeepDownloadUntil ?? now + UsualDownloadLife };
+        }
+
         return For(job) with { Plan = Plan?.Fingerprint, StartBy = StartBy, Gentle = Origin is OperationOrigin.Automatic || IsScheduledCheck };
     }
 }

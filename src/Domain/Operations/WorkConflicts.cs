@@ -23,6 +23,9 @@ public enum WorkType
 
     /// <summary>A rolling update, or one of its steps.</summary>
     Campaign,
+
+    /// <summary>A download before an installation. It waits for all other work on its machine, and gives way to it.</summary>
+    Download,
 }
 
 /// <summary>How far a conflict reaches.</summary>
@@ -65,6 +68,7 @@ public static class WorkConflicts
         new(WorkType.Check, WorkType.Rollback, ConflictScope.Machine, Busy),
         new(WorkType.Check, WorkType.AgentUpgrade, ConflictScope.Machine, Busy),
         new(WorkType.Check, WorkType.Campaign, ConflictScope.Machine, Busy),
+        new(WorkType.Check, WorkType.Download, ConflictScope.Machine, Busy),
 
         // The person has agreed to lose what the guest has now, not what it has after more work.
         new(WorkType.Rollback, WorkType.Rollback, ConflictScope.Machine, "rollback-under-way"),
@@ -88,6 +92,7 @@ public static class WorkConflicts
     /// <summary>Says which kind of work an operation is. Diagnoses and the other small jobs count as updates.</summary>
     public static WorkType TypeOf(OperationRecord operation) => operation switch
     {
+        { Download: true } => WorkType.Download,
         { IsCheck: true, IsScheduledCheck: false } => WorkType.Check,
         { IsLaterLook: true, Origin: OperationOrigin.Automatic } => WorkType.Check,
         { Rehearse: true } => WorkType.Rehearsal,

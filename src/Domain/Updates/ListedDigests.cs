@@ -12,7 +12,7 @@ public static class ListedDigests
 {
     /// <summary>True for an order that is held to digests.</summary>
     public static bool AreFor(PatchOrder order) =>
-        order is { Mode: PatchMode.Apply, ServicesOnly: false } && SourceName.IsOfImages(order.Source);
+        (order.Download || order is { Mode: PatchMode.Apply, ServicesOnly: false }) && SourceName.IsOfImages(order.Source);
 
     /// <summary>The order for the digests of its plan, and for no other image.</summary>
     /// <param name="order">An order with a plan.</param>

@@ -20,6 +20,12 @@ public static partial class UpdateLedger
             return null;
         }
 
+        // It is limited to what one installation takes, and a mirror that fails is no fault of the machine.
+        if (ended.Download)
+        {
+            return null;
+        }
+
         if (!ended.Rehearse)
         {
             return ended;

@@ -96,6 +96,11 @@ public static class OperationStart
             return noRehearsal;
         }
 
+        if (DownloadRequests.Refused(order, target, route.Value, script.Value) is { } noDownload)
+        {
+            return noDownload;
+        }
+
         // Such a script knows exclusions alone, so it would also install all that has come since the last check.
         if (order.Fixes is not null && script.Value.Signer is not ScriptSigner.Catalogue)
         {
@@ -278,7 +283,7 @@ public static class OperationStart
         if (entry.Job is PatchVm job && target.Guest is { } vm)
         {
             var current = GuestScopes.Lowered(vm, rules.Groups.GuestSettings, guestSettings);
-            if (GuestAgents.Refused(current, changes: job.Mode is PatchMode.Apply) is { } notAllowed)
+            if (GuestAgents.Refused(current, changes: job.Mode is PatchMode.Apply || entry.Operation.Download) is { } notAllowed)
             {
                 return notAllowed;
             }
@@ -323,6 +328,6 @@ public static class OperationStart
             return guarded;
         }
 
-        return PatchEntries.Merge(guarded.Value, rules.Holds, rules.Groups.Rules.Holds(groups));
+        return PatchEntries.Merge(DownloadRequests.WithDownloadFirst(guarded.Value, target), rules.Holds, rules.Groups.Rules.Holds(groups));
     }
 }

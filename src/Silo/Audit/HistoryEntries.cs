@@ -53,6 +53,7 @@ internal static class HistoryEntries
         operation.Mode is { } mode ? $" {Word(mode)}" : string.Empty,
         operation.Source is SourceName.Release ? " of the next release" : string.Empty,
         operation.Rehearse ? " with a rehearsal on a copy" : string.Empty,
+        operation.Download ? " with a download" : string.Empty,
         operation is { Mode: PatchMode.Apply, ServiceOrder: not null } ? " with a restart of services" : string.Empty,
         operation.Batch is { } batch ? $", batch {batch}" : string.Empty,
         operation.Campaign is { } campaign ? $", campaign {campaign}" : string.Empty,

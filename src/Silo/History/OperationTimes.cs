@@ -13,10 +13,10 @@ internal sealed class OperationTimes(IDbContextFactory<HistoryDb> databases) : I
 
     /// <summary>
     /// The seconds that an operation took if it has succeeded, by its host's clock; null when that clock was set meanwhile. A
-    /// rehearsal has none, since it would be counted among the checks.
+    /// rehearsal or download has none, since it would be counted among the checks.
     /// </summary>
     public static int? SecondsOf(OperationRecord operation) =>
-        operation is { Status: OperationStatus.Succeeded, Rehearse: false }
+        operation is { Status: OperationStatus.Succeeded, Rehearse: false, Download: false }
             && operation.CompletedAt - operation.StartedAt is { TotalDays: >= 0 and <= 1 } took
             ? (int)Math.Ceiling(took.TotalSeconds)
             : null;
