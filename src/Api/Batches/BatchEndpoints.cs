@@ -43,7 +43,18 @@ internal static class BatchEndpoints
     internal static async Task<Results<Ok<BatchView>, ProblemHttpResult>> Get(string id, Requester who, IGrainFactory grains)
     {
         var (progress, problem) = await Find(id, who, grains);
-        return progress is null ? problem! : TypedResults.Ok(BatchView.Of(progress));
+        if (progress is null)
+        {
+            return problem!;
+        }
+
+        var view = BatchView.Of(progress);
+        if (progress.Batch.DownloadBatch is not null)
+        {
+            view = view with { DownloadBefore = await grains.GetGrain<IBatchGrain>(view.Id).DownloadBefore() };
+        }
+
+        return TypedResults.Ok(view);
     }
 
     /// <param name="id">The batch's id.</param>
@@ -123,6 +134,14 @@ internal sealed record BatchView(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Rehearse { get; init; }
 
+    /// <summary>True when it downloads updates and installs nothing; absent otherwise.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Download { get; init; }
+
+    /// <summary>How far the download before its <c>start_at</c> is; absent when there is none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DownloadProgress? DownloadBefore { get; init; }
+
     /// <summary>What the request that this answers has not done, such as that it changed nothing; absent otherwise.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Notice { get; init; }
@@ -146,6 +165,7 @@ internal sealed record BatchView(
             ServicesOnly = batch.Order.ServicesOnly,
             Source = batch.OtherSource(),
             Rehearse = batch.Order.Rehearse,
+            Download = batch.Order.Download,
         };
     }
 }

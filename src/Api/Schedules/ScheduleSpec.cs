@@ -65,6 +65,10 @@ public sealed record ScheduleSpec : IAudited
     /// <summary>Makes a plan this long before each window, 1 to 336, and runs only if a person approves it.</summary>
     public int? ApprovalHours { get; init; }
 
+    /// <summary>Downloads the updates this long before each window, 1 to 48; 0 switches that off. Absent: 6.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public int? DownloadHours { get; init; }
+
     /// <summary>Installs only what another schedule has installed and run with.</summary>
     public Ring? Follows { get; init; }
 
@@ -97,6 +101,7 @@ public sealed record ScheduleSpec : IAudited
         WindowMinutes = (int)schedule.Length.TotalMinutes,
         AtEnd = schedule.CancelsAtEnd ? "cancel" : "finish",
         ApprovalHours = (int?)schedule.ApprovalLead?.TotalHours,
+        DownloadHours = schedule.DownloadHours,
         Follows = schedule.Follows,
         Enabled = schedule.Enabled,
     };
@@ -131,6 +136,7 @@ public sealed record ScheduleSpec : IAudited
             Length = TimeSpan.FromMinutes(errors.ReadNumber("window_minutes", WindowMinutes, 1, 10080) ?? 240),
             CancelsAtEnd = AtEnd is "cancel",
             ApprovalLead = ReadApprovalLead(errors),
+            DownloadHours = ReadDownloadHours(errors),
             Follows = Follows,
             Enabled = Enabled ?? true,
             OwnerId = who.Id,
@@ -186,6 +192,13 @@ public sealed record ScheduleSpec : IAudited
         }
 
         return TimeSpan.FromHours(hours);
+    }
+
+    // The usual time is stored as none, so that a file which names it is no change.
+    private int? ReadDownloadHours(Dictionary<string, string[]> errors)
+    {
+        var hours = errors.ReadNumber("download_hours", DownloadHours, 0, ScheduleDownloads.MostHours);
+        return hours is BatchDownloads.UsualHours ? null : hours;
     }
 
     private async Task<bool> CanFollow(Requester who, IGrainFactory grains)

@@ -1,8 +1,10 @@
 using System.Text.Json.Serialization;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
+using NannyOrleans.Domain.Batches;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Schedules;
+using NannyOrleans.Grains.Schedules;
 using NannyOrleans.Protocol.Ids;
 
 namespace NannyOrleans.Api.Schedules;
@@ -42,6 +44,10 @@ public sealed record ScheduleView(
     /// </summary>
     public bool Partial { get; init; }
 
+    /// <summary>The download for its next or present window; missing when there is none, and where the schedule is partial.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DownloadProgress? Download { get; init; }
+
     internal static async Task<ScheduleView> Of(Preview preview, Sight sight, IGrainFactory grains)
     {
         var schedule = preview.Context.Schedule;
@@ -72,6 +78,7 @@ public sealed record ScheduleView(
             CalendarNotice = calendarNotice,
             NextUnfrozen = unfrozen,
             Partial = preview.IsPartial,
+            Download = preview.IsPartial ? null : await grains.RunsOf(schedule).Downloaded(),
         };
     }
 }

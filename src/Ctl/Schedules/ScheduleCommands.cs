@@ -67,6 +67,7 @@ internal static class ScheduleCommands
         fields.List("--group", "Only members of this group; may be repeated.", "GROUP", "groups");
         fields.List("--cluster", "Only in this cluster; may be repeated.", "CLUSTER", "clusters");
         fields.Number("--approval-hours", "Make a plan this long before, and run only if it is approved.", "N", "approval_hours");
+        fields.Number("--download-hours", "Download the updates this long before; 6 without it, and 0 for never.", "N", "download_hours");
         fields.Text("--follows", "Install only what this other schedule has tested.", "SCHEDULE", "follows", "schedule");
         fields.Number("--after-days", "The days that a version must have run there; 3 without it.", "N", "follows", "days");
         fields.Number("--max-failures", "The most machines that may have failed there; 0 without it.", "N", "follows", "max_failures");
@@ -160,8 +161,13 @@ internal static class ScheduleCommands
         var id = new Option<string?>("--run") { Description = "An earlier run, as runs lists it.", HelpName = "ID" };
         return Schedules.About("show", "Show the newest run, machine by machine.", async (call, name, path) =>
         {
-            var run = await Run(call, name, path, call.Parsed.GetValue(id));
             var listing = Listing.For(call.Parsed);
+            if (listing.IsTable && call.Parsed.GetValue(id) is null)
+            {
+                SayDownload(listing, await call.Get<JsonObject>(path));
+            }
+
+            var run = await Run(call, name, path, call.Parsed.GetValue(id));
             if (!listing.Write(run))
             {
                 listing.Say($"{name}, {listing.When(run["run"]!["start"])}: {run["run"]!["status"]}, {run["run"]!["text"]}");
@@ -174,6 +180,20 @@ internal static class ScheduleCommands
 
             return null;
         }, id, Listing.Option);
+    }
+
+    private static void SayDownload(Listing listing, JsonObject schedule)
+    {
+        if (schedule["download"] is not JsonObject download)
+        {
+            return;
+        }
+
+        listing.Say($"Window of {listing.When(download["start"])}: {download["text"]}.");
+        foreach (var failed in download["failures"]!.AsArray().OfType<JsonObject>())
+        {
+            listing.Say($"{failed["name"]}: {failed["failure"]!["message"]} See: nannyctl task {failed["operation_id"]}");
+        }
     }
 
     private static Command Answer(string verb, string done)

@@ -58,7 +58,7 @@ internal static class PatchCommands
     private static Command Check()
     {
         var (machines, updates) = (new MachineOptions(isNeeded: false), new PatchOptions());
-        var command = updates.AddTo(
+        var command = updates.AddToCheck(
             machines.AddTo(new("check", "Check for updates now. Installs nothing. Exit code 3: not all machines are checked.")));
         command.Options.Add(Listing.Option);
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
@@ -201,6 +201,11 @@ internal static class PatchCommands
         var batch = await TaskBatch.Start(server, request, names, cancellation);
         var count = Sentences.Count(names.Count, "machine");
         var what = rehearses ? $"Trying the updates of {count} on a copy" : $"Checking {count} for updates";
+        if (request.ContainsKey("download"))
+        {
+            what = $"Downloading the updates of {count}";
+        }
+
         var checks = await batch.ToItsEnd(progress, what, cancellation, withSteps: rehearses);
         return [.. checks, .. silent];
     }

@@ -51,6 +51,12 @@ internal sealed class PatchOptions
         Arity = ArgumentArity.Zero,
     };
 
+    private readonly Option<bool> download = new("--download")
+    {
+        Description = "Also download the updates. Each machine keeps them for a week, for an installation.",
+        Arity = ArgumentArity.Zero,
+    };
+
     private readonly Option<string?> protect = new("--protect")
     {
         Description = "Instead of the guest's own protection: none, snapshot, backup or snapshot-or-backup.",
@@ -85,6 +91,13 @@ internal sealed class PatchOptions
         return command;
     }
 
+    /// <summary>Adds the options that only a check has, too.</summary>
+    public Command AddToCheck(Command command)
+    {
+        AddTo(command).Options.Add(download);
+        return command;
+    }
+
     /// <summary>Adds the options that only an installation has, too.</summary>
     public Command AddToInstallation(Command command)
     {
@@ -111,6 +124,11 @@ internal sealed class PatchOptions
         if (parsed.GetValue(rehearse))
         {
             check["rehearse"] = true;
+        }
+
+        if (parsed.GetResult(download) is { Implicit: false })
+        {
+            check["download"] = true;
         }
 
         if (parsed.GetValue(only) is [_, ..] packages)

@@ -82,6 +82,7 @@ internal static class PlannedTasks
         ["mode"] = batch["mode"]?.DeepClone(),
         ["source"] = batch["source"]?.DeepClone(),
         ["rehearse"] = batch["rehearse"]?.DeepClone(),
+        ["download"] = batch["download"]?.DeepClone(),
     }).What;
 
     private static string StartOf(JsonObject batch) => Times.Exact(Times.Read(batch["start_at"])!.Value, TimeForm.Minute);

@@ -98,6 +98,7 @@ internal sealed record TaskSeen(JsonObject Row)
         ("diagnosis", _) => "diagnose",
         ("patch", _) when IsSet("services_only") => "restart services",
         ("patch", _) when IsSet("rehearse") => Source is ReleaseLines.Source ? "rehearsal of a release upgrade" : "rehearsal of updates",
+        ("patch", _) when IsSet("download") => "download",
         ("patch", "dry-run") when Source is ReleaseLines.Source => "plan of a release upgrade",
         ("patch", _) when Source is ReleaseLines.Source && ReleaseLines.TargetOf(this) is { } next => $"release upgrade to {next}",
         ("patch", _) when Source is ReleaseLines.Source => "release upgrade",

@@ -67,6 +67,9 @@ public sealed record AlertKind(string Title, string Cure, bool IsEvent = false)
         ["guest-deleted"] = new("Guests were deleted", "If that was a mistake, restore it from a backup.", IsEvent: true),
         [PatchFailed] = new("Updates failed", "Read the output of the update."),
         ["task-failed"] = new("Tasks failed", "Read the output of the task.", IsEvent: true),
+        [DownloadAlerts.Kind] = new(
+            "Downloads before a window failed",
+            "Fix the cause before the window opens. The installation runs in any case, and downloads what is missing."),
         ["campaign-halted"] = new("Rolling updates halted", "Fix the cause. Then resume or end the rolling update."),
         ["approval"] = new("Waiting for approval", "Approve it on its page."),
         ["schedule-missed"] = new("Schedules did not run", "Fix the cause. If it can't wait, run the schedule now.", IsEvent: true),

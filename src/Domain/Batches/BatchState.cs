@@ -39,6 +39,10 @@ public sealed record BatchState
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public OperationRecord? Alone { get; init; }
 
+    /// <summary>The batch that downloads for one that starts later, named before it is started; null for none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public JobId? DownloadBatch { get; init; }
+
     /// <summary>True when the batch installs or restarts.</summary>
     [JsonIgnore]
     public bool Disturbs => Order?.Mode is PatchMode.Apply || Restart is not null;
@@ -74,6 +78,10 @@ public sealed record PlannedBatch(JobId Id, PatchMode Mode, DateTimeOffset Start
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Rehearse { get; init; }
 
+    /// <summary>True when it only downloads; absent otherwise.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Download { get; init; }
+
     /// <summary>Sums up a batch that has a start time.</summary>
     public static PlannedBatch Of(BatchState batch) => new(
         batch.Id!.Value, batch.Order!.Mode, batch.Order.StartAt!.Value, BatchSources.ByMachine(batch).Count(),
@@ -81,6 +89,7 @@ public sealed record PlannedBatch(JobId Id, PatchMode Mode, DateTimeOffset Start
     {
         Source = batch.OtherSource(),
         Rehearse = batch.Order.Rehearse,
+        Download = batch.Order.Download,
     };
 }
 

@@ -24,6 +24,9 @@ public sealed record OperationQuery(OperationKind Kind, int Skip, int Take)
     /// <summary>The target's whole id.</summary>
     public string? Target { get; init; }
 
+    /// <summary>The whole id of any of these targets. Their routine checks are listed too.</summary>
+    public IReadOnlyList<string>? Targets { get; init; }
+
     /// <summary>The target's name when it was asked for.</summary>
     public string? Name { get; init; }
 

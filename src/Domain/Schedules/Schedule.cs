@@ -1,9 +1,11 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
+using NannyOrleans.Domain.Batches;
 using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Operations;
+using NannyOrleans.Domain.Sources;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Readers;
@@ -62,6 +64,10 @@ public sealed record Schedule
     /// <summary>The time before a window at which a plan is made for approval; null for no approval.</summary>
     public TimeSpan? ApprovalLead { get; init; }
 
+    /// <summary>The hours before a window at which its updates are downloaded; 0 for never, and null for the usual time.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public int? DownloadHours { get; init; }
+
     /// <summary>The ring that tests updates first; null for none.</summary>
     public Ring? Follows { get; init; }
 
@@ -98,6 +104,21 @@ public sealed record Schedule
     }
 
     internal TimeZoneInfo Zone => Zones.FindStored(TimeZone) ?? TimeZoneInfo.FindSystemTimeZoneById(TimeZone);
+
+    /// <summary>
+    /// The hours before a window at which it downloads; 0 when it never does. Without approval, what a ring allows is only known in the
+    /// window.
+    /// </summary>
+    public int DownloadsHoursBefore()
+    {
+        var canDownload = Patch.Mode is PatchMode.Apply && Patch.SourceNames().Any(DownloadRequests.IsFor);
+        if (!canDownload || (Follows is not null && ApprovalLead is null))
+        {
+            return 0;
+        }
+
+        return DownloadHours ?? BatchDownloads.UsualHours;
+    }
 
     /// <summary>The schedule with <see cref="IsExploitedOnly"/>.</summary>
     public Schedule WithExploitedOnly()

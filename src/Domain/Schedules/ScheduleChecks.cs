@@ -101,6 +101,13 @@ public static class ScheduleChecks
             yield return "A check restarts nothing, so restart_services has no effect.";
         }
 
+        if (schedule.DownloadHours > 0 && schedule.DownloadsHoursBefore() is 0)
+        {
+            yield return schedule.NeedsPlan && schedule.ApprovalLead is null
+                ? "It follows another schedule without approval, so its versions are known only in the window. It downloads them there."
+                : "It installs no packages or images, so download_hours has no effect.";
+        }
+
         if (schedule.Campaign is { RestartServices: true, Guests: GuestsFirst.None })
         {
             yield return "No service of a host is restarted, so restart_services has no effect. It is for the option guests.";

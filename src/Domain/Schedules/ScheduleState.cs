@@ -29,6 +29,10 @@ public sealed record ScheduleState
     /// <summary>Why and since when it starts nothing; null while it works.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public Standstill? Standstill { get; init; }
+
+    /// <summary>The download for the next or present window; null when there is none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ScheduleDownload? Download { get; init; }
 }
 
 /// <summary>One window of a schedule.</summary>

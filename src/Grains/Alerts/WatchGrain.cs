@@ -1,9 +1,11 @@
 using Microsoft.Extensions.Logging;
 using NannyOrleans.Domain.Alerts;
+using NannyOrleans.Domain.Batches;
 using NannyOrleans.Domain.Notifications;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Grains.Advisories;
+using NannyOrleans.Grains.Batches;
 using NannyOrleans.Grains.Campaigns;
 using NannyOrleans.Grains.Changes;
 using NannyOrleans.Grains.Exceptions;
@@ -142,6 +144,7 @@ internal sealed partial class WatchGrain(
         search.Present.AddRange(ServerAlerts.OfPasses(heard.SelectMany(server => server.FailingPasses).Concat(passes.Failing())));
 
         await SearchSchedules(search, now);
+        await Alone(search, "the planned installations", cluster: null, () => SearchBatches(search, now));
         await Alone(search, "the advisories", cluster: null, async () =>
             search.Present.AddRange(AdvisoryAlerts.Of(await GrainFactory.GetGrain<IAdvisoriesGrain>(0).Book(), now)));
         foreach (var (name, target) in settings.Targets)
@@ -159,7 +162,8 @@ internal sealed partial class WatchGrain(
         // The other alerts of schedules are events, which end by their age.
         if (search.Failed is not [])
         {
-            search.LeaveOpen("approval", "target-failing", AlertKind.ScheduleStopped, AlertKind.LongPause, AdvisoryAlerts.Kind);
+            search.LeaveOpen(
+                "approval", "target-failing", AlertKind.ScheduleStopped, AlertKind.LongPause, AdvisoryAlerts.Kind, DownloadAlerts.Kind);
         }
     }
 
@@ -175,6 +179,12 @@ internal sealed partial class WatchGrain(
             {
                 var runs = await GrainFactory.RunsOf(schedule).Runs(10);
                 search.Present.AddRange(runs.Select(run => ServerAlerts.Of(schedule, run, now)).OfType<Alert>());
+                if (schedule.DownloadsHoursBefore() > 0
+                    && DownloadAlerts.Of(schedule, await DownloadOf(GrainFactory.RunsOf(schedule).Downloaded, search), now) is { } failed)
+                {
+                    search.Present.Add(failed);
+                }
+
                 if (await StandstillOf(schedule, search) is not { } standstill)
                 {
                     return;
@@ -192,6 +202,33 @@ internal sealed partial class WatchGrain(
         if ((restored ?? ServerAlerts.OfPause(book, standstills, now)) is { } paused)
         {
             search.Present.Add(paused);
+        }
+    }
+
+    private async Task SearchBatches(Search search, DateTimeOffset now)
+    {
+        var unfinished = await GrainFactory.GetGrain<IUnfinishedBatchesGrain>(0).All();
+        foreach (var batches in unfinished.Chunk(ClustersAtOnce))
+        {
+            var alerts = await Task.WhenAll(batches.Select(AlertOf));
+            search.Present.AddRange(alerts.OfType<Alert>());
+        }
+
+        async Task<Alert?> AlertOf(JobId batch) =>
+            DownloadAlerts.Of(batch, await DownloadOf(GrainFactory.GetGrain<IBatchGrain>(batch.Value).DownloadBefore, search), now);
+    }
+
+    private static async Task<DownloadProgress?> DownloadOf(Func<Task<DownloadProgress?>> ask, Search search)
+    {
+        try
+        {
+            return await ask();
+        }
+        catch (TypeLoadException)
+        {
+            // The grain is on a silo of the release before, which lacks the method.
+            search.LeaveOpen(DownloadAlerts.Kind);
+            return null;
         }
     }
 

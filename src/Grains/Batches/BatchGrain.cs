@@ -84,6 +84,7 @@ internal sealed partial class BatchGrain(
             await Task.WhenAll(some.Select(CancelOne));
         }
 
+        await CancelDownload();
         return await Get();
     }
 
@@ -157,6 +158,7 @@ internal sealed partial class BatchGrain(
     {
         if (BatchMachine.IsEarly(stored.State, clock.GetUtcNow()))
         {
+            await StartDownload();
             return;
         }
 

@@ -41,6 +41,16 @@ public interface IBatchGrain : IGrainWithStringKey
     [Alias("Forget")]
     Task Forget();
 
+    /// <summary>How far the download is that the server has started before this batch; null when there is none.</summary>
+    [AlwaysInterleave]
+    [Alias("DownloadBefore")]
+    Task<DownloadProgress?> DownloadBefore();
+
+    /// <summary>How far this batch is as such a download; null for any other batch. It may be some seconds old.</summary>
+    [AlwaysInterleave]
+    [Alias("Downloaded")]
+    Task<DownloadProgress?> Downloaded();
+
     /// <summary>How far it is; null when there is none of this id.</summary>
     [AlwaysInterleave]
     [Alias("Get")]

@@ -1,5 +1,6 @@
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
+using NannyOrleans.Domain.Batches;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Protocol.Ids;
 using Orleans.Concurrency;
@@ -38,6 +39,11 @@ public interface IScheduleGrain : IGrainWithStringKey
     [AlwaysInterleave]
     [Alias("StandstillToReport")]
     Task<Standstill?> StandstillToReport();
+
+    /// <summary>How far the download for the next or present window is; null when there is none.</summary>
+    [AlwaysInterleave]
+    [Alias("Downloaded")]
+    Task<DownloadProgress?> Downloaded();
 
     /// <summary>Finds a run; null when it is not kept.</summary>
     [AlwaysInterleave]

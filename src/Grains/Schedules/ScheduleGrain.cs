@@ -1,6 +1,7 @@
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Agents;
+using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Domain.Sources;
 using NannyOrleans.Grains.Changes;
@@ -13,7 +14,7 @@ using NannyOrleans.Protocol.Ids;
 namespace NannyOrleans.Grains.Schedules;
 
 [GrainType("schedule")]
-internal sealed class ScheduleGrain(
+internal sealed partial class ScheduleGrain(
     [PersistentState("schedule")] IPersistentState<ScheduleState> stored,
     IOperationHistory history,
     IAuditLog audit,
@@ -43,8 +44,7 @@ internal sealed class ScheduleGrain(
 
     public async Task Tick(Rights? owner)
     {
-        ScheduleState? last = null;
-        while (!ReferenceEquals(last, State))
+        while (true)
         {
             if (await Evaluate(owner) is not { } context)
             {
@@ -59,7 +59,7 @@ internal sealed class ScheduleGrain(
             }
 
             await Store(Standstill.Note(State, context));
-            last = State;
+            var last = State;
             var next = ScheduleMachine.Step(State, context, NewId);
             if (ReferenceEquals(next, State))
             {
@@ -67,6 +67,11 @@ internal sealed class ScheduleGrain(
             }
 
             await Store(next);
+            if (ReferenceEquals(last, State))
+            {
+                await Download(context); // last, so that its failure keeps no run from its steps
+                return;
+            }
         }
     }
 
@@ -95,6 +100,11 @@ internal sealed class ScheduleGrain(
             var switchedOff = context with { Schedule = context.Schedule with { Enabled = false } };
             await Store(ScheduleMachine.Step(State, switchedOff, NewId));
             await Work(context);
+        }
+
+        if (State.Download is not null && !book.Without(context.Schedule).IsRefused)
+        {
+            await WithdrawDownload();
         }
 
         if (await GrainFactory.Book().Remove(context.Schedule) is { } refusal)
@@ -184,7 +194,7 @@ internal sealed class ScheduleGrain(
 
         if (run.Status is RunStatus.Starting)
         {
-            if (context.Halt is not null || await AwaitsHosts(run, context.Now))
+            if (context.Halt is not null || await AwaitsHosts(run.Schedule, run.BegunAt, context.Now))
             {
                 return State;
             }
@@ -205,17 +215,17 @@ internal sealed class ScheduleGrain(
         return State;
     }
 
-    private async Task<bool> AwaitsHosts(ScheduleRun run, DateTimeOffset now)
+    private async Task<bool> AwaitsHosts(Schedule schedule, DateTimeOffset since, DateTimeOffset now)
     {
-        if (now - run.BegunAt >= ScheduleMachine.HostsAwaited)
+        if (now - since >= ScheduleMachine.HostsAwaited)
         {
             return false;
         }
 
         var sight = Sight.All;
-        if (run.Schedule.Clusters.Count > 0)
+        if (schedule.Clusters.Count > 0)
         {
-            sight = new Sight(run.Schedule.Clusters.ToHashSet());
+            sight = new Sight(schedule.Clusters.ToHashSet());
         }
 
         var silent = new AgentQuery("status=='offline'||status=='unknown'", Sort: null, Take: 0, Deleted: false);
@@ -226,16 +236,27 @@ internal sealed class ScheduleGrain(
     private async Task<ScheduleState> Select(ScheduleContext context)
     {
         var fleet = await GrainFactory.ReadMembers(await GrainFactory.ReadGroups(), context.Schedule.Clusters);
-        var durations = await GrainFactory.GetGrain<IDurationsGrain>(0).Of(context.Schedule.Action);
-        var chosen = sources.Of(context.Schedule.Patch);
-        if (chosen.IsRefused)
+        var targets = await TargetsOf(context.Schedule, fleet);
+        if (targets.IsRefused)
         {
-            return ScheduleMachine.Refuse(State, chosen.Refusal, context.Now);
+            return ScheduleMachine.Refuse(State, targets.Refusal, context.Now);
         }
 
-        var targets = RunTargets.Of(context.Schedule, chosen.Value, fleet, durations);
+        return ScheduleMachine.Select(State, targets.Value, context, NewId);
+    }
+
+    private async Task<Outcome<RunTarget[]>> TargetsOf(Schedule schedule, IReadOnlyList<FleetMember> fleet)
+    {
+        var durations = await GrainFactory.GetGrain<IDurationsGrain>(0).Of(schedule.Action);
+        var chosen = sources.Of(schedule.Patch);
+        if (chosen.IsRefused)
+        {
+            return chosen.Refusal;
+        }
+
+        var targets = RunTargets.Of(schedule, chosen.Value, fleet, durations);
         var scopes = (await GrainFactory.GetGrain<IGroupsGrain>(0).All()).Protections;
-        return ScheduleMachine.Select(State, new RunProtection(context.Schedule, fleet, scopes).Skip(targets), context, NewId);
+        return new RunProtection(schedule, fleet, scopes).Skip(targets);
     }
 
     private async Task<ScheduleState> Plan(ScheduleRun run, DateTimeOffset now)

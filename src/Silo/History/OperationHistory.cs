@@ -136,8 +136,8 @@ internal sealed class OperationHistory(IDbContextFactory<HistoryDb> databases, H
     private static IQueryable<OperationRow> Selected(IQueryable<OperationRow> rows, OperationQuery query)
     {
         var kind = $"{query.Kind}";
-        // Routine checks are in no list but that of their own batch.
-        var withChecks = query is { Kind: OperationKind.Patch, Batch: not null };
+        // Routine checks are in no list but that of their own batch, and that of some targets.
+        var withChecks = query.Kind is OperationKind.Patch && (query.Batch is not null || query.Targets is not null);
         if (query.NewestUpgradeChecks)
         {
             var checks = rows.Where(row => row.Kind == UpgradeCheckKind);
@@ -161,6 +161,7 @@ internal sealed class OperationHistory(IDbContextFactory<HistoryDb> databases, H
         }
 
         rows = query.Target is { } target ? rows.Where(row => row.Target == target) : rows;
+        rows = query.Targets is { } targets ? rows.Where(row => targets.Contains(row.Target)) : rows;
         rows = query.Name is { } called ? rows.Where(row => row.Name == called) : rows;
         rows = query.Node is { } node ? rows.Where(row => row.Node == node) : rows;
         rows = query.Cluster is { } cluster ? rows.Where(row => row.Cluster == cluster) : rows;

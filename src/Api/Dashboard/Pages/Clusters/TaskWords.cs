@@ -18,6 +18,7 @@ internal static class TaskWords
     {
         _ when UpgradeTask.Of(task) is { } upgrade => $"{upgrade.Doing}…",
         { ServicesOnly: true } => "Restarting services…",
+        { Download: true } => "Downloading updates…",
         { Mode: PatchMode.DryRun } => "Checking for updates…",
         { Status: OperationStatus.Pending } => "Waiting to install updates…",
         _ => "Installing updates…",
@@ -33,6 +34,7 @@ internal static class TaskWords
         { Status: not OperationStatus.Succeeded } => $"{Kind(task)} failed",
         _ when UpgradeTask.Of(task) is { } upgrade => upgrade.Name,
         { ServicesOnly: true, ServicesRestarted: { } services } => $"{Show.Count(services.Count, "service")} restarted",
+        { Download: true } => "Downloaded updates",
         { Mode: PatchMode.DryRun } => "Checked for updates",
         { PackagesUpgraded: [_, ..] packages } => $"{Show.Count(packages.Count, "update")} installed",
         { PackagesUpgraded: [] } => "Nothing to install",
@@ -68,6 +70,7 @@ internal static class TaskWords
     {
         _ when UpgradeTask.Of(task) is { } upgrade => upgrade.Name,
         { ServicesOnly: true } => "Restart of services",
+        { Download: true } => "Download",
         { Mode: PatchMode.DryRun } => "Check for updates",
         _ => "Installation",
     };

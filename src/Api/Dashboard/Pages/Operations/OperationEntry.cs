@@ -41,6 +41,12 @@ public sealed record OperationEntry
     /// <summary>Whether it is tried on a copy.</summary>
     public bool Rehearse { get; init; }
 
+    /// <summary>Whether a check also downloads its updates.</summary>
+    public bool Download { get; init; }
+
+    /// <summary>The bytes that the machine keeps of that download; null when not known.</summary>
+    public long? DownloadBytes { get; init; }
+
     /// <summary>The details of a release upgrade; null for other work.</summary>
     public ReleaseFindings? Release { get; init; }
 

@@ -29,6 +29,7 @@ internal static class OperationWords
     {
         ("patch", _) when UpgradeTask.Of(operation) is { } upgrade => upgrade.Name,
         ("patch", _) when operation.ServicesOnly => "Restart services",
+        ("patch", _) when operation.Download => "Download",
         ("patch", "dry-run") => "Check for updates",
         ("patch", _) => "Install updates",
         ("reboot", _) => "Restart",
@@ -76,6 +77,8 @@ internal static class OperationWords
             ("patch", _) when UpgradeTask.Of(operation) is { } upgrade => upgrade.Headings,
             ("patch", _) when operation.ServicesOnly =>
                 ("Restarting services of", "Restarted services of", "Could not restart services of"),
+            ("patch", _) when operation.Download =>
+                ("Downloading updates for", "Downloaded updates for", "Could not download updates for"),
             ("patch", "dry-run") => ("Checking", "Checked", "Could not check"),
             ("patch", _) => ("Updating", "Updated", "Could not update"),
             ("reboot", _) => ("Restarting", "Restarted", "Could not restart"),
@@ -120,6 +123,8 @@ internal static class OperationWords
         { Packages: [], SecurityLeftOpen: [_, ..] } => "security updates left open",
         { Packages: [], Gaps: [_, ..] } => "fixes can't arrive",
         { Packages: [], NotChecked: [_, ..] } => "not all checked",
+        { Download: true, Packages: [] } => "nothing to download",
+        { Packages: { } kept, DownloadBytes: > 0 } => $"{Show.Count(kept.Count, "package")}, {Show.Bytes(operation.DownloadBytes)}",
         { Packages.Count: 0 } => operation.Mode is "dry-run" ? "up to date" : "nothing to install",
         { Packages: { } packages } => $"{Show.Count(packages.Count, "package")}{(packages.Count(package => package.Security) is > 0 and var security ? $", {Show.Number(security)} for security" : string.Empty)}",
     };

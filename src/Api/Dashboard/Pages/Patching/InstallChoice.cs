@@ -55,6 +55,9 @@ public sealed record InstallChoice(IReadOnlyList<string> Exclusions, bool Securi
     public Dictionary<string, object?> BodyOfRehearsal(string container) =>
         new(Body("agent_id", container, "dry-run")) { ["rehearse"] = true };
 
+    /// <summary>The body of the request that downloads these updates, and installs nothing.</summary>
+    public Dictionary<string, object?> BodyOfDownload(string machine) => new(Body("agent_id", machine, "dry-run")) { ["download"] = true };
+
     /// <summary>The request's body.</summary>
     /// <param name="field"><c>agent_id</c>, <c>agent_ids</c> or <c>filter</c>.</param>
     /// <param name="targets">That field's value.</param>

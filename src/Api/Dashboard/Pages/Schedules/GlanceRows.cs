@@ -156,6 +156,11 @@ internal sealed class GlanceRows(TimeZoneInfo zone)
     private GlanceRow OfPlanned(PlannedBatch batch)
     {
         var what = batch.Mode is PatchMode.DryRun ? "Check" : "Install updates on";
+        if (batch.Download)
+        {
+            what = "Download updates for";
+        }
+
         if (UpgradeTask.Of(batch.Source, batch.Mode, batch.Rehearse) is { } upgrade)
         {
             what = $"{upgrade.Name} on";
@@ -188,6 +193,7 @@ internal sealed class GlanceRows(TimeZoneInfo zone)
     private static string Doing(PatchView task) => task.Mode switch
     {
         _ when UpgradeTask.Of(task) is { } upgrade => $"{upgrade.Headings.Now} {task.Name}",
+        _ when task.Download => $"Downloading updates for {task.Name}",
         PatchMode.DryRun => $"Checking {task.Name}",
         null => $"Restarting services of {task.Name}",
         _ => $"Updating {task.Name}",

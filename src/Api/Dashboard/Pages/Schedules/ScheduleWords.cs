@@ -107,6 +107,11 @@ internal static class ScheduleWords
             yield return $"asks {Length(hours * 60)} before";
         }
 
+        if (spec is { DownloadHours: { } before, Action: not ("check" or "reboot") })
+        {
+            yield return before is 0 ? "downloads in the window" : $"downloads {Length(before * 60)} before";
+        }
+
         if (spec.Follows is { } ring)
         {
             yield return $"{Show.Count(ring.Days, "day")} after {Show.Line(ring.Schedule)}";
