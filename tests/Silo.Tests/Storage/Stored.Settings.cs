@@ -129,6 +129,12 @@ internal static partial class Stored
         },
         ["schedule-state"] = new ScheduleState
         {
+            Download = new(Running.Id, new(Noon, Noon.AddHours(4)), Noon.AddHours(-6), Noon)
+            {
+                Freezes = ["holidays"],
+                IsStarted = true,
+                IsWithdrawn = true,
+            },
             Handled = Noon,
             Run = new(Running.Id, Weekly, new(Noon, Noon.AddHours(4)), Noon)
             {
@@ -210,6 +216,7 @@ internal static partial class Stored
         Length = TimeSpan.FromHours(4),
         CancelsAtEnd = true,
         ApprovalLead = TimeSpan.FromHours(18),
+        DownloadHours = 12,
         Follows = new("test", 5, 1),
         Enabled = false,
         OwnerId = "1",

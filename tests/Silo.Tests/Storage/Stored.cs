@@ -176,6 +176,8 @@ internal static partial class Stored
         CancelRequested = true,
         Findings = Ended.Findings! with
         {
+            Fetched = true,
+            DownloadBytes = 31457280,
             ServicesToRestart = ["nginx.service"],
             ServicesRestarted = ["cron"],
             InstalledList = new string('e', 64),
@@ -367,6 +369,7 @@ internal static partial class Stored
             },
             Commands = [new(CommandMoment.After, Succeeded: false) { ExitCode = 1, Problem = "exit code 1" }],
             Rehearse = true,
+            Download = true,
             Obstacles = [new("nesting-missing", "Nesting is off.", "Switch it on.", Blocks: true)],
             Rehearsal = new(40, [new("unit dovecot.service", "failed")], [new("default route", "no network")], ["/etc/a.dpkg-dist"]),
             Steps = new(["Download", "Install"], 1, 50, "Installing all other packages"),
@@ -379,6 +382,8 @@ internal static partial class Stored
             Order = new(PatchMode.Apply, ["nginx"], "admin")
             {
                 Rehearse = true,
+                Download = true,
+                KeepDownloadUntil = Noon.AddDays(1),
                 Plan = new(Running.Id, new string('c', 64))
                 {
                     Applications = [new("wiki") { Address = "https://scripts.example/ct/wiki.sh" }],
@@ -388,6 +393,7 @@ internal static partial class Stored
             Cancelled = true,
             TakesTurns = true,
             Alone = Running,
+            DownloadBatch = Running.Id,
             Restart = "Kernel",
             Targets =
             [
