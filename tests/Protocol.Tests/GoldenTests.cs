@@ -43,6 +43,15 @@ public sealed class GoldenTests
         {
             Gentle = true,
         }),
+        ["job.patch-guest.download.json"] = (typeof(Job), new PatchGuest(Id, 3600, new(100), PatchMode.DryRun, [], Script)
+        {
+            Gentle = true,
+            KeepDownloadUntil = Noon,
+        }),
+        ["job.patch-guest.downloads-first.json"] = (typeof(Job), new PatchGuest(Id, 3600, new(100), PatchMode.Apply, [], Script)
+        {
+            DownloadsFirst = true,
+        }),
         ["job.patch-guest.known-packages.json"] = (typeof(Job), new PatchGuest(Id, 3600, new(100), PatchMode.DryRun, [], Script)
         {
             KnownPackages = new string('e', 64),

@@ -159,6 +159,7 @@ internal static partial class RunCommand
         {
             Memory = new RollbackMemory(host),
             Vms = vms,
+            Downloads = new DownloadHandler(pve, patches, vms, protections.Room),
             ReleasePlans = pve is null ? null : new ReleasePlanHandler(pve, patches),
             Protections = protections,
             Rehearsals = rehearsals,

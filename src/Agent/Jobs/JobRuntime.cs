@@ -297,13 +297,19 @@ internal sealed partial class JobRuntime(JobJournal journal, PatchHandler patche
             looks.RemoveAll(look => look.IsCompleted);
             looks.Add(RunAfter(Task.CompletedTask, entry, job, cancel));
         }
+        else if (job is PatchJob { KeepDownloadUntil: not null })
+        {
+            looks.RemoveAll(look => look.IsCompleted);
+            looks.Add(Download(entry, job, cancel));
+        }
         else if (job is PatchHost or RebootHost)
         {
-            queues[target] = alone = RunAfter(Task.WhenAll([.. queues.Values, alone]), entry, job, cancel);
+            queues[target] = alone = RunAfter(Task.WhenAll([.. queues.Values, alone, EndDownloadFor(job)]), entry, job, cancel);
         }
         else
         {
-            queues[target] = RunAfter(Task.WhenAll(queues.GetValueOrDefault(target, Task.CompletedTask), alone), entry, job, cancel);
+            var earlier = Task.WhenAll(queues.GetValueOrDefault(target, Task.CompletedTask), alone, EndDownloadFor(job));
+            queues[target] = RunAfter(earlier, entry, job, cancel);
         }
     }
 
@@ -416,6 +422,8 @@ internal sealed partial class JobRuntime(JobJournal journal, PatchHandler patche
     private Task Handled(JournalEntry entry, Job job, CancellationToken cancelled) => job switch
     {
         _ when entry.End is not null => Task.CompletedTask,
+        PatchJob { KeepDownloadUntil: not null } download =>
+            Downloads?.Run(download, entry, Progress(entry, cancelled), stopping) ?? Refuse(entry, job),
         PatchGuest { Rehearse: true } guest => Rehearsals?.Run(guest, entry, Progress(entry, cancelled), stopping) ?? Refuse(entry, job),
         { Protection: not null } or PatchJob { CommandBefore: not null } or PatchJob { CommandAfter: not null } =>
             Protections?.Run(job, entry, Progress(entry, cancelled), stopping) ?? Refuse(entry, job),

@@ -50,6 +50,8 @@ internal static class PatchChecks
         PatchGuest { WaitSeconds: < 0 or > 86400 } or PatchVm { WaitSeconds: < 0 or > 86400 } => "the time to wait for a lock is not from 0 to 86400 s",
         { Plan: { } plan } when plan.Length is not 64 || !plan.All(char.IsAsciiHexDigitLower) => "the plan is not a SHA-256 of 64 hex digits",
         { Plan: not null, Mode: PatchMode.DryRun } => "a check for updates makes a plan, it cannot follow one",
+        { KeepDownloadUntil: not null } and ({ Mode: PatchMode.Apply } or { IsOfRelease: true } or PatchGuest { Rehearse: true }) =>
+            "a download is a check for updates, and no installation, rehearsal or release upgrade",
         { TimeoutSeconds: < 1 or > 86400 } => $"a timeout of {job.TimeoutSeconds.ToString(CultureInfo.InvariantCulture)} s is not from 1 to 86400",
         { Mode: not (PatchMode.DryRun or PatchMode.Apply) } => "the mode is neither dry-run nor apply",
         { Script: null } => "there is no script",
@@ -155,8 +157,9 @@ internal static class PatchChecks
     public static IReadOnlyList<string> Command(PatchJob job, bool isHost, bool runsUpdateCommands = false)
     {
         // Not every Linux has ionice; there the I/O priority follows from the niceness.
-        List<string> command = job.Gentle ? ["nice", "-n", "19"] : [];
-        command.AddRange(job.Gentle && isHost && job is not PatchVm ? ["ionice", "-c", "3"] : []);
+        var isGentle = job.Gentle || job.KeepDownloadUntil is not null;
+        List<string> command = isGentle ? ["nice", "-n", "19"] : [];
+        command.AddRange(isGentle && isHost && job is not PatchVm ? ["ionice", "-c", "3"] : []);
         command.AddRange(job is PatchGuest { Vmid: var vmid } ? ["pct", "exec", vmid.ToString(), "--"] : []);
         command.AddRange(
         [
@@ -218,9 +221,14 @@ internal static class PatchChecks
             yield return $"NANNY_PACKAGES_KNOWN={list}";
         }
 
-        if (job.Fetches)
+        if (job.Fetches || job.KeepDownloadUntil is not null)
         {
             yield return "NANNY_FETCH=1";
+        }
+
+        if (job.KeepDownloadUntil is { } until)
+        {
+            yield return string.Create(CultureInfo.InvariantCulture, $"NANNY_KEEP_UNTIL={until.ToUnixTimeSeconds()}");
         }
 
         if (job.IsOffline)

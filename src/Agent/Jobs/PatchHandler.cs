@@ -26,6 +26,9 @@ internal sealed partial class PatchHandler(Host host, NodeName? node, BoundedRea
     /// <summary>How long a job that was asked to end may take to do so before it is killed: a package manager in the middle of a package needs a while.</summary>
     public TimeSpan Grace { get; init; } = TimeSpan.FromSeconds(60);
 
+    /// <summary>The <see cref="Grace"/> of one job. A download is in the middle of no package, and other work may wait for it.</summary>
+    public TimeSpan GraceOf(PatchJob job) => job.KeepDownloadUntil is not null && Grace > DownloadGrace ? DownloadGrace : Grace;
+
     /// <inheritdoc/>
     public async Task Run(PatchJob job, JournalEntry entry, JobProgress progress, CancellationToken stopping)
     {
@@ -40,7 +43,8 @@ internal sealed partial class PatchHandler(Host host, NodeName? node, BoundedRea
         }
 
         progress.Running();
-        var (end, exitCode, at) = await new PatchWatch(host, Grace, clock, logger).UntilEnd(job, entry, started, progress, stopping);
+        var watch = new PatchWatch(host, GraceOf(job), clock, logger);
+        var (end, exitCode, at) = await watch.UntilEnd(job, entry, started, progress, stopping);
         var warning = await Stopped.StopAgain(job, entry, stopping);
         entry.Finish(end.Outcome, end.Detail, exitCode, at, warning, end.Code);
     }
@@ -77,6 +81,8 @@ internal sealed partial class PatchHandler(Host host, NodeName? node, BoundedRea
             throw;
         }
     }
+
+    private static readonly TimeSpan DownloadGrace = TimeSpan.FromSeconds(10);
 
     private static partial class Log
     {

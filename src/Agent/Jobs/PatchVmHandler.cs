@@ -113,7 +113,7 @@ internal sealed partial class PatchVmHandler(Host host, PatchHandler patches, Ti
                 Log.Ending(logger, entry.Id, ending.Detail!);
             }
 
-            var overdue = ending is not null && watched - since > patches.Grace;
+            var overdue = ending is not null && watched - since > patches.GraceOf(job);
             switch (seen)
             {
                 case { State: "ended" } when !stdout.IsWhole || !stderr.IsWhole:

@@ -96,7 +96,9 @@ internal sealed class ProtectedUpdate(
     {
         runs.StartAfterBoot = StartAfterBoot;
         IUpdateStep[] preparation =
-            [new ProbeBefore(patches), new CheckHost(), new Fetch(), new BetweenCommands("before", new CommandBefore())];
+        [
+            new ProbeBefore(patches), new CheckHost(), new Fetch(), new DownloadFirst(), new BetweenCommands("before", new CommandBefore()),
+        ];
         await Run(job.Part?.Step is UpdateStep.Install ? [new TakeOver()] : preparation, stopping);
         if (job.Part?.Step is UpdateStep.Prepare && GoesOn)
         {

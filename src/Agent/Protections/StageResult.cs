@@ -64,7 +64,8 @@ internal static class StageResult
         return written.WrittenSpan.ToArray();
     });
 
-    private static T? Read<T>(string text, Func<JsonElement, T?> read)
+    /// <summary>Reads from a document; null when it is no JSON.</summary>
+    public static T? Read<T>(string text, Func<JsonElement, T?> read)
         where T : class
     {
         try

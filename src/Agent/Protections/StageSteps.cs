@@ -46,8 +46,8 @@ internal sealed class Fetch : IUpdateStep
         }
     }
 
-    // It is known that nothing was installed, however the download has ended.
-    private static JobEnd Failure(JobEnd end)
+    /// <summary>Makes an interrupted download a failed one: it is known that nothing was installed, however it has ended.</summary>
+    public static JobEnd Failure(JobEnd end)
     {
         if (end.Outcome is not JobOutcome.Interrupted)
         {
@@ -62,7 +62,8 @@ internal sealed class Fetch : IUpdateStep
         };
     }
 
-    private static void EndWith(ProtectedUpdate update, JobEnd end, byte[]? document)
+    /// <summary>Ends an update before its installation, which gets this document.</summary>
+    public static void EndWith(ProtectedUpdate update, JobEnd end, byte[]? document)
     {
         if (update.Installation.End is null && document is not null)
         {

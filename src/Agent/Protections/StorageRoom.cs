@@ -4,6 +4,7 @@ using NannyOrleans.Agent.Jobs;
 using NannyOrleans.Agent.Proxmox;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
+using NannyOrleans.Protocol.Jobs;
 using static NannyOrleans.Agent.Proxmox.LenientJson;
 
 namespace NannyOrleans.Agent.Protections;
@@ -77,6 +78,37 @@ internal sealed class StorageRoom : IDisposable
                 await (node with { Stopping = wanted }).Until(() => Task.FromResult(Growing(storage) < others), TimeSpan.MaxValue);
             }
         }
+    }
+
+    /// <summary>
+    /// Says why a guest on these storages must not download; null when it may. A download must not make a storage so short that
+    /// snapshots are removed. Throws when a storage does not answer, or the metadata of its thin pool is nearly full.
+    /// </summary>
+    public async Task<Cause?> WhyNoDownload(PveNode node, string[] storages)
+    {
+        var known = await node.Storages();
+        foreach (var storage in storages)
+        {
+            // A volume there has all its room from the start, so a full storage is no danger.
+            if (known.Any(one => one.Name == storage && one.Type is "lvm" or "iscsi" or "iscsidirect"))
+            {
+                continue;
+            }
+
+            await CheckMetadata(node, storage);
+            if (await IfTold(node, storage) is not var (free, total))
+            {
+                continue;
+            }
+
+            var needed = ShortBelow(total) + ((1 + Growing(storage)) * Growth);
+            if (free < needed)
+            {
+                return new(JobCode.NoSpace, $"storage {storage} has {Size(free)} free, and a download needs {Size(needed)}");
+            }
+        }
+
+        return null;
     }
 
     public void SetAside(JobId job, string[] storages) => growing[job.Value] = storages;

@@ -74,6 +74,18 @@ internal sealed class UpdateRuns(
         return Repeated(step, name => Attempt(name, job, script: null, progress.Cancelled), waitsForVm: false);
     }
 
+    /// <summary>
+    /// Runs the download of packages before a snapshot. The job is reported as waiting meanwhile: the server shows no wait of a job that
+    /// runs, and the wait for the snapshot is still to come.
+    /// </summary>
+    public Task<JournalEntry> Download(PatchJob dryRun)
+    {
+        Log.Heading("Download");
+        return Repeated("download", name => Attempt(name, dryRun, script: null, progress.Cancelled, Waits), waitsForVm: false);
+
+        void Waits() => progress.WaitsFor("its download");
+    }
+
     /// <summary>Runs the job's script at most once, with a standard output of its own.</summary>
     public Task<JournalEntry> AtMostOnce(string step, PatchJob job, string title)
     {
@@ -181,7 +193,8 @@ internal sealed class UpdateRuns(
         return await Attempt(name, alone, script, result is null ? progress.Cancelled : CancellationToken.None);
     }
 
-    private async Task<JournalEntry> Attempt(string name, PatchJob whole, byte[]? script, CancellationToken cancelled)
+    private async Task<JournalEntry> Attempt(
+        string name, PatchJob whole, byte[]? script, CancellationToken cancelled, Action? running = null)
     {
         var run = entry.Within(name);
         var job = whole with { Id = run.Id, Protection = null };
@@ -195,7 +208,7 @@ internal sealed class UpdateRuns(
             run.Open(job, script);
         }
 
-        await Run(job, run, Log.Next(showsDocument: false) with { Cancelled = cancelled });
+        await Run(job, run, Log.Next(showsDocument: false) with { Cancelled = cancelled, Running = running ?? progress.Running });
         Log.Take(run);
         if (run.IsInVm)
         {

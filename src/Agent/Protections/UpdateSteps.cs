@@ -117,7 +117,7 @@ internal sealed class Install : IUpdateStep
             job = job with { Stage = "install", Versions = update.Fetched };
         }
 
-        var hasOtherRuns = update.HasStages || job is not { CommandBefore: null, CommandAfter: null };
+        var hasOtherRuns = update.HasStages || job is not { CommandBefore: null, CommandAfter: null } || !update.Runs.Log.IsEmpty;
 
         // A cancel kills dpkg after a minute. Only a snapshot undoes half a release upgrade.
         var runsToItsEnd = job.IsOfRelease && update.Evidence.Snapshot is null;

@@ -96,6 +96,9 @@ public static class JobCode
     /// <summary>It was killed from outside, perhaps for want of memory.</summary>
     public const string Killed = "killed";
 
+    /// <summary>There is no room for it. The scripts have this code, too.</summary>
+    public const string NoSpace = "no-space";
+
     /// <summary>The host itself was restarted in the middle of it.</summary>
     public const string HostRestarted = "host-restarted";
 

@@ -55,6 +55,13 @@ internal sealed class StepsMachine : IAsyncDisposable
 
     public PatchJob Job { get; }
 
+    /// <summary>An update of packages without commands, which downloads first.</summary>
+    public PatchJob PackagesJob => field ??= new PatchHost(Job.Id, 600, PatchMode.Apply, [], server.Script("apt-update.sh", PackagesScript))
+    {
+        DownloadsFirst = true,
+        Protection = Job.Protection,
+    };
+
     public bool AllowsCommands { get; set; } = true;
 
     public List<JobOutput> Live { get; } = [];
@@ -76,6 +83,16 @@ internal sealed class StepsMachine : IAsyncDisposable
             echo "{\"mode\":\"apply\",\"packages\":[$plan],\"effect\":\"$effect\",\"error\":{\"code\":\"own\",\"message\":\"Its words.\"}}"
             exit 100
         fi
+        """;
+
+    private string PackagesScript => $$$"""
+        echo 'nanny-patch: started' >&2
+        plan='{"name":"curl","to":"2"}' mode=apply step=install
+        [ ! -e {{{Files.Directory}}}/current ] || plan=
+        [ "$1:$NANNY_FETCH" != --dry-run:1 ] || mode=dry-run step=download
+        [ -z "$NANNY_LIST_RESTARTS" ] || services=',"services_restartable":[]'
+        sh {{{Files.Directory}}}/step $step $NANNY_NEVER_RESTART
+        echo "{\"mode\":\"$mode\",\"packages\":[$plan],\"removed\":[]$services}"
         """;
 
     public static async Task<StepsMachine> Start() => new(await ControlPlane.Start());
