@@ -153,6 +153,7 @@ settle_database() {
     broken=$(awk -F '\t' '$4 == "broken" { print $1 }' "$work/before" | tr '\n' ' ')
     [ -n "$broken" ] || return 0
     if [ "$mode" = dry-run ]; then
+        needs_installation=1
         warn "These packages are broken by an earlier interruption or a failed script; installing updates tries to repair them: ${broken% }"
     elif with_lock wait apk fix; then
         warn "These packages were broken by an earlier interruption or a failed script and were repaired first: ${broken% }"

@@ -778,6 +778,10 @@ finish() {
     read -r status <"$work/result" || fail no-space 'The result cannot be written to the temporary directory.'
     [ "$status" -eq 0 ] || status=100 # a package manager's own codes are its own
     [ -z "$service_failure" ] || status=100 cause=service-failed because=$service_failure
+    # An installation would repair or refuse something, whatever its plan is. The agent then does not take an empty plan for its result.
+    if [ -n "${is_fetching:-}" ] && [ -n "${needs_installation:-}${refused_removals:-}" ]; then
+        printf ',"needs_installation":true' >>"$work/document"
+    fi
     if [ -n "$stopping" ]; then
         status=143
         printf ',"error":{"code":"stopped","message":"Told to stop; what had begun was ended first."}' >>"$work/document"

@@ -74,6 +74,7 @@ settle_halves() {
             rpm -q --qf '[%{FILEMODES:perms} %{FILENAMES}\n]' "$package" | sed '/^d/d; s/^[^ ]* //' | LC_ALL=C sort -u
         done | LC_ALL=C sort | uniq -d | grep -q . || continue
         if [ "$mode" != apply ]; then
+            needs_installation=1
             warn "rpm was interrupted, or is at work right now: $old is there beside $new. Installing updates tries to repair it."
         elif logged wait rpm -e --nodeps "$old"; then
             warn "rpm had been interrupted and was repaired first: $old was there beside $new, whose own script may not have run to its end."
@@ -233,6 +234,7 @@ refuse_removals() {
     [ -s "$work/removals" ] || return 0
     cut -f 1 "$work/removals" >"$work/going"
     [ "$mode" = dry-run ] || finish 100 would-remove "The update would remove: $(some_of "$work/going")"
+    needs_installation=1
     warn "These updates are only installed by hand, since they would remove: $(some_of "$work/going")"
 }
 

@@ -81,6 +81,11 @@ public sealed class AptRemovalTests
         Assert.Equal(check.Changes, applied.Changes);
         Assert.Equal(["libzfs6"], applied.Removed);
         Assert.Empty(applied.Failed);
+
+        // Nothing is left to install, and yet an installation would not succeed.
+        await using var command = machine.StartScript($"NANNY_FETCH=1\n{DebianMachine.Script}", ["--dry-run"]);
+        var download = PatchRun.Of(await command.End()).Succeeded();
+        Assert.Equal((0, true), (download.Packages.Count, download.NeedsInstallation));
     }
 
     [Long]

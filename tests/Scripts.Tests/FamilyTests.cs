@@ -231,9 +231,11 @@ public sealed class FamilyTests(FamilyLab lab) : IClassFixture<FamilyLab>
         await container.Run($"{Multiple}\ninstall_multiple 1");
         await container.Run("rpm -i --force --nodeps /srv/repo/lab-db-8.0.35-1.noarch.rpm");
         Assert.Equal(["lab-db 8.0.32-1", "lab-db 8.0.35-1"], (await container.Versions())[..2]);
+        var check = (await container.PatchAfter("export NANNY_FETCH=1", "--dry-run")).Succeeded();
         Assert.Contains(
             "rpm was interrupted, or is at work right now: lab-db-8.0.32-1.noarch is there beside lab-db-8.0.35-1.noarch. Installing updates tries to repair it.",
-            (await container.Patch("--dry-run")).Succeeded().Warnings);
+            check.Warnings);
+        Assert.True(check.NeedsInstallation);
 
         await container.Run($"{Multiple}\ninstall_multiple 2");
         var found = (await container.Patch()).Succeeded();

@@ -64,6 +64,7 @@ internal sealed record PatchDocument(string Family, string Mode)
     public IReadOnlyList<string>? SourcesSeen { get; init; }
     public bool? Fetched { get; init; }
     public PatchError? Error { get; init; }
+    public bool? NeedsInstallation { get; init; }
     public string? Effect { get; init; }
     public ReleaseFindings? Release { get; init; }
     public InstalledList? Installed { get; init; }
