@@ -87,6 +87,20 @@ public sealed class ProtectionLab : IAsyncLifetime
         echo 'deb [trusted=yes] file:/srv/bad ./' >/etc/apt/sources.list.d/bad.list
         """;
 
+    // Installs version 1 of a package that harms nothing, and publishes version 2. apt has to download from a "copy:" repository.
+    private const string Extra = """
+        mkdir -p /tmp/e/DEBIAN /srv/extra; chmod -R 755 /tmp/e; cd /srv/extra
+        for version in 1 2; do
+            printf 'Package: lab-extra\nVersion: %s\nArchitecture: all\nMaintainer: x\nDescription: x\n' $version >/tmp/e/DEBIAN/control
+            [ -e extra-$version.deb ] || dpkg-deb -Zgzip --build /tmp/e extra-$version.deb >/dev/null
+        done
+        PATH=$PATH:/usr/sbin:/sbin dpkg -i extra-1.deb >/dev/null 2>&1
+        { cat /tmp/e/DEBIAN/control
+          printf 'Filename: ./extra-2.deb\nSize: %s\nSHA256: %.64s\n' $(stat -c %s extra-2.deb) "$(sha256sum extra-2.deb)"
+        } >Packages
+        echo 'deb [trusted=yes] copy:/srv/extra ./' >/etc/apt/sources.list.d/extra.list
+        """;
+
     private readonly DataDirectory directory = new();
     private int taken;
 
@@ -148,6 +162,11 @@ public sealed class ProtectionLab : IAsyncLifetime
 
     internal Task BreakVm(int vmid) =>
         Lab.OnHost("pve1", "qm", "guest", "exec", $"{vmid}", "--", "sh", "-ec", Package, "sh", "2.0", "false");
+
+    /// <summary>Makes a harmless update pending, also a second time. A guest without any update gets no snapshot or backup.</summary>
+    internal Task OfferUpdate(int vmid) => Lab.Inside(vmid, "sh", "-ec", Extra);
+
+    internal Task OfferUpdateInVm(int vmid) => Lab.OnHost("pve1", "qm", "guest", "exec", $"{vmid}", "--", "sh", "-ec", Extra);
 
     internal Task<string> Pct(params string[] arguments) => Lab.OnHost("pve1", "pct", arguments);
 

@@ -205,6 +205,7 @@ public sealed class RollbackTests(ProtectionLab lab)
         Assert.Equal(LabCluster.Old, await lab.Lab.VmVersions(201));
         Assert.Contains("vmstate: ", lab.Conf(201));
 
+        await lab.OfferUpdateInVm(201);
         await lab.Ends(lab.Start(201, """{"method":"backup","storage":"nas"}"""), null);
         var backup = (await lab.Points(201, all => all.Count is 2)).AsArray().Single(one => $"{one!["kind"]}" is "backup")!;
         var number = Regex.Match(await lab.Ctl("rollback", "201", "--to", $"{backup["name"]}", "--yes"), @"Guest (\d+) has taken")
@@ -242,7 +243,9 @@ public sealed class RollbackTests(ProtectionLab lab)
         // The lab's rollback does not reach this machine, so the unit fails just the same: that clears the update.
         await lab.Server.Until(() => lab.Server.Get("/api/packages/exceptions"), holds => !$"{holds}".Contains("\"shop\""), "no hold");
         Assert.Empty(PatchingTests.Texts((await lab.Ends(lab.Start(202), null))["exclusions"]));
-        await lab.Server.Until(() => Task.FromResult(lab.Snapshots(202)), all => all.Length is 1, "the needless snapshot to go");
+
+        // That update had nothing to install, so its host made no snapshot.
+        Assert.Equal((1, 1), (lab.Tasks("qmsnapshot", 202), lab.Snapshots(202).Length));
     }
 
     [Fact]

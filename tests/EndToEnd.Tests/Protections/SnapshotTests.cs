@@ -28,10 +28,14 @@ public sealed class SnapshotTests(ProtectionLab lab)
         Assert.Equal(2, lab.Tasks("vzdump", vmid));
         Assert.Contains(await Backup("""{"method":"backup","storage":"nas"}"""), await lab.Lab.OnHost("pve1", "pvesm", "list", "nas"));
         Assert.Equal(3, lab.Tasks("vzdump", vmid));
+        await lab.OfferUpdate(vmid);
         await lab.Ends(lab.Start(vmid, """{"method":"backup","storage":"local"}"""), "no-protection");
 
-        async Task<string> Backup(string protection) =>
-            $"{(await lab.Ends(lab.Start(vmid, protection), null))["evidence"]!["backup"]!["name"]}";
+        async Task<string> Backup(string protection)
+        {
+            await lab.OfferUpdate(vmid);
+            return $"{(await lab.Ends(lab.Start(vmid, protection), null))["evidence"]!["backup"]!["name"]}";
+        }
     }
 
     [Fact]
