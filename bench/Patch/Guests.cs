@@ -50,8 +50,8 @@ internal sealed class Guests(LabHost host, int most) : IDisposable
 
     public void Dispose() => System.IO.Directory.Delete(Directory, recursive: true);
 
-    // Of the container's own layer: without an upgrade there is none. Name and version of what is installed.
-    private IEnumerable<KeyValuePair<string, string>> Status(int id)
+    /// <summary>Name and version of what is installed, by the container's own layer: without an upgrade there is none.</summary>
+    public IEnumerable<KeyValuePair<string, string>> Status(int id)
     {
         var path = string.Create(CultureInfo.InvariantCulture, $"{host.LxcPath}/{id}/upper/var/lib/dpkg/status");
         foreach (var paragraph in File.Exists(path) ? File.ReadAllText(path).Split("\n\n") : [])

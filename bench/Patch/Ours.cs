@@ -38,10 +38,25 @@ internal sealed class Ours(BenchServer server, LabHost host)
     }
 
     /// <summary>One batch, from the request to the moment the server has the last result.</summary>
-    public async Task Patch(int[] ids)
+    public Task Patch(int[] ids) => Batch(ids, new { agent_ids = ids.Select(id => known[id]), mode = "apply" });
+
+    /// <summary>The same for the download before a window.</summary>
+    public Task Download(int[] ids) => Batch(ids, new { agent_ids = ids.Select(id => known[id]), mode = "dry-run", download = true });
+
+    /// <summary>Counts what <paramref name="work"/>, a patch of so many guests, starts.</summary>
+    public async Task CountCalls(Func<Task> work, int guests)
+    {
+        var before = host.CallsSoFar().Count;
+        await work();
+        var calls = host.CallsSoFar().Skip(before).ToArray();
+        PveCommandsPerPatch = calls.Length / (double)guests;
+        Figures.Say($"{calls.Length} of Proxmox VE's commands for {guests} guests: {string.Join(", ", calls.CountBy(call => string.Join(' ', call.Split(' ').Take(2))).Select(call => $"{call.Value} x {call.Key}"))}");
+    }
+
+    private async Task Batch(int[] ids, object request)
     {
         var (server0, agent0) = (ProcessCost.Of(server.Pid).OwnCpuSeconds, ProcessCost.Of(host.AgentPid).OwnCpuSeconds);
-        using var answer = await server.Http.PostAsJsonAsync("/api/patches", new { agent_ids = ids.Select(id => known[id]), mode = "apply" });
+        using var answer = await server.Http.PostAsJsonAsync("/api/patches", request);
         answer.EnsureSuccessStatusCode();
         var batch = (await answer.Content.ReadFromJsonAsync<JsonElement>()).GetProperty("id").GetString();
         while (true)
@@ -63,15 +78,5 @@ internal sealed class Ours(BenchServer server, LabHost host)
 
             await Task.Delay(Poll);
         }
-    }
-
-    /// <summary>Counts what <paramref name="work"/>, a patch of so many guests, starts.</summary>
-    public async Task CountCalls(Func<Task> work, int guests)
-    {
-        var before = host.CallsSoFar().Count;
-        await work();
-        var calls = host.CallsSoFar().Skip(before).ToArray();
-        PveCommandsPerPatch = calls.Length / (double)guests;
-        Figures.Say($"{calls.Length} of Proxmox VE's commands for {guests} guests: {string.Join(", ", calls.CountBy(call => string.Join(' ', call.Split(' ').Take(2))).Select(call => $"{call.Value} x {call.Key}"))}");
     }
 }

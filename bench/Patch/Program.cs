@@ -4,9 +4,10 @@ using NannyOrleans.Bench;
 using NannyOrleans.Bench.Dispatch;
 using NannyOrleans.Bench.Patch;
 
-// How long it takes to patch 10 and 20 real containers: by us, with the real server, the native agent and a lab; by a loop of `pct exec`; by
+// How long it takes to patch 10 real containers: by us, with the real server, the native agent and a lab; by a loop of `pct exec`; by
 // Ansible; and by lxc-attach side by side, which is the least there can be. All refresh the lists and upgrade the same four small packages from
 // the container's own repository. Once that is processor time alone, once the configuration of one of them waits three seconds.
+// Then DownloadCase measures large updates over a slow line.
 if (Environment.GetEnvironmentVariable("PATCH_AGAINST") is { } other)
 {
     await Comparison.Run(other);
@@ -14,60 +15,83 @@ if (Environment.GetEnvironmentVariable("PATCH_AGAINST") is { } other)
 }
 
 const int AtOnce = 10;
-int[] sizes = [.. (Environment.GetEnvironmentVariable("PATCH_CONTAINERS") ?? "10,20").Split(',').Select(size => int.Parse(size, CultureInfo.InvariantCulture))];
+int[] sizes = [.. (Environment.GetEnvironmentVariable("PATCH_CONTAINERS") ?? "10").Split(',').Select(size => int.Parse(size, CultureInfo.InvariantCulture))];
 var rounds = int.Parse(Environment.GetEnvironmentVariable("PATCH_ROUNDS") ?? "3", CultureInfo.InvariantCulture);
 
-using var server = await BenchServer.Start(("Silo__GuestJobsAtOnce", AtOnce.ToString(CultureInfo.InvariantCulture)));
-await using var host = await LabHost.Up(sizes[^1], await Contenders.PythonBase());
-host.Replace("pct", Contenders.Pct(host));
-await host.StartAgent(server, discoverySeconds: 300, metricsSeconds: 30);
-using var guests = new Guests(host, sizes[^1]);
-var ours = new Ours(server, host);
-var all = new Contenders(host, guests.Directory, AtOnce);
-await ours.Ready(sizes[^1]);
-
-Figures.Say($"{AtOnce} containers at once for us (Silo:GuestJobsAtOnce), for Ansible (forks) and for the bare loop (xargs -P).");
-Figures.Say($"Ansible is {await all.AnsibleVersion()}. 'apt' is how people use it: the module of that name and facts, with Ansible's own settings, in containers that have Python. It is spared ssh:");
-Figures.Say($"its connection is lxc-attach. 'raw' is the least it can do: a line for a shell on the host, no module and no facts.");
-Figures.Say($"pct is a shell script before lxc-attach here, {await all.PctSeconds() * 1000:F0} ms a call: the lab's own is of .NET and would be measured with us. On a real host each call takes 850 ms of Perl: once in our way, once in the sequential loop, never in the others.");
-Figures.Say($"CPU: what all cores of this machine were busy with, by /proc/stat, from the start of a run to its end.");
-
-Contender[] contenders = [new("ours", ours.Patch), new("bare", all.Bare), new("ansible", all.AnsibleApt), new("raw", all.AnsibleRaw), new("sequential", all.Sequential)];
-var first = new Ours(server, host);
-await first.Ready(sizes[^1]);
-await Round([new("ours", first.Patch)], guests, sizes[0], waits: false, []);
-Figures.Say($"Just started, the server takes {first.Server / first.Patched * 1000:F0} ms of CPU for each guest of its first batch.");
-Figures.Say($"The server has done this before, as one that runs for days has: {await Warm(server):F0} operations of generated agents, so that its code is compiled.");
-await Round(contenders[..4], guests, sizes[0], waits: false, []); // warm: code compiled, scripts fetched, files in memory
-for (var warm = 0; warm < 10; warm++)
+var only = Environment.GetEnvironmentVariable("PATCH_CASE");
+if (only is not (null or "small" or "downloads"))
 {
-    await Round(contenders[..1], guests, sizes[0], waits: false, []); // and what generated agents never do: their output followed, their guests looked at again
+    throw new InvalidOperationException("PATCH_CASE is neither small nor downloads.");
 }
 
-await ours.CountCalls(async () => await Round(contenders[..1], guests, sizes[0], waits: false, []), sizes[0]);
-
-foreach (var waits in (bool[])[false, true])
+if (only is not "downloads")
 {
-    foreach (var size in sizes)
-    {
-        // Turn and turn about: whoever is first in one round is last in another. The sequential loop of what waits has hardly anything to vary.
-        var (runs, times) = (new List<Run>(), Rounds(size, waits));
-        for (var round = 0; round < times; round++)
-        {
-            var now = contenders[..(waits && round > 0 ? 4 : 5)];
-            await Round([.. now.Skip(round % now.Length), .. now.Take(round % now.Length)], guests, size, waits, runs);
-        }
-
-        Report(runs, size, waits, contenders);
-        Figures.Say($"of ours, for each guest: {ours.Server / ours.Patched * 1000:F0} ms of CPU in the server's process, {ours.Agent / ours.Patched * 1000:F0} ms in the agent's");
-    }
+    await SmallPackages();
 }
 
-Figures.Exactly("patch-pve-commands", ours.PveCommandsPerPatch, "per-guest-patch", 1);
+if (only is not "small")
+{
+    await DownloadCase.Run(Setting("PATCH_DOWNLOAD_CONTAINERS", 20), Setting("PATCH_DOWNLOAD_MB", 30), AtOnce);
+}
+
 Figures.Print();
 
-// The fewer the longer they take: all of it is to end within ten minutes.
-int Rounds(int size, bool waits) => waits ? (rounds + 1) / 2 : size == sizes[0] ? rounds + 2 : rounds;
+static int Setting(string name, int usual) =>
+    Environment.GetEnvironmentVariable(name) is { } text ? int.Parse(text, CultureInfo.InvariantCulture) : usual;
+
+async Task SmallPackages()
+{
+    using var server = await BenchServer.Start(("Silo__GuestJobsAtOnce", AtOnce.ToString(CultureInfo.InvariantCulture)));
+    await using var host = await LabHost.Up(sizes[^1], await Contenders.PythonBase());
+    host.Replace("pct", Contenders.Pct(host));
+    await host.StartAgent(server, discoverySeconds: 300, metricsSeconds: 30);
+    using var guests = new Guests(host, sizes[^1]);
+    var ours = new Ours(server, host);
+    var all = new Contenders(host, guests.Directory, AtOnce);
+    await ours.Ready(sizes[^1]);
+
+    Figures.Say($"{AtOnce} containers at once for us (Silo:GuestJobsAtOnce), for Ansible (forks) and for the bare loop (xargs -P).");
+    Figures.Say($"Ansible is {await all.AnsibleVersion()}. 'apt' is how people use it: the module of that name and facts, with Ansible's own settings, in containers that have Python. It is spared ssh:");
+    Figures.Say($"its connection is lxc-attach. 'raw' is the least it can do: a line for a shell on the host, no module and no facts.");
+    Figures.Say($"pct is a shell script before lxc-attach here, {await all.PctSeconds() * 1000:F0} ms a call: the lab's own is of .NET and would be measured with us. On a real host each call takes 850 ms of Perl: once in our way, once in the sequential loop, never in the others.");
+    Figures.Say($"CPU: what all cores of this machine were busy with, by /proc/stat, from the start of a run to its end.");
+
+    Contender[] contenders = [new("ours", ours.Patch), new("bare", all.Bare), new("ansible", all.AnsibleApt), new("raw", all.AnsibleRaw), new("sequential", all.Sequential)];
+    var first = new Ours(server, host);
+    await first.Ready(sizes[^1]);
+    await Round([new("ours", first.Patch)], guests, sizes[0], waits: false, []);
+    Figures.Say($"Just started, the server takes {first.Server / first.Patched * 1000:F0} ms of CPU for each guest of its first batch.");
+    Figures.Say($"The server has done this before, as one that runs for days has: {await Warm(server):F0} operations of generated agents, so that its code is compiled.");
+    await Round(contenders[..4], guests, sizes[0], waits: false, []); // warm: code compiled, scripts fetched, files in memory
+    for (var warm = 0; warm < 10; warm++)
+    {
+        await Round(contenders[..1], guests, sizes[0], waits: false, []); // and what generated agents never do: their output followed, their guests looked at again
+    }
+
+    await ours.CountCalls(async () => await Round(contenders[..1], guests, sizes[0], waits: false, []), sizes[0]);
+
+    foreach (var waits in (bool[])[false, true])
+    {
+        foreach (var size in sizes)
+        {
+            // Turn and turn about: whoever is first in one round is last in another. The sequential loop of what waits has hardly anything to vary.
+            var (runs, times) = (new List<Run>(), Rounds(waits));
+            for (var round = 0; round < times; round++)
+            {
+                var now = contenders[..(waits && round > 0 ? 4 : 5)];
+                await Round([.. now.Skip(round % now.Length), .. now.Take(round % now.Length)], guests, size, waits, runs);
+            }
+
+            Report(runs, size, waits, contenders);
+            Figures.Say($"of ours, for each guest: {ours.Server / ours.Patched * 1000:F0} ms of CPU in the server's process, {ours.Agent / ours.Patched * 1000:F0} ms in the agent's");
+        }
+    }
+
+    Figures.Exactly("patch-pve-commands", ours.PveCommandsPerPatch, "per-guest-patch", 1);
+}
+
+// The fewer the longer they take: both cases are to end within 15 minutes.
+int Rounds(bool waits) => waits ? (rounds + 1) / 2 : rounds;
 
 // New, nearly all of the server's time goes into compiling itself, whatever it is asked.
 static async Task<double> Warm(BenchServer server)
