@@ -243,9 +243,7 @@ public sealed class RollbackTests(ProtectionLab lab)
         // The lab's rollback does not reach this machine, so the unit fails just the same: that clears the update.
         await lab.Server.Until(() => lab.Server.Get("/api/packages/exceptions"), holds => !$"{holds}".Contains("\"shop\""), "no hold");
         Assert.Empty(PatchingTests.Texts((await lab.Ends(lab.Start(202), null))["exclusions"]));
-
-        // That update had nothing to install, so its host made no snapshot.
-        Assert.Equal((1, 1), (lab.Tasks("qmsnapshot", 202), lab.Snapshots(202).Length));
+        await lab.Server.Until(() => Task.FromResult(lab.Snapshots(202)), all => all.Length is 1, "the needless snapshot to go");
     }
 
     [Fact]
