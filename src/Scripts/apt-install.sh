@@ -75,6 +75,10 @@ has_failed_before() {
 # apt fetches everything before it changes anything, so that a dead repository or a full disk leaves the system whole. Before its first dpkg
 # it asks whether it may begin: until then a request to stop is followed at once.
 apply_plan() {
+    if [ -n "${has_kept:-}" ]; then
+        find_archives
+        lend_kept "$archives"
+    fi
     [ -z "${is_offline:-}" ] || need_whole_download
     # shellcheck disable=SC2086 # the command is one or two words of our own
     with_lock begin planned_apt_get -y --no-remove -o "DPkg::Pre-Invoke::=$(may_begin)" $command
@@ -84,16 +88,46 @@ apply_plan() {
     [ "$cause" != no-space ] || because=$because$(what_takes_room)
 }
 
-# Into apt's own cache, where the real update finds it. The hooks that empty that cache in images made for Docker run after a refresh and
-# after dpkg: neither comes between this and the installation on the copy.
-download_plan() {
-    find_missing_downloads
+find_archives() {
     archives=/var/cache/apt/archives
     eval "$(apt-config shell archives Dir::Cache::archives/d 2>/dev/null)"
-    need_room_for_download "$archives" "$(awk '{ bytes += $3 } END { printf "%.0f", bytes }' "$work/missing")"
-    # shellcheck disable=SC2086 # the command is one or two words of our own
-    with_lock end planned_apt_get -y --download-only $command || fail_of_download repository-unreachable
-    need_whole_download
+}
+
+file_start='function file_start(name, version) { sub(/:.*/, "", name); gsub(/:/, "%3a", version); return name "_" version "_" }'
+
+# Not into apt's own cache: images made for Docker empty it after each refresh, and apt's daily job can be set to. Old versions of apt do
+# not make the directory "partial".
+download_plan() {
+    set -- -o "Dir::Cache::archives=$kept_files/"
+    mkdir -p "$kept_files/partial" 2>"$work/log" || fail_of_download no-space
+    [ -n "$keep_until" ] || borrow_from_cache
+    find_missing_downloads "$@"
+    if [ -s "$work/missing" ]; then
+        need_room_for_download "$kept_files" "$(awk '{ bytes += $3 } END { printf "%.0f", bytes }' "$work/missing")" "$(read_growth)"
+        # shellcheck disable=SC2086 # the command is one or two words of our own
+        with_lock end planned_apt_get -y "$@" --download-only $command || fail_of_download repository-unreachable
+        need_whole_download "$@"
+    fi
+    rm -rf "$kept_files/partial" "$kept_files/lock"
+    [ -n "$keep_until" ] || in_directory "$kept_files" rm -f -- <"$work/borrowed"
+}
+
+# For an installation that follows at once, what apt's own cache has need not be downloaded. Symbolic links stand for it meanwhile.
+borrow_from_cache() {
+    find_archives
+    files_below "$archives" | awk -F '\t' "$start_functions"'
+        part == "plan" { starts[$3] = 1; next }
+        !/^[.]\/.*\// && start_in(starts, $0) != ""' part=plan "$work/plan-index" part=files - | while IFS= read -r file; do
+        [ -e "$kept_files/$file" ] || ! ln -s "$archives/$file" "$kept_files/$file" || printf '%s\n' "$file"
+    done >"$work/borrowed"
+}
+
+# Prints the bytes that the installation adds, from "After this operation, 1,234 kB of additional disk space will be used" in the log.
+read_growth() {
+    awk '/^After this operation, / {
+        gsub(/,/, "", $4)
+        printf "%.0f", /will be freed/ ? 0 : $4 * 1000 ^ index("kMGT", substr($5, 1, 1))
+    }' "$work/log"
 }
 
 # For recall_download. Also an empty plan must be the same on the copy.
@@ -102,15 +136,16 @@ note_download() {
     cp "$work/complaints" "$downloads/complaints" 2>"$work/log" || fail_of_download no-space
 }
 
-# Writes missing: address, file and size of each package that apt would have to download. A repository in a directory needs no download.
+# find_missing_downloads OPTION...: writes missing, with address, file and size of each package that apt would have to download.
+# A repository in a directory needs no download.
 find_missing_downloads() {
     # shellcheck disable=SC2086 # as above
-    with_lock end planned_apt_get -y -qq --print-uris $command || fail_because apt-failed
+    with_lock end planned_apt_get -y "$@" --print-uris $command || fail_because apt-failed
     awk '/^\047/ && !/^\047file:/' "$work/log" >"$work/missing" || fail no-space 'The plan cannot be written.'
 }
 
 need_whole_download() {
-    find_missing_downloads
+    find_missing_downloads "$@"
     [ ! -s "$work/missing" ] \
         || fail apt-failed "These packages are not in apt's cache: $(awk 'NR <= 10 { print $2 }' "$work/missing" | xargs)"
 }
@@ -149,8 +184,7 @@ remove_downloads() {
 
 # For the message of a full disk, with a blank before it.
 what_takes_room() {
-    archives=/var/cache/apt/archives
-    eval "$(apt-config shell archives Dir::Cache::archives/d 2>/dev/null)"
+    find_archives
     kibibytes=$(du -sk "$archives" 2>/dev/null | cut -f 1)
     [ "${kibibytes:-0}" -ge 10240 ] || return 0
     printf ' Downloaded packages take %s MiB in %s: "apt-get clean" removes them.' "$((kibibytes / 1024))" "${archives%/}"

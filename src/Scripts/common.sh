@@ -319,56 +319,12 @@ keep_to_approved_removals() {
     : >"$work/autoremovals"
 }
 
-# A rehearsal downloads in the container and installs on its copy, which has no network:
-#   NANNY_FETCH=1     a dry run also downloads its plan, with the family's download_plan, and then says "fetched"
-#   NANNY_OFFLINE=1   nothing is refreshed or downloaded, and only the plan of that dry run is installed
-# The directory has that plan, and what has no place in the package manager's own cache. Any other run removes it.
-downloads=/var/cache/nannyorleans/packages
-
-begin_downloads() {
-    is_fetching='' is_offline=''
-    if [ "$mode:${NANNY_FETCH:-}" = dry-run:1 ]; then
-        is_fetching=1
-    elif [ "${NANNY_OFFLINE:-}" = 1 ]; then
-        is_offline=1
-        [ -f "$downloads/plan" ] || fail "$family-failed" 'The updates were not downloaded before, so they cannot be installed offline.'
-        return 0
-    fi
-    forget_download
-    [ -z "$is_fetching" ] || mkdir -p "$downloads" || fail no-space "$downloads cannot be made."
-}
-
-forget_download() {
-    [ -d "$downloads" ] || return 0
-    rm -rf "$downloads"
-    rmdir "${downloads%/*}" 2>/dev/null || :
-}
-
-# Stands after hold_to_plan.
-settle_download() {
-    [ -n "$is_fetching$is_offline" ] || return 0
-    cut -f 1,3 "$work/plan" | LC_ALL=C sort -u >"$work/to-download" || fail no-space 'The plan cannot be written.'
-    if [ -n "$is_offline" ]; then
-        [ "$(cat "$work/to-download")" = "$(cat "$downloads/plan")" ] \
-            || finish 100 plan-changed 'What would be installed is not what was downloaded; nothing was done.'
-        return 0
-    fi
-    [ ! -s "$work/plan" ] || download_plan
-    cp "$work/to-download" "$downloads/plan" 2>"$work/log" || fail_of_download no-space
-    is_fetched=1
-}
-
-# need_room_for_download DIRECTORY BYTES: the machine goes on working, so 100 MiB stay free.
-need_room_for_download() {
-    case $2 in '' | *[!0-9]*) fail "$family-failed" 'The size of the download is not known.' ;; esac
-    place=$1
-    [ -d "$place" ] || place=$downloads
-    has_space "$place" "$(($2 / 1024 + 102400))" "$(df -Pk "$place" | awk 'NR == 2 { print $4 }')"
-}
-
-fail_of_download() {
-    forget_download
-    fail_because "$1"
+# Sets keep_until: the Unix time until which a download for a window is kept. It is empty in any other run.
+read_keep_until() {
+    keep_until=
+    [ "$mode:${NANNY_FETCH:-}" = dry-run:1 ] || return 0
+    keep_until=${NANNY_KEEP_UNTIL:-}
+    case $keep_until in *[!0-9]* | ?????????????*) fail invalid-argument 'NANNY_KEEP_UNTIL is not a time in seconds since 1970.' 2 ;; esac
 }
 
 # Seconds of a clock that nobody sets; read without a process.
@@ -703,6 +659,7 @@ warn_of_idle_exclusions() {
 # exits. With a code nothing was installed, and the document lists what would have been. Any STATUS but 0 is a failure, which explain has seen.
 finish() {
     if ! installed >"$work/after" || [ ! -s "$work/after" ]; then fail_of_database 'cannot be read after the update'; fi
+    [ -z "${has_kept:-}" ] || [ "$mode" != apply ] || drop_what_is_installed "$1"
     settle_services "$@"
     find_new_configs >"$work/new-configs" 2>/dev/null
     listing=$mode
@@ -775,6 +732,7 @@ finish() {
         || fail no-space 'The result cannot be written to the temporary directory.'
     printf '%s,"sources_seen":[%s]' "$services_members" "$(sources_seen)" >>"$work/document"
     [ -z "${is_fetched:-}" ] || printf ',"fetched":true' >>"$work/document"
+    [ -z "${kept_bytes:-}" ] || printf ',"download_bytes":%s' "$kept_bytes" >>"$work/document"
     read -r status <"$work/result" || fail no-space 'The result cannot be written to the temporary directory.'
     [ "$status" -eq 0 ] || status=100 # a package manager's own codes are its own
     [ -z "$service_failure" ] || status=100 cause=service-failed because=$service_failure
@@ -800,6 +758,7 @@ finish() {
 fail() {
     # What broke because we were told to stop is not what went wrong.
     [ -z "$stopping" ] || set -- stopped 'Told to stop before anything was installed.' 143
+    [ -z "${is_downloading:-}" ] || undo_download
     [ "$1" != no-space ] || set -- "$1" "$2$(what_takes_room)"
     printf 'nanny-patch: %s: %s\n' "$1" "$2" >&2
     printf '{"family":"%s","mode":"%s","error":{"code":"%s","message":%s}}\n' "$family" "$mode" "$1" "$(quoted "$2")" >&3

@@ -360,19 +360,31 @@ find_autoremovals() {
 
 # Everything is fetched before anything is changed: a request to stop can be followed at once for the longer part.
 apply_plan() {
+    lend_kept "$cache"
     [ -n "$is_offline" ] || with_lock end planned_upgrade -y --downloadonly upgrade || fail_because repository-unreachable
     with_lock wait planned_upgrade -y upgrade || { status=100; explain dnf-failed; return; }
     ! grep -qi 'scriptlet failed\|error in .*scriptlet' "$work/log" || warn_of_scripts
 }
 
-# Into the manager's own cache. Whatever keepcache says, it stays there until the next installation, which uses it.
+# The packages do not stay in the manager's own cache: without keepcache, the next installation of anything removes them.
 # The size is in "Total download size: 12 M", and in dnf 5 in "Need to download 12 MiB."; there is none when all is here.
+# Only dnf 5 says what an upgrade adds.
 download_plan() {
+    begin_in_cache "$cache"
     ask_for_plan || fail_because dnf-failed
-    need_room_for_download "$cache" "$(LC_ALL=C awk '
-        sub(/^Total download size: |^.*Need to download /, "") { bytes = $1 * 1024 ^ index("KMGT", toupper(substr($2 "B", 1, 1))) }
-        END { printf "%.0f", bytes }' "$work/log")"
+    to_download=$(size_after '^Total download size: |^.*Need to download ')
+    added=$(size_after '^After this operation, ')
+    ! grep -q '^After this operation, .* will be freed' "$work/log" || added=0
+    need_room_for_download "$cache" "${to_download:-0}" "$added"
     with_lock end planned_upgrade -y --downloadonly upgrade || fail_of_download repository-unreachable
+    take_from_cache "$cache"
+}
+
+# size_after PATTERN: prints the size that follows it in the log, in bytes; nothing where no line has it.
+size_after() {
+    LC_ALL=C awk -v pattern="$1" '
+        sub(pattern, "") { bytes = sprintf("%.0f", $1 * 1024 ^ index("KMGT", toupper(substr($2 "B", 1, 1)))) }
+        END { printf "%s", bytes }' "$work/log"
 }
 
 # In braces, so that this line does nothing either unless all of it has arrived: "main" alone would apply.

@@ -119,7 +119,7 @@ refresh_lists() {
         logged end pacman --dbpath "$copy" --logfile /dev/null --noconfirm -Sy || fail_because repository-unreachable
     fi
     # Never into the real place: that would prepare a partial upgrade.
-    [ -z "$is_fetching" ] || cp -pR "$copy/sync" "$downloads/" 2>"$work/log" || fail_of_download no-space
+    [ -z "$is_fetching" ] || [ -n "$keep_until" ] || cp -pR "$copy/sync" "$downloads/" 2>"$work/log" || fail_of_download no-space
     for repository in $repositories; do
         [ -s "$copy/sync/$repository.db" ] || fail_because repository-unreachable
     done
@@ -163,7 +163,6 @@ list_pending() {
 
 planned_upgrade() {
     [ -z "$exclusions" ] || set -- "$@" --ignore "$exclusions"
-    [ -z "$is_fetching$is_offline" ] || set -- "$@" --cachedir "$downloads"
     exec setsid pacman --noconfirm --ask 1 -Su "$@"
 }
 
@@ -202,11 +201,9 @@ ask_pacman() {
 # real ones, and the upgrade is of exactly those. A keyring too old for today's signatures is renewed first, once.
 apply_plan() {
     note_cache
+    [ -z "$has_kept" ] || lend_kept "$(package_cache)"
     if ! logged end planned_upgrade --dbpath "$copy" --logfile /dev/null --downloadonly; then
-        if ! grep -q 'unknown trust\|invalid or corrupted package (PGP signature)\|could not be looked up remotely' "$work/log" \
-            || ! grep -q '^archlinux-keyring	' "$work/plan"; then
-            fail_because repository-unreachable
-        fi
+        needs_new_keyring || fail_because repository-unreachable
         take_lists
         with_lock wait pacman --noconfirm -S archlinux-keyring || fail_because pacman-failed
         warn 'The keyring was too old for the signatures of the updates and was renewed first.'
@@ -217,11 +214,29 @@ apply_plan() {
     remove_downloads
 }
 
-# Not into pacman's own cache, where it would stay for ever.
+needs_new_keyring() {
+    grep -q 'unknown trust\|invalid or corrupted package (PGP signature)\|could not be looked up remotely' "$work/log" \
+        && grep -q '^archlinux-keyring	' "$work/plan"
+}
+
+file_start='function file_start(name, version) { return name "-" version "-" }'
+
+# Not into pacman's own cache, where it would stay for ever. Only an installation may renew the keyring.
 download_plan() {
-    logged end planned_upgrade --dbpath "$copy" --logfile /dev/null --print-format 'size %s' --print || fail_because pacman-failed
-    need_room_for_download "$downloads" "$(awk '$1 == "size" { bytes += $2 } END { printf "%.0f", bytes }' "$work/log")"
-    logged end planned_upgrade --dbpath "$copy" --logfile /dev/null --downloadonly || fail_of_download repository-unreachable
+    set -- --dbpath "$copy" --logfile /dev/null --cachedir "$kept_files"
+    logged end planned_upgrade "$@" --print-format 'size %s' --print || fail_because pacman-failed
+    need_room_for_download "$kept_files" "$(awk '$1 == "size" { bytes += $2 } END { printf "%.0f", bytes }' "$work/log")"
+    ! logged end planned_upgrade "$@" --downloadonly || return 0
+    needs_new_keyring || fail_of_download repository-unreachable
+    warn 'The updates were not downloaded: the keyring is too old for their signatures. The installation renews it first.'
+    is_fetched=
+}
+
+# pacman downloads into the first one that can be written. One that is missing it makes.
+package_cache() {
+    pacman-conf CacheDir 2>/dev/null | while IFS= read -r place; do
+        if [ -w "$place" ] || [ ! -e "$place" ]; then printf '%s\n' "$place"; break; fi
+    done
 }
 
 # pacman never empties its cache, and people go back to an older version from there. So what is in it stays, and only what this run adds
@@ -230,10 +245,7 @@ note_cache() {
     cache=
     [ ! -L /etc/systemd/system/timers.target.wants/paccache.timer ] || return 0
     ! grep -rqs '^Exec.*paccache' /etc/pacman.d/hooks /usr/share/libalpm/hooks || return 0
-    # It downloads into the first one that can be written. One that is missing it makes.
-    cache=$(pacman-conf CacheDir 2>/dev/null | while IFS= read -r place; do
-        if [ -w "$place" ] || [ ! -e "$place" ]; then printf '%s\n' "$place"; break; fi
-    done)
+    cache=$(package_cache)
     : >"$work/cached"
     [ ! -e "$cache" ] || ls "$cache" >"$work/cached" || cache=
 }

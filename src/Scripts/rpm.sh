@@ -12,6 +12,12 @@ database-damaged rpmdb|rpm database|packages database|database disk image is mal
 rpm_version='%|EPOCH?{%{EPOCH}:}:{}|%{VERSION}-%{RELEASE}'
 release_packages='^(fedora|redhat|rocky|almalinux|oraclelinux|centos(-stream|-linux)?|openSUSE|Leap|sles)-release(-common)?$'
 
+# A file's name has no epoch. See rpm_installed for the architecture in a package's name.
+file_start='function file_start(name, version) {
+    sub(/[.](noarch|x86_64(_v[0-9])?|aarch64|i[3-6]86|ppc64le|s390x|armv7hl|riscv64)$/, "", name); sub(/^[0-9]+:/, "", version)
+    return name "-" version "."
+}'
+
 # installed for the families of rpm. A name that is there for two architectures has its architecture with it, from the first look to the
 # last. Of what is there in several versions, as kernels are, the one that came last stands last: it is the one that an update is compared
 # with.

@@ -381,6 +381,7 @@ find_cves() { awk -F '\t' '{ print $1 "\t" $4 }' "$work/advisories"; }
 # 102: a patch wants a restart. 103: the package manager itself was updated, and the rest comes in a second run; 102 hides this.
 # shellcheck disable=SC2086 # the command is one or more words of our own
 apply_plan() {
+    [ -z "$has_kept" ] || lend_kept "$(package_cache)"
     with_lock end planned_zypper "$work/locks" $command --auto-agree-with-licenses --download-only
     case $rc in 0 | 102 | 103) ;; *) fail_of_zypper repository-unreachable ;; esac
     with_lock wait planned_zypper "$work/locks" $command --auto-agree-with-licenses
@@ -398,17 +399,29 @@ apply_plan() {
     esac
 }
 
-# Into zypper's own cache, where the real update finds it. Patches that wait for one of zypper itself are a second download.
+package_cache() {
+    LC_ALL=C awk '
+        BEGIN { setting["cachedir"] = "/var/cache/zypp" }
+        { gsub(/[ \t]/, ""); if (split($0, pair, "=") == 2) setting[pair[1]] = pair[2] }
+        END { print ("packagesdir" in setting) ? setting["packagesdir"] : setting["cachedir"] "/packages" }' "$work/zypp.conf"
+}
+
+# The packages do not stay in zypper's own cache, which "zypper clean" empties. Patches that wait for one of zypper itself are a second
+# download.
 download_plan() {
+    cache=$(package_cache)
+    begin_in_cache "$cache"
     download_with "$work/locks"
     [ "$command" != "$security_patches" ] || [ ! -s "$work/stack" ] || download_with "$work/later"
+    take_from_cache "$cache"
 }
+
+summary_says() { LC_ALL=C awk -v RS='<' -v key="$1" "$xml_functions"'/^install-summary / { print attribute(key); exit }' "$work/log"; }
 
 # shellcheck disable=SC2086 # the command is one or more words of our own
 download_with() {
     summary "$1" $command >/dev/null || fail_of_zypper zypper-failed
-    need_room_for_download /var/cache/zypp \
-        "$(LC_ALL=C awk -v RS='<' "$xml_functions"'/^install-summary / { print attribute("download-size"); exit }' "$work/log")"
+    need_room_for_download "$cache" "$(summary_says download-size)" "$(summary_says space-usage-diff)"
     with_lock end planned_zypper "$1" --no-refresh $command --auto-agree-with-licenses --download-only
     [ -n "$wanted_restart" ] || rm -f /run/reboot-needed # as after a dry run
     case $rc in 0 | 102 | 103) ;; *) fail_of_download repository-unreachable ;; esac

@@ -14,6 +14,18 @@ public sealed class ApkRecordedTests
     [MemberData(nameof(Versions))]
     public async Task Replayed_a_dry_run_lists_what_is_pending(string apk) => Assert.Equal(All, (await Replay(apk, "dry-run", "--dry-run")).Succeeded().Changes);
 
+    [Fact]
+    public async Task A_download_for_a_window_is_a_plain_dry_run()
+    {
+        await using var machine = await Machine("3.0.6", "dry-run");
+        await using var run = machine.StartScript($"{AptDownloadTests.ForWindow}\n{CatalogueScript.Of("apk")}", "--dry-run");
+
+        var found = PatchRun.Of(await run.End(), "apk").Succeeded();
+
+        Assert.Equal(All, found.Changes);
+        Assert.Null(found.Fetched);
+    }
+
     // apk pads the number of a change to the width of their count: (  1/100). This is written as commit.c of both versions prints it.
     [Theory]
     [InlineData(9)]

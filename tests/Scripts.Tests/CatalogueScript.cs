@@ -31,7 +31,7 @@ internal static class CatalogueScript
 
         if (OtherSources.Contains(family))
         {
-            var registry = family is "application" ? Part("helper-script.sh") : Part("registry.sh");
+            var registry = family is "application" ? Part("helper-script.sh") : Part("registry.sh") + Part("image-downloads.sh");
             var own = family is "compose" ? Part("compose-containers.sh") + Part("compose-files.sh") + Part("compose-install.sh") : "";
             return Part("common.sh") + Part("applications.sh") + registry + own + Part($"{family}-update.sh");
         }
@@ -43,7 +43,8 @@ internal static class CatalogueScript
             "dnf" or "zypper" => Part("rpm.sh"),
             _ => "",
         };
-        return Part("common.sh") + Part("services.sh") + Part("package-list.sh") + shared + Part($"{family}-update.sh");
+        return Part("common.sh") + Part("services.sh") + Part("package-list.sh") + Part("downloads.sh") + shared
+            + Part($"{family}-update.sh");
     }
 
     private static string Part(string name) => File.ReadAllText(Path.Combine(Directory, name));

@@ -63,8 +63,11 @@ internal sealed record PatchDocument(string Family, string Mode)
     public IReadOnlyList<string>? ServicesFailed { get; init; }
     public IReadOnlyList<string>? SourcesSeen { get; init; }
     public bool? Fetched { get; init; }
+    public long? DownloadBytes { get; init; }
     public PatchError? Error { get; init; }
     public string? Effect { get; init; }
+    public JsonElement? Applications { get; init; }
+    public JsonElement? Manifests { get; init; }
     public ReleaseFindings? Release { get; init; }
     public InstalledList? Installed { get; init; }
 
