@@ -5,7 +5,7 @@ namespace NannyOrleans.Bench.Patch;
 /// <summary>New versions of the containers' four packages, filled with random bytes, which no compression makes smaller.</summary>
 internal sealed class LargeUpdates(LabHost host, Guests guests, int megabytes)
 {
-    private const string Version = "99.0";
+    private const string NewVersion = "99.0";
     private static readonly string[] Names = ["lab-db", "lab-slow", "lab-tls", "lab-web"];
 
     private const string MakeRepository = """
@@ -33,7 +33,7 @@ internal sealed class LargeUpdates(LabHost host, Guests guests, int megabytes)
     private long ContentBytes => megabytes * 1_000_000L / Names.Length;
 
     public Task Make() => Shell.Run(
-        MakeRepository, host, ("REPOSITORY", Repository), ("NAMES", string.Join(' ', Names)), ("VERSION", Version),
+        MakeRepository, host, ("REPOSITORY", Repository), ("NAMES", string.Join(' ', Names)), ("VERSION", NewVersion),
         ("BYTES", ContentBytes.ToString(CultureInfo.InvariantCulture)));
 
     /// <summary>Makes the mirror the only repository of containers that were just started.</summary>
@@ -63,7 +63,7 @@ internal sealed class LargeUpdates(LabHost host, Guests guests, int megabytes)
             foreach (var name in Names)
             {
                 var content = new FileInfo($"{host.LxcPath}/{id}/upper/usr/share/{name}/content");
-                if (versions.GetValueOrDefault(name) is not Version || !content.Exists || content.Length != ContentBytes)
+                if (versions.GetValueOrDefault(name) is not NewVersion || !content.Exists || content.Length != ContentBytes)
                 {
                     throw new InvalidOperationException($"{contender} has not installed {name} in container {id}.");
                 }
@@ -74,7 +74,7 @@ internal sealed class LargeUpdates(LabHost host, Guests guests, int megabytes)
     /// <summary>No container has a new version.</summary>
     public void MustBePending(int[] ids)
     {
-        if (ids.Any(id => guests.Status(id).Any(package => package.Value is Version)))
+        if (ids.Any(id => guests.Status(id).Any(package => package.Value is NewVersion)))
         {
             throw new InvalidOperationException("The download has installed packages.");
         }
