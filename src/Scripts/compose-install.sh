@@ -38,6 +38,7 @@ fetch_images() {
     while IFS=$tab read -r planned _ digest _ <&4; do
         take_service "$planned"
         find_repository
+        note_image_download "$repository@$digest"
         if [ -z "$(image_id "$repository@$digest")" ]; then
             [ "$stage" != install ] || fail image-gone \
                 "The image $repository@$digest was pulled for this update, and is gone. Start the update again."
@@ -60,7 +61,7 @@ pull_image() {
     require_room_for_image
     printf 'nanny-patch: pulling %s for %s\n' "$repository@$digest" "$name" >&2
     if logged end docker pull ${platform:+--platform "$platform"} -- "$repository@$digest"; then
-        may_go "$(image_id "$repository@$digest")" || fail_of_state
+        [ -n "$keep_until" ] || may_go "$(image_id "$repository@$digest")" || fail_of_state
         return
     fi
     explain pull-failed
@@ -81,7 +82,7 @@ require_room_for_image() {
     store=${store#* }
     free=$(df -Pk "$store" | awk 'NR == 2 { print $4 }')
     case $free in '' | *[!0-9]*) fail compose-failed "df cannot say how much space is free in $store." ;; esac
-    needed=$((size * 3 / 2048 + 51200))
+    needed=$((size * 3 / 2048 + reserve))
     [ "$free" -lt "$needed" ] || return 0
     fail no-space "$store has $((free / 1024)) MiB free; about $((needed / 1024)) are needed for $reference. \
 \"docker system df\" shows what takes the space."
@@ -364,4 +365,16 @@ tidy() {
         fi
     done 4<"$state/unused"
     if [ -s "$work/still" ]; then keep unused <"$work/still"; else rm -f "$state/unused"; fi
+}
+
+# remove_downloaded_image IMAGE: fails when it is to be tried again later. An image that has got a tag is installed, or is a person's. It is
+# removed by its digest: an image that also has another name keeps that.
+remove_downloaded_image() {
+    if ! tags=$(engine_says image inspect --format '{{range .RepoTags}}{{println .}}{{end}}' -- "$1"); then
+        grep -qi 'no such image' "$work/log"
+        return
+    fi
+    ! printf '%s\n' "$tags" | grep -v @ | grep -q . || return 0
+    users=$(engine_says ps --all --quiet --filter "ancestor=$(image_id "$1")") && [ -z "$users" ] || return 1
+    engine_says image rm --no-prune -- "$1" >&2
 }

@@ -9,6 +9,7 @@ unit=$(printf '\037') # parts fields that "read" must not run together when they
 
 main() {
     begin_applications compose "$@"
+    begin_image_downloads
     engine=docker
     failure=
     is_installing=
@@ -27,6 +28,7 @@ main() {
     case $stage in install | tidy) wanted_plan='' lists_items='' ;; esac
     if ! find_engine; then
         make_plan
+        [ -z "$keep_until" ] || members=$members',"fetched":true'
         end_run
     fi
     if [ "$mode" = apply ] && [ "$stage" = tidy ]; then
@@ -44,7 +46,10 @@ main() {
     done 4<"$work/services"
     [ "$mode" = apply ] || note_stopped
     make_plan
-    [ "$mode" = apply ] || end_run
+    if [ "$mode" != apply ]; then
+        settle_image_downloads
+        end_run
+    fi
 
     find_refused
     fetch_images
@@ -56,6 +61,7 @@ main() {
         return_tag follow
         [ ! -s "$work/plan" ] || install_services
         rm -f "$state/refused"
+        drop_downloaded_images
     fi
     if [ -z "$stage$failure$stopping" ]; then tidy; fi
     if [ -s "$work/refused" ]; then

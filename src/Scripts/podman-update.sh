@@ -18,6 +18,7 @@ registry-no-answer dial tcp|no such host|timeout|connection re(fused|set)|x509|t
 
 main() {
     begin_applications podman "$@"
+    begin_image_downloads
     : >"$work/containers"
     : >"$work/newest"
     engine=podman
@@ -42,7 +43,10 @@ main() {
     if [ "$mode" = apply ]; then
         [ ! -s "$work/plan" ] || fetch_images
         if is_stage install && [ -s "$work/plan" ]; then restart_units; fi
+        if is_stage install; then drop_downloaded_images; fi
         if is_stage tidy; then tidy; fi
+    else
+        settle_image_downloads
     fi
     finish_registry
     finish 0
@@ -166,6 +170,7 @@ fetch_images() {
     while IFS= read -r line <&4; do
         take_container "${line%%"$tab"*}"
         digest=$(printf '%s\n' "$line" | cut -f 3)
+        note_image_download "$repository@$digest"
         if ! pulled=$(image_id "$repository@$digest"); then
             [ "$stage" != install ] || fail image-gone "The image that was pulled for $name is gone. Start the update again."
             pull_image
@@ -185,12 +190,13 @@ fetch_images() {
 pull_image() {
     { store=$(podman_says info --format '{{.Store.GraphRoot}}') && size=$(podman_says image inspect --format '{{.Size}}' "$running"); } \
         || fail_of_podman
-    has_space "$store" $((size * 3 / 2048 + 51200)) "$(df -Pk "$store" | awk 'NR == 2 { print $4 }')"
+    has_space "$store" $((size * 3 / 2048 + reserve)) "$(df -Pk "$store" | awk 'NR == 2 { print $4 }')"
     if ! logged end podman pull "$repository@$digest"; then
         explain pull-failed
         fail "$cause" "$reference cannot be pulled for $name. Nothing was installed. $because"
     fi
     pulled=$(image_id "$repository@$digest") || fail_of_podman
+    [ -z "$keep_until" ] || return 0
     mkdir -p "${replaced%/*}" && echo "$pulled" >>"$replaced" # for tidy, if it is never used
 }
 
@@ -273,6 +279,18 @@ tidy() {
         [ "$tags" != 0 ] || podman_says image rm --no-prune "$old" >&2 || echo "$old"
     done >"$work/still"
     if [ -s "$work/still" ]; then cp "$work/still" "$replaced"; else rm -f "$replaced"; fi
+}
+
+# remove_downloaded_image IMAGE: fails when it is to be tried again later. An image that has got a tag is installed, or is a person's.
+# shellcheck disable=SC2317 # called by drop_downloaded_images
+remove_downloaded_image() {
+    if ! tags=$(podman_says image inspect --format '{{len .RepoTags}}' "$1"); then
+        grep -qi 'image not known\|no such image' "$work/log"
+        return
+    fi
+    [ "$tags" = 0 ] || return 0
+    users=$(podman_says ps --all --quiet --filter "ancestor=$(image_id "$1")") && [ -z "$users" ] || return 1
+    podman_says image rm --no-prune "$1" >&2
 }
 
 { main "$@" </dev/null; exit; }

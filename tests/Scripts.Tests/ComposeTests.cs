@@ -13,6 +13,7 @@ public sealed class ComposeTests : IDisposable
         cd "${0%/*}"; echo "$*" >>calls; for last; do :; done
         [ ! -e down ] || { echo 'Cannot connect to the Docker daemon' >&2; exit 1; }
         case $* in
+            ps*ancestor*) [ ! -e users ] || cat users ;;
             ps*) cut -f 1 containers ;;
             'container inspect'*.Args*) cat updater ;;
             'container inspect'*) cat containers ;;
@@ -20,7 +21,7 @@ public sealed class ComposeTests : IDisposable
             compose*--hash*) echo 'web same' ;;
             compose*config*) printf 'services:\n  web:\n    image: shop:1\n' ;;
             'image inspect'*.Os*) echo "linux/amd64 $(cat size) shop@sha256:old" ;;
-            'image inspect'*.RepoTags*) [ "$last" != sha256:tagged ] || echo other:1 ;;
+            'image inspect'*.RepoTags*) [ "$last" != sha256:tagged ] && [ ! -e tagged ] || echo other:1 ;;
             'image inspect'*) cat pulled ;;
             info*) echo "overlay2 $PWD" ;;
             pull*) [ ! -e refusal ] || { cat refusal; exit 1; }; echo sha256:new >pulled ;;
@@ -161,6 +162,48 @@ public sealed class ComposeTests : IDisposable
         await Run("NANNY_STAGE=tidy");
 
         Assert.Equal(["image rm --no-prune -- sha256:replaced"], Calls().Split('\n').Where(call => call.Contains(" rm ")));
+    }
+
+    [Fact]
+    public async Task A_download_moves_no_tag_and_its_image_stays_until_it_expires()
+    {
+        Assert.True((bool?)(await Run(AptDownloadTests.ForWindow, "--dry-run"))["fetched"]);
+        Assert.Contains($"pull --platform linux/amd64 -- shop@{Newest}\n", Calls());
+
+        Assert.Null((await Run("", "--dry-run"))["fetched"]);
+        await Run("", "--exclude", Web);
+        Assert.DoesNotMatch("(?m)^tag | up | rm ", Calls());
+
+        Write("compose-downloaded", $"{Web}\tshop@{Newest}\t0\t1\n");
+        await Run("", "--dry-run");
+        Assert.Contains($"image rm --no-prune -- shop@{Newest}\n", Calls());
+        Assert.False(File.Exists(Path.Combine(directory, "compose-downloaded")));
+    }
+
+    [Theory]
+    [InlineData("nothing", 0, true, false)]
+    [InlineData("nothing", 1, false, true, Traits = [TestSize.Trait, TestSize.Long])] // that digest was asked for
+    [InlineData("users", 0, false, true)] // a container has it
+    [InlineData("tagged", 0, false, false, Traits = [TestSize.Trait, TestSize.Long])]
+    public async Task A_superseded_download_is_removed_unless_it_is_in_use(string file, int askedFor, bool isRemoved, bool staysListed)
+    {
+        Write(file, "somebody");
+        Write("compose-downloaded", $"{Web}\tshop@sha256:{new string('c', 64)}\t{askedFor}\t4102444800\n");
+
+        await Run("", "--dry-run");
+
+        Assert.Equal(isRemoved, Calls().Contains(" rm "));
+        Assert.Equal(staysListed, File.Exists(Path.Combine(directory, "compose-downloaded")));
+    }
+
+    [Fact]
+    public async Task An_image_that_somebody_else_has_pulled_is_not_taken_for_a_download()
+    {
+        Write("pulled", "sha256:new");
+
+        Assert.True((bool?)(await Run(AptDownloadTests.ForWindow, "--dry-run"))["fetched"]);
+
+        Assert.False(File.Exists(Path.Combine(directory, "compose-downloaded")));
     }
 
     private static string? Code(JsonNode document) => (string?)document["error"]?["code"];

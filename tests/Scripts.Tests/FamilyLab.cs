@@ -15,7 +15,7 @@ public sealed class FamilyLab : IAsyncLifetime
     public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
     /// <summary>A container of a family, as new: all four packages are pending. Skips where there can be none, which is a failure in CI.</summary>
-    /// <param name="family">Its package manager.</param>
+    /// <param name="family">Its package manager; or <c>compose</c> or <c>podman</c>, for one with an engine and a registry.</param>
     /// <param name="isMachine">Whether it can pass for a machine (<see cref="FamilyContainer.PatchAsMachine"/>).</param>
     internal async Task<FamilyContainer> Container(string family, bool isMachine = false)
     {
@@ -35,7 +35,13 @@ public sealed class FamilyLab : IAsyncLifetime
             directory = Path.Combine(Path.GetTempPath(), $"nanny-family-{Guid.NewGuid():n}"[..24]);
             directories[(family, isMachine)] = directory;
             var plan = $"{directory}.plan";
-            var guest = $"guest {Vmid} lxc pve1 on {family} family={family}{(isMachine ? " privileged" : "")}";
+            var kind = family switch
+            {
+                "compose" => "docker",
+                "podman" => "podman",
+                _ => $"family={family}",
+            };
+            var guest = $"guest {Vmid} lxc pve1 on {family} {kind}{(isMachine ? " privileged" : "")}";
             await File.WriteAllLinesAsync(plan, ["host 1 pve1 10.99.0.11 9.2", guest]);
             await Command.Succeed(Lab, "up", "--plan", plan, "--dir", directory);
             File.Delete(plan);
