@@ -12,6 +12,12 @@ database-damaged rpmdb|rpm database|packages database|database disk image is mal
 rpm_version='%|EPOCH?{%{EPOCH}:}:{}|%{VERSION}-%{RELEASE}'
 release_packages='^(fedora|redhat|rocky|almalinux|oraclelinux|centos(-stream|-linux)?|openSUSE|Leap|sles)-release(-common)?$'
 
+# A file's name has no epoch. See rpm_installed for the architecture in a package's name.
+file_start='function file_start(name, version) {
+    sub(/[.](noarch|x86_64(_v[0-9])?|aarch64|i[3-6]86|ppc64le|s390x|armv7hl|riscv64)$/, "", name); sub(/^[0-9]+:/, "", version)
+    return name "-" version "."
+}'
+
 # installed for the families of rpm. A name that is there for two architectures has its architecture with it, from the first look to the
 # last. Of what is there in several versions, as kernels are, the one that came last stands last: it is the one that an update is compared
 # with.
@@ -74,6 +80,7 @@ settle_halves() {
             rpm -q --qf '[%{FILEMODES:perms} %{FILENAMES}\n]' "$package" | sed '/^d/d; s/^[^ ]* //' | LC_ALL=C sort -u
         done | LC_ALL=C sort | uniq -d | grep -q . || continue
         if [ "$mode" != apply ]; then
+            needs_installation=1
             warn "rpm was interrupted, or is at work right now: $old is there beside $new. Installing updates tries to repair it."
         elif logged wait rpm -e --nodeps "$old"; then
             warn "rpm had been interrupted and was repaired first: $old was there beside $new, whose own script may not have run to its end."
@@ -233,6 +240,7 @@ refuse_removals() {
     [ -s "$work/removals" ] || return 0
     cut -f 1 "$work/removals" >"$work/going"
     [ "$mode" = dry-run ] || finish 100 would-remove "The update would remove: $(some_of "$work/going")"
+    needs_installation=1
     warn "These updates are only installed by hand, since they would remove: $(some_of "$work/going")"
 }
 

@@ -205,6 +205,7 @@ public sealed class RollbackTests(ProtectionLab lab)
         Assert.Equal(LabCluster.Old, await lab.Lab.VmVersions(201));
         Assert.Contains("vmstate: ", lab.Conf(201));
 
+        await lab.OfferUpdateInVm(201);
         await lab.Ends(lab.Start(201, """{"method":"backup","storage":"nas"}"""), null);
         var backup = (await lab.Points(201, all => all.Count is 2)).AsArray().Single(one => $"{one!["kind"]}" is "backup")!;
         var number = Regex.Match(await lab.Ctl("rollback", "201", "--to", $"{backup["name"]}", "--yes"), @"Guest (\d+) has taken")
