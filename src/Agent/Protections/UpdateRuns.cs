@@ -83,7 +83,7 @@ internal sealed class UpdateRuns(
         Log.Heading("Download");
         return Repeated("download", name => Attempt(name, dryRun, script: null, progress.Cancelled, Waits), waitsForVm: false);
 
-        void Waits() => progress.WaitsFor("its download");
+        void Waits() => progress.WaitsFor(JobReport.Downloading);
     }
 
     /// <summary>Runs the job's script at most once, with a standard output of its own.</summary>

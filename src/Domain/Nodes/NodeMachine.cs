@@ -104,7 +104,7 @@ public static class NodeMachine
         // That one waits for a lock, and that it does not any more, decides about the next one's turn.
         var begins = (entry?.Job is RebootHost or RebootGuest || entry?.Waits is true) && report.Outcome is JobOutcome.Running;
         if (entry is { Waits: false, LastOutcome: null or JobOutcome.Accepted, Job: not SideJob }
-            && report is { Outcome: JobOutcome.Accepted, Detail: not (null or "") })
+            && report is { Outcome: JobOutcome.Accepted, Detail: not (null or "" or JobReport.Downloading) })
         {
             return node with { Outbox = [.. node.Outbox.Select(known => known == entry ? entry with { LastOutcome = report.Outcome, Agent = agent, HeardAt = now, Waits = true } : known)] };
         }

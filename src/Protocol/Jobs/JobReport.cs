@@ -14,6 +14,9 @@ public sealed record JobReport(JobId Id, JobOutcome Outcome, string? Detail)
     /// <summary>The <see cref="Detail"/> of a job that failed and of which it is certain that nothing of it was or will be run: it may be asked for again.</summary>
     public const string NeverRan = "could not be started: the agent ended just before it ran";
 
+    /// <summary>The <see cref="Detail"/> of an update that downloads before its snapshot. It keeps its place on its host.</summary>
+    public const string Downloading = "its download";
+
     /// <summary>
     /// Why it did not succeed, for programs, such as <c>container-not-running</c>; null when there is nothing to say, and from an agent of the first release.
     /// </summary>

@@ -113,6 +113,16 @@ public sealed class DownloadTurnsTests
         Assert.NotSame(known, UpdateLedger.Take(known, ended with { Download = false }));
     }
 
+    [Theory]
+    [InlineData(JobReport.Downloading, 4)]
+    [InlineData("the lock backup", 5)]
+    public void An_installation_that_downloads_keeps_its_place(string waitsFor, int sent)
+    {
+        Queue((1, Install, 101), (2, Install, 102), (3, Install, 103), (4, Install, 104), (5, Install, 105));
+        node = NodeMachine.Assign(NodeMachine.Report(node, Agent, new(Id(1), JobOutcome.Accepted, waitsFor), Noon).Value!);
+        Assert.Equal(sent, Sent().Length);
+    }
+
     private static OutboxEntry At(int number, PatchOrder order, int? vmid)
     {
         Vmid? guest = vmid is { } own ? new Vmid(own) : null;
