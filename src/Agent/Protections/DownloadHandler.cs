@@ -37,6 +37,12 @@ internal sealed class DownloadHandler(PveNode? node, PatchHandler patches, Patch
             end = end with { Detail = "the download was ended, because another task needs this machine; nothing was installed" };
         }
 
+        if (end.Outcome is JobOutcome.Succeeded && !DownloadVerdict.HasDownloaded(EndReport.Of(step, end).StandardOutput))
+        {
+            const string Detail = "these updates can't be downloaded beforehand; the installation downloads them";
+            end = end with { Outcome = JobOutcome.Failed, Code = JobCode.UnsupportedJob, Detail = Detail };
+        }
+
         entry.Finish(end);
     }
 

@@ -39,6 +39,10 @@ internal static class DownloadVerdict
         return mayDiffer ? null : StageResult.Read(document, root => AfterSuccess(update, end, root));
     }
 
+    /// <summary>False for the document of a download that lists updates, and does not say that it has them.</summary>
+    public static bool HasDownloaded(string document) =>
+        StageResult.Read(document, root => IsSet(root, "fetched") || IsEmptyList(root, "packages") ? document : null) is not null;
+
     private static EndBeforeSnapshot? AfterFailure(JobEnd end, string document, bool mayDiffer)
     {
         var code = StageResult.Read(document, root => Property(root, "error") is { } error ? Text(error, "code") : null);
