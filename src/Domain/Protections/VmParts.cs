@@ -14,7 +14,7 @@ public static class VmParts
 {
     /// <summary>True for an update that has work to do before its snapshot.</summary>
     public static bool NeedsPreparation(OutboxEntry update) =>
-        update.Job is PatchJob { HasStages: true } or PatchJob { CommandBefore: not null };
+        update.Job is PatchJob { HasStages: true } or PatchJob { DownloadsFirst: true } or PatchJob { CommandBefore: not null };
 
     /// <summary>True for the jobs that are queued before an update that waits for them.</summary>
     public static bool IsPart(Job job) => job is PatchJob { Part.Step: UpdateStep.Prepare or UpdateStep.Conclude };

@@ -78,8 +78,9 @@ public static class DownloadRequests
     /// <param name="machine">Its machine.</param>
     public static OutboxEntry WithDownloadFirst(OutboxEntry entry, Target machine)
     {
-        // A VM's own agent gets its job only after the host's snapshot, and other machines have none.
-        if (entry.Job is not PatchJob { Target: not null, Script.Signer: ScriptSigner.Catalogue } job)
+        // Hosts, and machines in no known VM, have no snapshot.
+        var isOfGuest = entry.Job.Target is not null || entry.Vm is not null;
+        if (!isOfGuest || entry.Job is not PatchJob { Script.Signer: ScriptSigner.Catalogue } job)
         {
             return entry;
         }
