@@ -77,7 +77,16 @@ public static class Conflicts
         };
         var operations = grains.GetGrain<IOperationsGrain>(0);
         var pages = await Task.WhenAll(operations.List(updates), operations.List(updates with { Kind = OperationKind.Reboot }));
-        return HandOver.OtherWork(host.Node, pages.SelectMany(page => page.Operations));
+        var unended = pages.SelectMany(page => page.Operations).ToList();
+
+        // A download may wait for hours, and is listed only by its target.
+        if ((await grains.ReadView(host.Cluster)).Nodes.FirstOrDefault(node => node.Name == host.Node)?.Agent is { } agent)
+        {
+            string[] targets = [agent.Value];
+            unended.AddRange((await operations.List(updates with { Targets = targets })).Operations.Where(task => task.Download));
+        }
+
+        return HandOver.OtherWork(host.Node, unended);
     }
 
     /// <summary>Says why some work is refused on a guest; null when nothing is in its way.</summary>
