@@ -51,6 +51,7 @@ begin() {
     begin_services
     # A test makes this short; nobody else has a reason to.
     case ${NANNY_LOCK_TIMEOUT:-} in '' | *[!0-9]*) lock_timeout=300 ;; *) lock_timeout=$NANNY_LOCK_TIMEOUT ;; esac
+    free_full_disk
     make_work_directory
     require_space
     for list in warnings plan held kept removals autoremovals begun cves gaps open left-open new-configs; do : >"$work/$list"; done
@@ -150,6 +151,9 @@ need_room() {
 
 # Says which copies of the database there are.
 backups() { :; }
+
+# Removes what earlier runs have kept, where the disk has become too full for this one.
+free_full_disk() { :; }
 
 # Says what takes room and can go, with a blank before it.
 what_takes_room() { :; }

@@ -3,7 +3,7 @@
 #
 #   NANNY_FETCH=1        a dry run also downloads its plan, with the family's download_plan, and then says "fetched"
 #   NANNY_KEEP_UNTIL=N   with it: the download is for a window. It needs room for the installation too, and is kept until that Unix time
-#   NANNY_OFFLINE=1      nothing is refreshed or downloaded, and only the plan of that dry run is installed. A rehearsal's copy has no network
+#   NANNY_OFFLINE=1      nothing is refreshed or downloaded, and only the plan of that dry run is installed: for a rehearsal
 
 # The plan of the last download, and what else an offline installation needs. Any other run removes it.
 downloads=/var/cache/nannyorleans/packages
@@ -40,6 +40,14 @@ forget_download() {
     [ -d "$downloads" ] || return 0
     rm -rf "$downloads"
     rmdir "${downloads%/*}" 2>/dev/null || :
+}
+
+# require_space would end every run before it comes to remove what has expired.
+free_full_disk() {
+    [ -d "$kept_downloads" ] || return 0
+    df -Pk "$kept_downloads" | awk 'NR == 2 && $4 ~ /^[0-9]+$/ && $4 < 51200 { is_full = 1 } END { exit !is_full }' || return 0
+    rm -rf "$kept_downloads"
+    printf 'nanny-patch: the disk is nearly full, so the downloaded updates were removed\n' >&2
 }
 
 # Sets has_kept, and removes what has expired: also a run that fails later does that much. It starts no process when nothing is kept.

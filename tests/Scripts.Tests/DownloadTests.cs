@@ -177,6 +177,43 @@ public sealed class AptDownloadTests
 
     [Fact]
     [Long]
+    public async Task A_check_during_a_download_does_not_take_it_for_a_killed_one()
+    {
+        await using var machine = await Machine();
+        machine.Write("/usr/local/bin/apt-get", """
+            #!/bin/sh
+            case $* in *--download-only*) ;; *) exec /usr/bin/apt-get "$@" ;; esac
+            /usr/bin/apt-get "$@"
+            echo all is here
+            cat /run/go-on
+            """);
+        await machine.Succeed("chmod +x /usr/local/bin/apt-get; mkfifo /run/go-on");
+        await using var download = machine.StartScript($"{ForWindow}\n{DebianMachine.Script}", "--dry-run");
+        await download.HasSaid("all is here");
+
+        (await machine.Patch("--dry-run")).Succeeded();
+        await machine.Succeed("echo >/run/go-on");
+
+        Assert.True(PatchRun.Of(await download.End()).Succeeded().Fetched);
+        Assert.Equal([NewFile, WebFile], await KeptFiles(machine));
+    }
+
+    [Fact]
+    [Long]
+    public async Task A_download_gives_way_when_the_disk_has_become_full()
+    {
+        await using var machine = await Machine();
+        await machine.Succeed("mkdir /var/cache/nannyorleans; mount -t tmpfs -o size=200m small /var/cache/nannyorleans");
+        (await Run(machine, ForWindow, "--dry-run")).Succeeded();
+        await machine.Succeed("mount -t tmpfs -o remount,size=40m small /var/cache/nannyorleans");
+
+        (await machine.Patch("--dry-run")).Succeeded();
+
+        await machine.Succeed($"test ! -e {Kept}");
+    }
+
+    [Fact]
+    [Long]
     public async Task A_download_that_fails_keeps_nothing()
     {
         await using var machine = await Machine();
@@ -365,6 +402,32 @@ public sealed class FamilyDownloadTests(FamilyLab lab)
         Assert.True((await container.PatchAfter(ForWindow, "--dry-run", "--exclude", "lab-web")).Succeeded().Fetched);
         await container.Run(AptDownloadTests.Expire);
         (await container.Patch("--dry-run")).Succeeded();
+        await container.Run(NothingIsLeft);
+    }
+
+    [Fact]
+    [Long]
+    public async Task What_a_killed_download_has_left_in_the_cache_of_dnf_is_removed_by_the_next_check()
+    {
+        var container = await Container("dnf");
+        await container.Run("""
+            cat >/usr/local/bin/dnf <<'END'
+            #!/bin/sh
+            case $* in *--downloadonly*) ;; *) exec /usr/bin/dnf "$@" ;; esac
+            /usr/bin/dnf "$@"
+            kill -KILL $(cat /root/patch.pid)
+            END
+            chmod +x /usr/local/bin/dnf
+            """);
+        await using (var download = container.StartPatchAfter($"{ForWindow}; echo $$ >/root/patch.pid", "--dry-run"))
+        {
+            Assert.NotEqual(0, (await download.End()).ExitCode);
+        }
+
+        await container.Run($"find /var/cache/dnf {Packages} | grep .");
+
+        (await container.Patch("--dry-run")).Succeeded();
+
         await container.Run(NothingIsLeft);
     }
 

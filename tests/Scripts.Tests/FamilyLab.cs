@@ -84,8 +84,17 @@ internal sealed class FamilyContainer(string family, string pct, int vmid)
         pct, ["exec", $"{vmid}", "--", .. Clean, "unshare", "--pid", "--fork", "--mount-proc", "sh", "-s", "--", .. arguments], CatalogueScript.Of(family)), family);
 
     /// <summary>The same after a command whose mounts end with it.</summary>
-    public async Task<PatchRun> PatchAfter(string command, params string[] arguments) => PatchRun.Of(await Command.Run(
-        pct, ["exec", $"{vmid}", "--", .. Clean, "unshare", "--mount", "sh", "-c", $"{command}\nexec sh -s -- \"$@\"", "sh", .. arguments], CatalogueScript.Of(family)), family);
+    public async Task<PatchRun> PatchAfter(string command, params string[] arguments)
+    {
+        await using var running = StartPatchAfter(command, arguments);
+        return PatchRun.Of(await running.End(), family);
+    }
+
+    /// <summary>The same, without waiting for its end.</summary>
+    public Command StartPatchAfter(string command, params string[] arguments) => Command.Start(
+        pct,
+        ["exec", $"{vmid}", "--", .. Clean, "unshare", "--mount", "sh", "-c", $"{command}\nexec sh -s -- \"$@\"", "sh", .. arguments],
+        CatalogueScript.Of(family));
 
     /// <summary>Runs a command in it; gives what it wrote.</summary>
     public Task<string> Run(string command) => Command.Succeed(pct, ["exec", $"{vmid}", "--", .. Clean, "sh", "-c", command]);
