@@ -85,7 +85,8 @@ public static class DownloadRequests
             return entry;
         }
 
-        var installsPackages = entry.Operation is { Mode: PatchMode.Apply, Source: SourceName.Packages };
+        // apk keeps no download for its installation.
+        var installsPackages = entry.Operation is { Mode: PatchMode.Apply, Source: SourceName.Packages, Family: not PlatformFamily.Alpine };
         if (!installsPackages || job.Protection?.Policy.Saves() is not true || machine.Node.Means is not { Downloads: true })
         {
             return entry;

@@ -4,6 +4,7 @@ using NannyOrleans.Domain.HostUpgrades;
 using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Grains.Campaigns;
+using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Operations;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
