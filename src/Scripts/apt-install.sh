@@ -109,7 +109,10 @@ download_plan() {
         need_whole_download "$@"
     fi
     rm -rf "$kept_files/partial" "$kept_files/lock"
-    [ -n "$keep_until" ] || in_directory "$kept_files" rm -f -- <"$work/borrowed"
+    # apt replaces the link to a damaged file with a good download.
+    [ -n "$keep_until" ] || while IFS= read -r file; do
+        [ ! -L "$kept_files/$file" ] || rm -f -- "$kept_files/$file"
+    done <"$work/borrowed"
 }
 
 # For an installation that follows at once, what apt's own cache has need not be downloaded. Symbolic links stand for it meanwhile.

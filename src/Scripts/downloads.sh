@@ -243,14 +243,30 @@ remove_damaged() {
 
 # Removes what a download has added that has failed, was stopped or was killed. What earlier ones have kept stays.
 undo_download() {
+    if [ -n "${is_downloading:-}" ] && [ -z "$keep_until" ] && [ "${cause:-}" != no-space ]; then leave_for_next_try; fi
     is_downloading=
-    if { IFS= read -r used_cache <"$kept_downloads/begun/cache"; } 2>/dev/null; then
+    if { IFS= read -r used_cache <"$kept_downloads/begun/cache"; } 2>/dev/null && ! another_uses_cache; then
         new_in_cache "$used_cache" | in_directory "$used_cache" rm -f --
     fi
     [ ! -f "$kept_downloads/sums" ] || remove_unlisted
     rm -rf "$kept_downloads/begun"
     [ -s "$kept_downloads/index" ] || drop_kept /dev/null none
 }
+
+# A failed installation leaves what it has downloaded in the package manager's cache. So does the download before its snapshot: on a bad
+# line each try would otherwise begin again. apt keeps unfinished files in a directory of their own.
+leave_for_next_try() {
+    rm -f "$kept_downloads/begun/cache"
+    [ "$family" = apt ] || return 0
+    find_archives
+    (set +f; cp -lnP "$kept_files"/*.deb "$archives/") 2>/dev/null || :
+}
+
+# It may have downloaded the same packages, and be installing them.
+another_uses_cache() (
+    set +f
+    grep -qsE '^(dnf.*|yum.*|zypper|packagekitd)$' /proc/[0-9]*/comm
+)
 
 # Sets kept_bytes: the size of the plan's files.
 count_kept_bytes() {

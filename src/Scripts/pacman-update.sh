@@ -224,6 +224,8 @@ file_start='function file_start(name, version) { return name "-" version "-" }'
 # Not into pacman's own cache, where it would stay for ever. Only an installation may renew the keyring.
 download_plan() {
     set -- --dbpath "$copy" --logfile /dev/null --cachedir "$kept_files"
+    own_cache=$(package_cache)
+    [ -n "$keep_until" ] || [ ! -d "$own_cache" ] || set -- "$@" --cachedir "$own_cache" # its installation follows, and reads there
     logged end planned_upgrade "$@" --print-format 'size %s' --print || fail_because pacman-failed
     need_room_for_download "$kept_files" "$(awk '$1 == "size" { bytes += $2 } END { printf "%.0f", bytes }' "$work/log")"
     ! logged end planned_upgrade "$@" --downloadonly || return 0

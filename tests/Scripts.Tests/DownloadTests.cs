@@ -254,6 +254,19 @@ public sealed class AptDownloadTests
 
     [Fact]
     [Long]
+    public async Task A_failed_download_before_a_snapshot_leaves_its_whole_files_for_the_next_try()
+    {
+        await using var machine = await Machine();
+        await machine.Succeed($"mv /srv/repo/{WebFile} /srv/");
+        (await Run(machine, Fetch, "--dry-run")).Failed("repository-unreachable");
+
+        await machine.Succeed($"mv /srv/{WebFile} /srv/repo/ && rm /srv/repo/{NewFile}");
+
+        Assert.True((await Run(machine, Fetch, "--dry-run")).Succeeded().Fetched);
+    }
+
+    [Fact]
+    [Long]
     public async Task A_cache_on_another_file_system_gets_copies()
     {
         await using var machine = await Machine();
