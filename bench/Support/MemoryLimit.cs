@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace NannyOrleans.Bench.Advisories;
+namespace NannyOrleans.Bench;
 
 /// <summary>A control group that limits the memory of one program, as a small container does. It has no swap. Needs root.</summary>
 internal sealed class MemoryLimit : IDisposable
