@@ -95,6 +95,8 @@ static WebApplication Build(string[] args)
     var access = AccessOptions.Read(builder.Configuration);
     builder.Services.AddSingleton(access);
     builder.Services.AddSingleton(ReportOptions.Read(builder.Configuration));
+    builder.Services.AddSingleton<ReportTurns>();
+    builder.Services.AddSingleton(services => new ReportCalls(services.GetRequiredService<IGrainFactory>(), silo.Embedded));
     var oidc = OidcOptions.Read(builder.Configuration);
     builder.Services.AddAccounts(silo, oidc, RegistrationSetup.AddTo);
     builder.AddDashboard();

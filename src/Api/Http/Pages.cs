@@ -33,27 +33,40 @@ internal static class Pages
         """,
         status);
 
-    /// <summary>A page that is meant to be printed. It brings its own heading.</summary>
-    public static IResult Paper(string title, string body) =>
-        new Document(title, $"""<main class="paper">{body}</main>""", HttpStatusCode.OK);
+    /// <summary>A page that is meant to be printed. It brings its own heading, and is sent part by part.</summary>
+    public static IResult Paper(string title, IEnumerable<string> body) => new LongDocument(title, body);
+
+    private static string Start(HttpContext http, string title)
+    {
+        var scheme = http.Request.Cookies["nanny_scheme"];
+        var schemeAttribute = scheme is "light" or "dark" ? $" data-scheme=\"{scheme}\"" : string.Empty;
+        return $"""
+            <!doctype html>
+            <html lang="en"{schemeAttribute}><head><meta charset="utf-8">
+            <meta name="viewport" content="width=device-width, initial-scale=1"><meta name="color-scheme" content="light dark">
+            <link rel="icon" href="/favicon.svg" type="image/svg+xml">
+            <link rel="stylesheet" href="/css/tokens.css"><link rel="stylesheet" href="/css/frame.css">
+            <link rel="stylesheet" href="/css/components.css"><link rel="stylesheet" href="/pages.css">
+            <title>{Encode(title)} · NannyOrleans</title></head>
+            <body>
+            """;
+    }
+
+    private const string ContentType = "text/html; charset=utf-8";
+    private const string End = "</body></html>";
 
     private sealed class Document(string title, string body, HttpStatusCode status) : IResult
     {
+        public Task ExecuteAsync(HttpContext httpContext) =>
+            Results.Content($"{Start(httpContext, title)}{body}{End}", ContentType, statusCode: (int)status).ExecuteAsync(httpContext);
+    }
+
+    private sealed class LongDocument(string title, IEnumerable<string> body) : IResult
+    {
         public Task ExecuteAsync(HttpContext httpContext)
         {
-            var scheme = httpContext.Request.Cookies["nanny_scheme"];
-            var schemeAttribute = scheme is "light" or "dark" ? $" data-scheme=\"{scheme}\"" : string.Empty;
-            var html = $"""
-                <!doctype html>
-                <html lang="en"{schemeAttribute}><head><meta charset="utf-8">
-                <meta name="viewport" content="width=device-width, initial-scale=1"><meta name="color-scheme" content="light dark">
-                <link rel="icon" href="/favicon.svg" type="image/svg+xml">
-                <link rel="stylesheet" href="/css/tokens.css"><link rel="stylesheet" href="/css/frame.css">
-                <link rel="stylesheet" href="/css/components.css"><link rel="stylesheet" href="/pages.css">
-                <title>{Encode(title)} · NannyOrleans</title></head>
-                <body>{body}</body></html>
-                """;
-            return Results.Content(html, "text/html; charset=utf-8", statusCode: (int)status).ExecuteAsync(httpContext);
+            var parts = body.Prepend($"""{Start(httpContext, title)}<main class="paper">""").Append($"</main>{End}");
+            return new StreamedText(ContentType, parts).ExecuteAsync(httpContext);
         }
     }
 }

@@ -123,6 +123,10 @@ internal static class Problems
     /// <summary>An agent that this process has no place for: 503. Another process may have one.</summary>
     public static ProblemDetails Full() => Of(StatusCodes.Status503ServiceUnavailable, "full", "This server has reached its limit of agents. Connect to another server, or try again later.");
 
+    /// <summary>A report whose turn has not come in time: 503.</summary>
+    public static ProblemDetails ReportsBusy() => Of(
+        StatusCodes.Status503ServiceUnavailable, "reports-busy", "The server is busy with other large reports. Try again in a minute.");
+
     /// <summary>Too often: 429 with <c>Retry-After</c>; to a browser that has sent a form in words.</summary>
     public static IResult TooMany(HttpContext http, TooManyRequestsException refused)
     {

@@ -34,7 +34,8 @@ internal static class ComplianceEndpoints
         [Description("json (the usual), csv, or html to print.")] string? format,
         [Description("The most rows of each list; without it, all.")] string? rows,
         [Description("With html: true also prints each installation and each single update.")] string? details,
-        HttpContext http, Requester who, ReportOptions options, IGrainFactory grains, TimeProvider clock)
+        HttpContext http, Requester who, ReportOptions options, ReportTurns turns, ReportCalls reports, IGrainFactory grains,
+        TimeProvider clock)
     {
         var errors = QueryFields.Odd(http.Request.Query.Keys, ["day", "from", "cluster", "machine", "format", "rows", "details"]);
         var last = Day("day", day, clock.GetUtcNow(), "today") ?? new(clock.GetUtcNow().UtcDateTime.Date, TimeSpan.Zero);
@@ -72,24 +73,31 @@ internal static class ComplianceEndpoints
 
         var endOfDay = last.AddDays(1).AddMilliseconds(-1);
         var query = new ComplianceQuery(first, endOfDay, sight.Ids(), only, take);
-        var report = await grains.GetGrain<IComplianceGrain>(0).Report(query);
-        if (report.IsRefused)
-        {
-            return report.Refusal.ToResult()!;
-        }
+        await turns.Answer(http, take, Make);
+        return TypedResults.Empty;
 
-        var made = report.Value with
+        async Task<(IResult Answer, int Rows)> Make()
         {
-            Organisation = string.IsNullOrWhiteSpace(options.Organisation) ? http.Request.Host.Value : options.Organisation,
-            MadeBy = who.Name,
-            MadeAt = clock.GetUtcNow(),
-        };
-        return format switch
-        {
-            "csv" => TypedResults.File(ReportTable.Csv(made), "text/csv; charset=utf-8", $"compliance-{last:yyyy-MM-dd}.csv"),
-            "html" => new PrintedReport(made, query, withDetails: details is "true").ToPage(),
-            _ => TypedResults.Ok(made),
-        };
+            var report = await reports.Get(query);
+            if (report.IsRefused)
+            {
+                return (report.Refusal.ToResult()!, 0);
+            }
+
+            var made = report.Value with
+            {
+                Organisation = string.IsNullOrWhiteSpace(options.Organisation) ? http.Request.Host.Value : options.Organisation,
+                MadeBy = who.Name,
+                MadeAt = clock.GetUtcNow(),
+            };
+            IResult answer = format switch
+            {
+                "csv" => new StreamedText("text/csv; charset=utf-8", ReportTable.Csv(made), $"compliance-{last:yyyy-MM-dd}.csv"),
+                "html" => new PrintedReport(made, query, withDetails: details is "true").ToPage(),
+                _ => TypedResults.Ok(made),
+            };
+            return (answer, ReportTurns.RowsOf(made));
+        }
 
         DateTimeOffset? Day(string field, string? text, DateTimeOffset latest, string called)
         {

@@ -14,12 +14,16 @@ internal sealed record PaperColumn<T>(string Title, Func<T, string?> Cell, strin
     public Func<T, string>? ClassesOf { get; init; }
 }
 
-/// <summary>Writes the parts of a printed page. Whatever text it is given is bounded and encoded.</summary>
+/// <summary>
+/// Writes the parts of a printed page. Whatever text it is given is bounded and encoded. The rows of tables become text only while
+/// the page is sent.
+/// </summary>
 internal sealed class PaperWriter
 {
     private const int LongestText = 100_000;
 
     private readonly StringBuilder html = new();
+    private readonly List<IEnumerable<string>> sections = [];
 
     /// <summary>Adds markup of our own.</summary>
     public void Markup(string markup) => html.Append(markup);
@@ -59,19 +63,34 @@ internal sealed class PaperWriter
         }
 
         html.Append("</tr></thead><tbody>");
-        foreach (var row in rows)
-        {
-            html.Append("<tr>");
-            foreach (var column in columns)
-            {
-                Element("td", Digests.Shorten(column.Cell(row)), column.ClassesOf?.Invoke(row) ?? column.Classes);
-            }
-
-            html.Append("</tr>\n");
-        }
-
+        sections.Add([TakeText()]);
+        sections.Add(rows.Select(row => RowOf(row, columns)));
         html.Append("</tbody></table></div>");
     }
 
-    public override string ToString() => html.ToString();
+    /// <summary>Ends the page, and gives its text.</summary>
+    public IEnumerable<string> Finish()
+    {
+        sections.Add([TakeText()]);
+        return sections.SelectMany(section => section);
+    }
+
+    private string RowOf<T>(T row, PaperColumn<T>[] columns)
+    {
+        html.Append("<tr>");
+        foreach (var column in columns)
+        {
+            Element("td", Digests.Shorten(column.Cell(row)), column.ClassesOf?.Invoke(row) ?? column.Classes);
+        }
+
+        html.Append("</tr>\n");
+        return TakeText();
+    }
+
+    private string TakeText()
+    {
+        var text = html.ToString();
+        html.Clear();
+        return text;
+    }
 }

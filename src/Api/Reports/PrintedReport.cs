@@ -41,7 +41,7 @@ internal sealed class PrintedReport(ComplianceReport report, ComplianceQuery que
         }
 
         WriteSeal();
-        return Pages.Paper($"{Title}, {Day(report.At)}", paper.ToString());
+        return Pages.Paper($"{Title}, {Day(report.At)}", paper.Finish());
     }
 
     // A machine that has been removed is known by the name that its installations have kept.

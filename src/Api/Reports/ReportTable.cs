@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text;
 using NannyOrleans.Api.Audit;
 using NannyOrleans.Domain.Compliance;
 using NannyOrleans.Domain.Updates;
@@ -9,7 +8,7 @@ using NannyOrleans.Domain.Vulnerabilities;
 namespace NannyOrleans.Api.Reports;
 
 /// <summary>One list of a compliance report in the spreadsheet. Programs read its columns and words, so these are only added to.</summary>
-internal sealed record ReportTable(string Title, string[] Columns, string?[][] Rows)
+internal sealed record ReportTable(string Title, string[] Columns, IEnumerable<string?[]> Rows)
 {
     private static readonly string[] ColumnsOfHoles = ["State", "Severity", "Exploited since", "Days counted", "Accepted until"];
 
@@ -26,11 +25,11 @@ internal sealed record ReportTable(string Title, string[] Columns, string?[][] R
         string[] installColumns = ["Id", "Machine", "At", "Status", "By", "Approved by", "Package", "Operation"];
         return
         [
-            new("Machines", machineColumns, [.. report.Machines.Select(MachineCells)]),
-            new("Pending updates", exposureColumns, [.. report.Open.Select(ExposureCells)]),
-            new("Held packages", holdColumns, [.. report.Holds.Select(hold => HoldCells(hold, names))]),
-            new("Installations", installColumns, [.. report.Installs.Select(InstallCells)]),
-            new("No longer pending", [.. exposureColumns, "Until", "Operation"], [.. report.Closed.Select(ClosedCells)]),
+            new("Machines", machineColumns, report.Machines.Select(MachineCells)),
+            new("Pending updates", exposureColumns, report.Open.Select(ExposureCells)),
+            new("Held packages", holdColumns, report.Holds.Select(hold => HoldCells(hold, names))),
+            new("Installations", installColumns, report.Installs.Select(InstallCells)),
+            new("No longer pending", [.. exposureColumns, "Until", "Operation"], report.Closed.Select(ClosedCells)),
             .. Of(report.Vulnerabilities),
         ];
     }
@@ -50,13 +49,13 @@ internal sealed record ReportTable(string Title, string[] Columns, string?[][] R
         return
         [
             new("Note", ["Reason"], notes),
-            new("Open vulnerabilities", columns, [.. holes.Open.Select(HoleCells)]),
-            new("Ended vulnerabilities", columns, [.. holes.Closed.Select(HoleCells)]),
+            new("Open vulnerabilities", columns, holes.Open.Select(HoleCells)),
+            new("Ended vulnerabilities", columns, holes.Closed.Select(HoleCells)),
         ];
     }
 
     // One sheet with the columns of all tables, so that a filter on the first gives each. Excel needs the mark to read UTF-8.
-    public static byte[] Csv(ComplianceReport report)
+    public static IEnumerable<string> Csv(ComplianceReport report)
     {
         string?[] about = [Time(report.From), Time(report.At), report.Seal, report.Organisation, report.MadeBy];
         ReportTable[] tables = [new("Report", ["Since", "At", "Seal", "Organisation", "By"], [about]), .. Of(report)];
@@ -69,15 +68,19 @@ internal sealed record ReportTable(string Title, string[] Columns, string?[][] R
         }
 
         string[] columns = [.. tables.Skip(1).Concat(tables).SelectMany(table => table.Columns).Except(later), .. later];
-        var rows = tables.SelectMany(table => table.Rows, (table, row) => SheetRow(table, row, columns));
-        var withHeading = rows.Prepend(["Table", .. columns]);
-        var lines = withHeading.Select(row => string.Join(',', row.Select(AuditExport.Field)) + "\r\n");
-        var text = string.Concat(lines);
-        return [.. Encoding.UTF8.Preamble, .. Encoding.UTF8.GetBytes(text)];
+        var heading = Line(["Table", .. columns]);
+        return tables.SelectMany(table => SheetLines(table, columns)).Prepend($"\uFEFF{heading}");
     }
 
-    private static IEnumerable<string?> SheetRow(ReportTable table, string?[] row, string[] columns) =>
-        columns.Select(name => row.ElementAtOrDefault(table.Columns.IndexOf(name))).Prepend(table.Title);
+    private static IEnumerable<string> SheetLines(ReportTable table, string[] columns)
+    {
+        var places = Array.ConvertAll(columns, name => Array.IndexOf(table.Columns, name));
+        return table.Rows.Select(row => Line([table.Title, .. places.Select(place => row.ElementAtOrDefault(place))]));
+    }
+
+    // Most cells of the sheet are empty.
+    private static string Line(string?[] cells) =>
+        string.Join(',', Array.ConvertAll(cells, cell => string.IsNullOrEmpty(cell) ? string.Empty : AuditExport.Field(cell))) + "\r\n";
 
     private static string?[] MachineCells(MachineCompliance judged) =>
     [

@@ -158,10 +158,7 @@ public sealed record ComplianceReport(
         ComplianceQuery query, IReadOnlyList<Roster> rosters, IEnumerable<Exposure> exposures, IReadOnlyList<InstallRecord> installs,
         string? seal, HoleRecordPage? records = null)
     {
-        var machines = rosters.SelectMany(roster => roster.Machines)
-            .Where(machine => query.Machine is null || machine.Id == query.Machine)
-            .DistinctBy(machine => machine.Id)
-            .ToDictionary(machine => machine.Id);
+        var machines = MachinesOf(query, rosters);
         var aged = exposures.Select(exposure => AsOf(exposure, query.At, machines.GetValueOrDefault(exposure.Machine)))
             .OrderByDescending(exposure => exposure.Security)
             .ThenByDescending(exposure => exposure.Days)
@@ -223,7 +220,13 @@ public sealed record ComplianceReport(
             .DistinctBy(machine => machine.Id)
             .ToDictionary(machine => machine.Id, machine => machine.InEffectUntil!.Value);
 
-    private static Exposure AsOf(Exposure exposure, DateTimeOffset at, RosterMachine? machine)
+    internal static Dictionary<string, RosterMachine> MachinesOf(ComplianceQuery query, IReadOnlyList<Roster> rosters) =>
+        rosters.SelectMany(roster => roster.Machines)
+            .Where(machine => query.Machine is null || machine.Id == query.Machine)
+            .DistinctBy(machine => machine.Id)
+            .ToDictionary(machine => machine.Id);
+
+    internal static Exposure AsOf(Exposure exposure, DateTimeOffset at, RosterMachine? machine)
     {
         var wasClosed = exposure.Until <= at;
         if (!wasClosed)

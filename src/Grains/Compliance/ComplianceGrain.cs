@@ -18,6 +18,10 @@ public interface IComplianceGrain : IGrainWithIntegerKey
     [Alias("Report")]
     Task<Outcome<ComplianceReport>> Report(ComplianceQuery query);
 
+    /// <summary>Makes the same report for a caller in another process.</summary>
+    [Alias("Packed")]
+    Task<Outcome<PackedReport>> Packed(ComplianceQuery query);
+
     /// <inheritdoc cref="IComplianceHistory.Trend"/>
     [AlwaysInterleave]
     [Alias("Trend")]
@@ -60,6 +64,11 @@ internal sealed class ComplianceGrain(IComplianceHistory history, IHoleHistory h
             rosters = [.. current.Select(roster => roster.After(stored.GetValueOrDefault(roster.Cluster), now))];
         }
 
+        if (query.Take is 0)
+        {
+            return await SumUp(query, rosters);
+        }
+
         if (await history.Exposures(query, ComplianceReport.WithOldCode(query, rosters)) is not { } exposures)
         {
             return TooLarge;
@@ -76,10 +85,30 @@ internal sealed class ComplianceGrain(IComplianceHistory history, IHoleHistory h
         return ComplianceReport.Of(query, rosters, exposures, installs, seal, records);
     }
 
+    public async Task<Outcome<PackedReport>> Packed(ComplianceQuery query)
+    {
+        var report = await Report(query);
+        if (report.IsRefused)
+        {
+            return report.Refusal;
+        }
+
+        return await PackedReport.Of(report.Value);
+    }
+
     public Task<IReadOnlyList<TrendDay>> Trend(DateOnly from, IReadOnlyList<string>? clusters) => history.Trend(from, clusters);
 
     public Task<IReadOnlyList<VerdictDay>> Verdicts(DateOnly from, DateOnly today, IReadOnlyList<string>? clusters) =>
         history.Verdicts(from, today, clusters);
+
+    private async Task<ComplianceReport> SumUp(ComplianceQuery query, IReadOnlyList<Roster> rosters)
+    {
+        var sums = new ComplianceSums(query, rosters);
+        await history.CountExposures(query, ComplianceReport.WithOldCode(query, rosters), sums);
+        var installs = await history.CountInstalls(query);
+        var records = await holes.Find(query);
+        return sums.ToReport(installs, await ReadSeal(), records);
+    }
 
     // Earlier releases kept no name of a cluster: it gets today's.
     private async Task<IReadOnlyList<Roster>> WithNames(IReadOnlyList<Roster> rosters, Sight sight)

@@ -28,6 +28,12 @@ public interface IComplianceHistory
     /// <param name="earlier">Machines of which the security updates that were closed since an earlier time are read, too.</param>
     Task<IReadOnlyList<Exposure>?> Exposures(ComplianceQuery query, IReadOnlyDictionary<string, DateTimeOffset> earlier);
 
+    /// <summary>Adds the same exposures to sums, however many they are.</summary>
+    Task CountExposures(ComplianceQuery query, IReadOnlyDictionary<string, DateTimeOffset> earlier, ComplianceSums sums);
+
+    /// <summary>Counts the installations that ended in a period.</summary>
+    Task<int> CountInstalls(ComplianceQuery query);
+
     /// <summary>The installations that ended in a period, newest first, up to the query's number.</summary>
     Task<IReadOnlyList<InstallRecord>> Installs(ComplianceQuery query, bool withPackages);
 

@@ -80,47 +80,88 @@ internal sealed class ComplianceHistory(IDbContextFactory<HistoryDb> databases, 
     public async Task<IReadOnlyList<Exposure>?> Exposures(ComplianceQuery query, IReadOnlyDictionary<string, DateTimeOffset> earlier)
     {
         await using var database = await databases.CreateDbContextAsync();
-        var (from, at) = (query.From.ToUnixTimeMilliseconds(), query.At.ToUnixTimeMilliseconds());
-        var rows = database.Exposures.AsNoTracking().Where(row => row.Since <= at && (row.Until == null || row.Until >= from)
-            && (query.Clusters == null || query.Clusters.Contains(row.Cluster)) && (query.Machine == null || row.Target == query.Machine));
+        var rows = InPeriod(database, query);
         if (await rows.CountAsync() > ComplianceReport.MaxUpdates)
         {
             return null;
         }
 
-        var exposures = await rows.AsAsyncEnumerable().Select(row => row.Read()).ToListAsync();
+        var texts = new SharedTexts();
+        var cves = new Dictionary<string, IReadOnlyList<string>>();
+        var exposures = await rows.AsAsyncEnumerable().Select(Read).ToListAsync();
         foreach (var machines in earlier.Chunk(MachinesAtOnce))
         {
-            string[] ids = [.. machines.Select(machine => machine.Key)];
-            var since = machines.Min(machine => machine.Value).ToUnixTimeMilliseconds();
-            var fixes = database.Exposures.AsNoTracking()
-                .Where(row => row.Security && row.Until > since && row.Until < from && ids.Contains(row.Target));
-            exposures.AddRange(await fixes.AsAsyncEnumerable().Select(row => row.Read())
-                .Where(closed => closed.Until > earlier[closed.Machine]).ToListAsync());
-            if (exposures.Count > ComplianceReport.MaxUpdates)
+            var fixes = FixesBefore(database, query, machines).AsAsyncEnumerable().Select(Read);
+            await foreach (var closed in fixes.Where(closed => closed.Until > earlier[closed.Machine]))
             {
-                return null;
+                exposures.Add(closed);
+                if (exposures.Count > ComplianceReport.MaxUpdates)
+                {
+                    return null;
+                }
             }
         }
 
         return exposures;
+
+        Exposure Read(ExposureRow row)
+        {
+            var exposure = row.Read();
+            var numbers = row.Cves ?? string.Empty;
+            cves.TryAdd(numbers, exposure.Cves);
+            return exposure with
+            {
+                Machine = texts.Of(exposure.Machine),
+                Package = texts.Of(exposure.Package),
+                Installed = texts.Of(exposure.Installed),
+                Available = texts.Of(exposure.Available),
+                Operation = texts.Of(exposure.Operation),
+                Source = texts.Of(exposure.Source),
+                Cves = cves[numbers],
+            };
+        }
+    }
+
+    // On the thread pool: SQLite does its work in the caller's thread, which is a grain's.
+    public Task CountExposures(ComplianceQuery query, IReadOnlyDictionary<string, DateTimeOffset> earlier, ComplianceSums sums) =>
+        Task.Run(async () =>
+        {
+            await using var database = await databases.CreateDbContextAsync();
+            await foreach (var (exposure, count) in Alike(InPeriod(database, query)))
+            {
+                sums.Add(exposure, count);
+            }
+
+            foreach (var machines in earlier.Chunk(MachinesAtOnce))
+            {
+                await foreach (var (closed, count) in Alike(FixesBefore(database, query, machines)))
+                {
+                    if (closed.Until > earlier[closed.Machine])
+                    {
+                        sums.Add(closed, count);
+                    }
+                }
+            }
+        });
+
+    public async Task<int> CountInstalls(ComplianceQuery query)
+    {
+        await using var database = await databases.CreateDbContextAsync();
+        return await InstallsOf(database, query).CountAsync();
     }
 
     public async Task<IReadOnlyList<InstallRecord>> Installs(ComplianceQuery query, bool withPackages)
     {
         await using var database = await databases.CreateDbContextAsync();
-        var (from, at) = (query.From.ToUnixTimeMilliseconds(), query.At.ToUnixTimeMilliseconds());
-        return await database.Operations
-            .Where(row => row.Mode == "Apply" && row.Completed >= from && row.Completed <= at
-                && (query.Clusters == null || query.Clusters.Contains(row.Cluster))
-                    && (query.Machine == null || row.Target == query.Machine))
+        var texts = new SharedTexts();
+        return await InstallsOf(database, query)
             .OrderByDescending(row => row.Completed).Take(query.Take).Select(row => row.Record).AsAsyncEnumerable()
             .Select(record => JsonSerializer.Deserialize<OperationRecord>(record, Json)!)
             .Select(one => new InstallRecord(
                 one.Id.Value, one.Target, one.Name, one.CompletedAt!.Value, one.RequestedBy, one.ApprovedBy, one.Failure?.Code,
                 withPackages && one is { Findings: { } found, Failure: not { Code: OperationMachine.PlanChanged } }
                 && one.Evidence is not { RolledBack: true }
-                    ? [.. found.Packages.Where(package => !found.Failed.Contains(package.Name)).Select(package => $"{package}")]
+                    ? [.. found.Packages.Where(package => !found.Failed.Contains(package.Name)).Select(package => texts.Of($"{package}"))]
                     : [])
             {
                 Origin = one.Origin,
@@ -176,6 +217,49 @@ internal sealed class ComplianceHistory(IDbContextFactory<HistoryDb> databases, 
         await database.Execute($"""DELETE FROM "alerts" WHERE "Settled" AND "Ended" < {limit}""");
         await database.Execute($"""DELETE FROM "notices" WHERE "At" < {limit} AND "Number" < (SELECT MAX("Number") FROM "notices")""");
     });
+
+    private static IQueryable<ExposureRow> InPeriod(HistoryDb database, ComplianceQuery query)
+    {
+        var (from, at) = (query.From.ToUnixTimeMilliseconds(), query.At.ToUnixTimeMilliseconds());
+        return database.Exposures.AsNoTracking().Where(row => row.Since <= at && (row.Until == null || row.Until >= from)
+            && (query.Clusters == null || query.Clusters.Contains(row.Cluster)) && (query.Machine == null || row.Target == query.Machine));
+    }
+
+    // The security updates of some machines that were closed before the period, since the earliest of their times.
+    private static IQueryable<ExposureRow> FixesBefore(
+        HistoryDb database, ComplianceQuery query, KeyValuePair<string, DateTimeOffset>[] machines)
+    {
+        string[] ids = [.. machines.Select(machine => machine.Key)];
+        var since = machines.Min(machine => machine.Value).ToUnixTimeMilliseconds();
+        var from = query.From.ToUnixTimeMilliseconds();
+        return database.Exposures.AsNoTracking()
+            .Where(row => row.Security && row.Until > since && row.Until < from && ids.Contains(row.Target));
+    }
+
+    // One exposure for all that one check has found and one installation has closed, without package and version.
+    private static async IAsyncEnumerable<(Exposure Exposure, int Count)> Alike(IQueryable<ExposureRow> rows)
+    {
+        var groups = rows
+            .GroupBy(row => new { row.Target, row.Security, row.SecurityUnknown, row.Since, row.Until, IsHeld = row.Available == null })
+            .Select(same => new { same.Key, Count = same.Count() });
+        await foreach (var same in groups.AsAsyncEnumerable())
+        {
+            var exposure = new Exposure(same.Key.Target, string.Empty, same.Key.Security, Time(same.Key.Since))
+            {
+                SecurityUnknown = same.Key.SecurityUnknown,
+                Available = same.Key.IsHeld ? null : string.Empty,
+                Until = same.Key.Until is { } until ? Time(until) : null,
+            };
+            yield return (exposure, same.Count);
+        }
+    }
+
+    private static IQueryable<OperationRow> InstallsOf(HistoryDb database, ComplianceQuery query)
+    {
+        var (from, at) = (query.From.ToUnixTimeMilliseconds(), query.At.ToUnixTimeMilliseconds());
+        return database.Operations.Where(row => row.Mode == "Apply" && row.Completed >= from && row.Completed <= at
+            && (query.Clusters == null || query.Clusters.Contains(row.Cluster)) && (query.Machine == null || row.Target == query.Machine));
+    }
 
     private async Task Count(int day, string[] clusters)
     {

@@ -128,6 +128,7 @@ internal sealed class HoleHistory(IDbContextFactory<HistoryDb> databases, Histor
             return HoleRecordPage.None;
         }
 
+        var texts = new SharedTexts();
         HoleRecord[] records =
         [
             .. await Rows($"""{Open} AND "Exploited" = 1"""),
@@ -138,7 +139,8 @@ internal sealed class HoleHistory(IDbContextFactory<HistoryDb> databases, Histor
         // One that changes between the queries may be in two answers.
         return new([.. records.DistinctBy(record => (record.Machine, record.Cve, record.Source, record.Since))], open, closed);
 
-        Task<List<HoleRecord>> Rows(string condition) => Query(database => $"{Records} {Where(database)} {condition}", RecordOf, values);
+        Task<List<HoleRecord>> Rows(string condition) =>
+            Query(database => $"{Records} {Where(database)} {condition}", row => Sharing(RecordOf(row), texts), values);
 
         async Task<int> Count(string condition)
         {
@@ -190,6 +192,21 @@ internal sealed class HoleHistory(IDbContextFactory<HistoryDb> databases, Histor
         {
             Until = row.IsDBNull(5) ? null : DateTimeOffset.FromUnixTimeMilliseconds(row.GetInt64(5)),
             EndedBy = row.IsDBNull(6) ? null : row.GetString(6),
+        };
+    }
+
+    private static HoleRecord Sharing(HoleRecord record, SharedTexts texts)
+    {
+        var phases = record.Phases.Select(phase => phase with
+        {
+            Installed = texts.Of(phase.Installed),
+            Fixed = texts.Of(phase.Fixed),
+            Severity = texts.Of(phase.Severity),
+        });
+        return new(texts.Of(record.Machine), texts.Of(record.Name), texts.Of(record.Cve), texts.Of(record.Source), phases.ToArray())
+        {
+            Until = record.Until,
+            EndedBy = texts.Of(record.EndedBy),
         };
     }
 

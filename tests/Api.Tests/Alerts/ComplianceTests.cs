@@ -32,6 +32,7 @@ public sealed class ComplianceTests
         var path = $"/api/compliance?day={day:yyyy-MM-dd}";
         var report = Read<ComplianceReport>((await fleet.Admin.Get(path)).Is(200));
         Assert.Equal(new(Compliant: 1, Overdue: 0, Unknown: 2, Open: 0, Security: 0, Closed: 1, Installs: 1), report.Totals);
+        Assert.Equal(report.Totals, Read<ComplianceReport>(await fleet.Admin.Get($"{path}&rows=0")).Totals);
         Assert.All(report.Machines, judged => Assert.Equal(3, judged.Machine.SecurityDays));
         Assert.True(report.Installs is [{ RequestedBy: "admin", ApprovedBy: "admin", Packages: ["openssl (0 → 1)"] }]);
         Assert.Contains(report.Seal!.Split(':')[1], (await fleet.Admin.Get("/api/audit")).Body);

@@ -68,6 +68,33 @@ public sealed class ComplianceReportTests
     public void Updates_of_a_machine_that_has_left_are_not_open() =>
         Assert.Empty(Report(Web, Open(days: 30) with { Machine = "gone" }).Open);
 
+    [Fact]
+    public void The_sums_alone_are_those_of_the_whole_report()
+    {
+        var random = new Random(1);
+        var machines = Enumerable.Range(0, 200)
+            .Select(number => Web with { Id = $"m{number}", NotRestartedSince = number % 5 is 0 ? Some.Noon.AddDays(-3) : null });
+        Roster[] rosters = [new(ClusterId.Parse("c0123456789abcdef"), [.. machines], [], [], [])];
+        Exposure[] exposures = [.. Enumerable.Range(0, 800).Select(_ => Any())];
+        var query = new ComplianceQuery(Some.Noon.AddDays(-30), Some.Noon, null, null, Take: 0);
+        var sums = new ComplianceSums(query, rosters);
+
+        Array.ForEach(exposures, exposure => sums.Add(exposure, count: 2));
+
+        var whole = ComplianceReport.Of(query, rosters, [.. exposures, .. exposures], [], seal: null).Totals;
+        Assert.True(whole is { Compliant: > 0, Overdue: > 0, Unknown: > 0, Closed: > 0 });
+        Assert.Equal(whole with { Installs = 7 }, sums.ToReport(installs: 7, seal: null, records: null).Totals);
+
+        Exposure Any() => Open(days: random.Next(5, 10)) with
+        {
+            Machine = $"m{random.Next(210)}",
+            Security = random.Next(3) is 0,
+            SecurityUnknown = random.Next(5) is 0,
+            Available = random.Next(10) is 0 ? null : "2",
+            Until = random.Next(2) is 0 ? null : Some.Noon.AddDays(random.Next(-4, 2)),
+        };
+    }
+
     private static Exposure Open(double days) => new(Web.Id, "openssl", Security: true, Some.Noon.AddDays(-days)) { Available = "3.5.4" };
 
     private static ComplianceReport Report(RosterMachine machine, params Exposure[] exposures)

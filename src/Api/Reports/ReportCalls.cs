@@ -1,0 +1,34 @@
+using NannyOrleans.Domain;
+using NannyOrleans.Domain.Compliance;
+using NannyOrleans.Grains.Compliance;
+using NannyOrleans.Silo;
+
+namespace NannyOrleans.Api.Reports;
+
+/// <summary>Gets reports: as they are from a silo in this process, and packed from another.</summary>
+internal sealed class ReportCalls(IGrainFactory grains, bool isEmbedded)
+{
+    public async Task<Outcome<ComplianceReport>> Get(ComplianceQuery query)
+    {
+        var compliance = grains.GetGrain<IComplianceGrain>(0);
+        if (isEmbedded)
+        {
+            return await compliance.Report(query);
+        }
+
+        try
+        {
+            var packed = await compliance.Packed(query);
+            if (packed.IsRefused)
+            {
+                return packed.Refusal;
+            }
+
+            return packed.Value.Unpack();
+        }
+        catch (Exception failure) when (OlderSilo.Answered(failure))
+        {
+            return await compliance.Report(query);
+        }
+    }
+}
