@@ -2,8 +2,6 @@ using System.ComponentModel;
 using System.Security.Claims;
 using System.Security.Cryptography;
 using System.Text;
-using Ical.Net.CalendarComponents;
-using Ical.Net.Serialization;
 using Microsoft.AspNetCore.Http.HttpResults;
 using Microsoft.EntityFrameworkCore;
 using NannyOrleans.Api.Accounts;
@@ -49,7 +47,7 @@ internal static class CalendarEndpoints
     }
 
     internal static async Task<Ok<SubscriptionView>> Subscribe(
-        ClaimsPrincipal caller, Requester who, IGrainFactory grains, AnswerNotice notice)
+        ClaimsPrincipal caller, Requester who, IGrainFactory grains, AccountsDb accounts, AnswerNotice notice)
     {
         // The hash is of the whole key, so the token's id can't be taken off it.
         var key = RandomNumberGenerator.GetHexString(40, lowercase: true);
@@ -59,6 +57,7 @@ internal static class CalendarEndpoints
             notice.Say("This address ends when the token that made it is revoked or expires.");
         }
 
+        await DropKeysOfDeleted(grains, accounts);
         await grains.Book().Subscribe(who.Id, Hash(key));
         return TypedResults.Ok(new SubscriptionView($"{FeedPath}?key={key}"));
     }
@@ -92,25 +91,21 @@ internal static class CalendarEndpoints
             return TypedResults.NotFound();
         }
 
-        var calendar = new Ical.Net.Calendar();
-        calendar.AddProperty("X-WR-CALNAME", "NannyOrleans");
         var visible = await previews.For(new Rights(person.Grants), book);
-        var end = clock.GetUtcNow().AddDays(MostDays);
-        foreach (var run in Preview.Until(visible, end))
-        {
-            var isSkippedWhole = run is { Targets: 0, Skipped: > 0 };
-            calendar.Events.Add(new CalendarEvent
-            {
-                Uid = $"{book.Find(run.Schedule)!.Id}-{run.Start.ToUnixTimeSeconds()}",
-                Summary = $"NannyOrleans: {run.Schedule}",
-                Description = $"Machines: {run.Targets}. Skipped: {run.Skipped}. About {run.Minutes} min.",
-                Status = isSkippedWhole ? "CANCELLED" : "CONFIRMED",
-                Start = new(run.Start.UtcDateTime),
-                End = new(run.End.UtcDateTime),
-            });
-        }
+        var now = clock.GetUtcNow();
+        var runs = Preview.Until(visible, now.AddDays(MostDays));
+        return new StreamedText("text/calendar; charset=utf-8", CalendarFeed.Of(runs, book, now));
+    }
 
-        return TypedResults.Text(new CalendarSerializer().SerializeToString(calendar), "text/calendar; charset=utf-8");
+    // They open nothing, and would stay in the book for ever.
+    private static async Task DropKeysOfDeleted(IGrainFactory grains, AccountsDb accounts)
+    {
+        var book = await grains.Book().Get();
+        var people = await accounts.Users.Select(person => person.Id).ToListAsync();
+        foreach (var deleted in book.Subscriptions.Select(subscription => subscription.PersonId).Except(people))
+        {
+            await grains.Book().Subscribe(deleted, hash: null);
+        }
     }
 
     private static async Task<bool> HasTokenEnded(string key, AccountsDb accounts, TimeProvider clock)

@@ -92,21 +92,18 @@ public sealed record Freeze(string Name, IReadOnlyList<Period> Periods)
     {
         var start = now > window.Start ? now : window.Start;
         var rest = window with { Start = start };
-        var isStale = now - ReadAt > StandsFor;
-        if (isStale || rest.End > RunsOutAt())
+        if (rest.End > KnownBefore(now))
         {
-            var cure = Url is null ? "Upload the calendar again." : Problem;
-            return new(this, rest.Start, new("frozen", $"The calendar of freeze {Name} is not known for this time. {cure}".TrimEnd()));
+            return UnknownFrom(rest.Start);
         }
 
-        var periods = UsableEvents()?.In(rest) ?? Periods.Where(rest.Overlaps);
-        var period = periods.FirstOrDefault();
+        var period = PeriodsIn(rest).FirstOrDefault();
         if (period is null)
         {
             return null;
         }
 
-        return new(this, period.Start, new("frozen", $"Frozen until {EndInWords(period, now)} ({Name}).")) { Until = period.End };
+        return During(period, now);
     }
 
     /// <summary>
@@ -139,6 +136,24 @@ public sealed record Freeze(string Name, IReadOnlyList<Period> Periods)
     /// <summary>An instant by the clocks of its time zone.</summary>
     public DateTime OnItsClock(DateTimeOffset instant) =>
         TimeZoneInfo.ConvertTime(instant, Zones.FindStored(TimeZone) ?? throw new TimeZoneNotFoundException(TimeZone)).DateTime;
+
+    /// <summary>The time up to which a window can be judged. A calendar that was not read for too long is known for no time.</summary>
+    internal DateTimeOffset KnownBefore(DateTimeOffset now)
+    {
+        var isStale = now - ReadAt > StandsFor;
+        return isStale ? DateTimeOffset.MinValue : RunsOutAt() ?? DateTimeOffset.MaxValue;
+    }
+
+    internal IEnumerable<Period> PeriodsIn(Period span) => UsableEvents()?.In(span) ?? Periods.Where(span.Overlaps);
+
+    internal ActiveFreeze UnknownFrom(DateTimeOffset start)
+    {
+        var cure = Url is null ? "Upload the calendar again." : Problem;
+        return new(this, start, new("frozen", $"The calendar of freeze {Name} is not known for this time. {cure}".TrimEnd()));
+    }
+
+    internal ActiveFreeze During(Period period, DateTimeOffset now) =>
+        new(this, period.Start, new("frozen", $"Frozen until {EndInWords(period, now)} ({Name}).")) { Until = period.End };
 
     // An update of the system's zone files may remove an old name. Then the stored periods count, and the time after them is frozen.
     private FreezeEvents? UsableEvents() => Events?.Series.All(series => series.Zone.IsKnown()) is true ? Events : null;

@@ -56,13 +56,10 @@ public sealed class Preview(ScheduleContext context, IReadOnlyList<RunTarget> ta
     /// <summary>The most windows listed for one schedule: an hourly one has 744 in a month.</summary>
     public const int MostWindows = 750;
 
-    private const int MostConflicts = 5;
     private const int MostGapsNoted = 10;
     private const int MostFreezesPassed = 20;
 
-    private static readonly Comparer<ComingRun> ByEnd = Comparer<ComingRun>.Create((left, right) => left.End.CompareTo(right.End));
-
-    private readonly Dictionary<string, ComingRun> alike = [];
+    private readonly Dictionary<string, WindowOutlook> alike = [];
 
     /// <summary>Its guests that can't have their protection.</summary>
     public IReadOnlyList<ProtectionGap> Gaps { get; init; } = [];
@@ -92,33 +89,37 @@ public sealed class Preview(ScheduleContext context, IReadOnlyList<RunTarget> ta
     private RunTarget[] Disturbed =>
         field ??= [.. targets.Where(target => target.IsOpen && context.Schedule.Action is not ScheduleAction.Check)];
 
+    private HashSet<string> DisturbedIds => field ??= [.. Disturbed.Select(target => target.Id)];
+
+    private HashSet<string> DisturbedClusters => field ??= [.. Disturbed.Select(ClusterOf)];
+
     /// <summary>Lists the windows of several schedules that open before a time, with their conflicts.</summary>
     public static IEnumerable<ComingRun> Until(IReadOnlyList<Preview> all, DateTimeOffset end)
     {
-        var runs = all.ToDictionary(preview => preview, preview => preview.RunsUntil(end));
-        var working = runs.ToDictionary(ofOne => ofOne.Key, ofOne => Array.FindAll(ofOne.Value, run => run.Targets > 0));
-        return all.SelectMany(WithConflicts).OrderBy(run => run.Start);
+        var windows = all.Select(preview => preview.WindowsUntil(end)).ToArray();
+        var last = windows.Where(ofOne => ofOne is not []).Select(ofOne => ofOne[^1].End).DefaultIfEmpty(end).Max();
+        var now = all.Select(preview => preview.Context.Now).DefaultIfEmpty(end).Min();
+        var timelines = new Dictionary<Freeze, FreezeTimeline>(ReferenceEqualityComparer.Instance);
+        var runs = all.Zip(windows, RunsOf).ToArray();
+        RunConflicts.Add(all, runs);
+        return runs.SelectMany(ofOne => ofOne).OrderBy(run => run.Start.UtcTicks);
 
-        // Few schedules share a machine, so times are compared only for those.
-        IEnumerable<ComingRun> WithConflicts(Preview preview)
+        ComingRun[] RunsOf(Preview preview, Period[] own)
         {
-            var rivals = (
-                from other in all
-                where other != preview
-                let conflict = preview.ConflictWith(other)
-                where conflict is not null
-                select (Runs: working[other], Conflict: conflict)).ToArray();
-            foreach (var run in runs[preview])
-            {
-                if (rivals is [] || run.Targets is 0)
-                {
-                    yield return run;
-                    continue;
-                }
+            var freezes = preview.Context.Book.Freezes.Where(freeze => freeze.IsFor(preview.Context.Schedule));
+            var sweep = new FreezeSweep([.. freezes.Select(TimelineOf).Where(timeline => !timeline.IsEmptyUntil(last))]);
+            return Array.ConvertAll(own, window => preview.Of(window, sweep.In(window)));
+        }
 
-                var conflicts = rivals.Where(rival => WorksDuring(rival.Runs, run)).Select(rival => rival.Conflict);
-                yield return run with { Conflicts = [.. conflicts.Take(MostConflicts)] };
+        FreezeTimeline TimelineOf(Freeze freeze)
+        {
+            if (!timelines.TryGetValue(freeze, out var timeline))
+            {
+                timeline = new(freeze, new(now, last), now);
+                timelines[freeze] = timeline;
             }
+
+            return timeline;
         }
     }
 
@@ -196,31 +197,45 @@ public sealed class Preview(ScheduleContext context, IReadOnlyList<RunTarget> ta
     }
 
     /// <summary>Sums up a window.</summary>
-    public ComingRun Of(Period window)
+    public ComingRun Of(Period window) => Of(window, context.Book.ActiveFreezes(context.Schedule, window, context.Now));
+
+    /// <summary>True when both would disturb one machine, if they worked at the same time.</summary>
+    internal bool SharesMachinesWith(Preview other) =>
+        MeetsByCluster(other) ? DisturbedClusters.Overlaps(other.DisturbedClusters) : DisturbedIds.Overlaps(other.DisturbedIds);
+
+    /// <summary>Names the machines that it shares with another schedule.</summary>
+    internal string ConflictWith(Preview other)
     {
-        // Windows differ by their freezes alone.
-        var freezes = context.Book.ActiveFreezes(context.Schedule, window, context.Now);
-        var key = string.Join('\n', freezes.Select(active => (active.Reason, Math.Max(0, (active.From - window.Start).Ticks))));
-        if (!alike.TryGetValue(key, out var run))
+        string wanted;
+        if (MeetsByCluster(other))
         {
-            run = SumUp(window, freezes);
-            alike[key] = run;
+            var inClusters = Array.FindAll(Disturbed, target => other.DisturbedClusters.Contains(ClusterOf(target)));
+            wanted = $"the cluster of {Named(inClusters)}";
+        }
+        else
+        {
+            wanted = Named(Array.FindAll(Disturbed, target => other.DisturbedIds.Contains(target.Id)));
         }
 
-        return run with { Start = window.Start, End = window.End };
+        return $"Two schedules want {wanted}: {context.Schedule.Name} and {other.Context.Schedule.Name}.";
     }
 
-    private ComingRun[] RunsUntil(DateTimeOffset end) => [.. Windows.TakeWhile(window => window.Start < end).Take(MostWindows).Select(Of)];
+    private Period[] WindowsUntil(DateTimeOffset end) => [.. Windows.TakeWhile(window => window.Start < end).Take(MostWindows)];
 
-    // The windows of one schedule have one length, so they are in the order of their ends too.
-    private static bool WorksDuring(ComingRun[] otherRuns, ComingRun run)
+    private ComingRun Of(Period window, ActiveFreeze[] freezes)
     {
-        var place = Array.BinarySearch(otherRuns, run with { End = run.Start }, ByEnd);
-        var firstNotOver = place < 0 ? ~place : place + 1;
-        return firstNotOver < otherRuns.Length && otherRuns[firstNotOver].Start < run.End;
+        // Windows differ by their freezes alone.
+        var key = WindowOutlook.KeyOf(window, freezes);
+        if (!alike.TryGetValue(key, out var outlook))
+        {
+            outlook = SumUp(window, freezes);
+            alike[key] = outlook;
+        }
+
+        return outlook.For(window, freezes);
     }
 
-    private ComingRun SumUp(Period window, ActiveFreeze[] freezes)
+    private WindowOutlook SumUp(Period window, ActiveFreeze[] freezes)
     {
         var byNeed = TargetsOf(window).ToLookup(ExploitedFixes.NeedsNothing);
         var all = byNeed[false].ToArray();
@@ -256,7 +271,7 @@ public sealed class Preview(ScheduleContext context, IReadOnlyList<RunTarget> ta
             notes.Add("The window is too short. Some machines wait for the next run.");
         }
 
-        return new(context.Schedule.Name, context.Schedule.Action, window.Start, window.End)
+        var run = new ComingRun(context.Schedule.Name, context.Schedule.Action, window.Start, window.End)
         {
             Targets = machines[true].Count(),
             Names = [.. machines[true].Take(10).Select(target => target.Name)],
@@ -264,21 +279,10 @@ public sealed class Preview(ScheduleContext context, IReadOnlyList<RunTarget> ta
             Skipped = machines[false].Count(),
             Unaffected = byNeed[true].Count(),
             Notes = [.. notes],
-            Freeze = FreezeOf(window, freezes, all),
         };
-    }
-
-    private RunFreeze? FreezeOf(Period window, ActiveFreeze[] freezes, RunTarget[] all)
-    {
         var reasons = all.Select(target => target.Reason).ToHashSet();
-        var skipsAll = !all.Any(target => target.IsOpen);
-        var acting = freezes.Where(active => reasons.Contains(active.Reason) || (skipsAll && IsForAll(active)));
-        if (acting.MinBy(active => active.Until ?? DateTimeOffset.MaxValue) is not { } first)
-        {
-            return null;
-        }
-
-        return new(first.Freeze.Name, first.Until, skipsAll, first.Reason.Message);
+        var skipsAll = open is [];
+        return new(run, freezes, active => reasons.Contains(active.Reason) || (skipsAll && IsForAll(active)), skipsAll);
 
         // It holds also while no machine is selected, or each is skipped for another reason.
         bool IsForAll(ActiveFreeze active) =>
@@ -286,34 +290,9 @@ public sealed class Preview(ScheduleContext context, IReadOnlyList<RunTarget> ta
     }
 
     // A rolling update moves the guests of its cluster, and a cluster has one at a time.
-    private string? ConflictWith(Preview other)
-    {
-        var byCluster = context.Schedule.Campaign is not null || other.Context.Schedule.Campaign is not null;
-        var theirs = other.Disturbed.Select(Key).ToHashSet();
-        var shared = Disturbed.Where(target => theirs.Contains(Key(target))).ToArray();
-        if (shared.Length is 0)
-        {
-            return null;
-        }
+    private bool MeetsByCluster(Preview other) => context.Schedule.Campaign is not null || other.Context.Schedule.Campaign is not null;
 
-        var wanted = Named(shared);
-        if (byCluster)
-        {
-            wanted = $"the cluster of {wanted}";
-        }
-
-        return $"Two schedules want {wanted}: {context.Schedule.Name} and {other.Context.Schedule.Name}.";
-
-        string Key(RunTarget target)
-        {
-            if (byCluster)
-            {
-                return (target.Around ?? target.Via.Cluster).Value;
-            }
-
-            return target.Id;
-        }
-    }
+    private static string ClusterOf(RunTarget target) => (target.Around ?? target.Via.Cluster).Value;
 
     private static string Named(RunTarget[] tasks)
     {
