@@ -10,6 +10,10 @@ keep=${2:-14}
 [ "$keep" -ge 1 ] || { echo "KEEP is a number of backups, 1 or more: $keep" >&2; exit 2; }
 
 mkdir -p "$directory"
+
+# A backup that was killed leaves its part behind. One that is younger may still be written.
+find "$directory/" -mindepth 1 -maxdepth 1 -type d -name '[0-9][0-9][0-9][0-9]-*Z.[0-9]*.unfinished' -mmin +1200 -exec rm -r -- {} +
+
 "${NANNY_PROGRAM:-/opt/nannyorleans/api/nanny-api}" backup "$directory/$(date -u +%Y-%m-%dT%H%M%SZ)"
 
 # Names sort by time. What has no backup.json is no backup of ours, and stays.

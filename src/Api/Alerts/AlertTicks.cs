@@ -33,6 +33,7 @@ internal sealed class AlertTicks(
         {
             FailingPasses = Passes.Failing(),
             HeartbeatProblem = heartbeat.Last.CallProblem,
+            IsBackupSkipped = BackupMarks.IsSkipped(silo),
         };
         var watch = grains.GetGrain<IWatchGrain>(0);
         await watch.Tick(facts, Period);

@@ -99,6 +99,9 @@ public sealed record AlertKind(string Title, string Cure, bool IsEvent = false)
         ["heartbeat-failing"] = new("The heartbeat does not arrive", "Until it does, your monitor can't tell whether this server runs."),
         ["expiry"] = new("Certificates or tokens expire soon", "Renew it before it expires."),
         ["server-backup"] = new("This server has no backup", "Run: systemctl enable --now nanny-backup.timer."),
+        ["backup-skipped"] = new(
+            "Backups of this server do not fit",
+            "Remove old backups from /var/backups/nannyorleans, or make the disk larger. Then run: systemctl start nanny-backup."),
         [AdvisoryAlerts.Kind] = new(
             "Advisories are old or missing",
             "Until this is fixed, new vulnerabilities are not found. nannyctl advisories says why. Fix the download, import newer files, "

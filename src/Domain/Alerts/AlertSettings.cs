@@ -122,7 +122,7 @@ public record AlertSelector
     /// <summary>True for a kind whose alerts never have a cluster or a group.</summary>
     public static bool IsAboutServer(string kind) =>
         kind is "expiry" or "heartbeat-failing" or "server-backup" or "background-work" or "target-failing" or AlertKind.CalendarUnknown
-            or AdvisoryAlerts.Kind;
+            or AdvisoryAlerts.Kind or "backup-skipped";
 
     /// <summary>True when it selects an alert.</summary>
     public virtual bool Matches(Alert alert) => (Kinds is null or [] || Kinds.Contains(alert.Kind)) && Covers(alert.Cluster, alert.Groups);

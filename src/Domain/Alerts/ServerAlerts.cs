@@ -19,6 +19,10 @@ public sealed record ServerFacts(string Machine, DateTimeOffset BackedUpAt, IRea
     /// <summary>Why its last call of the heartbeat's address has failed; null when it has not.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? HeartbeatProblem { get; init; }
+
+    /// <summary>True when its last backup was skipped for lack of room.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsBackupSkipped { get; init; }
 }
 
 /// <summary>Finds what is the matter with the server, its schedules and its targets.</summary>
@@ -45,6 +49,12 @@ public static class ServerAlerts
             var text = $"The heartbeat of {server.Machine} does not arrive. {server.HeartbeatProblem}";
             var key = $"heartbeat/{server.Machine}";
             yield return new("heartbeat-failing", AlertLevel.Warning, key, text, "/settings") { AfterMinutes = 10 };
+        }
+
+        foreach (var server in servers.Where(server => server.IsBackupSkipped))
+        {
+            var text = $"NannyOrleans has skipped its own backup on {server.Machine}: the disk is too full";
+            yield return new("backup-skipped", AlertLevel.Warning, $"backup-skipped/{server.Machine}", text, "/settings");
         }
 
         var days = settings.Limit([], limits => limits.BackupDays);

@@ -26,11 +26,7 @@ internal static class BackupWriting
         Directory.CreateDirectory(unfinished, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
         try
         {
-            if (BackupRoom.Lacking(options, unfinished) is { } noRoom)
-            {
-                throw new CannotStartException(noRoom);
-            }
-
+            BackupRoom.Check(options, unfinished);
             var now = TimeProvider.System.GetUtcNow();
             foreach (var key in BackupContents.Keys)
             {
@@ -55,6 +51,7 @@ internal static class BackupWriting
             throw;
         }
 
+        BackupMarks.NoteMade(options, directory);
         return $"Saved to {directory}. Its keys are secrets: whoever reads them can give out tokens and sign scripts.";
     }
 }

@@ -12,12 +12,12 @@ internal static class PostgresDump
     /// <summary>Writes a dump, all of it as it is at one instant.</summary>
     public static async Task Write(SiloOptions options, string path)
     {
-        BackupFiles.Create(path).Dispose(); // closed to others before there is anything in it
+        await using var file = BackupFiles.Create(path);
+
         // Not which silos run: after a restore none of those does, and the new ones would try to reach them.
-        await Run(options, "pg_dump", "--format=custom", "--no-owner", "--no-privileges", "--exclude-table-data=orleansmembership*",
-            $"--exclude-table={RestoreMarkTable.Name}", $"--file={path}");
-        await using var written = new FileStream(path, FileMode.Open, FileAccess.ReadWrite);
-        written.Flush(flushToDisk: true);
+        await Run(options, "pg_dump", dump => BackupRoom.Copy(options, dump, file), "--format=custom", "--no-owner", "--no-privileges",
+            "--exclude-table-data=orleansmembership*", $"--exclude-table={RestoreMarkTable.Name}");
+        file.Flush(flushToDisk: true);
     }
 
     /// <summary>Reads a dump into the database, which has to be there and empty: all of it or nothing.</summary>
@@ -36,13 +36,19 @@ internal static class PostgresDump
 
         // The mark first: there must be no moment in which the data is there without it.
         await new RestoreMarkTable(database).Write(restored);
-        await Run(options, "pg_restore", "--single-transaction", "--exit-on-error", "--no-owner", "--no-privileges", $"--dbname={new NpgsqlConnectionStringBuilder(options.Postgres).Database}", path);
+        await Run(options, "pg_restore", output => output.CopyToAsync(Stream.Null), "--single-transaction", "--exit-on-error",
+            "--no-owner", "--no-privileges", $"--dbname={new NpgsqlConnectionStringBuilder(options.Postgres).Database}", path);
         return name;
     }
 
-    private static async Task Run(SiloOptions options, string program, params string[] arguments)
+    private static async Task Run(SiloOptions options, string program, Func<Stream, Task> readOutput, params string[] arguments)
     {
-        var start = new ProcessStartInfo(program, arguments) { RedirectStandardError = true, RedirectStandardInput = true };
+        var start = new ProcessStartInfo(program, arguments)
+        {
+            RedirectStandardError = true,
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+        };
         foreach (var (name, value) in Settings(new(options.Postgres)))
         {
             start.Environment[name] = value;
@@ -60,7 +66,19 @@ internal static class PostgresDump
         {
             using var run = Process.Start(start)!;
             run.StandardInput.Close(); // it could ask for a password
-            var said = await run.StandardError.ReadToEndAsync();
+            var saying = run.StandardError.ReadToEndAsync();
+            try
+            {
+                await readOutput(run.StandardOutput.BaseStream);
+            }
+            catch
+            {
+                run.Kill(entireProcessTree: true);
+                await run.WaitForExitAsync();
+                throw;
+            }
+
+            var said = await saying;
             await run.WaitForExitAsync();
             if (run.ExitCode is not 0)
             {

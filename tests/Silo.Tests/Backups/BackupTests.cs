@@ -52,14 +52,6 @@ public sealed class BackupTests(SharedPostgres postgres) : IDisposable
         await SignIn(await Url(restored));
     }
 
-    [Theory]
-    [InlineData(100 + BackupRoom.Reserve, true, true)]
-    [InlineData(99 + BackupRoom.Reserve, true, false)]
-    [InlineData(100, false, true)] // another disk may become full
-    [InlineData(99, false, false)]
-    public void A_backup_leaves_room_for_the_server(long free, bool isDiskOfData, bool isMade) =>
-        Assert.Equal(isMade, BackupRoom.Lacking(bytes: 100, free, isDiskOfData) is null);
-
     [Fact]
     public async Task A_backup_that_is_not_whole_is_not_restored()
     {
@@ -109,13 +101,17 @@ public sealed class BackupTests(SharedPostgres postgres) : IDisposable
         File.WriteAllText(Path.Combine(newer, "backup.json"), "");
         Directory.CreateDirectory(others); // by its name one of ours, and by what is in it none
 
+        var killed = Directory.CreateDirectory(Fresh.PathOf("2026-01-03T033000Z.42.unfinished"));
+        killed.LastWriteTimeUtc = killed.LastWriteTimeUtc.AddDays(-1);
+        var running = Directory.CreateDirectory(Fresh.PathOf("2026-01-04T033000Z.43.unfinished")).FullName;
+
         var settings = Settings(data, "");
         settings["NANNY_PROGRAM"] = BuiltProgram.Of("Api");
         await using var program = new RunningProgram([script, Fresh.Path, "2"], settings);
         Assert.True(await program.Exit() is 0, program.Log);
-        Assert.False(Path.Exists(oldest));
-        Assert.True(Path.Exists(newer) && Path.Exists(others));
-        var newest = Assert.Single(Directory.GetDirectories(Fresh.Path).Except([newer, others]));
+        Assert.False(Path.Exists(oldest) || Path.Exists(killed.FullName));
+        Assert.True(Path.Exists(newer) && Path.Exists(others) && Path.Exists(running));
+        var newest = Assert.Single(Directory.GetDirectories(Fresh.Path).Except([newer, others, running]));
         Assert.True(File.Exists(Path.Combine(newest, "grains.db")));
 
         // What can't save removes nothing, or a server that is broken for a fortnight would have no backup left.
