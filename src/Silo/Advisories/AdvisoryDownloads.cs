@@ -12,7 +12,7 @@ internal sealed partial class AdvisoryDownloads(
     IGrainFactory grains, AdvisoryOptions options, FeedImports imports, IFeedTables tables, DownloadSignal signal, Passes passes,
     ILogger<AdvisoryDownloads> logger) : RecurringService("advisories", passes)
 {
-    private static readonly TimeSpan RowsStay = TimeSpan.FromHours(1);
+    internal static readonly TimeSpan RowsStay = TimeSpan.FromHours(1);
     private static readonly TimeSpan CheckEvery = TimeSpan.FromHours(1);
 
     private (string Name, Task Work, CancellationTokenSource Stop)? running;
