@@ -47,6 +47,12 @@ internal static class CalendarFeed
         return text[from..until];
     }
 
-    private static string Time(DateTimeOffset instant) =>
-        instant.UtcDateTime.ToString("yyyyMMdd'T'HHmmss'Z'", CultureInfo.InvariantCulture);
+    // As two numbers: a custom format for dates is slow.
+    private static string Time(DateTimeOffset instant)
+    {
+        var (day, time) = instant.UtcDateTime;
+        var dayDigits = (day.Year * 10_000) + (day.Month * 100) + day.Day;
+        var timeDigits = (time.Hour * 10_000) + (time.Minute * 100) + time.Second;
+        return string.Create(CultureInfo.InvariantCulture, $"{dayDigits}T{timeDigits:D6}Z");
+    }
 }

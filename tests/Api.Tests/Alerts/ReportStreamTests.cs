@@ -42,7 +42,7 @@ public sealed class ReportStreamTests : IDisposable
         Assert.Equal(200, await Ask(take: 50, rows: 350, Results.Ok()));
         Assert.False(second.IsCompleted);
         reader.Done.SetResult();
-        Assert.Equal([200, 200], await Task.WhenAll(first, second));
+        Assert.Equal((200, 200), (await first, await second));
     }
 
     [Fact]

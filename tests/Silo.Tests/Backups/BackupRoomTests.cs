@@ -90,6 +90,6 @@ public sealed class BackupRoomTests(SharedPostgres postgres) : IDisposable
         {
             IsBackupSkipped = BackupMarks.IsSkipped(data.Options),
         };
-        return ServerAlerts.Of([facts], new(), now);
+        return ServerAlerts.Of([facts], new AlertSettings(), now);
     }
 }

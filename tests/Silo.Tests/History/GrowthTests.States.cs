@@ -1,6 +1,7 @@
 using NannyOrleans.Domain.Alerts;
 using NannyOrleans.Domain.Forges;
 using NannyOrleans.Domain.Groups;
+using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Notifications;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Schedules;
