@@ -10,7 +10,7 @@ Usage, as root on a Proxmox VE host: create.sh [OPTION...] nannyorleans_VERSION_
   --hostname NAME    (nannyorleans)
   --cores N          (1)
   --memory MIB       (1024)
-  --disk GIB         (8)
+  --disk GIB         (8: with backups, enough for about 15 hosts and 150 guests)
   --storage NAME     for the disk (the first that takes containers)
   --bridge NAME      (vmbr0)
   --ip ADDRESS       dhcp, or such as 192.0.2.10/24,gw=192.0.2.1 (dhcp)
