@@ -1,4 +1,5 @@
 using NannyOrleans.Domain.Alerts;
+using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Forges;
 using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Nodes;
