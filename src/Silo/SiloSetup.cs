@@ -105,7 +105,7 @@ public static class SiloSetup
         }
 
         builder.Services.AddSingleton<IRestoreMark>(database is null ? new RestoreMarkFile(options) : new RestoreMarkTable(database));
-        builder.Services.AddAnnouncer().AddPatchSettings(isOnlySilo: database is null);
+        builder.Services.AddAnnouncer().AddPatchSettings();
         builder.Services.AddHostedService<UnfinishedWork>(); // after the silo, which it asks
         builder.Services.AddHostedService<RebootWatch>();
         builder.Services.AddHostedService<FleetSurvey>();
@@ -125,7 +125,7 @@ public static class SiloSetup
         builder.Services.AddClock();
         builder.Services.AddSingleton<IGrainInterfaceTypeProvider, Wire.InterfaceNames>();
         var database = options.OnPostgres ? builder.Services.AddPostgres(options) : null;
-        builder.Services.AddPatchSettings(isOnlySilo: false);
+        builder.Services.AddPatchSettings();
         FeedImports.AddTo(builder, options);
         builder.UseOrleansClient(client =>
         {

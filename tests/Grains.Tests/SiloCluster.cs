@@ -63,7 +63,7 @@ public sealed class SiloCluster : IAsyncLifetime
             silo.Services.AddSingleton<IGrainStorage>(Storage);
             silo.Services.AddSingleton<IIncomingGrainCallFilter>(activations);
             silo.Services.AddSingleton<Instruments>();
-            silo.Services.AddAnnouncer().AddPatchSettings(isOnlySilo: false);
+            silo.Services.AddAnnouncer().AddPatchSettings();
             silo.Services.AddSingleton(new ScriptKeys(ECDsa.Create(ECCurve.NamedCurves.nistP256), ECDsa.Create(ECCurve.NamedCurves.nistP256), release: null));
         });
         builder.ConfigureClient(client => client.Services.AddSerializer(AddWire));

@@ -13,19 +13,10 @@ public sealed partial class Announcer(IGrainFactory grains, TimeProvider clock, 
 {
     private readonly PendingChanges pending = new();
     private readonly SemaphoreSlim waiting = new(0);
-    private long settingsVersion;
-
-    /// <summary>Counts this silo's changes of holds, scripts, groups and schedules.</summary>
-    public long SettingsVersion => Interlocked.Read(ref settingsVersion);
 
     /// <summary>Says that something has changed; once it is so. Never throws, and waits for nobody.</summary>
     public void Say(Change change)
     {
-        if (change.Kind is ChangeKind.Exceptions or ChangeKind.Scripts or ChangeKind.Schedules)
-        {
-            Interlocked.Increment(ref settingsVersion);
-        }
-
         if (pending.Add(change))
         {
             waiting.Release();

@@ -28,8 +28,6 @@ internal sealed partial class NodeGrain(
     TimeProvider clock,
     ILogger<NodeGrain> logger) : Grain, INodeGrain
 {
-    // Of the latest jobs: each is called three times, and making a reference is not cheap.
-    private readonly Dictionary<JobId, IOperationGrain> operations = [];
     private Session? session;
 
     private NodeKey Key => field ??= NodeKey.Parse(this.GetPrimaryKeyString());
@@ -159,15 +157,7 @@ internal sealed partial class NodeGrain(
 
     private IClusterGrain Cluster => field ??= GrainFactory.GetGrain<IClusterGrain>(Key.Cluster.Value);
 
-    private IOperationGrain Operation(JobId id)
-    {
-        if (operations.Count > 4 * options.Value.GuestJobsAtOnce)
-        {
-            operations.Clear();
-        }
-
-        return operations.GetValueOrDefault(id) ?? (operations[id] = GrainFactory.GetGrain<IOperationGrain>(id.Value));
-    }
+    private IOperationGrain Operation(JobId id) => GrainFactory.GetGrain<IOperationGrain>(id.Value);
 
     private IGuestGrain Guest(Vmid vmid) => GrainFactory.GetGrain<IGuestGrain>(new GuestKey(Key.Cluster, vmid).ToString());
 
