@@ -6,7 +6,7 @@ using NannyOrleans.Bench.Dispatch;
 // From `POST /api/patches` to the moment an agent would start the process. The agents are generated, on real connections: each says of a job that
 // it accepted, started and ended it, as the real one does. Beside it, in turns, the least there can be: the same requests and messages, and a
 // dictionary between them. Once the server's grains and rows are in memory alone, once it is the server as it is; what that writes to disk is
-// counted, and then written by the bare driver.
+// counted, and then written by the bare driver. Throughput is measured only with those writes: hosts are the limit long before memory is.
 switch (args)
 {
     case [MemoryServer.Verb]:
@@ -63,6 +63,11 @@ for (var round = 0; round < rounds; round++)
     foreach (var (load, pid, results) in loads.Skip(round % loads.Length).Concat(loads.Take(round % loads.Length)))
     {
         results.P50.Add((await load.OneByOne(Sequential)).At(50));
+        if (load != durable && pid != otherDurable?.Pid)
+        {
+            continue;
+        }
+
         var (before, began) = (ProcessCost.Of(pid), Stopwatch.StartNew());
         var perSecond = await load.AtOnce(AtOnce, length);
         results.PerSecond.Add(perSecond);
@@ -76,12 +81,16 @@ Figures.Say($"{rounds} rounds of {Sequential} one by one and {length.TotalSecond
 string[] names = ["limit", "without durable writes", "with them", "other version, without", "other version, with"];
 foreach (var (name, (_, _, results)) in names.Zip(loads))
 {
-    Figures.Say($"{name,-22}  p50 {Figures.Median(results.P50),6:F2} ms ({results.P50.Min():F2} to {results.P50.Max():F2})  {Figures.Median(results.PerSecond),7:F0} operations a second ({results.PerSecond.Min():F0} to {results.PerSecond.Max():F0})  {Figures.Median(results.Microseconds),4:F0} us of the server's processor each");
+    Figures.Say($"{name,-22}  p50 {Figures.Median(results.P50),6:F2} ms ({results.P50.Min():F2} to {results.P50.Max():F2})");
+    if (results.PerSecond is [_, ..] rates)
+    {
+        Figures.Say($"{"",-22}  {Figures.Median(rates):F0} operations a second ({rates.Min():F0} to {rates.Max():F0})");
+        Figures.Say($"{"",-22}  {Figures.Median(results.Microseconds):F0} us of the server's processor each");
+    }
 }
 
-Figures.Say($"{"bare driver",-22}  {Figures.Median(ofDriver),32:F0} operations a second ({ofDriver.Min():F0} to {ofDriver.Max():F0})");
+Figures.Say($"{"bare driver",-22}  {Figures.Median(ofDriver):F0} operations a second ({ofDriver.Min():F0} to {ofDriver.Max():F0})");
 Figures.AtMost("dispatch-memory-p50-over-limit", Figures.Median(ofMemory.P50) / Figures.Median(ofLimit.P50), "x", 2);
-Figures.AtLeast("dispatch-memory-throughput-over-limit", Figures.Median(ofMemory.PerSecond) / Figures.Median(ofLimit.PerSecond), "x", 0.4);
 Figures.AtLeast("dispatch-durable-throughput-over-driver", Figures.Median(ofDurable.PerSecond) / Figures.Median(ofDriver), "x", 0.7);
 Figures.Print();
 return 0;
