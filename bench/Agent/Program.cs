@@ -30,28 +30,37 @@ try
     using var scrape = new HttpClient();
     var before = Agent(host);
     var began = Stopwatch.StartNew();
+
+    // Both heaps grow and shrink between collections, so both programs are read at each tick, and their medians count.
+    var samples = new List<(ProcessCost Agent, ProcessCost Exporter)>();
     using (var tick = new PeriodicTimer(TimeSpan.FromSeconds(30)))
     {
         while (began.Elapsed < window)
         {
             await scrape.GetStringAsync("http://127.0.0.1:19100/metrics");
             await tick.WaitForNextTickAsync();
+            samples.Add((Agent(host), ProcessCost.Of(exporter.Id)));
         }
     }
 
-    var idle = Agent(host);
-    var beside = ProcessCost.Of(exporter.Id);
-    var perHour = (idle.CpuSeconds - before.CpuSeconds) / began.Elapsed.TotalHours;
+    var idleTime = began.Elapsed;
+    var perHour = (Agent(host).CpuSeconds - before.CpuSeconds) / idleTime.TotalHours;
+    var idle = Figures.Median(samples.Select(sample => sample.Agent.RssMiB));
+    var beside = Figures.Median(samples.Select(sample => sample.Exporter.RssMiB));
+    var idleAnonymous = Figures.Median(samples.Select(sample => sample.Agent.AnonymousMiB));
+    var besideAnonymous = Figures.Median(samples.Select(sample => sample.Exporter.AnonymousMiB));
 
     host.Replace("pct", Script);
     await Patch(server, guests, Jobs);
     var worked = Agent(host);
     var binary = new FileInfo($"{BenchServer.Repository}/artifacts/agent/nannyagent").Length / 1048576.0;
-    Figures.Say($"{Containers} containers, {began.Elapsed.TotalSeconds:F0} s at the default intervals: {perHour:F1} s of CPU an hour");
-    Figures.Say($"agent: {idle.RssMiB:F1} MiB idle, {worked.RssMiB:F1} MiB after {Jobs} jobs, {worked.PeakMiB:F1} MiB at most; node-exporter: {beside.RssMiB:F1} MiB");
+    Figures.Say($"{Containers} containers, {idleTime.TotalSeconds:F0} s at the default intervals: {perHour:F1} s of CPU an hour");
+    Figures.Say($"agent: {idle:F1} MiB idle, {worked.RssMiB:F1} MiB after {Jobs} jobs, {worked.PeakMiB:F1} MiB at most");
+    Figures.Say($"node-exporter: {beside:F1} MiB");
+    Figures.Say($"without pages of files: agent {idleAnonymous:F1} MiB, node-exporter {besideAnonymous:F1} MiB");
     Figures.AtMost("agent-cpu", perHour, "seconds-an-hour", 60);
-    Figures.AtMost("agent-idle-over-node-exporter", idle.RssMiB / beside.RssMiB, "x", 1.25);
-    Figures.AtMost("agent-after-jobs-over-idle", worked.RssMiB / idle.RssMiB, "x", 2);
+    Figures.AtMost("agent-idle-over-node-exporter", idle / beside, "x", 1);
+    Figures.AtMost("agent-after-jobs-over-idle", worked.RssMiB / idle, "x", 2);
     Figures.AtMost("agent-binary", binary, "MiB", 12);
 }
 finally

@@ -11,6 +11,9 @@ internal readonly record struct ProcessCost(double CpuSeconds, double OwnCpuSeco
 {
     private const double TicksPerSecond = 100; // USER_HZ
 
+    /// <summary>The part of <see cref="RssMiB"/> that is no page of a file: the kernel can't take it back without swap.</summary>
+    public double AnonymousMiB { get; private init; }
+
     /// <summary>Reads it.</summary>
     public static ProcessCost Of(int pid)
     {
@@ -18,7 +21,10 @@ internal readonly record struct ProcessCost(double CpuSeconds, double OwnCpuSeco
         var fields = stat[(stat.LastIndexOf(')') + 2)..].Split(' ');
         double[] ticks = [.. fields[11..15].Select(field => double.Parse(field, CultureInfo.InvariantCulture))]; // utime, stime, cutime, cstime
         var status = File.ReadAllLines($"/proc/{pid}/status");
-        return new(ticks.Sum() / TicksPerSecond, (ticks[0] + ticks[1]) / TicksPerSecond, MiB(status, "VmRSS:"), MiB(status, "VmHWM:"));
+        return new(ticks.Sum() / TicksPerSecond, (ticks[0] + ticks[1]) / TicksPerSecond, MiB(status, "VmRSS:"), MiB(status, "VmHWM:"))
+        {
+            AnonymousMiB = MiB(status, "RssAnon:"),
+        };
     }
 
     /// <summary>Reads it; null when the process has ended.</summary>
