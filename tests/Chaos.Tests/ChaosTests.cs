@@ -1,13 +1,15 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Globalization;
-using System.Text;
 using System.Text.Json.Nodes;
 using Npgsql;
 
 namespace NannyOrleans.Chaos.Tests;
 
-/// <summary>Everything dies at random while patches and campaigns run; then it is looked whether all that was promised came true, once.</summary>
+/// <summary>
+/// Everything dies at random while patches, campaigns, a schedule, protected updates, rollbacks and deliveries run. Then the server's word
+/// is compared with what the guests, their hosts and the webhook have seen.
+/// </summary>
 [Long]
 public sealed class ChaosTests
 {
@@ -34,27 +36,38 @@ public sealed class ChaosTests
         File.SetUnixFileMode(marks, (UnixFileMode)0b001_111_111_111);
         await using var real = new Fleet("real", Three, ["--ha-round-seconds", "0.2"]);
         await using var generated = new Fleet("generated", [.. Enumerable.Range(1, Generated).Select(number => $"pve{number}")], ["--simulated"]);
+        await using var shops = new Shops();
+        using var webhook = new Webhook(Port.Free());
         await using var plane = await ControlPlane.Start();
         try
         {
-            await Task.WhenAll(real.Up(Plan(Three, Containers)), generated.Up(Plan(generated.Hosts, [.. Enumerable.Range(200, Generated)])));
+            await Task.WhenAll(
+                real.Up(Plan(Three, Containers)), generated.Up(Plan(generated.Hosts, [.. Enumerable.Range(200, Generated)])), shops.Up());
             Ended("made in");
             await real.Connect(plane);
             await generated.Connect(plane);
-            await Known(plane, Three.Length + Generated, Containers.Length + Generated);
+            await shops.Fleet.Connect(plane);
+            await Known(plane, Three.Length + Generated + shops.Fleet.Hosts.Count, Containers.Length + Generated + Shops.Guests.Length);
+            var protectedWork = new ShopChaos(plane, shops, webhook, new(plane, Seed + 2));
+            await protectedWork.Work.Begin(webhook);
             Ended("connected in");
             var added = await plane.Send(
                 HttpMethod.Post, "/api/scripts", new JsonObject { ["name"] = "chaos.sh", ["platform_family"] = "debian", ["os_version"] = "13", ["content"] = Script(marks) });
             Assert.True(added.Status is 201, $"{added.Status}: {added.Body}");
 
-            var (work, killed) = await Run(plane, real, generated);
+            var (work, killed) = await Run(plane, [.. real.Agents, .. generated.Agents.Take(6), .. shops.Fleet.Agents], protectedWork);
             Ended("chaos");
+            var unfinished = await protectedWork.Finish();
             await Settled(plane);
             Ended("settled in");
             await work.Finish(TimeSpan.FromMinutes(5));
             await Settled(plane);
             Ended("last campaign ended in");
-            await Verdict(plane, real, work, killed, marks, string.Join(", ", phases));
+            var score = new Scoreboard();
+            score.Say($"seed {Seed}, {Minutes} min, 3 silos, 2 api, {Three.Length + shops.Fleet.Hosts.Count} hosts with real containers, "
+                + $"{Generated} generated");
+            score.Say(string.Join(", ", phases));
+            await Verdict(plane, real, generated, shops, work, protectedWork, unfinished, killed, marks, score);
         }
         catch (Exception failure) when (failure is not Xunit.Sdk.IAssertionException)
         {
@@ -63,12 +76,14 @@ public sealed class ChaosTests
         finally
         {
             Directory.CreateDirectory(Artifacts);
-            await File.WriteAllTextAsync($"{Artifacts}/chaos-said.txt", plane.Said + string.Join('\n', real.Agents.Concat(generated.Agents).Select(one => $"== {one.Name}\n{one.Log}")));
+            var agentsSaid = real.Agents.Concat(generated.Agents).Concat(shops.Fleet.Agents).Select(one => $"== {one.Name}\n{one.Log}");
+            await File.WriteAllTextAsync($"{Artifacts}/chaos-said.txt", plane.Said + string.Join('\n', agentsSaid));
             Directory.Delete(marks, recursive: true);
         }
     }
 
-    private static async Task<(Workload Work, ConcurrentDictionary<string, int> Killed)> Run(ControlPlane plane, Fleet real, Fleet generated)
+    private static async Task<(Workload Work, ConcurrentDictionary<string, int> Killed)> Run(
+        ControlPlane plane, Supervised[] mortalAgents, ShopChaos protectedWork)
     {
         var random = new Random(Seed);
         string? cluster = null;
@@ -78,22 +93,27 @@ public sealed class ChaosTests
         }
 
         var agents = await plane.Get("/api/agents");
-        string[] guests = [.. agents.AsArray().Where(row => (string?)row!["proxmox_role"] is not "host").Select(row => (string)row!["id"]!)];
+        var unprotected = agents.AsArray().Where(row => !$"{row!["name"]}".StartsWith(Shops.NamePrefix, StringComparison.Ordinal));
+        string[] guests = [.. unprotected.Where(row => (string?)row!["proxmox_role"] is not "host").Select(row => (string)row!["id"]!)];
         var work = new Workload(plane, guests, cluster!, new(Seed + 1));
         using var enough = new CancellationTokenSource();
-        Task[] people = [work.Patch(enough.Token), work.Patch(enough.Token), work.Walk(enough.Token), work.Look(enough.Token)];
+        Task[] people =
+        [
+            work.Patch(enough.Token), work.Patch(enough.Token), work.Walk(enough.Token), work.Look(enough.Token),
+            protectedWork.Work.Install(enough.Token), protectedWork.Work.RollBack(enough.Token),
+        ];
 
         var killed = new ConcurrentDictionary<string, int>();
         (string Kind, Func<Task> Kill, Func<Task> Start)[] victims =
         [
             .. plane.Silos.Select(one => Victim("silo", one)), .. plane.Apis.Select(one => Victim("api", one)), Victim("haproxy", plane.Haproxy),
             ("postgresql", plane.Postgres.Kill, plane.Postgres.Start), ("postgresql", plane.Postgres.Kill, plane.Postgres.Start),
-            .. real.Agents.Select(one => Victim("agent", one)), .. generated.Agents.Take(6).Select(one => Victim("agent", one)),
+            .. mortalAgents.Select(one => Victim("agent", one)),
         ];
         var watch = Stopwatch.StartNew();
 
         // On a slow machine little gets through between the kills: there it goes on until there is something to judge.
-        while (watch.Elapsed < TimeSpan.FromMinutes(work.IsEnough ? Minutes : Minutes + 5))
+        while (watch.Elapsed < TimeSpan.FromMinutes(work.IsEnough && protectedWork.IsEnough() ? Minutes : Minutes + 5))
         {
             await Task.Delay(random.Next(1000, 6000), CancellationToken.None);
             var (kind, kill, start) = victims[random.Next(victims.Length)];
@@ -136,10 +156,14 @@ public sealed class ChaosTests
         }
     }
 
-    private static async Task Verdict(ControlPlane plane, Fleet real, Workload work, ConcurrentDictionary<string, int> killed, string marks, string phases)
+    private static async Task Verdict(
+        ControlPlane plane, Fleet real, Fleet generated, Shops shops, Workload work, ShopChaos protectedWork, List<string> unfinished,
+        ConcurrentDictionary<string, int> killed, string marks, Scoreboard score)
     {
-        var operations = (await Ask(plane, """SELECT "Record" FROM operations WHERE "Kind" = 'Patch' AND "RequestedBy" = 'admin'""")).Select(record => JsonNode.Parse(record)!)
-            .Where(operation => operation["exclusions"]!.AsArray().Count is 1).ToDictionary(operation => (string)operation["id"]!);
+        var stored = await Ask(plane, """SELECT "Record" FROM operations""");
+        await File.WriteAllLinesAsync($"{Directory.CreateDirectory(Artifacts).FullName}/chaos-operations.txt", stored);
+        var records = stored.ConvertAll(record => JsonNode.Parse(record)!);
+        var operations = records.Where(IsMarked).ToDictionary(operation => (string)operation["id"]!);
         var audited = (await Ask(plane, "SELECT \"Detail\" FROM audit_log WHERE \"Action\" = 'queue-job'")).Select(detail => detail.Split(',')[0]).ToHashSet(StringComparer.Ordinal);
         var left = new List<string>();
         foreach (var vmid in Containers)
@@ -152,26 +176,37 @@ public sealed class ChaosTests
         var campaigns = (await work.Campaigns()).GroupBy(status => status).ToDictionary(group => group.Key, group => group.Count());
         var referee = await real.Verb("referee");
 
-        var lost = work.Promised.Keys.Count(id => !operations.ContainsKey(id));
-        var doubled = ran.Count(one => one.Value > 1);
-        var untrue = operations.Values.Count(operation => !IsTrue(operation, ran.ContainsKey((string)operation["exclusions"]![0]!)));
-        var figures = new StringBuilder().AppendLine(CultureInfo.InvariantCulture, $"seed {Seed}, {Minutes} min, 3 silos, 2 api, {Three.Length} hosts with real containers, {Generated} generated")
-            .AppendLine(phases)
-            .AppendLine(CultureInfo.InvariantCulture, $"killed: {Counted(killed)}")
-            .AppendLine(CultureInfo.InvariantCulture, $"answers to requests for a patch: {Counted(work.Answers)}")
-            .AppendLine(CultureInfo.InvariantCulture, $"operations: {Counted(operations.Values.GroupBy(End).ToDictionary(group => group.Key, group => group.Count()))}")
-            .AppendLine(CultureInfo.InvariantCulture, $"scripts that ran: {ran.Count}, more than once: {doubled}")
-            .AppendLine(CultureInfo.InvariantCulture, $"campaigns: {Counted(campaigns)}; resumed after a halt {work.Resumed} times")
-            .AppendLine(CultureInfo.InvariantCulture, $"longest time without an answer to a look: {string.Join(", ", work.Outages.OrderDescending().Take(3).Select(one => $"{one.TotalSeconds:0.0} s"))}")
-            .AppendLine(referee[referee.IndexOf("minimum online votes", StringComparison.Ordinal)..].Trim())
-            .AppendLine(Figure("chaos-lost", lost))
-            .AppendLine(Figure("chaos-doubled", doubled))
-            .AppendLine(Figure("chaos-untrue", untrue)).ToString();
+        var lost = work.Promised.Keys.Where(id => !operations.ContainsKey(id));
+        var doubled = ran.Where(one => one.Value > 1).Select(one => one.Key).ToArray();
+        var untrue = operations.Values.Where(operation => !IsTrue(operation, ran.ContainsKey((string)operation["exclusions"]![0]!)));
+        var outages = work.Outages.OrderDescending().Take(3).Select(one => $"{one.TotalSeconds:0.0} s");
+        score.Say($"killed: {Counted(killed)}");
+        score.Say($"answers to requests for a patch: {Counted(work.Answers)}");
+        score.Say($"operations: {Counted(operations.Values.CountBy(End).ToDictionary())}");
+        score.Say($"scripts that ran: {ran.Count}, more than once: {doubled.Length}");
+        score.Say($"campaigns: {Counted(campaigns)}; resumed after a halt {work.Resumed} times");
+        score.Say($"longest time without an answer to a look: {string.Join(", ", outages)}");
+        score.Say(referee[referee.IndexOf("minimum online votes", StringComparison.Ordinal)..].Trim());
+
+        var trace = shops.Trace();
+        var ofShops = records.Where(operation => $"{operation["name"]}".StartsWith(Shops.NamePrefix, StringComparison.Ordinal)).ToArray();
+        var judge = new ShopJudge(trace, ofShops);
+        var changes = ofShops.Where(operation => (string?)operation["mode"] is "apply" || (string?)operation["kind"] is "rollback");
+        score.Say($"answers to requests about protected guests: {Counted(protectedWork.Work.Answers)}");
+        score.Say($"their installations and rollbacks: {Counted(changes.CountBy(End).ToDictionary())}");
+        score.None("lost", "operations", lost.Concat(unfinished));
+        score.None("doubled", "operations", doubled.Concat(judge.Doubled()).Concat(await protectedWork.DoubledRuns()));
+        score.None("untrue", "operations", untrue.Select(operation => operation.ToJsonString()).Concat(judge.Untrue()));
+        await protectedWork.ScoreLeftovers(score, trace, [real, generated], Containers.Length + Generated + Shops.Guests.Length);
+        await protectedWork.ScoreDeliveries(score, trace);
+        protectedWork.ScoreWork(score, judge, trace);
+        var figures = score.ToString();
         Directory.CreateDirectory(Artifacts);
         await File.WriteAllTextAsync($"{Artifacts}/chaos.txt", figures);
         TestContext.Current.SendDiagnosticMessage(figures);
 
         Assert.True(operations.Count > 0 && work.IsEnough, figures);
+        Assert.True(score.IsMet, figures);
         Assert.Empty(work.Answers.Keys.Except([0, 202, 502, 503, 504])); // "there is no such guest" would be a lie
         Assert.All(work.Promised, promised => Assert.True(operations.ContainsKey(promised.Key), $"{promised.Key} was promised and is not there.\n{figures}"));
         Assert.All(operations.Values, operation => Assert.Contains($"operation {operation["id"]}", audited));
@@ -186,7 +221,9 @@ public sealed class ChaosTests
         Assert.True(code is 0, said);
     }
 
-    private static string Figure(string name, int value) => $"figure {name} {value} operations target = 0 {(value is 0 ? "met" : "missed")}";
+    /// <summary>True for a patch of <see cref="Workload.Patch"/>, which excludes its own mark.</summary>
+    private static bool IsMarked(JsonNode operation) =>
+        operation["exclusions"] is JsonArray and [var mark] && $"{mark}".StartsWith("chaos-", StringComparison.Ordinal);
 
     private static string End(JsonNode operation) => $"{operation["status"]}{(operation["failure"] is { } failure ? $" ({failure["code"]})" : "")}";
 

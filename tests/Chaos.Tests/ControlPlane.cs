@@ -156,6 +156,7 @@ internal sealed class ControlPlane : IAsyncDisposable
         ["NANNY_Silo__Embedded"] = "false",
         ["NANNY_Silo__Port"] = $"{ports[0]}",
         ["NANNY_Silo__GatewayPort"] = program is "Silo" ? $"{ports[1]}" : "30000",
+        ["NANNY_Silo__AlertSeconds"] = "5",
         ["NANNY_ADMIN_PASSWORD"] = Password,
         ["NANNY_Limits__RequestsPerSecond"] = "10000",
         ["NANNY_Limits__RegistrationsPerMinute"] = "10000",

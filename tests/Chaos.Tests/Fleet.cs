@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text.RegularExpressions;
 using CliWrap;
 using CliWrap.Buffered;
@@ -37,6 +36,7 @@ internal sealed partial class Fleet(string name, string[] hosts, string[] more) 
                  guest_discovery_interval: 10
                  metrics_interval: 10
                  custom_scripts: true
+                 update_commands: true
 
                  """,
                 CancellationToken.None);
@@ -59,8 +59,29 @@ internal sealed partial class Fleet(string name, string[] hosts, string[] more) 
     }
 
     /// <summary>What a container's file has in it; empty when it is not there.</summary>
-    public async Task<string> Read(int vmid, string file) => (await Cli.Wrap("lxc-attach")
-        .WithArguments(["-P", Path.Combine(Lab, "lxc"), "-n", $"{vmid}", "--", "cat", file]).WithValidation(CommandResultValidation.None).ExecuteBufferedAsync()).StandardOutput;
+    public async Task<string> Read(int vmid, string file) => (await Inside(vmid, "cat", file)).StandardOutput;
+
+    /// <summary>Runs a command in a container, beside the agent.</summary>
+    public async Task<BufferedCommandResult> Inside(int vmid, params string[] command) => await Cli.Wrap("lxc-attach")
+        .WithArguments(["-P", Path.Combine(Lab, "lxc"), "-n", $"{vmid}", "--", .. command])
+        .WithEnvironmentVariables(variables => variables.Set("TMPDIR", null)) // this machine's is not in there
+        .WithValidation(CommandResultValidation.None).ExecuteBufferedAsync();
+
+    /// <summary>The numbers of the containers that run on a host.</summary>
+    public async Task<HashSet<string>> Running(string host)
+    {
+        var list = await Cli.Wrap($"{RootOf(host)}/usr/sbin/pct").WithArguments("list").ExecuteBufferedAsync();
+        var rows = list.StandardOutput.Split('\n').Select(row => row.Split(' ', StringSplitOptions.RemoveEmptyEntries));
+        return [.. rows.Where(row => row is [_, "running", ..]).Select(row => row[0])];
+    }
+
+    /// <summary>Puts a script before a host's command, for its agent.</summary>
+    public void Replace(string host, string command, string script)
+    {
+        var path = Path.Combine(Directory.CreateDirectory(ReplacedOf(host)).FullName, command);
+        File.WriteAllText(path, script);
+        File.SetUnixFileMode(path, UnixFileMode.UserRead | UnixFileMode.UserExecute);
+    }
 
     public async ValueTask DisposeAsync()
     {
@@ -77,13 +98,18 @@ internal sealed partial class Fleet(string name, string[] hosts, string[] more) 
         directory.Dispose();
     }
 
-    private string Lab => directory.PathOf("lab");
+    public string Lab => directory.PathOf("lab");
 
-    private string RootOf(string host) => Path.Combine(Lab, "hosts", host);
+    public string RootOf(string host) => Path.Combine(Lab, "hosts", host);
+
+    private string ReplacedOf(string host) => directory.PathOf($"bin-{host}");
+
+    private string SearchPath(string host) =>
+        $"{ReplacedOf(host)}:{RootOf(host)}/usr/sbin:{RootOf(host)}/usr/bin:{Environment.GetEnvironmentVariable("PATH")}";
 
     private RunningProgram Agent(string host, params string[] arguments) => new(
         [BuiltProgram.Of("Agent"), "--root", RootOf(host), .. arguments],
-        new Dictionary<string, string> { ["PATH"] = string.Create(CultureInfo.InvariantCulture, $"{RootOf(host)}/usr/sbin:{RootOf(host)}/usr/bin:{Environment.GetEnvironmentVariable("PATH")}") });
+        new Dictionary<string, string> { ["PATH"] = SearchPath(host) });
 
     [GeneratedRegex("[A-Z]{4}-[A-Z]{4}")]
     private static partial Regex Code();

@@ -1,0 +1,77 @@
+using System.Text.Json.Nodes;
+
+namespace NannyOrleans.Chaos.Tests;
+
+/// <summary>A run without faults proves something only if its judges find the faults that are there.</summary>
+[Long]
+public sealed class JudgeTests
+{
+    private const string Snapshot = "10 11 900 snapshot nanny-A";
+    private const string Good = "12 13 900 install shop 1.1 good";
+    private const string Bad = "12 13 900 install shop 1.1 bad";
+    private const string Undone = "14 15 900 rollback nanny-A";
+
+    [Theory]
+    [InlineData("succeeded", null, 0, 0, Snapshot, Good, Good)] // the same line, saved before a rollback
+    [InlineData("failed", "rolled-back", 0, 0, Snapshot, Bad, Undone)]
+    [InlineData("failed", "too-late", 0, 0)]
+    [InlineData("succeeded", null, 1, 0, Snapshot)] // nothing was installed
+    [InlineData("succeeded", null, 1, 0, Snapshot, Bad)]
+    [InlineData("succeeded", null, 1, 0, Snapshot, Good, Undone)]
+    [InlineData("succeeded", null, 2, 0, Good)] // without a snapshot
+    [InlineData("failed", "too-late", 1, 0, Snapshot, Good)]
+    [InlineData("failed", "rolled-back", 1, 0, Snapshot, Bad)]
+    [InlineData("failed", "too-late", 1, 0, "10 11 900 snapshot nanny-B")] // of an unknown operation
+    [InlineData("succeeded", null, 1, 1, Snapshot, Good, "14 15 900 install shop 1.2 good")]
+    [InlineData("failed", "rolled-back", 0, 1, Snapshot, Bad, Undone, "16 17 900 rollback nanny-A")]
+    public void An_installation_is_judged_by_what_happened_to_its_guest(
+        string status, string? code, int untrue, int doubled, params string[] lines)
+    {
+        var operation = JsonNode.Parse($$"""
+            {"id":"A","vmid":900,"mode":"apply","status":"{{status}}","failure":{"code":"{{code}}"},
+             "findings":{"packages":[{"name":"shop","to":"1.1"}]} }
+            """)!;
+
+        var judge = new ShopJudge(new(lines), [operation]);
+
+        Assert.Equal((untrue, doubled), (judge.Untrue().Count(), judge.Doubled().Count()));
+    }
+
+    [Theory]
+    [InlineData("14 16 901 snapshot nanny-B", 2)] // during the rollback of 900
+    [InlineData("16 17 901 snapshot nanny-B", 1)]
+    [InlineData("14 16 903 snapshot nanny-B", 1)] // of another group
+    public void A_member_is_unavailable_until_its_rollback_has_ended(string other, int atOnce)
+    {
+        var judge = new ShopJudge(new([Snapshot, Bad, Undone, other]), []);
+
+        Assert.Equal(atOnce, judge.Unavailable(Shops.Groups[0]).Max());
+    }
+
+    [Fact]
+    public void A_snapshot_from_before_the_last_good_update_is_left_over()
+    {
+        var trace = new ShopTrace(["1 2 903 snapshot nanny-A", "3 4 903 snapshot nanny-B", "5 6 903 install shop 1.1 good"]);
+        var left = new Leftovers();
+
+        left.Add("903", ["lock: rollback", "[nanny-A]", "[nanny-B]"], isRunning: false, trace.KeptOnPurpose(Shops.Groups).ToHashSet());
+
+        Assert.Equal(["903 nanny-A", "903 lock: rollback", "903"], left.Snapshots.Concat(left.Locks).Concat(left.Stopped));
+    }
+
+    [Theory]
+    [InlineData("first", 0)]
+    [InlineData("second", 1)]
+    public void A_repeat_must_have_the_id_of_its_first_message(string id, int doubled)
+    {
+        Assert.Equal(doubled, DeliveryJudge.Doubled([Message("first"), Message(id)]).Count());
+
+        static Received Message(string id) => new(JsonNode.Parse($$"""{"id":"{{id}}","alerts":[{"key":"disk"}]}""")!, HasReceipt: true);
+    }
+
+    [Fact]
+    public void A_bad_update_must_arrive_though_the_server_lists_no_alert()
+    {
+        Assert.Equal(["the rollback of packages of 900"], DeliveryJudge.Undelivered([], [], new([Snapshot, Bad, Undone]), []));
+    }
+}
