@@ -13,7 +13,7 @@ bench_command() {
     need_packages lxc debootstrap dpkg-dev clang zlib1g-dev
     need_servers postgresql-15 haproxy
     if [[ " ${projects[*],,} " == *" bench/patch/"* ]]; then need_packages ansible-core; fi
-    if [[ " ${projects[*],,} " == *" bench/dashboard/"* ]]; then need_packages chromium-headless-shell; fi
+    if [[ " ${projects[*],,} " == *" bench/"@(dashboard|homelab)/* ]]; then need_packages chromium-headless-shell; fi
     if [[ " ${projects[*],,} " == *" bench/schedules/"* ]]; then need_packages libfaketime; fi
     trap end_compiler EXIT
     # The benchmarks start these as programs; the exploration starts none, and failover those that it builds itself.
@@ -25,6 +25,10 @@ bench_command() {
         await_bases
     fi
     if [[ " ${projects[*],,} " == *" bench/scale/"* ]]; then quiet_build build src/Silo; fi
+    if [[ " ${projects[*],,} " == *" bench/chaos/"* ]]; then
+        quiet_build build src/Silo
+        build_silo # else one that tests have left in artifacts would run
+    fi
     if [[ " ${projects[*],,} " == *" bench/agent/"* ]]; then get_node_exporter; fi
     output=$(mktemp)
     for project in "${projects[@]}"; do

@@ -12,7 +12,8 @@ internal sealed class CampaignLab : IAsyncDisposable
 
     private CampaignLab(int hosts) => this.hosts = [.. Enumerable.Range(1, hosts).Select(number => string.Create(CultureInfo.InvariantCulture, $"pve{number}"))];
 
-    private string Lab => Path.Combine(directory, "lab");
+    /// <summary>The lab's directory.</summary>
+    public string Lab => Path.Combine(directory, "lab");
 
     /// <summary>Brings the lab up, with rounds of HA of a fifth of a second, and starts an agent on each host.</summary>
     /// <param name="server">The agents' server.</param>

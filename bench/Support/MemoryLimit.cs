@@ -11,7 +11,7 @@ internal sealed class MemoryLimit : IDisposable
     private const string Enter = """
         sync
         find "$(dirname "$2")" -type f -exec dd if={} iflag=nocache count=0 status=none \;
-        echo $$ >"$1/cgroup.procs" && exec "$2"
+        echo $$ >"$1/cgroup.procs" && shift && exec "$@"
         """;
 
     private readonly string group;
