@@ -29,7 +29,7 @@ internal sealed class Installation : IAsyncDisposable
     /// <summary>How to connect to it.</summary>
     public string Database { get; }
 
-    /// <summary>The Api process that has the agents.</summary>
+    /// <summary>The Api process that has the agents while dispatching is measured.</summary>
     public BenchServer Agents { get; }
 
     /// <summary>That which people ask.</summary>
@@ -39,17 +39,23 @@ internal sealed class Installation : IAsyncDisposable
 
     public IEnumerable<int> Silos => silos.Select(silo => silo.Id);
 
-    /// <summary>The keys that all processes have.</summary>
-    public string KeyOf(string file) => Path.Combine(keys, file);
+    /// <summary>Both Api processes.</summary>
+    public IReadOnlyList<BenchServer> Apis => [Agents, People];
 
-    public static async Task<Installation> Start(PrivatePostgres postgres)
+    /// <summary>The directory of the keys that all processes have.</summary>
+    public string Keys => keys;
+
+    /// <param name="postgres">Gets a new database.</param>
+    /// <param name="updateChecks">The rhythm of automatic checks.</param>
+    public static async Task<Installation> Start(PrivatePostgres postgres, string updateChecks)
     {
         var keys = Directory.CreateTempSubdirectory("nanny-bench-").FullName;
         var database = await postgres.NewDatabase();
         (string, string)[] shared =
         [
             ("Silo__DataDirectory", keys), ("Silo__Postgres", database), ("Silo__Embedded", "false"), ("Logging__LogLevel__Default", "Warning"),
-            ("Logging__LogLevel__Microsoft.Hosting.Lifetime", "Information"),
+            ("Logging__LogLevel__Microsoft.Hosting.Lifetime", "Information"), ("Silo__UpdateChecks", updateChecks),
+            ("Advisories__DebianUrl", ""), ("Advisories__UbuntuUrl", ""), ("Advisories__AlpineUrl", ""), ("Advisories__ExploitedUrl", ""),
         ];
         var silos = new List<Process>();
         for (var number = 0; number < SiloCount; number++)

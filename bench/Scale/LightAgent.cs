@@ -1,9 +1,12 @@
+using System.Collections.Concurrent;
 using System.Net.WebSockets;
 using System.Text;
 using System.Text.Json;
-using NannyOrleans.Bench.Fleet;
 using NannyOrleans.Protocol;
 using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Protocol.Inventories;
+using NannyOrleans.Protocol.Jobs;
+using NannyOrleans.Protocol.Protections;
 
 namespace NannyOrleans.Bench.Scale;
 
@@ -11,61 +14,54 @@ namespace NannyOrleans.Bench.Scale;
 /// An agent that is little more than its connection, so that thousands of them cost the machine little beside the server: SignalR's JSON
 /// messages, as its client sends them, over a WebSocket.
 /// </summary>
-internal sealed class LightAgent(GeneratedAgent host, AgentId id) : IDisposable
+internal sealed class LightAgent(PlayedSystem system, WorkCounter work) : IDisposable
 {
     private const char End = '\u001e';
+    private const int Invocation = 1;
+    private const int Completion = 3;
+    private const int UsualBytes = 256;
+    private const int ReportTries = 5;
+    private static readonly TimeSpan InstallationTakes = TimeSpan.FromSeconds(2);
     private static readonly byte[] Handshake = Encoding.UTF8.GetBytes($$"""{"protocol":"json","version":1}{{End}}""");
     private static readonly byte[] Ping = Encoding.UTF8.GetBytes($$"""{"type":6}{{End}}""");
-    private static readonly byte[] Answered = "\"type\":3"u8.ToArray();
-    private static readonly byte[] Failed = "\"error\":"u8.ToArray();
     private static readonly JsonSerializerOptions Json = Options();
 
-    private readonly byte[] buffer = new byte[256];
+    private readonly ConcurrentDictionary<string, TaskCompletionSource<JsonElement>> answers = new(concurrencyLevel: 1, capacity: 3);
+    private readonly HashSet<JobId> journal = [];
     private ClientWebSocket? socket;
     private byte[]? sample;
-    private TaskCompletionSource? answer;
+    private int invocations;
 
-    public GeneratedAgent Host => host;
-
-    public AgentId Id => id;
+    public PlayedSystem Played => system;
 
     /// <summary>Samples that were handed to the connection.</summary>
     public int Sent { get; private set; }
-
-    /// <summary>Inventories that the server said it has stored.</summary>
-    public int Stored { get; private set; }
 
     /// <summary>Why the connection is gone; null while it is there.</summary>
     public string? Lost { get; private set; }
 
     /// <summary>Connects and reports all there is.</summary>
-    /// <returns>What the server answers: 101 when the agent is in.</returns>
-    public async Task<int> Connect(Uri server, string token, HttpMessageInvoker through)
+    public async Task Connect(Uri server, string token, HttpMessageInvoker through)
     {
-        var opened = new ClientWebSocket { Options = { CollectHttpResponseDetails = true, KeepAliveInterval = TimeSpan.Zero } };
-        opened.Options.SetRequestHeader("Authorization", $"Bearer {token}");
-        try
-        {
-            await opened.ConnectAsync(new UriBuilder(server) { Scheme = "ws", Path = AgentHub.Path }.Uri, through, CancellationToken.None);
-        }
-        catch (WebSocketException)
-        {
-            var status = (int)opened.HttpStatusCode;
-            opened.Dispose();
-            return status;
-        }
-
-        opened.HttpResponseHeaders = null;
-        socket = opened;
+        socket = new ClientWebSocket { Options = { KeepAliveInterval = TimeSpan.Zero } };
+        socket.Options.SetRequestHeader("Authorization", $"Bearer {token}");
+        await socket.ConnectAsync(new UriBuilder(server) { Scheme = "ws", Path = AgentHub.Path }.Uri, through, CancellationToken.None);
         await Send(Handshake);
         _ = Read();
-        await Report(host.Whole());
-        sample = Call(AgentHub.ReportMetrics, null, host.Sample());
-        return 101;
+        await Report(system.Whole());
+        await Invoke(AgentHub.ReportRollbacks, new RollbackReport([], []));
+        sample = Call(AgentHub.ReportMetrics, null, system.Sample());
     }
 
-    /// <summary>Reports what has changed, and waits for the answer.</summary>
-    public Task ReportChange(bool changed) => Report(host.Change(changed));
+    /// <summary>Reports an inventory, and waits for the answer.</summary>
+    public async Task Report(Inventory inventory)
+    {
+        var answer = await Invoke(AgentHub.ReportInventory, inventory);
+        if (answer.Deserialize<InventoryAnswer>(Json)!.NeedsWhole)
+        {
+            await Invoke(AgentHub.ReportInventory, system.Whole());
+        }
+    }
 
     /// <summary>Sends a sample; as with the real agent nobody waits for an answer.</summary>
     public async Task SendSample()
@@ -78,12 +74,24 @@ internal sealed class LightAgent(GeneratedAgent host, AgentId id) : IDisposable
 
     public void Dispose() => socket?.Dispose();
 
-    private async Task Report(object inventory)
+    // As the real agent does, it says again what the server has not stored.
+    private async Task<JsonElement> Invoke(string method, object argument)
     {
-        answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        await Send(Call(AgentHub.ReportInventory, "1", inventory));
-        await answer.Task.WaitAsync(TimeSpan.FromSeconds(60));
-        Stored++;
+        for (var tries = 1; ; tries++)
+        {
+            var id = Layout.Text($"{Interlocked.Increment(ref invocations)}");
+            var answer = new TaskCompletionSource<JsonElement>(TaskCreationOptions.RunContinuationsAsynchronously);
+            answers[id] = answer;
+            await Send(Call(method, id, argument));
+            try
+            {
+                return await answer.Task.WaitAsync(TimeSpan.FromSeconds(60));
+            }
+            catch (Exception failure) when (tries < ReportTries && Lost is null)
+            {
+                work.NoteRepeat($"{method}: {failure.Message}");
+            }
+        }
     }
 
     private async Task Send(byte[] message)
@@ -91,6 +99,7 @@ internal sealed class LightAgent(GeneratedAgent host, AgentId id) : IDisposable
         try
         {
             await socket!.SendAsync(message, WebSocketMessageType.Text, endOfMessage: true, CancellationToken.None);
+            work.NoteMessage();
         }
         catch (Exception cut) when (cut is WebSocketException or ObjectDisposedException or InvalidOperationException)
         {
@@ -100,34 +109,101 @@ internal sealed class LightAgent(GeneratedAgent host, AgentId id) : IDisposable
 
     private async Task Read()
     {
+        var buffer = new byte[UsualBytes];
+        var length = 0;
         try
         {
             while (true)
             {
-                var part = await socket!.ReceiveAsync(buffer, CancellationToken.None);
+                if (length == buffer.Length)
+                {
+                    Array.Resize(ref buffer, 4 * length);
+                }
+
+                var part = await socket!.ReceiveAsync(buffer.AsMemory(length), CancellationToken.None);
                 if (part.MessageType is WebSocketMessageType.Close)
                 {
                     throw new WebSocketException("The server has closed the connection.");
                 }
 
-                var said = buffer.AsSpan(0, part.Count);
-                if (said.IndexOf(Answered) >= 0)
+                length += part.Count;
+                while (Array.IndexOf(buffer, (byte)End, 0, length) is >= 0 and var end)
                 {
-                    _ = said.IndexOf(Failed) < 0 ? answer?.TrySetResult() : answer?.TrySetException(new InvalidOperationException(Encoding.UTF8.GetString(said)));
+                    Take(JsonElement.Parse(buffer.AsSpan(0, end)));
+                    length -= end + 1;
+                    Array.Copy(buffer, end + 1, buffer, 0, length);
                 }
             }
         }
-        catch (Exception cut) when (cut is WebSocketException or ObjectDisposedException or OperationCanceledException)
+        catch (Exception cut)
         {
             Lost ??= cut.Message;
-            answer?.TrySetException(new InvalidOperationException($"{host.Node} of {host.ClusterName} lost its connection: {cut.Message}"));
+            foreach (var answer in answers.Values)
+            {
+                answer.TrySetException(new InvalidOperationException($"{system.Key} lost its connection: {cut.Message}"));
+            }
         }
+    }
+
+    private void Take(JsonElement message)
+    {
+        var type = message.TryGetProperty("type", out var number) ? number.GetInt32() : 0;
+        if (type is Completion && answers.TryRemove(message.GetProperty("invocationId").GetString()!, out var answer))
+        {
+            if (message.TryGetProperty("error", out var error))
+            {
+                answer.TrySetException(new InvalidOperationException($"{system.Key}: {error}"));
+                return;
+            }
+
+            message.TryGetProperty("result", out var result);
+            answer.TrySetResult(result);
+        }
+
+        if (type is not Invocation)
+        {
+            return;
+        }
+
+        var method = message.GetProperty("target").GetString();
+        if (method is AgentHub.Discover)
+        {
+            _ = Report(system.Whole());
+        }
+        else if (method is AgentHub.RunJob && message.GetProperty("arguments")[0].Deserialize<Job>(Json) is PatchJob job)
+        {
+            if (journal.Add(job.Id))
+            {
+                _ = Do(job);
+            }
+        }
+    }
+
+    private async Task Do(PatchJob job)
+    {
+        var began = DateTimeOffset.UtcNow;
+        await Invoke(AgentHub.ReportJob, new JobReport(job.Id, JobOutcome.Accepted, null));
+        await Invoke(AgentHub.ReportJob, new JobReport(job.Id, JobOutcome.Running, null) { StartedAt = began });
+        if (job.Mode is PatchMode.Apply)
+        {
+            await work.Install(system.Host / Layout.HostsPerCluster, InstallationTakes);
+        }
+
+        var end = new JobReport(job.Id, JobOutcome.Succeeded, null)
+        {
+            ExitCode = 0,
+            StandardOutput = system.Do(job),
+            StartedAt = began,
+            CompletedAt = DateTimeOffset.UtcNow,
+        };
+        await Invoke(AgentHub.ReportJob, end);
     }
 
     private static byte[] Call(string method, string? invocation, object argument)
     {
         var header = invocation is null ? "" : $"\"invocationId\":\"{invocation}\",";
-        return Encoding.UTF8.GetBytes($$"""{"type":1,{{header}}"target":"{{method}}","arguments":[{{JsonSerializer.Serialize(argument, argument.GetType(), Json)}}]}{{End}}""");
+        var text = JsonSerializer.Serialize(argument, argument.GetType(), Json);
+        return Encoding.UTF8.GetBytes($$"""{"type":1,{{header}}"target":"{{method}}","arguments":[{{text}}]}{{End}}""");
     }
 
     private static JsonSerializerOptions Options()

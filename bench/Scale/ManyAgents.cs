@@ -1,124 +1,80 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
-using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
+using System.Text.Json;
 using NannyOrleans.Bench.Fleet;
-using NannyOrleans.Domain.Nodes;
-using NannyOrleans.Grains.Clusters;
-using NannyOrleans.Grains.Fleet;
-using NannyOrleans.Grains.Nodes;
-using NannyOrleans.Protocol.Ids;
 
 namespace NannyOrleans.Bench.Scale;
 
-/// <summary>Agents by the thousand on one Api process, each with a sample every 30 s, a ping between two, and what has changed every 300 s.</summary>
-internal sealed class ManyAgents : IAsyncDisposable
+/// <summary>
+/// Agents by the thousand on one Api process, each with a sample every 30 s, a ping between two, and what has changed every 300 s. They
+/// are a process of their own, which <see cref="AgentProcess"/> starts: 20,000 connections are more than one process may have open.
+/// </summary>
+internal sealed class ManyAgents(Uri server, Tokens tokens)
 {
-    public const int GuestsPerHost = 10;
-    public const int HostsPerCluster = 20;
-    private const int Sources = 8; // 127.0.0.2 and on: one address has 28,000 ports
-    private const int First = 100; // those before are other agents of this benchmark
+    /// <summary>The argument that makes this program such a process.</summary>
+    public const string Argument = "--play-agents";
 
-    private readonly Installation installation;
-    private readonly Tokens tokens;
+    private const int Sources = 8; // 127.0.0.2 and on: one address has 28,000 ports
+
     private readonly HttpMessageInvoker[] from = [.. Enumerable.Range(2, Sources).Select(From)];
     private readonly ConcurrentQueue<LightAgent> connected = [];
-    private readonly CancellationTokenSource stop = new();
-    private readonly Task sending;
-    private LightAgent[] agents = [];
+    private readonly PlayedPackages packages = new();
+    private readonly WorkCounter work = new();
+    private volatile bool sendsSamples = true;
 
-    public ManyAgents(Installation installation, Tokens tokens)
+    /// <summary>Does the orders that come on standard input, and answers each with a line of counts.</summary>
+    public static async Task Play()
     {
-        (this.installation, this.tokens) = (installation, tokens);
-        sending = Task.Run(Send);
-    }
-
-    public int Connected => connected.Count;
-
-    public int Lost => connected.Count(agent => agent.Lost is not null);
-
-    /// <summary>Has hosts known, as an approved registration does: by the grains' own calls.</summary>
-    public async Task Enrol(int count)
-    {
-        agents = [.. Enumerable.Range(First, count).Select(number => new LightAgent(new(number, HostsPerCluster, GuestsPerHost), AgentId.Parse(Ulid.NewUlid().ToString())))];
-        await Parallel.ForEachAsync(agents.GroupBy(agent => agent.Host.Cluster), new ParallelOptions { MaxDegreeOfParallelism = 32 }, async (cluster, _) =>
+        var start = JsonSerializer.Deserialize<AgentStart>((await Console.In.ReadLineAsync())!)!;
+        var agents = new ManyAgents(start.Server, await Tokens.Like(start.Keys, start.ModelToken));
+        _ = Task.Run(agents.Send);
+        while (await Console.In.ReadLineAsync() is { } line)
         {
-            await installation.Grains.GetGrain<IFleetGrain>(0).Add(cluster.Key);
-            foreach (var agent in cluster)
-            {
-                var enrolment = new Enrolment(agent.Id, agent.Host.Node.Value, agent.Host.ClusterName);
-                await installation.Grains.GetGrain<IClusterGrain>(cluster.Key.Value).Enrol(agent.Host.Node, enrolment);
-                await Node(agent).Enrol(enrolment);
-            }
-        });
-    }
-
-    /// <summary>Connects more of them, until there are so many.</summary>
-    /// <returns>How many were refused for want of a place.</returns>
-    public async Task<int> ConnectTo(int count)
-    {
-        var refused = 0;
-        await Parallel.ForEachAsync(agents[connected.Count..count], new ParallelOptions { MaxDegreeOfParallelism = 64 }, async (agent, _) =>
-        {
-            var token = tokens.For(agent.Id, new NodeKey(agent.Host.Cluster, agent.Host.Node).ToString());
-            switch (await agent.Connect(installation.Agents.Url, token, from[(uint)agent.GetHashCode() % Sources]))
-            {
-                case 101:
-                    connected.Enqueue(agent);
-                    break;
-                case 503:
-                    Interlocked.Increment(ref refused);
-                    break;
-                case var status:
-                    throw new InvalidOperationException($"{agent.Host.Node} of {agent.Host.ClusterName}: {status} instead of a connection.");
-            }
-        });
-        return refused;
-    }
-
-    /// <summary>Ends the sending, and counts on both sides.</summary>
-    /// <returns>Samples that agents have sent, that the nodes' grains have, and agents whose last inventory is not what their grain has.</returns>
-    public async Task<(int Sent, int Arrived, int OtherInventories)> Count()
-    {
-        await stop.CancelAsync();
-        await sending;
-        var (sent, arrived, others) = (connected.Sum(agent => agent.Sent), 0, 0);
-        var end = Stopwatch.StartNew();
-        do
-        {
-            await Task.Delay(1000); // samples are not answered: those on their way get time to arrive
-            (arrived, others) = (0, 0);
-            await Parallel.ForEachAsync(connected, new ParallelOptions { MaxDegreeOfParallelism = 32 }, async (agent, _) =>
-            {
-                Interlocked.Add(ref arrived, (await Node(agent).Samples(DateTimeOffset.MinValue, DateTimeOffset.MaxValue)).Count);
-                if ((await Node(agent).Inventory()).Report?.Fingerprint != agent.Host.Whole().Fingerprint)
-                {
-                    Interlocked.Increment(ref others);
-                }
-            });
+            await agents.Do(JsonSerializer.Deserialize<AgentOrders>(line)!);
+            Console.WriteLine(JsonSerializer.Serialize(agents.Count()));
         }
-        while (arrived < sent && end.Elapsed < TimeSpan.FromSeconds(15));
-        return (sent, arrived, others);
     }
 
-    public async ValueTask DisposeAsync()
+    private async Task Do(AgentOrders orders)
     {
-        await stop.CancelAsync();
-        await sending;
-        Parallel.ForEach(agents, agent => agent.Dispose());
-        stop.Dispose();
+        await Connect(orders.Connect);
+        sendsSamples &= !orders.EndSamples;
+        if (orders.Degrade is { } pool)
+        {
+            var agent = connected.First(agent => agent.Played.Host == pool.Host && !agent.Played.IsVm);
+            agent.Played.DegradedPools = [.. agent.Played.DegradedPools, pool.Name];
+            _ = agent.Report(agent.Played.Whole());
+        }
     }
 
-    private INodeGrain Node(LightAgent agent) => installation.Grains.GetGrain<INodeGrain>(new NodeKey(agent.Host.Cluster, agent.Host.Node).ToString());
+    private AgentCounts Count() => work.Counts with
+    {
+        Lost = connected.Count(agent => agent.Lost is not null),
+        Samples = connected.Where(agent => Layout.IsCounted(agent.Played.Host) && !agent.Played.IsVm).Sum(agent => agent.Sent),
+    };
+
+    private async Task Connect(IReadOnlyList<int> clusters)
+    {
+        var systems = clusters.SelectMany(Layout.HostsOf)
+            .SelectMany(host => new PlayedSystem[] { new(host, isVm: false, packages), new(host, isVm: true, packages) });
+        await Parallel.ForEachAsync(systems, new ParallelOptions { MaxDegreeOfParallelism = 32 }, async (system, _) =>
+        {
+            var agent = new LightAgent(system, work);
+            await agent.Connect(server, tokens.For(system.Agent, system.Key.ToString()), from[system.Host % Sources]);
+            connected.Enqueue(agent);
+        });
+    }
 
     // Half an interval is a turn: in one half each agent sends a sample, in the other a ping, spread over it.
     private async Task Send()
     {
         const int Slots = 150;
+        const int SamplesPerInventory = GeneratedAgent.InventorySeconds / GeneratedAgent.MetricsSeconds;
         var slot = TimeSpan.FromSeconds(GeneratedAgent.MetricsSeconds) / 2 / Slots;
         var began = Stopwatch.StartNew();
-        for (var turn = 0L; !stop.IsCancellationRequested; turn++)
+        for (var turn = 0L; ; turn++)
         {
             var number = 0;
             foreach (var agent in connected)
@@ -129,16 +85,16 @@ internal sealed class ManyAgents : IAsyncDisposable
                 }
 
                 var half = (turn / Slots) + (number / Slots);
-                if (half % 2 is 1)
+                if (half % 2 is 1 || !sendsSamples)
                 {
                     await agent.SendPing();
                     continue;
                 }
 
                 await agent.SendSample();
-                if (half / 2 % (GeneratedAgent.InventorySeconds / GeneratedAgent.MetricsSeconds) == number % 10)
+                if (half / 2 % SamplesPerInventory == number % SamplesPerInventory)
                 {
-                    _ = agent.ReportChange(changed: number % 7 is 0); // who loses its connection counts as lost
+                    _ = agent.Report(agent.Played.Change(changed: number % 7 is 0)); // who loses its connection counts as lost
                 }
             }
 
@@ -151,10 +107,11 @@ internal sealed class ManyAgents : IAsyncDisposable
 
     private static HttpMessageInvoker From(int last) => new(new SocketsHttpHandler
     {
+        UseProxy = false,
         ConnectCallback = async (context, cancellation) =>
         {
             var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-            socket.Bind(new IPEndPoint(IPAddress.Parse(string.Create(CultureInfo.InvariantCulture, $"127.0.0.{last}")), 0));
+            socket.Bind(new IPEndPoint(IPAddress.Parse(Layout.Text($"127.0.0.{last}")), 0));
             await socket.ConnectAsync(context.DnsEndPoint.Host, context.DnsEndPoint.Port, cancellation);
             return new NetworkStream(socket, ownsSocket: true);
         },

@@ -27,14 +27,14 @@ internal sealed class Tokens
         }));
     }
 
-    /// <param name="installation">Whose keys.</param>
+    /// <param name="keys">The directory of the installation's keys.</param>
     /// <param name="model">A token it has given to an agent.</param>
-    public static async Task<Tokens> Like(Installation installation, string model)
+    public static async Task<Tokens> Like(string keys, string model)
     {
         var signing = ECDsa.Create();
-        signing.ImportFromPem(await File.ReadAllTextAsync(installation.KeyOf("token-signing.pem")));
+        signing.ImportFromPem(await File.ReadAllTextAsync(Path.Combine(keys, "token-signing.pem")));
         var signingKey = new ECDsaSecurityKey(signing);
-        var encryptionKey = new SymmetricSecurityKey(Convert.FromBase64String(await File.ReadAllTextAsync(installation.KeyOf("token-encryption.key"))));
+        var encryptionKey = new SymmetricSecurityKey(Convert.FromBase64String(await File.ReadAllTextAsync(Path.Combine(keys, "token-encryption.key"))));
         var read = await new JsonWebTokenHandler().ValidateTokenAsync(model, new()
         {
             ValidateAudience = false,

@@ -1,0 +1,146 @@
+using System.Diagnostics;
+using System.Text.Json;
+
+namespace NannyOrleans.Bench.Scale;
+
+/// <summary>Measures the fleet at its present size: what it costs without a person, and then how long a person and an alert wait.</summary>
+internal sealed class SizeFigures(WholeFleet fleet, TimeSpan window)
+{
+    private const string Summary = "/api/summary";
+    private const int LeastRounds = 5;
+
+    private static readonly TimeSpan LongestWay = TimeSpan.FromMinutes(2);
+
+    private static readonly string[] Paths =
+    [
+        Summary,
+        $"/api/agents?per_page=100&filter={Uri.EscapeDataString("name~'guest-1'")}",
+        "/api/agents?per_page=100&sort=name",
+        "/api/clusters?per_page=100",
+        "/api/updates?per_page=100",
+        "/api/alerts?per_page=100",
+        "/api/patches?per_page=100",
+    ];
+
+    private readonly int hosts = fleet.Hosts;
+
+    private BenchServer Server => fleet.Installation.People;
+
+    /// <summary>Measures, and notes the figures of this size.</summary>
+    public async Task<Steady> Measure()
+    {
+        using var stop = new CancellationTokenSource();
+        var checksBefore = await fleet.Checks();
+        var messagesBefore = (await fleet.Tell(new())).Messages;
+        var watch = Stopwatch.StartNew();
+        var checking = fleet.CheckDaily(stop.Token);
+        var running = fleet.RunSchedules();
+        var cost = await Steady.Measure(fleet.Installation, hosts, window);
+        cost = cost with { Messages = ((await fleet.Tell(new())).Messages - messagesBefore) / watch.Elapsed.TotalSeconds };
+        cost.Say("steady");
+
+        var updated = await running;
+        await Task.WhenAll(Ask(), RaiseAlerts());
+        await stop.CancelAsync();
+        await checking;
+
+        // Each installation is followed by a check, too. The check that was asked for last may still run.
+        var checks = await fleet.Checks() - checksBefore;
+        var daily = (int)(fleet.Machines * watch.Elapsed.TotalDays);
+        var databases = fleet.Schedules.Count * Layout.HostsPerCluster;
+        Figures.AtLeast(Name("checks-done"), checks, "checks", Math.Max(1, daily));
+        Figures.Exactly(Name("updated-by-schedules"), updated, "machines", databases);
+        Figures.Exactly(Name("machines-in-compliance"), await fleet.MachinesInRosters(), "machines", fleet.Machines);
+        Figures.Exactly(Name("vms-with-agents"), await Total("proxmox_role=='vm'&&proxmox_type==null"), "machines", hosts);
+
+        // One guest of each host never had it.
+        Figures.Exactly(Name("holes-matched"), await Affected(), "machines", fleet.Machines - hosts - databases);
+        return cost;
+    }
+
+    /// <summary>Reads an answer that is too large to ask for again and again, and says what it takes.</summary>
+    public async Task ReadOnce(string path)
+    {
+        var watch = Stopwatch.StartNew();
+        try
+        {
+            var bytes = (await Server.Http.GetByteArrayAsync(path)).Length;
+            Figures.Say($"  {path} at {hosts} hosts: {bytes / 1e6:F1} MB in {watch.Elapsed.TotalSeconds:F1} s");
+        }
+        catch (Exception failure) when (failure is HttpRequestException or TaskCanceledException)
+        {
+            Figures.Say($"  {path} at {hosts} hosts FAILED after {watch.Elapsed.TotalSeconds:F0} s: {failure.Message}");
+        }
+    }
+
+    // One person, who asks for the next answer as soon as one has come.
+    private async Task Ask()
+    {
+        var times = Paths.ToDictionary(path => path, _ => new Times());
+        var watch = Stopwatch.StartNew();
+        for (var round = 0; round < LeastRounds || watch.Elapsed < window / 2; round++)
+        {
+            foreach (var path in Paths)
+            {
+                var began = Stopwatch.GetTimestamp();
+                await Server.Http.GetByteArrayAsync(path);
+                times[path].Add(Stopwatch.GetElapsedTime(began));
+            }
+        }
+
+        foreach (var (path, taken) in times)
+        {
+            Figures.Say($"  {Uri.UnescapeDataString(path)}: p50 {taken.At(50):F0} ms, p99 {taken.At(99):F0} ms of {taken.Count}");
+        }
+
+        Figures.AtMost(Name("summary-p99"), times[Summary].At(99), "ms", 300);
+        Figures.AtMost(Name("slowest-list-p99"), Paths.Except([Summary]).Max(path => times[path].At(99)), "ms", 300);
+    }
+
+    // From the host's report to the webhook. One that does not arrive counts with the time that was waited for it.
+    private async Task RaiseAlerts()
+    {
+        var raised = new Dictionary<string, long>();
+        var count = (int)window.TotalSeconds;
+        for (var number = 0; number < count; number++)
+        {
+            var pool = new DegradedPool(number * hosts / count, Webhook.PoolName(hosts + number));
+            raised[pool.Name] = Stopwatch.GetTimestamp();
+            await fleet.Degrade(pool);
+            await Task.Delay(window / 2 / count);
+        }
+
+        var watch = Stopwatch.StartNew();
+        while (watch.Elapsed < LongestWay && raised.Keys.Any(pool => fleet.Webhook.HeardOf(pool) is null))
+        {
+            await Task.Delay(TimeSpan.FromSeconds(1));
+        }
+
+        var ways = new Times();
+        foreach (var (pool, at) in raised)
+        {
+            ways.Add(Stopwatch.GetElapsedTime(at, fleet.Webhook.HeardOf(pool) ?? Stopwatch.GetTimestamp()));
+        }
+
+        Figures.Say($"  an alert's way to its webhook: p50 {ways.At(50) / 1000:F0} s, p99 {ways.At(99) / 1000:F0} s of {count}");
+        Figures.Exactly(Name("alerts-delivered"), raised.Keys.Count(pool => fleet.Webhook.HeardOf(pool) is not null), "alerts", count);
+        Figures.AtMost(Name("alert-way-p99"), ways.At(99) / 1000, "s", 60);
+    }
+
+    private async Task<double> Total(string filter)
+    {
+        using var answer = await Server.Http.GetAsync($"/api/agents?per_page=1&filter={Uri.EscapeDataString(filter)}");
+        return JsonElement.Parse(answer.EnsureSuccessStatusCode().Headers.GetValues("X-Total-Count").Single()).GetDouble();
+    }
+
+    private async Task<int> Affected()
+    {
+        var watch = Stopwatch.StartNew();
+        var report = await Server.Get($"/api/vulnerabilities/{PlayedPackages.CommonHole.Cve}");
+        Figures.Say($"  the search for a vulnerability that nearly all machines have: {watch.Elapsed.TotalSeconds:F1} s");
+        var fixable = report.GetProperty("answers").EnumerateArray().Where(answer => answer.GetProperty("state").GetString() is "fixable");
+        return fixable.Sum(answer => answer.GetProperty("machines").GetArrayLength());
+    }
+
+    private string Name(string figure) => Layout.Text($"scale-{hosts}-{figure}");
+}
