@@ -16,6 +16,9 @@ public sealed record ClusterLinks(
     /// <summary>What tells its nodes from others.</summary>
     public IReadOnlyList<NodeMarks> Marks { get; init; } = [];
 
+    /// <summary>The address of the silo that answered; null from one of an earlier release. It only makes reading faster.</summary>
+    public string? Silo { get; init; }
+
     /// <summary>Reads them from a cluster's index.</summary>
     public static ClusterLinks Of(ClusterId cluster, ClusterIndex index)
     {

@@ -34,4 +34,19 @@ public sealed record FleetSummary(
             Tally = MachineTally.Sum(all.Select(one => one.Tally)),
         };
     }
+
+    /// <summary>The sum of parts of the fleet, none of which is empty.</summary>
+    public static FleetSummary Sum(IReadOnlyList<FleetSummary> parts)
+    {
+        var patches = PatchCounts.Sum(parts.Select(part => part.Patches));
+        var looks = parts.Select(part => part.LooksForUpdates).Distinct().ToArray();
+        var tags = parts.SelectMany(part => part.Tags).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal);
+        return new(
+            parts.Sum(part => part.Clusters), parts.Sum(part => part.Quorate), patches?.UpToDate + patches?.Pending + patches?.Unknown,
+            patches, looks is [var same] ? same : null, [.. tags.Take(ClusterOverview.MostTags)])
+        {
+            Verdicts = VerdictCounts.Sum(parts.Select(part => part.Verdicts)),
+            Tally = MachineTally.Sum(parts.Select(part => part.Tally)),
+        };
+    }
 }

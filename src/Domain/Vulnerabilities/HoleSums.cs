@@ -28,6 +28,23 @@ public static class HoleSums
         };
     }
 
+    /// <summary>
+    /// Joins answers into one that has the same <see cref="HoleMerging.Totals"/> and is good for nothing else. It grows with the numbers
+    /// that are open, and not with the machines that have them.
+    /// </summary>
+    public static ClusterHoles ForTotals(IReadOnlyList<ClusterHoles> clusters)
+    {
+        var holes = clusters.SelectMany(cluster => cluster.Groups).SelectMany(group => group.Holes)
+            .DistinctBy(hole => (hole.Cve, hole.State, hole.ExploitedSince is null, hole.Accepted is null));
+        var unfixed = clusters.SelectMany(cluster => cluster.Unfixed).SelectMany(source => source.Cves).Distinct();
+        var group = new HoleGroup(string.Empty, Guests.PlatformFamily.Unknown, [.. holes], []);
+        return new([group], [.. clusters.SelectMany(cluster => cluster.Unknown)], clusters.Sum(cluster => cluster.Machines))
+        {
+            Unfixed = [new(string.Empty, string.Empty, [.. unfixed], 0)],
+            PartlyCovered = clusters.Sum(cluster => cluster.PartlyCovered),
+        };
+    }
+
     /// <summary>Lists the holes of one machine.</summary>
     public static MachineHoleList ListOf(MachineName name, MachineHoles holes, bool withoutFix) =>
         new(name, holes.Counts, holes.List(withoutFix))

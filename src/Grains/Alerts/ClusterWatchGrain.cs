@@ -40,7 +40,11 @@ public sealed record ClusterSearch(
 /// <param name="Present">All that is the matter now.</param>
 /// <param name="Unresolved">The ids of open alerts that must not end, though they are not among those.</param>
 /// <param name="HasNewRoster">True when its roster or the day's sums have changed.</param>
-public sealed record ClusterFindings(IReadOnlyList<Alert> Present, IReadOnlyList<string> Unresolved, bool HasNewRoster);
+public sealed record ClusterFindings(IReadOnlyList<Alert> Present, IReadOnlyList<string> Unresolved, bool HasNewRoster)
+{
+    /// <summary>True while its history of holes is being written. The next search may find exploited ones there.</summary>
+    public bool IsRecording { get; init; }
+}
 
 [GrainType("cluster-watch")]
 internal sealed partial class ClusterWatchGrain(
@@ -87,6 +91,7 @@ internal sealed partial class ClusterWatchGrain(
 
         recorder ??= new(id, holes, GrainFactory, clock);
         var exploited = await SearchHoles(recorder, WatchedHoles.Of(cluster, roster), isPartial, search.Now);
+        var isRecording = !recording.IsCompleted;
         var alerts = new FleetAlerts(cluster, roster, search.Limits) { IsPartial = isPartial };
         var failures = search.Failures.Select(alerts.OfFailure).Concat(alerts.StillUndone(search.Open));
         var isRestarting = search.Campaigns
@@ -120,7 +125,10 @@ internal sealed partial class ClusterWatchGrain(
             unstored = (roster, day, search.Now);
         }
 
-        return new(present, [.. search.Open.Where(alerts.CannotResolve).Select(alert => alert.Id)], unstored is not null);
+        return new(present, [.. search.Open.Where(alerts.CannotResolve).Select(alert => alert.Id)], unstored is not null)
+        {
+            IsRecording = isRecording,
+        };
     }
 
     public async Task KeepRoster()

@@ -6,6 +6,7 @@ using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Grains.Advisories;
 using NannyOrleans.Grains.Campaigns;
 using NannyOrleans.Grains.Changes;
+using NannyOrleans.Grains.Clusters;
 using NannyOrleans.Grains.Exceptions;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Groups;
@@ -38,13 +39,14 @@ public interface IWatchGrain : IGrainWithIntegerKey
 [GrainType("watch")]
 internal sealed partial class WatchGrain(
     IAlertLog log, IComplianceHistory history, IHoleHistory holes, ICampaignHistory campaigns, Passes passes, Announcer changes,
-    TimeProvider clock, ILogger<WatchGrain> logger) : Grain, IWatchGrain
+    TimeProvider clock, ILogger<WatchGrain> logger) : Grain, IWatchGrain, ISearchRequests
 {
     private const int LongestText = 400;
     private const int ClustersAtOnce = 50;
     private static readonly TimeSpan LongestSearch = TimeSpan.FromMinutes(10);
 
     private readonly Dictionary<string, (ServerFacts Facts, DateTimeOffset At)> servers = [];
+    private readonly SearchRound round = new();
     private AlertTimers timers = AlertTimers.None;
     private IReadOnlyList<ClusterId>? lastFleet;
     private AlertSearchStatus status = new(null, null);
@@ -81,9 +83,16 @@ internal sealed partial class WatchGrain(
             changes.Say(new(ChangeKind.Alerts));
         }
 
-        // A large fleet is searched less often.
+        // A search of the whole fleet that takes long is made less often. Else the round bounds the work, and one search a period is enough.
+        var isInParts = lastFleet?.Count > SearchRound.MostSearchedWhole;
         restsFrom = now;
-        restsUntil = now + (period * Math.Clamp(4 * clock.GetElapsedTime(began).TotalSeconds, 0.5, 20));
+        restsUntil = now + (period * (isInParts ? 0.9 : Math.Clamp(4 * clock.GetElapsedTime(began).TotalSeconds, 0.5, 20)));
+    }
+
+    public Task SearchSoon(ClusterId cluster)
+    {
+        round.Ask(cluster);
+        return Task.CompletedTask;
     }
 
     public Task<AlertSearchStatus> Status()
@@ -125,14 +134,15 @@ internal sealed partial class WatchGrain(
         }
 
         await KeepRosters(search, fleet, now);
-        var isWhole = search.Failed is [] && search.Skipped.Count is 0;
+        EndInRound(search, fleet, next, now);
+        var wholeSince = search.Failed is [] ? round.WholeSince(fleet, now) : null;
         string? problem = null;
         if (search.Failed is not [])
         {
             problem = $"The alerts of {search.Failed.Count} clusters, schedules or targets are not known.";
         }
 
-        status = new(isWhole ? now : status.SucceededAt, problem);
+        status = new(wholeSince ?? status.SucceededAt, problem);
     }
 
     private async Task SearchServer(Search search, AlertSettings settings, DateTimeOffset now)
@@ -215,12 +225,23 @@ internal sealed partial class WatchGrain(
         var limits = new AlertSettings { Limits = settings.Limits };
         var groups = await GrainFactory.GetGrain<IGroupsGrain>(0).All();
         var holds = (await GrainFactory.GetGrain<IPackageExceptionsGrain>(0).All()).ToLookup(hold => hold.Target.Cluster);
-        var updates = await history.Open();
         var failed = failures.Select(failure => FailedTask.Of(failure, now)).OfType<FailedTask>().OrderByDescending(task => task.At)
             .ToLookup(task => task.Cluster);
         var unended = await campaigns.Select(new(0, int.MaxValue) { Ended = false });
         var running = unended.Campaigns.ToLookup(entry => entry.Cluster, entry => entry.Campaign);
-        foreach (var clusters in fleet.Chunk(ClustersAtOnce))
+        foreach (var busy in failures.Select(failure => failure.Cluster).Concat(running.Select(ofCluster => ofCluster.Key)))
+        {
+            round.Ask(busy);
+        }
+
+        var due = round.Begin(fleet, now);
+        foreach (var resting in fleet.Except(due))
+        {
+            search.Take(resting, found: null);
+        }
+
+        var updates = await history.Open(due.Length == fleet.Count ? null : due);
+        foreach (var clusters in due.Chunk(ClustersAtOnce))
         {
             await Task.WhenAll(clusters.Select(SearchCluster));
         }
@@ -232,6 +253,23 @@ internal sealed partial class WatchGrain(
                 now, limits, groups, [.. holds[id]], [.. updates[id]], [.. failed[id]], [.. running[id]], [.. search.Open[id]]);
             await Alone(search, $"cluster {id}", id, async () => found = await WatchOf(id).Search(asked));
             search.Take(id, found);
+            if (found is { IsRecording: true })
+            {
+                round.Ask(id);
+            }
+        }
+    }
+
+    private void EndInRound(Search search, IReadOnlyList<ClusterId> fleet, AlertChanges next, DateTimeOffset now)
+    {
+        round.End(fleet, fleet.Except(search.Skipped).Except(search.FailedClusters).ToHashSet(), now);
+        foreach (var alert in search.Present)
+        {
+            var begins = next.Waiting.GetValueOrDefault(alert.Key, now).AddMinutes(alert.AfterMinutes);
+            if (alert.Cluster is { } cluster && begins > now)
+            {
+                round.AskBy(cluster, begins);
+            }
         }
     }
 
@@ -262,6 +300,11 @@ internal sealed partial class WatchGrain(
         {
             LogNotSearched(what, failure);
             search.Failed.Add(what);
+            if (cluster is { } id)
+            {
+                search.FailedClusters.Add(id);
+            }
+
             search.Present.Add(ServerAlerts.OfFailedSearch(what, cluster));
         }
     }
@@ -282,7 +325,9 @@ internal sealed partial class WatchGrain(
 
         public List<string> Failed { get; } = [];
 
-        /// <summary>The clusters that could not be searched, or not yet.</summary>
+        public List<ClusterId> FailedClusters { get; } = [];
+
+        /// <summary>The clusters that could not be searched, or not yet, or were not due.</summary>
         public HashSet<ClusterId> Skipped { get; } = [];
 
         public List<ClusterId> WithNewRoster { get; } = [];

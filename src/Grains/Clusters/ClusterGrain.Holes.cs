@@ -38,6 +38,7 @@ internal sealed partial class ClusterGrain
     {
         bookChanges++;
         matchingFailedAt = null;
+        SearchSoon();
         changes.Say(new(ChangeKind.Cluster, Id));
         return Task.CompletedTask;
     }

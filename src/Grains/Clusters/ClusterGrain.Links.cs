@@ -17,7 +17,7 @@ internal sealed partial class ClusterGrain
     public async Task<ClusterLinks> Links()
     {
         await Gather();
-        return ClusterLinks.Of(Id, index);
+        return ClusterLinks.Of(Id, index) with { Silo = GrainContext.Address.SiloAddress?.ToParsableString() };
     }
 
     // After a failure the next report tells it.

@@ -34,6 +34,7 @@ internal sealed partial class ClusterGrain(
     private readonly HashSet<NodeName> unread = [];
     private readonly HashSet<NodeName> forgotten = [];
     private readonly Dictionary<NodeName, Freshness> told = [];
+    private readonly Dictionary<NodeName, string> troubles = [];
     private ClusterIndex index = new() { Stored = new() };
     private IReadOnlyList<MachineLink> machines = [];
     private Task gathering = Task.CompletedTask;
@@ -347,6 +348,7 @@ internal sealed partial class ClusterGrain(
             }
         }
 
+        NoteTroubles(member.Node, fresh.Online);
         if (index.Known.GetValueOrDefault(member.Node)?.NextOldAfter(now) is { } at && at < agesAt)
         {
             agesAt = at;
@@ -354,6 +356,20 @@ internal sealed partial class ClusterGrain(
             aging = this.RegisterGrainTimer(Age, at - now + Tick, Timeout.InfiniteTimeSpan);
         }
     }
+
+    // Only to be quick: if this is lost, the cluster is searched at its usual moment.
+    private void NoteTroubles(NodeName node, bool isOnline)
+    {
+        var mark = NodeTroubles.MarkOf(index, index.Known.GetValueOrDefault(node) ?? NodeKnown.Nothing, isOnline);
+        if (troubles.TryGetValue(node, out var before) && before != mark)
+        {
+            SearchSoon();
+        }
+
+        troubles[node] = mark;
+    }
+
+    private void SearchSoon() => GrainFactory.GetGrain<ISearchRequests>(0).SearchSoon(Id).Ignore();
 
     // Whether its host is down or its agent alone, the others see: their last word of it may be minutes old. Nobody waits, and who is silent too is not there to be asked.
     private void AskOthers(Member silent, DateTimeOffset now)

@@ -39,6 +39,10 @@ public interface IFleetLinksGrain : IGrainWithIntegerKey
     /// <summary>Lists the Backup Servers and QDevices of the fleet.</summary>
     [Alias("Duties")]
     Task<FleetDuties> Duties();
+
+    /// <summary>Sorts clusters and machines by the silo on which each was last read.</summary>
+    [Alias("Parts")]
+    Task<FleetPart[]> Parts(ClusterId[] clusters);
 }
 
 [Reentrant]
@@ -103,6 +107,18 @@ internal sealed partial class FleetLinksGrain(TimeProvider clock, ILogger<FleetL
         return duties with { Unread = [.. outdated.Keys.Where(cluster => !known.ContainsKey(cluster))] };
     }
 
+    public async Task<FleetPart[]> Parts(ClusterId[] clusters)
+    {
+        var wanted = clusters.ToHashSet();
+        await Refresh(wanted.Contains);
+        return [.. clusters.GroupBy(id => Known(id)?.Silo).Select(part => new FleetPart(part.Key, [.. part], AgentsOf(part)))];
+
+        ClusterLinks? Known(ClusterId id) => known.GetValueOrDefault(id).Links;
+
+        AgentId[] AgentsOf(IEnumerable<ClusterId> part) =>
+            [.. part.Where(id => id.IsMachine).SelectMany(id => Known(id)?.Agents ?? []).Select(link => link.Agent)];
+    }
+
     private async Task Refresh(Func<ClusterId, bool> isNeeded)
     {
         if (listing is null or { IsFaulted: true } || (listing.IsCompleted && clock.GetElapsedTime(listedAt) > ReadAllEvery))
@@ -141,9 +157,14 @@ internal sealed partial class FleetLinksGrain(TimeProvider clock, ILogger<FleetL
 
         if (links is not null && number > known.GetValueOrDefault(cluster).Number)
         {
+            // Joining goes through the whole fleet, and most reads find what was known.
+            if (!known.TryGetValue(cluster, out var before) || !before.Links.IsSameAs(links))
+            {
+                joined = null;
+                duties = null;
+            }
+
             known[cluster] = (number, links);
-            joined = null;
-            duties = null;
         }
 
         if (outdated.GetValueOrDefault(cluster).Number == number)

@@ -33,6 +33,11 @@ public static class FleetReading
     public static async Task<FleetSummary> ReadSummary(this IGrainFactory grains, Sight sight)
     {
         var ids = await grains.SeenClusters(sight);
+        if (await FleetParts.Of(grains, ids) is { } parts)
+        {
+            return await parts.Summary();
+        }
+
         return FleetSummary.Of(await Task.WhenAll(ids.Select(id => grains.Cluster(id).Overview())));
     }
 
@@ -79,8 +84,16 @@ public static class FleetReading
         await grains.HasUnreadNode(await grains.SeenClusters(sight));
 
     /// <summary>The same for some clusters and machines.</summary>
-    public static async Task<bool> HasUnreadNode(this IGrainFactory grains, IEnumerable<ClusterId> clusters) =>
-        (await Task.WhenAll(clusters.Select(id => grains.Cluster(id).HasUnreadNode()))).Contains(true);
+    public static async Task<bool> HasUnreadNode(this IGrainFactory grains, IEnumerable<ClusterId> clusters)
+    {
+        ClusterId[] ids = [.. clusters];
+        if (await FleetParts.Of(grains, ids) is { } parts)
+        {
+            return await parts.HasUnreadNode();
+        }
+
+        return (await Task.WhenAll(ids.Select(id => grains.Cluster(id).HasUnreadNode()))).Contains(true);
+    }
 
     /// <summary>The hosts, guests and machines that a query selects. Clusters evaluate it over what is theirs.</summary>
     public static async Task<AgentPage> List(this IGrainFactory grains, AgentQuery query, Sight sight) =>
@@ -89,6 +102,11 @@ public static class FleetReading
     /// <summary>The same for some clusters and machines.</summary>
     public static async Task<AgentPage> List(this IGrainFactory grains, AgentQuery query, IReadOnlyList<ClusterId> part)
     {
+        if (await FleetParts.Of(grains, part) is { } parts)
+        {
+            return await parts.List(query);
+        }
+
         var clusters = await grains.WithLinks(part);
         var pages = (await Task.WhenAll(clusters.Select(cluster => grains.Cluster(cluster.Id).List(query, cluster.Links)))).ToList();
         var machines = await grains.ReadMachines(part, clusters);
@@ -169,7 +187,7 @@ public static class FleetReading
     }
 
     // A cluster gets its links whoever asks: what is inside a VM is the VM's, and is said to whoever sees that.
-    private static async Task<LinkedCluster[]> WithLinks(this IGrainFactory grains, IReadOnlyList<ClusterId> part)
+    internal static async Task<LinkedCluster[]> WithLinks(this IGrainFactory grains, IReadOnlyList<ClusterId> part)
     {
         ClusterId[] clusters = [.. part.Where(id => !id.IsMachine)];
         var inside = clusters is [] ? [] : await grains.Links().Inside(clusters);
@@ -187,7 +205,12 @@ public static class FleetReading
 
         var withVms = clusters.Where(cluster => cluster.Links.Count > 0);
         var linked = await Task.WhenAll(withVms.Select(cluster => grains.Cluster(cluster.Id).Linked(cluster.Links)));
-        var vms = linked.SelectMany(ofCluster => ofCluster).ToLookup(vm => vm.Agent);
+        return Machines(machines, linked.SelectMany(ofCluster => ofCluster));
+    }
+
+    internal static IReadOnlyList<MachineView> Machines(IEnumerable<ClusterView> machines, IEnumerable<LinkedVm> linked)
+    {
+        var vms = linked.ToLookup(vm => vm.Agent);
         return
         [
             .. from machine in machines
@@ -198,5 +221,5 @@ public static class FleetReading
 
     private static IClusterGrain Cluster(this IGrainFactory grains, ClusterId id) => grains.GetGrain<IClusterGrain>(id.Value);
 
-    private sealed record LinkedCluster(ClusterId Id, IReadOnlyList<MachineLink> Links);
+    internal sealed record LinkedCluster(ClusterId Id, IReadOnlyList<MachineLink> Links);
 }

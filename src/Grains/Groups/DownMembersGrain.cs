@@ -60,7 +60,7 @@ internal sealed class DownMembersGrain(TimeProvider clock) : Grain, IDownMembers
         var part = new HashSet<ClusterId>();
         foreach (var group in rules.Limited(groups))
         {
-            if (await ClustersOf(group) is not { } clusters)
+            if (await ClustersOf(group, rules) is not { } clusters)
             {
                 return null;
             }
@@ -79,26 +79,60 @@ internal sealed class DownMembersGrain(TimeProvider clock) : Grain, IDownMembers
         return [.. down.Rows.Select(row => new DownMember((row as GuestRow)?.VmAgent ?? row.Id, rules.Of(row)))];
     }
 
-    private async Task<IReadOnlyList<ClusterId>?> ClustersOf(Group group)
+    private async Task<IReadOnlyList<ClusterId>?> ClustersOf(Group group, GroupRules rules)
     {
         var revision = await GrainFactory.Links().Revision();
-        if (places.TryGetValue(group.Name, out var known) && known.Filter == group.Members && known.Revision == revision
-            && clock.GetElapsedTime(known.At) < PlacesStandFor)
+        if (!ArePlacesKnown(group, revision))
         {
-            return known.Clusters;
+            var parts = await FleetParts.Of(GrainFactory, await GrainFactory.SeenClusters(Sight.All));
+            if (!ArePlacesKnown(group, revision))
+            {
+                // A large fleet is read once for all groups, and not once for each that has work.
+                Group[] groups = parts is null ? [group] : [.. rules.Limited(rules.All.Select(other => other.Name))];
+                var reading = ReadPlaces(groups, parts);
+                foreach (var read in groups)
+                {
+                    places[read.Name] = new(read.Members, revision, clock.GetTimestamp(), reading);
+                }
+            }
         }
 
+        var all = await places[group.Name].Reading;
+        return all?[group.Name];
+    }
+
+    private bool ArePlacesKnown(Group group, string revision) =>
+        places.TryGetValue(group.Name, out var known) && known.Filter == group.Members && known.Revision == revision
+        && clock.GetElapsedTime(known.At) < PlacesStandFor
+        && known.Reading is { IsCompleted: false } or { IsCompletedSuccessfully: true, Result: not null };
+
+    private async Task<Dictionary<string, ClusterId[]>?> ReadPlaces(Group[] groups, FleetParts? parts)
+    {
         if (await GrainFactory.HasUnreadNode(Sight.All))
         {
             return null;
         }
 
+        IReadOnlyList<ClusterId>[] having;
+        if (parts is null)
+        {
+            having = await Task.WhenAll(groups.Select(group => GrainFactory.ClustersWith(group.Members)));
+        }
+        else
+        {
+            having = [.. await parts.Having([.. groups.Select(group => group.Members)])];
+        }
+
         // A machine's row names its cluster only where that is read too.
-        var having = await GrainFactory.ClustersWith(group.Members);
-        var around = await GrainFactory.Links().WithRelated([.. having.Where(cluster => cluster.IsMachine)]);
-        places[group.Name] = new(group.Members, revision, clock.GetTimestamp(), [.. having.Union(around)]);
-        return places[group.Name].Clusters;
+        var found = new Dictionary<string, ClusterId[]>();
+        foreach (var (group, clusters) in groups.Zip(having))
+        {
+            var around = await GrainFactory.Links().WithRelated([.. clusters.Where(cluster => cluster.IsMachine)]);
+            found[group.Name] = [.. clusters.Union(around)];
+        }
+
+        return found;
     }
 
-    private sealed record Places(string Filter, string Revision, long At, IReadOnlyList<ClusterId> Clusters);
+    private sealed record Places(string Filter, string Revision, long At, Task<Dictionary<string, ClusterId[]>?> Reading);
 }

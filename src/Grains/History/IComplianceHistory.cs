@@ -20,8 +20,8 @@ public interface IComplianceHistory
     /// <summary>The rosters of a day; for a cluster without one, its last as stale.</summary>
     Task<IReadOnlyList<Roster>> Rosters(DateOnly day, IReadOnlyList<string>? clusters);
 
-    /// <summary>What is pending now, by cluster.</summary>
-    Task<ILookup<ClusterId, OpenUpdates>> Open();
+    /// <summary>What is pending now, by cluster: in some clusters, or with null in all.</summary>
+    Task<ILookup<ClusterId, OpenUpdates>> Open(IReadOnlyList<ClusterId>? clusters = null);
 
     /// <summary>The exposures that touch a period; null when there are more than a report reads.</summary>
     /// <param name="query">The period and its machines.</param>

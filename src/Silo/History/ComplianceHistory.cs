@@ -70,8 +70,8 @@ internal sealed class ComplianceHistory(IDbContextFactory<HistoryDb> databases, 
             .Select(row => row.Day == day.DayNumber ? Unpack(row.Record) : Unpack(row.Record).Stale()),
     ];
 
-    public async Task<ILookup<ClusterId, OpenUpdates>> Open() =>
-        (await databases.Read(all => all.Exposures.Where(row => row.Until == null)
+    public async Task<ILookup<ClusterId, OpenUpdates>> Open(IReadOnlyList<ClusterId>? clusters = null) =>
+        (await databases.Read(all => ExposuresIn(all, clusters).Where(row => row.Until == null)
             .GroupBy(row => new { row.Target, row.Cluster, row.Security, row.Since })
             .Select(rows => new { rows.Key, Count = rows.Count() })))
         .ToLookup(one => ClusterId.Parse(one.Key.Cluster), one =>
@@ -195,6 +195,24 @@ internal sealed class ComplianceHistory(IDbContextFactory<HistoryDb> databases, 
         var judged = roster.Machines.Where(machine => machine.Facets is not null).ToArray();
         var isOfOldFormat = judged is [] && roster.Machines.Any(machine => machine.Unchecked is not Roster.NoAgent);
         return isOfOldFormat ? null : VerdictCounts.Of(judged.Select(machine => machine.Verdict));
+    }
+
+    // As a table, which both databases join by a hash. PostgreSQL may compare each row with each member of an array.
+    private static IQueryable<ExposureRow> ExposuresIn(HistoryDb all, IReadOnlyList<ClusterId>? clusters)
+    {
+        if (clusters is null)
+        {
+            return all.Exposures;
+        }
+
+        var ids = JsonSerializer.Serialize(clusters);
+        if (all is PostgresHistoryDb)
+        {
+            return all.Exposures.FromSql(
+                $"""SELECT * FROM "exposures" WHERE "Cluster" IN (SELECT value FROM json_array_elements_text({ids}::json))""");
+        }
+
+        return all.Exposures.FromSql($"""SELECT * FROM "exposures" WHERE "Cluster" IN (SELECT value FROM json_each({ids}))""");
     }
 
     private static IQueryable<RosterRow> Newest(HistoryDb all, int day) => all.Rosters.AsNoTracking()

@@ -94,7 +94,13 @@ internal sealed partial class FleetSurvey : RecurringService
 
             if (book.IsOn)
             {
-                var clusters = await grains.SumHoles(await grains.GetGrain<IFleetGrain>(0).Clusters());
+                // A few at a time: the answers of a large fleet would not fit into memory together.
+                ClusterHoles[] clusters = [];
+                foreach (var some in (await grains.GetGrain<IFleetGrain>(0).Clusters()).Chunk(AtOnce))
+                {
+                    clusters = [HoleSums.ForTotals([.. clusters, .. await grains.SumHoles(some)])];
+                }
+
                 figures.Add(new("nanny.vulnerabilities.unchecked", clusters.Sum(cluster => cluster.Unknown.Count)));
                 var sums = HoleMerging.Known(book, clusters, now);
                 figures.AddRange(sums.Select(sum => new Figure("nanny.vulnerabilities", sum.Value, sum.Key)));

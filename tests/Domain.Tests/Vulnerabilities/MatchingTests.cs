@@ -322,6 +322,10 @@ public sealed class MatchingTests
         Assert.Equal(("Debian 12", 2, "curl libcurl4"), (group.Release, group.Machines.Count, string.Join(' ', group.Holes[0].Packages)));
         Assert.Equal((Two, 2), (Assert.Single(Assert.Single(sums.Unfixed).Cves), sums.Unfixed[0].Machines));
         Assert.Equal("Never checked.", Assert.Single(sums.Unknown).Reason);
+
+        var joined = HoleSums.ForTotals([HoleSums.ForTotals([sums, sums]), sums]);
+        Assert.Equal(HoleMerging.Totals([sums, sums, sums]), HoleMerging.Totals([joined]));
+        Assert.Equal((1, 1, 3), (joined.Groups.Sum(kept => kept.Holes.Count), joined.Unfixed[0].Cves.Count, joined.Unknown.Count));
     }
 
     [Theory]

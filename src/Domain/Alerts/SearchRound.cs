@@ -1,0 +1,78 @@
+using NannyOrleans.Protocol.Ids;
+
+namespace NannyOrleans.Domain.Alerts;
+
+/// <summary>
+/// Chooses the clusters of each search for alerts. A small fleet is searched whole. In a large one each cluster has its moment in a round
+/// of some minutes, and is searched sooner when it is asked for. So an alert need not wait for all other clusters.
+/// </summary>
+public sealed class SearchRound
+{
+    /// <summary>The most clusters, and machines outside Proxmox VE, that are searched whole each time.</summary>
+    public const int MostSearchedWhole = 200;
+
+    // Its multiples spread any number of places evenly, and a place keeps its moment when the fleet grows.
+    private const double GoldenRatio = 0.6180339887498949;
+
+    private static readonly TimeSpan TimeForOne = TimeSpan.FromMilliseconds(300);
+    private static readonly TimeSpan Longest = TimeSpan.FromMinutes(5);
+
+    private readonly HashSet<ClusterId> asked = [];
+    private Dictionary<ClusterId, (DateTimeOffset At, DateTimeOffset Due)> searched = [];
+
+    /// <summary>Has the next search take a cluster. A search that is under way does not count: it may have read it already.</summary>
+    public void Ask(ClusterId cluster) => asked.Add(cluster);
+
+    /// <summary>Has a cluster searched again by a time.</summary>
+    public void AskBy(ClusterId cluster, DateTimeOffset time)
+    {
+        if (searched.TryGetValue(cluster, out var last) && time < last.Due)
+        {
+            searched[cluster] = (last.At, time);
+        }
+    }
+
+    /// <summary>Lists the clusters that are due. Each stays due until <see cref="End"/> names it.</summary>
+    public ClusterId[] Begin(IReadOnlyList<ClusterId> fleet, DateTimeOffset now)
+    {
+        var resting = new Dictionary<ClusterId, (DateTimeOffset At, DateTimeOffset Due)>();
+        if (fleet.Count > MostSearchedWhole)
+        {
+            foreach (var cluster in fleet.Where(cluster => !asked.Contains(cluster)))
+            {
+                // A clock that is set back ends the rest.
+                if (searched.TryGetValue(cluster, out var last) && last.At <= now && now < last.Due)
+                {
+                    resting[cluster] = last;
+                }
+            }
+        }
+
+        asked.Clear();
+        searched = resting;
+        return [.. fleet.Where(cluster => !resting.ContainsKey(cluster))];
+    }
+
+    /// <summary>Takes the clusters whose alerts a search has stored.</summary>
+    public void End(IReadOnlyList<ClusterId> fleet, IReadOnlySet<ClusterId> done, DateTimeOffset now)
+    {
+        var length = Math.Min(Longest.Ticks, fleet.Count * TimeForOne.Ticks);
+        foreach (var (place, cluster) in fleet.Index().Where(entry => done.Contains(entry.Item)))
+        {
+            var moment = (long)(place * GoldenRatio % 1 * length);
+            var sinceMoment = (now.UtcTicks - moment) % length;
+            searched[cluster] = (now, now.AddTicks(length - sinceMoment));
+        }
+    }
+
+    /// <summary>The time since which every cluster has been searched; null while one is due.</summary>
+    public DateTimeOffset? WholeSince(IReadOnlyList<ClusterId> fleet, DateTimeOffset now)
+    {
+        if (!fleet.All(searched.ContainsKey))
+        {
+            return null;
+        }
+
+        return fleet.Select(cluster => searched[cluster].At).Append(now).Min();
+    }
+}

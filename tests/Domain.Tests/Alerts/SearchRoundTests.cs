@@ -1,0 +1,88 @@
+using NannyOrleans.Domain.Alerts;
+using NannyOrleans.Protocol.Ids;
+
+namespace NannyOrleans.Domain.Tests.Alerts;
+
+public sealed class SearchRoundTests
+{
+    private static readonly DateTimeOffset Start = new(2027, 2, 2, 12, 0, 0, TimeSpan.Zero);
+    private static readonly TimeSpan Period = TimeSpan.FromSeconds(15);
+
+    private readonly SearchRound round = new();
+
+    [Fact]
+    public void A_small_fleet_is_searched_whole_each_time()
+    {
+        var fleet = FleetOf(SearchRound.MostSearchedWhole);
+        Search(fleet, Start);
+
+        Assert.Equal(fleet, Search(fleet, Start.AddSeconds(1)));
+        Assert.Equal(Start.AddSeconds(1), round.WholeSince(fleet, Start.AddSeconds(1)));
+    }
+
+    [Theory]
+    [InlineData(1_000)]
+    [InlineData(10_000)]
+    public void A_large_fleet_is_searched_once_in_five_minutes_in_even_parts(int count)
+    {
+        var fleet = FleetOf(count);
+        Search(fleet, Start);
+
+        var parts = Enumerable.Range(1, 20).Select(tick => Search(fleet, Start + (tick * Period))).ToArray();
+
+        Assert.Equal(fleet, parts.SelectMany(part => part).OrderBy(cluster => cluster.Value, StringComparer.Ordinal));
+        Assert.All(parts, part => Assert.InRange(part.Length, 1, 1.1 * count / 20));
+        Assert.Equal(Start + Period, round.WholeSince(fleet, Start + (20 * Period)));
+    }
+
+    [Fact]
+    public void A_cluster_that_is_asked_for_during_a_search_is_in_the_next_one()
+    {
+        var fleet = FleetOf(1_000);
+        var due = round.Begin(fleet, Start);
+        round.Ask(fleet[7]);
+        round.End(fleet, due.ToHashSet(), Start);
+
+        Assert.Equal([fleet[7]], Search(fleet, Start));
+        Assert.Empty(Search(fleet, Start));
+    }
+
+    [Fact]
+    public void A_cluster_whose_search_has_failed_stays_due_and_the_search_is_not_whole()
+    {
+        var fleet = FleetOf(1_000);
+        round.End(fleet, round.Begin(fleet, Start).Skip(1).ToHashSet(), Start);
+
+        Assert.Null(round.WholeSince(fleet, Start));
+        Assert.Equal([fleet[0]], Search(fleet, Start));
+    }
+
+    [Fact]
+    public void A_cluster_is_searched_when_its_alert_has_lasted_long_enough()
+    {
+        var fleet = FleetOf(1_000);
+        Search(fleet, Start);
+        round.AskBy(fleet[1], Start.AddSeconds(2));
+
+        Assert.DoesNotContain(fleet[1], Search(fleet, Start.AddSeconds(1)));
+        Assert.Contains(fleet[1], Search(fleet, Start.AddSeconds(2)));
+    }
+
+    [Fact]
+    public void A_clock_that_is_set_back_makes_all_due()
+    {
+        var fleet = FleetOf(1_000);
+        Search(fleet, Start);
+
+        Assert.Equal(fleet, Search(fleet, Start.AddDays(-1)));
+    }
+
+    private static ClusterId[] FleetOf(int count) => [.. Enumerable.Range(0, count).Select(number => ClusterId.Parse($"c{number:x16}"))];
+
+    private ClusterId[] Search(ClusterId[] fleet, DateTimeOffset now)
+    {
+        var due = round.Begin(fleet, now);
+        round.End(fleet, due.ToHashSet(), now);
+        return due;
+    }
+}

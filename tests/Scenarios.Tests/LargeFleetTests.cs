@@ -1,0 +1,110 @@
+using System.Text.Json;
+using NannyOrleans.Domain.Access;
+using NannyOrleans.Domain.Agents;
+using NannyOrleans.Domain.Alerts;
+using NannyOrleans.Domain.Groups;
+using NannyOrleans.Grains.Alerts;
+using NannyOrleans.Grains.Fleet;
+using NannyOrleans.Grains.Groups;
+using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Protocol.Inventories;
+
+namespace NannyOrleans.Scenarios.Tests;
+
+/// <summary>A fleet of many clusters is read in parts, and gives the answers of a small one.</summary>
+public sealed class LargeFleetTests : IAsyncLifetime
+{
+    private InProcessFleet fleet = null!;
+    private ClusterId first;
+
+    public async ValueTask InitializeAsync()
+    {
+        fleet = await InProcessFleet.Start();
+        var vm = PlayedFleet.Guest("vm", "db") with { Type = GuestType.Qemu, SmbiosUuid = Guid.NewGuid().ToString() };
+        first = await fleet.AddCluster(1, vm, PlayedFleet.Guest("c"));
+        await fleet.AddAgentInside(vm);
+        await fleet.AddCluster(2, PlayedFleet.Guest("a", "db") with { Status = GuestStatus.Stopped }, PlayedFleet.Guest("d"));
+        await fleet.AddCluster(1, PlayedFleet.Guest("b", "web") with { Status = GuestStatus.Stopped });
+    }
+
+    public ValueTask DisposeAsync() => fleet.DisposeAsync();
+
+    [Fact]
+    public async Task Parts_give_the_lists_and_sums_that_asking_each_cluster_gives()
+    {
+        var ids = await fleet.Grains.SeenClusters(Sight.All);
+        var whole = Assert.Single(await fleet.Grains.Links().Parts(ids));
+        Assert.NotNull(whole.Silo);
+
+        // The machine is apart from the cluster around it, and the parts are not in the order of the fleet.
+        var parts = new FleetParts(fleet.Grains, ids, [whole with { Clusters = [ids[1], ids[2]] }, new(null, [ids[0], ids[3]], [])]);
+        AgentQuery[] queries =
+        [
+            new(null, null, null, false), new(null, null, 5, false), new(null, "-name", 3, false),
+            new("proxmox_role=='vm'", null, 10, false), new("tags=='db'", "name", 1, false) { WithIds = true },
+        ];
+        foreach (var query in queries)
+        {
+            var expected = await fleet.Grains.List(query, ids);
+            var found = await parts.List(query);
+            Assert.NotEmpty(expected.Rows);
+            Assert.Equal(Json(expected.Rows.ToArray<object>()), Json(found.Rows.ToArray<object>()));
+            Assert.Equal(expected.Total, found.Total);
+            Assert.Equal(expected.Ids.Order(), found.Ids.Order());
+        }
+
+        Assert.Equal(Json(await fleet.Grains.ReadSummary(Sight.All)), Json(await parts.Summary()));
+    }
+
+    [Fact]
+    public async Task The_places_of_all_groups_are_read_together()
+    {
+        var other = await AddEmptyClusters(FleetParts.MostAskedSingly);
+        await fleet.Add(new Group("db") { Tags = ["db"], MaxUnavailable = 1 });
+        await fleet.Add(new Group("web") { Tags = ["web"], MaxUnavailable = 1 });
+        var members = fleet.Grains.GetGrain<IDownMembersGrain>(0);
+
+        var ofDb = await members.Of(["db"]);
+        fleet.Reads.Asked.Clear();
+        var ofWeb = await members.Of(["web"]);
+
+        Assert.Equal("db", Assert.Single(Assert.Single(ofDb!).Groups));
+        Assert.Equal("web", Assert.Single(Assert.Single(ofWeb!).Groups));
+        Assert.DoesNotContain(other.Value, fleet.Reads.Asked);
+    }
+
+    [Fact]
+    public async Task An_alert_begins_and_stays_open_without_a_search_of_all_clusters()
+    {
+        await AddEmptyClusters(SearchRound.MostSearchedWhole);
+        fleet.Watches = true;
+        await fleet.Until(fleet.Grains.GetGrain<IWatchGrain>(0).Status, search => search.SucceededAt is not null, "a whole search");
+        var agent = fleet.Agents[0];
+        var began = fleet.Now;
+        fleet.Reads.Asked.Clear();
+
+        agent.Host.Says = report => report with { Storages = [new("tank", "zfspool", [], false, "available", 1, 100, "DEGRADED")] };
+        await agent.Connect();
+        var alert = Assert.Single(await fleet.OpenAlerts("storage-health"));
+        await fleet.Pass(3 * InProcessFleet.Step);
+        var later = Assert.Single(await fleet.OpenAlerts("storage-health"));
+
+        Assert.Equal(first, alert.Cluster);
+        Assert.Equal((alert.Id, 0), (later.Id, later.Returns));
+        Assert.InRange(fleet.Now - began, TimeSpan.Zero, 6 * InProcessFleet.Step);
+        Assert.InRange(fleet.Reads.Asked.Distinct().Count(), 1, SearchRound.MostSearchedWhole / 4);
+    }
+
+    private static string Json(object value) => JsonSerializer.Serialize(value);
+
+    private async Task<ClusterId> AddEmptyClusters(int count)
+    {
+        ClusterId[] ids = [.. Enumerable.Range(1, count).Select(number => ClusterId.Parse($"c{number:x16}"))];
+        foreach (var id in ids)
+        {
+            await fleet.Grains.GetGrain<IFleetGrain>(0).Add(id);
+        }
+
+        return ids[0];
+    }
+}
