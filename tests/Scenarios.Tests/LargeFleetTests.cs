@@ -63,14 +63,15 @@ public sealed class LargeFleetTests : IAsyncLifetime
         await fleet.Add(new Group("db") { Tags = ["db"], MaxUnavailable = 1 });
         await fleet.Add(new Group("web") { Tags = ["web"], MaxUnavailable = 1 });
         var members = fleet.Grains.GetGrain<IDownMembersGrain>(0);
+        await fleet.Grains.ReadSummary(Sight.All); // the first reading of the links changes their revision
 
         var ofDb = await members.Of(["db"]);
-        fleet.Reads.Asked.Clear();
+        fleet.Reads.Calls.Clear();
         var ofWeb = await members.Of(["web"]);
 
         Assert.Equal("db", Assert.Single(Assert.Single(ofDb!).Groups));
         Assert.Equal("web", Assert.Single(Assert.Single(ofWeb!).Groups));
-        Assert.DoesNotContain(other.Value, fleet.Reads.Asked);
+        Assert.DoesNotContain(("List", other.Value), fleet.Reads.Calls);
     }
 
     [Fact]
@@ -81,7 +82,7 @@ public sealed class LargeFleetTests : IAsyncLifetime
         await fleet.Until(fleet.Grains.GetGrain<IWatchGrain>(0).Status, search => search.SucceededAt is not null, "a whole search");
         var agent = fleet.Agents[0];
         var began = fleet.Now;
-        fleet.Reads.Asked.Clear();
+        fleet.Reads.Calls.Clear();
 
         agent.Host.Says = report => report with { Storages = [new("tank", "zfspool", [], false, "available", 1, 100, "DEGRADED")] };
         await agent.Connect();
@@ -92,7 +93,7 @@ public sealed class LargeFleetTests : IAsyncLifetime
         Assert.Equal(first, alert.Cluster);
         Assert.Equal((alert.Id, 0), (later.Id, later.Returns));
         Assert.InRange(fleet.Now - began, TimeSpan.Zero, 6 * InProcessFleet.Step);
-        Assert.InRange(fleet.Reads.Asked.Distinct().Count(), 1, SearchRound.MostSearchedWhole / 4);
+        Assert.InRange(fleet.Reads.Calls.Distinct().Count(call => call.Method is "View"), 1, SearchRound.MostSearchedWhole / 4);
     }
 
     private static string Json(object value) => JsonSerializer.Serialize(value);

@@ -11,11 +11,15 @@ internal sealed class ClusterCalls : IIncomingGrainCallFilter
     /// <summary>The id of the cluster or machine, once for each read.</summary>
     public ConcurrentQueue<string> Asked { get; } = [];
 
+    /// <summary>The same with the method, for tests that must not count the survey for metrics.</summary>
+    public ConcurrentQueue<(string Method, string Cluster)> Calls { get; } = [];
+
     public Task Invoke(IIncomingGrainCallContext context)
     {
         if (context.Grain is IClusterGrain && Reads.Contains(context.MethodName))
         {
             Asked.Enqueue(context.TargetId.Key.ToString());
+            Calls.Enqueue((context.MethodName, context.TargetId.Key.ToString()));
         }
 
         return context.Invoke();
