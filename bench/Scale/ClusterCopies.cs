@@ -98,7 +98,8 @@ internal sealed class ClusterCopies(Installation installation, IHost host, IGrai
         };
         var names = await installation.Sql(
             $"SELECT column_name FROM information_schema.columns WHERE table_name = '{table}' ORDER BY ordinal_position");
-        var columns = names.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(name => changed.GetValueOrDefault(name, $"\"{name}\""));
+        var columns = names.Split('\n', StringSplitOptions.RemoveEmptyEntries)
+            .Select(name => changed.GetValueOrDefault(name, $"\"{name}\""));
         var originals = Layout.HostsOf(0).Select(place => Layout.Vm(place).Cluster).Append(original).Select(id => $"'{id}'");
         await installation.Sql(Layout.Text($"""
             INSERT INTO {table} SELECT {string.Join(", ", columns)} FROM generate_series({first}, {last}) AS copy, {table}

@@ -47,7 +47,7 @@ internal sealed record Growth(int FirstHosts, int Small, int Large, TimeSpan Win
         await Task.Delay(TimeSpan.FromSeconds(3)); // samples are not answered: those on their way get time to arrive
         var counts = await fleet.Tell(new());
         var arrived = await fleet.SamplesArrived();
-        Figures.Say($"One host in {Layout.HostsPerCluster}: {counts.Samples} samples sent, {arrived} arrived; {counts.Repeats} reports sent again");
+        Figures.Say($"Counted hosts: {counts.Samples} samples sent, {arrived} arrived; {counts.Repeats} reports sent again");
         Figures.Exactly("scale-messages-lost", counts.Samples - arrived, "messages", 0);
         Figures.Exactly("scale-connections-lost", counts.Lost, "connections", 0);
         Figures.Exactly("scale-most-at-once-in-a-group", counts.MostAtOnce, "machines", WholeFleet.MaxUnavailable);

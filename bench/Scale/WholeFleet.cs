@@ -77,7 +77,7 @@ internal sealed class WholeFleet(Installation installation, AgentProcess[] agent
         await Connect(added);
         await Until("the first check of all machines", Checks, Machines);
         var seconds = watch.Elapsed.TotalSeconds;
-        Figures.Say($"Burst: {Hosts} new hosts had the first check of their {Machines} machines in {seconds:F0} s, {Machines / seconds:F0} a second");
+        Figures.Say($"Burst: {Hosts} new hosts had {Machines} first checks in {seconds:F0} s, {Machines / seconds:F0} a second");
         await Until("the history of vulnerabilities", () => Count("SELECT count(*) FROM hole_marks"), Machines);
     }
 
@@ -96,15 +96,16 @@ internal sealed class WholeFleet(Installation installation, AgentProcess[] agent
 
         // Last: a search that found a cluster without guests would end the history of their vulnerabilities.
         watch.Restart();
-        var ids = added.SelectMany(cluster => Layout.HostsOf(cluster).Select(host => Layout.Vm(host).Cluster).Prepend(Layout.Cluster(cluster)));
+        var ids = added
+            .SelectMany(cluster => Layout.HostsOf(cluster).Select(host => Layout.Vm(host).Cluster).Prepend(Layout.Cluster(cluster)));
         foreach (var id in ids)
         {
             await Grains.GetGrain<IFleetGrain>(0).Add(id);
         }
 
         await Until("the rosters of all clusters", MachinesInRosters, Machines);
-        Figures.Say($"{Hosts} hosts: {connections} more agents connected and reported in {connected:F0} s, {connections / connected:F0} a second");
-        Figures.Say($"  their stored state was copied in {stored:F0} s; the first search of all ended after {watch.Elapsed.TotalSeconds:F0} s");
+        Figures.Say($"{Hosts} hosts: {connections} more agents reported in {connected:F0} s, {connections / connected:F0} a second");
+        Figures.Say($"  copied in {stored:F0} s; listed and searched for alerts in {watch.Elapsed.TotalSeconds:F0} s");
         foreach (var cluster in Enumerable.Range(0, clusters).Where(HasSchedule).Skip(schedules.Count).ToArray())
         {
             await AddSchedule(cluster);
