@@ -4,7 +4,7 @@ using NannyOrleans.Protocol.Ids;
 
 namespace NannyOrleans.Bench.Scale;
 
-/// <summary>The shape of the played fleet. Every id follows from a host's number, so all processes of the benchmark agree on them.</summary>
+/// <summary>The shape of the played fleet. Every id follows from a host's number, so all processes agree on them.</summary>
 internal static class Layout
 {
     public const int HostsPerCluster = 20;

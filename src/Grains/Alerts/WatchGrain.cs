@@ -83,7 +83,7 @@ internal sealed partial class WatchGrain(
             changes.Say(new(ChangeKind.Alerts));
         }
 
-        // A search of the whole fleet that takes long is made less often. Else the round bounds the work, and one search a period is enough.
+        // A search of the whole fleet that takes long is made less often. Else the round bounds the work.
         var isInParts = lastFleet?.Count > SearchRound.MostSearchedWhole;
         restsFrom = now;
         restsUntil = now + (period * (isInParts ? 0.9 : Math.Clamp(4 * clock.GetElapsedTime(began).TotalSeconds, 0.5, 20)));
