@@ -83,10 +83,11 @@ internal sealed partial class WatchGrain(
             changes.Say(new(ChangeKind.Alerts));
         }
 
-        // A search of the whole fleet that takes long is made less often. Else the round bounds the work.
+        // Searches of the whole fleet get a tenth of the time at most. Else the round bounds the work.
         var isInParts = lastFleet?.Count > SearchRound.MostSearchedWhole;
+        var periods = isInParts ? 0.9 : Math.Clamp(10 * clock.GetElapsedTime(began).TotalSeconds / period.TotalSeconds, 0.5, 20);
         restsFrom = now;
-        restsUntil = now + (period * (isInParts ? 0.9 : Math.Clamp(4 * clock.GetElapsedTime(began).TotalSeconds, 0.5, 20)));
+        restsUntil = now + (period * periods);
     }
 
     public Task SearchSoon(ClusterId cluster)
