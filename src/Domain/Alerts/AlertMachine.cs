@@ -108,7 +108,7 @@ public static class AlertMachine
     {
         if (alert.EndedAt is { } ended)
         {
-            return alert with { IsSettled = now - ended >= Quiet };
+            return alert with { IsSettled = now - ended >= Quiet && !findings.CannotResolve(alert) };
         }
 
         if (findings.CannotResolve(alert))

@@ -23,12 +23,25 @@ public sealed class SearchRound
     /// <summary>Has the next search take a cluster. A search that is under way does not count: it may have read it already.</summary>
     public void Ask(ClusterId cluster) => asked.Add(cluster);
 
-    /// <summary>Has a cluster searched again by a time.</summary>
-    public void AskBy(ClusterId cluster, DateTimeOffset time)
+    /// <summary>Has the cluster of a finding searched when that has lasted long enough to be an alert.</summary>
+    public void AskForStartOf(Alert found, DateTimeOffset since, DateTimeOffset now)
     {
-        if (searched.TryGetValue(cluster, out var last) && time < last.Due)
+        var begins = since.AddMinutes(found.AfterMinutes);
+        if (found.Cluster is not { } cluster || begins <= now)
         {
-            searched[cluster] = (last.At, time);
+            return;
+        }
+
+        // These must stay above their limit all the time. Two short peaks are no alert.
+        AskBy(cluster, found.Kind is "load" or "memory" ? now : begins);
+    }
+
+    /// <summary>Has the cluster of an alert that has ended searched when its end can be announced.</summary>
+    public void AskForEndOf(Alert alert)
+    {
+        if (alert is { Cluster: { } cluster, EndedAt: { } ended, IsSettled: false })
+        {
+            AskBy(cluster, ended + AlertMachine.Quiet);
         }
     }
 
@@ -74,5 +87,13 @@ public sealed class SearchRound
         }
 
         return fleet.Select(cluster => searched[cluster].At).Append(now).Min();
+    }
+
+    private void AskBy(ClusterId cluster, DateTimeOffset time)
+    {
+        if (searched.TryGetValue(cluster, out var last) && time < last.Due)
+        {
+            searched[cluster] = (last.At, time);
+        }
     }
 }

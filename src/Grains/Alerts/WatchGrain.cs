@@ -51,6 +51,7 @@ internal sealed partial class WatchGrain(
     private readonly SearchRound round = new();
     private AlertTimers timers = AlertTimers.None;
     private IReadOnlyList<ClusterId>? lastFleet;
+    private ClusterId[] hadCampaign = [];
     private AlertSearchStatus status = new(null, null);
     private long? searchingSince;
     private DateTimeOffset restsFrom;
@@ -121,7 +122,7 @@ internal sealed partial class WatchGrain(
         await SearchClusters(search, fleet, settings, failures, now);
 
         Alert[] present = [.. search.Present.Select(alert => alert with { Text = Message.Line(alert.Text, LongestText) })];
-        var findings = new AlertFindings(present, alert => search.Unresolved.Contains(alert.Id));
+        var findings = new AlertFindings(present, search.CannotResolve);
         var next = AlertMachine.Step(known, timers.Since, findings, settings.Mutes.Values, now, () => Ulid.NewUlid(now).ToString());
         if (next.Changed is not [])
         {
@@ -137,7 +138,7 @@ internal sealed partial class WatchGrain(
         }
 
         await KeepRosters(search, fleet, now);
-        EndInRound(search, fleet, next, now);
+        EndInRound(search, fleet, next, known, now);
         var wholeSince = search.Failed is [] ? round.WholeSince(fleet, now) : null;
         string? problem = null;
         if (search.Failed is not [])
@@ -267,11 +268,15 @@ internal sealed partial class WatchGrain(
             .ToLookup(task => task.Cluster);
         var unended = await campaigns.Select(new(0, int.MaxValue) { Ended = false });
         var running = unended.Campaigns.ToLookup(entry => entry.Cluster, entry => entry.Campaign);
-        foreach (var busy in failures.Select(failure => failure.Cluster).Concat(running.Select(ofCluster => ofCluster.Key)))
+        ClusterId[] withCampaign = [.. running.Select(ofCluster => ofCluster.Key)];
+
+        // The end of a campaign ends alerts, too.
+        foreach (var busy in failures.Select(failure => failure.Cluster).Concat(withCampaign).Concat(hadCampaign))
         {
             round.Ask(busy);
         }
 
+        hadCampaign = withCampaign;
         var due = round.Begin(fleet, now);
         foreach (var resting in fleet.Except(due))
         {
@@ -298,16 +303,18 @@ internal sealed partial class WatchGrain(
         }
     }
 
-    private void EndInRound(Search search, IReadOnlyList<ClusterId> fleet, AlertChanges next, DateTimeOffset now)
+    private void EndInRound(
+        Search search, IReadOnlyList<ClusterId> fleet, AlertChanges next, IReadOnlyList<Alert> known, DateTimeOffset now)
     {
         round.End(fleet, fleet.Except(search.Skipped).Except(search.FailedClusters).ToHashSet(), now);
         foreach (var alert in search.Present)
         {
-            var begins = next.Waiting.GetValueOrDefault(alert.Key, now).AddMinutes(alert.AfterMinutes);
-            if (alert.Cluster is { } cluster && begins > now)
-            {
-                round.AskBy(cluster, begins);
-            }
+            round.AskForStartOf(alert, next.Waiting.GetValueOrDefault(alert.Key, now), now);
+        }
+
+        foreach (var alert in next.Changed.UnionBy(known, alert => alert.Id))
+        {
+            round.AskForEndOf(alert);
         }
     }
 
@@ -370,6 +377,10 @@ internal sealed partial class WatchGrain(
 
         public List<ClusterId> WithNewRoster { get; } = [];
 
+        /// <summary>True for an alert that must not end, or whose end must not be announced yet.</summary>
+        public bool CannotResolve(Alert alert) =>
+            Unresolved.Contains(alert.Id) || (alert.Cluster is { } cluster && Skipped.Contains(cluster));
+
         /// <summary>Keeps the open alerts of some kinds from ending.</summary>
         public void LeaveOpen(params string[] kinds) =>
             Unresolved.UnionWith(open.SelectMany(alerts => alerts).Where(alert => kinds.Contains(alert.Kind)).Select(alert => alert.Id));
@@ -379,7 +390,6 @@ internal sealed partial class WatchGrain(
             if (found is null)
             {
                 Skipped.Add(cluster);
-                Unresolved.UnionWith(open[cluster].Select(alert => alert.Id));
                 return;
             }
 

@@ -361,7 +361,7 @@ internal sealed partial class ClusterGrain(
     private void NoteTroubles(NodeName node, bool isOnline)
     {
         var mark = NodeTroubles.MarkOf(index, index.Known.GetValueOrDefault(node) ?? NodeKnown.Nothing, isOnline);
-        if (troubles.TryGetValue(node, out var before) && before != mark)
+        if (troubles.GetValueOrDefault(node) != mark)
         {
             SearchSoon();
         }

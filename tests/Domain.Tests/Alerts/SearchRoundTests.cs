@@ -57,12 +57,24 @@ public sealed class SearchRoundTests
         Assert.Equal([fleet[0]], Search(fleet, Start));
     }
 
-    [Fact]
-    public void A_cluster_is_searched_when_its_alert_has_lasted_long_enough()
+    [Theory]
+    [InlineData("disk", 2)]
+    [InlineData("load", 1)] // it is watched all the time
+    public void A_cluster_is_searched_when_its_alert_has_lasted_long_enough(string kind, int seconds)
     {
         var fleet = FleetOf(1_000);
         Search(fleet, Start);
-        round.AskBy(fleet[1], Start.AddSeconds(2));
+        round.AskForStartOf(AlertOf(kind, fleet[1]), Start.AddSeconds(-58), Start);
+
+        Assert.Equal(seconds, Enumerable.Range(1, 2).First(second => Search(fleet, Start.AddSeconds(second)).Contains(fleet[1])));
+    }
+
+    [Fact]
+    public void A_cluster_is_searched_when_the_end_of_its_alert_can_be_announced()
+    {
+        var fleet = FleetOf(1_000);
+        Search(fleet, Start);
+        round.AskForEndOf(AlertOf("disk", fleet[1]) with { EndedAt = Start.AddSeconds(2) - AlertMachine.Quiet });
 
         Assert.DoesNotContain(fleet[1], Search(fleet, Start.AddSeconds(1)));
         Assert.Contains(fleet[1], Search(fleet, Start.AddSeconds(2)));
@@ -76,6 +88,9 @@ public sealed class SearchRoundTests
 
         Assert.Equal(fleet, Search(fleet, Start.AddDays(-1)));
     }
+
+    private static Alert AlertOf(string kind, ClusterId cluster) =>
+        new(kind, AlertLevel.Warning, kind, "it is high", "/") { Cluster = cluster, AfterMinutes = 1 };
 
     private static ClusterId[] FleetOf(int count) => [.. Enumerable.Range(0, count).Select(number => ClusterId.Parse($"c{number:x16}"))];
 
