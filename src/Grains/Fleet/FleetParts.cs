@@ -23,6 +23,9 @@ public sealed class FleetParts(IGrainFactory grains, IReadOnlyList<ClusterId> id
     /// <summary>The most clusters and machines that are asked one by one.</summary>
     public const int MostAskedSingly = 50;
 
+    /// <summary>The most rows that one silo is asked for.</summary>
+    public const int MostRows = 10_000;
+
     /// <summary>Finds their silos. Null when they are few, or the links are on a silo of the release before.</summary>
     public static async Task<FleetParts?> Of(IGrainFactory grains, IReadOnlyList<ClusterId> ids)
     {

@@ -102,7 +102,8 @@ public static class FleetReading
     /// <summary>The same for some clusters and machines.</summary>
     public static async Task<AgentPage> List(this IGrainFactory grains, AgentQuery query, IReadOnlyList<ClusterId> part)
     {
-        if (await FleetParts.Of(grains, part) is { } parts)
+        // All rows of a silo could be too many for one message.
+        if (query.Take <= FleetParts.MostRows && await FleetParts.Of(grains, part) is { } parts)
         {
             return await parts.List(query);
         }
