@@ -73,7 +73,7 @@ internal static class ComplianceEndpoints
 
         var endOfDay = last.AddDays(1).AddMilliseconds(-1);
         var query = new ComplianceQuery(first, endOfDay, sight.Ids(), only, take);
-        await turns.Answer(http, take, Make);
+        await turns.Answer(http, mayBeLarge: take > ReportTurns.ExtractRows && only is null, Make);
         return TypedResults.Empty;
 
         async Task<(IResult Answer, int Rows)> Make()

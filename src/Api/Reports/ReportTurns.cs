@@ -26,15 +26,14 @@ internal sealed class ReportTurns(TimeProvider clock) : IDisposable
 
     /// <summary>Makes a report in its turn, and sends it. Without a turn in time, the answer is 503.</summary>
     /// <param name="http">The request.</param>
-    /// <param name="take">The most rows of each list.</param>
+    /// <param name="mayBeLarge">False for an extract, and for the report of one machine.</param>
     /// <param name="make">Makes the answer, and counts the rows that it holds.</param>
-    public async Task Answer(HttpContext http, int take, Func<Task<(IResult Answer, int Rows)>> make)
+    public async Task Answer(HttpContext http, bool mayBeLarge, Func<Task<(IResult Answer, int Rows)>> make)
     {
         using var timeout = new CancellationTokenSource(LongestWait, clock);
         using var waiting = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, http.RequestAborted);
         using var ofLarge = new Turn(large);
         using var ofMaking = new Turn(making);
-        var mayBeLarge = take > ExtractRows;
         if ((mayBeLarge && !await ofLarge.Take(waiting.Token)) || !await ofMaking.Take(waiting.Token))
         {
             Problems.SayWhen(http.Response, TimeSpan.FromMinutes(1));

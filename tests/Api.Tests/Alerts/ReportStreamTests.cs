@@ -72,7 +72,7 @@ public sealed class ReportStreamTests : IDisposable
     [Fact]
     public async Task A_report_that_can_not_be_made_gives_its_turn_back()
     {
-        await Assert.ThrowsAsync<TimeoutException>(() => turns.Answer(Request(), int.MaxValue, () => throw new TimeoutException()));
+        await Assert.ThrowsAsync<TimeoutException>(() => turns.Answer(Request(), mayBeLarge: true, () => throw new TimeoutException()));
 
         Assert.Equal(200, await Ask(int.MaxValue, Large, Results.Ok()));
     }
@@ -123,7 +123,7 @@ public sealed class ReportStreamTests : IDisposable
     private async Task<int> Ask(int take, int rows, IResult answer)
     {
         var http = Request();
-        await turns.Answer(http, take, () => Task.FromResult((answer, rows)));
+        await turns.Answer(http, mayBeLarge: take > ReportTurns.ExtractRows, () => Task.FromResult((answer, rows)));
         return http.Response.StatusCode;
     }
 
