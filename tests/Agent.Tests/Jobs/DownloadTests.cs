@@ -12,6 +12,8 @@ namespace NannyOrleans.Agent.Tests.Jobs;
 /// <summary>Downloads among a host's other jobs. Each one runs for as long as there is a file hold.</summary>
 public sealed class DownloadTests : IAsyncLifetime
 {
+    private const string Downloaded = """{"fetched":true}""";
+
     private static readonly DateTimeOffset Until = DateTimeOffset.FromUnixTimeSeconds(1_800_000_000);
 
     private readonly StorageHost host = new();
@@ -39,7 +41,8 @@ public sealed class DownloadTests : IAsyncLifetime
         scripts = new(server.Servers(http), tokens, files.Host, new ScriptTrust(files.Host, customScripts: false));
         script = server.Script("apt-update.sh", $"""
             echo 'nanny-patch: started' >&2
-            echo "$NANNY_FETCH $NANNY_KEEP_UNTIL $(nice) $*"
+            echo "$NANNY_FETCH $NANNY_KEEP_UNTIL $(nice) $*" >&2
+            echo '{Downloaded}'
             while [ -n "$NANNY_FETCH" ] && [ -e {files.Directory}/hold ]; do sleep 0.05; done
             """);
         var patches = new PatchHandler(files.Host, host.Node.Name, host.Node.Reads, scripts, clock, NullLogger.Instance);
@@ -82,7 +85,7 @@ public sealed class DownloadTests : IAsyncLifetime
         await Reaches(downloads[0], JobOutcome.Cancelled);
         await Reaches(downloads[2], JobOutcome.Running);
         Release();
-        Assert.Equal("1 1800000000 19 --dry-run\n", (await Reaches(downloads[2], JobOutcome.Succeeded)).StandardOutput);
+        Assert.Contains("1 1800000000 19 --dry-run\n", (await Reaches(downloads[2], JobOutcome.Succeeded)).StandardError);
     }
 
     [Fact]

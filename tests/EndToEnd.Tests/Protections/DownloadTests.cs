@@ -8,6 +8,7 @@ public sealed class DownloadTests(ProtectionLab lab)
     {
         var vmid = await lab.Guest(breaks: null);
         await lab.OfferUpdate(vmid);
+        await lab.Server.Until(() => lab.Server.Get($"/api/agents/{vmid}"), row => $"{row["status"]}" is "running", "the guest to run");
 
         await lab.Ends(lab.Server.StartPatch(new() { ["agent_id"] = $"{vmid}", ["mode"] = "dry-run", ["download"] = true }), null);
         Assert.Equal(("1", 0), (await Version(), lab.Tasks("vzsnapshot", vmid)));
