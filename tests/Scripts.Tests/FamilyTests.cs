@@ -86,7 +86,7 @@ public sealed class FamilyTests(FamilyLab lab) : IClassFixture<FamilyLab>
     }
 
     [Theory]
-    [InlineData("dnf", "dnf mark remove", "dnf mark install")]
+    [InlineData("dnf", "dnf mark remove", "dnf mark install", Traits = [TestSize.Trait, TestSize.Long])]
     [InlineData("pacman", "pacman -D --asdeps", "pacman -D --asexplicit")]
     public async Task A_pinned_plan_covers_what_goes_and_nothing_else_goes(string family, string forOthers, string forItself)
     {
@@ -195,7 +195,9 @@ public sealed class FamilyTests(FamilyLab lab) : IClassFixture<FamilyLab>
     }
 
     [Theory]
-    [MemberData(nameof(Families))]
+    [InlineData("dnf", Traits = [TestSize.Trait, TestSize.Long])]
+    [InlineData("zypper")]
+    [InlineData("pacman")]
     public async Task Told_to_stop_it_lets_the_package_manager_end_what_it_has_begun(string family)
     {
         var container = await lab.Container(family);
@@ -223,7 +225,7 @@ public sealed class FamilyTests(FamilyLab lab) : IClassFixture<FamilyLab>
     }
 
     [Theory]
-    [InlineData("dnf")]
+    [InlineData("dnf", Traits = [TestSize.Trait, TestSize.Long])]
     [InlineData("zypper")]
     public async Task A_version_that_a_killed_upgrade_left_beside_the_new_one_goes_and_what_is_meant_to_be_there_twice_stays(string family)
     {

@@ -52,7 +52,7 @@ public sealed class RpmTests(FamilyLab lab)
     }
 
     [Theory]
-    [InlineData("dnf")]
+    [InlineData("dnf", Traits = [TestSize.Trait, TestSize.Long])]
     [InlineData("zypper")]
     public async Task A_database_whose_index_is_damaged_is_rebuilt_before_an_update(string family)
     {
