@@ -7,6 +7,7 @@ namespace NannyOrleans.EndToEnd.Tests;
 public sealed class DiscoveryTests
 {
     [Fact]
+    [Long]
     public async Task A_guest_that_moves_stays_itself_and_one_that_is_destroyed_is_marked()
     {
         Cluster.NeedContainers();
