@@ -53,14 +53,10 @@ public sealed class GuestLab : IAsyncLifetime
     /// <summary>The container of pve2 that a generated client patches, found by its name.</summary>
     internal const int ByClient = 130;
 
-    /// <summary>The containers of pve3 whose jobs do not end when asked to, by family: they take all its places for a minute.</summary>
-    internal static readonly IReadOnlyDictionary<int, string> Stubborn = new Dictionary<int, string>
-    {
-        [140] = "apt",
-        [141] = "dnf",
-        [142] = "zypper",
-        [143] = "pacman",
-    };
+    /// <summary>The containers of pve3 whose jobs do not end when asked to, by family: each takes a place for a minute.</summary>
+    internal static readonly IReadOnlyDictionary<int, string> Stubborn = TestSize.Of(
+        usual: new Dictionary<int, string> { [140] = "apt" },
+        whenLong: new Dictionary<int, string> { [140] = "apt", [141] = "dnf", [142] = "zypper", [143] = "pacman" });
 
     private static readonly string[] OthersThatRun =
     [
