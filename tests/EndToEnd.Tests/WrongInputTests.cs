@@ -118,14 +118,15 @@ public sealed class WrongInputTests(Cluster cluster)
     {
         Cluster.NeedContainers();
         await using var package = new HeldPackage(cluster.Lab, Guest, "3.5");
-        await package.Serve("yes 'a flood' | head -c 60000000; echo 'the last line'");
+        var bytes = TestSize.Of(usual: 6_000_000, whenLong: 60_000_000);
+        await package.Serve($"yes 'a flood' | head -c {bytes}; echo 'the last line'");
         var operation = await cluster.Server.PatchToEnd($"lxc-{Guest}", "apply", "lab-*");
         Assert.True((string?)operation["status"] is "succeeded", $"{operation["failure"]}");
         Assert.Equal("3.5 installed", await package.Version());
         var said = (string)operation["stderr"]!;
         Assert.Matches(@"\[\.\.\. \d+ bytes left out \.\.\.\]", said);
         Assert.Contains("the last line", said);
-        Assert.InRange(said.Length, 1, 2_000_000); // of 60 million
+        Assert.InRange(said.Length, 1, 2_000_000);
     }
 
     private async Task<string> Operations() => (await cluster.Server.Get("/api/patches")).ToJsonString();
