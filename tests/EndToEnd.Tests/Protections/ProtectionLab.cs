@@ -10,7 +10,7 @@ public sealed class ProtectionLab : IAsyncLifetime
 {
     /// <summary>How many guests are protected side by side; <c>NANNY_PROTECTED_GUESTS</c> makes it a measurement.</summary>
     internal static readonly int Many =
-        int.Parse(Environment.GetEnvironmentVariable("NANNY_PROTECTED_GUESTS") ?? "6", CultureInfo.InvariantCulture);
+        int.Parse(Environment.GetEnvironmentVariable("NANNY_PROTECTED_GUESTS") ?? TestSize.Of("4", "6"), CultureInfo.InvariantCulture);
 
     /// <summary>The first of the containers with Docker, which are off. Long runs have more of them.</summary>
     internal const int FirstWithDocker = 150;
@@ -22,6 +22,9 @@ public sealed class ProtectionLab : IAsyncLifetime
     internal const int VmWithDocker = 205;
 
     private const int First = 300;
+
+    // The containers that the other tests of one lab take. Each is made with the lab and listed in every inventory, used or not.
+    private static readonly int Others = TestSize.Of(usual: 32, whenLong: 95);
 
     private const string Storages = """
         dir: local
@@ -128,7 +131,7 @@ public sealed class ProtectionLab : IAsyncLifetime
         await File.WriteAllLinesAsync(directory.PathOf("plan"), Plan ??
         [
             .. Enumerable.Range(1, 3).Select(at => $"host {at} pve{at} 10.97.0.1{at}"),
-            .. Enumerable.Range(First, 95 + Many).Select(vmid => $"guest {vmid} lxc pve1 off web-{vmid}"),
+            .. Enumerable.Range(First, Others + Many).Select(vmid => $"guest {vmid} lxc pve1 off web-{vmid}"),
             .. WithSystemd.Select(vmid => $"guest {vmid} lxc pve1 off systemd-{vmid} systemd"),
             .. Enumerable.Range(FirstWithDocker, TestSize.Of(4, 6)).Select(vmid => $"guest {vmid} lxc pve1 off docker-{vmid} docker"),
             .. TestSize.Of<string[]>([], [$"guest {WithPodman} lxc pve1 off podman-{WithPodman} podman"]),
