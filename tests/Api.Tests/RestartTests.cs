@@ -11,13 +11,13 @@ namespace NannyOrleans.Api.Tests;
 
 /// <summary>kill -9, and the same data under a new process at a new address.</summary>
 [NotQuick]
-public sealed class RestartTests : IAsyncDisposable
+public sealed class RestartTests(RestartedServer shared) : IClassFixture<RestartedServer>, IAsyncDisposable
 {
-    private const string Password = "a password of its own";
-
-    private readonly DataDirectory data = new();
+    private RestartedServer? own;
     private ServerProcess server = null!;
     private Caller admin = null!;
+
+    private RestartedServer Installation => own ?? shared;
 
     [Fact]
     public async Task A_campaign_restarts_the_node_of_its_own_server_and_goes_on_when_that_is_back()
@@ -57,7 +57,7 @@ public sealed class RestartTests : IAsyncDisposable
     [Fact]
     public async Task What_waits_and_what_runs_goes_on_where_it_was()
     {
-        await Start();
+        await StartWithEmptyHistory();
         var cluster = Some.Cluster();
         await using var working = await HostPeer.Register(admin, cluster);
         await using var away = await HostPeer.Register(admin, cluster, "pve2");
@@ -116,7 +116,7 @@ public sealed class RestartTests : IAsyncDisposable
     [Fact]
     public async Task A_report_that_was_answered_is_never_lost()
     {
-        await Start();
+        await StartWithEmptyHistory();
         await using var host = await HostPeer.Register(admin, Some.Cluster());
         var container = Some.Container();
         await host.ConnectWith(server.Url, container);
@@ -171,7 +171,7 @@ public sealed class RestartTests : IAsyncDisposable
         await Holds();
         Assert.Equal(4, (await admin.Get("/api/audit?action=annotate")).Is(200).Json.GetArrayLength());
         Assert.Equal(1, (await admin.Get("/api/audit?action=report-inventory")).Is(200).Json.GetArrayLength());
-        Assert.Equal(2, (await admin.Get("/api/audit?action=start-silo")).Is(200).Json.GetArrayLength());
+        Assert.Equal(Installation.Starts, (await admin.Get("/api/audit?action=start-silo")).Is(200).Json.GetArrayLength());
 
         // Both over a restart and over rediscovery; and what has changed may build on what was stored.
         await host.Connect(server.Url);
@@ -227,23 +227,22 @@ public sealed class RestartTests : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        if (server is not null)
+        if (own is not null)
         {
-            await server.DisposeAsync();
+            await own.DisposeAsync();
         }
-
-        data.Dispose();
     }
 
     private async Task Start()
     {
-        if (server is { } former)
-        {
-            await former.DisposeAsync();
-        }
+        server = await Installation.EnsureRunning();
+        admin = await new Caller(server.Url).SignIn("admin", RestartedServer.Password);
+    }
 
-        server = await ServerProcess.Start(data.Path, Password);
-        admin = await new Caller(server.Url).SignIn("admin", Password);
+    private Task StartWithEmptyHistory()
+    {
+        own = new RestartedServer();
+        return Start();
     }
 
     private async Task<string> Order(HostPeer host, NannyOrleans.Protocol.Inventories.GuestSeen guest) =>
@@ -254,7 +253,7 @@ public sealed class RestartTests : IAsyncDisposable
     /// <summary>The history as it is on disk.</summary>
     private IEnumerable<string> Ended()
     {
-        using var history = new SqliteConnection($"Data Source={Path.Combine(data.Path, "history.db")};Pooling=False");
+        using var history = new SqliteConnection($"Data Source={Installation.History};Pooling=False");
         history.Open();
         using var query = history.CreateCommand();
         query.CommandText = "SELECT o.Id FROM operations o JOIN operation_outputs p ON p.Id = o.Id ORDER BY o.Id";
