@@ -17,10 +17,17 @@ public sealed class ReadinessTests : IDisposable
         data.Dispose();
     }
 
-    [Fact]
-    public async Task A_server_is_ready_while_all_its_databases_are_there()
+    [Fact] // One after the other: the second ends the server.
+    public async Task A_server_says_when_a_database_is_gone_and_when_it_stops()
     {
-        await using var server = await ServerProcess.Start(data.Path, SharedServer.Password);
+        await using var server = await ServerProcess.Start(
+            data.Path, SharedServer.Password, more: [("NANNY_Health__StopDelaySeconds", "300")]);
+        await A_server_is_ready_while_all_its_databases_are_there(server);
+        await A_server_that_is_told_to_stop_says_so_at_once_and_goes_on_for_as_long_as_was_asked(server);
+    }
+
+    private async Task A_server_is_ready_while_all_its_databases_are_there(ServerProcess server)
+    {
         Assert.Equal((HttpStatusCode.OK, "ready\n"), await Ask(server, "/readyz"));
         foreach (var (file, what) in new[] { ("history.db", "the history"), ("grains.db", "the grains' state"), ("accounts.db", "the accounts") })
         {
@@ -40,10 +47,8 @@ public sealed class ReadinessTests : IDisposable
         Assert.Contains("Not ready, or only in part: The database of the history is gone.", server.Program.Log, StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task A_server_that_is_told_to_stop_says_so_at_once_and_goes_on_for_as_long_as_was_asked()
+    private async Task A_server_that_is_told_to_stop_says_so_at_once_and_goes_on_for_as_long_as_was_asked(ServerProcess server)
     {
-        await using var server = await ServerProcess.Start(data.Path, SharedServer.Password, more: [("NANNY_Health__StopDelaySeconds", "300")]);
         var admin = await new Caller(server.Url).SignIn("admin", SharedServer.Password);
         await using var host = await HostPeer.Register(admin, Some.Cluster());
         await host.ConnectWith(server.Url);
