@@ -75,7 +75,7 @@ public sealed class LeavingTests(SharedServer shared)
     [Theory]
     [InlineData(false, true)] // reinstalled, or in another cluster
     [InlineData(true, false)] // renamed
-    [InlineData(false, false)] // both
+    [InlineData(false, false, Traits = [TestSize.Trait, TestSize.Long])] // both
     public async Task A_successor_takes_over_tags_notes_and_holds(bool isSameCluster, bool isSameName)
     {
         var (name, uuid, web) = ($"pve{Some.Vmid()}", Some.Uuid(), Some.Container());

@@ -151,8 +151,8 @@ public abstract class MetricsHistoryTests(TestSilo silo) : IAsyncLifetime
         Assert.Equal(1501, await Tables.Count("metrics"));
     }
 
-    [Fact]
-    public async Task Of_more_than_can_wait_the_oldest_are_lost()
+    // The queue is in memory and the same for both databases, so the usual run fills it for one.
+    protected async Task OverfillQueue()
     {
         var history = History();
         await Write(history, [.. Enumerable.Range(0, 20_500).Select(step => At(step, Pve1))]);
@@ -209,7 +209,16 @@ public abstract class MetricsHistoryTests(TestSilo silo) : IAsyncLifetime
     }
 }
 
-public sealed class MetricsHistoryOnSqliteTests(SharedSilo silo) : MetricsHistoryTests(silo);
+public sealed class MetricsHistoryOnSqliteTests(SharedSilo silo) : MetricsHistoryTests(silo)
+{
+    [Long]
+    [Fact]
+    public Task Of_more_than_can_wait_the_oldest_are_lost() => OverfillQueue();
+}
 
 [NotQuick]
-public sealed class MetricsHistoryOnPostgresTests(SiloOnPostgres silo) : MetricsHistoryTests(silo), IClassFixture<SiloOnPostgres>;
+public sealed class MetricsHistoryOnPostgresTests(SiloOnPostgres silo) : MetricsHistoryTests(silo), IClassFixture<SiloOnPostgres>
+{
+    [Fact]
+    public Task Of_more_than_can_wait_the_oldest_are_lost() => OverfillQueue();
+}

@@ -66,6 +66,7 @@ public sealed class SplitShapeTests : IDisposable
         Assert.Equal(0, await api.Terminate());
     }
 
+    [Long]
     [Fact]
     public async Task What_was_acknowledged_is_there_after_the_silo_was_killed_in_the_middle_of_writing()
     {
