@@ -84,7 +84,7 @@ public sealed class SharedDatabaseTests(SharedPostgres postgres) : IDisposable
     public async Task The_tables_are_made_by_a_verb_as_often_as_it_is_said()
     {
         var database = await postgres.NewDatabase();
-        foreach (var program in new[] { "Silo", "Api", "Api" })
+        foreach (var program in TestSize.Of<string[]>(usual: ["Silo", "Api"], whenLong: ["Silo", "Api", "Api"]))
         {
             await using var migrate = Start(program, database, keys, arguments: "migrate");
             Assert.Equal(0, await migrate.Exit());
@@ -114,8 +114,9 @@ public sealed class SharedDatabaseTests(SharedPostgres postgres) : IDisposable
             File.Copy(key, others.PathOf(Path.GetFileName(key)), overwrite: true);
         }
 
-        await using (var mended = Start("Silo", database, others))
+        if (TestSize.IsLong) // the last start below has the copied keys too
         {
+            await using var mended = Start("Silo", database, others);
             await mended.Line(Up);
             await mended.Terminate();
         }
