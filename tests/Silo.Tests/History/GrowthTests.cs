@@ -22,6 +22,7 @@ public sealed partial class GrowthTests(SharedPostgres postgres, ITestOutputHelp
     private const int Pending = 9;
     private const int Lists = 7;
     private static readonly int Hosts = int.Parse(Environment.GetEnvironmentVariable("NANNY_GROWTH_HOSTS") ?? "7", CultureInfo.InvariantCulture);
+    private static readonly int FirstPrunedDay = TestSize.Of(usual: Operations - 20, whenLong: 0); // nothing is old enough before
     private static readonly DateTimeOffset Begin = new(2026, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
     private static readonly string[] Filled =
@@ -51,7 +52,7 @@ public sealed partial class GrowthTests(SharedPostgres postgres, ITestOutputHelp
             clock.SetUtcNow(Begin.AddDays(day + 1));
             batches.Add(BatchOf(day));
             await Pass(tables, day);
-            if (day % 10 is 9)
+            if (day >= FirstPrunedDay && day % 10 is 9)
             {
                 await pruning.Prune(CancellationToken.None);
                 await metrics.Prune(CancellationToken.None);
@@ -82,15 +83,15 @@ public sealed partial class GrowthTests(SharedPostgres postgres, ITestOutputHelp
     {
         var (from, seconds) = (Begin.AddDays(day).ToUnixTimeMilliseconds(), Begin.AddDays(day).ToUnixTimeSeconds());
         await tables.Tell($"""
+            BEGIN;
             INSERT INTO operations ("Id", "Kind", "Cluster", "Node", "Target", "Name", "Mode", "Batch", "RequestedBy", "Status", "Created", "Completed", "Record")
             WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < {Hosts * 11 / 7})
             SELECT 'o{day}-' || i, 'Patch', 'c', 'pve1', 'lxc-' || i, 'ct', 'Apply', '{BatchOf(day)}', 'admin', 'Succeeded',
-                {from} + i, {from} + i, '' FROM n
-            """);
-        await tables.Tell($"""
+                {from} + i, {from} + i, '' FROM n;
             INSERT INTO operation_outputs ("Id", "StandardOutput", "StandardError")
             WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < {Hosts * 11 / 7})
-            SELECT 'o{day}-' || i, '', '' FROM n
+            SELECT 'o{day}-' || i, '', '' FROM n;
+            COMMIT
             """);
         await AddCompliance(tables, day, from);
         if (day % 10 is 0)
