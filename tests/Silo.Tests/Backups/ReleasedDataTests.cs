@@ -29,8 +29,11 @@ public sealed partial class ReleasedDataTests(SharedPostgres postgres) : IDispos
         var clock = await SetClock.Begin(data.PathOf("clock"));
         await clock.Set($"@{time}");
         var database = File.Exists(Path.Combine(released, "data", "database.dump")) ? await postgres.NewDatabase() : string.Empty;
+
+        // The time is set once, so the programs need not read its file at each look at the clock.
+        var cachedClock = clock.Environment.Where(setting => setting.Name is not "FAKETIME_NO_CACHE");
         (string, string)[] settings = [("NANNY_Silo__DataDirectory", data.PathOf("data")), ("NANNY_Silo__Postgres", database),
-            ("NANNY_Silo__AlertSeconds", "3600"), .. clock.Environment];
+            ("NANNY_Silo__AlertSeconds", "3600"), .. cachedClock];
         string[] command = [BuiltProgram.Of("Api"), "restore", Path.Combine(released, "data")];
         await using (var restore = new RunningProgram(command, settings.ToDictionary()))
         {
