@@ -29,7 +29,9 @@ public sealed record PackedReport(byte[] Bytes)
     {
         using var converter = new SharingConverter();
         using var unpacking = new GZipStream(new MemoryStream(Bytes), CompressionMode.Decompress);
+#pragma warning disable CA1869 // the converter has the texts of this one report
         return JsonSerializer.Deserialize<ComplianceReport>(unpacking, new JsonSerializerOptions(Json) { Converters = { converter } })!;
+#pragma warning restore CA1869
     }
 
     // The serializer keeps its converters for some time, so the texts are let go at the end.

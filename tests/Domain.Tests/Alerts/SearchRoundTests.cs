@@ -1,4 +1,5 @@
 using NannyOrleans.Domain.Alerts;
+using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Protocol.Ids;
 
 namespace NannyOrleans.Domain.Tests.Alerts;
