@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using NannyOrleans.Bench.Fleet;
 using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Protocol.Ids;
@@ -8,6 +9,7 @@ using NannyOrleans.Protocol.Metrics;
 namespace NannyOrleans.Bench.Scale;
 
 /// <summary>What one agent reports on: a host with its guests, or the machine inside that host's VM.</summary>
+[SuppressMessage("Design", "CA1001", Justification = "The generated agent only writes reports here. It never has a connection.")]
 internal sealed class PlayedSystem(int host, bool isVm, PlayedPackages packages)
 {
     private readonly GeneratedAgent generated = new(host, Layout.HostsPerCluster, Layout.GuestsPerHost);
