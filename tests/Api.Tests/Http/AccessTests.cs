@@ -10,8 +10,12 @@ namespace NannyOrleans.Api.Tests.Http;
 
 /// <summary>Who may call what, for every endpoint there is: one that is in no list here fails a test.</summary>
 [NotQuick]
+[Collection(PausesSchedules)]
 public sealed class AccessTests(SharedServer shared)
 {
+    /// <summary>These tests really pause all schedules of the shared server. Tests that need them to run take turns with them.</summary>
+    public const string PausesSchedules = "the pause of all schedules";
+
     private static readonly string[] ForEverybody = ["GET /healthz", "GET /readyz", "POST /api/session"];
 
     private static readonly string[] ForAgents = ["GET /api/scripts/{name}/content"];

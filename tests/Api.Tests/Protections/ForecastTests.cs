@@ -10,6 +10,7 @@ namespace NannyOrleans.Api.Tests.Protections;
 
 /// <summary>Each answer that can know it names the guests that can't have their protection.</summary>
 [NotQuick]
+[Collection(Http.AccessTests.PausesSchedules)]
 public sealed class ForecastTests(SharedServer shared)
 {
     private const string OnDir = "rootfs is on local, a storage of type dir without snapshots for it";

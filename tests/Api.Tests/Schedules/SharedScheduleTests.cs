@@ -7,6 +7,7 @@ namespace NannyOrleans.Api.Tests.Schedules;
 
 /// <summary>Schedules and freezes on the shared server: each names clusters of its own, and its window is years away.</summary>
 [NotQuick]
+[Collection(Http.AccessTests.PausesSchedules)]
 public sealed class SharedScheduleTests(SharedServer shared)
 {
     private Caller Admin => shared.Admin;
