@@ -116,9 +116,9 @@ public sealed class SharedDatabaseTests(SharedPostgres postgres) : IDisposable
 
         if (TestSize.IsLong) // the last start below has the copied keys too
         {
-            await using var mended = Start("Silo", database, others);
-            await mended.Line(Up);
-            await mended.Terminate();
+            await using var withCopiedKeys = Start("Silo", database, others);
+            await withCopiedKeys.Line(Up);
+            await withCopiedKeys.Terminate();
         }
 
         // With keys replaced by the verb it is the others that have to be copied to.
