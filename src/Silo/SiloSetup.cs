@@ -184,7 +184,8 @@ public static class SiloSetup
         {
             var path = options.PathOf("history.db");
             SqliteFiles.Open(path, () => SqliteFiles.Prepare(path));
-            services.AddPooledDbContextFactory<HistoryDb>(history => history.UseSqlite($"Data Source={path}").AddInterceptors(new FullSync()));
+            services.AddPooledDbContextFactory<HistoryDb>(history =>
+                history.UseSqlite(SqliteFiles.Existing(path)).AddInterceptors(new FullSync()));
             services.AddHostedService<HistoryMigration>();
         }
 

@@ -64,7 +64,8 @@ internal static class TokenSetup
         {
             var path = data.PathOf("accounts.db");
             SqliteFiles.Open(path, () => SqliteFiles.Prepare(path));
-            services.AddDbContext<AccountsDb>(accounts => accounts.UseSqlite($"Data Source={path}").AddInterceptors(new FullSync()).UseOpenIddict());
+            services.AddDbContext<AccountsDb>(accounts =>
+                accounts.UseSqlite(SqliteFiles.Existing(path)).AddInterceptors(new FullSync()).UseOpenIddict());
             services.AddDatabaseCheck(Accounts, isShared: false, (provider, _) => Task.FromResult(new AccountsDb(provider.GetRequiredService<DbContextOptions<AccountsDb>>())));
         }
 

@@ -24,6 +24,13 @@ public static class SqliteFiles
         }
     }
 
+    /// <summary>
+    /// Gives the connection string of a file that <see cref="Prepare"/> has made. It never makes the file again: an empty one would hide
+    /// from the health check that the database was removed, while older connections go on writing to the removed one.
+    /// </summary>
+    public static string Existing(string path) =>
+        new SqliteConnectionStringBuilder { DataSource = path, Mode = SqliteOpenMode.ReadWrite }.ToString();
+
     /// <summary>Does the first thing with a file, and says which file it was when that fails.</summary>
     /// <exception cref="CannotStartException">It is not a database, is damaged, or can't be written.</exception>
     public static void Open(string path, Action first)

@@ -12,6 +12,7 @@ using NannyOrleans.Grains.Schedules;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Silo;
+using NannyOrleans.Silo.Storage;
 
 namespace NannyOrleans.Scenarios.Tests.Support;
 
@@ -146,7 +147,7 @@ internal sealed class InProcessFleet : PlayedFleet, IAsyncDisposable
             // A connection that is kept for the next silo would go on with the files of this one.
             foreach (var file in Directory.GetFiles(data.Path, "*.db"))
             {
-                using var connection = new SqliteConnection($"Data Source={file}");
+                using var connection = new SqliteConnection(SqliteFiles.Existing(file));
                 SqliteConnection.ClearPool(connection);
             }
 
