@@ -37,6 +37,9 @@ public static class SiloSetup
 {
     private const string ClusterName = "nannyorleans";
 
+    // Orleans reserves 18 MB for the addresses of a million grains. A single silo has the whole directory itself, so a miss costs no call.
+    private const int AddressesCachedAlone = 50_000;
+
     /// <summary>Hosts a silo in this process.</summary>
     /// <param name="builder">The process.</param>
     /// <param name="options">Where it keeps its data and where it listens.</param>
@@ -68,6 +71,7 @@ public static class SiloSetup
             {
                 silo.UseLocalhostClustering(PortOf(options.Port), gateway, serviceId: ClusterName, clusterId: ClusterName);
                 silo.UseInMemoryReminderService(); // none is stored: what is unfinished is asked to go on at start
+                silo.Configure<GrainDirectoryOptions>(directory => directory.CacheSize = AddressesCachedAlone);
             }
             else
             {

@@ -1,3 +1,4 @@
+using System.Diagnostics.Metrics;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using NannyOrleans.Grains.Recurring;
 using NannyOrleans.Grains.Telemetry;
@@ -13,6 +14,9 @@ namespace NannyOrleans.Silo.Telemetry;
 public static class TelemetrySetup
 {
     private const string OtlpEndpoint = "OTEL_EXPORTER_OTLP_ENDPOINT";
+    private const string OrleansMeter = "Microsoft.Orleans";
+    private const string RuntimeMeter = "System.Runtime";
+    private const int MostSeriesOfLibraries = 300;
 
     /// <summary>
     /// Metrics for whoever scrapes them; traces and metrics to a collector where <c>OTEL_EXPORTER_OTLP_ENDPOINT</c> names one, as OpenTelemetry's
@@ -36,8 +40,9 @@ public static class TelemetrySetup
                 .AddService(service, serviceNamespace: "nannyorleans", serviceVersion: typeof(TelemetrySetup).Assembly.GetName().Version!.ToString(3))
                 .AddEnvironmentVariableDetector())
             .WithMetrics(metrics => metrics
-                .AddMeter(Instruments.MeterName, "Microsoft.Orleans")
-                .AddMeter("Microsoft.AspNetCore.Hosting", "Microsoft.AspNetCore.Server.Kestrel", "Microsoft.AspNetCore.Http.Connections", "System.Runtime")
+                .AddMeter(Instruments.MeterName, OrleansMeter, RuntimeMeter)
+                .AddMeter("Microsoft.AspNetCore.Hosting", "Microsoft.AspNetCore.Server.Kestrel", "Microsoft.AspNetCore.Http.Connections")
+                .AddView(LimitSeries)
                 .AddPrometheusExporter());
         if (IsExported(builder.Configuration))
         {
@@ -79,6 +84,11 @@ public static class TelemetrySetup
             client.AddDashboard(Dashboard);
         }
     }
+
+    // OpenTelemetry reserves room for 2,000 series of each instrument: 180 kB, and these two meters have over a hundred instruments.
+    // Their series are by type of grain, silo or exception. What is beyond the limit is counted in one series for the overflow.
+    private static MetricStreamConfiguration? LimitSeries(Instrument instrument) =>
+        instrument.Meter.Name is OrleansMeter or RuntimeMeter ? new() { CardinalityLimit = MostSeriesOfLibraries } : null;
 
     private static bool IsExported(IConfiguration configuration) => !string.IsNullOrWhiteSpace(configuration[OtlpEndpoint]);
 
