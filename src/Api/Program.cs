@@ -77,6 +77,7 @@ if (PasswordResetVerb.Is(args))
     return await PasswordResetVerb.Run(args);
 }
 
+SmallMemory.RestartIfNeeded();
 return await ServerProcess.Run(args, () => Build(args));
 
 static WebApplication Build(string[] args)
