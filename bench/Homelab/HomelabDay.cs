@@ -36,11 +36,19 @@ internal sealed class HomelabDay(BenchServer server, CampaignLab lab, Webhook we
             await lab.Verb("conf", $"{vmid}", "rootfs", $"local-lvm:vm-{vmid}-disk-0,size=4G"); // a storage that has snapshots
         }
 
+        for (var host = 1; host <= Hosts; host++)
+        {
+            await Send(HttpMethod.Post, $"/api/agents/pve{host}/discover", "{}"); // else they report the new storage in five minutes
+        }
+
         await Send(HttpMethod.Put, "/api/notifications/targets/hook", $$"""{"kind":"webhook","url":"{{webhook.Url}}"}""");
         await Send(HttpMethod.Put, "/api/notifications/rules/all", """{"severity":"info","wait_seconds":1}""");
         await Send(HttpMethod.Put, "/api/protections/default", """{"method":"snapshot"}""");
         await Send(HttpMethod.Post, "/api/groups", """{"name":"db","filter":"proxmox_vmid<103","max_unavailable":1}""");
-        await Send(HttpMethod.Post, "/api/groups", """{"name":"web","filter":"proxmox_vmid>=115","max_unavailable":2,"after":["db"]}""");
+
+        // Without the lab's stopped VMs, which would use up the group's limit.
+        const string Web = """{"name":"web","filter":"proxmox_type=='lxc'&&proxmox_vmid>=115","max_unavailable":2,"after":["db"]}""";
+        await Send(HttpMethod.Post, "/api/groups", Web);
     }
 
     public Task AwaitChecks() => Until("all machines to be checked", async () =>
