@@ -100,8 +100,10 @@ internal class HistoryDb : DbContext
             update.ToTable("pending_updates");
             update.HasKey(row => new { row.Target, row.Package });
             update.HasIndex(row => row.Package);
+            update.HasIndex(row => new { row.Security, row.Since }).IsDescending(true, false); // the order of their list
             update.HasIndex(row => row.Checked); // what is old is dropped by it
         });
+        modelBuilder.Entity<ExposureRow>().HasIndex(row => row.Cluster).HasFilter("\"Until\" IS NULL"); // for a search of a few clusters
         modelBuilder.Entity<CampaignRow>(campaign =>
         {
             campaign.ToTable("campaigns");

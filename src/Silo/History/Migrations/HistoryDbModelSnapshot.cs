@@ -215,6 +215,9 @@ namespace NannyOrleans.Silo.History.Migrations
 
                     b.HasKey("Target", "Package", "Since");
 
+                    b.HasIndex("Cluster")
+                        .HasFilter("\"Until\" IS NULL");
+
                     b.HasIndex("Until", "Target");
 
                     b.ToTable("exposures");
@@ -408,6 +411,9 @@ namespace NannyOrleans.Silo.History.Migrations
                     b.HasIndex("Checked");
 
                     b.HasIndex("Package");
+
+                    b.HasIndex("Security", "Since")
+                        .IsDescending(true, false);
 
                     b.ToTable("pending_updates", (string)null);
                 });

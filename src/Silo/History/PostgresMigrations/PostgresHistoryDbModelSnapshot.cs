@@ -246,6 +246,9 @@ namespace NannyOrleans.Silo.History.PostgresMigrations
 
                     b.HasKey("Target", "Package", "Since");
 
+                    b.HasIndex("Cluster")
+                        .HasFilter("\"Until\" IS NULL");
+
                     b.HasIndex("Until", "Target");
 
                     b.ToTable("exposures");
@@ -466,6 +469,9 @@ namespace NannyOrleans.Silo.History.PostgresMigrations
                     b.HasIndex("Checked");
 
                     b.HasIndex("Package");
+
+                    b.HasIndex("Security", "Since")
+                        .IsDescending(true, false);
 
                     b.ToTable("pending_updates", (string)null);
                 });

@@ -1,0 +1,23 @@
+using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.EntityFrameworkCore.Migrations;
+
+namespace NannyOrleans.Silo.History.Migrations;
+
+/// <summary>Adds indexes for the first page of pending updates, and for the open updates of a few clusters.</summary>
+[DbContext(typeof(HistoryDb))]
+[Migration("20261228003000_UpdateIndexes")]
+internal sealed class UpdateIndexes : Migration
+{
+    protected override void Up(MigrationBuilder migrationBuilder)
+    {
+        migrationBuilder.CreateIndex(
+            "IX_pending_updates_Security_Since", "pending_updates", ["Security", "Since"], descending: [true, false]);
+        migrationBuilder.CreateIndex("IX_exposures_Cluster", "exposures", "Cluster", filter: "\"Until\" IS NULL");
+    }
+
+    protected override void Down(MigrationBuilder migrationBuilder)
+    {
+        migrationBuilder.DropIndex("IX_pending_updates_Security_Since", "pending_updates");
+        migrationBuilder.DropIndex("IX_exposures_Cluster", "exposures");
+    }
+}
