@@ -124,7 +124,16 @@ internal sealed record AgentField(FieldKind Kind, Func<AgentRow, object?> Read)
         (var a, _) => a is null ? 1 : -1,
     };
 
-    private static double? AsNumber(string text) => double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var number) ? number : null;
+    private static double? AsNumber(string text)
+    {
+        // A sort of 100,000 names asks this a million times. The parser would also take the names "nan" and "infinity".
+        if (text is [var first, ..] && char.IsAsciiLetter(first))
+        {
+            return null;
+        }
+
+        return double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var number) ? number : null;
+    }
 
     private static AgentField Text(Func<AgentRow, string?> read) => new(FieldKind.Text, read);
 

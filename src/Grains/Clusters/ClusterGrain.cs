@@ -177,14 +177,13 @@ internal sealed partial class ClusterGrain(
     {
         await GatherWithAccess();
         this.machines = machines;
-        var nodes = Shown().Views;
-        return new(TopologyView.Overview(Id, index, nodes, clock.GetUtcNow()), nodes);
+        return shown.Whole(Id, index, machines, clock.GetUtcNow());
     }
 
     public async Task<ClusterOverview> Overview()
     {
         await GatherWithAccess();
-        return TopologyView.Overview(Id, index, Shown().Views, clock.GetUtcNow());
+        return shown.Whole(Id, index, machines, clock.GetUtcNow()).Overview;
     }
 
     public async Task<IReadOnlyList<Target>> Find(string text, IReadOnlyList<MachineLink>? machines)

@@ -14,6 +14,7 @@ internal sealed class ShownNodes
     private readonly Dictionary<NodeName, Kept> kept = [];
     private IReadOnlyDictionary<Vmid, AgentId> agents = new Dictionary<Vmid, AgentId>();
     private (object Guests, object Notes, IReadOnlyList<MachineLink> Machines)? linked;
+    private (ClusterIndex Index, (bool IsMeasured, bool IsOld)[] Ages, ClusterView View)? whole;
 
     /// <summary>The guest settings; null where there are none, and while they are not known.</summary>
     public IViewAccess? Access { get; set; }
@@ -35,6 +36,22 @@ internal sealed class ShownNodes
         }
 
         return ([.. all.Select(node => node.View)], all.SelectMany(node => node.Rows));
+    }
+
+    /// <summary>All nodes with their sums. The sums are made again when a node is shown differently, or a report has become old.</summary>
+    public ClusterView Whole(ClusterId cluster, ClusterIndex index, IReadOnlyList<MachineLink> machines, DateTimeOffset now)
+    {
+        var nodes = Of(cluster, index, machines, now).Views;
+        var ages = index.Known.Values.Select(node => (node.IsMeasured(now), node.IsOld(node.Inventory?.ReceivedAt, now))).ToArray();
+        if (whole is { } last && ReferenceEquals(last.Index, index) && last.Ages.SequenceEqual(ages)
+            && last.View.Nodes.SequenceEqual<NodeView>(nodes, ReferenceEqualityComparer.Instance))
+        {
+            return last.View;
+        }
+
+        var view = new ClusterView(TopologyView.Overview(cluster, index, nodes, now), nodes);
+        whole = (index, ages, view);
+        return view;
     }
 
     /// <summary>One node.</summary>

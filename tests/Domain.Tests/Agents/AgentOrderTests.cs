@@ -13,6 +13,10 @@ public sealed class AgentOrderTests
         Assert.Equal(expected, Sorted(order, "b", "1a", "10", "a", "2"));
 
     [Fact]
+    public void A_name_that_is_the_word_for_a_number_is_sorted_as_text() =>
+        Assert.Equal("2 db infinity nan web", Sorted("name", "nan", "web", "infinity", "db", "2"));
+
+    [Fact]
     public void Later_fields_decide_what_earlier_ones_leave_open()
     {
         AgentRow[] rows =

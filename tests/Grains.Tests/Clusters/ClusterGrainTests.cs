@@ -195,6 +195,19 @@ public sealed class ClusterGrainTests(SiloCluster silo)
     }
 
     [Fact]
+    public async Task Kept_sums_do_not_show_quorum_once_the_reports_are_old()
+    {
+        await TwoNodes();
+        Assert.True((await Cluster.Overview()).Quorate);
+
+        silo.Clock.Shift += TimeSpan.FromHours(1);
+        var later = await Cluster.Overview();
+
+        Assert.Null(later.Quorate);
+        Assert.Equal(2, later.NodeCount.Offline);
+    }
+
+    [Fact]
     public async Task When_a_node_falls_silent_the_others_are_asked_what_has_become_of_it()
     {
         await TwoNodes();
