@@ -54,6 +54,10 @@ public sealed class LargeFleetTests : IAsyncLifetime
         }
 
         Assert.Equal(Json(await fleet.Grains.ReadSummary(Sight.All)), Json(await parts.Summary()));
+
+        var unknown = (await fleet.Grains.SumHoles(ids)).SelectMany(cluster => cluster.Unknown).ToHashSet();
+        Assert.NotEmpty(unknown);
+        Assert.Equal(unknown, (await parts.HoleTotals()).SelectMany(part => part.Unknown).ToHashSet());
     }
 
     [Fact]

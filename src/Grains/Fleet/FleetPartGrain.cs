@@ -1,5 +1,6 @@
 using NannyOrleans.Domain.Agents;
 using NannyOrleans.Domain.Clusters;
+using NannyOrleans.Domain.Vulnerabilities;
 using NannyOrleans.Grains.Clusters;
 using NannyOrleans.Protocol.Ids;
 using Orleans.Concurrency;
@@ -18,6 +19,10 @@ public interface IFleetPartGrain : IGrainWithStringKey
     /// <summary>Sums some clusters and machines.</summary>
     [Alias("Summary")]
     Task<FleetSummary> Summary(ClusterId[] part);
+
+    /// <inheritdoc cref="HoleSums.ForTotals"/>
+    [Alias("HoleTotals")]
+    Task<ClusterHoles> HoleTotals(ClusterId[] part);
 
     /// <inheritdoc cref="IClusterGrain.HasUnreadNode"/>
     [Alias("HasUnreadNode")]
@@ -60,6 +65,18 @@ internal sealed class FleetPartGrain : Grain, IFleetPartGrain, IIncomingGrainCal
 
     public async Task<FleetSummary> Summary(ClusterId[] part) =>
         FleetSummary.Of(await Task.WhenAll(part.Select(id => Cluster(id).Overview())));
+
+    // One after the other. Nobody waits for this, and all at once would take every thread from the requests of people.
+    public async Task<ClusterHoles> HoleTotals(ClusterId[] part)
+    {
+        var found = new List<ClusterHoles>();
+        foreach (var id in part)
+        {
+            found.AddRange(await GrainFactory.SumHoles([id]));
+        }
+
+        return HoleSums.ForTotals(found);
+    }
 
     public async Task<bool> HasUnreadNode(ClusterId[] part) =>
         (await Task.WhenAll(part.Select(id => Cluster(id).HasUnreadNode()))).Contains(true);

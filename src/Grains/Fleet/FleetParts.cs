@@ -1,5 +1,6 @@
 using NannyOrleans.Domain.Agents;
 using NannyOrleans.Domain.Clusters;
+using NannyOrleans.Domain.Vulnerabilities;
 using NannyOrleans.Protocol.Ids;
 using Orleans.Runtime.Placement;
 
@@ -46,6 +47,9 @@ public sealed class FleetParts(IGrainFactory grains, IReadOnlyList<ClusterId> id
 
     /// <summary>Sums them.</summary>
     public async Task<FleetSummary> Summary() => FleetSummary.Sum(await AskEach((grain, part) => grain.Summary([.. part.Clusters])));
+
+    /// <summary>Reads their open holes, as far as <see cref="HoleMerging.Totals"/> needs them.</summary>
+    public Task<ClusterHoles[]> HoleTotals() => AskEach((grain, part) => grain.HoleTotals([.. part.Clusters]));
 
     /// <summary>True when the reports of one of their hosts can't be read now.</summary>
     public async Task<bool> HasUnreadNode() => (await AskEach((grain, part) => grain.HasUnreadNode([.. part.Clusters]))).Contains(true);

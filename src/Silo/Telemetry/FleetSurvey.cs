@@ -98,7 +98,9 @@ internal sealed partial class FleetSurvey : RecurringService
                 ClusterHoles[] clusters = [];
                 foreach (var some in (await grains.GetGrain<IFleetGrain>(0).Clusters()).Chunk(AtOnce))
                 {
-                    clusters = [HoleSums.ForTotals([.. clusters, .. await grains.SumHoles(some)])];
+                    var parts = await FleetParts.Of(grains, some);
+                    var found = parts is null ? await grains.SumHoles(some) : await parts.HoleTotals();
+                    clusters = [HoleSums.ForTotals([.. clusters, .. found])];
                 }
 
                 figures.Add(new("nanny.vulnerabilities.unchecked", clusters.Sum(cluster => cluster.Unknown.Count)));
