@@ -6,10 +6,12 @@ using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Grains.Clusters;
+using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Guests;
 using NannyOrleans.Grains.Nodes;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Silo;
+using Orleans.Core.Internal;
 using Orleans.Storage;
 
 namespace NannyOrleans.Bench.Scale;
@@ -64,6 +66,17 @@ internal sealed class ClusterCopies(Installation installation, IHost host, IGrai
             }
         });
         await Task.WhenAll(Tables.Select(table => CopyRows(table, clusters[0], clusters[^1])));
+    }
+
+    /// <summary>Adds clusters and machines to the fleet's list in one write. Registrations write the whole list for each.</summary>
+    public async Task AddToFleet(IEnumerable<ClusterId> ids)
+    {
+        var fleet = installation.Grains.GetGrain<IFleetGrain>(0);
+        var stored = new GrainState<FleetState>(new());
+        await storage.ReadStateAsync("fleet", fleet.GetGrainId(), stored);
+        stored.State = new() { Clusters = [.. stored.State!.Clusters, .. ids] };
+        await storage.WriteStateAsync("fleet", fleet.GetGrainId(), stored);
+        await fleet.AsReference<IGrainManagementExtension>().DeactivateOnIdle();
     }
 
     public void Dispose() => host.Dispose();

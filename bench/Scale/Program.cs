@@ -53,8 +53,16 @@ if (Is("dispatch"))
 if (Is("fleet"))
 {
     await using var installation = await Installation.Start(postgres, updateChecks: "daily");
-    await growth.Measure(installation);
-    await Sizes(installation);
+    try
+    {
+        await growth.Measure(installation);
+        await Sizes(installation);
+    }
+    catch (Exception)
+    {
+        Figures.Print(); // those that were measured have taken many minutes
+        throw;
+    }
 }
 
 Figures.Print();

@@ -77,13 +77,15 @@ internal sealed class SizeFigures(WholeFleet fleet, TimeSpan window)
     private async Task Ask()
     {
         var times = Paths.ToDictionary(path => path, _ => new Times());
+        var failed = 0;
         var watch = Stopwatch.StartNew();
         for (var round = 0; round < LeastRounds || watch.Elapsed < window / 2; round++)
         {
             foreach (var path in Paths)
             {
                 var began = Stopwatch.GetTimestamp();
-                await Server.Http.GetByteArrayAsync(path);
+                using var answer = await Server.Http.GetAsync(path);
+                failed += answer.IsSuccessStatusCode ? 0 : 1;
                 times[path].Add(Stopwatch.GetElapsedTime(began));
             }
         }
@@ -93,6 +95,7 @@ internal sealed class SizeFigures(WholeFleet fleet, TimeSpan window)
             Figures.Say($"  {Uri.UnescapeDataString(path)}: p50 {taken.At(50):F0} ms, p99 {taken.At(99):F0} ms of {taken.Count}");
         }
 
+        Figures.Exactly(Name("requests-failed"), failed, "requests", 0);
         Figures.AtMost(Name("summary-p99"), times[Summary].At(99), "ms", 300);
         Figures.AtMost(Name("slowest-list-p99"), Paths.Except([Summary]).Max(path => times[path].At(99)), "ms", 300);
     }
@@ -136,7 +139,14 @@ internal sealed class SizeFigures(WholeFleet fleet, TimeSpan window)
     private async Task<int> Affected()
     {
         var watch = Stopwatch.StartNew();
-        var report = await Server.Get($"/api/vulnerabilities/{PlayedPackages.CommonHole.Cve}");
+        using var found = await Server.Http.GetAsync($"/api/vulnerabilities/{PlayedPackages.CommonHole.Cve}");
+        if (!found.IsSuccessStatusCode)
+        {
+            Figures.Say($"  the search for a vulnerability FAILED with {(int)found.StatusCode} after {watch.Elapsed.TotalSeconds:F0} s");
+            return 0;
+        }
+
+        var report = JsonElement.Parse(await found.Content.ReadAsStringAsync());
         Figures.Say($"  the search for a vulnerability that nearly all machines have: {watch.Elapsed.TotalSeconds:F1} s");
         var fixable = report.GetProperty("answers").EnumerateArray().Where(answer => answer.GetProperty("state").GetString() is "fixable");
         return fixable.Sum(answer => answer.GetProperty("machines").GetArrayLength());

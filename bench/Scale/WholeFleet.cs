@@ -98,11 +98,7 @@ internal sealed class WholeFleet(Installation installation, AgentProcess[] agent
         watch.Restart();
         var ids = added
             .SelectMany(cluster => Layout.HostsOf(cluster).Select(host => Layout.Vm(host).Cluster).Prepend(Layout.Cluster(cluster)));
-        foreach (var id in ids)
-        {
-            await Grains.GetGrain<IFleetGrain>(0).Add(id);
-        }
-
+        await copies.AddToFleet(ids);
         await Until("the rosters of all clusters", MachinesInRosters, Machines);
         Figures.Say($"{Hosts} hosts: {connections} more agents reported in {connected:F0} s, {connections / connected:F0} a second");
         Figures.Say($"  copied in {stored:F0} s; listed and searched for alerts in {watch.Elapsed.TotalSeconds:F0} s");
