@@ -16,9 +16,28 @@ public sealed class SearchRound
 
     private static readonly TimeSpan TimeForOne = TimeSpan.FromMilliseconds(300);
     private static readonly TimeSpan Longest = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan LongestRest = TimeSpan.FromSeconds(40);
 
     private readonly HashSet<ClusterId> asked = [];
     private Dictionary<ClusterId, (DateTimeOffset At, DateTimeOffset Due)> searched = [];
+
+    /// <summary>
+    /// Gives the least time from the start of a search to the next. Searches of a whole fleet get a tenth of the time, but a slow one
+    /// must not hold the next alert back for minutes. In a large fleet the round bounds the work.
+    /// </summary>
+    /// <param name="clusters">The clusters and machines of the fleet.</param>
+    /// <param name="period">The time between two ticks.</param>
+    /// <param name="took">The length of the search.</param>
+    public static TimeSpan TimeToNext(int clusters, TimeSpan period, TimeSpan took)
+    {
+        if (clusters > MostSearchedWhole)
+        {
+            return period * 0.9;
+        }
+
+        var rest = period * Math.Clamp(10 * took / period, 0.5, 20);
+        return rest < LongestRest ? rest : LongestRest;
+    }
 
     /// <summary>Has the next search take a cluster. A search that is under way does not count: it may have read it already.</summary>
     public void Ask(ClusterId cluster) => asked.Add(cluster);

@@ -86,11 +86,8 @@ internal sealed partial class WatchGrain(
             changes.Say(new(ChangeKind.Alerts));
         }
 
-        // Searches of the whole fleet get a tenth of the time at most. Else the round bounds the work.
-        var isInParts = lastFleet?.Count > SearchRound.MostSearchedWhole;
-        var periods = isInParts ? 0.9 : Math.Clamp(10 * clock.GetElapsedTime(began).TotalSeconds / period.TotalSeconds, 0.5, 20);
         restsFrom = now;
-        restsUntil = now + (period * periods);
+        restsUntil = now + SearchRound.TimeToNext(lastFleet?.Count ?? 0, period, clock.GetElapsedTime(began));
     }
 
     public Task SearchSoon(ClusterId cluster)

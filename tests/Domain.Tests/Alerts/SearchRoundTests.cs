@@ -11,6 +11,14 @@ public sealed class SearchRoundTests
 
     private readonly SearchRound round = new();
 
+    [Theory]
+    [InlineData(3, 0.1, 7.5)] // at the next tick
+    [InlineData(100, 3, 30)]
+    [InlineData(100, 25, 40)] // slow while 1,100 machines had their first check
+    [InlineData(1000, 25, 13.5)]
+    public void A_slow_search_holds_the_next_one_back_for_less_than_a_minute(int clusters, double took, double seconds) =>
+        Assert.Equal(seconds, SearchRound.TimeToNext(clusters, TimeSpan.FromSeconds(15), TimeSpan.FromSeconds(took)).TotalSeconds);
+
     [Fact]
     public void A_small_fleet_is_searched_whole_each_time()
     {
