@@ -9,7 +9,7 @@ using NannyOrleans.Protocol.Ids;
 namespace NannyOrleans.Grains.Fleet;
 
 /// <summary>
-/// Reads the fleet, or a part of it. The clusters and machines of that part are asked at the same time, and no others.
+/// Reads the fleet, or a part of it. The clusters and machines of that part are asked, and no others.
 /// </summary>
 public static class FleetReading
 {
@@ -109,7 +109,7 @@ public static class FleetReading
         }
 
         var clusters = await grains.WithLinks(part);
-        var pages = (await Task.WhenAll(clusters.Select(cluster => grains.Cluster(cluster.Id).List(query, cluster.Links)))).ToList();
+        var pages = (await Portions.Ask(clusters, cluster => grains.Cluster(cluster.Id).List(query, cluster.Links))).ToList();
         var machines = await grains.ReadMachines(part, clusters);
         if (machines.Count > 0)
         {
@@ -170,7 +170,7 @@ public static class FleetReading
     private static async Task<Topology> ReadPart(this IGrainFactory grains, IReadOnlyList<ClusterId> part)
     {
         var clusters = await grains.WithLinks(part);
-        var views = await Task.WhenAll(clusters.Select(cluster => grains.Cluster(cluster.Id).View(cluster.Links)));
+        var views = await Portions.Ask(clusters, cluster => grains.Cluster(cluster.Id).View(cluster.Links));
         var machines = (await grains.ReadMachines(part, clusters))
             .OrderBy(machine => machine.Node.Hostname, StringComparer.Ordinal).ThenBy(machine => machine.Id.Value, StringComparer.Ordinal);
         return new(
@@ -198,7 +198,7 @@ public static class FleetReading
     private static async Task<IReadOnlyList<MachineView>> ReadMachines(
         this IGrainFactory grains, IReadOnlyList<ClusterId> part, LinkedCluster[] clusters)
     {
-        var machines = await Task.WhenAll(part.Where(id => id.IsMachine).Select(id => grains.Cluster(id).View([])));
+        var machines = await Portions.Ask(part.Where(id => id.IsMachine), id => grains.Cluster(id).View([]));
         if (machines is [])
         {
             return [];

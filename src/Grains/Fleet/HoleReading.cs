@@ -5,7 +5,7 @@ using NannyOrleans.Protocol.Ids;
 
 namespace NannyOrleans.Grains.Fleet;
 
-/// <summary>Asks clusters and machines for their holes, all at the same time. When one fails, this throws: a part is no answer.</summary>
+/// <summary>Asks clusters and machines for their holes. When one fails, this throws: a part is no answer.</summary>
 public static class HoleReading
 {
     /// <summary>The open holes of each.</summary>
@@ -33,6 +33,6 @@ public static class HoleReading
         ClusterId[] clusters = [.. part.Where(id => !id.IsMachine)];
         var inside = clusters is [] ? [] : await grains.Links().Inside(clusters);
         var links = clusters.Zip(inside).ToDictionary(pair => pair.First, pair => pair.Second.Links);
-        return await Task.WhenAll(part.Select(id => ask(id, grains.GetGrain<IClusterGrain>(id.Value), links.GetValueOrDefault(id) ?? [])));
+        return await Portions.Ask(part, id => ask(id, grains.GetGrain<IClusterGrain>(id.Value), links.GetValueOrDefault(id) ?? []));
     }
 }
