@@ -9,7 +9,8 @@ using NannyOrleans.Tests.Support;
 
 // A homelab with everything switched on. Its published server and that server's backup share one memory limit without swap, as in a small
 // container, so the kernel ends them when they need more. Hosts, agents, the browser and the webhook are outside of it.
-var limitMiB = int.Parse(Environment.GetEnvironmentVariable("HOMELAB_MIB") ?? "256", CultureInfo.InvariantCulture);
+// The server's unit gets 230 MiB of a container with 256.
+var limitMiB = int.Parse(Environment.GetEnvironmentVariable("HOMELAB_MIB") ?? "230", CultureInfo.InvariantCulture);
 var program = $"{BenchServer.Repository}/artifacts/api/nanny-api";
 
 using var webhook = new Webhook(Port.Free());

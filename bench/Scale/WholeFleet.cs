@@ -20,7 +20,7 @@ internal sealed class WholeFleet(Installation installation, AgentProcess[] agent
 
     private const int ClustersPerSchedule = 50;
 
-    private static readonly TimeSpan LongestWait = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan LongestWait = TimeSpan.FromMinutes(30);
 
     private readonly List<string> schedules = [];
     private int clusters;

@@ -11,7 +11,7 @@ public sealed partial class PackageTests(Releases releases) : IClassFixture<Rele
     private const int Guest = 600;
     private const string AptGet = "DEBIAN_FRONTEND=noninteractive apt-get -qq -y";
 
-    // The figures in docs/sizing.md are of twenty.
+    // The homelab of docs/sizing.md has twenty.
     private static readonly int Containers = int.Parse(Environment.GetEnvironmentVariable("NANNY_PACKAGE_CONTAINERS") ?? "1");
 
     private readonly string url = $"http://127.0.0.1:{Port.Free()}";
