@@ -418,6 +418,22 @@ public sealed class FamilyDownloadTests(FamilyLab lab)
         await container.Run(NothingIsLeft);
     }
 
+    [Theory]
+    [Long]
+    [InlineData("dnf")]
+    [InlineData("zypper")]
+    [InlineData("pacman")]
+    public async Task Nothing_is_downloaded_without_room(string family)
+    {
+        var container = await Container(family);
+        await container.Run("mkdir -p /var/cache/nannyorleans && mount -t tmpfs -o size=60m,mode=755 small /var/cache/nannyorleans");
+
+        var refusal = (await container.PatchAfter(ForWindow, "--dry-run")).Failed("no-space").Error!.Message;
+
+        Assert.Contains("1 for the download", refusal);
+        await container.Run($"! find /var/cache {Packages} | grep .");
+    }
+
     [Fact]
     [Long]
     public async Task What_a_killed_download_has_left_in_the_cache_of_dnf_is_removed_by_the_next_check()
