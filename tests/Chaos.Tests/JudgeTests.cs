@@ -59,6 +59,20 @@ public sealed class JudgeTests
         Assert.Equal(["903 nanny-A", "903 lock: rollback", "903"], left.Snapshots.Concat(left.Locks).Concat(left.Stopped));
     }
 
+    [Fact]
+    public void With_keep_days_0_only_a_bad_update_after_the_last_good_one_keeps_its_snapshot()
+    {
+        var trace = new ShopTrace(
+        [
+            "1 2 901 snapshot nanny-A", "3 4 901 install shop 1.1 bad",
+            "5 6 901 snapshot nanny-B", "7 8 901 install shop 1.2 good",
+            "9 10 901 snapshot nanny-C", "11 12 901 install shop 1.3 bad",
+            "13 14 901 snapshot nanny-D",
+        ]);
+
+        Assert.Equal(["nanny-C"], trace.KeptOnPurpose(Shops.Groups));
+    }
+
     [Theory]
     [InlineData("first", 0)]
     [InlineData("second", 1)]

@@ -63,17 +63,15 @@ internal sealed class ShopTrace
     /// <summary>Installations before their guest's first snapshot.</summary>
     public List<Happening> Unprotected { get; } = [];
 
-    /// <summary>Names the snapshots that a group's <c>keep_days</c> keep: those since the guest's last good update, with its own.</summary>
-    public IEnumerable<string> KeptOnPurpose(IEnumerable<ShopGroup> groups)
-    {
-        foreach (var vmid in groups.Where(group => group.KeepDays > 0).SelectMany(group => group.Members))
-        {
-            var ofGuest = Updates.FindAll(update => update.Snapshot.Vmid == vmid);
-            var lastGood = ofGuest.FindLastIndex(update => update.IsGood);
-            foreach (var update in ofGuest.Skip(lastGood))
-            {
-                yield return update.Snapshot.Name;
-            }
-        }
-    }
+    /// <summary>
+    /// Names the snapshots that a group's <c>keep_days</c> keep: those since the guest's last good update, with its own. With 0 days,
+    /// only those of the bad updates among them, which stay for a day.
+    /// </summary>
+    public IEnumerable<string> KeptOnPurpose(IEnumerable<ShopGroup> groups) =>
+        from shops in groups
+        from vmid in shops.Members
+        let ofGuest = Updates.FindAll(update => update.Snapshot.Vmid == vmid)
+        from kept in ofGuest.Skip(ofGuest.FindLastIndex(update => update.IsGood))
+        where shops.KeepDays > 0 || kept.IsBad
+        select kept.Snapshot.Name;
 }
