@@ -4,7 +4,6 @@ using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Domain.Sources;
 using NannyOrleans.Domain.Targets;
-using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.Schedules;
 using NannyOrleans.Protocol.Ids;
@@ -14,7 +13,8 @@ using NannyOrleans.Silo;
 namespace NannyOrleans.Api.Schedules;
 
 /// <summary>
-/// Looks ahead for schedules. That takes the whole fleet, so a large fleet is read less often than pages ask: 5 ms for each machine.
+/// Looks ahead for schedules. That takes all machines of their clusters, so a large fleet is read less often than pages ask: 5 ms for
+/// each machine.
 /// </summary>
 internal sealed class Previews(
     IGrainFactory grains, ScheduleTicks ticks, UpdateSources sources, IConfiguration configuration, TimeProvider clock)
@@ -52,22 +52,14 @@ internal sealed class Previews(
     }
 
     /// <summary>All hosts, guests and other machines.</summary>
-    public async Task<IReadOnlyList<FleetMember>> Fleet(ScheduleBook book) => (await Current(book)).Fleet;
+    public async Task<IReadOnlyList<FleetMember>> Fleet(ScheduleBook book) => (await Current(book, needsWholeFleet: true)).Fleet;
 
     /// <summary>Looks ahead for a schedule that is not saved, as if it were saved now, switched on and not paused.</summary>
     public async Task<SchedulePreview> OfDraft(Schedule draft, Rights rights, ScheduleBook book)
     {
         const int RunsShown = 3;
-        var selected = await Current(book);
         var groups = await grains.GetGrain<IGroupsGrain>(0).All();
-
-        // A group that was made a moment ago may not be in the fleet that is kept.
-        var fleet = selected.Fleet;
-        if (!groups.Rules.All.Select(Members).SequenceEqual(selected.Rules.All.Select(Members)))
-        {
-            fleet = FleetMember.Of(await grains.ReadTopology(Sight.All), groups.Rules);
-        }
-
+        var fleet = await FleetOf(draft, groups.Rules, book);
         var durations = await grains.GetGrain<IDurationsGrain>(0).Of(draft.Action);
         var selection = SelectionOf(draft, fleet, groups.Protections, durations);
         var context = new ScheduleContext(book with { PausedBy = null }, draft with { Enabled = true }, rights, clock.GetUtcNow());
@@ -80,8 +72,6 @@ internal sealed class Previews(
             .GroupBy(target => target.Id)
             .Select(tasks => MachineOutlook.Of([.. tasks], members[tasks.Key], draft, groups.Protections));
         return new(MatchingMachines.Of([.. machines]), runs) { Understood = UnderstoodTimes.Of(draft, context.Now) };
-
-        static (string, string) Members(Group group) => (group.Name, group.Members);
     }
 
     /// <summary>True when a person sees all clusters that a schedule may work in.</summary>
@@ -109,32 +99,49 @@ internal sealed class Previews(
         };
     }
 
-    private async Task<Selections> Current(ScheduleBook book)
+    private async Task<IReadOnlyList<FleetMember>> FleetOf(Schedule draft, GroupRules rules, ScheduleBook book)
     {
-        var selected = await Recent(book);
-        if (selected.Revision != book.Revision)
+        if (draft.Clusters is [])
         {
-            return await Select(book);
+            // A group that was made a moment ago may not be in the fleet that is kept.
+            var selected = await Current(book, needsWholeFleet: true);
+            if (rules.All.Select(Members).SequenceEqual(selected.Rules.All.Select(Members)))
+            {
+                return selected.Fleet;
+            }
+        }
+
+        return await grains.ReadMembers(rules, draft.Clusters);
+
+        static (string, string) Members(Group group) => (group.Name, group.Members);
+    }
+
+    private async Task<Selections> Current(ScheduleBook book, bool needsWholeFleet = false)
+    {
+        var selected = await Recent(book, needsWholeFleet);
+        if (!selected.IsFor(book, needsWholeFleet))
+        {
+            return await Select(book, needsWholeFleet);
         }
 
         return selected;
     }
 
-    private Task<Selections> Recent(ScheduleBook book)
+    private Task<Selections> Recent(ScheduleBook book, bool needsWholeFleet)
     {
         lock (gate)
         {
-            if (last is not null && CanReuse(last, book))
+            if (last is not null && CanReuse(last, book, needsWholeFleet))
             {
                 return last;
             }
 
-            last = Select(book);
+            last = Select(book, needsWholeFleet);
             return last;
         }
     }
 
-    private bool CanReuse(Task<Selections> selecting, ScheduleBook book)
+    private bool CanReuse(Task<Selections> selecting, ScheduleBook book, bool needsWholeFleet)
     {
         if (!selecting.IsCompleted)
         {
@@ -147,14 +154,16 @@ internal sealed class Previews(
         }
 
         var selected = selecting.Result;
-        return selected.Revision == book.Revision && clock.GetUtcNow() < selected.Until;
+        return selected.IsFor(book, needsWholeFleet) && clock.GetUtcNow() < selected.Until;
     }
 
-    private async Task<Selections> Select(ScheduleBook book)
+    private async Task<Selections> Select(ScheduleBook book, bool needsWholeFleet)
     {
         var groups = await grains.GetGrain<IGroupsGrain>(0).All();
         var rules = groups.Rules;
-        var fleet = FleetMember.Of(await grains.ReadTopology(Sight.All), rules);
+        var isWhole = needsWholeFleet || book.Schedules.Any(schedule => schedule.Clusters is []);
+        ClusterId[] clusters = isWhole ? [] : [.. book.Schedules.SelectMany(schedule => schedule.Clusters).Distinct()];
+        var fleet = await grains.ReadMembers(rules, clusters);
         var durations = new Dictionary<ScheduleAction, Durations>();
         foreach (var action in book.Schedules.Select(schedule => schedule.Action).Distinct())
         {
@@ -163,7 +172,7 @@ internal sealed class Previews(
 
         var bySchedule = book.Schedules.ToDictionary(
             schedule => schedule.Id, schedule => SelectionOf(schedule, fleet, groups.Protections, durations[schedule.Action]));
-        return new(book.Revision, clock.GetUtcNow().AddMilliseconds(5 * fleet.Count), rules, fleet, bySchedule);
+        return new(book.Revision, clock.GetUtcNow().AddMilliseconds(5 * fleet.Count), rules, fleet, bySchedule) { IsWhole = isWhole };
     }
 
     private Selection SelectionOf(
@@ -183,5 +192,11 @@ internal sealed class Previews(
     private sealed record Selection(RunTarget[] Targets, ProtectionGap[] Gaps, HashSet<ClusterId> Reached);
 
     private sealed record Selections(
-        long Revision, DateTimeOffset Until, GroupRules Rules, IReadOnlyList<FleetMember> Fleet, Dictionary<JobId, Selection> BySchedule);
+        long Revision, DateTimeOffset Until, GroupRules Rules, IReadOnlyList<FleetMember> Fleet, Dictionary<JobId, Selection> BySchedule)
+    {
+        /// <summary>False when only the clusters of the schedules were read.</summary>
+        public bool IsWhole { get; init; }
+
+        public bool IsFor(ScheduleBook book, bool needsWholeFleet) => Revision == book.Revision && (IsWhole || !needsWholeFleet);
+    }
 }

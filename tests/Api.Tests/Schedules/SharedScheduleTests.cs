@@ -87,6 +87,26 @@ public sealed class SharedScheduleTests(SharedServer shared)
     }
 
     [Fact]
+    public async Task The_editor_knows_the_machines_of_a_cluster_that_no_schedule_names()
+    {
+        await using var named = await HostPeer.Register(Admin, Some.Cluster());
+        await using var other = await HostPeer.Register(Admin, Some.Cluster());
+        await named.ConnectWith(shared.Server.Url, [.. Enumerable.Range(0, 100).Select(number => Some.Container($"named-{number}"))]);
+        await other.ConnectWith(shared.Server.Url, Some.Container("other-guest"));
+        var local = await shared.SignIn(("operator", other.Cluster.Value));
+        var name = $"named-{Some.Vmid()}";
+
+        // What this reads is kept for 5 ms a machine.
+        (await Admin.PostLikeCurl("/api/schedules", $$"""
+            {"name":"{{name}}","action":"patch-guests","when":"0 0 29 2 *","clusters":["{{named.Cluster}}"]}
+            """)).Is(201);
+        var choices = await local.Get("/api/previews/choices");
+        (await Admin.Send("DELETE", $"/api/schedules/{name}")).Is(204);
+
+        Assert.Contains("other-guest", choices.Is(200).Body);
+    }
+
+    [Fact]
     public async Task A_wrong_filter_gets_one_short_line()
     {
         var answer = (await Admin.PostLikeCurl("/api/previews/group", """{"filter":"web"}""")).Is(400);
