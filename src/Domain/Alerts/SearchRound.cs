@@ -11,6 +11,9 @@ public sealed class SearchRound
     /// <summary>The most clusters, and machines outside Proxmox VE, that are searched whole each time.</summary>
     public const int MostSearchedWhole = 200;
 
+    /// <summary>The most that one search takes of those asked for, and of those that are due. In a larger fleet, a tenth of it.</summary>
+    public const int MostTaken = 1000;
+
     // Its multiples spread any number of places evenly, and a place keeps its moment when the fleet grows.
     private const double GoldenRatio = 0.6180339887498949;
 
@@ -18,7 +21,9 @@ public sealed class SearchRound
     private static readonly TimeSpan Longest = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan LongestRest = TimeSpan.FromSeconds(40);
 
-    private readonly HashSet<ClusterId> asked = [];
+    private readonly HashSet<ClusterId> begun = [];
+    private Dictionary<ClusterId, long> asked = [];
+    private long requests;
     private Dictionary<ClusterId, (DateTimeOffset At, DateTimeOffset Due)> searched = [];
 
     /// <summary>
@@ -40,7 +45,7 @@ public sealed class SearchRound
     }
 
     /// <summary>Has the next search take a cluster. A search that is under way does not count: it may have read it already.</summary>
-    public void Ask(ClusterId cluster) => asked.Add(cluster);
+    public void Ask(ClusterId cluster) => asked[cluster] = ++requests;
 
     /// <summary>Has the cluster of a finding searched when that has lasted long enough to be an alert.</summary>
     public void AskForStartOf(Alert found, DateTimeOffset since, DateTimeOffset now)
@@ -64,30 +69,32 @@ public sealed class SearchRound
         }
     }
 
-    /// <summary>Lists the clusters that are due. Each stays due until <see cref="End"/> names it.</summary>
+    /// <summary>Lists the clusters of the next search. Each stays due until <see cref="End"/> names it.</summary>
     public ClusterId[] Begin(IReadOnlyList<ClusterId> fleet, DateTimeOffset now)
     {
-        var resting = new Dictionary<ClusterId, (DateTimeOffset At, DateTimeOffset Due)>();
-        if (fleet.Count > MostSearchedWhole)
-        {
-            foreach (var cluster in fleet.Where(cluster => !asked.Contains(cluster)))
-            {
-                // A clock that is set back ends the rest.
-                if (searched.TryGetValue(cluster, out var last) && last.At <= now && now < last.Due)
-                {
-                    resting[cluster] = last;
-                }
-            }
-        }
+        // After a start or with new advisories, all want a search. One search of them all would hold every new alert back for minutes.
+        var most = Math.Max(MostTaken, fleet.Count / 10);
+        begun.IntersectWith(fleet);
+        ClusterId[] lastAsked = [.. fleet.Except(begun).Where(asked.ContainsKey).OrderByDescending(cluster => asked[cluster]).Take(most)];
+        begun.UnionWith(lastAsked);
+        ClusterId[] longestDue = [.. fleet.Except(begun).Where(IsDue).OrderBy(DueSince).Take(most)];
+        begun.UnionWith(longestDue);
 
-        asked.Clear();
-        searched = resting;
-        return [.. fleet.Where(cluster => !resting.ContainsKey(cluster))];
+        asked = fleet.Except(begun).Where(asked.ContainsKey).ToDictionary(cluster => cluster, cluster => asked[cluster]);
+        searched = fleet.Except(begun).Where(searched.ContainsKey).ToDictionary(cluster => cluster, cluster => searched[cluster]);
+        return [.. fleet.Where(begun.Contains)];
+
+        DateTimeOffset DueSince(ClusterId cluster) => searched.GetValueOrDefault(cluster).Due;
+
+        // A clock that is set back ends the rest.
+        bool IsDue(ClusterId cluster) =>
+            fleet.Count <= MostSearchedWhole || !searched.TryGetValue(cluster, out var last) || now < last.At || last.Due <= now;
     }
 
     /// <summary>Takes the clusters whose alerts a search has stored.</summary>
     public void End(IReadOnlyList<ClusterId> fleet, IReadOnlySet<ClusterId> done, DateTimeOffset now)
     {
+        begun.ExceptWith(done);
         var length = Math.Min(Longest.Ticks, fleet.Count * TimeForOne.Ticks);
         foreach (var (place, cluster) in fleet.Index().Where(entry => done.Contains(entry.Item)))
         {
@@ -97,7 +104,7 @@ public sealed class SearchRound
         }
     }
 
-    /// <summary>The time since which every cluster has been searched; null while one is due.</summary>
+    /// <summary>The time since which every cluster has been searched; null while the search of one is missing or has failed.</summary>
     public DateTimeOffset? WholeSince(IReadOnlyList<ClusterId> fleet, DateTimeOffset now)
     {
         if (!fleet.All(searched.ContainsKey))

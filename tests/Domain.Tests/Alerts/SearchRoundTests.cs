@@ -35,13 +35,59 @@ public sealed class SearchRoundTests
     public void A_large_fleet_is_searched_once_in_five_minutes_in_even_parts(int count)
     {
         var fleet = FleetOf(count);
-        Search(fleet, Start);
+        for (var taken = 0; taken < count; taken += SearchRound.MostTaken)
+        {
+            Search(fleet, Start);
+        }
 
         var parts = Enumerable.Range(1, 20).Select(tick => Search(fleet, Start + (tick * Period))).ToArray();
 
         Assert.Equal(fleet, parts.SelectMany(part => part).OrderBy(cluster => cluster.Value, StringComparer.Ordinal));
         Assert.All(parts, part => Assert.InRange(part.Length, 1, 1.1 * count / 20));
         Assert.Equal(Start + Period, round.WholeSince(fleet, Start + (20 * Period)));
+    }
+
+    [Fact]
+    public void After_a_start_a_cluster_with_news_does_not_wait_for_the_whole_fleet()
+    {
+        var fleet = FleetOf(10_000);
+        round.Ask(fleet[^1]);
+
+        Assert.Equal([.. fleet[..SearchRound.MostTaken], fleet[^1]], Search(fleet, Start));
+        for (var minute = 1; minute < 10; minute++)
+        {
+            Assert.Null(round.WholeSince(fleet, Start.AddMinutes(minute)));
+            Assert.Equal(SearchRound.MostTaken, Search(fleet, Start.AddMinutes(minute)).Length);
+        }
+
+        Assert.Equal(Start, round.WholeSince(fleet, Start.AddMinutes(10)));
+    }
+
+    [Fact]
+    public void When_all_ask_at_once_later_news_comes_first_and_no_request_is_lost()
+    {
+        var fleet = FleetOf(2 * SearchRound.MostTaken);
+        Search(fleet, Start);
+        Search(fleet, Start);
+        Array.ForEach(fleet, round.Ask);
+        round.Ask(fleet[7]);
+
+        var first = Search(fleet, Start);
+
+        Assert.Equal(SearchRound.MostTaken, first.Length);
+        Assert.Contains(fleet[7], first);
+        Assert.Equal(fleet.Except(first), Search(fleet, Start));
+        Assert.Empty(Search(fleet, Start));
+    }
+
+    [Fact]
+    public void Clusters_that_keep_failing_do_not_take_the_places_of_others()
+    {
+        var fleet = FleetOf(2 * SearchRound.MostTaken);
+        round.Begin(fleet, Start);
+        round.End(fleet, new HashSet<ClusterId>(), Start);
+
+        Assert.Equal(fleet, Search(fleet, Start));
     }
 
     [Fact]
