@@ -1,4 +1,6 @@
 using System.Text.Json;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Time.Testing;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Agents;
 using NannyOrleans.Domain.Alerts;
@@ -33,7 +35,7 @@ public sealed class LargeFleetTests : IAsyncLifetime
     public async Task Parts_give_the_lists_and_sums_that_asking_each_cluster_gives()
     {
         var ids = await fleet.Grains.SeenClusters(Sight.All);
-        var whole = Assert.Single(await fleet.Grains.Links().Parts(ids));
+        var whole = Assert.Single(await fleet.Grains.Links().Parts(new(ids)));
         Assert.NotNull(whole.Silo);
 
         // The machine is apart from the cluster around it, and the parts are not in the order of the fleet.
@@ -98,6 +100,27 @@ public sealed class LargeFleetTests : IAsyncLifetime
         Assert.Equal((alert.Id, 0), (later.Id, later.Returns));
         Assert.InRange(fleet.Now - began, TimeSpan.Zero, 6 * InProcessFleet.Step);
         Assert.InRange(fleet.Reads.Calls.Distinct().Count(call => call.Method is "View"), 1, SearchRound.MostSearchedWhole / 4);
+    }
+
+    [Fact]
+    public async Task The_links_of_a_large_fleet_are_read_again_a_portion_at_a_time()
+    {
+        await AddEmptyClusters(500);
+        await fleet.Restart();
+        var all = await fleet.Grains.SeenClusters(Sight.All);
+        await ReadAfterOneQuestion();
+        fleet.Reads.Calls.Clear();
+
+        ((FakeTimeProvider)fleet.Services.GetRequiredService<TimeProvider>()).Advance(TimeSpan.FromMinutes(11));
+
+        Assert.InRange(await ReadAfterOneQuestion(), 1, all.Length - 1);
+        await fleet.Until(ReadAfterOneQuestion, read => read == all.Length, "all links to be read again");
+
+        async Task<int> ReadAfterOneQuestion()
+        {
+            Assert.Empty((await fleet.Grains.Links().Duties()).Unread);
+            return fleet.Reads.Calls.Distinct().Count(call => call.Method is "Links");
+        }
     }
 
     private static string Json(object value) => JsonSerializer.Serialize(value);

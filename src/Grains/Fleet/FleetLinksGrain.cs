@@ -42,7 +42,7 @@ public interface IFleetLinksGrain : IGrainWithIntegerKey
 
     /// <summary>Sorts clusters and machines by the silo on which each was last read.</summary>
     [Alias("Parts")]
-    Task<FleetPart[]> Parts(ClusterId[] clusters);
+    Task<FleetPart[]> Parts(ClusterList asked);
 }
 
 [Reentrant]
@@ -55,11 +55,14 @@ internal sealed partial class FleetLinksGrain(TimeProvider clock, ILogger<FleetL
     private readonly Dictionary<ClusterId, (long Number, ClusterLinks Links)> known = [];
     private readonly Dictionary<ClusterId, (long Number, Lazy<Task> Reading)> outdated = [];
     private readonly Guid activation = Guid.NewGuid();
+    private Queue<ClusterId> toReadAgain = [];
     private FleetLinks? joined;
     private FleetDuties? duties;
     private Task? listing;
+    private Task readingAgain = Task.CompletedTask;
     private long listedAt;
     private long changes;
+    private long readings;
     private bool hasMachines;
 
     private FleetLinks Links => joined ??= new([.. known.Values.Select(cluster => cluster.Links)]);
@@ -68,7 +71,7 @@ internal sealed partial class FleetLinksGrain(TimeProvider clock, ILogger<FleetL
     {
         changes++;
         hasMachines |= cluster.IsMachine;
-        Outdate(cluster, changes);
+        Outdate(cluster, ++readings);
         return Task.CompletedTask;
     }
 
@@ -107,8 +110,9 @@ internal sealed partial class FleetLinksGrain(TimeProvider clock, ILogger<FleetL
         return duties with { Unread = [.. outdated.Keys.Where(cluster => !known.ContainsKey(cluster))] };
     }
 
-    public async Task<FleetPart[]> Parts(ClusterId[] clusters)
+    public async Task<FleetPart[]> Parts(ClusterList asked)
     {
+        var clusters = asked.Ids;
         var wanted = clusters.ToHashSet();
         await Refresh(wanted.Contains);
         return [.. clusters.GroupBy(id => Known(id)?.Silo).Select(part => new FleetPart(part.Key, [.. part], AgentsOf(part)))];
@@ -127,6 +131,13 @@ internal sealed partial class FleetLinksGrain(TimeProvider clock, ILogger<FleetL
         }
 
         await listing;
+
+        // One portion at a time: in a large fleet, all questions would else wait for thousands of answers that have no news.
+        if (readingAgain.IsCompleted && toReadAgain.Count > 0)
+        {
+            readingAgain = ReadPortionAgain();
+        }
+
         var needed = outdated.Where(cluster => isNeeded(cluster.Key)).Select(cluster => cluster.Value.Reading).ToArray();
         await Task.WhenAll(needed.Select(reading => reading.Value));
     }
@@ -134,10 +145,25 @@ internal sealed partial class FleetLinksGrain(TimeProvider clock, ILogger<FleetL
     private async Task OutdateAll()
     {
         listedAt = clock.GetTimestamp();
-        foreach (var cluster in await GrainFactory.GetGrain<IFleetGrain>(0).Clusters())
+        var fleet = await GrainFactory.GetGrain<IFleetGrain>(0).Clusters();
+        changes++;
+        toReadAgain = new(toReadAgain.Union(fleet.Where(known.ContainsKey)));
+        foreach (var cluster in fleet.Where(cluster => !known.ContainsKey(cluster)))
         {
             await Changed(cluster);
         }
+    }
+
+    private Task ReadPortionAgain()
+    {
+        var portion = new List<Task>();
+        while (portion.Count < Portions.Size && toReadAgain.TryDequeue(out var cluster))
+        {
+            Outdate(cluster, ++readings);
+            portion.Add(outdated[cluster].Reading.Value);
+        }
+
+        return Task.WhenAll(portion);
     }
 
     private void Outdate(ClusterId cluster, long number) => outdated[cluster] = (number, new(() => Read(cluster, number)));

@@ -18,31 +18,39 @@ public interface IFleetPartGrain : IGrainWithStringKey
 {
     /// <summary>Sums some clusters and machines.</summary>
     [Alias("Summary")]
-    Task<FleetSummary> Summary(ClusterId[] part);
+    Task<FleetSummary> Summary(ClusterList part);
 
     /// <inheritdoc cref="HoleSums.ForTotals"/>
     [Alias("HoleTotals")]
-    Task<ClusterHoles> HoleTotals(ClusterId[] part);
+    Task<ClusterHoles> HoleTotals(ClusterList part);
 
     /// <inheritdoc cref="IClusterGrain.HasUnreadNode"/>
     [Alias("HasUnreadNode")]
-    Task<bool> HasUnreadNode(ClusterId[] part);
+    Task<bool> HasUnreadNode(ClusterList part);
 
     /// <summary>Lists the VMs of some clusters that have an agent inside.</summary>
     [Alias("Linked")]
-    Task<LinkedVm[]> Linked(ClusterId[] part);
+    Task<VmList> Linked(ClusterList part);
 
     /// <summary>Answers a query over some clusters and machines.</summary>
     /// <param name="query">The query.</param>
     /// <param name="part">The clusters and machines.</param>
     /// <param name="vms">The VMs that those machines are inside.</param>
     [Alias("List")]
-    Task<PartPage> List(AgentQuery query, ClusterId[] part, LinkedVm[] vms);
+    Task<PartPage> List(AgentQuery query, ClusterList part, VmList vms);
 
     /// <summary>Names, for each filter, the clusters and machines in which it selects anything.</summary>
     [Alias("Having")]
-    Task<ClusterId[][]> Having(string[] filters, ClusterId[] part, LinkedVm[] vms);
+    Task<ClusterId[][]> Having(string[] filters, ClusterList part, VmList vms);
 }
+
+/// <summary>Many clusters and machines as one JSON document. In an array, each would travel as a document of its own.</summary>
+/// <param name="Ids">Their ids.</param>
+public sealed record ClusterList(IReadOnlyList<ClusterId> Ids);
+
+/// <summary>Many VMs that have an agent inside, as one JSON document.</summary>
+/// <param name="All">The VMs.</param>
+public sealed record VmList(IReadOnlyList<LinkedVm> All);
 
 /// <summary>A part's answer to a query.</summary>
 /// <param name="Page">The answer.</param>
@@ -63,14 +71,14 @@ internal sealed class FleetPartGrain : Grain, IFleetPartGrain, IIncomingGrainCal
         return context.Invoke();
     }
 
-    public async Task<FleetSummary> Summary(ClusterId[] part) =>
-        FleetSummary.Of(await Task.WhenAll(part.Select(id => Cluster(id).Overview())));
+    public async Task<FleetSummary> Summary(ClusterList part) =>
+        FleetSummary.Of(await Task.WhenAll(part.Ids.Select(id => Cluster(id).Overview())));
 
     // One after the other. Nobody waits for this, and all at once would take every thread from the requests of people.
-    public async Task<ClusterHoles> HoleTotals(ClusterId[] part)
+    public async Task<ClusterHoles> HoleTotals(ClusterList part)
     {
         var found = new List<ClusterHoles>();
-        foreach (var id in part)
+        foreach (var id in part.Ids)
         {
             found.AddRange(await GrainFactory.SumHoles([id]));
         }
@@ -78,19 +86,19 @@ internal sealed class FleetPartGrain : Grain, IFleetPartGrain, IIncomingGrainCal
         return HoleSums.ForTotals(found);
     }
 
-    public async Task<bool> HasUnreadNode(ClusterId[] part) =>
-        (await Task.WhenAll(part.Select(id => Cluster(id).HasUnreadNode()))).Contains(true);
+    public async Task<bool> HasUnreadNode(ClusterList part) =>
+        (await Task.WhenAll(part.Ids.Select(id => Cluster(id).HasUnreadNode()))).Contains(true);
 
-    public async Task<LinkedVm[]> Linked(ClusterId[] part)
+    public async Task<VmList> Linked(ClusterList part)
     {
-        var withVms = (await GrainFactory.WithLinks(part)).Where(cluster => cluster.Links.Count > 0);
+        var withVms = (await GrainFactory.WithLinks(part.Ids)).Where(cluster => cluster.Links.Count > 0);
         var linked = await Task.WhenAll(withVms.Select(cluster => Cluster(cluster.Id).Linked(cluster.Links)));
-        return [.. linked.SelectMany(vms => vms)];
+        return new([.. linked.SelectMany(vms => vms)]);
     }
 
-    public async Task<PartPage> List(AgentQuery query, ClusterId[] part, LinkedVm[] vms)
+    public async Task<PartPage> List(AgentQuery query, ClusterList part, VmList vms)
     {
-        var clusters = await GrainFactory.WithLinks(part);
+        var clusters = await GrainFactory.WithLinks(part.Ids);
         var pages = await Task.WhenAll(clusters.Select(cluster => Cluster(cluster.Id).List(query, cluster.Links)));
         var machines = await RowsOfMachines(part, vms);
         var page = query.Merge([.. pages, query.Of(machines.Select(machine => machine.Row))]);
@@ -106,9 +114,9 @@ internal sealed class FleetPartGrain : Grain, IFleetPartGrain, IIncomingGrainCal
         return new(page, [.. page.Rows.Select(row => homes[row])]);
     }
 
-    public async Task<ClusterId[][]> Having(string[] filters, ClusterId[] part, LinkedVm[] vms)
+    public async Task<ClusterId[][]> Having(string[] filters, ClusterList part, VmList vms)
     {
-        var clusters = await GrainFactory.WithLinks(part);
+        var clusters = await GrainFactory.WithLinks(part.Ids);
         var pages = await Task.WhenAll(clusters.Select(cluster => Cluster(cluster.Id).List(Everything, cluster.Links)));
         var machines = await RowsOfMachines(part, vms);
         return [.. filters.Select(HavingOne)];
@@ -124,10 +132,10 @@ internal sealed class FleetPartGrain : Grain, IFleetPartGrain, IIncomingGrainCal
         }
     }
 
-    private async Task<List<(ClusterId Home, AgentRow Row)>> RowsOfMachines(ClusterId[] part, LinkedVm[] vms)
+    private async Task<List<(ClusterId Home, AgentRow Row)>> RowsOfMachines(ClusterList part, VmList vms)
     {
-        var views = await Task.WhenAll(part.Where(id => id.IsMachine).Select(id => Cluster(id).View([])));
-        return [.. FleetReading.Machines(views, vms).Select(machine => (machine.Id, (AgentRow)MachineRow.Of(machine)))];
+        var views = await Task.WhenAll(part.Ids.Where(id => id.IsMachine).Select(id => Cluster(id).View([])));
+        return [.. FleetReading.Machines(views, vms.All).Select(machine => (machine.Id, (AgentRow)MachineRow.Of(machine)))];
     }
 
     private IClusterGrain Cluster(ClusterId id) => GrainFactory.GetGrain<IClusterGrain>(id.Value);

@@ -37,7 +37,7 @@ public sealed class FleetParts(IGrainFactory grains, IReadOnlyList<ClusterId> id
 
         try
         {
-            return new(grains, ids, await grains.Links().Parts([.. ids]));
+            return new(grains, ids, await grains.Links().Parts(new(ids)));
         }
         catch (TypeLoadException)
         {
@@ -46,19 +46,19 @@ public sealed class FleetParts(IGrainFactory grains, IReadOnlyList<ClusterId> id
     }
 
     /// <summary>Sums them.</summary>
-    public async Task<FleetSummary> Summary() => FleetSummary.Sum(await AskEach((grain, part) => grain.Summary([.. part.Clusters])));
+    public async Task<FleetSummary> Summary() => FleetSummary.Sum(await AskEach((grain, part) => grain.Summary(new(part.Clusters))));
 
     /// <summary>Reads their open holes, as far as <see cref="HoleMerging.Totals"/> needs them.</summary>
-    public Task<ClusterHoles[]> HoleTotals() => AskEach((grain, part) => grain.HoleTotals([.. part.Clusters]));
+    public Task<ClusterHoles[]> HoleTotals() => AskEach((grain, part) => grain.HoleTotals(new(part.Clusters)));
 
     /// <summary>True when the reports of one of their hosts can't be read now.</summary>
-    public async Task<bool> HasUnreadNode() => (await AskEach((grain, part) => grain.HasUnreadNode([.. part.Clusters]))).Contains(true);
+    public async Task<bool> HasUnreadNode() => (await AskEach((grain, part) => grain.HasUnreadNode(new(part.Clusters)))).Contains(true);
 
     /// <summary>Answers a query. Without an order, clusters come before machines, and both in the order of their ids' list.</summary>
     public async Task<AgentPage> List(AgentQuery query)
     {
         var vms = await Vms();
-        var pages = await AskEach((grain, part) => grain.List(query, [.. part.Clusters], VmsOf(part, vms)));
+        var pages = await AskEach((grain, part) => grain.List(query, new(part.Clusters), VmsOf(part, vms)));
         var places = ids.OrderBy(id => id.IsMachine).Distinct().Index().ToDictionary(entry => entry.Item, entry => entry.Index);
         var rows = pages.SelectMany(answer => answer.Page.Rows.Zip(answer.Homes)).OrderBy(found => places[found.Second]);
         var all = new AgentPage(pages.Sum(answer => answer.Page.Total), [.. rows.Select(found => found.First)])
@@ -72,7 +72,7 @@ public sealed class FleetParts(IGrainFactory grains, IReadOnlyList<ClusterId> id
     public async Task<ClusterId[][]> Having(string[] filters)
     {
         var vms = await Vms();
-        var found = await AskEach((grain, part) => grain.Having(filters, [.. part.Clusters], VmsOf(part, vms)));
+        var found = await AskEach((grain, part) => grain.Having(filters, new(part.Clusters), VmsOf(part, vms)));
         return [.. filters.Select((_, at) => found.SelectMany(ofPart => ofPart[at]).ToArray())];
     }
 
@@ -83,15 +83,15 @@ public sealed class FleetParts(IGrainFactory grains, IReadOnlyList<ClusterId> id
             return [];
         }
 
-        var linked = await AskEach((grain, part) => grain.Linked([.. part.Clusters.Where(id => !id.IsMachine)]));
-        return [.. linked.SelectMany(vms => vms)];
+        var linked = await AskEach((grain, part) => grain.Linked(new([.. part.Clusters.Where(id => !id.IsMachine)])));
+        return [.. linked.SelectMany(vms => vms.All)];
     }
 
     // Where the silo is not known, the agents may not be either.
-    private static LinkedVm[] VmsOf(FleetPart part, LinkedVm[] vms)
+    private static VmList VmsOf(FleetPart part, LinkedVm[] vms)
     {
         var agents = part.Agents.ToHashSet();
-        return [.. vms.Where(vm => part.Silo is null || agents.Contains(vm.Agent))];
+        return new([.. vms.Where(vm => part.Silo is null || agents.Contains(vm.Agent))]);
     }
 
     private Task<T[]> AskEach<T>(Func<IFleetPartGrain, FleetPart, Task<T>> ask)
