@@ -23,10 +23,10 @@ internal sealed class GatedSqlite : DbDataSource
     private readonly Task carrying;
     private SqliteConnection? open;
 
-    /// <param name="path">The file; made when it is not there.</param>
+    /// <param name="path">The file; it must be there (<see cref="SqliteFiles.Existing"/>).</param>
     public GatedSqlite(string path)
     {
-        ConnectionString = new SqliteConnectionStringBuilder { DataSource = path, Pooling = false }.ToString();
+        ConnectionString = new SqliteConnectionStringBuilder(SqliteFiles.Existing(path)) { Pooling = false }.ToString();
         carrying = Task.Run(CarryOut);
     }
 

@@ -9,7 +9,11 @@ public sealed class GatedSqliteTests : IAsyncLifetime
     private readonly DataDirectory data = new();
     private readonly GatedSqlite database;
 
-    public GatedSqliteTests() => database = new(data.PathOf("gated.db"));
+    public GatedSqliteTests()
+    {
+        File.WriteAllBytes(data.PathOf("gated.db"), []);
+        database = new(data.PathOf("gated.db"));
+    }
 
     public async ValueTask InitializeAsync() => await Run(database, "CREATE TABLE numbers (number INTEGER PRIMARY KEY, text TEXT)");
 
@@ -91,8 +95,13 @@ public sealed class GatedSqliteTests : IAsyncLifetime
             await Assert.ThrowsAnyAsync<DbException>(() => Run(unusable, "SELECT 1").Within("a failure to open"));
         }
 
-        // Once it can be, it is.
+        // An empty file in its place would hide from the health check that it is gone.
         Directory.Delete(data.PathOf("a-directory"));
+        await Assert.ThrowsAnyAsync<DbException>(() => Run(unusable, "SELECT 1").Within("a failure to open"));
+        Assert.False(File.Exists(data.PathOf("a-directory")));
+
+        // Once it can be, it is.
+        SqliteFiles.Prepare(data.PathOf("a-directory"));
         await Run(unusable, "SELECT 1").Within("the file");
     }
 
