@@ -94,5 +94,17 @@ public sealed partial class GrowthTests
         Assert.True(book.With(new Freeze("f0", [.. Enumerable.Repeat(book.Freezes[0].Periods[0], ScheduleBook.MaxPeriods)])).IsRefused);
     }
 
+    [Fact]
+    public void A_host_is_noted_once_after_a_restore_and_only_until_the_next()
+    {
+        var node = NodeKey.Parse("c0123456789abcdef/pve1");
+        var restored = new RestoreState().Begin(new(Begin, Begin), Begin).Hear(node).Hear(node);
+        var later = Begin.AddDays(1);
+
+        Assert.Empty(new RestoreState().Hear(node).Heard);
+        Assert.Single(restored.Heard);
+        Assert.Empty(restored.Begin(new(Begin, later), later).Heard);
+    }
+
     private static JobId IdOf(int number) => JobId.Parse(BatchOf(number));
 }
