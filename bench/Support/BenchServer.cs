@@ -18,7 +18,11 @@ internal sealed class BenchServer : IDisposable
     private BenchServer(Process process, string directory, Uri url)
     {
         (this.process, this.directory, Url) = (process, directory, url);
-        Http = new(new SocketsHttpHandler { AllowAutoRedirect = false, MaxConnectionsPerServer = 64 }) { BaseAddress = url, Timeout = TimeSpan.FromSeconds(100) };
+        Http = new(new SocketsHttpHandler { AllowAutoRedirect = false, MaxConnectionsPerServer = 64 })
+        {
+            BaseAddress = url,
+            Timeout = TimeSpan.FromMinutes(5), // a slow answer is a figure, too
+        };
     }
 
     /// <summary>Where it listens.</summary>
