@@ -4,6 +4,7 @@ using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Domain.Sources;
 using NannyOrleans.Domain.Targets;
+using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.Schedules;
 using NannyOrleans.Protocol.Ids;
@@ -101,7 +102,7 @@ internal sealed class Previews(
 
     private async Task<IReadOnlyList<FleetMember>> FleetOf(Schedule draft, GroupRules rules, ScheduleBook book)
     {
-        if (draft.Clusters is [])
+        if (draft.Clusters.Count is 0 or > FleetParts.MostAskedSingly)
         {
             // A group that was made a moment ago may not be in the fleet that is kept.
             var selected = await Current(book, needsWholeFleet: true);
