@@ -146,7 +146,6 @@ internal sealed partial class FleetLinksGrain(TimeProvider clock, ILogger<FleetL
     {
         listedAt = clock.GetTimestamp();
         var fleet = await GrainFactory.GetGrain<IFleetGrain>(0).Clusters();
-        changes++;
         toReadAgain = new(toReadAgain.Union(fleet.Where(known.ContainsKey)));
         foreach (var cluster in fleet.Where(cluster => !known.ContainsKey(cluster)))
         {
@@ -161,6 +160,12 @@ internal sealed partial class FleetLinksGrain(TimeProvider clock, ILogger<FleetL
         {
             Outdate(cluster, ++readings);
             portion.Add(outdated[cluster].Reading.Value);
+        }
+
+        // Only now does each question get what was read again.
+        if (toReadAgain.Count is 0)
+        {
+            changes++;
         }
 
         return Task.WhenAll(portion);
