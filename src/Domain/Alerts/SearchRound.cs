@@ -44,8 +44,13 @@ public sealed class SearchRound
         return rest < LongestRest ? rest : LongestRest;
     }
 
-    /// <summary>Has the next search take a cluster. A search that is under way does not count: it may have read it already.</summary>
+    /// <summary>
+    /// Has the next search take a cluster; of too many, the last ones. A search that is under way does not count: it may have read it.
+    /// </summary>
     public void Ask(ClusterId cluster) => asked[cluster] = ++requests;
+
+    /// <summary>The same behind all that <see cref="Ask"/> has named, for reasons that the whole fleet can have at once.</summary>
+    public void AskAfterOthers(ClusterId cluster) => asked.TryAdd(cluster, 0);
 
     /// <summary>Has the cluster of a finding searched when that has lasted long enough to be an alert.</summary>
     public void AskForStartOf(Alert found, DateTimeOffset since, DateTimeOffset now)
@@ -57,7 +62,13 @@ public sealed class SearchRound
         }
 
         // These must stay above their limit all the time. Two short peaks are no alert.
-        AskBy(cluster, found.Kind is "load" or "memory" ? now : begins);
+        if (found.Kind is "load" or "memory")
+        {
+            AskAfterOthers(cluster);
+            return;
+        }
+
+        AskBy(cluster, begins);
     }
 
     /// <summary>Has the cluster of an alert that has ended searched when its end can be announced.</summary>
@@ -69,7 +80,7 @@ public sealed class SearchRound
         }
     }
 
-    /// <summary>Lists the clusters of the next search. Each stays due until <see cref="End"/> names it.</summary>
+    /// <summary>Lists the clusters of the next search. Each is in all further ones, beyond any limit, until <see cref="End"/>.</summary>
     public ClusterId[] Begin(IReadOnlyList<ClusterId> fleet, DateTimeOffset now)
     {
         // After a start or with new advisories, all want a search. One search of them all would hold every new alert back for minutes.
@@ -84,11 +95,11 @@ public sealed class SearchRound
         searched = fleet.Except(begun).Where(searched.ContainsKey).ToDictionary(cluster => cluster, cluster => searched[cluster]);
         return [.. fleet.Where(begun.Contains)];
 
-        DateTimeOffset DueSince(ClusterId cluster) => searched.GetValueOrDefault(cluster).Due;
+        bool IsDue(ClusterId cluster) => fleet.Count <= MostSearchedWhole || DueSince(cluster) <= now;
 
         // A clock that is set back ends the rest.
-        bool IsDue(ClusterId cluster) =>
-            fleet.Count <= MostSearchedWhole || !searched.TryGetValue(cluster, out var last) || now < last.At || last.Due <= now;
+        DateTimeOffset DueSince(ClusterId cluster) =>
+            searched.TryGetValue(cluster, out var last) && last.At <= now ? last.Due : DateTimeOffset.MinValue;
     }
 
     /// <summary>Takes the clusters whose alerts a search has stored.</summary>

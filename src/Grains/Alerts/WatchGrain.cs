@@ -96,6 +96,12 @@ internal sealed partial class WatchGrain(
         return Task.CompletedTask;
     }
 
+    public Task SearchAfterOthers(ClusterId cluster)
+    {
+        round.AskAfterOthers(cluster);
+        return Task.CompletedTask;
+    }
+
     public Task<AlertSearchStatus> Status()
     {
         if (searchingSince is { } began && clock.GetElapsedTime(began) > LongestSearch)
@@ -295,7 +301,7 @@ internal sealed partial class WatchGrain(
             search.Take(id, found);
             if (found is { IsRecording: true })
             {
-                round.Ask(id);
+                round.AskAfterOthers(id);
             }
         }
     }

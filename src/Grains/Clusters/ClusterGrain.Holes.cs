@@ -38,7 +38,7 @@ internal sealed partial class ClusterGrain
     {
         bookChanges++;
         matchingFailedAt = null;
-        SearchSoon();
+        GrainFactory.GetGrain<ISearchRequests>(0).SearchAfterOthers(Id).Ignore();
         changes.Say(new(ChangeKind.Cluster, Id));
         return Task.CompletedTask;
     }

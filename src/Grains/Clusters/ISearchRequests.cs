@@ -12,4 +12,10 @@ public interface ISearchRequests : IGrainWithIntegerKey
     [AlwaysInterleave]
     [Alias("SearchSoon")]
     Task SearchSoon(ClusterId cluster);
+
+    /// <summary>The same behind clusters that have news of their own.</summary>
+    [OneWay]
+    [AlwaysInterleave]
+    [Alias("SearchAfterOthers")]
+    Task SearchAfterOthers(ClusterId cluster);
 }

@@ -64,20 +64,32 @@ public sealed class SearchRoundTests
     }
 
     [Fact]
-    public void When_all_ask_at_once_later_news_comes_first_and_no_request_is_lost()
+    public void When_all_ask_at_once_news_comes_first_and_no_request_is_lost()
     {
         var fleet = FleetOf(2 * SearchRound.MostTaken);
         Search(fleet, Start);
         Search(fleet, Start);
-        Array.ForEach(fleet, round.Ask);
-        round.Ask(fleet[7]);
+        round.Ask(fleet[^1]);
+        Array.ForEach(fleet, round.AskAfterOthers);
 
         var first = Search(fleet, Start);
 
         Assert.Equal(SearchRound.MostTaken, first.Length);
-        Assert.Contains(fleet[7], first);
+        Assert.Contains(fleet[^1], first);
         Assert.Equal(fleet.Except(first), Search(fleet, Start));
         Assert.Empty(Search(fleet, Start));
+    }
+
+    [Fact]
+    public void After_the_clock_is_set_back_no_cluster_waits_for_its_old_time()
+    {
+        var fleet = FleetOf(2 * SearchRound.MostTaken);
+        Search(fleet, Start);
+        Search(fleet, Start);
+
+        var first = Search(fleet, Start.AddMinutes(-60));
+
+        Assert.Equal(fleet.Except(first), Search(fleet, Start.AddMinutes(-50)));
     }
 
     [Fact]
