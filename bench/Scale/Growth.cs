@@ -1,14 +1,15 @@
 namespace NannyOrleans.Bench.Scale;
 
-/// <summary>Lets a fleet with every feature on grow, and compares what one host costs at two sizes.</summary>
+/// <summary>Lets a fleet with every feature on grow, and compares what one host costs at several sizes.</summary>
 /// <param name="FirstHosts">The hosts that go through their first check.</param>
 /// <param name="Small">The hosts at the first size.</param>
-/// <param name="Large">At the second.</param>
+/// <param name="Large">At the last.</param>
 /// <param name="Window">How long a cost is measured.</param>
 /// <param name="FeedBytes">The size of Debian's file of advisories.</param>
 internal sealed record Growth(int FirstHosts, int Small, int Large, TimeSpan Window, long FeedBytes)
 {
     private const int CalculatedHosts = 100_000;
+    private const int MiddleFactor = 3;
     private const double MostRatio = 1.3;
 
     public async Task Measure(Installation installation)
@@ -24,6 +25,9 @@ internal sealed record Growth(int FirstHosts, int Small, int Large, TimeSpan Win
 
         var small = await MeasureAt(fleet, Small);
         await new SizeFigures(fleet, Window).ReadOnce("/api/topology");
+
+        // Cores that are always busy put a limit on processor time, which flatters the large size. At this one two cores are not.
+        var middle = MiddleFactor * Small < Large ? await MeasureAt(fleet, MiddleFactor * Small) : null;
         var large = await MeasureAt(fleet, Large);
         await CountMessages(fleet);
         await new SizeFigures(fleet, Window).ReadOnce("/api/vulnerabilities");
@@ -31,7 +35,12 @@ internal sealed record Growth(int FirstHosts, int Small, int Large, TimeSpan Win
         Figures.Say($"Baselines: {idle.Cpu:F1} % of a core without hosts; {warm.MiB:F0} MiB after the first check of {warm.Hosts} hosts");
         Compare("cpu", cost => cost.Cpu, idle, small, large);
         Compare("memory", cost => cost.MiB, warm, small, large);
-        Steady.At(CalculatedHosts, small, large).Say("calculated on the line through both sizes");
+        if (middle is not null)
+        {
+            Compare("middle-cpu", cost => cost.Cpu, idle, small, middle);
+        }
+
+        Steady.At(CalculatedHosts, small, large).Say("calculated on the line through the first and the last size");
     }
 
     private async Task<Steady> MeasureAt(WholeFleet fleet, int hosts)
