@@ -97,14 +97,14 @@ public sealed class DutyTests : IAsyncLifetime
         isSecondHostDown = false;
         await fleet.ConnectHosts();
         fleet.AtWork = _ => release.Task;
-        var ofArbiter = (await Restart("arbiter")).Started.Value!;
+        var ofArbiter = await AssertStarted("arbiter");
         await AssertRefused(host, DutyGates.QDevice, "arbiter, is being restarted");
         release.SetResult(true);
         await fleet.End(ofArbiter.Id);
 
         var ofHost = new TaskCompletionSource<bool>();
         fleet.AtWork = _ => ofHost.Task;
-        Assert.False((await Restart(host)).Started.IsRefused);
+        await AssertStarted(host);
         await AssertRefused("arbiter", DutyGates.QDevice, "pve1 is being restarted");
         ofHost.SetResult(true);
     }
@@ -125,7 +125,7 @@ public sealed class DutyTests : IAsyncLifetime
         fleet.AtWork = _ => release.Task;
         await fleet.Install(isInGroup ? "other" : "arbiter");
         await fleet.Pass(TimeSpan.FromSeconds(2));
-        var restart = (await Restart("arbiter")).Started.Value!;
+        var restart = await AssertStarted("arbiter");
         isSecondHostDown = true;
         await fleet.ConnectHosts();
         release.SetResult(true);
@@ -164,7 +164,7 @@ public sealed class DutyTests : IAsyncLifetime
         await fleet.AddAgentInside(Guest("arbiter"));
         var (cluster, _) = await AddClusterWithQDevice("arbiter.example.org");
         fleet.AtWork = work => work.Name.EndsWith("/arbiter", StringComparison.Ordinal) ? release.Task : Task.FromResult(true);
-        var restart = (await Restart("arbiter")).Started.Value!;
+        var restart = await AssertStarted("arbiter");
 
         var campaign = await StartCampaign(cluster);
         await fleet.Until(campaign.Get, state => IsWaitingFor(state, "QDevice is being restarted"), "the campaign to wait");
@@ -227,9 +227,7 @@ public sealed class DutyTests : IAsyncLifetime
     private async Task<IReadOnlyList<GateResult>> Conditions(string name)
     {
         var entry = OperationTarget.Of(await fleet.Machine(name)).Value!.Reboot(fleet.NewId(), null, 900, 0, "admin", fleet.Now);
-        var look = fleet.Grains.LookBeforeRestart(entry.Operation, (TimeProvider)fleet.Services.GetService(typeof(TimeProvider))!);
-        await fleet.Until(() => Task.FromResult(look.IsCompleted), isDone => isDone, "the conditions");
-        return await look;
+        return await fleet.Await(clock => fleet.Grains.LookBeforeRestart(entry.Operation, clock));
     }
 
     private async Task<ClusterId> AddBackupServer()
@@ -262,15 +260,16 @@ public sealed class DutyTests : IAsyncLifetime
         return (cluster, fleet.Agents[^2].Id.Value);
     }
 
+    private async Task<OperationRecord> AssertStarted(string name)
+    {
+        var (started, _) = await Restart(name);
+        Assert.False(started.IsRefused, started.Refusal?.Message);
+        return started.Value;
+    }
+
     private async Task AssertRefused(string name, string gate, string reason)
     {
-        // On a busy machine the clock can run out before the report that was asked for has come. That is a refusal too.
         var (started, gates) = await Restart(name);
-        for (var tries = 0; tries < 5 && started.Refusal?.Message.Contains(reason, StringComparison.Ordinal) is false; tries++)
-        {
-            (started, gates) = await Restart(name);
-        }
-
         Assert.Equal(RestartGates.NotReady, started.Refusal?.Code);
         Assert.Contains(reason, started.Refusal!.Message, StringComparison.Ordinal);
         Assert.Contains(gates, one => one.Name == gate && one.Verdict is GateVerdict.Wait);
@@ -282,8 +281,6 @@ public sealed class DutyTests : IAsyncLifetime
     {
         var target = await fleet.Grains.Inside(await fleet.Machine(name));
         var entry = OperationTarget.Of(target).Value!.Reboot(fleet.NewId(), null, 900, 0, "admin", fleet.Now);
-        var start = fleet.Grains.StartRestart(entry, target, force, (TimeProvider)fleet.Services.GetService(typeof(TimeProvider))!, sight);
-        await fleet.Until(() => Task.FromResult(start.IsCompleted), isDone => isDone, "the answer");
-        return await start;
+        return await fleet.Await(clock => fleet.Grains.StartRestart(entry, target, force, clock, sight));
     }
 }

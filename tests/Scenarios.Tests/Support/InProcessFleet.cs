@@ -120,6 +120,19 @@ internal sealed class InProcessFleet : PlayedFleet, IAsyncDisposable
         }
     }
 
+    /// <summary>Runs work that waits for the clock outside a grain, as a request does.</summary>
+    /// <remarks>
+    /// Between its calls the silo looks idle, and <see cref="Until"/> would use up its time limits in milliseconds. So the work counts as
+    /// a call, and the clock moves no faster than a real one.
+    /// </remarks>
+    public async Task<T> Await<T>(Func<TimeProvider, Task<T>> work)
+    {
+        var result = work(clock);
+        var counted = activity.Count(() => result);
+        await Until(() => Task.FromResult(counted.IsCompleted), isDone => isDone, "the answer");
+        return await result;
+    }
+
     /// <summary>Lets time pass, second by second.</summary>
     public async Task Pass(TimeSpan time)
     {
