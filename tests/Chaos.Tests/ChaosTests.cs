@@ -197,7 +197,8 @@ public sealed class ChaosTests
         score.None("lost", "operations", lost.Concat(unfinished));
         score.None("doubled", "operations", doubled.Concat(judge.Doubled()).Concat(await protectedWork.DoubledRuns()));
         score.None("untrue", "operations", untrue.Select(operation => operation.ToJsonString()).Concat(judge.Untrue()));
-        await protectedWork.ScoreLeftovers(score, trace, [real, generated], Containers.Length + Generated + Shops.Guests.Length);
+        var keptOnPurpose = trace.KeptOnPurpose(Shops.Groups, judge.CutOff()).ToHashSet();
+        await protectedWork.ScoreLeftovers(score, keptOnPurpose, [real, generated], Containers.Length + Generated + Shops.Guests.Length);
         await protectedWork.ScoreDeliveries(score, trace);
         protectedWork.ScoreWork(score, judge, trace);
         var figures = score.ToString();

@@ -54,7 +54,7 @@ public sealed class JudgeTests
         var trace = new ShopTrace(["1 2 903 snapshot nanny-A", "3 4 903 snapshot nanny-B", "5 6 903 install shop 1.1 good"]);
         var left = new Leftovers();
 
-        left.Add("903", ["lock: rollback", "[nanny-A]", "[nanny-B]"], isRunning: false, trace.KeptOnPurpose(Shops.Groups).ToHashSet());
+        left.Add("903", ["lock: rollback", "[nanny-A]", "[nanny-B]"], isRunning: false, trace.KeptOnPurpose(Shops.Groups, []).ToHashSet());
 
         Assert.Equal(["903 nanny-A", "903 lock: rollback", "903"], left.Snapshots.Concat(left.Locks).Concat(left.Stopped));
     }
@@ -70,7 +70,20 @@ public sealed class JudgeTests
             "13 14 901 snapshot nanny-D",
         ]);
 
-        Assert.Equal(["nanny-C"], trace.KeptOnPurpose(Shops.Groups));
+        Assert.Equal(["nanny-C"], trace.KeptOnPurpose(Shops.Groups, []));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_cancelled_update_keeps_its_snapshot_only_if_it_has_installed_something(bool hasInstalled)
+    {
+        var operation = JsonNode.Parse("""{"id":"A","vmid":900,"mode":"apply","status":"cancelled","cancel_requested":true}""")!;
+        var trace = new ShopTrace(hasInstalled ? [Snapshot, Good] : [Snapshot]);
+        var judge = new ShopJudge(trace, [operation]);
+
+        Assert.Equal(hasInstalled, trace.KeptOnPurpose(Shops.Groups, judge.CutOff()).Any());
+        Assert.Equal(hasInstalled, judge.Untrue().Any()); // its record names no package
     }
 
     [Theory]

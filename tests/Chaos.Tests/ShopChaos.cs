@@ -54,9 +54,8 @@ internal sealed class ShopChaos(ControlPlane plane, Shops shops, Webhook webhook
         score.Some("repeated-messages", "messages", webhook.Repeats);
     }
 
-    public async Task ScoreLeftovers(Scoreboard score, ShopTrace trace, Fleet[] others, int guests)
+    public async Task ScoreLeftovers(Scoreboard score, HashSet<string> keptOnPurpose, Fleet[] others, int guests)
     {
-        var keptOnPurpose = trace.KeptOnPurpose(Shops.Groups).ToHashSet();
         var left = await Eventually(() => Leftovers.Of([shops.Fleet, .. others], keptOnPurpose), found => found.IsClean);
         Assert.Equal(guests, left.Guests);
         score.Say($"snapshots that keep_days keep: {string.Join(", ", left.Kept)}");

@@ -30,6 +30,14 @@ internal sealed class ShopJudge
     /// <summary>Counts what was really installed for operations of a schedule.</summary>
     public int ScheduledInstalls() => installations.Where(IsScheduled).Sum(operation => InstallsOf(operation).Length);
 
+    /// <summary>Names the installations that were cancelled after they had changed their guest. The end of the schedule does that.</summary>
+    public HashSet<string> CutOff() =>
+    [
+        .. installations
+            .Where(operation => IsCancelled(operation) && InstallsOf(operation).Length + UndoingsOf(operation) > 0)
+            .Select(operation => $"{operation["id"]}"),
+    ];
+
     public IEnumerable<string> Doubled()
     {
         foreach (var operation in installations.Where(operation => InstallsOf(operation).Length > 1 || UndoingsOf(operation) > 1))
@@ -102,7 +110,7 @@ internal sealed class ShopJudge
         var installs = InstallsOf(operation);
         var isBad = installs.Any(install => install.IsBad);
         var isUndone = UndoingsOf(operation) > 0;
-        if ((string?)operation["status"] is "succeeded")
+        if ((string?)operation["status"] is "succeeded" or "cancelled")
         {
             var said = (operation["findings"]?["packages"]?.AsArray() ?? []).Select(package => $"{package!["name"]} {package["to"]}");
             return !isBad && !isUndone && said.SequenceEqual(installs.Select(install => $"{install.Name} {install.Version}"));
@@ -110,7 +118,7 @@ internal sealed class ShopJudge
 
         if ((string?)operation["failure"]?["code"] is "rolled-back")
         {
-            return isBad && isUndone;
+            return (isBad || IsCancelled(operation)) && isUndone;
         }
 
         return installs.Length is 0 && !isUndone;
@@ -119,6 +127,9 @@ internal sealed class ShopJudge
     private Happening[] InstallsOf(JsonNode operation) => [.. updates[$"{operation["id"]}"].SelectMany(update => update.Installs)];
 
     private int UndoingsOf(JsonNode operation) => AutomaticRollbacks.Count(rollback => rollback.Name == $"nanny-{operation["id"]}");
+
+    private static bool IsCancelled(JsonNode operation) =>
+        (bool?)operation["cancel_requested"] is true && (string?)operation["status"] is not "succeeded";
 
     private static bool IsScheduled(JsonNode operation) => (string?)operation["origin"] is "schedule";
 

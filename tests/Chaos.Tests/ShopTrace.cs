@@ -65,13 +65,13 @@ internal sealed class ShopTrace
 
     /// <summary>
     /// Names the snapshots that a group's <c>keep_days</c> keep: those since the guest's last good update, with its own. With 0 days,
-    /// only those of the bad updates among them, which stay for a day.
+    /// only those of the bad or cut-off updates among them, which stay for a day.
     /// </summary>
-    public IEnumerable<string> KeptOnPurpose(IEnumerable<ShopGroup> groups) =>
+    public IEnumerable<string> KeptOnPurpose(IEnumerable<ShopGroup> groups, HashSet<string> cutOff) =>
         from shops in groups
         from vmid in shops.Members
         let ofGuest = Updates.FindAll(update => update.Snapshot.Vmid == vmid)
-        from kept in ofGuest.Skip(ofGuest.FindLastIndex(update => update.IsGood))
-        where shops.KeepDays > 0 || kept.IsBad
+        from kept in ofGuest.Skip(ofGuest.FindLastIndex(update => update.IsGood && !cutOff.Contains(update.Operation)))
+        where shops.KeepDays > 0 || kept.IsBad || cutOff.Contains(kept.Operation)
         select kept.Snapshot.Name;
 }
