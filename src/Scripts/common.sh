@@ -40,6 +40,7 @@ begin() {
     runs=0
     copied=
     stopping=
+    may_have_changed= # set by logged
     asks_for_restart= # set by a package manager that says so itself
     cause=            # why a command failed, set by explain
     services=null     # these two are set by settle_services
@@ -408,7 +409,8 @@ logged() {
     case $on_stop in
         ask) cat "$work/log" >&2; go_on; need_room ;;
         end) go_on; need_room ;;
-        begin) has_begun || go_on ;;
+        begin) if has_begun; then may_have_changed=1; else go_on; fi ;;
+        wait) may_have_changed=1 ;;
     esac
     return "$rc"
 }
@@ -764,12 +766,15 @@ finish() {
 
 # fail CODE MESSAGE [EXIT-CODE]: the document of a run that could not find out or do what was asked.
 fail() {
+    # Unless it reads this, the agent takes a stopped run for one that has changed the guest, and keeps its snapshot.
+    effect_member=
+    if [ "$1" = stopped ] && [ -z "$may_have_changed" ] && [ "${effect:-nothing}" = nothing ]; then effect_member='"effect":"nothing",'; fi
     # What broke because we were told to stop is not what went wrong.
     [ -z "$stopping" ] || set -- stopped 'Told to stop before anything was installed.' 143
     [ -z "${is_downloading:-}" ] || undo_download
     [ "$1" != no-space ] || set -- "$1" "$2$(what_takes_room)"
     printf 'nanny-patch: %s: %s\n' "$1" "$2" >&2
-    printf '{"family":"%s","mode":"%s","error":{"code":"%s","message":%s}}\n' "$family" "$mode" "$1" "$(quoted "$2")" >&3
+    printf '{"family":"%s","mode":"%s",%s"error":{"code":"%s","message":%s}}\n' "$family" "$mode" "$effect_member" "$1" "$(quoted "$2")" >&3
     exit "${3:-100}"
 }
 

@@ -217,6 +217,24 @@ public sealed class AptApplyTests
         Assert.Equal("2.0 installed", await machine.Version("lab-slow"));
     }
 
+    [Fact] // The agent would neither probe the guest nor keep its snapshot.
+    public async Task A_run_that_is_stopped_after_a_repair_does_not_say_that_it_has_changed_nothing()
+    {
+        await using var machine = await DebianMachine.Start();
+        await machine.Publish(Slow("1.0"));
+        await Slow("1.0").Build(machine.Outside("/root"));
+        await machine.Succeed("dpkg --unpack /root/lab-slow*.deb");
+
+        await using var run = machine.StartPatch();
+        await run.HasSaid("postinst is waiting");
+        await machine.Succeed("kill -TERM -$(cat /run/patch.pid)");
+        await run.HasSaid("told to stop");
+        machine.Write("/run/go", "");
+
+        Assert.Null(PatchRun.Of(await run.End()).Failed("stopped", exitCode: 143).Effect);
+        Assert.Equal("1.0 installed", await machine.Version("lab-slow"));
+    }
+
     [Fact] // As when timeout(1) loses patience: dpkg goes on by itself and leaves nothing half done.
     public async Task Leaves_dpkg_at_work_when_only_the_script_is_killed()
     {

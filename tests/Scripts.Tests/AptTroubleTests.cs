@@ -113,7 +113,7 @@ public sealed class AptTroubleTests
         await run.HasSaid("waiting for the lock");
         await machine.Succeed($"kill -{signal} -$(cat /run/patch.pid)");
 
-        PatchRun.Of(await run.End()).Failed("stopped", exitCode: 143);
+        Assert.Equal("nothing", PatchRun.Of(await run.End()).Failed("stopped", exitCode: 143).Effect);
         Assert.Equal("1.0 installed", await machine.Version("lab-web"));
         await machine.Succeed("! ls -d /tmp/tmp.*");
     }

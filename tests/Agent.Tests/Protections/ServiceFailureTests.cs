@@ -104,6 +104,16 @@ public sealed class ServiceFailureTests
         Assert.Equal(effect, $"{PatchResult.Of(Job with { HasStages = hasStages }, report with { Code = code })}");
     }
 
+    [Theory]
+    [InlineData("""{"effect":"nothing","error":{"code":"stopped"}}""", "Prune")]
+    [InlineData("""{"error":{"code":"stopped"}}""", "Leave")]
+    public void A_cancelled_update_loses_its_snapshot_only_if_its_script_has_changed_nothing(string output, string sequel)
+    {
+        var report = new JobReport(Job.Id, JobOutcome.Cancelled, null) { StartedAt = DateTimeOffset.UnixEpoch, StandardOutput = output };
+
+        Assert.Equal(sequel, $"{UpdateVerdict.Decide(Saved, PatchResult.Of(Job, report), report.Outcome, keepsEarlier: false)}");
+    }
+
     private static (Evidence Evidence, UpdateSequel Sequel) Judge(string members, bool isDown)
     {
         var failures = ServiceFailures.Read($"{{{members}}}");
