@@ -9,6 +9,7 @@ namespace NannyOrleans.Domain.Tests.Campaigns;
 public sealed class SimulationTests(ITestOutputHelper output)
 {
     private static readonly int Seeds = TestSize.Of(usual: 60, whenLong: 1000);
+    private static readonly int MostNodes = TestSize.Of(usual: 10, whenLong: 32);
 
     [Fact]
     public void Chance_campaigns_by_the_hundred_keep_every_law_and_end()
@@ -77,7 +78,7 @@ public sealed class SimulationTests(ITestOutputHelper output)
 
     private static Model Chosen(Random chance)
     {
-        var nodes = chance.Next(3) is 0 ? chance.Next(3, 33) : chance.Next(3, 9);
+        var nodes = chance.Next(3) is 0 ? chance.Next(3, MostNodes + 1) : chance.Next(3, 9);
         int[] votes = [.. Enumerable.Range(0, nodes).Select(_ => chance.Next(4) is 0 ? 2 : 1)];
         var ha = chance.Next(2) is 0;
         return new(nodes)
