@@ -40,7 +40,7 @@ begin() {
     runs=0
     copied=
     stopping=
-    may_have_changed= # set by logged
+    may_have_changed= # set once a command has run that may change the machine
     asks_for_restart= # set by a package manager that says so itself
     cause=            # why a command failed, set by explain
     services=null     # these two are set by settle_services
@@ -770,7 +770,11 @@ fail() {
     effect_member=
     if [ "$1" = stopped ] && [ -z "$may_have_changed" ] && [ "${effect:-nothing}" = nothing ]; then effect_member='"effect":"nothing",'; fi
     # What broke because we were told to stop is not what went wrong.
-    [ -z "$stopping" ] || set -- stopped 'Told to stop before anything was installed.' 143
+    if [ -n "$stopping" ] && [ -n "$may_have_changed" ]; then
+        set -- stopped 'Told to stop. Something may have been installed before that. Check for updates to see what is left.' 143
+    elif [ -n "$stopping" ]; then
+        set -- stopped 'Told to stop before anything was installed.' 143
+    fi
     [ -z "${is_downloading:-}" ] || undo_download
     [ "$1" != no-space ] || set -- "$1" "$2$(what_takes_room)"
     printf 'nanny-patch: %s: %s\n' "$1" "$2" >&2

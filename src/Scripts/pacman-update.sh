@@ -259,6 +259,8 @@ remove_downloads() {
 }
 
 take_lists() {
+    # shellcheck disable=SC2034 # for fail
+    may_have_changed=1
     # In a shell of its own: globs are off here. With their times, by which pacman sees whether a server has newer ones.
     # shellcheck disable=SC2016 # expanded by the inner shell
     sh -c 'mkdir -p "$2" && cp -p "$1"/sync/*.db* "$2/"' sh "$copy" "${real%/}/sync" 2>"$work/log" || fail_because pacman-failed

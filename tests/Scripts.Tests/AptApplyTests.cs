@@ -231,7 +231,9 @@ public sealed class AptApplyTests
         await run.HasSaid("told to stop");
         machine.Write("/run/go", "");
 
-        Assert.Null(PatchRun.Of(await run.End()).Failed("stopped", exitCode: 143).Effect);
+        var document = PatchRun.Of(await run.End()).Failed("stopped", exitCode: 143);
+        Assert.Null(document.Effect);
+        Assert.Contains("may have been installed", document.Error!.Message, StringComparison.Ordinal);
         Assert.Equal("1.0 installed", await machine.Version("lab-slow"));
     }
 
