@@ -16,7 +16,7 @@ internal static class ServiceMachine
             library=${3:-/usr/lib/libtls.so}; [ -e "$library" ] || replace "$library"; ln -sf /usr/bin/sleep "/srv/$1"
             LD_PRELOAD=$library setsid "/srv/$1" infinity </dev/null >/dev/null 2>&1 &
             pid=$!; echo $pid >"/run/$1.pid"; echo "0::$2" >"/run/$1.group"
-            until grep -q "$library" /proc/$pid/maps; do :; done
+            until grep -q /usr/bin/sleep /proc/$pid/maps && grep -q "$library" /proc/$pid/maps; do :; done # setsid loads it too
             mount --bind "/run/$1.group" /proc/$pid/cgroup
         }
         unit() {
