@@ -81,7 +81,11 @@ public sealed class HostTroubleTests(Cluster cluster)
     {
         Cluster.NeedContainers();
         await cluster.Lab.Verb("reset");
-        await using var disk = await SmallDisk.Over($"{cluster.Lab.RootOf("pve3")}/var/lib/nannyagent/jobs");
+
+        // The agent makes this directory for its first job, which may be this test's.
+        var journal = $"{cluster.Lab.RootOf("pve3")}/var/lib/nannyagent/jobs";
+        Directory.CreateDirectory(journal, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+        await using var disk = await SmallDisk.Over(journal);
         await disk.Fill();
         var id = await cluster.Server.StartPatch("lxc-105", "apply");
         await Waiting.Until(
