@@ -30,7 +30,7 @@ internal sealed class ShopJudge
     /// <summary>Counts what was really installed for operations of a schedule.</summary>
     public int ScheduledInstalls() => installations.Where(IsScheduled).Sum(operation => InstallsOf(operation).Length);
 
-    /// <summary>Names the installations that were cancelled after they had changed their guest. The end of the schedule does that.</summary>
+    /// <summary>Names the installations that were cancelled after they had changed their guest.</summary>
     public HashSet<string> CutOff() =>
     [
         .. installations
