@@ -80,7 +80,7 @@ demo_end() {
 }
 
 demo_announce() {
-    local guests='real containers' time='about 5 minutes the first time, and about a minute later'
+    local guests='real containers' time='about 5 minutes the first time, and about a minute when it is built'
     if [[ $EUID -ne 0 ]]; then guests='simulated containers (real ones need root)'; fi
     cat <<END
 This demo builds NannyOrleans and starts a server on this machine.
