@@ -137,9 +137,15 @@ public sealed class ImageDigestTests : IAsyncLifetime
             return Succeeded(job, NothingPending(job.Mode) + "}");
         }
 
-        var checking = machine.Check(running.Select(image => image.Pulled), job.Manifests);
+        var checking = Check(job);
         scripts.Enqueue(checking);
-        var check = await checking;
+        return await checking;
+    }
+
+    // The states are recorded before this task ends: CheckAll counts them right after it.
+    private async Task<JobReport> Check(PatchJob job)
+    {
+        var check = await machine.Check(running.Select(image => image.Pulled), job.Manifests);
         Array.ForEach(check.States, states.Enqueue);
         return Succeeded(job, check.Document);
     }
