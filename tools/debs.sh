@@ -114,7 +114,7 @@ files_of_nannyagent() {
     install "$own/upgrade.sh" "$root/usr/lib/nannyagent/upgrade"
     install -m 644 "$own/config.yml" "$root/usr/lib/nannyagent/"
     add_unit nannyagent.service 's|/usr/local/bin/|/usr/bin/|; s|^ExecStart=.*|&\nEnvironmentFile=-/etc/nannyagent/proxy.env|'
-    add_manual "$staging/amd64/agent/nannyagent"
+    add_manual help_of "$staging/amd64/agent/nannyagent"
 }
 
 files_of_nannyctl() {
@@ -124,7 +124,7 @@ files_of_nannyctl() {
     for place in bash-completion/completions/nannyctl zsh/vendor-completions/_nannyctl fish/vendor_completions.d/nannyctl.fish; do
         "$here" completion "${place%%[-/]*}" | install -Dm 644 /dev/stdin "$root/usr/share/$place"
     done
-    add_manual "$here"
+    add_manual "$here" '[manual]' # one start for each command would take half a minute
 }
 
 files_of_nannyorleans() {
@@ -140,7 +140,7 @@ files_of_nannyorleans() {
     sed "$paths" deploy/backup.sh | install /dev/stdin "$root$home/backup.sh"
     install deploy/settings.sh "$root$home/"
     install "$own/nanny-api.sh" "$root/usr/bin/nanny-api"
-    name=nanny-api add_manual "$root/usr/bin/nanny-api"
+    name=nanny-api add_manual help_of "$root/usr/bin/nanny-api"
     add_unit nanny-api.service "$paths; s|^Type=simple|Type=notify\nTimeoutStartSec=30min|"
     add_unit nanny-backup.service "$paths"
     add_unit nanny-backup.timer "$paths"
@@ -156,22 +156,23 @@ add_program() {
 # add_unit NAME EDIT: a unit of deploy, as a sed program changes it for the package.
 add_unit() { sed "$2" "deploy/$1" | install -Dm 644 /dev/stdin "$root/lib/systemd/system/$1"; }
 
-# add_manual PROGRAM: a manual page with the help of each of its commands.
+# add_manual COMMAND...: a manual page of what it prints, which is the help of each command below a line "== NAME WORD...".
 add_manual() {
     {
         printf '.TH %s 1 %s %s\n.SH NAME\n%s \\- %s\n' \
             "${name^^}" "$(date -d "@$SOURCE_DATE_EPOCH" +%F)" "$version" "$name" "$(sed -n 's/^Description: //p' "$own/control")"
-        manual_of "$1"
+        LC_ALL=C.UTF-8 "$@" </dev/null | sed -E 's/^== (.*)/.SH "\U\1"/; t
+            s/\\/\\e/g; s/-/\\-/g; /^ *$/d; s/^([A-Z][a-z]+):$/.SS \1/
+            s/^  (([^ ]+ )*[^ ]+)  +/.TP\n\\fB\1\\fR\n\\\&/; s/^ +/\\\&/'
     } | gzip -9n | install -Dm 644 /dev/stdin "$root/usr/share/man/man1/$name.1.gz"
 }
 
-manual_of() {
+# help_of PROGRAM [WORD...]: its help, and that of all commands below it.
+help_of() {
     local help below title=("$name" "${@:2}")
-    help=$(LC_ALL=C.UTF-8 "$@" --help </dev/null)
-    printf '.SH "%s"\n' "${title[*]^^}"
-    sed -E 's/\\/\\e/g; s/-/\\-/g; /^ *$/d; s/^([A-Z][a-z]+):$/.SS \1/
-        s/^  (([^ ]+ )*[^ ]+)  +/.TP\n\\fB\1\\fR\n\\\&/; s/^ +/\\\&/' <<<"$help"
-    while read -r below _; do manual_of "$@" "$below"; done < <(sed -n '/^Commands:/,$ s/^  \([a-z-]\+\).*/\1/p' <<<"$help")
+    help=$("$@" --help </dev/null)
+    printf '== %s\n%s\n' "${title[*]}" "$help"
+    while read -r below _; do help_of "$@" "$below"; done < <(sed -n '/^Commands:/,$ s/^  \([a-z-]\+\).*/\1/p' <<<"$help")
 }
 
 read_release_key() {

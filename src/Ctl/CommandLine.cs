@@ -114,6 +114,12 @@ internal static class CommandLine
     /// <summary>Does what was typed and gives the program's exit code.</summary>
     public static async Task<int> Run(IReadOnlyList<string> arguments)
     {
+        if (arguments is [Manual.Directive])
+        {
+            Manual.Print(Build());
+            return ExitCodes.Done;
+        }
+
         WordWrap.Install();
         var parsed = Build().Parse(arguments);
         if (WrongUsage.Of(parsed, arguments) is [_, ..] wrong)

@@ -19,19 +19,31 @@ public sealed partial class ReleasedCommandsTests
         var released = Shape(
             await File.ReadAllTextAsync(
                 Path.Combine(AppContext.BaseDirectory, "Golden", "commands", help), TestContext.Current.CancellationToken)).ToArray();
-        var commands = released.Select(line => line.Split(": ")[0]).Distinct().ToArray();
-        var now = (await Task.WhenAll(commands.Select(command => Help(project, command)))).SelectMany(Shape).ToHashSet();
+        var commands = released.Select(CommandOf).ToHashSet();
+        var manual = project is "Ctl" ? string.Join('\n', await Printed(project, "[manual]")) : string.Empty;
+        var now = Shape(manual).Where(line => commands.Contains(CommandOf(line))).ToHashSet();
+
+        // The manual has each command under its first name only. All others take a start each.
+        var others = await Task.WhenAll(commands.Except(now.Select(CommandOf)).Select(command => Help(project, command)));
+        now.UnionWith(others.SelectMany(Shape));
         var lost = released.Where(line => !line.EndsWith(Needed, StringComparison.Ordinal)).Except(now).ToArray();
         Assert.True(released.Length > 15 && lost.Length is 0, $"Lost:\n{string.Join('\n', lost)}");
         Assert.DoesNotContain(now.Except(released), line => line.EndsWith(Needed, StringComparison.Ordinal));
     }
 
+    private static string CommandOf(string line) => line.Split(": ")[0];
+
+    private static async Task<IReadOnlyList<string>> Printed(string project, params string[] arguments)
+    {
+        await using var program = new RunningProgram([BuiltProgram.Of(project), .. arguments], new Dictionary<string, string>());
+        Assert.Equal(0, await program.Exit());
+        return program.Lines;
+    }
+
     private static async Task<string> Help(string project, string command)
     {
-        await using var program = new RunningProgram(
-            [BuiltProgram.Of(project), .. command.Split(' ').Skip(1), "--help"], new Dictionary<string, string>());
-        Assert.Equal(0, await program.Exit());
-        return string.Join('\n', program.Lines.Select(line => Usage().Replace(line, AsTyped)));
+        var lines = await Printed(project, [.. command.Split(' ').Skip(1), "--help"]);
+        return string.Join('\n', lines.Select(line => Usage().Replace(line, AsTyped)));
 
         // The help has a command under its first name, also when another was typed. For an unknown one it is the help of its parent.
         string AsTyped(Match usage) => usage.Groups["command"].Value.Split(' ').Length == command.Split(' ').Length
