@@ -7,7 +7,7 @@ using NannyOrleans.Tests.Postgres;
 
 namespace NannyOrleans.Chaos.Tests;
 
-/// <summary>The HA shape as real processes on loopback: PostgreSQL, three silos, two Api, HAProxy in front of them.</summary>
+/// <summary>The HA shape as real processes on loopback: PostgreSQL, silos, two Api, HAProxy in front of them.</summary>
 internal sealed class ControlPlane : IAsyncDisposable
 {
     /// <summary>The administrator's.</summary>
@@ -19,10 +19,10 @@ internal sealed class ControlPlane : IAsyncDisposable
     private readonly string database;
     private string token = string.Empty;
 
-    private ControlPlane(DataDirectory directory, PrivatePostgres postgres, string database)
+    private ControlPlane(DataDirectory directory, PrivatePostgres postgres, string database, int silos)
     {
         (this.directory, Postgres, this.database) = (directory, postgres, database);
-        Silos = [.. Enumerable.Range(1, 3).Select(number => new Supervised($"silo{number}", Program("Silo", Ports(3)), Up))];
+        Silos = [.. Enumerable.Range(1, silos).Select(number => new Supervised($"silo{number}", Program("Silo", Ports(3)), Up))];
         int[] apis = Ports(2);
         Apis = [.. apis.Select((port, index) => new Supervised($"api{index + 1}", Program("Api", [0, 0, port]), Up))];
         ApiUrls = [.. apis.Select(port => $"http://127.0.0.1:{port}")];
@@ -50,10 +50,10 @@ internal sealed class ControlPlane : IAsyncDisposable
 
     public IEnumerable<Supervised> All => [.. Silos, .. Apis, Haproxy];
 
-    public static async Task<ControlPlane> Start()
+    public static async Task<ControlPlane> Start(int silos = 3)
     {
         var postgres = await PrivatePostgres.Start();
-        var plane = new ControlPlane(new(), postgres, await postgres.NewDatabase());
+        var plane = new ControlPlane(new(), postgres, await postgres.NewDatabase(), silos);
         try
         {
             await plane.Haproxy.Start();

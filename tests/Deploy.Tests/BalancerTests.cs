@@ -15,12 +15,16 @@ public sealed class BalancerTests : IDisposable
 
     public void Dispose() => data.Dispose();
 
-    [Theory]
-    [InlineData("haproxy")]
-    [InlineData("nginx")]
-    public async Task Behind_it_people_are_sent_to_its_address_and_agents_keep_their_connection(string name)
+    [Fact]
+    public async Task Behind_it_people_are_sent_to_its_address_and_agents_keep_their_connection()
     {
         await using var server = await ServerProcess.Start(data.PathOf("data"), Password);
+        await TryBehind("haproxy", server);
+        await TryBehind("nginx", server);
+    }
+
+    private async Task TryBehind(string name, ServerProcess server)
+    {
         await using var balancer = new Balancer(name, data, server.Url);
         using var client = balancer.Client();
         await balancer.Program.WithLog(Waiting.Until(() => StatusOf(client, "/healthz"), status => status is HttpStatusCode.OK, $"{name} to have found the server"));
@@ -41,7 +45,7 @@ public sealed class BalancerTests : IDisposable
         client.DefaultRequestHeaders.Add("X-Forwarded-Proto", "http");
         client.DefaultRequestHeaders.Add("X-Forwarded-Prefix", "/evil");
         var code = await Form(client, Registration.DeviceEndpoint, ("client_id", Registration.ClientId), ("scope", $"{Registration.AgentScope} offline_access"),
-            (Registration.Cluster, "c0123456789abcdef"), (Registration.Node, "pve1"), (Registration.Hostname, "pve1"), (Registration.ClusterName, "lab"));
+            (Registration.Cluster, "c0123456789abcdef"), (Registration.Node, name), (Registration.Hostname, name), (Registration.ClusterName, "lab"));
         Assert.Equal(new Uri(balancer.Url, "/device").ToString(), code.GetProperty("verification_uri").GetString());
 
         using var approval = new FormUrlEncodedContent(new Dictionary<string, string> { ["user_code"] = code.GetProperty("user_code").GetString()!, ["decision"] = "approve" });

@@ -16,10 +16,10 @@ public sealed class TwoServersTests : IDisposable
     [Fact]
     public async Task Pages_live_and_their_buttons_work_whichever_server_answers_and_while_one_restarts()
     {
-        await using var plane = await ControlPlane.Start();
+        await using var plane = await ControlPlane.Start(silos: TestSize.Of(usual: 1, whenLong: 3));
         await using var chromium = await Chromium.Start();
         SetDefaultExpectTimeout((float)Waiting.Limit.TotalMilliseconds);
-        foreach (var name in (string[])["haproxy", "nginx"])
+        foreach (var name in (string[])["nginx", "haproxy"])
         {
             await using var balancer = new Balancer(name, data, [.. plane.ApiUrls.Select(url => new Uri(url))]);
             using var client = balancer.Client();
@@ -60,7 +60,10 @@ public sealed class TwoServersTests : IDisposable
             // Whichever of them has the page: it comes back by itself, from the other.
             await api.Kill();
             await ItAnswers(tab.Page);
-            await api.Start();
+            if (TestSize.IsLong || api != plane.Apis[^1]) // without --long nothing follows the last kill
+            {
+                await api.Start();
+            }
         }
     }
 
