@@ -12,7 +12,7 @@ namespace NannyOrleans.Api.Tests.Fuzzing;
 
 /// <summary>A server that is told things nobody means: each is taken or refused in words, and the next one is answered.</summary>
 [NotQuick]
-public sealed class ServerFuzzTests : IAsyncLifetime
+public sealed class ServerFuzzTests(SharedServer shared) : IAsyncLifetime
 {
     private readonly DataDirectory data = new();
     private ServerProcess server = null!;
@@ -110,7 +110,7 @@ public sealed class ServerFuzzTests : IAsyncLifetime
     /// <summary>Each endpoint of the document, with what it takes in its address and its body, of the right type and of others.</summary>
     private async Task Rest()
     {
-        var document = (await admin.Get("/openapi/v1.json")).Is(200).Json;
+        var document = shared.Document.Json;
         var schemas = document.GetProperty("components").GetProperty("schemas");
         var endpoints = (
             from path in document.GetProperty("paths").EnumerateObject()

@@ -217,16 +217,16 @@ public sealed class AccessTests(SharedServer shared)
     };
 
     [Fact]
-    public async Task Every_endpoint_of_the_document_is_in_one_list_here()
+    public void Every_endpoint_of_the_document_is_in_one_list_here()
     {
-        var documented = await Documented();
+        var documented = Documented();
         Assert.Equal([.. ForEverybody.Concat(ForAgents).Concat(ForPeople.Keys).Order(StringComparer.Ordinal)], documented.Order(StringComparer.Ordinal));
     }
 
     [Fact]
     public async Task Without_a_token_only_health_and_the_device_flow_answer()
     {
-        foreach (var endpoint in (await Documented()).Except(ForEverybody).Concat(HiddenForAgents).Concat(HiddenForPeople.Keys))
+        foreach (var endpoint in Documented().Except(ForEverybody).Concat(HiddenForAgents).Concat(HiddenForPeople.Keys))
         {
             (await Call(shared.Anonymous, endpoint)).IsProblem(401, "unauthorized");
         }
@@ -417,9 +417,9 @@ public sealed class AccessTests(SharedServer shared)
     }
 
     [Fact]
-    public async Task The_document_has_what_people_call()
+    public void The_document_has_what_people_call()
     {
-        var document = (await shared.Admin.Get("/openapi/v1.json")).Is(200).Json;
+        var document = shared.Document.Json;
         Assert.StartsWith("3.", document.GetProperty("openapi").GetString(), StringComparison.Ordinal);
         var request = document.GetProperty("components").GetProperty("schemas").GetProperty("PatchRequest");
         Assert.Equal(["mode"], request.GetProperty("required").EnumerateArray().Select(field => field.GetString()));
@@ -435,17 +435,17 @@ public sealed class AccessTests(SharedServer shared)
     [InlineData("GuestType", "lxc qemu")]
     [InlineData("PatchMode", "dry-run apply")]
     [InlineData("CheckResult", "ok warning problem unknown")]
-    public async Task The_document_names_what_the_protocols_words_may_be(string type, string names)
+    public void The_document_names_what_the_protocols_words_may_be(string type, string names)
     {
-        var document = (await shared.Admin.Get("/openapi/v1.json")).Is(200).Json;
+        var document = shared.Document.Json;
         var schema = document.GetProperty("components").GetProperty("schemas").GetProperty(type);
         Assert.Equal(names.Split(' '), schema.GetProperty("enum").EnumerateArray().Select(name => name.GetString()));
     }
 
     [Fact]
-    public async Task The_document_says_what_each_endpoint_is_for_and_what_it_takes_and_answers()
+    public void The_document_says_what_each_endpoint_is_for_and_what_it_takes_and_answers()
     {
-        var answer = (await shared.Admin.Get("/openapi/v1.json")).Is(200);
+        var answer = shared.Document;
         Assert.Empty(OpenApiDocument.Parse(answer.Body, "json").Diagnostic!.Errors);
         var document = answer.Json;
         Assert.StartsWith("3.1", document.GetProperty("openapi").GetString(), StringComparison.Ordinal);
@@ -482,9 +482,9 @@ public sealed class AccessTests(SharedServer shared)
         Assert.Equal(["agentless_vm", "notes", "paid_support_until", "platform_family", "tags", "update_image", "vm_agent"], schemas.GetProperty("AgentChanges").GetProperty("properties").EnumerateObject().Select(field => field.Name).Order(StringComparer.Ordinal));
     }
 
-    private async Task<string[]> Documented() =>
+    private string[] Documented() =>
     [
-        .. from path in (await shared.Admin.Get("/openapi/v1.json")).Is(200).Json.GetProperty("paths").EnumerateObject()
+        .. from path in shared.Document.Json.GetProperty("paths").EnumerateObject()
            from method in path.Value.EnumerateObject()
            where method.Name is not ("parameters" or "summary" or "description" or "servers")
            select $"{method.Name.ToUpperInvariant()} {(path.Name.Length > 1 ? path.Name.TrimEnd('/') : path.Name)}",

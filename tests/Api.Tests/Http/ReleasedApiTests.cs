@@ -17,7 +17,7 @@ public sealed class ReleasedApiTests(SharedServer shared)
     {
         var file = Path.Combine(AppContext.BaseDirectory, "Golden", "api", release);
         var released = (await File.ReadAllLinesAsync(file, TestContext.Current.CancellationToken)).Select(WithNumbers).ToArray();
-        var now = Shape((await shared.Admin.Get("/openapi/v1.json")).Is(200).Json).ToHashSet();
+        var now = Shape(shared.Document.Json).ToHashSet();
         var lost = released.Where(line => !line.EndsWith(Needed, StringComparison.Ordinal)).Except(now).ToArray();
         Assert.True(released.Length > 1000 && lost.Length is 0, $"Lost:\n{string.Join('\n', lost)}");
 

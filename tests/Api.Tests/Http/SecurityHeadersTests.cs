@@ -29,7 +29,7 @@ public sealed class SecurityHeadersTests(SharedServer shared)
     [Fact]
     public async Task Every_answer_has_them_whether_good_or_bad()
     {
-        var document = (await shared.Admin.Get("/openapi/v1.json")).Is(200).Json;
+        var document = shared.Document.Json;
         var endpoints = (
             from path in document.GetProperty("paths").EnumerateObject()
             from method in path.Value.EnumerateObject()

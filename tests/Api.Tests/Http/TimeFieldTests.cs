@@ -88,9 +88,9 @@ public sealed class TimeFieldTests(SharedServer shared)
     }
 
     [Fact]
-    public async Task Generated_clients_keep_the_names_and_types_of_times()
+    public void Generated_clients_keep_the_names_and_types_of_times()
     {
-        var document = JsonNode.Parse((await shared.Admin.Get("/openapi/v1.json")).Is(200).Body)!;
+        var document = JsonNode.Parse(shared.Document.Body)!;
         var mute = document["paths"]!["/api/alerts/mutes/{name}"]!["put"]!["requestBody"]!["content"]!["application/json"]!;
         Assert.Equal("#/components/schemas/Mute", (string?)mute["schema"]!["$ref"]);
         foreach (var request in (string[])["CampaignRequest", "CampaignsRequest", "LaterCampaignRequest", "ResumeRequest"])

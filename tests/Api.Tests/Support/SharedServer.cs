@@ -31,6 +31,9 @@ public sealed class SharedServer : IAsyncLifetime
     /// <summary>Calls as the administrator.</summary>
     internal Caller Admin { get; private set; } = null!;
 
+    /// <summary>Its OpenAPI document. The server builds it again for each request, which takes seconds.</summary>
+    internal Answer Document { get; private set; } = null!;
+
     public async ValueTask InitializeAsync()
     {
         if (TestSize.IsQuick) // its tests are marked [NotQuick]
@@ -41,7 +44,8 @@ public sealed class SharedServer : IAsyncLifetime
         Server = await ServerProcess.Start(data.Path, Password, more: OtherProvider.Settings(Provider));
         Anonymous = new(Server.Url);
         Admin = await Anonymous.SignIn("admin", Password);
-        ApiDocument.Shared = new((await Admin.Get("/openapi/v1.json")).Is(200).Body);
+        Document = (await Admin.Get("/openapi/v1.json")).Is(200);
+        ApiDocument.Shared = new(Document.Body);
     }
 
     /// <summary>Signs in as a new person with these roles, each everywhere (null) or for one cluster.</summary>
