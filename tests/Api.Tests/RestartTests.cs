@@ -134,6 +134,7 @@ public sealed class RestartTests(RestartedServer shared) : IClassFixture<Restart
     }
 
     [Fact]
+    [Long]
     public async Task An_approval_that_was_answered_is_never_lost()
     {
         await Start();
@@ -195,6 +196,7 @@ public sealed class RestartTests(RestartedServer shared) : IClassFixture<Restart
     }
 
     [Fact] // Five minutes are long for a test; an orderly end hands over what there is of them.
+    [Long] // MetricsHistoryTests ends a silo in its own process
     public async Task Means_of_hosts_and_guests_outlive_an_orderly_restart()
     {
         await Start();

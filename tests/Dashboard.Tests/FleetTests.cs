@@ -10,9 +10,10 @@ namespace NannyOrleans.Dashboard.Tests;
 /// <summary>Many clusters on a server of their own. Their hosts speak the protocol, and the test says what they find.</summary>
 public sealed class FleetTests(Installation installation) : IAsyncDisposable
 {
-    private static readonly int Clusters = TestSize.Of(usual: 12, whenLong: 40);
-    private static readonly int WithoutQuorum = Clusters - 1;
-    private static readonly int Failing = Clusters - 2;
+    private const int Clusters = 40;
+    private const int WithoutQuorum = Clusters - 1;
+    private const int Failing = Clusters - 2;
+
     private static readonly LocatorAssertionsToContainTextOptions AsRead = new() { UseInnerText = true };
 
     private readonly DataDirectory data = new();
@@ -32,6 +33,7 @@ public sealed class FleetTests(Installation installation) : IAsyncDisposable
 
     // One after the other: a server and its registrations are what takes long.
     [Fact]
+    [Long]
     public async Task The_first_page_leads_to_all_that_many_clusters_need()
     {
         Installation.Need();

@@ -17,6 +17,7 @@ public sealed class HoldPageTests
     ];
 
     [Fact]
+    [Long] // JourneyTests holds and releases a package
     public async Task An_undone_update_is_two_clicks_from_its_released_holds()
     {
         await using var staged = await StagedServer.Start();

@@ -20,6 +20,7 @@ public sealed class CampaignDrainTests
         """;
 
     [Fact]
+    [Long] // ExhaustiveTests has the rule
     public async Task A_service_that_HA_cannot_move_is_not_taken_down_unless_HA_is_to_stop_it()
     {
         Cluster.NeedContainers();

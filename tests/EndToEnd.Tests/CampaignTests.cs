@@ -36,6 +36,7 @@ public sealed class CampaignTests
     }
 
     [Fact]
+    [Long] // RestartTests of the API kills a server in a campaign
     public async Task A_killed_server_finishes_it_with_nothing_done_twice_and_a_lost_host_halts_the_next()
     {
         Cluster.NeedContainers();

@@ -15,7 +15,7 @@ public sealed class KillTests(Cluster cluster)
     [InlineData("agent", "accepted")] // in the journal, acknowledged, and waiting for the container's lock
     [InlineData("agent", "unpack")]   // dpkg is in the middle of the package
     [InlineData("agent", "ended")]    // the end is in the journal, and there was no connection to say it on
-    [InlineData("server", "download")] // half of the package's bytes have come
+    [InlineData("server", "download", Traits = [TestSize.Trait, TestSize.Long])] // half of the package's bytes have come
     [InlineData("server", "upload")]  // half of the report's bytes have gone
     [InlineData("agent", "download", Traits = [TestSize.Trait, TestSize.Long])]
     [InlineData("agent", "upload", Traits = [TestSize.Trait, TestSize.Long])]

@@ -4,6 +4,7 @@ namespace NannyOrleans.EndToEnd.Tests;
 public sealed class SimulatedLabTests
 {
     [Fact]
+    [Long] // SimulatedTests of the lab has its containers
     public async Task A_simulated_container_is_patched_too_and_the_lab_says_that_it_is_one()
     {
         using var directory = new DataDirectory();

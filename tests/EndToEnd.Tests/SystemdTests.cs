@@ -56,6 +56,7 @@ public sealed class SystemdTests(Cluster cluster)
     }
 
     [Fact]
+    [Long] // PackageTests runs both units
     public async Task The_server_runs_confined_in_its_unit_and_is_saved_by_that_for_backups()
     {
         Cluster.NeedContainers();

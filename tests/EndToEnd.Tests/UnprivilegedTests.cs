@@ -20,6 +20,9 @@ public sealed class UnprivilegedTests(Cluster cluster)
         [503] = ("pacman", "Arch Linux", null),
     };
 
+    // FamilyBatchTests patches all families in each run.
+    private static readonly int[] Tried = TestSize.Of<int[]>(usual: [500], whenLong: [.. Guests.Keys]);
+
     /// <summary>What the container's own package manager has.</summary>
     private const string Versions = """
         if [ -x /usr/bin/dpkg-query ]; then dpkg-query -W 'lab-*' | tr '\t' ' '
@@ -32,20 +35,20 @@ public sealed class UnprivilegedTests(Cluster cluster)
         ["node", "status", "template", "lock", "exec-as-root", "os", "package-manager", "package-sources", "package-database"];
 
     [Fact]
-    public async Task The_shipped_unit_patches_unprivileged_containers_of_every_family()
+    public async Task The_shipped_unit_patches_unprivileged_containers()
     {
         Cluster.NeedContainers();
         await using var machine = await Boot();
-        await Task.WhenAll(Guests.Keys.Select(vmid => Patch(machine, vmid)));
+        await Task.WhenAll(Tried.Select(vmid => Patch(machine, vmid)));
     }
 
     private async Task<SystemdMachine> Boot()
     {
-        foreach (var family in Guests.Values.Select(guest => guest.Family).Except(["apt"])) { await DebianBase.Path(family); }
+        foreach (var family in Tried.Select(vmid => Guests[vmid].Family).Except(["apt"])) { await DebianBase.Path(family); }
         var machine = await SystemdMachine.Boot(cluster.Server.Url, InnerLab.Shared);
         try
         {
-            var guests = Guests.Select(one => $"guest {one.Key} lxc pve9 on unprivileged-{one.Value.Family} family={one.Value.Family}");
+            var guests = Tried.Select(vmid => $"guest {vmid} lxc pve9 on unprivileged-{Guests[vmid].Family} family={Guests[vmid].Family}");
             await machine.StartLab("/usr/local/bin/nannyagent", guests);
             await machine.Succeed($"""
                 mkdir -p {InnerLab.Host}/etc/nannyagent

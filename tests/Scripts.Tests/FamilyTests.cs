@@ -53,7 +53,9 @@ public sealed class FamilyTests(FamilyLab lab) : IClassFixture<FamilyLab>
     }
 
     [Theory]
-    [MemberData(nameof(Families))]
+    [InlineData("dnf", Traits = [TestSize.Trait, TestSize.Long])]
+    [InlineData("zypper")]
+    [InlineData("pacman")]
     public async Task A_persons_own_hold_stays_and_is_named(string family)
     {
         var container = await lab.Container(family);
@@ -105,6 +107,7 @@ public sealed class FamilyTests(FamilyLab lab) : IClassFixture<FamilyLab>
     }
 
     [Fact]
+    [Long]
     public async Task What_an_upgrade_of_dnf_leaves_over_and_replaces_is_in_a_plan_or_stays()
     {
         var container = await lab.Container("dnf");
@@ -143,7 +146,7 @@ public sealed class FamilyTests(FamilyLab lab) : IClassFixture<FamilyLab>
     }
 
     [Theory]
-    [InlineData("dnf", "yum.repos.d")]
+    [InlineData("dnf", "yum.repos.d", Traits = [TestSize.Trait, TestSize.Long])]
     [InlineData("zypper", "zypp/repos.d")]
     public async Task Without_any_advisory_nobody_can_tell_security_updates_and_that_is_not_none(string family, string sources)
     {

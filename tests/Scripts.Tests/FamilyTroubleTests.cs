@@ -26,7 +26,9 @@ public sealed class FamilyTroubleTests(FamilyLab lab)
     }
 
     [Theory]
-    [MemberData(nameof(Families))]
+    [InlineData("dnf", Traits = [TestSize.Trait, TestSize.Long])]
+    [InlineData("zypper")]
+    [InlineData("pacman")]
     public async Task A_temporary_directory_that_fills_up_on_the_way_is_said_and_hides_no_update(string family)
     {
         var container = await lab.Container(family);
@@ -51,7 +53,9 @@ public sealed class FamilyTroubleTests(FamilyLab lab)
     }
 
     [Theory]
-    [MemberData(nameof(Families))]
+    [InlineData("dnf", Traits = [TestSize.Trait, TestSize.Long])]
+    [InlineData("zypper")]
+    [InlineData("pacman")]
     public async Task A_file_of_another_package_is_named_where_it_keeps_an_update_from_being_installed(string family)
     {
         var container = await lab.Container(family);
@@ -66,7 +70,7 @@ public sealed class FamilyTroubleTests(FamilyLab lab)
     }
 
     [Theory]
-    [InlineData("dnf")]
+    [InlineData("dnf", Traits = [TestSize.Trait, TestSize.Long])]
     [InlineData("zypper")]
     public async Task What_a_packages_script_complained_of_is_in_the_message(string family)
     {
@@ -80,7 +84,8 @@ public sealed class FamilyTroubleTests(FamilyLab lab)
     }
 
     [Theory]
-    [InlineData("dnf", "sed -i s/gpgcheck=0/gpgcheck=1/ /etc/dnf/dnf.conf /etc/yum.repos.d/lab.repo")]
+    [InlineData("dnf", "sed -i s/gpgcheck=0/gpgcheck=1/ /etc/dnf/dnf.conf /etc/yum.repos.d/lab.repo",
+        Traits = [TestSize.Trait, TestSize.Long])]
     [InlineData("zypper", "sed -i s/gpgcheck=0/gpgcheck=1/ /etc/zypp/repos.d/lab.repo")]
     [InlineData("pacman", "pacman-key --init >/dev/null 2>&1; sed -i 's/^SigLevel = Never/SigLevel = Required/' /etc/pacman.conf")]
     public async Task A_missing_signature_is_no_repository_that_cannot_be_reached(string family, string demand)

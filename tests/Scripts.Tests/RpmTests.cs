@@ -7,6 +7,7 @@ namespace NannyOrleans.Scripts.Tests;
 public sealed class RpmTests(FamilyLab lab)
 {
     [Fact]
+    [Long]
     public async Task The_oldest_kernel_goes_for_a_new_one_and_with_it_what_was_built_for_it()
     {
         var container = await lab.Container("dnf");
@@ -185,7 +186,7 @@ public sealed class RpmTests(FamilyLab lab)
     }
 
     [Theory]
-    [InlineData("dnf")]
+    [InlineData("dnf", Traits = [TestSize.Trait, TestSize.Long])]
     [InlineData("zypper")]
     public async Task A_small_file_system_below_the_root_is_named_where_a_package_does_not_fit_in(string family)
     {

@@ -9,6 +9,7 @@ namespace NannyOrleans.Scripts.Tests;
 public sealed class YumTests(FamilyLab lab)
 {
     [Fact]
+    [Long]
     public async Task Where_yum_is_the_only_name_of_dnf_it_lists_holds_and_applies_as_dnf_does()
     {
         var container = await lab.Container("dnf");

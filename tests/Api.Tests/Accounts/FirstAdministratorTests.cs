@@ -60,6 +60,7 @@ public sealed partial class FirstAdministratorTests(SharedServer shared)
     }
 
     [Fact]
+    [Long]
     public async Task Two_servers_on_one_machine_know_nothing_of_each_other()
     {
         using var data = new DataDirectory();

@@ -41,6 +41,7 @@ public sealed class AgentPlaceTests : IDisposable
         Assert.Equal(limit, AgentPlaces.ReadLimit(["Limit                     Soft Limit           Hard Limit           Units     ", line]));
 
     [Fact]
+    [Long]
     public async Task A_server_without_a_place_for_an_agent_sends_it_elsewhere_and_goes_on()
     {
         await using var server = await ServerProcess.Start(data.Path, SharedServer.Password, before: ["prlimit", $"--nofile={Descriptors}:{Descriptors}"]);

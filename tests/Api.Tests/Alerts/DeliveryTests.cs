@@ -12,7 +12,8 @@ public sealed class DeliveryTests(SharedPostgres postgres)
 {
     // Neither SMTP nor HTTP can confirm to a process that is being killed: then the one message under way comes again, with its id.
     [Theory]
-    [InlineData(true, 24, 1)]
+    [InlineData(false, 8, 1)]
+    [InlineData(true, 24, 1, Traits = [TestSize.Trait, TestSize.Long])]
     [InlineData(false, 120, 2, Traits = [TestSize.Trait, TestSize.Long])]
     public async Task Each_failure_is_in_one_mail_and_one_webhook_though_the_server_is_killed(bool onPostgres, int count, int kills)
     {
@@ -84,6 +85,7 @@ public sealed class DeliveryTests(SharedPostgres postgres)
     }
 
     [Fact]
+    [Long]
     public async Task A_message_that_its_target_refuses_with_400_does_not_block_the_next()
     {
         await using var world = await Receivers.Start();

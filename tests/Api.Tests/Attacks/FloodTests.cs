@@ -10,8 +10,7 @@ namespace NannyOrleans.Api.Tests.Attacks;
 public sealed partial class FloodTests(LimitedServer limited) : IClassFixture<LimitedServer>
 {
     private const int Connections = 10;
-
-    private static readonly int TriesOnEach = TestSize.Of(usual: 100, whenLong: 1000);
+    private const int TriesOnEach = 1000;
 
     private readonly Caller anonymous = limited.Anonymous;
     private readonly Caller home = limited.Anonymous.From(LimitedServer.Home);
@@ -20,7 +19,10 @@ public sealed partial class FloodTests(LimitedServer limited) : IClassFixture<Li
     public async Task Guessing_shuts_out_the_guesser_and_not_who_knows_the_password()
     {
         await Guess();
-        await Flood();
+        if (TestSize.IsLong) // up to 200 passwords are checked, and each takes long on purpose
+        {
+            await Flood();
+        }
     }
 
     private async Task Guess()

@@ -80,6 +80,7 @@ public sealed class ChangeFeedTests : IAsyncLifetime
     }
 
     [Fact]
+    [Long] // SplitShapeTests kills a silo, and the next test lets one depart
     public async Task Where_the_silo_is_killed_it_is_not_live_and_after_its_return_anything_may_have_changed()
     {
         await Start(embedded: false);

@@ -41,9 +41,12 @@ public sealed class FullDiskTests
             await server.Kill();
         }
 
-        await using var next = await ServerProcess.Start(data, adminPassword: null);
-        var again = await new Caller(next.Url).SignIn("admin", SharedServer.Password);
-        Assert.Equal("succeeded", (await again.Get($"/api/patches/{running}")).Is(200).Text("status"));
+        if (TestSize.IsLong)
+        {
+            await using var next = await ServerProcess.Start(data, adminPassword: null);
+            var again = await new Caller(next.Url).SignIn("admin", SharedServer.Password);
+            Assert.Equal("succeeded", (await again.Get($"/api/patches/{running}")).Is(200).Text("status"));
+        }
     }
 
     // Too large for what room there is in pages that are there, and of nothing that compression would make small.

@@ -46,6 +46,7 @@ public sealed partial class PackageTests(Releases releases) : IClassFixture<Rele
 
     // With NANNY_TEST_PROGRAMS at the programs of an older release, it is that release which is taken over.
     [Fact]
+    [Long]
     public async Task An_installation_made_by_hand_is_taken_over_and_upgrades_that_fail_leave_the_old_versions_running()
     {
         Cluster.NeedContainers();

@@ -10,6 +10,7 @@ public sealed class OtherSourceTests(ProtectionLab lab) : IClassFixture<Protecti
     private const string Item = "app:shop/web";
 
     [Fact]
+    [Long] // ComposeTests has another source
     public async Task It_gets_a_schedule_a_groups_limit_a_rollback_an_alert_and_a_place_in_every_list()
     {
         var good = await GuestWithApp(offered: "2");

@@ -25,7 +25,7 @@ public sealed class BackupTests(SharedPostgres postgres) : IDisposable
 
     [Theory]
     [InlineData(BackupContents.Sqlite)]
-    [InlineData(BackupContents.Postgres)]
+    [InlineData(BackupContents.Postgres, Traits = [TestSize.Trait, TestSize.Long])]
     public async Task What_a_running_server_knew_is_there_after_a_restore(string store)
     {
         var (before, after) = store is BackupContents.Postgres ? (await postgres.NewDatabase(), await postgres.NewDatabase()) : ("", "");

@@ -33,7 +33,7 @@ public sealed partial class GrowthTests(SharedPostgres postgres, ITestOutputHelp
 
     [Theory]
     [InlineData(false)]
-    [InlineData(true)]
+    [InlineData(true, Traits = [TestSize.Trait, TestSize.Long])]
     public async Task What_is_kept_for_a_time_comes_to_its_ceiling(bool onPostgres)
     {
         await using HistoryTables tables = onPostgres ? await new HistoryOnPostgres(postgres).Made() : await new HistoryFile().Made();

@@ -65,7 +65,7 @@ public sealed class DatabaseTroubleTests : IAsyncLifetime
     [Theory]
     [InlineData("killed", Traits = [TestSize.Trait, TestSize.Long])] // the tests above and below stop it
     [InlineData("frozen")]
-    [InlineData("full")]
+    [InlineData("full", Traits = [TestSize.Trait, TestSize.Long])]
     [InlineData("read-only", Traits = [TestSize.Trait, TestSize.Long])] // it refuses writes, as a full one does
     public async Task While_it_is_away_reads_are_answered_writes_are_refused_and_then_both_go_on(string trouble)
     {
@@ -114,6 +114,7 @@ public sealed class DatabaseTroubleTests : IAsyncLifetime
     }
 
     [Fact] // The driver's exceptions can't be sent to another process.
+    [Long]
     public async Task Of_a_silo_elsewhere_it_is_told_in_words_that_it_is_away_and_the_api_stays_ready()
     {
         var settings = new Dictionary<string, string>
@@ -144,6 +145,7 @@ public sealed class DatabaseTroubleTests : IAsyncLifetime
     }
 
     [Fact] // Orleans writes down that it goes, three times, and tries each for minutes.
+    [Long]
     public async Task A_silo_that_is_told_to_stop_while_it_is_away_does_not_wait_for_it()
     {
         await using var silo = new RunningProgram([BuiltProgram.Of("Silo")], new Dictionary<string, string>

@@ -17,7 +17,7 @@ public sealed class SecureConnectionTests : IDisposable
 
     [Theory]
     [InlineData("VerifyFull")]
-    [InlineData("VerifyCA")]
+    [InlineData("VerifyCA", Traits = [TestSize.Trait, TestSize.Long])]
     public async Task A_backup_checks_the_certificate_as_the_server_does(string mode)
     {
         Assert.SkipWhen(PrivatePostgres.WhyNot is not null, PrivatePostgres.WhyNot ?? "");

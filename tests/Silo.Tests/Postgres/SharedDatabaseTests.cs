@@ -109,14 +109,21 @@ public sealed class SharedDatabaseTests(SharedPostgres postgres) : IDisposable
         await using var second = Start("Silo", database, others);
         Assert.Equal(1, await second.Exit());
         Assert.Contains("script-catalogue.pem is not the key that this installation began with", Assert.Single(second.Lines), StringComparison.Ordinal);
+        if (TestSize.IsLong)
+        {
+            await CopiedAndRotatedKeysAreAccepted(database, others);
+        }
+    }
+
+    private async Task CopiedAndRotatedKeysAreAccepted(string database, DataDirectory others)
+    {
         foreach (var key in Directory.GetFiles(keys.Path, "*.pem").Append(keys.PathOf("audit.key")))
         {
             File.Copy(key, others.PathOf(Path.GetFileName(key)), overwrite: true);
         }
 
-        if (TestSize.IsLong) // the last start below has the copied keys too
+        await using (var withCopiedKeys = Start("Silo", database, others))
         {
-            await using var withCopiedKeys = Start("Silo", database, others);
             await withCopiedKeys.Line(Up);
             await withCopiedKeys.Terminate();
         }

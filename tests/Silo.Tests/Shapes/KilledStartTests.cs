@@ -14,8 +14,9 @@ public sealed class KilledStartTests(SharedPostgres postgres) : IDisposable
     public void Dispose() => data.Dispose();
 
     [Theory]
+    [Long]
     [InlineData(false)]
-    [InlineData(true, Traits = [TestSize.Trait, TestSize.Long])]
+    [InlineData(true)]
     public async Task Whatever_it_has_left_the_next_one_starts(bool onPostgres)
     {
         var database = onPostgres ? await postgres.NewDatabase() : "";

@@ -100,7 +100,7 @@ public sealed class StartTests : IDisposable
     }
 
     [Theory]
-    [InlineData("Silo")]
+    [InlineData("Silo", Traits = [TestSize.Trait, TestSize.Long])]
     [InlineData("Api")]
     public async Task Settings_beside_the_program_are_read_from_wherever_it_is_started(string program)
     {

@@ -35,6 +35,7 @@ public sealed class SiloProcessTests : IDisposable
     }
 
     [Fact]
+    [Long] // ObservedTests has the token of the API
     public async Task Where_there_is_a_token_being_on_the_machine_is_not_enough()
     {
         await using var silo = SplitProcesses.StartSilo(data, Port.Free(), more: ("NANNY_Telemetry__MetricsToken", Token));
