@@ -52,7 +52,7 @@ remove() {
         sleep 0.1
     done
     [[ -d $directory ]] || return 0
-    find "$directory" -maxdepth 4 -name lab.conf -print0 | while IFS= read -r -d '' name; do "$lab" down --dir "${name%/*}"; done
+    find "$directory" -maxdepth 5 -name lab.conf -print0 | while IFS= read -r -d '' name; do "$lab" down --dir "${name%/*}"; done
     awk -v below="$directory/" 'index($5, below) == 1 { print $5 }' /proc/self/mountinfo | sort -r |
         while read -r path; do umount -l "$path"; done
     rm -rf --one-file-system "$directory"

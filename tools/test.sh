@@ -2,13 +2,13 @@
 # The tests: which of them run, in which order, and what came of them. A part of ./nanny.
 
 # The projects in the order in which they start, two at a time. The longest is first. Those with several silos come when it has ended:
-# under its load, silos that are starting could vote each other dead. The last two keep both cores busy, which Deploy and Demo do not.
+# under its load, silos that are starting could vote each other dead. Short ones are last, so that both rows end together.
 # Demo is no folder of tests: see test_demo.
-queue=(EndToEnd Architecture Protocol Domain Scenarios Grains Dashboard Scripts Api Silo Deploy Demo Chaos Lab Agent)
+queue=(EndToEnd Architecture Protocol Domain Scenarios Grains Dashboard Scripts Api Silo Demo Agent Deploy Chaos Lab)
 # Those that start none of our programs. They begin while the programs are still being published.
 early_projects=(Architecture Protocol Domain Scenarios Grains)
-# Those that have quick tests, and the one that has long tests alone.
-quick_projects=(Architecture Protocol Domain Scenarios Lab Agent Api Silo Grains)
+# Those that have quick tests, in the order of --quick, and the one that has long tests alone.
+quick_projects=(Scenarios Grains Agent Silo Domain Api Protocol Architecture Lab)
 long_project=Chaos
 results=artifacts/tests
 
@@ -26,6 +26,8 @@ test_command() {
     export NANNY_TEST_SIZE=$size
     rm -rf "$results"
     mkdir -p "$results"
+    if [[ $size == quick ]]; then queue=("${quick_projects[@]}") early_projects=(); fi
+    if [[ $size != long ]]; then keep_files_in_memory; fi
 
     build_tests
     run_row "${early_projects[@]}" &
@@ -88,6 +90,16 @@ read_test_options() {
         fi
     done
     [[ ${#projects[@]} -gt 0 ]] || refuse "There is no project $only. There are: ${queue[*]}"
+}
+
+# Labs and databases make and remove many thousands of files, which is less work without a disk. The guard unmounts it.
+keep_files_in_memory() {
+    local free_gib
+    free_gib=$(awk '/^MemAvailable:/ { print int($2 / 1048576) }' /proc/meminfo)
+    [[ $EUID -eq 0 && $free_gib -ge 16 ]] || return 0
+    TMPDIR=$TMPDIR/m # short, because LXC's socket names have to fit a path below it
+    mkdir -m 755 "$TMPDIR"
+    mount -t tmpfs -o mode=755 tmpfs "$TMPDIR" 2>/dev/null || true
 }
 
 is_whole_run() { [[ $size != quick && -z $only$filter ]]; }
