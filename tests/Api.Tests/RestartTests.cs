@@ -152,6 +152,7 @@ public sealed class RestartTests(RestartedServer shared) : IClassFixture<Restart
     }
 
     [Fact]
+    [Long] // GrainStorageTests restarts a silo in its own process
     public async Task What_was_said_by_people_and_by_hosts_is_still_said_and_a_report_can_be_built_on()
     {
         await Start();

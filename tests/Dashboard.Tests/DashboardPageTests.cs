@@ -5,6 +5,10 @@ namespace NannyOrleans.Dashboard.Tests;
 /// <summary>What holds of every page, in light and dark, on a screen and on a phone.</summary>
 public sealed class DashboardPageTests(Installation installation, KeptTabs tabs) : IClassFixture<KeptTabs>
 {
+    // Without --long axe checks only these: it takes longer than the visit. The other pages are made of the same components.
+    private static readonly string[] AlwaysInspected =
+        ["signin", "device", "fleet", "updates", "guest", "operation", "campaign-new", "calendar", "settings"];
+
     public static TheoryData<string> Pages => [.. DashboardPages.All.Select(page => page.Name)];
 
     // One visit for all looks: to come anew each time is what takes long.
@@ -18,7 +22,15 @@ public sealed class DashboardPageTests(Installation installation, KeptTabs tabs)
         {
             var path = await page.Path(installation);
             await (page.IsLive ? tab.Visit(path) : tab.VisitStill(path));
-            await Inspect(tab, name, LooksOf(page));
+            if (TestSize.IsLong || AlwaysInspected.Contains(name))
+            {
+                await Inspect(tab, name, LooksOf(page));
+            }
+            else
+            {
+                await tab.Become(Look.NarrowPhone);
+                Assert.False(await tab.IsTooWide(), "It is wider than a narrow phone.");
+            }
         });
     }
 

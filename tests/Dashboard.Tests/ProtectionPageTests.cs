@@ -8,6 +8,7 @@ namespace NannyOrleans.Dashboard.Tests;
 public sealed class ProtectionPageTests(Installation installation, ProtectionLab lab) : IClassFixture<ProtectionLab>
 {
     [Fact]
+    [Long] // RollbackTests rolls guests back, and DashboardPageTests opens these pages
     public async Task A_guest_gets_a_probe_shows_why_it_failed_and_is_rolled_back_by_hand()
     {
         Installation.Need();

@@ -16,6 +16,7 @@ public sealed class ReleaseUpgradePageTests
         """;
 
     [Fact]
+    [Long] // NextReleaseTests upgrades a container, and DashboardPageTests opens these pages
     public async Task From_an_ended_release_on_the_overview_to_a_finished_rehearsal_takes_at_most_three_clicks()
     {
         await using var staged = await StagedServer.Start(searchesAlerts: true);

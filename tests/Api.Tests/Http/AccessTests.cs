@@ -244,10 +244,10 @@ public sealed class AccessTests(SharedServer shared)
     [InlineData("approver", false)]
     [InlineData("supervisor", false)]
     [InlineData("administrator", false)]
-    [InlineData("viewer", true)]
-    [InlineData("operator", true)]
-    [InlineData("approver", true)]
-    [InlineData("supervisor", true)]
+    [InlineData("viewer", true, Traits = [TestSize.Trait, TestSize.Long])]
+    [InlineData("operator", true, Traits = [TestSize.Trait, TestSize.Long])]
+    [InlineData("approver", true, Traits = [TestSize.Trait, TestSize.Long])]
+    [InlineData("supervisor", true, Traits = [TestSize.Trait, TestSize.Long])]
     [InlineData("administrator", true)]
     public async Task A_role_opens_what_is_its_and_nothing_else(string role, bool ofOneCluster)
     {

@@ -52,6 +52,7 @@ public sealed class ExhaustiveTests(ITestOutputHelper output)
             Outside with { Releases = [8, 9, 9], Order = Away.Order with { ByHand = true, Nodes = [Model.Name(0), Model.Name(2)] } },
         ["HA is to stop a guest that it could move to an older release"] =
             Away with { Releases = [9, 8, 9], Order = Away.Order with { HaPinned = HaPinned.Stop } },
+        ["a person upgrades a node or not, and HA may take its guest to a newer release"] = ByHand,
         ["four nodes"] = new(4) { Faults = 1 },
         ["HA takes a guest away for good"] = Away with { HaGuest = HaGuest.MovesForGood },
     };
@@ -69,7 +70,7 @@ public sealed class ExhaustiveTests(ITestOutputHelper output)
         ["HA cannot move a guest: its node is not taken down"] = Bound with { Faults = 1 },
         ["HA cannot move a guest, as an agent knows that cannot ask"] = Bound with { Answers = false, Faults = 1 },
         ["HA cannot move a guest, and is to stop it"] = Bound with { Order = Away.Order with { HaPinned = HaPinned.Stop } },
-        ["a person upgrades a node or not, and HA may take its guest to a newer release"] = ByHand,
+        ["a person upgrades a node with HA or not"] = new(3) { Faults = 0, Ha = true, Releases = ByHand.Releases, Order = ByHand.Order },
         ["a guest leaves a node of a newer release"] = Outside with { Releases = [9, 8, 9], Refused = 4 },
         ["HA tries in vain to move a guest, and nobody knew"] = Away with { HaGuest = HaGuest.CannotUnforeseen },
     };

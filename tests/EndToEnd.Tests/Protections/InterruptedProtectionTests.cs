@@ -18,6 +18,9 @@ public sealed partial class InterruptedProtectionTests(ProtectionLab lab)
         new("snapshot-locked", "{}", Failure: null, Snapshots: 1),
     ];
 
+    // Without --long: in the middle of an installation, a rollback and a snapshot.
+    private static readonly string[] UsualSteps = ["update", "rollback-locked", "rollback-removed", "snapshot-locked"];
+
     [Theory]
     [InlineData("power")] // the agent dies, and all that it has started
     [InlineData("agent", Traits = [TestSize.Trait, TestSize.Long])]
@@ -25,17 +28,18 @@ public sealed partial class InterruptedProtectionTests(ProtectionLab lab)
     public async Task Whatever_dies_at_whichever_step_the_guest_runs_unlocked_and_was_rolled_back_once_at_most(string victim)
     {
         var held = new List<Task<(Row Row, int Vmid, Task<string> Id)>>();
-        foreach (var row in Table)
+        foreach (var row in Table.Where(row => TestSize.IsLong || UsualSteps.Contains(row.Step)))
         {
             await (row == Table[^1] ? Task.WhenAll(held) : Task.CompletedTask);
             held.Add(Hold(row, await (row.Failure is null ? lab.Guest(breaks: null) : lab.Guest())));
         }
 
         var all = await Task.WhenAll(held);
+        var installing = all.Single(one => one.Row.Step is "update").Vmid;
         await Kill(victim, async () =>
         {
             Array.ForEach(Directory.GetFiles(lab.State(""), "pause-*"), File.Delete);
-            await (victim is "power" ? Task.CompletedTask : lab.Lab.Inside(all[1].Vmid, "rm", "/hold"));
+            await (victim is "power" ? Task.CompletedTask : lab.Lab.Inside(installing, "rm", "/hold"));
         });
         foreach (var (row, vmid, id) in all)
         {

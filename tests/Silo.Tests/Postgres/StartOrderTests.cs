@@ -13,6 +13,7 @@ public sealed class StartOrderTests : IDisposable
     public void Dispose() => keys.Dispose();
 
     [Fact]
+    [Long] // the next test has a silo that waits
     public async Task Servers_wait_for_the_database_say_so_and_work_once_it_is_there()
     {
         Assert.SkipWhen(PrivatePostgres.WhyNot is not null, PrivatePostgres.WhyNot ?? "");

@@ -18,11 +18,15 @@ public sealed class StartTests : IDisposable
 
     public static TheoryData<string, string> Databases => new()
     {
-        { "Silo", "grains.db" },
-        { "Silo", "history.db" },
         { "Api", "grains.db" },
         { "Api", "history.db" },
         { "Api", "accounts.db" },
+    };
+
+    public static TheoryData<string, string> DatabasesOfSilo => new()
+    {
+        { "Silo", "grains.db" },
+        { "Silo", "history.db" },
     };
 
     public void Dispose() => data.Dispose();
@@ -75,6 +79,7 @@ public sealed class StartTests : IDisposable
 
     [Theory]
     [MemberData(nameof(Databases))]
+    [MemberData(nameof(DatabasesOfSilo), Traits = [TestSize.Trait, TestSize.Long])]
     public async Task A_damaged_database_is_named(string program, string file)
     {
         await File.WriteAllTextAsync(data.PathOf(file), new string('x', 8192));
@@ -83,6 +88,7 @@ public sealed class StartTests : IDisposable
 
     [Theory]
     [MemberData(nameof(Databases))]
+    [MemberData(nameof(DatabasesOfSilo), Traits = [TestSize.Trait, TestSize.Long])]
     public async Task A_read_only_database_is_named(string program, string file)
     {
         data.Tell(file, "PRAGMA journal_mode=WAL; CREATE TABLE something (id)");
