@@ -31,6 +31,7 @@ public sealed partial class PackageTests(Releases releases) : IClassFixture<Rele
 
         await machine.Succeed("nannyctl host upgrade pve9 --yes");
         Assert.Equal(Releases.New, (string?)(await Ask("/api/agents/pve9"))["agent_version"]);
+        Assert.Contains("not newer", await machine.Try("/usr/lib/nannyagent/upgrade 0.0.9-1"));
         await machine.Succeed("systemctl start nanny-backup && nanny-api audit verify");
         await machine.Succeed($"curl -fsSL {url}/install.sh | sh -s -- --uninstall && {AptGet} remove nannyorleans");
         await machine.Succeed("! systemctl is-active nanny-api && test -s /var/lib/nannyorleans/grains.db");
@@ -112,6 +113,7 @@ public sealed partial class PackageTests(Releases releases) : IClassFixture<Rele
         var installed = await machine.Succeed($"cd /opt/releases/{Releases.Old} && yes | {lines[1]}");
         await SignIn(Password().Match(installed).Groups[1].Value);
         await Approved(lines[3], Approve);
+        Assert.Contains("Nothing was installed", await machine.Try($"curl -fsSL {url}/install.sh | sh -s -- --key 0123"));
         var said = await Approved(
             lines[2], code => machine.Succeed($"nannyctl host waiting | grep {code} && nannyctl host approve {code} -y"));
         Assert.Matches("(?s)Release key: [0-9a-f]{64}.*█.*Registered as agent.*Checking this host", said);
@@ -167,7 +169,6 @@ public sealed partial class PackageTests(Releases releases) : IClassFixture<Rele
 
     private async Task The_line_checks_what_it_installs_and_works_offline_by_wget_and_through_a_proxy()
     {
-        Assert.Contains("Nothing was installed", await machine.Try($"curl -fsSL {url}/install.sh | sh -s -- --key 0123"));
         Assert.Contains("\nserver=''", await machine.Succeed($"curl -s -H \"Host: a'b\" {url}/install.sh"));
         var repository = $"/opt/releases/{Releases.Old}/repo";
         await machine.Succeed($"mkdir /root/copy && cd {repository} && cp InRelease Packages key.gpg nannyagent_* /root/copy");
@@ -219,7 +220,6 @@ public sealed partial class PackageTests(Releases releases) : IClassFixture<Rele
         await Until("cat /usr/lib/nannyagent/version", Releases.Old);
         await Until(Curl($"/api/operations/{upgrade["id"]}"), $"Version {Releases.Old} is installed again");
         Assert.Equal("failed", (string?)(await Ask("/api/upgrades"))[0]!["status"]);
-        Assert.Contains("not newer", await machine.Try("/usr/lib/nannyagent/upgrade 0.0.9-1"));
     }
 
     // The network is this machine's, so the ports are free ones. The memory is what the unit takes of a container with 256 MiB.
