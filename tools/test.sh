@@ -92,11 +92,12 @@ read_test_options() {
     [[ ${#projects[@]} -gt 0 ]] || refuse "There is no project $only. There are: ${queue[*]}"
 }
 
-# Labs and databases make and remove many thousands of files, which is less work without a disk. The guard unmounts it.
+# Labs and databases make and remove many thousands of files, which is less work without a disk. They take about 2 GiB.
+# The guard unmounts it.
 keep_files_in_memory() {
     local free_gib
     free_gib=$(awk '/^MemAvailable:/ { print int($2 / 1048576) }' /proc/meminfo)
-    [[ $EUID -eq 0 && $free_gib -ge 16 ]] || return 0
+    [[ $EUID -eq 0 && $free_gib -ge 8 ]] || return 0
     TMPDIR=$TMPDIR/m # short, because LXC's socket names have to fit a path below it
     mkdir -m 755 "$TMPDIR"
     mount -t tmpfs -o mode=755 tmpfs "$TMPDIR" 2>/dev/null || true
