@@ -215,6 +215,8 @@ run_tests() {
         usual) chosen=(--filter-not-trait Size=Long) ;;
         long) limit=7200 ;;
     esac
+    # The long tests of EndToEnd boot dozens of containers. With four labs at a time, waits reach their limits on two cores.
+    if [[ $size == long && $1 == EndToEnd ]]; then chosen+=(--max-threads 2); fi
     if [[ -n $filter ]]; then chosen+=(--filter-method "*$filter*"); fi
     # A server that lives for a minute spends half of its processor time on compiling again what is called often. The explorations gain by
     # that, and by collecting garbage less often.
