@@ -45,7 +45,8 @@ public sealed class BalancerTests : IDisposable
         client.DefaultRequestHeaders.Add("X-Forwarded-Proto", "http");
         client.DefaultRequestHeaders.Add("X-Forwarded-Prefix", "/evil");
         var code = await Form(client, Registration.DeviceEndpoint, ("client_id", Registration.ClientId), ("scope", $"{Registration.AgentScope} offline_access"),
-            (Registration.Cluster, "c0123456789abcdef"), (Registration.Node, name), (Registration.Hostname, name), (Registration.ClusterName, "lab"));
+            (Registration.Cluster, "c0123456789abcdef"), (Registration.Node, name), (Registration.Hostname, name),
+            (Registration.ClusterName, "lab"));
         Assert.Equal(new Uri(balancer.Url, "/device").ToString(), code.GetProperty("verification_uri").GetString());
 
         using var approval = new FormUrlEncodedContent(new Dictionary<string, string> { ["user_code"] = code.GetProperty("user_code").GetString()!, ["decision"] = "approve" });

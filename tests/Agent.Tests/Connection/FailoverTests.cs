@@ -105,6 +105,7 @@ public sealed class FailoverTests : IAsyncLifetime
         Assert.Equal(("access-2", 1), (Credentials.Load(host.Host)!.AccessToken, first.TurnedAway));
     }
 
+    [NotQuick] // it waits for the agent's real pauses
     [Theory]
     [InlineData(true)] // the hub is away, and the token has ended meanwhile
     [InlineData(false)]

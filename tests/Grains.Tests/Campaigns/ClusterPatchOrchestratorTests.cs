@@ -90,6 +90,7 @@ public sealed class ClusterPatchOrchestratorTests(SiloCluster silo)
         Assert.Equal((CampaignStatus.Completed, 1), ((await End()).Status, first.Boots));
     }
 
+    [NotQuick] // dozens of real pauses
     [Fact]
     public async Task However_often_the_silo_forgets_and_writes_fail_nothing_is_done_twice()
     {
