@@ -57,6 +57,7 @@ internal sealed class DebianService : IAsyncDisposable
         export NTFY_AUTH_FILE=/own/users.db NTFY_AUTH_DEFAULT_ACCESS=deny-all
         NTFY_PASSWORD=p@ss ntfy user add --role=admin ann
         ntfy token add ann 2>&1 | grep -o 'tk_[a-z0-9]*' >token
+        export NTFY_VISITOR_REQUEST_LIMIT_BURST=10000 # the test asks for messages several times a second
         exec ntfy serve --listen-http "127.0.0.1:$1" --listen-https "127.0.0.1:$2" --cert-file cert.pem --key-file key.pem
         """;
 
