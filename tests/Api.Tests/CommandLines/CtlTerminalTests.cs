@@ -100,10 +100,18 @@ public sealed partial class CtlTerminalTests
         Assert.DoesNotContain("rel=\"stylesheet\"", await File.ReadAllTextAsync(file));
     }
 
-    // A listing is a command that takes --output and needs neither an argument nor an answer.
+    // A listing is a command that takes --output and needs neither an argument nor an answer. It starts no work.
     private static async Task Each_listing_fits(SimulatedFleet fleet)
     {
-        var listings = Listings(CommandLine.Build(), string.Empty).Except([" check", " diagnose", " upgrade-check"]).ToArray();
+        var listings = Listings(CommandLine.Build(), string.Empty)
+            .Except([" check", " diagnose", " upgrade-check", " advisories download", " release-upgrade plan", " release-upgrade rehearse"])
+            .Select(listing => listing switch // these need an argument or an option
+            {
+                " packages" => " packages openssl",
+                " guest-settings show" => " guest-settings show --all",
+                _ => listing,
+            })
+            .ToArray();
         Assert.True(listings.Length >= 20, string.Join(',', listings));
         foreach (var listing in listings)
         {
