@@ -5,7 +5,7 @@ namespace NannyOrleans.Dashboard.Tests;
 /// <summary>What holds of every page, in light and dark, on a screen and on a phone.</summary>
 public sealed class DashboardPageTests(Installation installation, KeptTabs tabs) : IClassFixture<KeptTabs>
 {
-    // Without --long axe checks only these: it takes longer than the visit. The other pages are made of the same components.
+    // Without --long axe checks only these pages. The others are opened, and their width is checked.
     private static readonly string[] AlwaysInspected =
         ["signin", "device", "fleet", "updates", "guest", "operation", "campaign-new", "calendar", "settings"];
 
