@@ -43,6 +43,9 @@ public sealed class OtherKindsTests : IAsyncLifetime
         var report = await server.NextEnd("the restart's report");
         Assert.Equal((job.Id, JobOutcome.Succeeded, "came back with kernel 6.17.4-1-pve"), (report.Id, report.Outcome, report.Detail));
 
+        // Until the agent has the acknowledgement, its report is the answer to a second coming too.
+        var acknowledged = Path.Combine(host.Directory, "var/lib/nannyagent/jobs", job.Id.Value, "reported");
+        await Eventually.Until(() => File.Exists(acknowledged), "the agent to note the acknowledgement");
         await server.Send(job); // as after an acknowledgement that got lost
         Assert.Equal(JobOutcome.AlreadyReported, (await server.NextEnd("the answer to its second coming")).Outcome);
         Assert.Equal(1, host.Calls("systemctl"));
