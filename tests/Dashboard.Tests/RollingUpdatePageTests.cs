@@ -148,11 +148,9 @@ public sealed class RollingUpdatePageTests : IAsyncLifetime
         await Task.WhenAll(Names.Select(Report));
         await Succeed("pve1", restart);
         var away = guests.Values.Where(placed => placed.Guest.Vmid.Value < 200 && placed.Host is not "pve1").ToArray();
-        await Power("pve1");
-        foreach (var (host, _) in away)
-        {
-            await Move(host);
-        }
+
+        // The server first asks the hosts that have reported, and the others when that work has ended. So each host answers by itself.
+        await Task.WhenAll([Power("pve1"), .. away.Select(placed => Move(placed.Host))]);
     }
 
     private async Task TheHostThatHaltsItIsSkipped()
