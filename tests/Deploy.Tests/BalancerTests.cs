@@ -36,9 +36,9 @@ public sealed class BalancerTests : IDisposable
         client.DefaultRequestHeaders.Authorization = new("Bearer", await SignIn(client));
 
         // A file of advisories passes its limit for bodies, and is judged by the server.
-        using var file = new ByteArrayContent(new byte[3 << 20]);
-        using var imported = await client.PostAsync("/api/advisories/import", file);
-        Assert.Contains("feed-not-understood", await imported.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+        var imported = await Waiting.Until(
+            () => Import(client), answer => answer.Status is not HttpStatusCode.ServiceUnavailable, $"{name} to pass the file on");
+        Assert.Contains("feed-not-understood", imported.Text, StringComparison.Ordinal);
 
         // Whoever asks says what he likes of himself, and is not believed.
         client.DefaultRequestHeaders.Add("X-Forwarded-Host", "evil.example");
@@ -82,6 +82,16 @@ public sealed class BalancerTests : IDisposable
             Assert.Equal(HttpStatusCode.ServiceUnavailable, await StatusOf(client, "/refused"));
             Assert.Equal(HttpStatusCode.OK, await StatusOf(client, "/"));
         }
+    }
+
+    // It asks before it sends. A balancer that answers by itself closes the connection, and a sender would see only a broken pipe.
+    private static async Task<(HttpStatusCode Status, string Text)> Import(HttpClient client)
+    {
+        using var request = new HttpRequestMessage(HttpMethod.Post, "/api/advisories/import");
+        request.Content = new ByteArrayContent(new byte[3 << 20]);
+        request.Headers.ExpectContinue = true;
+        using var answer = await client.SendAsync(request);
+        return (answer.StatusCode, await answer.Content.ReadAsStringAsync());
     }
 
     private static async Task WhoeverComesByIPv6IsHimself(Balancer balancer, HttpClient client)
