@@ -63,6 +63,21 @@ public sealed class JourneyTests(Installation installation)
     });
 
     [Fact]
+    public Task The_bar_of_a_page_that_loads_stands_still_where_movement_is_not_wanted() =>
+        installation.Browse(Look.Light, Person.Viewer, async tab =>
+        {
+            await tab.Visit("/guests");
+            Assert.Equal("1", await tab.Page.EvaluateAsync<string>("""
+                () => {
+                    const bar = document.body.appendChild(document.createElement("span"));
+                    bar.className = "bar reading";
+                    const style = getComputedStyle(bar, "::after");
+                    return style.animationName === "none" ? "no animation to judge" : style.animationIterationCount;
+                }
+                """));
+        });
+
+    [Fact]
     public Task A_container_is_updated_without_one_package_by_three_clicks_and_what_is_printed_is_seen_meanwhile() =>
         installation.Browse(Look.Moving, Person.Operator, async tab =>
     {
