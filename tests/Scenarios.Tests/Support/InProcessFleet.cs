@@ -13,6 +13,7 @@ using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Silo;
 using NannyOrleans.Silo.Storage;
+using Orleans.Storage;
 
 namespace NannyOrleans.Scenarios.Tests.Support;
 
@@ -39,6 +40,9 @@ internal sealed class InProcessFleet : PlayedFleet, IAsyncDisposable
         TimeProviderNames.Messaging, TimeProviderNames.SystemTimers, TimeProviderNames.Membership,
         TimeProviderNames.ActivationManagement, TimeProviderNames.GrainDirectory,
     ];
+
+    // All silos use that of the first: a new one compiles code for each stored type again. It holds no state of a grain.
+    private static IGrainStorageSerializer? serializer;
 
     private readonly DataDirectory data = new();
     private readonly SteppedClock clock = new(Noon);
@@ -246,6 +250,8 @@ internal sealed class InProcessFleet : PlayedFleet, IAsyncDisposable
         }
 
         builder.AddSilo(new() { DataDirectory = data.Path, Postgres = postgres, Port = 0, UpdateChecks = "off" }, withGateway: false);
+        builder.Services.AddSingleton(services =>
+            serializer ??= ActivatorUtilities.CreateInstance<SystemTextJsonGrainStorageSerializer>(services));
         builder.Services.AddSingleton<IMessageSender>(Inbox);
         builder.Services.AddSingleton<IIncomingGrainCallFilter>(activity);
         builder.Services.AddSingleton<IIncomingGrainCallFilter>(Failing);
