@@ -10,7 +10,7 @@ bench_command() {
 
     guarded "$@"
     need_sdk
-    need_packages lxc debootstrap dpkg-dev clang zlib1g-dev
+    need_packages lxc mmdebstrap dpkg-dev clang zlib1g-dev
     need_servers postgresql-15 haproxy
     if [[ " ${projects[*],,} " == *" bench/patch/"* ]]; then need_packages ansible-core; fi
     if [[ " ${projects[*],,} " == *" bench/"@(dashboard|homelab)/* ]]; then need_packages chromium-headless-shell; fi

@@ -88,7 +88,7 @@ find_lab() {
 
 # Without root containers are simulated, and tests with real ones are skipped.
 lab_bases() {
-    if [[ $EUID -eq 0 ]] && command -v debootstrap >/dev/null; then "$lab_program" bases "$@" >/dev/null; fi
+    if [[ $EUID -eq 0 ]] && command -v mmdebstrap >/dev/null; then "$lab_program" bases "$@" >/dev/null; fi
 }
 
 # What makes a client of the REST API. Where it can't be brought, the test tries once more and says why.

@@ -165,12 +165,12 @@ await() { while kill -0 "$1" 2>/dev/null; do sleep 0.5; done; }
 
 install_test_packages() {
     local packages=()
-    # debootstrap and busybox: the patch scripts' tests. clang and zlib1g-dev: native programs. lxc, dpkg-dev, gpg, gpg-agent: the lab.
-    if has Agent Chaos Dashboard Demo EndToEnd Lab Scripts; then packages+=(debootstrap busybox lxc dpkg-dev gpg gpg-agent); fi
+    # mmdebstrap and busybox: the patch scripts' tests. clang and zlib1g-dev: native programs. lxc, dpkg-dev, gpg, gpg-agent: the lab.
+    if has Agent Chaos Dashboard Demo EndToEnd Lab Scripts; then packages+=(mmdebstrap busybox lxc dpkg-dev gpg gpg-agent); fi
     if has Demo; then packages+=(curl jq); fi
     if has Domain; then packages+=(distro-info-data systemd); fi # they judge the table of releases, and calendar events
     if has Silo; then packages+=(xz-utils); fi # packs files of advisories
-    if needs_receivers; then packages+=(debootstrap); fi
+    if needs_receivers; then packages+=(mmdebstrap); fi
     if needs_thin_pool; then packages+=(qemu-system-x86); fi
     if has Api Chaos Dashboard Deploy EndToEnd Lab Silo; then
         # prometheus for promtool, a mail server, a clock that is set, and Compose for its opinion of compose.yaml.
@@ -187,10 +187,11 @@ publish_test_programs() {
     say "Compiling the programs as they are delivered (some minutes at first, then what has changed)"
     build_lab & # it shares no project with the others, and none of these compilers keeps two cores busy
     local lab_build=$!
+    # Much of these two takes one core, so they come while other work is left for the second.
+    publish_built Ctl
+    if is_whole_run; then test_agent; else build_agent; fi
     build_server
     build_silo
-    if is_whole_run; then test_agent; else build_agent; fi
-    publish_built Ctl
     wait "$lab_build"
     export NANNY_TEST_PROGRAMS=$PWD/artifacts
 }

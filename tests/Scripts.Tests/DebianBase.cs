@@ -19,9 +19,9 @@ internal static class DebianBase
     /// <remarks>Skips the test where this cannot be done, or fails it in CI, where nothing may be skipped.</remarks>
     public static Task<string> Path(string name)
     {
-        if (!Environment.IsPrivilegedProcess || !OperatingSystem.IsLinux() || !File.Exists("/usr/sbin/debootstrap"))
+        if (!Environment.IsPrivilegedProcess || !OperatingSystem.IsLinux() || !File.Exists("/usr/bin/mmdebstrap"))
         {
-            const string reason = "Real apt runs in a Debian root file system, which needs root on Linux and debootstrap.";
+            const string reason = "Real apt runs in a Debian root file system, which needs root on Linux and mmdebstrap.";
             Assert.SkipWhen(Environment.GetEnvironmentVariable("CI") is null or "", reason);
             Assert.Fail(reason);
         }

@@ -11,7 +11,7 @@ internal sealed class BaseRootfs(SystemCache cache, string? mirror)
     private const string Name = "base";
 
     /// <summary>Counts up with each change to the recipe, so that an old base is not taken for a new one.</summary>
-    private const string Recipe = $"{Release}-2";
+    private const string Recipe = $"{Release}-3";
 
     /// <summary>Where the finished base is; made first when it is not there.</summary>
     public Task<string> Ready(CancellationToken cancellationToken) => cache.Ready(Name, Recipe, async building =>

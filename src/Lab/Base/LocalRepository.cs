@@ -41,7 +41,7 @@ internal sealed class LocalRepository(string rootfs)
         await Inside(cancellationToken, ["dpkg", "--install", .. Packages.Select(p => $"/tmp/{FileName(p, p.Installed)}")]);
         foreach (var package in Packages) { File.Delete($"{rootfs}/tmp/{FileName(package, package.Installed)}"); }
 
-        // debootstrap's lists of the mirror are no longer in any source; with the new ones `apt-get -s upgrade` works at once.
+        // The lists of the mirror are no longer in any source; with the new ones `apt-get -s upgrade` works at once.
         Directory.Delete($"{rootfs}/var/lib/apt/lists", recursive: true);
         Directory.CreateDirectory($"{rootfs}/var/lib/apt/lists/partial");
         await Inside(cancellationToken, "apt-get", "update");

@@ -95,8 +95,8 @@ internal sealed class DebianService : IAsyncDisposable
 
     private static async Task<DebianService> Start(string script, string readyLine)
     {
-        var isPossible = Environment.IsPrivilegedProcess && File.Exists("/usr/sbin/debootstrap");
-        Assert.SkipUnless(isPossible || Environment.GetEnvironmentVariable("CI") is not null, "Debian 13 needs root and debootstrap.");
+        var isPossible = Environment.IsPrivilegedProcess && File.Exists("/usr/bin/mmdebstrap");
+        Assert.SkipUnless(isPossible || Environment.GetEnvironmentVariable("CI") is not null, "Debian 13 needs root and mmdebstrap.");
 
         // No limit: the first time, it takes as long as the mirror lets it.
         var start = new ProcessStartInfo(BuiltProgram.Of("Lab"), ["bases", "receivers"]) { RedirectStandardOutput = true };

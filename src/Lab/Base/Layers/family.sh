@@ -4,7 +4,7 @@
 set -eu
 family=$1 mirror=$2
 umask 022
-echo "deb [trusted=yes] $mirror trixie main" >/etc/apt/sources.list
+echo "deb [trusted=yes lang=none] $mirror trixie main" >/etc/apt/sources.list
 apt-get -q update >/dev/null
 install() { apt-get -q -y --no-install-recommends install "$@" >/dev/null; }
 rm -rf /srv/repo

@@ -3,7 +3,7 @@
 # It comes out as /own/vmlinuz, /own/initrd and /own/disk. The VM runs each line that it reads from its second serial port as a command.
 set -eu
 umask 022
-echo "deb [trusted=yes] $1 $2 main" >/etc/apt/sources.list.d/making.list
+echo "deb [trusted=yes lang=none] $1 $2 main" >/etc/apt/sources.list.d/making.list
 printf '#!/bin/sh\nexit 101\n' >/usr/sbin/policy-rc.d
 chmod 755 /usr/sbin/policy-rc.d
 apt-get -q update

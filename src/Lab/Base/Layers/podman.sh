@@ -2,7 +2,7 @@
 # Makes a container that boots with systemd and has Debian's Podman and a registry of the base it runs in: podman.sh MIRROR RELEASE
 set -eu
 umask 022
-echo "deb [trusted=yes] $1 $2 main" >/etc/apt/sources.list.d/making.list
+echo "deb [trusted=yes lang=none] $1 $2 main" >/etc/apt/sources.list.d/making.list
 printf '#!/bin/sh\nexit 101\n' >/usr/sbin/policy-rc.d
 chmod 755 /usr/sbin/policy-rc.d
 apt-get -q update

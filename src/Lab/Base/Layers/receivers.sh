@@ -1,7 +1,7 @@
 #!/bin/sh
 # Adds Postfix and ntfy, which receive notifications in tests, to the Debian it runs in: receivers.sh MIRROR RELEASE
 set -eu
-echo "deb [trusted=yes] $1 $2 main" >/etc/apt/sources.list
+echo "deb [trusted=yes lang=none] $1 $2 main" >/etc/apt/sources.list
 
 # Nothing is started here. Each test configures and starts its own.
 printf '#!/bin/sh\nexit 101\n' >/usr/sbin/policy-rc.d

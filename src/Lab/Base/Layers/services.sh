@@ -3,7 +3,7 @@
 # Debian's own files of some packages stay in /srv/debs, so that a test can install them once more as a newer version.
 set -eu
 umask 022
-echo "deb [trusted=yes] $1 $2 main" >/etc/apt/sources.list.d/making.list
+echo "deb [trusted=yes lang=none] $1 $2 main" >/etc/apt/sources.list.d/making.list
 printf '#!/bin/sh\nexit 101\n' >/usr/sbin/policy-rc.d
 chmod 755 /usr/sbin/policy-rc.d
 apt-get -q update

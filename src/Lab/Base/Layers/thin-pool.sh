@@ -2,7 +2,7 @@
 # Makes Debian's kernel and an initramfs with LVM, for QEMU, of the Debian it runs in: thin-pool.sh MIRROR RELEASE
 # They come out as /own/vmlinuz and /own/initrd. The machine runs each line that it reads from its second serial port as a command.
 set -eu
-echo "deb [trusted=yes] $1 $2 main" >/etc/apt/sources.list
+echo "deb [trusted=yes lang=none] $1 $2 main" >/etc/apt/sources.list
 apt-get -q update
 apt-get -q -y --no-install-recommends install lvm2 thin-provisioning-tools busybox kmod
 
