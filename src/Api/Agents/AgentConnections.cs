@@ -29,11 +29,15 @@ internal sealed partial class AgentConnections(
     private readonly ConcurrentDictionary<string, Connection> open = [];
     private Task departure = departures.Next;
 
-    /// <summary>Opens a session for a connection; says why not when the node's grain refuses.</summary>
+    /// <summary>Opens a session for a connection that is still open; says why not when the node's grain refuses.</summary>
     public async Task<Refusal?> Attach(HubCallerContext context, AgentId agent, NodeKey node)
     {
         // While this process was frozen or waited its agent may have gone, and stand at another by now: this would cut it off there.
-        context.ConnectionAborted.ThrowIfCancellationRequested();
+        if (context.ConnectionAborted.IsCancellationRequested)
+        {
+            return null;
+        }
+
         var session = new Session(hub, context);
         var reference = grains.CreateObjectReference<IAgentSession>(session);
         try

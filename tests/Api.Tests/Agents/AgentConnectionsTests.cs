@@ -17,7 +17,7 @@ using NannyOrleans.Silo;
 
 namespace NannyOrleans.Api.Tests.Agents;
 
-/// <summary>What an Api does for the agents that are connected to it when it is the silos that fail.</summary>
+/// <summary>What an Api does for the agents that are connected to it when a silo or an agent goes away.</summary>
 public sealed class AgentConnectionsTests
 {
     private static readonly AgentId Agent = AgentId.Parse("01M83HW1FS84TGPXTCYJ45S8G9");
@@ -30,9 +30,7 @@ public sealed class AgentConnectionsTests
         var grains = (Grains)DispatchProxy.Create<IGrainFactory, Grains>();
         await using var services = new ServiceCollection().AddMetrics().BuildServiceProvider();
         using var departures = new SiloDepartures();
-        using var connections = new AgentConnections(
-            (IGrainFactory)(object)grains, null!, departures, new Instruments(services.GetRequiredService<IMeterFactory>()),
-            new Passes(TimeProvider.System, NullLogger<Passes>.Instance), NullLogger<AgentConnections>.Instance);
+        using var connections = Connections(grains, departures, services);
         await connections.StartAsync(CancellationToken.None);
         foreach (var node in new[] { "pve1", "pve2" })
         {
@@ -56,6 +54,25 @@ public sealed class AgentConnectionsTests
         Assert.Equal(["RecordContact pve1", "RecordContact pve2"], told.Order(StringComparer.Ordinal));
         await connections.StopAsync(CancellationToken.None);
     }
+
+    [Fact]
+    public async Task An_agent_that_has_left_before_its_turn_gets_no_session_and_is_no_error()
+    {
+        var grains = (Grains)DispatchProxy.Create<IGrainFactory, Grains>();
+        await using var services = new ServiceCollection().AddMetrics().BuildServiceProvider();
+        using var departures = new SiloDepartures();
+        using var connections = Connections(grains, departures, services);
+        var left = new Connected("pve1") { IsClosed = true };
+
+        Assert.Null(await connections.Attach(left, Agent, NodeKey.Parse("c0123456789abcdef/pve1")));
+        await connections.Detach(left.ConnectionId);
+
+        Assert.Equal(0, grains.Calls.Reader.Count);
+    }
+
+    private static AgentConnections Connections(Grains grains, SiloDepartures departures, IServiceProvider services) => new(
+        (IGrainFactory)(object)grains, null!, departures, new Instruments(services.GetRequiredService<IMeterFactory>()),
+        new Passes(TimeProvider.System, NullLogger<Passes>.Instance), NullLogger<AgentConnections>.Instance);
 
     /// <summary>Grains that say what they are asked, and agree.</summary>
     public class Grains : DispatchProxy
@@ -86,6 +103,8 @@ public sealed class AgentConnectionsTests
 
     private sealed class Connected(string id) : HubCallerContext
     {
+        public bool IsClosed { get; init; }
+
         public override string ConnectionId => id;
 
         public override string? UserIdentifier => null;
@@ -96,7 +115,7 @@ public sealed class AgentConnectionsTests
 
         public override IFeatureCollection Features { get; } = new FeatureCollection();
 
-        public override CancellationToken ConnectionAborted => CancellationToken.None;
+        public override CancellationToken ConnectionAborted => new(IsClosed);
 
         public override void Abort()
         {
