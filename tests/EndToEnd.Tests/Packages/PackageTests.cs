@@ -76,7 +76,6 @@ public sealed partial class PackageTests(Releases releases) : IClassFixture<Rele
 
     // Without its mark, the old version counts as a release whose settings systemd has read itself.
     [Fact]
-    [Long]
     public async Task A_line_that_systemd_passed_over_does_not_move_the_data_in_an_upgrade_or_on_the_way_back()
     {
         Cluster.NeedContainers();

@@ -66,7 +66,7 @@ public sealed class DatabaseTroubleTests : IAsyncLifetime
     [InlineData("killed", Traits = [TestSize.Trait, TestSize.Long])] // the tests above and below stop it
     [InlineData("frozen")]
     [InlineData("full", Traits = [TestSize.Trait, TestSize.Long])]
-    [InlineData("read-only", Traits = [TestSize.Trait, TestSize.Long])] // it refuses writes, as a full one does
+    [InlineData("read-only")] // it refuses writes, as a full one does
     public async Task While_it_is_away_reads_are_answered_writes_are_refused_and_then_both_go_on(string trouble)
     {
         Assert.SkipWhen(trouble is "full" && !Environment.IsPrivilegedProcess, "Only root can mount a small file system.");
