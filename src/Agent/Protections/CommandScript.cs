@@ -40,7 +40,7 @@ internal static class CommandScript
         # Copies the output until it is told to end, and tells the script when the time is over.
         follow() {
             over=
-            trap 'over=1' TERM
+            trap 'over=1' TERM USR2
             while [ -z "$over" ] && kill -0 $$ 2>/dev/null; do
                 copy
                 seconds
@@ -122,8 +122,8 @@ internal static class CommandScript
             [ -n "$ending" ] || wait $command
             status=$?
             [ -z "$ending" ] || end_tree
-            kill $follower 2>/dev/null
-            wait $follower 2>/dev/null
+            # Not TERM: a shell that has just been forked loses a signal for which its parent has a trap.
+            { kill -s USR2 $follower; wait $follower; } 2>/dev/null
             copy
             case $ending in
                 late) printf '\nIt did not end within %s s, and was killed.\n' "$1"; exit {{Late}} ;;
