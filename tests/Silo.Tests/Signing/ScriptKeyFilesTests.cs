@@ -33,6 +33,20 @@ public sealed class ScriptKeyFilesTests : IDisposable
         Assert.Equal(200, Directory.GetFiles(Options.DataDirectory).Length);
     }
 
+    [Fact] // The test above meets the race only by chance.
+    public async Task A_new_key_is_not_renamed_into_place_where_it_could_replace_another()
+    {
+        var first = new TaskCompletionSource<WatcherChangeTypes>(TaskCreationOptions.RunContinuationsAsynchronously);
+        using var watcher = new FileSystemWatcher(directory, "key");
+        watcher.Created += (_, change) => first.TrySetResult(change.ChangeType);
+        watcher.Renamed += (_, change) => first.TrySetResult(change.ChangeType);
+        watcher.EnableRaisingEvents = true;
+
+        KeyFile.Read(Path.Combine(directory, "key"), () => "a key");
+
+        Assert.Equal(WatcherChangeTypes.Created, await first.Task.Within("the key's file"));
+    }
+
     [Fact]
     public void Keys_are_made_once_and_for_their_owner_alone()
     {
