@@ -14,6 +14,8 @@ public sealed partial class ReleasedCommandsTests
     [InlineData("Agent", "nannyagent.0.1.0-38e5b6a.txt")]
     [InlineData("Ctl", "nannyctl.0.1.0-990dc8d.txt")]
     [InlineData("Agent", "nannyagent.0.1.0-990dc8d.txt")]
+    [InlineData("Ctl", "nannyctl.0.1.0-83b182da.txt")]
+    [InlineData("Agent", "nannyagent.0.1.0-83b182da.txt")]
     public async Task Commands_of_a_release_take_what_they_took_and_need_no_more(string project, string help)
     {
         var released = Shape(
@@ -59,7 +61,7 @@ public sealed partial class ReleasedCommandsTests
         var command = string.Empty;
         foreach (var line in help.Split('\n'))
         {
-            if (Usage().Match(line) is { Success: true } usage)
+            if (Usage().Match(ArgumentOfParent().Replace(line, string.Empty)) is { Success: true } usage)
             {
                 command = usage.Groups["command"].Value;
 
@@ -84,6 +86,10 @@ public sealed partial class ReleasedCommandsTests
 
     [GeneratedRegex(@"^  (?<command>nanny[a-z]+( [a-z-]+)*)(?<arguments>( \[?<[A-Z]+>(\.\.\.)?\]?)*) \[")]
     private static partial Regex Usage();
+
+    /// <summary>The help of <c>applications list</c> has the argument of <c>applications</c> between the two words.</summary>
+    [GeneratedRegex(@" \[<[A-Z]+>\](?= [a-z])")]
+    private static partial Regex ArgumentOfParent();
 
     [GeneratedRegex(@"^  (?<names>-[^ ,]+(, -[^ ,]+)*)(?<value> <[^>]+>)?(?<needed> \(REQUIRED\))?(  |$)")]
     private static partial Regex Option();

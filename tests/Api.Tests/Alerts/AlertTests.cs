@@ -43,14 +43,15 @@ public sealed class AlertTests
         await fleet.Ctl("mute", "delete", "m", "--yes");
         await Message(fleet, world, "has halted");
 
-        await The_metrics_of_the_last_release_are_there(fleet);
+        await The_metrics_of_all_releases_are_there(fleet);
         await A_token_near_its_end_is_an_alert(fleet);
     }
 
     // Most metrics appear with their first value, so this needs a server that has run a campaign.
-    private static async Task The_metrics_of_the_last_release_are_there(SimulatedFleet fleet)
+    private static async Task The_metrics_of_all_releases_are_there(SimulatedFleet fleet)
     {
-        var released = await File.ReadAllLinesAsync(Path.Combine(AppContext.BaseDirectory, "Golden", "api", "0.1.0-990dc8d.metrics.txt"));
+        var files = Directory.GetFiles(Path.Combine(AppContext.BaseDirectory, "Golden", "api"), "*.metrics.txt");
+        var released = files.SelectMany(File.ReadLines).Distinct().ToArray();
         var scrape = (await fleet.Admin.Get("/metrics")).Is(200).Body;
 
         Assert.NotEmpty(released);

@@ -13,6 +13,7 @@ public sealed class ReleasedApiTests(SharedServer shared)
     [Theory]
     [InlineData("0.1.0-38e5b6a.txt")]
     [InlineData("0.1.0-990dc8d.txt")]
+    [InlineData("0.1.0-83b182da.txt")]
     public async Task Routes_parameters_fields_and_values_of_a_release_are_there_and_requests_need_no_more(string release)
     {
         var file = Path.Combine(AppContext.BaseDirectory, "Golden", "api", release);
