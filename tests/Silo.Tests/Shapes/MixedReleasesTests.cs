@@ -13,9 +13,10 @@ namespace NannyOrleans.Silo.Tests.Shapes;
 /// </summary>
 public sealed class MixedReleasesTests(SharedSilo shared)
 {
-    private const string Release = "0.1.0";
     private static readonly string Golden = Path.Combine(AppContext.BaseDirectory, "Golden", "calls");
     private static readonly JsonSerializerOptions Json = Wire.Configure(new());
+
+    public static TheoryData<string> Releases => ["0.1.0", "0.1.0-83b182da"];
 
     public static TheoryData<string> Names => [.. Stored.Samples.Keys];
 
@@ -35,10 +36,11 @@ public sealed class MixedReleasesTests(SharedSilo shared)
         Assert.Equal(Stored.Json(sample), Stored.Json(read));
     }
 
-    [Fact]
-    public void Nothing_that_the_last_release_says_to_this_one_has_lost_its_name_or_kind()
+    [Theory]
+    [MemberData(nameof(Releases))]
+    public void Nothing_that_a_release_says_or_stores_has_lost_its_name_or_kind(string release)
     {
-        var released = File.ReadAllLines(Path.Combine(Golden, $"{Release}.names.txt"));
+        var released = File.ReadAllLines(Path.Combine(Golden, $"{release}.names.txt"));
         var now = NamesNow();
         var lost = released.Except(now).ToArray();
         Assert.True(released.Length > 200 && lost.Length is 0, $"Lost:\n{string.Join('\n', lost)}\nAll there is now:\n{string.Join('\n', now)}");
@@ -47,10 +49,11 @@ public sealed class MixedReleasesTests(SharedSilo shared)
         Assert.DoesNotContain(now.Except(released), line => line.EndsWith(Required, StringComparison.Ordinal));
     }
 
-    [Fact]
-    public void Nothing_that_the_last_release_calls_is_gone()
+    [Theory]
+    [MemberData(nameof(Releases))]
+    public void Nothing_that_a_release_calls_is_gone(string release)
     {
-        var released = Methods(Path.Combine(Golden, $"{Release}.contracts.txt"));
+        var released = Methods(Path.Combine(Golden, $"{release}.contracts.txt"));
         var lost = released.Except(Methods(Path.Combine(Golden, "now.contracts.txt"))).ToArray();
         Assert.True(released.Count > 60 && lost.Length is 0, $"Lost:\n{string.Join('\n', lost)}");
     }
@@ -86,6 +89,12 @@ public sealed class MixedReleasesTests(SharedSilo shared)
             {
                 Visit(parameter.ParameterType);
             }
+        }
+
+        // A sample of a state may leave out a member deep inside it. Its type has them all.
+        foreach (var sample in Stored.Samples.Values)
+        {
+            Visit(sample.GetType());
         }
 
         return [.. lines];
