@@ -133,7 +133,8 @@ static WebApplication Build(string[] args)
     {
         json.SerializerOptions.PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower;
         json.SerializerOptions.DictionaryKeyPolicy = null;
-        json.SerializerOptions.TypeInfoResolver = json.SerializerOptions.TypeInfoResolver!.WithAddedModifier(FailureCures.Add);
+        json.SerializerOptions.TypeInfoResolver = json.SerializerOptions.TypeInfoResolver!
+            .WithAddedModifier(FailureCures.Add).WithAddedModifier(ReleasedForms.AddWhole);
         json.SerializerOptions.NumberHandling = JsonNumberHandling.Strict; // answers have numbers, and the OpenAPI document says so
     });
     builder.Services.Configure<RouteHandlerOptions>(routes => routes.ThrowOnBadRequest = true);

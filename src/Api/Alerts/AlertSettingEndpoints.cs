@@ -98,8 +98,10 @@ internal static class AlertSettingEndpoints
     }
 
     internal static async Task<Results<Ok<LimitsView>, ValidationProblem, ProblemHttpResult>> PutLimits(
-        [Description(Scoped)] string scope, JsonBody<AlertLimits> body, IGrainFactory grains, AuditNote note)
+        [Description(Scoped)] string scope, JsonBody<AlertLimits> body, IGrainFactory grains, AuditNote note, AnswerNotice notice)
     {
+        var settings = await grains.Alerting().Get();
+        body.KeepUnnamed(settings.Limits.GetValueOrDefault(scope), notice);
         var errors = new Dictionary<string, string[]>();
         var limits = body.Value;
         await errors.CheckLimits(scope, limits, grains);

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
+using NannyOrleans.Api.Http;
 using NannyOrleans.Readers;
 
 namespace NannyOrleans.Api.Config;
@@ -36,7 +37,7 @@ internal sealed class Shapes(List<ConfigRemark> problems)
         }
 
         var read = new JsonObject();
-        foreach (var (name, field) in fields)
+        foreach (var (name, field) in fields.Where(field => field.Key is not ReleasedForms.Whole)) // an entry is always whole
         {
             if (!known.TryGetValue(name, out var type))
             {

@@ -79,6 +79,8 @@ internal static class GroupEndpoints
         [Description(Named)] string name, JsonBody<GroupSpec> body, Requester who, IGrainFactory grains, TimeProvider clock,
         AnswerNotice notice)
     {
+        var before = (await grains.ReadGroups()).Find(name);
+        body.KeepUnnamed(before is null ? null : GroupSpec.Of(before), notice);
         var errors = new Dictionary<string, string[]>();
         var group = body.Value.Read(errors, name);
         if (errors.Count > 0)

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Text.Json.Serialization;
 using NannyOrleans.Api.Audit;
 using NannyOrleans.Api.Patches;
@@ -42,6 +43,7 @@ public sealed record GroupSpec : IAudited
     public int? StopAfterFailures { get; init; }
 
     /// <summary>Whether each update of a member restarts the services that run old code. Never on a Proxmox VE host.</summary>
+    [DefaultValue(false)]
     public bool? RestartServices { get; init; }
 
     string? IAudited.AuditTarget => Name;

@@ -30,8 +30,11 @@ internal sealed record JsonBody<T>(T Value) : IJsonBody, IEndpointParameterMetad
         UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow,
         AllowDuplicateProperties = false,
         NumberHandling = JsonNumberHandling.Strict,
-        TypeInfoResolver = new DefaultJsonTypeInfoResolver { Modifiers = { TargetText.Allow } },
+        TypeInfoResolver = new DefaultJsonTypeInfoResolver { Modifiers = { TargetText.Allow, ReleasedForms.AddWhole } },
     };
+
+    /// <summary>The fields that its sender may not know: see <see cref="ReleasedForms"/>.</summary>
+    private JsonPropertyInfo[] Unnamed { get; init; } = [];
 
     /// <summary>Reads a JSON object that is part of another body.</summary>
     public static T Parse(string json) => JsonSerializer.Deserialize<T>(json, Json)!;
@@ -41,8 +44,18 @@ internal sealed record JsonBody<T>(T Value) : IJsonBody, IEndpointParameterMetad
     {
         try
         {
-            return new(await JsonSerializer.DeserializeAsync<T>(context.Request.Body, Json, context.RequestAborted)
-                ?? throw new JsonException("The body must be a JSON object, not null."));
+            if (!ReleasedForms.Has(typeof(T)) || context.Features.Get<WholeBodies>() is not null)
+            {
+                return new(await Read(context.Request.Body, context.RequestAborted));
+            }
+
+            using var copy = new MemoryStream();
+            await context.Request.Body.CopyToAsync(copy, context.RequestAborted);
+            copy.Position = 0;
+            var value = await Read(copy, context.RequestAborted);
+            copy.Position = 0;
+            using var sent = await JsonDocument.ParseAsync(copy, cancellationToken: context.RequestAborted);
+            return new(value) { Unnamed = UnnamedIn(sent.RootElement) };
         }
         catch (JsonException malformed)
         {
@@ -53,4 +66,41 @@ internal sealed record JsonBody<T>(T Value) : IJsonBody, IEndpointParameterMetad
     /// <inheritdoc/>
     public static void PopulateMetadata(ParameterInfo parameter, EndpointBuilder builder) =>
         builder.Metadata.Add(new AcceptsMetadata(["application/json", "*/*"], typeof(T)));
+
+    /// <summary>Gives <see cref="Value"/> the stored values of the fields that its sender may not know, and says so.</summary>
+    /// <param name="stored">What the body replaces; null when there is nothing.</param>
+    /// <param name="notice">Gets the names of the fields that stay.</param>
+    public void KeepUnnamed(T? stored, AnswerNotice notice)
+    {
+        if (stored is null)
+        {
+            return;
+        }
+
+        var kept = Unnamed.Where(field => ReleasedForms.IsSet(field, stored)).ToArray();
+        foreach (var field in kept)
+        {
+            field.Set!(Value, field.Get!(stored));
+        }
+
+        if (kept.Length > 0)
+        {
+            var names = string.Join(", ", kept.Select(field => field.Name));
+            notice.Say($"The body has the form of an earlier release, so these fields stay: {names}. To remove one, send it as null.");
+        }
+    }
+
+    private static async Task<T> Read(Stream body, CancellationToken cancellation) =>
+        await JsonSerializer.DeserializeAsync<T>(body, Json, cancellation)
+            ?? throw new JsonException("The body must be a JSON object, not null.");
+
+    private static JsonPropertyInfo[] UnnamedIn(JsonElement body)
+    {
+        if (body.TryGetProperty(ReleasedForms.Whole, out var whole) && whole.ValueKind is JsonValueKind.True)
+        {
+            return [];
+        }
+
+        return ReleasedForms.Unnamed(Json.GetTypeInfo(typeof(T)), body.EnumerateObject().Select(field => field.Name));
+    }
 }

@@ -29,6 +29,11 @@ internal sealed class WireSchema : IOpenApiSchemaTransformer
             schema.Enum = [.. wire.Names.Select(name => (JsonNode)name)];
         }
 
+        if (ReleasedForms.Has(type))
+        {
+            schema.Properties?.Remove(ReleasedForms.Whole);
+        }
+
         // The generator leaves out what a list or dictionary is of, where the converter of that said nothing.
         if (context.JsonTypeInfo is { ElementType: { } element, Kind: var kind } && IsTextId(element))
         {

@@ -65,6 +65,7 @@ internal static class GuestSettingsEndpoints
             return problem!;
         }
 
+        body.KeepUnnamed(found.Spec, notice);
         var errors = new Dictionary<string, string[]>();
         var settings = GuestSettingsChecks.Read(body.Value, found.Scope, errors);
         if (errors.Count is 0)

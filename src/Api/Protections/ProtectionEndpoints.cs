@@ -85,15 +85,17 @@ internal static class ProtectionEndpoints
     }
 
     internal static async Task<Results<Ok<ProtectionView>, ValidationProblem, ProblemHttpResult>> Put(
-        [Description(Scoped)] string scope, JsonBody<Protection> body, Requester who, IGrainFactory grains, AuditNote note)
+        [Description(Scoped)] string scope, JsonBody<Protection> body, Requester who, IGrainFactory grains, AuditNote note,
+        AnswerNotice notice)
     {
+        var (before, _) = await Find(scope, who, grains);
+        body.KeepUnnamed(before?.Spec, notice);
         note.Detail = JsonSerializer.Serialize(body.Value, ProtocolJson.Default.Protection);
         if (body.Value.Problem() is var (field, cure))
         {
             return Problems.Invalid(new Dictionary<string, string[]> { [field] = [cure] });
         }
 
-        var (before, _) = await Find(scope, who, grains);
         var scopes = (await grains.GetGrain<IGroupsGrain>(0).All()).Protections;
         if (before is not null && ProtectionSums.Problem(scopes, before.Scope, body.Value) is var (list, limit))
         {

@@ -97,6 +97,7 @@ internal static class ScheduleEndpoints
             return problem!;
         }
 
+        body.KeepUnnamed(ScheduleSpec.Of(before), notice);
         var errors = new Dictionary<string, string[]>();
         var schedule = await body.Value.Read(errors, before, who, grains, sources, clock);
         if (errors.Count > 0)

@@ -51,6 +51,7 @@ internal sealed class ApiPipeline(IHttpContextFactory contexts, IServiceScopeFac
         features.Set<IHttpRequestLifetimeFeature>(new HttpRequestLifetimeFeature { RequestAborted = cancellationToken });
         features.Set<IHttpConnectionFeature>(new HttpConnectionFeature { RemoteIpAddress = IPAddress.TryParse(principal.GetClaim(SessionCookie.AddressClaim), out var address) ? address : null });
         features.Set(new PageCaller(principal));
+        features.Set(new WholeBodies());
         var http = contexts.Create(features);
         try
         {
