@@ -88,7 +88,22 @@ configure() {
             if (hooks == 1 && hook == "/usr/sbin/dpkg-preconfigure --apt || true") printf "#clear DPkg::Pre-Install-Pkgs;\n" >configuration
         }' "$work/config") || fail no-space 'The configuration for apt cannot be written.'
     [ -n "$native" ] || fail apt-failed 'apt does not say what architecture this is.'
+    printf '%s\n' "$await_log" >"$work/await-log" || fail no-space 'The configuration for apt cannot be written.'
 }
+
+# apt copies dpkg's output from a terminal, and stops when dpkg has ended. What it has not read by then is lost, and that is where the
+# errors are. So dpkg runs this last: it prints a line of blanks, and waits until that is in the log or this script has ended. Without
+# the terminal, apt's own term.log would be empty.
+# shellcheck disable=SC2016 # the script's own variables
+await_log='
+[ -t 1 ] || exit
+mark=$(printf "\t \t")
+marks=$(grep -caF "$mark" "$1")
+echo "$mark"
+for pause in 0.01 0.01 0.02 0.05 0.1 0.1 0.2 0.5 1 1 1 1 1 1 1 1 1 1; do
+    [ "$(grep -caF "$mark" "$1")" = "$marks" ] && kill -0 "$2" || exit
+    sleep "$pause"
+done'
 
 # Exclusions are pins in a preferences file of this run alone, never holds: nothing is written to dpkg's selections, so
 # there is nothing to take back after a crash and a person's own hold cannot be lost. Each excluded package is pinned to
@@ -193,7 +208,8 @@ planned_apt_get() {
     [ -z "$replacing" ] || set -- "$@" -c "$work/replacing.conf" # last, so that it overrides --no-remove
     # shellcheck disable=SC2317 # as above
     exec setsid apt-get -q -c "$work/apt.conf" -o "DPkg::Lock::Timeout=$lock_timeout" \
-        -o Dpkg::Options::=--force-confdef -o Dpkg::Options::=--force-confold "$@"
+        -o Dpkg::Options::=--force-confdef -o Dpkg::Options::=--force-confold \
+        -o "Dpkg::Options::=--post-invoke=sh '$work/await-log' '$work/log' $$ 2>/dev/null || :" "$@"
 }
 
 # Of a lock that apt-get does not wait for.
