@@ -9,13 +9,15 @@
 #   old         as stale, of services alone: a program can call itself anything
 #   checked     services whose own check has passed before the installation
 #   chosen      services that are restarted, in that order; along: those that systemd restarts with them
-#   restarted, left (reason, name), unstarted, broken: what became of each
+#   restarted, left (reason, name, cure), unstarted, broken: what became of each
+#   asking      services whose start has failed after a request for a password
 #   doubted     those of restarted that may have been unable to run before the installation
 
 # These carry this run, or its report.
 own_services='nannyagent* nanny-* nannyorleans* qemu-guest-agent qemu-ga'
 
-# A restart of these ends logins, cuts the network, stops guests or containers, or costs a cluster a vote.
+# A restart of these ends logins, cuts the network, stops guests or containers, or costs a cluster a vote. They come back by themselves, and
+# nothing on the machine shows what depends on them. All others are judged by service-kinds.sh.
 fixed_services='dbus* systemd-logind elogind user user-runtime-dir *getty* emergency rescue rc-local local
 gdm* greetd kdm lightdm lxdm nodm sddm slim wdm xdm xrdp* display-manager
 network* NetworkManager* systemd-networkd ModemManager wpa_supplicant* iwd hostapd ifup* net.* wicked* connman dhcpcd* dhclient* ppp*
@@ -87,7 +89,7 @@ settle_services() {
         services_members=",\"services_restartable\":$(names_of "$notes.chosen")"
     fi
     [ -n "$restart_services$is_automatic" ] || return 0
-    for list in restarted left unstarted broken doubted; do : >"$notes.$list"; done
+    for list in restarted left unstarted broken doubted asking; do : >"$notes.$list"; done
     if [ "$1" -eq 0 ] && [ -z "${2:-}$stopping" ] && is_all_installed; then
         restart_old_services
         if [ -s "$notes.restarted" ] || [ -s "$notes.unstarted" ]; then find_services; fi
@@ -148,11 +150,7 @@ find_old_processes() {
         path ~ /\/(orcexec[.][A-Za-z0-9_]+|#[0-9]+|jna[0-9]+[.]tmp)$/ { next }
         !seen[source[3]]++ { print source[3] }' "$notes.mappings" >"$notes.processes" || return 1
     find_own_processes
-    root_group=
-    read_group 1
-    root_group=${group%/init.scope}
-    root_group=${root_group%/}
-    note_openrc_processes
+    prepare_naming
     while read -r pid; do
         case $own_processes in *" $pid "*) continue ;; esac
         name_process "$pid" || continue
@@ -170,6 +168,15 @@ find_own_processes() {
         own_processes="$own_processes$pid "
         pid=$parent
     done
+}
+
+# Reads what name_process needs.
+prepare_naming() {
+    root_group=
+    read_group 1
+    root_group=${group%/init.scope}
+    root_group=${root_group%/}
+    note_openrc_processes
 }
 
 # read_group PID: sets group to its control group, below that of this system.
@@ -226,12 +233,13 @@ name_process() {
 
 # choose_services [asked]: writes chosen, along and left. All are chosen before the first is restarted, which may end another one.
 choose_services() {
-    for list in wishes chosen along; do : >"$notes.$list"; done
+    for list in wishes chosen along ending; do : >"$notes.$list"; done
     # Lines of a name and who wants it restarted.
     [ -z "${1:-}" ] || awk -F '\t' '{ print $2 "\tasked" }' "$notes.old" >"$notes.wishes"
     [ -z "$is_automatic" ] || add_choice_of_needrestart
     [ -s "$notes.wishes" ] || return 0
     order_wishes >"$notes.candidates"
+    note_service_kinds
     read_group $$
     carrier=
     case $group/ in *.service/*) carrier=$group/; carrier=${carrier%%.service/*}; carrier=${carrier##*/} ;; esac
@@ -289,11 +297,13 @@ restart_old_services() {
         fi
     done 4<"$notes.chosen"
     [ ! -s "$notes.started" ] || watch_started_units
+    warn_of_lost_programs
 }
 
 choose_service() { printf '%s\n' "$service" >>"$notes.chosen"; }
 
-leave_service() { printf '%s\t%s\n' "$1" "$service" >>"$notes.left"; }
+# leave_service REASON [CURE]
+leave_service() { printf '%s\t%s\t%s\n' "$1" "$service" "${2:-}" >>"$notes.left"; }
 
 # is_named NAME PATTERN...: a pattern also names the instances of its service, as postgresql does postgresql@17-main.
 is_named() {
@@ -394,12 +404,12 @@ warn_of_services_left() {
     fi
     [ -s "$notes.left" ] || return 0
     awk -F '\t' '
-        !($1 in names) { reasons[++count] = $1 }
+        !($1 in names) { reasons[++count] = $1; cure[$1] = $3 == "" ? "A restart of the machine renews them." : $3 }
         ++many[$1] <= 20 { names[$1] = names[$1] (many[$1] > 1 ? ", " : "") $2 }
         END {
             for (i = 1; i <= count; i++) {
                 more = many[reasons[i]] > 20 ? " and " (many[reasons[i]] - 20) " more" : ""
-                print "These still run old code, since " reasons[i] ": " names[reasons[i]] more ". A restart of the machine renews them."
+                print "These still run old code, since " reasons[i] ": " names[reasons[i]] more ". " cure[reasons[i]]
             }
         }' "$notes.left" >"$notes.sentences"
     while IFS= read -r sentence; do warn "$sentence"; done <"$notes.sentences"
@@ -451,11 +461,14 @@ note_start() {
 
 choose_init_script() {
     started=/run/openrc/started
+    : >"$notes.unit"
+    unit_program='' unit_keeps_children=''
+    if [ -d "$started" ] && [ ! -e "$started/$service" ]; then leave_service 'their service is not started'; return; fi
+    if may_not_come_back "$service"; then leave_service "$spared" "$remedy"; return; fi
     if [ -d "$started" ]; then
-        if [ ! -e "$started/$service" ]; then leave_service 'their service is not started'; return; fi
         # These are restarted with it. --nodeps would prevent that, but OpenRC then calls a service started whose start has failed.
         for dependent in $(timeout 30 rc-service "$service" needsme 2>/dev/null 4<&-); do
-            if [ -e "$started/$dependent" ] && is_spared "$dependent"; then
+            if [ -e "$started/$dependent" ] && { is_spared "$dependent" || may_not_come_back "$dependent"; }; then
                 leave_service "their restart would also restart $dependent"
                 return
             fi
@@ -469,8 +482,6 @@ restart_by_init_script() {
     started=/run/openrc/started
     printf 'nanny-patch: restarting %s\n' "$service" >&2
     if run_init_script; then printf '%s\n' "$service" >>"$notes.restarted"; return; fi
-    : >"$notes.unit"
-    unit_program=
     blame=
     if [ -d "$started" ] && became_old && ! settings_have_changed; then blame=broken; fi
     fail_service "$service did not start again: $(last_words). Correct that, and start it." "$blame"
@@ -488,7 +499,7 @@ run_init_script() {
 read_unit() {
     properties=Names,Type,LoadState,ActiveState,SubState,Result,NRestarts,RefuseManualStop,RefuseManualStart,Transient,TriggeredBy,KillMode
     properties=$properties,MainPID,User,RootDirectory,RootImage,ExecStart,ExecStartPre,RequiredBy,BoundBy,ConsistsOf
-    properties=$properties,FragmentPath,DropInPaths,EnvironmentFiles
+    properties=$properties,FragmentPath,DropInPaths,EnvironmentFiles,ExecStop,StandardInput
     case $1 in *.service | *.socket | *.target | *.mount) unit=$1 ;; *) unit=$1.service ;; esac
     timeout 30 systemctl show -p "$properties" -- "$unit" >"$notes.unit" 2>/dev/null 4<&- || return 1
     unit_names='' unit_state='' unit_step='' unit_result='' unit_restarts=0 unit_main='' unit_program='' unit_dependents=''
@@ -555,7 +566,11 @@ spared_dependent() {
         case $dependent in *.service | *.socket | *.target | *.mount) known="$known$dependent " ;; *) continue ;; esac
         read_unit "$dependent" || { echo "$dependent"; return; }
         case $unit_state in inactive | failed) continue ;; esac
-        case $dependent in *.service) if is_spared "${dependent%.service}"; then echo "$dependent"; return; fi ;; esac
+        case $dependent in
+            *.service)
+                if is_spared "${dependent%.service}" || may_not_come_back "${dependent%.service}"; then echo "$dependent"; return; fi
+                ;;
+        esac
         if has_obstacle "${dependent%.service}" || { find_check && ! run_check; }; then echo "$dependent"; return; fi
         case $unit_state:$dependent in active:*.service) printf '%s\n' "${dependent%.service}" >>"$notes.dependents" ;; esac
         # shellcheck disable=SC2086 # names without blanks
@@ -595,6 +610,7 @@ choose_unit() {
         return
     fi
     if is_unit_spared; then leave_service "$spared"; return; fi
+    if may_not_come_back "$service"; then leave_service "$spared" "$remedy"; return; fi
     if [ "$mode" = apply ] && find_check && ! run_check; then
         blame=
         verdict='This update is not the cause.'
@@ -618,6 +634,7 @@ $verdict Correct that, and restart it." "$blame"
 # Adds lines to started: name, exit code, time, and how often systemd may have restarted it since. The last line of a name counts.
 restart_unit() {
     began=$(date +%s)
+    : >"$notes.start-time"
     # An earlier restart may have ended it, as that of its database. try-restart would leave it so.
     if [ -s "$notes.started" ] && read_unit "$service" && is_unit_down; then
         start_unit_again
@@ -629,6 +646,7 @@ restart_unit() {
         limited systemctl try-restart -- "$service.service"
         exit_code=$?
     fi
+    if [ "$exit_code" != 0 ] && was_password_requested; then printf '%s\n' "$service" >>"$notes.asking"; fi
     printf '%s\t%s\t%s\t0\n' "$service" "$exit_code" "$began" >>"$notes.started"
     while IFS='	' read -r required dependent; do
         [ "$required" != "$service" ] || printf '%s\t0\t%s\t0\n' "$dependent" "$began" >>"$notes.started"
@@ -654,7 +672,7 @@ watch_started_units() {
     has_company=
     { read -r _ && read -r _ && has_company=1; } <"$notes.watched"
     for is_last_look in '' 1; do
-        for _ in 1 2 3 4 5 6 7 8 9 10; do [ -n "$stopping" ] || sleep 1; done
+        let_services_settle
         : >"$notes.again"
         while IFS='	' read -r service exit_code began restarts <&4; do look_at_unit; done 4<"$notes.watched"
         [ -s "$notes.again" ] || return 0
@@ -662,8 +680,11 @@ watch_started_units() {
     done
 }
 
+let_services_settle() { for _ in 1 2 3 4 5 6 7 8 9 10; do [ -n "$stopping" ] || sleep 1; done; }
+
 look_at_unit() {
     read_unit "$service" || unit_state=unknown unit_step=unknown unit_result=unknown unit_restarts=0
+    if waits_for_password || { was_listed asking && [ "$unit_state" != active ]; }; then fail_for_password; return; fi
     case $exit_code:$unit_state:$unit_result in
         *:active:* | 0:reloading:* | 0:inactive:success)
             if [ "$unit_restarts" = "$restarts" ] && is_started_anew; then note_restarted_unit; return; fi
@@ -718,22 +739,30 @@ is_started_anew() {
 }
 
 # Whether a file of the unit that was read has changed between its start and this run; sets changed_setting. Such a service may not have
-# been able to start for weeks. Its files are those that its unit or its last words name, and those with its name in /etc.
+# been able to start for weeks.
 settings_have_changed() {
-    set +f
-    set -- "/etc/${service%%@*}"* "/etc/default/${service%%@*}" "/etc/sysconfig/${service%%@*}" "/etc/conf.d/$service"
-    [ -z "$unit_program" ] || set -- "$@" "/etc/${unit_program##*/}" "/etc/${unit_program##*/}".*
-    set -f
+    newer=-cnewer # a file that was moved into place keeps the time of its content
+    [ -d /run/systemd/system ] || newer=-newer # all that BusyBox has
+    changed_setting=$(find_settings "$service" "$newer" "$notes.since-$service" ! "$newer" "$notes.old-before" | tail -n 1)
+    [ -n "$changed_setting" ]
+}
+
+# find_settings NAME TEST...: prints the files of the unit that was read, as far as they pass find's tests. Its files are those that its
+# unit or its last words name, and those with its name in /etc.
+find_settings() {
+    settings_of=$1
+    shift
     for file in $(cat "$notes.unit" "$notes.said" | LC_ALL=C grep -aoE '/[A-Za-z0-9._@+/-]+' | head -n 100); do
         case $file in
             /proc/* | /sys/* | /dev/* | /run/* | /tmp/* | /var/*) ;;
-            /etc/?*) set -- "$@" "$file" ;;
-            *) [ ! -f "$file" ] || set -- "$@" "$file" ;;
+            /etc/?*) set -- "$file" "$@" ;;
+            *) [ ! -f "$file" ] || set -- "$file" "$@" ;;
         esac
     done
-    newer=-cnewer # a file that was moved into place keeps the time of its content
-    [ -d /run/systemd/system ] || newer=-newer # all that BusyBox has
-    changed_setting=$(timeout 30 find -H "$@" "$newer" "$notes.since-$service" ! "$newer" "$notes.old-before" 2>/dev/null | tail -n 1)
-    [ -n "$changed_setting" ]
+    set +f
+    [ -z "$unit_program" ] || set -- "/etc/${unit_program##*/}" "/etc/${unit_program##*/}".* "$@"
+    set -- "/etc/${settings_of%%@*}"* "/etc/default/${settings_of%%@*}" "/etc/sysconfig/${settings_of%%@*}" "/etc/conf.d/$settings_of" "$@"
+    set -f
+    timeout 30 find -H "$@" 2>/dev/null
 }
 

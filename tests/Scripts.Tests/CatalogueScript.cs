@@ -43,7 +43,7 @@ internal static class CatalogueScript
             "dnf" or "zypper" => Part("rpm.sh"),
             _ => "",
         };
-        return Part("common.sh") + Part("services.sh") + Part("package-list.sh") + Part("downloads.sh") + shared
+        return Part("common.sh") + Part("services.sh") + Part("service-kinds.sh") + Part("package-list.sh") + Part("downloads.sh") + shared
             + Part($"{family}-update.sh");
     }
 

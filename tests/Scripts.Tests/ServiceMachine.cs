@@ -21,7 +21,8 @@ internal static class ServiceMachine
         }
         unit() {
             name=$1; shift; run "$name" "/system.slice/$name.service"
-            printf '%s\n' ActiveState=active LoadState=loaded Result=success "MainPID=$pid" "$@" >"/units/$name.service"
+            printf '%s\n' ActiveState=active LoadState=loaded Result=success WantedBy=multi-user.target "MainPID=$pid" "$@" \
+                >"/units/$name.service"
             : >"/run/systemd/units/invocation:$name.service"
         }
         restart() {

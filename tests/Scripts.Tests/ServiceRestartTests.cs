@@ -18,12 +18,13 @@ public sealed class ServiceRestartTests
     private const string Needrestart = """
         mkdir /etc/needrestart
         echo '$nrconf{override_rc} = { qr(^spared) => 0 };' >/etc/needrestart/needrestart.conf
-        echo 'printf "NEEDRESTART-SVC: %s.service\n" web spared nannyagent nannyagent-job-1 qemu-guest-agent ceph-mon db' \
+        echo 'printf "NEEDRESTART-SVC: %s.service\n" web spared nannyagent nannyagent-job-1 qemu-guest-agent ceph-mon db job' \
             >/usr/local/bin/needrestart
         hook() {
             echo "DPkg::Post-Invoke {\"test x\$NEEDRESTART_SUSPEND = x1 # needrestart/apt-pinvoke $1\";};" >/etc/apt/apt.conf.d/99hook
         }
         for name in web spared nannyagent qemu-guest-agent ceph-mon db; do unit $name; done
+        unit job WantedBy=
 
         """;
 
@@ -118,7 +119,8 @@ public sealed class ServiceRestartTests
     public async Task A_service_that_ends_some_seconds_after_its_start_has_failed_and_what_was_changed_before_is_named()
     {
         await using var machine = await ServiceMachine.Start("""
-            unit late; unit looping; unit edited; unit db RequiredBy=static.service; echo ActiveState=active >/units/static.service
+            unit late; unit looping; unit edited; unit db RequiredBy=static.service
+            printf 'ActiveState=active\nWantedBy=multi-user.target\n' >/units/static.service
             for name in late edited; do touch -d 2001-01-01 /run/systemd/units/*:$name.service; : >/etc/$name.conf; done
             echo 'ends late; ends static; echo "no library" >/fails/static; echo NRestarts=1 >>/units/looping.service' >/at/3
             echo 'ends late; echo NRestarts=2 >>/units/looping.service' >/at/13
@@ -167,17 +169,20 @@ public sealed class ServiceRestartTests
     }
 
     [Fact]
-    public async Task A_service_of_OpenRC_is_found_by_its_pid_file()
+    public async Task A_service_of_OpenRC_is_found_by_its_pid_file_and_restarted_if_it_is_in_a_runlevel()
     {
         await using var machine = await ServiceMachine.Start("""
             rm -r /run/systemd; mkdir -p /run/openrc/started /run/openrc/daemons/proxy; : >/run/openrc/started/proxy
             run master /; printf 'exec=/srv/master\npidfile=/run/master.pid\n' >/run/openrc/daemons/proxy/001; replace /usr/lib/libtls.so
+            mkdir -p /etc/runlevels/default /run/openrc/daemons/import; : >/etc/runlevels/default/proxy; : >/run/openrc/started/import
+            run rows / /usr/lib/librows.so; echo pidfile=/run/rows.pid >/run/openrc/daemons/import/001; rm /usr/lib/librows.so
             echo '. /functions; [ "$*" != "proxy restart" ] || restart master /' >/usr/local/bin/rc-service
             """);
 
         var run = await machine.PatchWith(Alone);
 
-        Assert.Equal((0, "proxy", ""), (run.ExitCode, run["services_restarted"], run["services_to_restart"]));
+        Assert.Equal((0, "proxy", "import"), (run.ExitCode, run["services_restarted"], run["services_to_restart"]));
+        Assert.Contains("they may be jobs that a restart would run a second time: import.", run["warnings"], StringComparison.Ordinal);
     }
 
     [Theory]

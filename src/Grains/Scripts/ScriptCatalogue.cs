@@ -21,7 +21,7 @@ public static class ScriptCatalogue
     {
         "apt-update.sh" =>
         [
-            "common.sh", "services.sh", "package-list.sh", "downloads.sh",
+            "common.sh", "services.sh", "service-kinds.sh", "package-list.sh", "downloads.sh",
             "apt-commands.sh", "apt-sources.sh", "apt-install.sh", "apt-security.sh", "apt-removals.sh", "apt-list.sh", name,
         ],
         "release-update.sh" =>
@@ -29,7 +29,8 @@ public static class ScriptCatalogue
             "common.sh", "helper-script.sh", "apt-commands.sh", "apt-install.sh", "apt-removals.sh", "release-document.sh",
             "release-sources.sh", "release-lists.sh", "release-plan.sh", "release-traps.sh", "release-install.sh", name,
         ],
-        "dnf-update.sh" or "zypper-update.sh" => ["common.sh", "services.sh", "package-list.sh", "downloads.sh", "rpm.sh", name],
+        "dnf-update.sh" or "zypper-update.sh" =>
+            ["common.sh", "services.sh", "service-kinds.sh", "package-list.sh", "downloads.sh", "rpm.sh", name],
         "compose-update.sh" =>
         [
             "common.sh", "applications.sh", "registry.sh", "image-downloads.sh",
@@ -37,7 +38,7 @@ public static class ScriptCatalogue
         ],
         "podman-update.sh" => ["common.sh", "applications.sh", "registry.sh", "image-downloads.sh", name],
         "application-update.sh" => ["common.sh", "applications.sh", "helper-script.sh", name],
-        _ => ["common.sh", "services.sh", "package-list.sh", "downloads.sh", name],
+        _ => ["common.sh", "services.sh", "service-kinds.sh", "package-list.sh", "downloads.sh", name],
     };
 
     private static FrozenDictionary<string, Script> Load()
