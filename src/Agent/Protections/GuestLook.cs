@@ -32,9 +32,10 @@ internal sealed record GuestLook(
 
         var rows = lines[..^1].Select(line => line.Split('\t')).ToArray();
         var units = new Dictionary<string, UnitSeen>();
+        var asking = Facts(rows, "@password").SelectMany(fields => fields).Select(UnitSeen.NameOf).ToHashSet();
         foreach (var unit in Facts(rows, "@unit").Select(UnitSeen.Parse).OfType<UnitSeen>())
         {
-            units[unit.Name] = unit;
+            units[unit.Name] = unit with { AsksForPassword = asking.Contains(unit.Name) };
         }
 
         // Of the replicas of a Swarm's service, one that is well stands for all.

@@ -20,6 +20,9 @@ internal enum Weight
 
     /// <summary>Another machine may be the cause, also of all else that fails.</summary>
     Outside,
+
+    /// <summary>The unit needs a person for its start, also for the one after a rollback. That may be the cause of all else.</summary>
+    Password,
 }
 
 /// <summary>A probe that is worse than before.</summary>
@@ -75,6 +78,11 @@ internal sealed class ProbeFindings(IReadOnlyList<ProbeResult> before, GuestLook
     /// <summary>Says why the findings are no reason to go back; null when they are one, or there are none.</summary>
     public static string? Doubt(IReadOnlyList<Finding> findings)
     {
+        if (findings.Any(finding => finding.Weight is Weight.Password))
+        {
+            return "a service waits for a password, and would do so after a rollback too; restart it in a terminal of the guest";
+        }
+
         if (findings.Any(finding => finding.Weight is Weight.Outside) && findings.All(finding => finding.Probe.Name is not Resolver))
         {
             return "the cause may be outside the guest, such as a name server or DHCP server that does not answer";
@@ -175,6 +183,11 @@ internal sealed class ProbeFindings(IReadOnlyList<ProbeResult> before, GuestLook
         if (old is null || unit.IsOneShot || old.Kind is ProbeKind.Restless)
         {
             return Found(now, now.Problem!, Weight.Doubt);
+        }
+
+        if (unit.AsksForPassword)
+        {
+            return Found(now, now.Problem!, Weight.Password);
         }
 
         // The old process has given up by itself. A signal comes from within the guest, or from files that were replaced under it.

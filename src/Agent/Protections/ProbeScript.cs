@@ -26,6 +26,7 @@ internal static class ProbeScript
     // range, of DHCP clients and of forwarded displays. The arguments are the configured commands.
     // An engine is asked only while it runs: a question would start it. A container has the name of its service, which outlives it.
     // Of the processes of one name, the 50 newest are listed.
+    // A request for a password is gone when the start has failed. The time of its directory still tells whose start it was.
     public const string Text = """
         exec </dev/null 2>/dev/null
         export PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin LC_ALL=C
@@ -52,6 +53,12 @@ internal static class ProbeScript
             "$(awk '$1 == "nameserver" { print $2; exit }' /etc/resolv.conf)"
         fields=Id,Type,ActiveState,SubState,Result,UnitFileState,TriggeredBy,ConditionResult,ConditionTimestampMonotonic
         fields=$fields,NRestarts,InvocationID,MainPID,RemainAfterExit,Accept,Transient,LoadState
+        fields=$fields,InactiveExitTimestampMonotonic,InactiveEnterTimestampMonotonic
+        asked_ago=
+        if asked_at=$(stat -c %Y /run/systemd/ask-password); then asked_ago=$(($(date +%s) - asked_at)); fi
+        for request in /run/systemd/ask-password/ask.*; do
+            [ ! -f "$request" ] || sed -n 's|.*/\([^/]*[.]service\).*|@password\t\1|p' "/proc/$(sed -n 's/^PID=//p' "$request")/cgroup"
+        done
         started='
             function started(pid,  file, line, words) {
                 file = "/proc/" pid "/stat"
@@ -60,10 +67,16 @@ internal static class ProbeScript
                 return words[20]
             }'
         [ ! -d /run/systemd/system ] ||
-        { systemctl show --all -p "$fields" '*.service' '*.socket' '*.timer' || echo Id=unread; } | awk -F = "$started"'
+        { systemctl show --all -p "$fields" '*.service' '*.socket' '*.timer' || echo Id=unread; } |
+        awk -F = -v asked_ago="$asked_ago" "$started"'
+            function has_asked(  at) {
+                at = now / 100 - asked_ago
+                return at > is["InactiveExitTimestampMonotonic"] / 1e6 - 2 && at < is["InactiveEnterTimestampMonotonic"] / 1e6 + 2
+            }
             function unit(  since, age, skipped) {
                 if (is["Id"] == "unread") print "@unread"
                 if (is["Accept"] == "yes") accepts[is["Id"]] = 1
+                if (is["ActiveState"] == "failed" && asked_ago != "" && has_asked()) print "@password\t" is["Id"]
                 since = started(is["MainPID"] + 0)
                 if (since != "") age = int((now - since) / 100)
                 skipped = is["ConditionResult"] == "no" && is["ConditionTimestampMonotonic"] != "0"

@@ -40,6 +40,9 @@ internal sealed record UnitSeen
 
     public bool RemainsAfterExit { get; init; }
 
+    /// <summary>True when it asks for a password, or has asked for one in the start that failed.</summary>
+    public bool AsksForPassword { get; init; }
+
     /// <summary>True for work that ends by itself, such as a timer's. It is no probe.</summary>
     public bool IsJob => TriggeredBy.Contains(".timer", StringComparison.Ordinal) || (IsOneShot && !RemainsAfterExit);
 
@@ -109,6 +112,11 @@ internal sealed record UnitSeen
         }
 
         var problem = HasFailed ? $"failed: {Result}" : null;
+        if (AsksForPassword)
+        {
+            problem = "it waits for a password or passphrase";
+        }
+
         var run = IsContainer || (Name.EndsWith(".service", StringComparison.Ordinal) && !IsOneShot) ? Run : null;
         return new(Name, problem) { Kind = Kind(), Run = run };
     }

@@ -8,6 +8,7 @@ namespace NannyOrleans.Agent.Tests.Protections;
 public sealed class ProbeWatchTests
 {
     private const string Shop = "unit shop.service";
+    private const string Asks = "@password\tshop.service\n";
 
     private static readonly string Old = Unit(run: "old", age: 86400) + Port(8080);
     private static readonly string Names = "@dns\t\tsettings\t192.0.2.53\n";
@@ -21,6 +22,10 @@ public sealed class ProbeWatchTests
     public static TheoryData<string, string, string, string> Changes => new()
     {
         { "a unit fails at its start", Old, Unit("failed", "exit-code"), "evidence" },
+        { "its start has asked for a password", Old, Unit("failed", "timeout") + Asks, "doubt" },
+        { "that has failed its package too", Old + "packages\n", Unit("failed", "timeout") + Asks + "packages\tunpacked\n", "doubt" },
+        { "it runs, and waits for a password", Unit(run: "old"), Unit(age: 60) + Asks, "doubt" },
+        { "another unit asks for one", Old, Unit("failed", "timeout") + "@password\tother.service\n", "evidence" },
         { "its package stops it", Old, Unit("inactive"), "evidence" },
         { "the old process gives up", Old, Unit("failed", "exit-code", run: "old"), "doubt" },
         { "the old process is killed", Old, Unit("failed", "signal", run: "old"), "evidence" },
