@@ -9,6 +9,25 @@ public sealed class ServiceRestartTests : IAsyncLifetime
     private const string Reinstall = "dpkg -i /srv/debs/libssl3t64_*.deb >/dev/null 2>&1";
     private const string Faulty = "echo 'no_such_directive;' >/etc/nginx/conf.d/faulty.conf";
 
+    // Debian's Apache with an encrypted key. "unlock" starts it and gives the passphrase, as a person does.
+    private const string Apache = """
+        with_apache() {
+            mkdir /etc/systemd/system/apache2.service.d; unit apache2.service.d/short.conf '[Service]\nTimeoutStartSec=20'
+            ln -s /bin/false /usr/sbin/policy-rc.d; dpkg -i /srv/more/*.deb >/dev/null 2>&1; rm /usr/sbin/policy-rc.d
+            openssl req -x509 -newkey rsa:2048 -subj /CN=shop -passout pass:secret -keyout /opt/shop.key -out /opt/shop.crt 2>/dev/null
+            a2enmod -q ssl; echo 'Listen 443' >/etc/apache2/ports.conf
+            printf '%b\n' "Define OPT /opt\n<VirtualHost *:443>\nSSLEngine on\nSSLCertificateFile /opt/shop.crt" \
+                "SSLCertificateKeyFile $1/shop.key\n</VirtualHost>" >/etc/apache2/sites-enabled/shop.conf
+            unlock
+        }
+        unlock() {
+            systemctl restart --no-block apache2; await sh -c 'ls /run/systemd/ask-password/ask.* >/dev/null 2>&1'
+            echo secret | /usr/lib/systemd/systemd-reply-password 1 "$(sed -n 's/^Socket=//p' /run/systemd/ask-password/ask.*)"
+            await systemctl -q is-active apache2
+        }
+
+        """;
+
     private readonly ProtectionLab lab = new() { WithSystemd = [.. Enumerable.Range(First, 8)] };
 
     public ValueTask InitializeAsync() => lab.InitializeAsync();
@@ -17,15 +36,19 @@ public sealed class ServiceRestartTests : IAsyncLifetime
 
     [Fact]
     [Long]
-    public async Task Old_code_is_restarted_and_a_service_that_cannot_start_is_found_while_the_snapshot_is_there()
+    public Task Old_code_is_restarted_and_a_service_that_cannot_start_is_found_while_the_snapshot_is_there() => Play(
+        NamedRestartedAndGone, FaultyConfiguration, FaultyConfigurationWithoutCheck, BadLibrary, AutomaticNeedrestart,
+        UnprotectedRestart, ClientsOfADatabase, LateEndWithoutProtection);
+
+    [Fact]
+    [Long]
+    public Task What_would_not_come_back_is_left_alone_and_a_passphrase_is_no_reason_for_a_rollback() =>
+        Play(JobSupervisorAndPassphrase, PassphraseThatNothingShows);
+
+    private async Task Play(params Func<int, Task>[] stories)
     {
         Cluster.NeedContainers();
         await lab.Put("default", """{"method":"snapshot","tries":2,"keep_days":0,"look_again_seconds":0}""");
-        Func<int, Task>[] stories =
-        [
-            NamedRestartedAndGone, FaultyConfiguration, FaultyConfigurationWithoutCheck, BadLibrary, AutomaticNeedrestart,
-            UnprotectedRestart, ClientsOfADatabase, LateEndWithoutProtection,
-        ];
         var faults = await Task.WhenAll(stories.Select(async (story, at) =>
         {
             var vmid = First + at;
@@ -140,8 +163,9 @@ public sealed class ServiceRestartTests : IAsyncLifetime
             echo 'use IO::Socket::INET; $s = IO::Socket::INET->new("127.0.0.1:5432") or exit 1; <$s>; exit 1' >/opt/client
             echo 'authentication_timeout = 600' >/etc/postgresql/17/main/conf.d/patient.conf; systemctl reload postgresql@17-main
             client='[Service]\nEnvironment=LD_PRELOAD=libssl.so.3\nExecStart=/usr/bin/perl /opt/client'
-            unit app.service "[Unit]\nAfter=postgresql.service\n$client"; unit back.service "$client\nRestart=always\nRestartSec=1"
-            systemctl start app back; again libssl3t64
+            unit app.service "[Unit]\nAfter=postgresql.service\n$client\n[Install]\nWantedBy=multi-user.target"
+            unit back.service "$client\nRestart=always\nRestartSec=1"
+            systemctl -q enable app; systemctl start app back; again libssl3t64
             """);
 
         var update = await lab.Ends(Update(vmid), null);
@@ -156,7 +180,7 @@ public sealed class ServiceRestartTests : IAsyncLifetime
         await Inside(vmid, """
             echo 'if (-e "/etc/late.conf") { sleep 3; die "bad line 3" } sleep' >/opt/late
             unit late.service '[Service]\nEnvironment=LD_PRELOAD=libssl.so.3\nExecStart=/usr/bin/perl /opt/late'
-            systemctl start late; again libssl3t64; : >/etc/late.conf
+            systemctl -q add-wants multi-user.target late; systemctl start late; again libssl3t64; : >/etc/late.conf
             """);
 
         var update = await lab.Ends(Update(vmid), "service-failed");
@@ -166,6 +190,46 @@ public sealed class ServiceRestartTests : IAsyncLifetime
         Assert.Empty(await Holds(vmid));
         await Inside(vmid, "rm /etc/late.conf; systemctl start late");
         Assert.DoesNotContain("is still marked as worse", await lab.Ctl("probe", $"{vmid}"));
+    }
+
+    private async Task JobSupervisorAndPassphrase(int vmid)
+    {
+        await Inside(vmid, Apache + """
+            with_apache /opt; real postgresql 5432
+            unit import.service '[Service]\nExecStart=/bin/sh -c "echo row >>/opt/rows; sleep infinity"'; systemctl start import
+            printf '[program:export]\ncommand=/usr/bin/sleep infinity\nautostart=false\n' >/etc/supervisor/conf.d/export.conf
+            systemctl start supervisor; await supervisorctl pid; sleep 3; supervisorctl start export; again libc6
+            """);
+
+        var update = await lab.Ends(Update(vmid), null);
+
+        Assert.Superset(
+            new HashSet<string> { "cron", "nginx", "postgresql@17-main", "ssh", "systemd-journald" },
+            Names(update, "services_restarted").ToHashSet());
+        Assert.All(
+            [": import. Let a job end.", ": supervisor. Restart them yourself", "a passphrase, /opt/shop.key: apache2."],
+            words => Assert.Contains(Names(update, "warnings"), warning => warning.Contains(words, StringComparison.Ordinal)));
+        Assert.DoesNotContain("do not run now", $"{update["warnings"]}", StringComparison.Ordinal);
+        Assert.Equal("row\n", await Inside(vmid, "answers 443; supervisorctl status export >/dev/null; cat /opt/rows"));
+    }
+
+    // A variable hides the key's path. Then a package restarts the service by itself.
+    private async Task PassphraseThatNothingShows(int vmid)
+    {
+        await Inside(vmid, Apache + "with_apache '${OPT}'; again libssl3t64");
+
+        var first = await lab.Ends(Update(vmid), "service-failed");
+        await Inside(vmid, Apache + $"unlock; {Reinstall}");
+        Assert.DoesNotContain("is still marked as worse", await lab.Ctl("probe", $"{vmid}"));
+        var second = await lab.Ends(RestartServices(vmid), null);
+        await Inside(vmid, "answers 443; update site 'systemctl restart apache2 || :'");
+        var third = await lab.Ends(lab.Start(vmid), "probe-failed");
+
+        Assert.Contains("apache2 did not start again: it waits for a password or passphrase", $"{first["failure"]!["message"]}");
+        Assert.Contains("a password at their start: apache2.", $"{second["warnings"]}");
+        Assert.Contains("apache2.service: it waits for a password or passphrase", $"{third["failure"]!["message"]}");
+        Assert.Equal(0, lab.Tasks("vzrollback", vmid));
+        Assert.Empty(await Holds(vmid));
     }
 
     private async Task StaysWithItsSnapshot(int vmid, JsonNode update)
