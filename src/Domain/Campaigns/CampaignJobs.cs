@@ -76,7 +76,8 @@ public static class CampaignJobs
         _ when !operation.Status.IsFinal() => null,
         OperationStatus.Succeeded => new(true, null)
         {
-            ChangedNothing = operation is { Kind: OperationKind.Patch, Mode: PatchMode.Apply, Findings: { Packages: [], Removed: [] } },
+            ChangedNothing = operation is { Kind: OperationKind.Patch, Mode: PatchMode.Apply, Findings: { Packages: [], Removed: [] } }
+                || HasRunNoCommand(operation),
         },
 
         // The rest is installed, and may need the restart. The operation has its own alert.
@@ -93,7 +94,8 @@ public static class CampaignJobs
             NeverRan = operation.Failure?.Code is JobCode.NeverRan or JobCode.TooLate || IsUnbegunReboot(operation)
                 || (operation.Failure?.Code is RestartGates.NotReady && !isOnWayHome),
             TooLate = operation.Failure?.Code is JobCode.TooLate,
-            ChangedNothing = operation.Kind is OperationKind.Patch && ComesBeforeInstalling(operation.Failure?.Code),
+            ChangedNothing = (operation.Kind is OperationKind.Patch && ComesBeforeInstalling(operation.Failure?.Code))
+                || HasRunNoCommand(operation),
             WrongKernel = operation.Failure?.Code is JobCode.WrongKernel,
         },
     };
@@ -120,6 +122,11 @@ public static class CampaignJobs
         or "repository-inconsistent" or "release-mismatch" or "subscription-required" or "clock" or "signature" or "would-remove"
         or "would-change-excluded" or "no-advisories" or "unsupported-option" or OperationMachine.PlanChanged
         or JobCode.ScriptRefused or JobCode.ScriptUnavailable or JobCode.InvalidJob or JobCode.UnsupportedJob;
+
+    // An agent looks before it acts. It reports no start when all was as asked already, or when it could not look.
+    private static bool HasRunNoCommand(OperationRecord operation) =>
+        operation is { Kind: OperationKind.CampaignStep, StartedAt: null }
+        && (operation.Status is OperationStatus.Succeeded or OperationStatus.Cancelled || operation.Failure?.Code is JobCode.StateUnknown);
 
     private static string What(OperationRecord operation) => operation.Kind switch
     {

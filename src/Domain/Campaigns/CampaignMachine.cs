@@ -54,6 +54,11 @@ public static class CampaignMachine
 
         CampaignWork[] all = [.. node.Work.Select(work => work.Job == job ? work with { End = end } : work)];
         var isInPart = node.PartlyUpdated || all.Any(work => HostSkips.MayLeavePart(campaign.Order!, work));
+        if (all.Any(Draining.HasSetNoFlag))
+        {
+            campaign = campaign with { CephFlags = [] };
+        }
+
         return campaign.With(node with { Work = all, PartlyUpdated = isInPart });
     }
 

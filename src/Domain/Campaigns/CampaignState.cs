@@ -145,6 +145,10 @@ public sealed record CampaignWork(JobId Job, WorkKind Kind, NodeName Via)
     /// <summary>Where the guest moves to; null when it does not move.</summary>
     public NodeName? Target { get; init; }
 
+    /// <summary>True for the setting of Ceph's flag when no earlier try of this campaign can have left it set.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsFirstTry { get; init; }
+
     /// <summary>How it ended; null while it has not, or nobody knows.</summary>
     public WorkEnd? End { get; init; }
 }
@@ -162,7 +166,7 @@ public sealed record WorkEnd(bool Succeeded, string? Detail)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool TooLate { get; init; }
 
-    /// <summary>Whether it is known that nothing was installed or removed.</summary>
+    /// <summary>Whether it is known that nothing was installed or removed, or that a step ran no command.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool ChangedNothing { get; init; }
 

@@ -28,7 +28,7 @@ internal static partial class CampaignSteps
                 AtGates(
                     campaign, node, Gates.BeforeTakeDown(campaign, node.Node, picture, now), now,
                     () => Draining.Begin(campaign, node, picture, now, next)),
-            NodeStep.CephFlagsOn => AfterWork(campaign, node, now, () => Draining.Maintain(campaign, node, picture, now, next)),
+            NodeStep.CephFlagsOn => AfterWork(campaign, node, now, () => Draining.AfterFlags(campaign, node, picture, now, next)),
             NodeStep.MaintenanceOn =>
                 AfterWork(campaign, node, now, () => Draining.AfterMaintenance(campaign, node, seen, picture, now, next)),
             NodeStep.Drain => Draining.Look(campaign, node, seen, picture, now, next),

@@ -15,15 +15,35 @@ internal static class Draining
     {
         // What was decided at a first try stands: it says who is to come home.
         node = node.Guests is null ? node with { Guests = GuestMoves.Of(campaign.Order!, node.Node, picture, now) } : node;
-        return campaign.Order!.CephFlags && picture.Find(node.Node)?.Sees?.Ceph is not null
-            ? Ask(
-                campaign with { CephFlags = ["noout"] }, node, NodeStep.CephFlagsOn, [new(next(), WorkKind.CephFlagsOn, node.Node)],
-                "Setting Ceph's noout flag: no data moves while a host is away.", now)
-            : Maintain(campaign, node, picture, now, next);
+        if (!campaign.Order!.CephFlags || picture.Find(node.Node)?.Sees?.Ceph is null)
+        {
+            return Maintain(campaign, node, picture, now, next);
+        }
+
+        var setting = new CampaignWork(next(), WorkKind.CephFlagsOn, node.Node) { IsFirstTry = campaign.CephFlags.Count is 0 };
+        return Ask(
+            campaign with { CephFlags = ["noout"] }, node, NodeStep.CephFlagsOn, [setting],
+            "Setting Ceph's noout flag: no data moves while a host is away.", now);
+    }
+
+    /// <summary>True when this work was to set Ceph's flag and certainly did not. A flag that is set is then the owner's.</summary>
+    public static bool HasSetNoFlag(CampaignWork work) =>
+        work is { Kind: WorkKind.CephFlagsOn, IsFirstTry: true, End: { ChangedNothing: true } or { NeverRan: true } };
+
+    /// <summary>Goes on once Ceph's flag is set.</summary>
+    public static CampaignState AfterFlags(
+        CampaignState campaign, NodeProgress node, ClusterPicture picture, DateTimeOffset now, Func<JobId> next)
+    {
+        if (campaign.CephFlags.Count is 0)
+        {
+            campaign = campaign.Tell(node.Node, "Ceph's noout flag was set already. It stays set.", now);
+        }
+
+        return Maintain(campaign, node, picture, now, next);
     }
 
     /// <summary>Puts the node into maintenance mode where HA has anything to do; what HA cannot move it stops before.</summary>
-    public static CampaignState Maintain(
+    private static CampaignState Maintain(
         CampaignState campaign, NodeProgress node, ClusterPicture picture, DateTimeOffset now, Func<JobId> next)
     {
         var isUsed = picture.Find(node.Node)?.Sees is { Ha: { Used: true, Idle: false }, Clustered: not false };
