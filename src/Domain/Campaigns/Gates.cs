@@ -316,6 +316,7 @@ public static class Gates
     private static IEnumerable<GateResult> Guests(CampaignState campaign, NodeName node, ClusterPicture picture, DateTimeOffset now) =>
         campaign.Nodes.FirstOrDefault(one => one.Node == node) switch
         {
+            { Guests: { } moves, Step: NodeStep.LastLook } => GuestMoves.Unforeseen(node, moves, picture),
             { Guests: not null, Step: not NodeStep.Ready } => [],
             { Guests: not null } =>
                 GuestMoves.Conditions(campaign.Order!, node, picture, now).Where(gate => gate.Verdict is GateVerdict.Never),

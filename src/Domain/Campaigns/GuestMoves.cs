@@ -39,6 +39,28 @@ public static class GuestMoves
             .Select(gates => new GateResult(gates.Key, gates.Max(gate => gate.Verdict), gates.ToArray().Reasons())),
     ];
 
+    /// <summary>
+    /// The condition that the restart of an emptied node ends no guest that was started or paused there since its guests' ways were
+    /// decided; empty when it holds. Nothing would start such a guest again.
+    /// </summary>
+    internal static IReadOnlyList<GateResult> Unforeseen(NodeName node, IReadOnlyList<GuestMove> moves, ClusterPicture picture)
+    {
+        foreach (var guest in picture.Find(node)?.Guests ?? [])
+        {
+            if (guest.Status is GuestStatus.Paused)
+            {
+                return [IsPaused(guest)];
+            }
+
+            if (guest is { Template: false, Status: not GuestStatus.Stopped } && moves.All(move => move.Vmid != guest.Vmid))
+            {
+                return [Awaits($"{Named(guest)} did not run on {node} when its guests left, and may run now. Move it or shut it down.")];
+            }
+        }
+
+        return [];
+    }
+
     /// <summary>The guests for which one of the <see cref="Conditions"/> does not hold.</summary>
     internal static HashSet<Vmid> Undecided(CampaignOrder order, NodeName node, ClusterPicture picture, DateTimeOffset now) =>
         [.. Decide(order, node, picture, now).Where(decision => decision.Condition is not null).Select(decision => decision.Move.Vmid)];
@@ -132,6 +154,10 @@ public static class GuestMoves
         var single = picture.Nodes.Count is 1;
         return guest switch
         {
+            { Status: GuestStatus.Paused } => Is(GuestWay.Leave, "It is paused, so its host is not restarted.") with
+            {
+                Condition = IsPaused(guest),
+            },
             { HaManaged: true } when single => Is(GuestWay.Leave, "HA stops it with its host and starts it again."),
             { HaManaged: true } => OfHa(order, node, guest, picture, now),
 
@@ -147,8 +173,6 @@ public static class GuestMoves
                 {
                     Condition = Awaits($"It is not known whether {Named(guest)} runs."),
                 },
-            { Status: not GuestStatus.Running } =>
-                Is(GuestWay.Leave, "It does not run as usual: it goes down with its host and is started again."),
             { Lock: { } held } => Is(GuestWay.ShutDown, $"It is locked ({held}).") with { Condition = IsLocked(guest, held) },
             _ when order.Drain is DrainPolicy.ShutDown => Is(GuestWay.ShutDown, "It is shut down and started again."),
             _ when single => Is(GuestWay.ShutDown, "There is no other host to move to."),
@@ -305,6 +329,10 @@ public static class GuestMoves
         new(guest.Vmid, guest.Type, guest.Name, way, null, reason);
 
     private static GateResult Awaits(string reason) => new("guests", GateVerdict.Wait, reason);
+
+    // Proxmox VE can't shut a paused VM down. When its host goes down, it cuts the VM's power.
+    private static GateResult IsPaused(GuestPicture guest) =>
+        Awaits($"{Named(guest)} is paused, and the restart of its host would cut its power. Resume it, or hibernate it.");
 
     private static GateResult IsLocked(GuestPicture guest, string held)
     {
