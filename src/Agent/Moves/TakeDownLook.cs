@@ -109,12 +109,32 @@ internal sealed class TakeDownLook(Host host, NodeName node, BoundedReads reads,
 
         if (type is GuestType.Qemu)
         {
-            return VmRoute.Read(vmid, await Asked(guest, files, "qemu", cancellationToken), conf, rules);
+            var answer = await Asked(guest, files, "qemu", cancellationToken);
+            return VmRoute.Read(vmid, answer, conf, rules, await ZfsSnapshots(conf, rules, cancellationToken));
         }
 
         // The answer about a container has nothing but HA's rules in it.
         var others = rules.Ha.Manages(type, vmid) is not false && rules.Affinity.DependsOnOthers(type, vmid) ? await Asked(guest, files, "lxc", cancellationToken) : null;
         return ContainerRoute.Read(vmid, text, rules, others);
+    }
+
+    // Asked each time: a snapshot of another tool changes no file of Proxmox VE.
+    private async Task<ILookup<string, string>?> ZfsSnapshots(GuestConf conf, MoveRules rules, CancellationToken cancellationToken)
+    {
+        var volumes = conf.Disks.Select(disk => disk.Volume);
+        var datasets = volumes.Select(volume => rules.Storage(volume.Split(':')[0])?.DatasetOf(volume)).OfType<string>().ToArray();
+        if (datasets is [])
+        {
+            return null;
+        }
+
+        var end = await programs.Run("zfs", ZfsList.Arguments(datasets), CallLimit, OutputLimit, cancellationToken, "zfs list");
+        if (end.Problem is { } problem)
+        {
+            throw new UnreadableException($"its ZFS snapshots cannot be listed: {problem}");
+        }
+
+        return ZfsList.Snapshots(end);
     }
 
     private async Task<string> Asked(GuestFile guest, MoveFiles files, string kind, CancellationToken cancellationToken)

@@ -9,8 +9,16 @@ namespace NannyOrleans.Agent.Moves;
 internal static class VmRoute
 {
     /// <summary>Reads the answer. What it leaves to the migration itself to refuse is told from the disks that it lists (PVE::QemuMigrate).</summary>
+    /// <param name="vmid">The VM.</param>
+    /// <param name="json">The answer.</param>
+    /// <param name="conf">The VM's file.</param>
+    /// <param name="rules">What else decides.</param>
+    /// <param name="zfsSnapshots">The snapshots of its disks on local ZFS, by dataset; null when it has no such disk.</param>
     /// <exception cref="JsonException">It is no such answer.</exception>
-    public static GuestRoute Read(Vmid vmid, string json, GuestConf conf, MoveRules rules) => LenientJson.Read(json, "what Proxmox VE says of moving it", root =>
+    public static GuestRoute Read(Vmid vmid, string json, GuestConf conf, MoveRules rules, ILookup<string, string>? zfsSnapshots = null) =>
+        LenientJson.Read(json, "what Proxmox VE says of moving it", root => Read(vmid, root, conf, rules, zfsSnapshots));
+
+    private static GuestRoute Read(Vmid vmid, JsonElement root, GuestConf conf, MoveRules rules, ILookup<string, string>? zfsSnapshots)
     {
         if (LenientJson.Property(root, "local_disks") is not { ValueKind: JsonValueKind.Array } disks)
         {
@@ -60,6 +68,13 @@ internal static class VmRoute
                 (isReplicated ? unlessReplicated : everywhere).Add($"{volume} is in a snapshot ({string.Join(", ", snapshots)}) and cannot be copied while the VM runs");
             }
 
+            var staysAsReplica = isReplicated && (!isForced || HaKeepsToReplicas(vmid, rules));
+            var dataset = rules.Storage(storage)?.DatasetOf(volume);
+            if (!staysAsReplica && dataset is not null && Loss(volume, zfsSnapshots?[dataset].Except(snapshots) ?? []) is { } loss)
+            {
+                everywhere.Add(loss);
+            }
+
             if ((!isReplicated || isForced) && LenientJson.Number(disk, "size") is > 0 and var size)
             {
                 copied[storage] = copied.GetValueOrDefault(storage) + size;
@@ -78,7 +93,27 @@ internal static class VmRoute
                 ? NodeBars.Of(node, allowed, LenientJson.Property(root, "not_allowed_nodes"))
                 : conf.Disks.Select(disk => disk.Volume.Split(':')).Where(volume => volume is [not "" and not ['/', ..], _, ..]).Select(volume => rules.Missing(volume[0], node)).FirstOrDefault(why => why is not null);
         }
-    });
+    }
+
+    private static bool HaKeepsToReplicas(Vmid vmid, MoveRules rules)
+    {
+        var allowed = rules.Affinity.Allowed(GuestType.Qemu, vmid);
+        var targets = rules.Others.Select(node => node.Value).Where(node => allowed?.Contains(node) is not false);
+        return targets.All(rules.ReplicatedTo(vmid).Contains);
+    }
+
+    // A live migration copies only the present contents of a disk, and then destroys the source with all its snapshots. Proxmox VE
+    // refuses that only for the snapshots in the VM's file.
+    private static string? Loss(string volume, IEnumerable<string> snapshots)
+    {
+        var names = snapshots.Where(ZfsList.IsSomebodys).ToArray();
+        return names switch
+        {
+            [] => null,
+            [var only] => $"a live migration would destroy the ZFS snapshot {only} of {volume}",
+            _ => $"a live migration would destroy the {names.Length} ZFS snapshots of {volume} ({names[0]} to {names[^1]})",
+        };
+    }
 }
 
 /// <summary>What Proxmox VE has against single nodes, in its answers of both kinds of guests.</summary>

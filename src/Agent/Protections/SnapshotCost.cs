@@ -95,16 +95,7 @@ internal sealed record SnapshotCost(GuestType Type, GuestConf Conf, IReadOnlyLis
     public bool IsChain(GuestDisk disk) => IsQcow2(disk) && StorageOf(disk) is { VolumeChain: true };
 
     /// <summary>The disk's name in ZFS; null when it is not on a ZFS pool of this node.</summary>
-    public string? DatasetOf(GuestDisk disk)
-    {
-        if (StorageOf(disk)?.Dataset is not [not '-', ..] dataset)
-        {
-            return null;
-        }
-
-        // The volume of a linked clone is written base-100-disk-0/vm-101-disk-0.
-        return $"{dataset}/{disk.Volume.Split(':', '/')[^1]}";
-    }
+    public string? DatasetOf(GuestDisk disk) => StorageOf(disk)?.DatasetOf(disk.Volume);
 
     private static bool IsQcow2(GuestDisk disk) => disk.Volume.EndsWith(".qcow2", StringComparison.Ordinal);
 

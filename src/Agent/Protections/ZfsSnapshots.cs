@@ -1,4 +1,5 @@
 using NannyOrleans.Agent.Linux;
+using NannyOrleans.Agent.Proxmox;
 using NannyOrleans.Protocol.Protections;
 
 namespace NannyOrleans.Agent.Protections;
@@ -9,9 +10,6 @@ namespace NannyOrleans.Agent.Protections;
 /// </summary>
 internal sealed class ZfsSnapshots(Host host, TimeProvider clock)
 {
-    // Proxmox VE removes these itself before a rollback.
-    private const string Replication = "__replicate_";
-
     private static readonly TimeSpan ListAllEvery = TimeSpan.FromHours(1);
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan WaitInRound = TimeSpan.FromSeconds(10);
@@ -34,8 +32,7 @@ internal sealed class ZfsSnapshots(Host host, TimeProvider clock)
         var programs = new Programs(host);
         if (asking is null && due is not [] && programs.Find("zfs") is not null)
         {
-            string[] arguments = ["list", "-H", "-t", "snapshot", "-o", "name", "-s", "createtxg", "-d", "1", .. due];
-            asking = (due, programs.RunApart("zfs", arguments, Limit, 16 << 20, CancellationToken.None, "zfs list"));
+            asking = (due, programs.RunApart("zfs", ZfsList.Arguments(due), Limit, 16 << 20, CancellationToken.None, "zfs list"));
         }
 
         if (asking is not var (asked, answer))
@@ -96,7 +93,7 @@ internal sealed class ZfsSnapshots(Host host, TimeProvider clock)
     }
 
     private static bool IsOfAnotherTool(string name, GuestSnapshots file) =>
-        name is not ("__base__" or "__migration__" or "vzdump") && RestorePoint.UpdateOf(name) is null && !file.Lists(name);
+        ZfsList.IsSomebodys(name) && RestorePoint.UpdateOf(name) is null && !file.Lists(name);
 
     // With exit code 1 some dataset is gone, and the others are listed.
     private void Take(string[] asked, ProgramEnd end)
@@ -106,9 +103,7 @@ internal sealed class ZfsSnapshots(Host host, TimeProvider clock)
             return;
         }
 
-        var rows = end.Output.Split('\n').Select(line => line.Split('@')).Where(parts => parts.Length is 2);
-        var names = rows.Where(parts => !parts[1].StartsWith(Replication, StringComparison.Ordinal))
-            .ToLookup(parts => parts[0], parts => parts[1]);
+        var names = ZfsList.Snapshots(end);
         foreach (var dataset in asked)
         {
             known[dataset] = (clock.GetTimestamp(), [.. names[dataset]]);

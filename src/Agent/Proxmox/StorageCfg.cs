@@ -33,6 +33,18 @@ internal sealed record StorageCfg(string Name, string Type, IReadOnlyList<string
     /// <summary>Whether a node has it. All have <c>local</c>, whatever the file says.</summary>
     public bool IsOn(NodeName node) => Nodes is null || Name is "local" || Nodes.Contains(node.Value);
 
+    /// <summary>The name in ZFS of one of its volumes; null when it is no local ZFS storage.</summary>
+    public string? DatasetOf(string volume)
+    {
+        if (Dataset is not [not '-', ..])
+        {
+            return null;
+        }
+
+        // The volume of a linked clone is written base-100-disk-0/vm-101-disk-0.
+        return $"{Dataset}/{volume.Split(':', '/')[^1]}";
+    }
+
     private static StorageCfg Of(ConfigSection section) => new(
         PlainText.Of(section.Id, 200),
         PlainText.Of(section.Type, 40),

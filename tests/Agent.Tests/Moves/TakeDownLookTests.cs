@@ -38,6 +38,14 @@ public sealed class TakeDownLookTests : IDisposable
 
     private async Task<TakeDownSeen> Read(bool hasCeph = false) => (await look.Read(hasCeph, default).Within("the look"))!;
 
+    private void PutVmOnZfs(string zfsList)
+    {
+        host.Write("etc/pve/storage.cfg", "zfspool: tank\n\tpool rpool/data\n");
+        host.Vm(200, "scsi0: tank:vm-200-disk-0,size=1G\n");
+        host.Write("answer", """{"allowed_nodes":["pve2"],"local_disks":[{"volid":"tank:vm-200-disk-0","replicate":1}]}""");
+        host.Command("zfs", zfsList);
+    }
+
     private async Task<GuestRoute> Vm() => (await Read()).Guests.Single(route => route.Vmid.Value is 200);
 
     [Fact]
@@ -48,6 +56,33 @@ public sealed class TakeDownLookTests : IDisposable
         Assert.All(seen.Guests, route => Assert.Equal((0, null), (route.Barred.Count, route.Problem)));
         Assert.Equal(1024, seen.Guests[0].CopiedBytes!["local"]);
         Assert.Equal("get /nodes/pve1/qemu/200/migrate --output-format json\n", host.Read("pvesh.calls"));
+    }
+
+    [Theory]
+    [InlineData("daily-1 daily-2 hourly-9", "", "", "the 3 ZFS snapshots of tank:vm-200-disk-0 (daily-1 to hourly-9)")]
+    [InlineData("daily-1", "", "vm: 200\n", "the ZFS snapshot daily-1 of tank:vm-200-disk-0")]
+    [InlineData("__replicate_200-0_1__ __migration__", "", "", null)]
+    [InlineData("daily-1", "pve2", "", null)] // the source stays as a replica
+    [InlineData("daily-1", "pve2", "vm: 200\n", null)]
+    [InlineData("daily-1", "pve3", "vm: 200\n", "the ZFS snapshot daily-1 of tank:vm-200-disk-0")] // HA would force it to pve2
+    public async Task A_VM_does_not_move_where_that_destroys_its_ZFS_snapshots(string snapshots, string replica, string ha, string? lost)
+    {
+        PutVmOnZfs($"for last; do :; done; for name in {snapshots}; do echo $last@$name; done");
+        host.Write("etc/pve/replication.cfg", replica is "" ? "" : $"local: 200-0\n\ttarget {replica}\n");
+        host.Write("etc/pve/ha/resources.cfg", ha);
+
+        var route = await Vm();
+
+        Assert.Null(route.Problem);
+        Assert.Equal(lost is null ? [] : [$"a live migration would destroy {lost}"], route.Barred.Values);
+    }
+
+    [Fact]
+    public async Task A_VM_whose_ZFS_snapshots_cannot_be_listed_has_no_known_way()
+    {
+        PutVmOnZfs("echo 'pool I/O is currently suspended' >&2; exit 1");
+
+        Assert.StartsWith("its ZFS snapshots cannot be listed: zfs list", (await Vm()).Problem);
     }
 
     [Fact]
