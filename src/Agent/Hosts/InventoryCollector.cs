@@ -22,7 +22,7 @@ internal sealed class InventoryCollector(Host host, NodeName node, BoundedReads 
     private readonly ProtectionFacts protection = new(host, clock);
     private readonly ProtectionNotes notes = new(host, clock);
     private readonly OldCodeSearch oldCode = new(host, config.GuestDiscoveryInterval, clock);
-    private readonly ClusterCopies copies = new(host, node);
+    private readonly OwnGuests own = new(host, node);
     private ContainerProbes? containers;
     private VmAddresses? vms;
     private VmSystems? systems;
@@ -43,7 +43,7 @@ internal sealed class InventoryCollector(Host host, NodeName node, BoundedReads 
         var problems = new List<string>();
         calls.BeginRound();
         var (files, places, guests) = await Guests(problems, cancellationToken);
-        var hidden = await Copies(files, places, cancellationToken);
+        var hidden = own.Copies(files.Lxc);
         places = hidden.Count is 0 ? places : places?.Where(place => !hidden.Contains(place.Key)).ToDictionary();
         guests = guests?.Where(guest => !hidden.Contains(guest.Vmid)).ToList();
         var identity = await Identity(files, problems, cancellationToken);
@@ -52,6 +52,7 @@ internal sealed class InventoryCollector(Host host, NodeName node, BoundedReads 
         var seen = await (cluster ??= new(host, calls)).Read(files, ha, places, problems, cancellationToken);
         var machine = await (facts ??= new(host, calls, clock)).Read(node, problems, cancellationToken);
         var described = guests is null ? null : await Describe(guests, files, ha, machine, problems, cancellationToken);
+        described = described?.Select(own.WithoutFalseTrial).ToList();
         (machine, described) = await WithOldCode(machine, described, cancellationToken);
         var storages = Storages.Read(files, node, texts, problems);
         var whole = new Inventory(
@@ -138,25 +139,6 @@ internal sealed class InventoryCollector(Host host, NodeName node, BoundedReads 
             }
 
             // The list and the files are read one after the other: a guest that came in between shows in one of them only, once.
-        }
-    }
-
-    // No report names the copy of a rehearsal.
-    private async Task<HashSet<Vmid>> Copies(
-        PveFiles files, IReadOnlyDictionary<Vmid, GuestPlace>? places, CancellationToken cancellationToken)
-    {
-        if (places is null)
-        {
-            return CopyTrace.Copies(files.Lxc);
-        }
-
-        try
-        {
-            return await reads.Read(host.At("/etc/pve"), () => copies.Read(files, places), cancellationToken);
-        }
-        catch (UnreadableException)
-        {
-            return CopyTrace.Copies(files.Lxc);
         }
     }
 

@@ -123,7 +123,8 @@ internal sealed class PveFigures(Host host, NodeName node)
             return default(GuestLimits); // it has just moved away, or the inventory says why
         }
 
-        if (type is GuestType.Lxc && CopyTrace.Of(vmid, System.Text.Encoding.UTF8.GetString(file.Content)) is { CopiedTo: null })
+        var text = System.Text.Encoding.UTF8.GetString(file.Content);
+        if (type is GuestType.Lxc && (CopyMark.IsOnlyLock(text, "create") || new OwnGuests(host, node).IsCopy(vmid, text)))
         {
             return null;
         }

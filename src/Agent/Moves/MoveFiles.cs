@@ -27,7 +27,7 @@ internal sealed record MoveFiles(IReadOnlyList<GuestFile>? Guests, MoveRules Rul
         {
             var problems = new List<string>(); // the inventory says them
             var cluster = ClusterFiles.ParseMembers(files.Members, files.Corosync);
-            var copies = CopyTrace.Copies(files.Lxc);
+            var copies = new OwnGuests(host, node).Copies(files.Lxc);
             var listed = GuestList.Of(files, node, GuestList.Places(files, problems), problems);
             var guests = listed?.Where(guest => !copies.Contains(guest.Vmid)).ToList();
             var ha = new HaFiles(files.HaResources, files.HaManager, files.HaUnread, now, problems, files.HaCommands, groups: files.HaGroups);

@@ -32,8 +32,11 @@ internal sealed class GuestRestore(PveGuest old, JobSteps steps, Func<PveGuest, 
         }
 
         var copy = new PveGuest(node, vmid);
+        var proof = new OwnGuests(node.Host, node.Name).ProofOfTrial(vmid);
+        DurableFile.Write(proof, []);
         if (await steps.Command("restore", _ => Command(copy, volume, storage)) is { } problem)
         {
+            File.Delete(proof);
             throw new StepException($"{problem}; guest {old.Vmid} is untouched");
         }
 
@@ -43,6 +46,7 @@ internal sealed class GuestRestore(PveGuest old, JobSteps steps, Func<PveGuest, 
         var spare = copyPassed ? old : copy;
         await new GuestLock(spare).WhenFree(LockWaitAfterTrial, () => SetAside(spare, kept));
         await new GuestLock(kept).WhenFree(LockWaitAfterTrial, () => PutInPlace(kept, onBoot, wasRunning));
+        File.Delete(proof);
         if (kept != copy)
         {
             throw new StepException(

@@ -15,11 +15,8 @@ internal sealed record GuestCopy(PveNode Node, CopyMark Mark)
 
     public PveGuest Original => new(Node, Mark.Original);
 
-    /// <summary>
-    /// A file that exists from before the clone until the copy is gone. People without root can write a description, so that alone
-    /// never gets a container destroyed.
-    /// </summary>
-    public string Proof => Path.Combine(Node.Host.State, $"copy-{Mark.Copy}-{Mark.Job}");
+    /// <inheritdoc cref="OwnGuests.ProofOf"/>
+    public string Proof => new OwnGuests(Node.Host, Node.Name).ProofOf(Mark);
 
     /// <summary>The file of a container of this node; null when there is none.</summary>
     public Task<string?> FileOf(Vmid vmid) => Node.Read(() => PveFiles.ReadContainer(Node.Host, Node.Name, vmid));

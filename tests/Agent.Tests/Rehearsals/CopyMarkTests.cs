@@ -49,27 +49,35 @@ public sealed class CopyMarkTests : IDisposable
         Assert.Equal(isCopy ? Mark : null, CopyMark.OfCopy(new(vmid), conf.Replace("MARK", Mark.Description, StringComparison.Ordinal)));
 
     [Fact]
-    public async Task No_report_names_a_copy_of_this_node_or_of_another()
+    public async Task Reports_leave_out_the_copies_that_this_agent_has_made_and_no_container_for_its_notes_alone()
     {
+        var whole = Mark with { Copy = new(103) };
         host.Container($"lock: disk\n{Snapshot}");
         host.Files.Container(101, "lock: create\n");
-        host.Files.Container(102, "lock: create\n");
-        host.Files.Container(103, $"#{(Mark with { Copy = new(103) }).Description}\n");
-        host.Files.Write("etc/pve/nodes/pve2/lxc/104.conf", $"#{(Mark with { Copy = new(104) }).Description}\nlock: create\n");
-        host.Files.Write("etc/pve/nodes/pve2/lxc/105.conf", "hostname: theirs\n");
-        var ids = Enumerable.Range(100, 6).Select(id => $$"""
-            "{{id}}": {"node": "pve{{(id < 104 ? 1 : 2)}}", "type": "lxc", "version": 1}
-            """);
-        host.Files.Write("etc/pve/.vmlist", $$$"""{"ids": {{{{string.Join(',', ids)}}}}}""");
+        host.Files.Container(102, "lock: create\n"); // a person's restore
+        host.Files.Container(103, $"#{whole.Description}\n");
+        host.Files.Container(104, $"#{(Mark with { Copy = new(104) }).Description}\nhostname: theirs\n");
+        File.WriteAllText(new GuestCopy(host.Node, Mark).Proof, string.Empty);
+        File.WriteAllText(new GuestCopy(host.Node, whole).Proof, string.Empty);
 
         var inventory = await host.Inventory();
         var moved = MoveFiles.Read(host.Files.Host, host.Node.Name, DateTimeOffset.UnixEpoch).Guests!;
         var measured = new PveFigures(host.Files.Host, host.Node.Name).Read(new HashSet<Vmid>()).Guests!;
 
-        Assert.Equal([100, 102], inventory.Guests!.Select(guest => guest.Vmid.Value));
-        Assert.Equal([100, 102, 105], inventory.Cluster!.GuestsByNode!.Values.SelectMany(all => all).Select(vmid => vmid.Value).Order());
-        Assert.Equal([100, 102], moved.Select(guest => guest.Vmid.Value));
-        Assert.Equal([100], measured.Select(guest => guest.Vmid.Value));
+        Assert.Equal([100, 102, 104], inventory.Guests!.Select(guest => guest.Vmid.Value));
+        Assert.Equal([100, 102, 104], inventory.Cluster!.GuestsByNode!.Values.SelectMany(all => all).Select(vmid => vmid.Value).Order());
+        Assert.Equal([100, 102, 104], moved.Select(guest => guest.Vmid.Value));
+        Assert.Equal([100, 104], measured.Select(guest => guest.Vmid.Value).Order());
+    }
+
+    [Fact]
+    public async Task The_tag_of_a_restored_guest_on_trial_is_reported_only_while_this_agent_restores_it()
+    {
+        host.Container("tags: nanny-restoring-101;web\n");
+        Assert.Equal(["web"], (await host.Seen()).Tags!);
+
+        File.WriteAllText(new OwnGuests(host.Files.Host, host.Node.Name).ProofOfTrial(new(100)), string.Empty);
+        Assert.Equal(["nanny-restoring-101", "web"], (await host.Seen()).Tags!);
     }
 
     [Fact]
