@@ -11,8 +11,11 @@ namespace NannyOrleans.Lab.Commands;
 internal sealed class Backups(LabHost host)
 {
     private static readonly CommandSpec DumpSpec = new("vzdump", TakesVmid: true, TakesRest: false,
-        [.. "storage mode compress notes-template remove prune-backups".Split(' ').Select(CommandOption.Text)],
-            "vzdump {<vmid>} [OPTIONS]");
+        [
+            .. "storage mode compress notes-template remove prune-backups mailto mailnotification".Split(' ').Select(CommandOption.Text),
+            CommandOption.Boolean("protected"),
+        ],
+        "vzdump {<vmid>} [OPTIONS]");
 
     public static CommandSpec RestoreSpec { get; } = new("restore", TakesVmid: true, TakesRest: true,
         [.. "storage pool onboot tags".Split(' ').Select(CommandOption.Text)], "pct restore <vmid> <ostemplate> [OPTIONS]");
@@ -47,13 +50,24 @@ internal sealed class Backups(LabHost host)
         var (task, files) = (HostTask.Begin(host.Directory, host.Name, "vzdump", vmid), new ClusterFiles(host.Directory, host.Plan));
         files.Write(host.Name, guest.File, guest.Conf.With("lock", "backup").Format());
         PausePoint.Pass(host, vmid, "backup-locked");
-        var archive = Write(guest, id, arguments.Options.GetValueOrDefault("notes-template"));
+        var archive = Write(guest, id, arguments.Options.GetValueOrDefault("notes-template"), arguments.Is("protected"));
         files.Write(host.Name, guest.File, guest.Conf.Format());
         task.End(null);
         return Answer.Says($"INFO: creating vzdump archive '{archive}'\nINFO: Backup job finished successfully\n");
 
         Answer Failed(string reason) =>
             new Answer.Ends(255, $"ERROR: Backup of VM {vmid} failed - {reason}\nINFO: Backup job finished with errors\n", "job errors\n");
+    }
+
+    public bool IsProtected(string volume) => RowOf(volume)?["protected"] is not null;
+
+    public Answer Protect(string volume, bool isProtected)
+    {
+        if (RowOf(volume) is not { } row) { return Answer.Dies(255, $"volume '{volume}' does not exist"); }
+        row.Remove("protected");
+        if (isProtected) { row["protected"] = 1; }
+        LabDirectory.Replace($"{FileOf(volume)}.json", row.ToJsonString());
+        return new Answer.Ends(0);
     }
 
     /// <summary>Restores to a free number. All volumes land on one storage.</summary>
@@ -83,7 +97,7 @@ internal sealed class Backups(LabHost host)
         return host.Save(folder, vmid, conf.With("onboot", arguments.Options.GetValueOrDefault("onboot") ?? conf["onboot"]), "");
     }
 
-    private string Write(PlacedGuest guest, string storage, string? notes)
+    private string Write(PlacedGuest guest, string storage, string? notes, bool isProtected)
     {
         var (now, format) = (DateTimeOffset.Now, guest.Kind is "lxc" ? "tar.zst" : "vma.zst");
         var volume = $"{storage}:backup/vzdump-{guest.Kind}-{guest.Vmid}-{now:yyyy_MM_dd-HH_mm_ss}.{format}";
@@ -94,6 +108,7 @@ internal sealed class Backups(LabHost host)
             ("content", "backup"), ("ctime", now.ToUnixTimeSeconds()), ("format", format), ("size", new FileInfo(archive).Length),
             ("subtype", guest.Kind), ("vmid", guest.Vmid), ("volid", volume));
         if (notes is not null) { row["notes"] = notes; }
+        if (isProtected) { row["protected"] = 1; }
         if (Storages.ReadFile(host.EtcPve).First(one => one.Id == storage)["lab-verification"] is { } state)
         {
             row["verification"] = PerlJson.Object(("state", state));
@@ -102,6 +117,8 @@ internal sealed class Backups(LabHost host)
         LabDirectory.Replace($"{archive}.json", row.ToJsonString());
         return archive;
     }
+
+    private JsonObject? RowOf(string volume) => Content(volume.Split(':')[0], null).FirstOrDefault(row => $"{row["volid"]}" == volume);
 
     private string Folder(string storage) => Directory.CreateDirectory(
         $"{host.Directory.Path}/state/dump/{(Storage(storage) is { IsShared: true } ? "shared" : host.Name)}/{storage}").FullName;

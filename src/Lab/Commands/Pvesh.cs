@@ -281,6 +281,12 @@ internal sealed class Pvesh(LabHost host)
             return new Snapshots(host, isContainer: parts[3] is "lxc", vmid).Describe(name, description);
         }
 
+        if (words is [_, var content, "--protected", var isProtected]
+            && content.Split('/', 7) is ["", "nodes", _, "storage", _, "content", var volume])
+        {
+            return new Backups(host).Protect(volume, isProtected is "1");
+        }
+
         if (words is not [_, var path, "--value" or "-value", "0" or "1"] || path.Split('/', StringSplitOptions.RemoveEmptyEntries) is not ["cluster", "ceph", "flags", var flag])
         {
             return Answer.Dies(255, $"nanny-lab: `pvesh {string.Join(' ', words)}` is not in this lab");

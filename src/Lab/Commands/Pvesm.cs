@@ -26,6 +26,7 @@ internal sealed class Pvesm(LabHost host)
 
     private Answer Free(string volume)
     {
+        if (backups.IsProtected(volume)) { return new Answer.Ends(0, "", $"cannot remove protected volume '{volume}'\n"); }
         foreach (var ending in new[] { ".json", ".conf", "" }) { File.Delete(backups.FileOf(volume) + ending); }
         return Answer.Says($"Removed volume '{volume}'\n");
     }
