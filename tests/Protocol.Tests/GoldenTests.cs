@@ -81,6 +81,10 @@ public sealed class GoldenTests
         {
             Protection = new(new() { Method = ProtectionMethod.SnapshotOrBackup, Probes = [new() { Port = 22 }] }, "admin"),
         }),
+        ["job.protect-guest.keep-backups.json"] = (typeof(Job), new ProtectGuest(Id, 900, new(100), Id)
+        {
+            Protection = new(new() { Method = ProtectionMethod.Backup, KeepBackups = 5 }, "admin"),
+        }),
         ["job.patch-host.steps.json"] = (typeof(Job), new PatchHost(Id, 900, PatchMode.Apply, [], Script)
         {
             Source = "compose",
@@ -123,6 +127,10 @@ public sealed class GoldenTests
         ["job-report.steps.json"] = (typeof(JobReport), new JobReport(Id, JobOutcome.Running, null)
         {
             Steps = new(["Download", "Install"], 1, 50, "Installing all other packages"),
+        }),
+        ["job-report.removed-backups.json"] = (typeof(JobReport), new JobReport(Id, JobOutcome.Succeeded, null)
+        {
+            Evidence = new() { RemovedBackups = ["pbs:backup/ct/100/2026-11-01T03:00:00Z"] },
         }),
         ["job-report.rehearsal.json"] = (typeof(JobReport), new JobReport(Id, JobOutcome.Failed, null)
         {
@@ -192,6 +200,10 @@ public sealed class GoldenTests
         ["inventory.unfinished-packages.json"] = (typeof(Inventory), new Inventory(Noon, "0.1.0", "pve1", null, null, null, null, [])
         {
             Host = new() { HasUnfinishedPackages = true },
+        }),
+        ["inventory.due-backup.json"] = (typeof(Inventory), new Inventory(Noon, "0.1.0", "pve1", null, null, null, null, [])
+        {
+            Host = new() { DueBackup = "the backup job nightly is due at 01:00 UTC" },
         }),
         ["inventory.ostree.json"] = (typeof(Inventory), new Inventory(Noon, "0.1.0", "box", null, null, null, null, [])
         {

@@ -14,6 +14,7 @@ internal sealed class GuestSaving(PveGuest guest, JobId update, ProtectionOrder 
 
     private readonly PveNode node = guest.Node;
     private readonly Protection policy = order.Policy;
+    private readonly OwnersBackups owners = new(guest);
     private readonly string name = RestorePoint.NameFor(update);
 
     public async Task<Evidence> Save(JobProgress progress)
@@ -184,6 +185,7 @@ internal sealed class GuestSaving(PveGuest guest, JobId update, ProtectionOrder 
         using var wanted = CancellationTokenSource.CreateLinkedTokenSource(node.Stopping, progress.Cancelled);
         await room.UntilEnough(node, file.Storages, cost, progress.WaitsFor, wanted.Token);
         await new GuestThaw(guest).UntilOthersHaveThawed(progress.WaitsFor, wanted.Token);
+        await owners.LetJobBegin(progress.WaitsFor, wanted.Token);
         ThrowIfNotWanted(progress);
 
         // Also with keep_days 0 a person has a day to roll a failed update back.
@@ -211,11 +213,21 @@ internal sealed class GuestSaving(PveGuest guest, JobId update, ProtectionOrder 
     private async Task<Evidence> Backup(JobProgress progress)
     {
         var backups = new GuestBackups(guest, policy.Storage);
-        var notes = GuestBackups.NotesFor(update) + (UpgradeKeeping.IsMarked(order.Owner) ? UpgradeKeeping.Mark : string.Empty);
+        var notes = BackupRetention.NotesFor(update) + (UpgradeKeeping.IsMarked(order.Owner) ? UpgradeKeeping.Mark : string.Empty);
         var now = node.Clock.GetUtcNow();
         var diskBytes = (await guest.Read()).Conf.Disks.Sum(disk => disk.SizeBytes ?? 0);
         var limit = CommandLimits.WithCopying(CommandLimits.Backup, diskBytes);
-        if (await steps.Command("backup", BackupCommand, limit, progress.Cancelled) is { } problem)
+
+        // The limit of a command that an earlier agent began is in the journal.
+        var left = steps.HasBegun("backup") ? null : await owners.TimeForBackup();
+        string? forOwner = null;
+        if (left is var (time, run) && time < limit)
+        {
+            limit = time;
+            forOwner = $": {run.Text}, and would not wait for it";
+        }
+
+        if (await steps.Command("backup", Command, limit, progress.Cancelled) is { } problem)
         {
             // vzdump cleans up when it is asked to end. Its lock stays when it had to be killed.
             if (steps.WasEnded("backup") && (await guest.Read()).Conf.Lock is "backup" or "snapshot")
@@ -224,25 +236,20 @@ internal sealed class GuestSaving(PveGuest guest, JobId update, ProtectionOrder 
                 await guest.Unlock("backup", "snapshot");
             }
 
-            throw new StepException(problem);
+            throw new StepException(steps.WasEnded("backup") ? problem + forOwner : problem);
         }
 
-        var archives = await backups.List();
+        var archives = await backups.WithDamaged();
         var made = archives.Find(Serves);
         if (made is null)
         {
             throw new StepException("the new backup is missing on its storage");
         }
 
-        // The last healthy backup of a guest that is worse may be the oldest.
-        if (!order.KeepsEarlier)
-        {
-            await backups.Prune(archives, made);
-        }
+        var removed = await RemoveOldBackups(archives, made);
+        return new() { Backup = made.Point, RemovedBackups = removed is [] ? null : removed };
 
-        return new() { Backup = made.Point };
-
-        async Task<string[]?> BackupCommand(bool wasCutOff)
+        async Task<string[]?> Command(bool wasCutOff)
         {
             if (wasCutOff)
             {
@@ -256,18 +263,38 @@ internal sealed class GuestSaving(PveGuest guest, JobId update, ProtectionOrder 
                 return null;
             }
 
-            return await backups.Command(notes, known);
+            if (limit <= TimeSpan.Zero)
+            {
+                throw new StepException($"no backup is made now{forOwner}");
+            }
+
+            return await new BackupCommand(guest, policy, owners, known).WithNotes(notes);
         }
 
         bool Serves(Archive archive)
         {
-            if (archive.Notes == notes)
+            // An agent of an earlier release may have begun it, with other notes.
+            if (archive.Notes?.Contains($"before update {update}", StringComparison.Ordinal) is true)
             {
-                return true;
+                return !archive.IsDamaged;
             }
 
             var hours = policy.BackupHours ?? 24;
             return archive.Verification is "ok" && archive.Point.At <= now && archive.Point.At > now.AddHours(-hours);
         }
+    }
+
+    // The choice is in the journal first: a backup that has lost its protection is not known as ours any more.
+    private async Task<List<string>> RemoveOldBackups(List<Archive> archives, Archive inUse)
+    {
+        // The last healthy backup of a guest that is worse may be the oldest.
+        if (order.KeepsEarlier || (await guest.Read()).IsRollingBack)
+        {
+            return [];
+        }
+
+        var unwanted = BackupRetention.Unwanted(archives, inUse, policy.BackupsToKeep(), node.Clock.GetUtcNow());
+        var chosen = await steps.Once("old-backups", string.Join('\n', unwanted));
+        return await BackupRetention.Remove(guest, chosen.Split('\n', StringSplitOptions.RemoveEmptyEntries));
     }
 }

@@ -60,11 +60,11 @@ internal sealed class Leftovers(PveNode node, IReadOnlyList<JournalEntry> jobs, 
         {
             var rows = await BackupsOn(storage.Name);
             var ours = rows.Where(row => Text(row, "notes")?.StartsWith(Product, StringComparison.Ordinal) is true);
-            var volumes = ours.Where(row => !IsElsewhere(row)).Select(row => Text(row, "volid")).OfType<string>().ToList();
-            if (volumes.Count > 0)
+            var here = ours.Where(row => !IsElsewhere(row) && Text(row, "volid") is not null).ToList();
+            if (here.Count > 0)
             {
                 say($"Storage {storage.Name} keeps the backups that were made before updates. When their guests work, remove them:");
-                volumes.ForEach(volume => say($"  pvesm free {volume}"));
+                here.ForEach(row => say($"  {RemovalOf(row, storage.Name)}"));
             }
         }
 
@@ -77,6 +77,17 @@ internal sealed class Leftovers(PveNode node, IReadOnlyList<JournalEntry> jobs, 
 
             return places.TryGetValue(vmid, out var place) && place.Node != node.Name;
         }
+    }
+
+    private string RemovalOf(JsonElement backup, string storage)
+    {
+        var volume = Text(backup, "volid");
+        if (!IsSet(backup, "protected"))
+        {
+            return $"pvesm free {volume}";
+        }
+
+        return $"pvesh set /nodes/{node.Name}/storage/{storage}/content/{volume} --protected 0 && pvesm free {volume}";
     }
 
     private static List<Job> OrdersIn(IReadOnlyList<JournalEntry> jobs)

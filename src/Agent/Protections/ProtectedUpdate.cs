@@ -130,6 +130,11 @@ internal sealed class ProtectedUpdate(
         var failures = Commands.Where(run => run.When is not CommandMoment.Before).Select(run => run.Failure()).OfType<string>();
         warnings.AddRange(failures.Where(failure => end.Detail?.Contains(failure, StringComparison.Ordinal) is not true));
         warnings.Add(await patches.Stopped.StopAgain(job, entry, stopping));
+        if (Evidence.Snapshot is { } snapshot && guest is not null)
+        {
+            warnings.Add(new OwnersBackups(guest).FailedAt(snapshot.At, "snapshot", "snapshot-delete", "rollback"));
+        }
+
         runs.Log.Save();
         var saysNothing = (HasNoProtection || job.Part?.Step is UpdateStep.Prepare) && Evidence.Failed is null;
         Finish(end with { Evidence = saysNothing ? null : Evidence });

@@ -13,6 +13,9 @@ namespace NannyOrleans.Agent.Proxmox;
 /// <param name="Pid">Its process.</param>
 internal sealed record RunningTask(string Type, string Id, string User, int Pid)
 {
+    /// <summary>When it began, to the second.</summary>
+    public DateTimeOffset StartedAt { get; init; }
+
     /// <summary>Whether it moves, copies or changes guests and their disks, so that a node is better not drained or restarted under it.</summary>
     public bool WorksOnGuests => Type is "vzdump" or "qmigrate" or "vzmigrate" or "hamigrate" or "migrateall" or "startall" or "stopall" or "suspendall"
         or "qmcreate" or "vzcreate" or "qmrestore" or "vzrestore" or "qmclone" or "vzclone" or "qmtemplate" or "vztemplate" or "qmdestroy" or "vzdestroy"
@@ -45,13 +48,14 @@ internal static class RunningTasks
         foreach (var line in active.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries))
         {
             // UPID:node:pid:pstart:starttime:type:id:user: saved [endtime status]; the three numbers are hexadecimal.
-            if (line.Split(':', 9) is ["UPID", _, var pid, var start, _, { Length: > 0 } type, var id, var user, var rest]
+            if (line.Split(':', 9) is ["UPID", _, var pid, var start, var time, { Length: > 0 } type, var id, var user, var rest]
+                && uint.TryParse(time, NumberStyles.HexNumber, CultureInfo.InvariantCulture, out var seconds)
                 && int.TryParse(pid, NumberStyles.HexNumber, CultureInfo.InvariantCulture, out var process)
                 && long.TryParse(start, NumberStyles.HexNumber, CultureInfo.InvariantCulture, out var started))
             {
                 if (rest.Split(' ', StringSplitOptions.RemoveEmptyEntries).Length <= 1 && isAlive(new(process, 'S', started)))
                 {
-                    found.Add(new(type, id, user, process));
+                    found.Add(new(type, id, user, process) { StartedAt = DateTimeOffset.FromUnixTimeSeconds(seconds) });
                 }
             }
             else

@@ -1,3 +1,4 @@
+using System.Globalization;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
 
@@ -23,6 +24,12 @@ internal sealed record StorageCfg(string Name, string Type, IReadOnlyList<string
 
     /// <summary>Whether a snapshot of a qcow2 disk is a volume of its own.</summary>
     public bool VolumeChain { get; private init; }
+
+    /// <summary>The directory of a storage that is one, or is mounted on one; null for others.</summary>
+    public string? Path { get; private init; }
+
+    /// <summary>The most protected backups of one guest; null when root has no limit.</summary>
+    public int? MaxProtectedBackups { get; private init; }
 
     /// <summary>Reads the storages that <paramref name="node"/> has.</summary>
     public static IReadOnlyList<StorageCfg> Parse(string text, NodeName node) => [.. Parse(text).Where(one => one.IsOn(node)).Take(Inventory.MaxItems)];
@@ -56,6 +63,10 @@ internal sealed record StorageCfg(string Name, string Type, IReadOnlyList<string
         Nodes = section["nodes"] is null ? null : section.List("nodes"),
         Dataset = section.Type is "zfspool" ? section["pool"] : null,
         Sparse = section.IsOn("sparse"),
+        Path = section["path"],
+        MaxProtectedBackups = int.TryParse(section["max-protected-backups"], CultureInfo.InvariantCulture, out var most) && most >= 0
+            ? most
+            : null,
         VolumeChain = section.Type is "lvm" || section.IsOn("snapshot-as-volume-chain"),
     };
 

@@ -21,6 +21,7 @@ internal static class ProtectionCommands
         fields.Flag("--memory", "Include a VM's memory in its snapshot.", true, "memory");
         fields.Text("--storage", "The storage for backups.", "STORAGE", "storage");
         fields.Number("--backup-hours", "Use an existing verified backup if it is at most this old.", "N", "backup_hours");
+        fields.Number("--keep-backups", "How many of the backups before updates stay.", "N", "keep_backups");
         fields.Seconds("--settle", "The time between an update and its probes.", "settle_seconds");
         fields.Number("--tries", "How often failing probes are tried.", "N", "tries");
         fields.Seconds("--look-again", "The time until restarted services are probed once more; 0 for never.", "look_again_seconds");

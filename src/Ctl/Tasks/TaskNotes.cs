@@ -50,6 +50,11 @@ internal static class TaskNotes
             yield return $"Your changed configuration files were kept. Compare them with their new versions: {files}.";
         }
 
+        foreach (var volume in task.Row["evidence"]?["removed_backups"] as JsonArray ?? [])
+        {
+            yield return $"Removed the older backup {Listing.Plain(volume)}.";
+        }
+
         var warnings = (task.Row["warnings"] as JsonArray ?? []).Append(task.Row["warning"]).Select(Listing.Plain).OfType<string>();
         foreach (var warning in warnings.TakeLast(MostWarnings))
         {

@@ -1,6 +1,7 @@
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
+using NannyOrleans.Protocol.Protections;
 
 namespace NannyOrleans.Domain.Nodes;
 
@@ -14,6 +15,7 @@ public static class JobNeeds
         new(Capability.Downloads, "downloads", JobCode.UnsupportedJob, job => job is PatchJob { KeepDownloadUntil: not null }),
         new(Capability.Protection, "snapshots, backups and probes", JobCode.NoProtection,
             job => job is ProtectionJob || job.Protection?.Policy.IsRequired() is true),
+        new(Capability.BackupRetention, "keep_backups", JobCode.UnsupportedJob, KeepsMoreBackups),
         new(Capability.Applications, "the names and digests of images", JobCode.UnsupportedJob,
             job => job is PatchJob patch && patch.Exclusions.Concat(patch.Versions ?? []).Any(name => name.Contains('/'))),
         new(Capability.Applications, "a protected update of images", JobCode.UnsupportedJob,
@@ -42,6 +44,11 @@ public static class JobNeeds
 
     /// <summary>True for an update with a command before or after it.</summary>
     public static bool HasCommands(Job job) => job is PatchJob and not PatchJob { CommandBefore: null, CommandAfter: null };
+
+    // An older agent would remove all but three.
+    private static bool KeepsMoreBackups(Job job) =>
+        job is PatchGuest or PatchVm or ProtectGuest
+        && job.Protection?.Policy is { KeepBackups: > 3, Method: ProtectionMethod.Backup or ProtectionMethod.SnapshotOrBackup };
 
     private static Refusal? NotAllowed(Job job, NodeName node, Inventory? inventory)
     {

@@ -47,6 +47,7 @@ public static class ProtectionScopes
             RollbackMinutes = ofGroups.Min(protection => protection.RollbackMinutes),
             KeepDays = ofGroups.Max(protection => protection.KeepDays),
             BackupHours = ofGroups.Min(protection => protection.BackupHours),
+            KeepBackups = ofGroups.Max(protection => protection.KeepBackups),
             SettleSeconds = ofGroups.Max(protection => protection.SettleSeconds),
             Tries = ofGroups.Max(protection => protection.Tries),
             LookAgainSeconds = ofGroups.Max(protection => protection.LookAgainSeconds),

@@ -42,6 +42,9 @@ public static class Capability
     /// <summary>Downloading updates before their installation.</summary>
     public const string Downloads = "downloads";
 
+    /// <summary>Keeping as many backups as the protection says, apart from the owner's retention.</summary>
+    public const string BackupRetention = "backup-retention";
+
     /// <summary>The most names in one list.</summary>
     public const int MaxCount = 200;
 
@@ -49,7 +52,7 @@ public static class Capability
     public static IReadOnlyList<string> All { get; } =
     [
         Protection, Mail, TakeDown, Aftercare, Rollbacks, ServiceRestarts, Applications, ReleaseUpgrades, Rehearsals, UpgradeCheck,
-        Downloads,
+        Downloads, BackupRetention,
     ];
 
     /// <summary>True when the agent of an inventory can do something. Older agents say that in two flags.</summary>

@@ -101,6 +101,13 @@ public sealed record HostSeen
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? RunningTasks { get; init; }
 
+    /// <summary>
+    /// The backup job of its guests that a restart now could miss, or why that is not known, in a person's words; null when there is none,
+    /// and from an older agent.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? DueBackup { get; init; }
+
     /// <summary>The recent tasks that made or deleted a guest, newest first; null when there are none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<GuestTask>? GuestTasks { get; init; }

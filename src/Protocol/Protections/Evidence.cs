@@ -11,6 +11,9 @@ public sealed record Evidence
     /// <summary>The most results in one list.</summary>
     public const int MaxProbes = 2000;
 
+    /// <summary>The most backups that one update removes.</summary>
+    public const int MaxRemovedBackups = 20;
+
     /// <summary>The end of the message of an update that its rollback has cleared.</summary>
     public const string Cleared = "The probes fail just the same now, so the update was not the cause. No package is held.";
 
@@ -24,6 +27,10 @@ public sealed record Evidence
     /// <summary>A backup from before the update, which a person can restore.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public RestorePoint? Backup { get; init; }
+
+    /// <summary>The volumes of our older backups that were removed for the new one; null when none was.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? RemovedBackups { get; init; }
 
     /// <summary>Why there is neither, though one was wanted.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
@@ -155,6 +162,7 @@ public sealed record Evidence
     public bool IsSound() => new[] { Snapshot, Backup }.All(point => point is null || RestorePoint.IsSound(point))
         && new[] { Unprotected, NoRollback }.All(text => text is not { Length: > 4000 })
         && new[] { Before ?? [], Failed ?? [], StillFailing ?? [] }.All(list => list.Count <= MaxProbes && list.All(IsSound))
+        && (RemovedBackups ?? []) is { Count: <= MaxRemovedBackups } removed && removed.All(volume => volume is { Length: <= 500 })
         && (Watched is null || (Watched.Count <= MaxProbes && Watched.All(name => name is { Length: <= 1000 })));
 
     private static bool IsSound(ProbeResult? probe) =>

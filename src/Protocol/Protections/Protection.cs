@@ -30,11 +30,15 @@ public sealed record Protection
     /// <summary>Whether a VM's snapshot includes its memory.</summary>
     public bool? Memory { get; init; }
 
-    /// <summary>The storage for backups; else the one with the most room.</summary>
+    /// <summary>The storage for backups; else that of the guest's backup job, else the one with the most room.</summary>
     public string? Storage { get; init; }
 
     /// <summary>A verified backup younger than this is used instead of a new one: 0 to 720, else 24.</summary>
     public int? BackupHours { get; init; }
+
+    /// <summary>How many of the backups before updates stay: 1 to 1000, else 3.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public int? KeepBackups { get; init; }
 
     /// <summary>Seconds between the update and the probes: 0 to 3600, else 2.</summary>
     public int? SettleSeconds { get; init; }
@@ -65,6 +69,9 @@ public sealed record Protection
     /// <summary>True when the update must not run without its snapshot or backup.</summary>
     public bool IsRequired() => Saves() && Need is not ProtectionNeed.IfPossible;
 
+    /// <summary>The number of our backups that stay.</summary>
+    public int BackupsToKeep() => KeepBackups ?? 3;
+
     /// <summary>True for a probe that never counts.</summary>
     public bool Ignores(string probe) => Ignore?.Contains(probe) is true;
 
@@ -92,6 +99,7 @@ public sealed record Protection
         Memory = Memory ?? wider.Memory,
         Storage = Storage ?? wider.Storage,
         BackupHours = BackupHours ?? wider.BackupHours,
+        KeepBackups = KeepBackups ?? wider.KeepBackups,
         SettleSeconds = SettleSeconds ?? wider.SettleSeconds,
         Tries = Tries ?? wider.Tries,
         LookAgainSeconds = LookAgainSeconds ?? wider.LookAgainSeconds,
@@ -105,6 +113,7 @@ public sealed record Protection
         { RollbackMinutes: < 1 or > 1440 } => ("rollback_minutes", "It must be from 1 to 1440."),
         { KeepDays: < 0 or > 365 } => ("keep_days", "It must be from 0 to 365."),
         { BackupHours: < 0 or > 720 } => ("backup_hours", "It must be from 0 to 720."),
+        { KeepBackups: < 1 or > 1000 } => ("keep_backups", "It must be from 1 to 1000."),
         { SettleSeconds: < 0 or > 3600 } => ("settle_seconds", "It must be from 0 to 3600."),
         { Tries: < 1 or > 200 } => ("tries", "It must be from 1 to 200."),
         { LookAgainSeconds: < 0 or > 3600 } => ("look_again_seconds", "It must be from 0 to 3600."),

@@ -129,13 +129,14 @@ public sealed class PrepareRemovalTests : IDisposable
             """{"volid":"local:backup/ours","vmid":100,"notes":"NannyOrleans: before update 1"}""",
             """{"volid":"local:backup/nightly","vmid":100,"notes":"web"}""",
             """{"volid":"local:backup/of-pve2","vmid":101,"notes":"NannyOrleans: before update 2"}""",
-            """{"volid":"local:backup/of-deleted","vmid":102,"notes":"NannyOrleans keeps this backup"}""",
+            """{"volid":"local:backup/of-deleted","vmid":102,"notes":"NannyOrleans keeps this backup","protected":1}""",
         ];
         host.Command("pvesh", $"[ $2 = /nodes/pve1/storage/local/content ] && echo '[{string.Join(',', rows)}]'");
         Assert.Equal(0, await Run());
+        const string Unprotect = "pvesh set /nodes/pve1/storage/local/content/local:backup/of-deleted --protected 0";
         Assert.Contains(
-            "them:\n  pvesm free local:backup/ours\n  pvesm free local:backup/of-deleted\nStorage nas does not answer", output.ToString(),
-            StringComparison.Ordinal);
+            $"them:\n  pvesm free local:backup/ours\n  {Unprotect} && pvesm free local:backup/of-deleted\nStorage nas does not answer",
+            output.ToString(), StringComparison.Ordinal);
     }
 
     [Fact]

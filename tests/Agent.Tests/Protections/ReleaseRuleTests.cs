@@ -101,15 +101,12 @@ public sealed class ReleaseRuleTests
     [Theory]
     [InlineData(13, 0)]
     [InlineData(15, 1)]
-    public async Task Later_backups_leave_that_of_an_upgrade_for_two_weeks(int age, int removed)
+    public void Later_backups_leave_that_of_an_upgrade_for_two_weeks(int age, int removed)
     {
-        using var host = new StorageHost();
-        host.Container(UpgradeHost.Disk);
-        var notes = GuestBackups.NotesFor(JobId.Parse(RunningAgent.AgentUlid));
-        var later = new Archive(new("local:backup/later", host.Clock.GetUtcNow()), null, null, notes);
-        var ofUpgrade = new Archive(new("local:backup/old", later.Point.At.AddDays(-age)), null, null, notes + UpgradeKeeping.Mark);
-        await new GuestBackups(host.Guest).Prune([later, later, later, ofUpgrade], later);
-        Assert.Equal(removed, host.Calls.Length);
+        var notes = BackupRetention.NotesFor(JobId.Parse(RunningAgent.AgentUlid));
+        var later = new Archive(new("local:backup/later", DateTimeOffset.UnixEpoch), null, null, notes) { Protected = true };
+        var ofUpgrade = later with { Point = new("local:backup/old", later.Point.At.AddDays(-age)), Notes = notes + UpgradeKeeping.Mark };
+        Assert.Equal(removed, BackupRetention.Unwanted([later, ofUpgrade], later, keep: 1, later.Point.At).Length);
     }
 
     private static Obstacle[] Obstacles(string conf, Protection? policy = null) =>

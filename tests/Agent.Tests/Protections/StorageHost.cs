@@ -18,6 +18,7 @@ internal sealed class StorageHost : IDisposable
 
     public const string StorageFile = """
         dir: local
+        	path /var/lib/vz
         	content backup,images
 
         lvmthin: thin
@@ -72,6 +73,8 @@ internal sealed class StorageHost : IDisposable
             case $1:$2 in
               set:*) echo "pvesh $*" >>$root/calls ;;
               */feature) echo '{"hasFeature":1}' ;;
+              get:/cluster/backup) cat $root/jobs ;;
+              */schedule-analyze) cat $root/runs-$4 ;;
               */status) cat $root/status-$(basename $(dirname $2)) ;;
               */content) cat $root/content-$(basename $(dirname $2)) 2>/dev/null || echo [] ;;
             esac
@@ -112,6 +115,28 @@ internal sealed class StorageHost : IDisposable
     {
         Files.Write($"status-{storage}", Status(free, total));
         Files.Write("etc/pve/.rrd", $"pve2-storage/pve1/{storage}:1767600000:{total << 30}:{(total - free) << 30}\n");
+    }
+
+    /// <summary>Gives the cluster backup jobs: objects as the API lists them, with <c>'</c> for each quote.</summary>
+    public void Jobs(params string[] jobs)
+    {
+        Files.Write("etc/pve/jobs.cfg", $"vzdump: {string.Concat(jobs)}\n");
+        Files.Write("jobs", $"[{string.Join(',', jobs).Replace('\'', '"')}]");
+    }
+
+    /// <summary>Sets the next runs of a schedule, in minutes from now.</summary>
+    public void Due(string schedule, params double[] minutes)
+    {
+        var times = minutes.Select(later => $$"""{"timestamp":{{Clock.GetUtcNow().AddMinutes(later).ToUnixTimeSeconds()}}}""");
+        Files.Write($"runs-{schedule}", $"[{string.Join(',', times)}]");
+    }
+
+    /// <summary>Makes the snapshot or backup of an update that is new to the journal.</summary>
+    public Task<Evidence> Save(Protection policy, int number = 1)
+    {
+        var job = RunningAgent.Job(new("apt-update.sh", new string('a', 64)), number);
+        var steps = new JobSteps(Files.Host, new JobJournal(Files.Host, Clock).Add(job), Clock, default);
+        return new GuestSaving(Guest, job.Id, new(policy, "admin"), steps, room).Save(new(() => { }, _ => { }, _ => { }, default));
     }
 
     /// <summary>Makes the saving of one update, as each agent that finds it in its journal does.</summary>

@@ -1,8 +1,10 @@
-using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Exceptions;
+using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Updates;
+using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Protocol.Protections;
 
@@ -10,6 +12,25 @@ namespace NannyOrleans.Domain.Tests.Protections;
 
 public sealed class ProtectionTests
 {
+    [Fact]
+    public void The_most_backups_of_a_guests_groups_are_kept_and_no_agent_that_keeps_three_is_asked_for_more()
+    {
+        var scopes = new Dictionary<string, Protection>
+        {
+            ["group:a"] = new() { Method = ProtectionMethod.Backup, KeepBackups = 2 },
+            ["group:b"] = new() { KeepBackups = 8 },
+        };
+        var id = JobId.Parse("01M83HW1FS84TGPXTCYJ45S8G9");
+        var older = Some.Inventory() with { Capabilities = [Capability.Protection] };
+        var ofTwo = new ProtectGuest(id, 900, new(100), id) { Protection = new(ProtectionScopes.Of(scopes, "guest", ["a"]), "admin") };
+        var ofEight = ofTwo with { Protection = new(ProtectionScopes.Of(scopes, "guest", ["a", "b"]), "admin") };
+
+        Assert.Equal(8, ofEight.Protection.Policy.BackupsToKeep());
+        Assert.Null(JobNeeds.Unmet(ofTwo, Some.Pve1, older));
+        Assert.Equal(JobCode.UnsupportedJob, JobNeeds.Unmet(ofEight, Some.Pve1, older)?.Code);
+        Assert.Null(JobNeeds.Unmet(ofEight, Some.Pve1, older with { Capabilities = Capability.All }));
+    }
+
     [Fact]
     public void A_guest_goes_before_its_most_cautious_group_and_that_before_the_default_and_all_probes_run()
     {

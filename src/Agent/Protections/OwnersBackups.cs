@@ -1,0 +1,162 @@
+using System.Globalization;
+using NannyOrleans.Agent.Jobs;
+using NannyOrleans.Agent.Linux;
+using NannyOrleans.Agent.Proxmox;
+using NannyOrleans.Protocol.Ids;
+
+namespace NannyOrleans.Agent.Protections;
+
+/// <summary>
+/// Keeps our work on a guest out of the way of the owner's backup jobs. vzdump does not wait for a locked guest: that guest has no backup
+/// from that run. Not for use from two places at once.
+/// </summary>
+internal sealed class OwnersBackups(PveGuest guest)
+{
+    /// <summary>The time that a command of ours gets to end and to give up its lock.</summary>
+    public static readonly TimeSpan Margin = TimeSpan.FromMinutes(3);
+
+    private const int UsualLockWaitMinutes = 180;
+    private static readonly TimeSpan SnapshotTime = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan BackupWait = TimeSpan.FromMinutes(15);
+
+    private readonly PveNode node = guest.Node;
+    private readonly BackupJobs jobs = new(guest.Node.Host, guest.Node.Name, guest.Node.Reads, guest.Node.Clock);
+
+    // vzdump writes it anew when it comes to the guest.
+    private FileInfo LogOf(string kind) => new(node.Host.At($"/var/log/vzdump/{kind}-{guest.Vmid}.log"));
+
+    private FileInfo? NewestLog => new[] { LogOf("lxc"), LogOf("qemu") }.Where(log => log.Exists).MaxBy(log => log.LastWriteTimeUtc);
+
+    /// <summary>Lists the enabled jobs of this node, also those without this guest.</summary>
+    public Task<BackupJob[]> All() => Known(jobs.Enabled(node.Stopping));
+
+    /// <summary>An option of a job, else of <c>/etc/vzdump.conf</c>; null when neither sets it.</summary>
+    public string? Option(BackupJob? job, string name)
+    {
+        if (job?[name] is { } own)
+        {
+            return own;
+        }
+
+        var lines = (HaFiles.Text(node.Host, "/etc/vzdump.conf") ?? string.Empty).Split('\n');
+        var line = lines.LastOrDefault(candidate => candidate.StartsWith($"{name}:", StringComparison.Ordinal));
+        return line?[(name.Length + 1)..].Trim() is [_, ..] value ? value : null;
+    }
+
+    /// <summary>The storage that a job writes to; null for one that writes to a plain directory.</summary>
+    public string? StorageOf(BackupJob job)
+    {
+        if (job["dumpdir"] is not null)
+        {
+            return null;
+        }
+
+        return Option(job, "storage") ?? (Option(job, "dumpdir") is null ? "local" : null);
+    }
+
+    /// <summary>The next run that includes the guest; null when there is none.</summary>
+    public async Task<BackupRun?> NextRun() => (await Known(jobs.NextRuns(job => job.Includes(guest.Vmid), node.Stopping))).FirstOrDefault();
+
+    /// <summary>Says why the guest must not be locked for so long now; null when it may.</summary>
+    public async Task<string?> Obstacle(TimeSpan lockTime)
+    {
+        if (await NextRun() is not { } next)
+        {
+            return null;
+        }
+
+        if (next.At < node.Clock.GetUtcNow() + lockTime)
+        {
+            return next.Text;
+        }
+
+        // The task of a job with several guests names none.
+        var active = HaFiles.Text(node.Host, "/var/log/pve/tasks/active") ?? string.Empty;
+        var tasks = RunningTasks.Read(active, process => process.IsAlive()).Tasks;
+        var lastBackup = NewestLog?.LastWriteTimeUtc ?? DateTime.UnixEpoch;
+        var isAhead = tasks.Any(task => task is { Type: "vzdump", Id: "" } && task.StartedAt > lastBackup);
+        return isAhead ? "a backup job runs, and has not come to this guest yet" : null;
+    }
+
+    /// <summary>Lets a job that is due just now begin before a snapshot. People choose the full hour for both.</summary>
+    public async Task LetJobBegin(Action<string> waitsFor, CancellationToken wanted)
+    {
+        if (await NextRun() is not { } next || next.At > node.Clock.GetUtcNow() + SnapshotTime)
+        {
+            return;
+        }
+
+        waitsFor($"the backup job {next.Job.Id}");
+        var waiting = guest with { Node = node with { Stopping = wanted } };
+        var begun = next.At + BackupJobs.StartDelay;
+        await waiting.Node.Until(() => Task.FromResult(node.Clock.GetUtcNow() > begun), SnapshotTime + BackupJobs.StartDelay);
+        await new GuestLock(waiting).Wait(node.Clock.GetUtcNow() + BackupWait);
+    }
+
+    /// <summary>
+    /// How long a backup of ours may take; null when no job limits that. A node makes one backup at a time, and a job that has waited
+    /// for its <c>lockwait</c> gives up all its guests.
+    /// </summary>
+    public async Task<(TimeSpan Time, BackupRun Run)?> TimeForBackup()
+    {
+        var next = await Known(jobs.NextRuns(_ => true, node.Stopping));
+        if (next.MinBy(GivesUpAt) is not { } first)
+        {
+            return null;
+        }
+
+        return (GivesUpAt(first) - Margin - node.Clock.GetUtcNow(), first);
+    }
+
+    /// <summary>Warns of a backup of the guest that has failed at one of these locks since a time; null when none has.</summary>
+    public string? FailedAt(DateTimeOffset since, params string[] locks)
+    {
+        if (NewestLog is not { Length: < 1 << 20 } log || log.LastWriteTimeUtc < since)
+        {
+            return null;
+        }
+
+        var text = HaFiles.Text(node.Host, $"/var/log/vzdump/{log.Name}") ?? string.Empty;
+        if (!locks.Any(held => text.Contains($" is locked ({held})", StringComparison.Ordinal)))
+        {
+            return null;
+        }
+
+        return $"a backup of guest {guest.Vmid} has failed because this task had locked it: run that backup again";
+    }
+
+    /// <summary>Warns of the guest's jobs that leave out the guest which has taken its place; null when there are none.</summary>
+    public async Task<string?> LackedBy(Vmid restored)
+    {
+        try
+        {
+            var backups = (await All()).Where(job => job.Includes(guest.Vmid) && !job.Includes(restored));
+            var replications = ConfigSection.Parse(await node.Text("/etc/pve/replication.cfg"))
+                .Where(job => job.Id.StartsWith($"{guest.Vmid}-", StringComparison.Ordinal));
+            string[] names = [.. backups.Select(job => $"backup job {job.Id}"), .. replications.Select(job => $"replication {job.Id}")];
+            return names is [] ? null : PlainText.Of($"set up for guest {restored} what only the old guest has: {string.Join(", ", names)}");
+        }
+        catch (StepException failure)
+        {
+            return $"check that guest {restored} is in your backup jobs ({failure.Message})";
+        }
+    }
+
+    private DateTimeOffset GivesUpAt(BackupRun run)
+    {
+        var isSet = int.TryParse(Option(run.Job, "lockwait"), CultureInfo.InvariantCulture, out var minutes);
+        return run.At.AddMinutes(isSet ? Math.Clamp(minutes, 0, 1_000_000) : UsualLockWaitMinutes);
+    }
+
+    private static async Task<T> Known<T>(Task<T> answer)
+    {
+        try
+        {
+            return await answer;
+        }
+        catch (UnreadableException e)
+        {
+            throw new StepException(PlainText.Of(e.Message, 600));
+        }
+    }
+}
