@@ -25,12 +25,8 @@ internal sealed class GuestRestore(PveGuest old, JobSteps steps, Func<PveGuest, 
         var storage = await steps.Once("storage", () => Check(volume));
         var oldFile = await old.Read();
         var onBoot = await steps.Once("onboot", oldFile.Conf.OnBoot ? "1" : "0");
-        var number = await steps.Once("number", async () => (await node.Ask("/cluster/nextid")).ToString());
-        if (!Vmid.TryParse(number, null, out var vmid))
-        {
-            throw new StepException("no guest number is free");
-        }
-
+        var number = await steps.Once("number", async () => $"{await new GuestNumbers(node).Lowest([storage])}");
+        var vmid = Vmid.Parse(number, null);
         var copy = new PveGuest(node, vmid);
         var proof = new OwnGuests(node.Host, node.Name).ProofOfTrial(vmid);
         DurableFile.Write(proof, []);

@@ -227,6 +227,11 @@ internal sealed class ProtectionHandler(Host host, PveNode? node, PatchHandler p
                 var owed = new OwedCommand(back.Owed, runs);
                 var done = await GoBack(back, guest, steps, owed, wasRunning);
                 string?[] warnings = [owed.Warning(done), await GuestAftercare.AfterRollback(guest, back.To, done)];
+                if (done.RestoredAs is { } restored)
+                {
+                    warnings = [.. warnings, await new OwnersBackups(guest).LackedBy(restored)];
+                }
+
                 var warning = string.Join("; ", warnings.OfType<string>());
                 var outcome = done.RolledBack ? JobOutcome.Succeeded : JobOutcome.Failed;
                 var code = done.RolledBack ? null : JobCode.RollbackFailed;

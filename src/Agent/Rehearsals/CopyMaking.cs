@@ -25,7 +25,11 @@ internal sealed class CopyMaking(PveGuest original, PatchGuest job, JobSteps ste
     private static readonly TimeSpan SnapshotAfterCancel = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan SmallestClone = TimeSpan.FromMinutes(30);
 
+    // A clone is not begun with less time until a backup job. Most take a few minutes.
+    private static readonly TimeSpan LeastTimeForClone = TimeSpan.FromMinutes(10);
+
     private readonly PveNode node = original.Node;
+    private readonly OwnersBackups owners = new(original);
 
     /// <summary>The copy with the number that was chosen last; null while none was.</summary>
     public async Task<GuestCopy?> Chosen()
@@ -59,7 +63,7 @@ internal sealed class CopyMaking(PveGuest original, PatchGuest job, JobSteps ste
     {
         var number = await steps.Once($"number-{attempt}", async () =>
         {
-            var free = await new CopyNumbers(node).Free((await original.Read()).Storages);
+            var free = await new GuestNumbers(node).Highest((await original.Read()).Storages);
             return free.ToString();
         });
         return new(node, new(original.Vmid, Vmid.Parse(number, null), job.Id));
@@ -105,9 +109,26 @@ internal sealed class CopyMaking(PveGuest original, PatchGuest job, JobSteps ste
     private async Task UntilUnlocked(CancellationToken wanted)
     {
         var waiting = original with { Node = node with { Stopping = wanted } };
-        if (await new GuestLock(waiting).Wait(node.Clock.GetUtcNow().AddSeconds(job.WaitSeconds)) is { } held)
+        var until = node.Clock.GetUtcNow().AddSeconds(job.WaitSeconds);
+        if (await owners.Obstacle(LeastTimeForClone) is not null)
+        {
+            progress.WaitsFor("the backup job of its container");
+            await waiting.Node.Until(async () => await owners.Obstacle(LeastTimeForClone) is null, until - node.Clock.GetUtcNow());
+            await ThrowIfBackupIsNear(LeastTimeForClone);
+            progress.Running();
+        }
+
+        if (await new GuestLock(waiting).Wait(until) is { } held)
         {
             throw new StepException($"the container is locked ({held})");
+        }
+    }
+
+    private async Task ThrowIfBackupIsNear(TimeSpan lockTime)
+    {
+        if (await owners.Obstacle(lockTime) is { } reason)
+        {
+            throw new StepException($"{reason}. The copying would make the container's backup fail. Try again after that backup");
         }
     }
 
@@ -152,15 +173,26 @@ internal sealed class CopyMaking(PveGuest original, PatchGuest job, JobSteps ste
     private async Task<string> Clone()
     {
         var bytes = (await original.Read()).Conf.Disks.Sum(disk => disk.SizeBytes ?? 0);
-        var limit = CommandLimits.WithCopying(SmallestClone, bytes);
         for (var attempt = 1; ; attempt++)
         {
             var copy = await Choose(attempt);
             var step = attempt is 1 ? "clone" : $"clone-{attempt}";
+            var limit = CommandLimits.WithCopying(SmallestClone, bytes);
+
+            // The original is locked for all of the clone, so that ends before its next backup. A begun one has its limit in the journal.
+            var backup = steps.HasBegun(step) ? null : await owners.NextRun();
+            var untilBackup = backup?.At - OwnersBackups.Margin - node.Clock.GetUtcNow();
+            var endsForBackup = untilBackup < limit;
+            limit = endsForBackup ? untilBackup!.Value : limit;
             var problem = await steps.Command(step, wasCutOff => CloneCommand(copy, wasCutOff), limit, progress.Cancelled);
             if (problem is null)
             {
                 return string.Empty;
+            }
+
+            if (endsForBackup && steps.WasEnded(step))
+            {
+                throw new StepException($"{problem}: {backup!.Text}. Try again after that backup");
             }
 
             if (attempt is MostNumbers || !problem.Contains($" {copy.Mark.Copy} already exists", StringComparison.Ordinal))
@@ -189,6 +221,7 @@ internal sealed class CopyMaking(PveGuest original, PatchGuest job, JobSteps ste
         }
 
         await KeepFromStartingWithHost(copy);
+        await ThrowIfBackupIsNear(OwnersBackups.Margin);
         DurableFile.Write(copy.Proof, []);
         var full = CopyRules.IsLinked((await original.Read()).Conf, await node.Storages()) ? "0" : "1";
         string[] options = ["--snapname", mark.Snapshot, "--full", full, "--description", mark.Description];

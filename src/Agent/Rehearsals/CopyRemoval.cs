@@ -185,7 +185,7 @@ internal sealed class CopyRemoval(GuestCopy copy)
         var disks = (await copy.Original.Read()).DisksOf(mark.Snapshot);
         string[] storages = [.. disks.Select(GuestSnapshots.StorageOf).OfType<string>().Distinct()];
         var complete = GuestConf.Parse(GuestType.Lxc, text).Disks;
-        foreach (var volume in await new CopyNumbers(node).Volumes(storages))
+        foreach (var volume in await new GuestNumbers(node).Volumes(storages))
         {
             if (volume.Owner == mark.Copy && !complete.Any(disk => disk.Volume == volume.Id))
             {

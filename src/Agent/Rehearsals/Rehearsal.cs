@@ -172,6 +172,11 @@ internal sealed class Rehearsal(RehearsalHandler handler, PatchGuest job, Journa
 
         var reasons = problems.OfType<string>().Distinct();
         var warnings = reasons.Select(reason => $"the cleanup has failed, and is retried: {reason}").ToList();
+        if (new OwnersBackups(original).FailedAt(entry.Started!.At, "disk", "snapshot", "snapshot-delete") is { } failedBackup)
+        {
+            warnings.Add(failedBackup);
+        }
+
         if (await Attempt(RemoveDownload) is { } left)
         {
             warnings.Add($"the download is still in /var/cache/nannyorleans/release of the container: {left}");

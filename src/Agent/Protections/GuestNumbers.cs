@@ -1,46 +1,31 @@
 using System.Globalization;
 using NannyOrleans.Agent.Jobs;
-using NannyOrleans.Agent.Protections;
 using NannyOrleans.Agent.Proxmox;
 using NannyOrleans.Protocol.Ids;
 using static NannyOrleans.Agent.Proxmox.LenientJson;
 
-namespace NannyOrleans.Agent.Rehearsals;
+namespace NannyOrleans.Agent.Protections;
 
-/// <summary>Finds a number for a copy, and the volumes that a number owns.</summary>
-internal sealed class CopyNumbers(PveNode node)
+/// <summary>
+/// Finds a number for a guest that we make, and the volumes that a number owns. Proxmox VE's next free number is usually that of a deleted
+/// guest, whose last backups a job for all guests would prune once it has taken the new guest along. Nothing is reserved here.
+/// </summary>
+internal sealed class GuestNumbers(PveNode node)
 {
     // Proxmox VE's default for the upper end of next-id, which is not part of the range.
     private const int DefaultUpper = 1_000_000;
 
-    // What these say of a number would apply to the copy: a job, HA, a pool, or a permission, which Proxmox VE removes with the guest.
+    // What these say of a number would apply to the guest: a job, HA, a pool, or a permission, which Proxmox VE removes with the guest.
     private static readonly string[] FilesWithNumbers = ["jobs.cfg", "vzdump.cron", "replication.cfg", "ha/resources.cfg", "user.cfg"];
 
     /// <summary>
-    /// Finds a free number that owns no volume on these storages: any volume that it owns afterwards is the copy's, and may be removed.
-    /// Nothing is reserved by this.
+    /// Finds the number for a copy, far from those that people use. It owns no volume on these storages: any volume that it owns
+    /// afterwards is the copy's, and may be removed.
     /// </summary>
-    /// <remarks>
-    /// It is the highest of the cluster's range. The lowest is usually that of a deleted guest, whose last backup a job for all guests
-    /// would prune after it has taken the copy along.
-    /// </remarks>
-    public async Task<Vmid> Free(string[] storages)
-    {
-        var (lower, upper) = Range(await node.Text("/etc/pve/datacenter.cfg"));
-        var taken = (await Volumes(storages)).Select(volume => volume.Owner).ToHashSet();
-        taken.UnionWith(await WithBackups());
-        taken.UnionWith(await NamedInFiles());
-        taken.UnionWith(ClusterFiles.ParseVmList(await node.Text("/etc/pve/.vmlist")).Keys);
-        for (var number = upper - 1; number >= lower; number--)
-        {
-            if (!taken.Contains(new(number)))
-            {
-                return new(number);
-            }
-        }
+    public Task<Vmid> Highest(string[] storages) => Unused(storages, fromTop: true);
 
-        throw new StepException($"no guest number from {lower} to {upper - 1} is unused");
-    }
+    /// <summary>Finds the number for a guest that stays.</summary>
+    public Task<Vmid> Lowest(string[] storages) => Unused(storages, fromTop: false);
 
     /// <summary>Lists the disks of guests on some storages. Backups are not among them.</summary>
     public async Task<List<OwnedVolume>> Volumes(string[] storages)
@@ -59,6 +44,25 @@ internal sealed class CopyNumbers(PveNode node)
         }
 
         return volumes;
+    }
+
+    private async Task<Vmid> Unused(string[] storages, bool fromTop)
+    {
+        var (lower, upper) = Range(await node.Text("/etc/pve/datacenter.cfg"));
+        var taken = (await Volumes(storages)).Select(volume => volume.Owner).ToHashSet();
+        taken.UnionWith(await WithBackups());
+        taken.UnionWith(await NamedInFiles());
+        taken.UnionWith(ClusterFiles.ParseVmList(await node.Text("/etc/pve/.vmlist")).Keys);
+        for (var offset = 0; offset < upper - lower; offset++)
+        {
+            var vmid = new Vmid(fromTop ? upper - 1 - offset : lower + offset);
+            if (!taken.Contains(vmid))
+            {
+                return vmid;
+            }
+        }
+
+        throw new StepException($"no guest number from {lower} to {upper - 1} is unused");
     }
 
     private static (int Lower, int Upper) Range(string datacenter)
@@ -108,7 +112,7 @@ internal sealed class CopyNumbers(PveNode node)
             }
             catch (StepException)
             {
-                // Many backup servers are switched on only at night. The height of the number has to do then.
+                // Many backup servers are switched on only at night. Their numbers are not known then.
             }
         }
 

@@ -1,10 +1,9 @@
 using NannyOrleans.Agent.Jobs;
-using NannyOrleans.Agent.Rehearsals;
-using NannyOrleans.Agent.Tests.Protections;
+using NannyOrleans.Agent.Protections;
 
-namespace NannyOrleans.Agent.Tests.Rehearsals;
+namespace NannyOrleans.Agent.Tests.Protections;
 
-public sealed class CopyNumbersTests : IDisposable
+public sealed class GuestNumbersTests : IDisposable
 {
     private readonly StorageHost host = new();
 
@@ -26,7 +25,16 @@ public sealed class CopyNumbersTests : IDisposable
     {
         host.Files.Write(file, text);
 
-        Assert.Equal(number, (await new CopyNumbers(host.Node).Free(["zfs"])).Value);
+        Assert.Equal(number, (await new GuestNumbers(host.Node).Highest(["zfs"])).Value);
+    }
+
+    [Fact]
+    public async Task A_restored_guest_does_not_get_the_number_of_a_deleted_one_that_has_backups()
+    {
+        host.Container("hostname: web\n");
+        host.Files.Write("content-pbs", """[{"volid":"pbs:backup/ct/101/1","vmid":101,"content":"backup"}]""");
+
+        Assert.Equal(102, (await new GuestNumbers(host.Node).Lowest(["zfs"])).Value);
     }
 
     [Fact]
@@ -35,6 +43,6 @@ public sealed class CopyNumbersTests : IDisposable
         host.Files.Write("etc/pve/.vmlist", """{"ids": {"200": {"node": "pve2", "type": "lxc", "version": 1}}}""");
         host.Files.Write("etc/pve/datacenter.cfg", "next-id: upper=201,lower=200\n");
 
-        await Assert.ThrowsAsync<StepException>(() => new CopyNumbers(host.Node).Free([]));
+        await Assert.ThrowsAsync<StepException>(() => new GuestNumbers(host.Node).Highest([]));
     }
 }
