@@ -22,6 +22,7 @@ internal sealed class InventoryCollector(Host host, NodeName node, BoundedReads 
     private readonly ProtectionFacts protection = new(host, clock);
     private readonly ProtectionNotes notes = new(host, clock);
     private readonly OldCodeSearch oldCode = new(host, config.GuestDiscoveryInterval, clock);
+    private readonly BackupJobs backupJobs = new(host, node, reads, clock);
     private readonly OwnGuests own = new(host, node);
     private ContainerProbes? containers;
     private VmAddresses? vms;
@@ -55,13 +56,14 @@ internal sealed class InventoryCollector(Host host, NodeName node, BoundedReads 
         described = described?.Select(own.WithoutFalseTrial).ToList();
         (machine, described) = await WithOldCode(machine, described, cancellationToken);
         var storages = Storages.Read(files, node, texts, problems);
+        var dueBackup = guests is null ? null : await backupJobs.DueDuringRestart([.. guests.Select(guest => guest.Vmid)], cancellationToken);
         var whole = new Inventory(
             clock.GetUtcNow(), agentVersion, Hostname(problems), version, host.BootId(), seen, described, Shortened(problems))
         {
             IntervalSeconds = (int)config.GuestDiscoveryInterval.TotalSeconds,
             Node = identity?.Node,
             ClusterId = identity?.Cluster,
-            Host = machine with { ProtectionNotes = notes.Alerts() },
+            Host = machine with { ProtectionNotes = notes.Alerts(), DueBackup = dueBackup },
             Storages = storages,
         };
         return new(whole, places);

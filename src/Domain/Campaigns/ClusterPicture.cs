@@ -99,6 +99,10 @@ public sealed record NodePicture
     /// <summary>Backups, migrations, replications and the like that run there now, in a person's words; empty when none does.</summary>
     public IReadOnlyList<string>? RunningTasks { get; init; }
 
+    /// <inheritdoc cref="HostSeen.DueBackup"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? DueBackup { get; init; }
+
     /// <summary>Bytes free for <c>/</c>.</summary>
     public long? RootFreeBytes { get; init; }
 

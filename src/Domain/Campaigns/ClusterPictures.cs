@@ -68,6 +68,7 @@ public static class ClusterPictures
             PendingUpdates = UpdateStatuses.PendingOn(report.Host, inventory.Patches),
             RepositoryProblems = report.Host?.RepositoryProblems,
             RunningTasks = report.Host?.RunningTasks,
+            DueBackup = report.Host?.DueBackup,
             RootFreeBytes = report.Host?.RootFreeBytes,
             BootFreeBytes = report.Host?.BootFreeBytes,
             MemoryBytes = memory?.TotalBytes,

@@ -86,7 +86,7 @@ public static class Gates
             Nodes(picture, count, now),
             Ha(campaign, node, picture, now),
             takesDown ? CephWithout(campaign, seen, picture, now) : Ceph(campaign, picture, now),
-            Tasks(seen, node),
+            takesDown ? TasksAndDueBackup(campaign, seen, node) : Tasks(seen, node),
             Agent(seen, node),
             Window(campaign, now, takesDown),
         ];
@@ -303,6 +303,19 @@ public static class Gates
         [] => Pass("tasks", $"No backup, migration or replication runs on {node}."),
         [var first, ..] => Wait("tasks", $"{node} is busy: {first}."),
     };
+
+    // Proxmox VE does not make up for a job that its host has missed. Once guests have left or are shut down, waiting would be worse.
+    private static GateResult TasksAndDueBackup(CampaignState campaign, NodePicture? seen, NodeName node)
+    {
+        var tasks = Tasks(seen, node);
+        if (tasks.Verdict is not GateVerdict.Pass || seen?.DueBackup is not { } due)
+        {
+            return tasks;
+        }
+
+        var isEmptied = campaign.Nodes.Any(progress => progress.Node == node && progress.Guests is not null);
+        return isEmptied ? tasks : Wait("tasks", $"A restart of {node} could cost its guests a backup: {due}.");
+    }
 
     private static GateResult Agent(NodePicture? seen, NodeName node) => Version.TryParse(seen?.AgentVersion?.Split('-', '+')[0], out var version) switch
     {

@@ -49,6 +49,20 @@ public sealed class GatesTests
     }
 
     [Fact]
+    public void A_backup_job_that_is_due_keeps_a_host_from_being_emptied_but_not_from_updates_and_not_once_it_is_empty()
+    {
+        var picture = Seen.Cluster(1, 1, 1).WithHa(Ha).With("pve1", host => host with { DueBackup = "the backup job a is due" });
+        var emptied = Campaign with { Nodes = [new(Some.Pve1, NodeStep.LastLook) { Guests = [] }] };
+
+        Assert.Equal(
+            "A restart of pve1 could cost its guests a backup: the backup job a is due.",
+            Gates.BeforeTakeDown(Campaign, Some.Pve1, picture, Some.Noon).Reasons());
+        Assert.False(RestartGates.Of(Some.Pve1, picture, RestartGates.Others(null), Some.Noon).Hold());
+        Assert.True(Gates.BeforePatch(Campaign, Some.Pve1, picture, Some.Noon).Hold());
+        Assert.True(Gates.BeforeTakeDown(emptied, Some.Pve1, picture, Some.Noon).Hold());
+    }
+
+    [Fact]
     public void Memory_is_waited_for_only_where_it_decides_something()
     {
         var unmeasured = Unmeasured(Seen.Cluster(1, 1, 1).WithHa(Ha));
