@@ -1,13 +1,12 @@
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
-using System.Text.RegularExpressions;
 using NannyOrleans.Grains.History;
 
 namespace NannyOrleans.Api.Audit;
 
 /// <summary>The audit log as a file: written as it is read, some entries at a time.</summary>
-internal static partial class AuditExport
+internal static class AuditExport
 {
     public const string NdJson = "application/x-ndjson";
     public const string Csv = "text/csv";
@@ -60,15 +59,6 @@ internal static partial class AuditExport
             record.Sequence.ToString(CultureInfo.InvariantCulture), entry.At.ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture), entry.Actor, entry.Address, entry.Action, entry.Target,
             entry.Cluster?.Value, entry.Result, entry.Detail, record.PreviousHash, record.Hash,
         ];
-        text.AppendJoin(',', fields.Select(Field)).Append("\r\n");
+        text.Append(Readers.Csv.Line(fields));
     }
-
-    // Spreadsheets run what begins like this, quoted or not: an entry's text is often a stranger's.
-    // Where the comma is the decimal sign, they begin a cell after each semicolon and line break too.
-    [GeneratedRegex("""^(?=[\t\r\n])|(?<=^|[;\r\n]["\t]?)(?=[-=+@＝＋－＠])""")]
-    private static partial Regex FormulaStart();
-
-    public static string Field(string? text) => Quoted(FormulaStart().Replace(text ?? string.Empty, "'"));
-
-    private static string Quoted(string text) => text.AsSpan().ContainsAny(",\"\r\n'") || text != text.Trim() ? $"\"{text.Replace("\"", "\"\"", StringComparison.Ordinal)}\"" : text;
 }

@@ -1,5 +1,4 @@
 using System.Globalization;
-using NannyOrleans.Api.Audit;
 using NannyOrleans.Domain.Compliance;
 using NannyOrleans.Domain.Updates;
 using NannyOrleans.Domain.Verdicts;
@@ -68,19 +67,15 @@ internal sealed record ReportTable(string Title, string[] Columns, IEnumerable<s
         }
 
         string[] columns = [.. tables.Skip(1).Concat(tables).SelectMany(table => table.Columns).Except(later), .. later];
-        var heading = Line(["Table", .. columns]);
+        var heading = Readers.Csv.Line(["Table", .. columns]);
         return tables.SelectMany(table => SheetLines(table, columns)).Prepend($"\uFEFF{heading}");
     }
 
     private static IEnumerable<string> SheetLines(ReportTable table, string[] columns)
     {
         var places = Array.ConvertAll(columns, name => Array.IndexOf(table.Columns, name));
-        return table.Rows.Select(row => Line([table.Title, .. places.Select(place => row.ElementAtOrDefault(place))]));
+        return table.Rows.Select(row => Readers.Csv.Line([table.Title, .. places.Select(place => row.ElementAtOrDefault(place))]));
     }
-
-    // Most cells of the sheet are empty.
-    private static string Line(string?[] cells) =>
-        string.Join(',', Array.ConvertAll(cells, cell => string.IsNullOrEmpty(cell) ? string.Empty : AuditExport.Field(cell))) + "\r\n";
 
     private static string?[] MachineCells(MachineCompliance judged) =>
     [

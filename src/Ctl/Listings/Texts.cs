@@ -33,16 +33,9 @@ internal static partial class Texts
         return Escaped(text.ToString());
     }
 
-    /// <summary>RFC 4180, a header first. A cell that a spreadsheet would take for a formula has an apostrophe before it.</summary>
+    /// <summary>A header first, and then one line for each row: a terminal and a script get no line break inside a cell.</summary>
     public static string Csv(IEnumerable<IEnumerable<string?>> rows) =>
-        string.Concat(rows.Select(row => string.Join(',', row.Select(Cell)) + "\r\n"));
-
-    private static string Cell(string? text)
-    {
-        var line = Safe.Line(text);
-        line = line is ['=' or '+' or '-' or '@', ..] ? $"'{line}" : line;
-        return line.AsSpan().ContainsAny(",\"") ? $"\"{line.Replace("\"", "\"\"", StringComparison.Ordinal)}\"" : line;
-    }
+        string.Concat(rows.Select(row => Readers.Csv.Line(row.Select(Safe.Line))));
 
     private static void Emit(Emitter emitter, JsonNode? value)
     {

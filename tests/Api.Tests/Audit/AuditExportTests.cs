@@ -25,6 +25,9 @@ public sealed class AuditExportTests
     [InlineData("a;=1", "\"a;'=1\"")]
     [InlineData("\uff1d1", "\"'\uff1d1\"")] // wide, which some take for the same
     [InlineData("a=1", "a=1")]
+    [InlineData("web\u202egpj.exe", "web?gpj.exe")] // turns the text around
+    [InlineData("\u001b[2J", "?[2J")]
+    [InlineData("a\u200cb", "a\u200cb")] // Persian is spelled with it
     public void A_text_is_a_text_in_a_spreadsheet(string target, string field)
     {
         var text = new StringBuilder();

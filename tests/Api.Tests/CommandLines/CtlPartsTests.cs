@@ -98,10 +98,12 @@ public sealed class CtlPartsTests
     }
 
     [Theory]
-    [InlineData("=HYPERLINK(1)", "'=HYPERLINK(1)")]
-    [InlineData("+1", "'+1")]
-    [InlineData("-1", "'-1")]
-    [InlineData("@a", "'@a")]
+    [InlineData("=HYPERLINK(1)", "\"'=HYPERLINK(1)\"")]
+    [InlineData("+1", "\"'+1\"")]
+    [InlineData("-1", "\"'-1\"")]
+    [InlineData("@a", "\"'@a\"")]
+    [InlineData("Debian;=1+1", "\"Debian;'=1+1\"")] // a cell of its own where the comma is the decimal sign
+    [InlineData("can't", "can't")]
     [InlineData("a,\"b\"", "\"a,\"\"b\"\"\"")]
     [InlineData("a\nb", "a?b")]
     public void A_cell_of_csv_is_one_cell_and_no_formula(string text, string cell) =>
