@@ -174,6 +174,9 @@ internal sealed record FreezeView(
     /// <summary>What its calendar has, such as "3 events and 1 series"; null where <c>events</c> is.</summary>
     public string? Understood { get; init; }
 
+    /// <summary>The server's own time zone. A request without <c>time_zone</c> is read in it.</summary>
+    public string? ServerTimeZone { get; init; }
+
     public static FreezeView Of(Freeze freeze, TimeProvider clock)
     {
         var now = clock.GetUtcNow();
@@ -193,6 +196,7 @@ internal sealed record FreezeView(
             Events = events?.Once.Count,
             Series = events?.Series.Count,
             Understood = events is null ? null : FreezeWords.Of(events),
+            ServerTimeZone = clock.LocalTimeZone.Id,
         };
     }
 }

@@ -28,6 +28,7 @@ internal static class FreezeCommands
             var body = fields.Read(call.Parsed);
             var first = from.Read(call.Parsed);
             var last = until.Read(call.Parsed);
+            var isZoneGiven = body["time_zone"] is not null;
             var hasRange = first is not null || last is not null;
             if (hasRange)
             {
@@ -42,6 +43,11 @@ internal static class FreezeCommands
 
             body["calendar"] = calendar;
             var saved = await call.Put(path, body);
+            if (!isZoneGiven && FreezeRange.OtherZone([first, last], Listing.Plain(saved["server_time_zone"])) is { } zones)
+            {
+                Sentences.Warn(zones);
+            }
+
             if (Next(saved) is null)
             {
                 return $"{name} is saved, but its calendar has no coming event.";

@@ -28,6 +28,31 @@ internal static class FreezeRange
         body["until"] = until is null ? null : Text(until, zone);
     }
 
+    /// <summary>
+    /// Names both zones where a range was read in the caller's, and the server's clocks differ; else null. An earlier release of
+    /// <c>nannyctl</c> left the zone to the server, so a script may still mean that one.
+    /// </summary>
+    /// <param name="range">Its start and end, as they were read without <c>--time-zone</c>.</param>
+    /// <param name="ofServer">The server's zone; null for an older server, which does not say.</param>
+    public static string? OtherZone(IEnumerable<Moment?> range, string? ofServer)
+    {
+        if (ofServer is null)
+        {
+            return null;
+        }
+
+        var zone = Zones.FindStored(ofServer);
+        var withoutZone = range.OfType<Moment>().Where(moment => moment is { NamesZone: false, Form: not MomentForm.FromNow });
+        var differing = withoutZone.FirstOrDefault(moment => zone?.GetUtcOffset(moment.At) != moment.Zone.GetUtcOffset(moment.At));
+        if (differing is null)
+        {
+            return null;
+        }
+
+        return $"The days and times are read in your time zone, {differing.Zone.Id}. The server's is {ofServer}. "
+            + $"If you mean that one, add --time-zone {ofServer}.";
+    }
+
     /// <summary>Says a frozen period back. One that ends at midnight ends with the last minute of the day before.</summary>
     public static string InWords(DateTimeOffset start, DateTimeOffset end, TimeZoneInfo zone)
     {
