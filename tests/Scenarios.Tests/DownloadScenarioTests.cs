@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using NannyOrleans.Domain.Alerts;
 using NannyOrleans.Domain.Batches;
 using NannyOrleans.Domain.Campaigns;
+using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Grains.Batches;
 using NannyOrleans.Grains.Operations;
@@ -132,6 +133,56 @@ public sealed class DownloadScenarioTests : IAsyncLifetime
         await fleet.Grains.GetGrain<IBatchGrain>(batch.Value).Cancel();
         Assert.True((await fleet.Grains.GetGrain<IOperationGrain>(download.Value).Get())!.CancelRequested);
     }
+
+    [Theory]
+    [InlineData(ScheduleAction.PatchGuests, "free", "free free frozen")]
+    [InlineData(ScheduleAction.Campaign, "", "pve1")]
+    public async Task Frozen_machines_download_after_their_freeze(ScheduleAction action, string duringIt, string inAll)
+    {
+        await fleet.AddCluster(1, Guest("frozen", "web"), Guest("free"));
+        await fleet.Add(new Group("web") { Tags = ["web"] });
+        var campaign = action is ScheduleAction.Campaign ? new CampaignOrder(PatchMode.Apply, "admin") : null;
+        var schedule = await fleet.Add(fleet.Nightly() with { Action = action, Campaign = campaign });
+        var window = fleet.NextWindow(schedule);
+        await Freeze(new("shop-hours", [new(fleet.Now, window.AddHours(-1))]) { Groups = ["web"] });
+
+        await fleet.SetClockTo(window.AddHours(-3));
+        await fleet.Pass(TimeSpan.FromSeconds(5));
+        await NamesAre(duringIt);
+
+        await fleet.Restart(offUntil: window.AddHours(-1));
+        await NamesAre(inAll);
+    }
+
+    [Fact]
+    public async Task The_download_of_a_later_installation_waits_for_a_freeze_of_its_machines_and_for_the_pause()
+    {
+        await fleet.AddCluster(1, Guest("slow", "web"));
+        await fleet.Add(new Group("web") { Tags = ["web"] });
+        await fleet.Add(new Group("db") { Tags = ["db"] });
+        var start = fleet.Now.AddHours(3);
+        await Freeze(new("shop-hours", [new(fleet.Now, start.AddHours(-1))]) { Groups = ["web"] });
+        await Freeze(new("of-others", [new(fleet.Now, start)]) { Groups = ["db"] });
+        await Freeze(new("of-a-schedule", [new(fleet.Now, start)]) { Schedules = ["nightly"] });
+        var batch = fleet.Grains.GetGrain<IBatchGrain>((await fleet.StartBatch(PatchMode.Apply, startAt: start)).Value);
+        await fleet.Pass(TimeSpan.FromSeconds(3));
+        Assert.Null((await batch.Get())!.Batch.DownloadBatch);
+
+        await fleet.SetClockTo(start.AddHours(-1));
+        var download = fleet.Grains.GetGrain<IOperationGrain>((await FirstDownload()).Value);
+
+        await fleet.Grains.Book().Pause("admin");
+        await fleet.Until(download.Get, known => known!.CancelRequested, "the download to be cancelled");
+        await fleet.Until(batch.DownloadBefore, progress => progress is null, "the download to be dropped");
+
+        await fleet.Grains.Book().Pause(null);
+        await fleet.Until(batch.DownloadBefore, progress => progress is not null, "another download");
+    }
+
+    private async Task Freeze(Freeze freeze) => Assert.Null(await fleet.Grains.Book().PutFreeze(freeze));
+
+    private Task<string> NamesAre(string names) =>
+        fleet.Until(() => Task.FromResult(string.Join(' ', Names())), found => found == names, $"downloads of '{names}'");
 
     private Task<JobReport>? Play(string name, Job job)
     {

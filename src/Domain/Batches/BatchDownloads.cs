@@ -25,22 +25,21 @@ public static class BatchDownloads
     public static bool IsTime(DateTimeOffset start, int hours, DateTimeOffset now) =>
         start - now <= TimeSpan.FromHours(hours) && start - now >= ShortestLead;
 
-    /// <summary>Names the download of a person's batch that starts later, once it is due. Otherwise the batch stays as it is.</summary>
-    public static BatchState Plan(BatchState batch, DateTimeOffset now, Func<JobId> next)
+    /// <summary>True when a person's batch that starts later has no download yet, and it is time for one.</summary>
+    public static bool IsDue(BatchState batch, DateTimeOffset now)
     {
         if (batch is not { DownloadBatch: null, Cancelled: false, Alone: null, Order: { StartAt: { } start } order })
         {
-            return batch;
+            return false;
         }
 
         var installs = order is { Mode: PatchMode.Apply, ServicesOnly: false, Origin: OperationOrigin.Person };
-        if (!installs || !IsTime(start, UsualHours, now) || !batch.Targets.Any(target => CanDownload(order, target)))
-        {
-            return batch;
-        }
-
-        return batch with { DownloadBatch = next() };
+        return installs && IsTime(start, UsualHours, now) && batch.Targets.Any(target => CanDownload(order, target));
     }
+
+    /// <summary>Names the download of such a batch, once it is due. Otherwise the batch stays as it is.</summary>
+    public static BatchState Plan(BatchState batch, DateTimeOffset now, Func<JobId> next) =>
+        IsDue(batch, now) ? batch with { DownloadBatch = next() } : batch;
 
     /// <summary>The download that <see cref="Plan"/> has named.</summary>
     public static BatchState Before(BatchState batch, DateTimeOffset now, Func<JobId> next)

@@ -19,6 +19,10 @@ public sealed record ScheduleDownload(JobId Batch, Period Window, DateTimeOffset
     /// <summary>The names of the freezes that reached into the window.</summary>
     public IReadOnlyList<string> Freezes { get; init; } = [];
 
+    /// <summary>The names of the freezes that held when it began; null for none. Their machines wait for the next download.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? HeldBy { get; init; }
+
     /// <summary>True once its machines are selected, and its batch is stored.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsStarted { get; init; }
@@ -45,7 +49,8 @@ public static class ScheduleDownloads
             }
 
             var begun = new ScheduleDownload(next(), window, context.Now, context.Schedule.ChangedAt);
-            return state with { Download = begun with { Freezes = FreezesOf(window, context) } };
+            var holding = NamesOf(HoldingFreezes(window, context));
+            return state with { Download = begun with { Freezes = FreezesOf(window, context), HeldBy = holding is [] ? null : holding } };
         }
 
         if (download.IsWithdrawn)
@@ -76,6 +81,8 @@ public static class ScheduleDownloads
         var freezes = context.Book.ActiveFreezes(schedule, window, context.Now);
         var members = fleet.ToLookup(member => member.Target.Id, member => member.Target);
         var installed = selected.Where(target => target.IsOpen && RunTargets.Fit(target, window, freezes, window.Start).IsOpen);
+        var holding = HoldingFreezes(window, context);
+        installed = installed.Where(target => !holding.Any(freeze => freeze.Covers(target)));
         var order = schedule.Patch;
         if (schedule.Campaign is { } campaign)
         {
@@ -135,17 +142,22 @@ public static class ScheduleDownloads
             return false;
         }
 
-        return download.Freezes.SequenceEqual(FreezesOf(download.Window, context));
+        // At the start and at the end of a freeze, another download takes its place with the machines that are free then.
+        var holding = NamesOf(HoldingFreezes(download.Window, context));
+        return download.Freezes.SequenceEqual(FreezesOf(download.Window, context)) && holding.SequenceEqual(download.HeldBy ?? []);
     }
 
     private static bool IsApproved(Period window, ScheduleState state, Schedule schedule) =>
         state.Run is { Status: RunStatus.Ready } run && run.Window == window && run.Schedule.ChangedAt == schedule.ChangedAt;
 
-    private static string[] FreezesOf(Period window, ScheduleContext context)
-    {
-        var active = context.Book.ActiveFreezes(context.Schedule, window, context.Now);
-        return [.. active.Select(freeze => freeze.Freeze.Name).Order(StringComparer.Ordinal)];
-    }
+    private static string[] FreezesOf(Period window, ScheduleContext context) =>
+        NamesOf(context.Book.ActiveFreezes(context.Schedule, window, context.Now));
+
+    private static ActiveFreeze[] HoldingFreezes(Period window, ScheduleContext context) =>
+        DownloadFreezes.Holding(context.Book, context.Schedule, window.Start, context.Now);
+
+    private static string[] NamesOf(ActiveFreeze[] freezes) =>
+        [.. freezes.Select(active => active.Freeze.Name).Order(StringComparer.Ordinal)];
 
     private static IEnumerable<RunTarget> GuestsOf(RunTarget host, CampaignOrder campaign, ILookup<string, Target> members)
     {

@@ -1,6 +1,9 @@
 using NannyOrleans.Domain.Batches;
 using NannyOrleans.Domain.Operations;
+using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Grains.Changes;
+using NannyOrleans.Grains.Groups;
+using NannyOrleans.Grains.Schedules;
 using NannyOrleans.Protocol.Ids;
 
 namespace NannyOrleans.Grains.Batches;
@@ -8,8 +11,13 @@ namespace NannyOrleans.Grains.Batches;
 // The download before a batch that starts later, and the progress of such a download.
 internal sealed partial class BatchGrain
 {
+    private static readonly TimeSpan HoldStandsFor = TimeSpan.FromMinutes(1);
+
     private readonly HashSet<JobId> madeUp = [];
     private bool hasStartedDownload;
+
+    // A tick comes each second. Freezes are calculated only after a change, or once a minute.
+    private (long Revision, DateTimeOffset At, bool IsHeld)? lastHold;
 
     // Each search for alerts asks for it.
     private (DownloadProgress Progress, DateTimeOffset At)? lastProgress;
@@ -94,6 +102,17 @@ internal sealed partial class BatchGrain
         try
         {
             var now = clock.GetUtcNow();
+            if (stored.State.DownloadBatch is null && !BatchDownloads.IsDue(stored.State, now))
+            {
+                return;
+            }
+
+            if (await IsDownloadHeld(now))
+            {
+                await WithdrawDownload();
+                return;
+            }
+
             await Store(BatchDownloads.Plan(stored.State, now, NewId));
             if (!hasStartedDownload && stored.State.DownloadBatch is { } download)
             {
@@ -104,6 +123,38 @@ internal sealed partial class BatchGrain
         catch (Exception failure)
         {
             LogNotAdvanced(this.GetPrimaryKeyString(), failure);
+        }
+    }
+
+    private async Task<bool> IsDownloadHeld(DateTimeOffset now)
+    {
+        if (lastHold is { } last && (now - last.At).Duration() < HoldStandsFor && await GrainFactory.Book().Changed(last.Revision) is null)
+        {
+            return last.IsHeld;
+        }
+
+        var book = await GrainFactory.Book().Get();
+        var isHeld = book.PausedBy is not null;
+        var freezes = DownloadFreezes.Holding(book, schedule: null, stored.State.Order!.StartAt!.Value, now);
+        if (!isHeld && freezes is not [])
+        {
+            ClusterId[] clusters = [.. stored.State.Targets.Select(target => target.Cluster).OfType<ClusterId>().Distinct()];
+            var fleet = await GrainFactory.ReadMembers(await GrainFactory.ReadGroups(), clusters);
+            isHeld = DownloadFreezes.CoverAny(freezes, stored.State, fleet);
+        }
+
+        lastHold = (book.Revision, now, isHeld);
+        return isHeld;
+    }
+
+    // Another one begins after the freeze or the pause, if there is still time.
+    private async Task WithdrawDownload()
+    {
+        if (stored.State.DownloadBatch is not null)
+        {
+            await CancelDownload();
+            await Store(stored.State with { DownloadBatch = null });
+            hasStartedDownload = false;
         }
     }
 

@@ -79,6 +79,23 @@ public sealed class DownloadTimeTests
     }
 
     [Theory]
+    [InlineData(200, false)]
+    [InlineData(195, false)]
+    [InlineData(194, true)] // it would still run when the freeze begins
+    [InlineData(121, true)]
+    [InlineData(120, false)]
+    public void A_freeze_before_the_window_replaces_the_download_at_its_start_and_at_its_end(int minutesBefore, bool isHeld)
+    {
+        var book = new ScheduleBook { Freezes = [new("shop-hours", [new(Start.AddMinutes(-180), Start.AddMinutes(-120))])] };
+        var beforeIt = Step(new(), Situation(Daily, 300) with { Book = book });
+        var duringIt = Step(new(), Situation(Daily, 150) with { Book = book });
+
+        var context = Situation(Daily, minutesBefore) with { Book = book };
+        Assert.Equal(isHeld, Step(beforeIt, context).Download!.IsWithdrawn);
+        Assert.Equal(!isHeld, Step(duringIt, context).Download!.IsWithdrawn);
+    }
+
+    [Theory]
     [InlineData(PatchMode.Apply, SourceName.Packages, 361, false)]
     [InlineData(PatchMode.Apply, SourceName.Packages, 360, true)]
     [InlineData(PatchMode.Apply, SourceName.Compose, 15, true)]

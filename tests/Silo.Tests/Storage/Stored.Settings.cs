@@ -132,6 +132,7 @@ internal static partial class Stored
             Download = new(Running.Id, new(Noon, Noon.AddHours(4)), Noon.AddHours(-6), Noon)
             {
                 Freezes = ["holidays"],
+                HeldBy = ["shop-hours"],
                 IsStarted = true,
                 IsWithdrawn = true,
             },
