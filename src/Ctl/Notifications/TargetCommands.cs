@@ -76,7 +76,7 @@ internal static class TargetCommands
         fields.Text("--security", "For mail: starttls, tls or none. Default: by the port.", "SECURITY", "security");
         fields.Text("--user", "The user at the mail or ntfy server.", "USER", "user");
         fields.Text("--from", "The sender of mails.", "ADDRESS", "from");
-        fields.Text("--template", """A webhook's own JSON, such as '{"text": "{{title}}"}'.""", "JSON", "template");
+        fields.Text("--template", """A webhook's own JSON, such as '{"key": "{{secret}}", "text": "{{title}}"}'.""", "JSON", "template");
         fields.Text("--dashboard", "The address of this server, for links in messages.", "URL", "dashboard");
         var kept = new Dictionary<string, Option>
         {

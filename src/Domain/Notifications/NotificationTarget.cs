@@ -29,7 +29,7 @@ public sealed record NotificationTarget
     /// <summary>The topic, server or webhook.</summary>
     public string? Url { get; init; }
 
-    /// <summary>The password, token, or key for a webhook's signature.</summary>
+    /// <summary>The password, token, or key for a webhook's signature and template.</summary>
     public string? Secret { get; init; }
 
     /// <summary>Mail addresses with commas, a Matrix room's id, a Telegram chat's id, or the cluster for <c>proxmox</c>.</summary>
@@ -49,7 +49,7 @@ public sealed record NotificationTarget
 
     /// <summary>
     /// A webhook's own JSON, with <c>{{message}}</c>, <c>{{title}}</c>, <c>{{text}}</c>, <c>{{severity}}</c>, <c>{{since}}</c>,
-    /// <c>{{server}}</c>, <c>{{link}}</c>, <c>{{id}}</c>.
+    /// <c>{{server}}</c>, <c>{{link}}</c>, <c>{{id}}</c>, and <c>{{secret}}</c> for a key that belongs in the body.
     /// </summary>
     public string? Template { get; init; }
 

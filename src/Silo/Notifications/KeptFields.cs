@@ -44,8 +44,9 @@ internal static class KeptFields
     /// <param name="old">What is stored.</param>
     public static Refusal? Exposed(NotificationTarget sent, NotificationTarget target, NotificationTarget old)
     {
-        // A webhook's key only signs. The address of a server that wants a token is no key to it.
-        var keepsSecret = sent.Secret is null && target.Secret is not null && target.Kind is not "webhook";
+        // The address of a server that wants a token is no key to it.
+        var onlySigns = target.Kind is "webhook" && !WebRequests.SendsSecret(target);
+        var keepsSecret = sent.Secret is null && target.Secret is not null && !onlySigns;
         var keepsUrl = sent.Url is null && target.Kind is "ntfy" or "slack" or "discord" or "teams" or "webhook";
         var trust = TargetTrust.Of(target);
         if (trust.IsOwn && trust != TargetTrust.Of(old))
@@ -60,6 +61,11 @@ internal static class KeptFields
             {
                 return new("secret", $"{Cause} Give the password or token again.");
             }
+        }
+
+        if (keepsSecret && target.Kind is "webhook" && !WebRequests.SendsSecret(old))
+        {
+            return new("secret", "The stored key has only signed so far, and {{secret}} would send it. If you want that, give it again.");
         }
 
         if (keepsSecret && target.Kind is "mail" && IsPlain(target) && !IsPlain(old))

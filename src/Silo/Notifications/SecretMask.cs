@@ -39,6 +39,7 @@ internal sealed class SecretMask
         if (target.Secret is { } secret)
         {
             yield return secret.Trim();
+            yield return JsonEncodedText.Encode(secret).Value; // as in a template's body, which an answer may repeat as a string
             yield return Base64(secret);
             yield return Base64($"{target.User}:{secret}");
             yield return Base64($"\0{target.User}\0{secret}");

@@ -121,7 +121,7 @@ internal static class TargetFields
         }
 
         return AddressProblem(target) ?? ServerProblem(target) ?? MailProblem(target) ?? TrustProblem(target) ?? UnusedProblem(target)
-            ?? TemplateProblem(target.Template);
+            ?? TemplateProblem(target);
     }
 
     private static Refusal? AddressProblem(NotificationTarget target)
@@ -225,14 +225,19 @@ internal static class TargetFields
         return each.Count > 0 && addresses.SequenceEqual(Mails.Recipients(text).Select(mailbox => mailbox.Address));
     }
 
-    private static Refusal? TemplateProblem(string? template)
+    private static Refusal? TemplateProblem(NotificationTarget target)
     {
-        if (template is not null && (template.Length > 10_000 || !WebRequests.IsTemplate(template)))
+        if (target.Template is { } template && (template.Length > 10_000 || !WebRequests.IsTemplate(template)))
         {
             return new(
                 "template",
                 "It must be JSON of up to 10,000 characters. Its strings may have {{message}}, {{title}}, {{text}}, {{severity}}, "
-                + "{{since}}, {{server}}, {{link}} and {{id}}.");
+                + "{{since}}, {{server}}, {{link}}, {{id}} and {{secret}}.");
+        }
+
+        if (WebRequests.SendsSecret(target) && string.IsNullOrWhiteSpace(target.Secret))
+        {
+            return new("secret", "The template has {{secret}}. Give the key that belongs there.");
         }
 
         return null;

@@ -14,6 +14,7 @@ internal static partial class WebRequests
 {
     private const int ChatBytes = 1200;
     private const int LongBytes = 8000;
+    private const string SecretName = "secret";
     private static readonly JsonSerializerOptions Json = new() { PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower };
 
     public static HttpRequestMessage Of(NotificationTarget target, Message message, MessageWords words, DateTimeOffset now)
@@ -38,7 +39,8 @@ internal static partial class WebRequests
     {
         try
         {
-            using var filled = JsonDocument.Parse(Fill(template, new("x", default, "x", ["x"], "x", []), new("x", TimeZoneInfo.Utc), "x"));
+            var message = new Message("x", default, "x", ["x"], "x", []);
+            using var filled = JsonDocument.Parse(Fill(template, "x", message, new("x", TimeZoneInfo.Utc), "x"));
             return true;
         }
         catch (JsonException)
@@ -46,6 +48,11 @@ internal static partial class WebRequests
             return false;
         }
     }
+
+    /// <summary>True for a webhook whose template has <c>{{secret}}</c>. Any other webhook only signs with its secret.</summary>
+    public static bool SendsSecret(NotificationTarget target) =>
+        target is { Kind: "webhook", Template: { } template }
+        && Placeholder().Matches(template).Any(found => found.Groups[1].Value is SecretName);
 
     // A receiver may answer a key that it knows as it did before, whatever the body is.
     private static string KeyOf(Message message) => message.Form switch
@@ -84,7 +91,7 @@ internal static partial class WebRequests
         var link = $"{target.Dashboard}{message.InItsForm().Page}";
         if (target is { Kind: "webhook", Template: { } template })
         {
-            return Fill(template, message, words, link);
+            return Fill(template, target.Secret, message, words, link);
         }
 
         if (target.Kind is "webhook")
@@ -190,11 +197,13 @@ internal static partial class WebRequests
         return $"t={time},sha256={Convert.ToHexStringLower(hash)}";
     }
 
-    private static string Fill(string template, Message message, MessageWords words, string link) =>
-        Placeholder().Replace(template, found => Escaped(ValueOf(found.Groups[1].Value, message, words, link)));
+    // In one pass, so that a guest with the name {{secret}} does not get it into a message.
+    private static string Fill(string template, string? secret, Message message, MessageWords words, string link) =>
+        Placeholder().Replace(template, found => Escaped(ValueOf(found.Groups[1].Value, secret, message, words, link)));
 
-    private static string ValueOf(string placeholder, Message message, MessageWords words, string link) => placeholder switch
+    private static string ValueOf(string name, string? secret, Message message, MessageWords words, string link) => name switch
     {
+        SecretName when secret is not null => secret,
         "title" => message.InItsForm().Title,
         "text" => message.InItsForm().Text(LongBytes),
         "message" => Joined(words.ForPeople(message, LongBytes)),
@@ -203,7 +212,7 @@ internal static partial class WebRequests
         "since" => message.Beginning()?.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture) ?? string.Empty,
         "link" => link,
         "id" => message.Id,
-        _ => throw new JsonException($"There is no {placeholder}."),
+        _ => throw new JsonException($"There is no {name}."),
     };
 
     private static string Joined(Message message) => $"{message.Title}\n{message.Text()}";

@@ -202,6 +202,17 @@ public sealed class PastedTargetTests
     [InlineData("mail", "secret=pw|to=a@b.c|server=m.lan|user=u", "to=a@b.c|server=m.lan|user=u|security=none", "refused: secret")]
     [InlineData("mail", "secret=pw|to=a@b.c|server=m.lan|user=u", "to=a@b.c|server=other.lan|user=u", "refused: secret")]
     [InlineData("mail", "to=a@b.c|server=m.lan", "to=a@b.c|server=m.lan|fingerprint=PRINT", "to=a@b.c|server=m.lan|fingerprint=PRINT")]
+    [InlineData("webhook", "url=https://w.lan", "template=[\"{{secret}}\"]", "refused: secret")]
+    [InlineData("webhook", "url=https://w.lan|secret=k", "template=[\"{{secret}}\"]", "refused: secret")] // it has only signed
+    [InlineData(
+        "webhook", "url=https://w.lan|secret=k|template=[\"{{secret}}\"]", "template=[1,\"{{secret}}\"]",
+        "url=https://w.lan|secret=k|template=[1,\"{{secret}}\"]")]
+    [InlineData(
+        "webhook", "url=https://w.lan|secret=k|template=[\"{{secret}}\"]", "url=https://other.lan|template=[\"{{secret}}\"]",
+        "refused: secret")]
+    [InlineData(
+        "webhook", "url=https://w.lan|secret=k|template=[\"{{secret}}\"]",
+        "url=https://w.lan|template=[\"{{secret}}\"]|fingerprint=PRINT", "refused: secret")]
     [InlineData("telegram", "secret=1:A|to=-5|topic=7", "to=-5", "secret=1:A|to=-5|topic=7")]
     [InlineData("telegram", "secret=1:A|to=-5|topic=7", "to=-6", "secret=1:A|to=-6")]
     [InlineData("telegram", "secret=1:A|to=-5", "url=https://tg.lan|to=-5", "refused: secret")]

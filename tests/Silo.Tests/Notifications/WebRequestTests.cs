@@ -53,6 +53,20 @@ public sealed class WebRequestTests
         Assert.Equal("patches 2027-02-02T12:00:00Z", $"{body["by"]}");
     }
 
+    [Fact]
+    public async Task A_template_gets_the_secret_where_it_names_it_and_no_answer_shows_it()
+    {
+        const string Secret = "hunter+2\"\\ä{{id}}$1";
+        var target = Target("webhook") with { Secret = Secret, Template = """{"token":"{{ secret }}","say":"{{title}}"}""" };
+        using var request = WebRequests.Of(target, Quorum with { Title = "{{secret}}" }, Words, Noon);
+        var sent = await request.Content!.ReadAsStringAsync(TestContext.Current.CancellationToken);
+
+        var body = JsonNode.Parse(sent)!;
+        Assert.Equal((Secret, "{{secret}}"), ($"{body["token"]}", $"{body["say"]}"));
+        string[] echoes = [sent, Secret, JsonValue.Create(sent).ToJsonString(), Uri.EscapeDataString(sent)];
+        Assert.All(echoes, echo => Assert.DoesNotContain("hunter", new SecretMask(target).Line(echo, 1000)));
+    }
+
     [Theory]
     [InlineData("ntfy", 3)]
     [InlineData("gotify", 5)]

@@ -23,7 +23,10 @@ internal static class AlertWords
             [("url", "Homeserver address", null), ("secret", "Access token", null), ("to", "Room id", "Such as !abc:example.org")]),
         ("telegram", "Telegram", [("secret", "Bot token", null), ("to", "Chat id", "Or the link to a message in the chat")]),
         ("webhook", "Webhook",
-            [Hook, ("secret", "Signing key", "For an HMAC"), ("template", "Own JSON", """Such as {"text": "{{title}}"}""")]),
+            [
+                Hook, ("secret", "Key", "For an HMAC, and for {{secret}} in your JSON"),
+                ("template", "Own JSON", """Such as {"text": "{{title}}"}. Write {{secret}} for the key"""),
+            ]),
         ("sendmail", "sendmail", [("to", "To", "The packaged service can't run sendmail: there, use Mail with the server localhost")]),
     ];
 
