@@ -1,8 +1,10 @@
 using System.Security.Claims;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using System.Text.RegularExpressions;
 using NannyOrleans.Api.Http;
+using NannyOrleans.Domain.Guests;
 using NannyOrleans.Grains.History;
 using NannyOrleans.Protocol.Ids;
 using OpenIddict.Abstractions;
@@ -22,7 +24,8 @@ internal interface IAudited
         {
             try
             {
-                return JsonSerializer.Serialize(this, GetType(), Json);
+                var json = JsonSerializer.Serialize(this, GetType(), Json);
+                return json.Contains("probes", StringComparison.Ordinal) ? Audited.WithDigests(json) : json;
             }
             catch (JsonException)
             {
@@ -74,6 +77,9 @@ internal static partial class Audited
     /// <summary>Whether calls of an endpoint may change something.</summary>
     public static bool Changes(Endpoint endpoint, string method) =>
         !HttpMethods.IsGet(method) && !HttpMethods.IsHead(method) && endpoint.Metadata.GetMetadata<ChangesNothing>() is null;
+
+    /// <summary>A body's JSON with digests for the commands and addresses of its probes.</summary>
+    public static string WithDigests(string json) => AuditTexts.WithDigests(JsonNode.Parse(json))!.ToJsonString();
 
     /// <summary>Who calls, as an actor.</summary>
     public static string Actor(ClaimsPrincipal? caller) => caller switch

@@ -90,7 +90,7 @@ internal static class ProtectionEndpoints
     {
         var (before, _) = await Find(scope, who, grains);
         body.KeepUnnamed(before?.Spec, notice);
-        note.Detail = JsonSerializer.Serialize(body.Value, ProtocolJson.Default.Protection);
+        note.Detail = Audited.WithDigests(JsonSerializer.Serialize(body.Value, ProtocolJson.Default.Protection));
         if (body.Value.Problem() is var (field, cure))
         {
             return Problems.Invalid(new Dictionary<string, string[]> { [field] = [cure] });

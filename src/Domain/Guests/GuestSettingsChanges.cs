@@ -1,14 +1,10 @@
 using System.Text.Json;
-using System.Text.RegularExpressions;
 using NannyOrleans.Protocol.Applications;
 
 namespace NannyOrleans.Domain.Guests;
 
-/// <summary>
-/// Says what has changed in the settings of a scope, for the audit log. Of a command it names only the servers in its addresses: any
-/// other part may be a password, also the path of an address.
-/// </summary>
-public static partial class GuestSettingsChanges
+/// <summary>Says what has changed in the settings of a scope, for the audit log. Of a command it has only the digest.</summary>
+public static class GuestSettingsChanges
 {
     private const string NotSet = "not set";
 
@@ -54,10 +50,13 @@ public static partial class GuestSettingsChanges
 
         void Command(string field, string? old, string? now)
         {
-            if (old != now)
+            if (old == now)
             {
-                changes.Add(now is null ? $"{field} removed" : $"{field} {(old is null ? "set" : "changed")}{ServersIn(now)}");
+                return;
             }
+
+            var verb = old is null ? "set" : "changed";
+            changes.Add(now is null ? $"{field} removed" : $"{field} {verb} to {AuditTexts.DigestOf(now)}");
         }
     }
 
@@ -67,24 +66,4 @@ public static partial class GuestSettingsChanges
         string text => text,
         _ => JsonNamingPolicy.SnakeCaseLower.ConvertName(FormattableString.Invariant($"{value}")),
     };
-
-    private static string ServersIn(string command)
-    {
-        string[] servers = [.. Address().Matches(command).Select(found => ServerOf(found.Value)).OfType<string>().Distinct()];
-        return servers is [] ? string.Empty : $" (names {string.Join(", ", servers)})";
-    }
-
-    // What stands before the last @ may be a password with any character in it.
-    private static string? ServerOf(string address)
-    {
-        var scheme = address.IndexOf("://", StringComparison.Ordinal) + "://".Length;
-        var rest = address[Math.Max(scheme, address.LastIndexOf('@') + 1)..];
-        return Server().Match(rest) is { Success: true } server ? address[..scheme] + server.Value : null;
-    }
-
-    [GeneratedRegex(@"\bhttps?://\S+", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
-    private static partial Regex Address();
-
-    [GeneratedRegex(@"^[A-Za-z0-9][A-Za-z0-9.-]*")]
-    private static partial Regex Server();
 }

@@ -51,7 +51,7 @@ public sealed record ApplicationRun(IReadOnlyList<ApplicationOrder> Orders)
             + $"the host {operation.Node}, and a rollback does not undo that. Restore a backup of it as an unprivileged container.";
     }
 
-    /// <summary>Every address and command, as the end of a line of the audit log.</summary>
+    /// <summary>Every address, and the digest of every command, as the end of a line of the audit log.</summary>
     public string ForAudit()
     {
         List<string> parts = [];
@@ -64,12 +64,12 @@ public sealed record ApplicationRun(IReadOnlyList<ApplicationOrder> Orders)
 
             if (order.VersionCommand is not null)
             {
-                parts.Add($", application {order.Name}: version command [{order.VersionCommand}]");
+                parts.Add($", application {order.Name}: version command {AuditTexts.DigestOf(order.VersionCommand)}");
             }
 
             if (order.UpdateCommand is not null)
             {
-                parts.Add($", application {order.Name}: update command [{order.UpdateCommand}]");
+                parts.Add($", application {order.Name}: update command {AuditTexts.DigestOf(order.UpdateCommand)}");
             }
         }
 

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text.Json;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Campaigns;
+using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Grains.History;
 using NannyOrleans.Protocol.Ids;
@@ -20,16 +21,21 @@ internal static class HistoryEntries
     /// <param name="operation">The operation.</param>
     /// <param name="reporter">Who says so, as an actor.</param>
     /// <param name="now">When, by the server's clock.</param>
-    public static AuditEntry Ended(OperationRecord operation, string reporter, DateTimeOffset now) => Of(
-        operation, now, reporter, "end-job", operation.Failure?.Code ?? Word(operation.Status),
-        $"{WhatOf(operation)}: {Word(operation.Status)}{(operation.StartedAt is { } started ? $", started {started:u}" : ", never started")}{(operation.Failure is { } failure ? $": {failure.Message}" : string.Empty)}");
+    public static AuditEntry Ended(OperationRecord operation, string reporter, DateTimeOffset now)
+    {
+        var start = operation.StartedAt is { } started ? $"started {started:u}" : "never started";
+        var cause = operation.Failure is { } failure ? $": {AuditTexts.WithoutProbes(failure.Message)}" : string.Empty;
+        var detail = $"{WhatOf(operation)}: {Word(operation.Status)}, {start}{cause}";
+        return Of(operation, now, reporter, "end-job", operation.Failure?.Code ?? Word(operation.Status), detail);
+    }
 
     /// <summary>What an agent says of an operation after its end.</summary>
     /// <param name="operation">The operation.</param>
     /// <param name="reporter">Who says so, as an actor.</param>
     /// <param name="now">When, by the server's clock.</param>
     public static AuditEntry Late(OperationRecord operation, string reporter, DateTimeOffset now) => Of(
-        operation, now, reporter, "report-late", Word(operation.LateAnswer?.Outcome), $"{WhatOf(operation)}: {operation.LateAnswer?.Detail}");
+        operation, now, reporter, "report-late", Word(operation.LateAnswer?.Outcome),
+        $"{WhatOf(operation)}: {AuditTexts.WithoutProbes(operation.LateAnswer?.Detail ?? string.Empty)}");
 
     /// <summary>Something that has happened in a campaign: a step of a node, a gate that refuses, a person's word, its end.</summary>
     public static AuditEntry Happened(ClusterId cluster, JobId campaign, CampaignEvent happened) => new(
@@ -38,7 +44,8 @@ internal static class HistoryEntries
         "campaign-step",
         happened.Node is { } node ? $"{cluster}/{node}" : cluster.Value,
         Shut(happened).Any() ? "gate-refused" : happened.Step is { } step ? Word(step) : "noted",
-        $"campaign {campaign}, event {happened.Number.ToString(CultureInfo.InvariantCulture)}: {happened.Text}{string.Concat(Shut(happened).Select(gate => $" {gate.Name}: {gate.Reason}"))}")
+        $"campaign {campaign}, event {happened.Number.ToString(CultureInfo.InvariantCulture)}: "
+        + AuditTexts.WithoutProbes(happened.Text + string.Concat(Shut(happened).Select(gate => $" {gate.Name}: {gate.Reason}"))))
     {
         Cluster = cluster,
     };

@@ -36,7 +36,10 @@ public sealed class ApplicationRulesTests
         Assert.Equal([("wiki", Address, null), ("shop", null, "shop upgrade")], Running(entry));
         Assert.Equal(ProtectionMethod.SnapshotOrBackup, job.Protection!.Policy.Method);
         Assert.True(job.Protection.Policy.IsRequired());
-        Assert.Matches($"{Address}.*shop -v.*shop upgrade", entry.Operation.Applications!.ForAudit());
+        Assert.Equal(
+            $", application wiki: helper script {Address}, application shop: version command {AuditTexts.DigestOf("shop -v")}"
+            + $", application shop: update command {AuditTexts.DigestOf("shop upgrade")}",
+            entry.Operation.Applications!.ForAudit());
         Assert.Null(ApplicationRun.Warning(entry.Operation));
     }
 
@@ -120,7 +123,8 @@ public sealed class ApplicationRulesTests
         var again = Rules(waited, Guest(Wiki(Fork)), WithShop).Value!;
 
         Assert.Equal([("wiki", Address, null), ("shop", null, "shop upgrade")], Running(again));
-        Assert.Contains("shop upgrade", OperationMachine.Prepare(first.Operation, again.Operation).Applications!.ForAudit());
+        var prepared = OperationMachine.Prepare(first.Operation, again.Operation);
+        Assert.Contains(AuditTexts.DigestOf("shop upgrade"), prepared.Applications!.ForAudit());
         Assert.Equal(JobCode.CommandsNotAllowed, Rules(waited, Guest(Wiki()), new()).Refusal?.Code);
     }
 
