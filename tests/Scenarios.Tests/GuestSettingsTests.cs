@@ -1,10 +1,12 @@
 using Microsoft.Extensions.DependencyInjection;
+using NannyOrleans.Domain.Alerts;
 using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Settings;
 using NannyOrleans.Domain.Targets;
 using NannyOrleans.Grains.Clusters;
 using NannyOrleans.Grains.Groups;
+using NannyOrleans.Grains.History;
 using NannyOrleans.Grains.Operations;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
@@ -132,6 +134,60 @@ public sealed class GuestSettingsTests : IAsyncLifetime
         await Groups.DropSettings(new([successor]));
         Assert.Null((await Groups.All()).GuestSettings);
         Assert.Null(await AccessOf("copy"));
+
+        const string Lost = "allow_commands: true -> not set";
+        var copied = Assert.Single(await Audit("put-guest-settings"));
+        Assert.Equal($"{to.Id} it takes the place of another machine: allow_commands: not set -> true", copied);
+        Assert.Equal(
+            [
+                $"{from.Id} its guest was deleted: {Lost}", $"{to.Id} its guest was deleted: {Lost}",
+                $"{to.Id} its machine was forgotten or replaced: {Lost}",
+            ],
+            await Audit("delete-guest-settings"));
+    }
+
+    [Fact]
+    public async Task A_tag_in_Proxmox_that_moves_a_guest_under_settings_is_told_once_each_time_also_over_a_restart()
+    {
+        fleet.Watches = true;
+        var (shop, wiki) = (Guest("shop", "media"), Guest("wiki"));
+        await fleet.Add(new Group("media") { Tags = ["media"] });
+        await fleet.Add(new Group("plain") { Tags = ["plain"] });
+        var cluster = await fleet.AddCluster(1, shop, wiki);
+        var id = (await fleet.Machine("wiki")).Id;
+
+        // As after an upgrade: the last roster has the members of a group with settings, and nobody was told of them.
+        var history = fleet.Services.GetRequiredService<IComplianceHistory>();
+        await fleet.Until(() => history.Rosters(DateOnly.MaxValue, [cluster.Value]), found => found is [{ Guests.Count: 2 }], "a roster");
+        await Set("group:media", Commands);
+
+        var alert = Assert.Single(await Tag(["media", "plain"], alerts: 1));
+        Assert.EndsWith("wiki has joined group media, which allows commands as root", alert.Text);
+        Assert.Equal(id, alert.Machine);
+
+        await fleet.Restart(whileOff: _ => fleet.Agents[0].Host.Guests = [shop, wiki]);
+        await Tag([], alerts: 2);
+        await Tag(["media"], alerts: 3);
+        await fleet.Until(() => Audit("join-group"), entries => entries.Length > 1, "the second entry");
+        await fleet.Restart();
+        await fleet.Pass(TimeSpan.FromSeconds(5));
+
+        await fleet.OpenAlerts(MemberChange.Kind, 3);
+        Assert.Equal(Enumerable.Repeat($"{id} wiki has joined group media, which allows commands as root", 2), await Audit("join-group"));
+        Assert.Equal([$"{id} wiki has left group media, which allows commands as root"], await Audit("leave-group"));
+
+        async Task<Alert[]> Tag(string[] tags, int alerts)
+        {
+            fleet.Agents[0].Host.Guests = [shop, wiki with { Tags = tags }];
+            await fleet.ConnectHosts();
+            return await fleet.OpenAlerts(MemberChange.Kind, alerts);
+        }
+    }
+
+    private async Task<string[]> Audit(string action)
+    {
+        var records = await fleet.Grains.GetGrain<IHistoryGrain>(0).FindAudit(new(100) { Action = action, OldestFirst = true });
+        return [.. records.Select(record => $"{record.Entry.Target} {record.Entry.Detail}")];
     }
 
     private async Task Set(string scope, GuestSettings settings) => Assert.Null(await Groups.SetGuestSettings(scope, settings));

@@ -65,6 +65,10 @@ public sealed record AlertKind(string Title, string Cure, bool IsEvent = false)
         ["ceph"] = new("Ceph is not healthy", "Run ceph health detail."),
         ["guest-appeared"] = new("New guests", "Check that it is expected, and that a schedule covers it.", IsEvent: true),
         ["guest-deleted"] = new("Guests were deleted", "If that was a mistake, restore it from a backup.", IsEvent: true),
+        [MemberChange.Kind] = new(
+            "Guests have joined or left a group with guest settings",
+            "If that is not wanted, look at the guest's tags, pool and name in Proxmox VE. A guest's own settings go before a group's.",
+            IsEvent: true),
         [PatchFailed] = new("Updates failed", "Read the output of the update."),
         ["task-failed"] = new("Tasks failed", "Read the output of the task.", IsEvent: true),
         [DownloadAlerts.Kind] = new(

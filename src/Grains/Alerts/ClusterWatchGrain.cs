@@ -1,6 +1,8 @@
 using Microsoft.Extensions.Logging;
+using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Alerts;
 using NannyOrleans.Domain.Campaigns;
+using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Compliance;
 using NannyOrleans.Domain.Exceptions;
 using NannyOrleans.Grains.Fleet;
@@ -57,7 +59,7 @@ internal sealed partial class ClusterWatchGrain(
     private DateTimeOffset? recordingFailedAt;
     private DateTimeOffset? partialSince;
     private Roster? last;
-    private (Roster Roster, TrendDay Day, DateTimeOffset At)? unstored;
+    private (Roster Roster, TrendDay Day, DateTimeOffset At, MemberChange[] Changes)? unstored;
 
     public async Task<ClusterFindings?> Search(ClusterSearch search)
     {
@@ -122,7 +124,12 @@ internal sealed partial class ClusterWatchGrain(
         {
             var before = await history.Rosters(DateOnly.MaxValue, [id.Value]);
             present.AddRange(before.SelectMany(alerts.OfGuests));
-            unstored = (roster, day, search.Now);
+            MemberChange[] changes = [.. MemberChange.Between(before.SingleOrDefault(), roster, search.Groups.GuestSettings)];
+            if (!id.IsMachine || changes.All(change => change.HasJoined) || await AreGroupsSure(cluster, roster, search))
+            {
+                present.AddRange(changes.Select(change => change.ToAlert(roster, search.Open.Select(alert => alert.Key))));
+                unstored = (roster, day, search.Now, changes);
+            }
         }
 
         return new(present, [.. search.Open.Where(alerts.CannotResolve).Select(alert => alert.Id)], unstored is not null)
@@ -133,11 +140,30 @@ internal sealed partial class ClusterWatchGrain(
 
     public async Task KeepRoster()
     {
-        if (unstored is var (roster, day, at))
+        if (unstored is var (roster, day, at, changes))
         {
-            await history.Keep(roster, day, at);
+            await history.Keep(roster, day, at, [.. changes.Select(change => EntryOf(change, roster.Cluster, at))]);
             unstored = null;
         }
+    }
+
+    private static AuditEntry EntryOf(MemberChange change, ClusterId cluster, DateTimeOffset at) =>
+        new(at, AuditEntry.System, change.HasJoined ? "join-group" : "leave-group", change.Machine.Id, "noted", change.Text)
+        {
+            Cluster = cluster,
+        };
+
+    // A machine has the groups of the VM around it. While that VM's host is not read, it would seem to have left them.
+    private async Task<bool> AreGroupsSure(ClusterView machine, Roster roster, ClusterSearch search)
+    {
+        if (await GrainFactory.HasUnreadNode(Sight.All))
+        {
+            return false;
+        }
+
+        // That host may have been read a moment ago.
+        var again = await GrainFactory.ReadRoster(machine, search.Groups.Rules, search.Holds, search.Limits, search.Now);
+        return !MemberChange.Between(roster, again, search.Groups.GuestSettings).Any();
     }
 
     // No search waits for the history: after a first import that has a row for each hole of each machine.

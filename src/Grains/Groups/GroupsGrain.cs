@@ -5,8 +5,10 @@ using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Settings;
+using NannyOrleans.Domain.Targets;
 using NannyOrleans.Grains.Changes;
 using NannyOrleans.Grains.Fleet;
+using NannyOrleans.Grains.History;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Protections;
 using Orleans.Concurrency;
@@ -36,7 +38,10 @@ public interface IGroupsGrain : IGrainWithIntegerKey
     [Alias("Protect")]
     Task<Refusal?> Protect(string scope, Protection? protection);
 
-    /// <summary>Sets the guest settings of a scope, or with null removes them.</summary>
+    /// <summary>
+    /// Sets the guest settings of a scope. Empty ones are a person's removal, which the caller has audited. Null says that the guest is
+    /// deleted: that removal is audited here.
+    /// </summary>
     [Alias("SetGuestSettings")]
     Task<Refusal?> SetGuestSettings(string scope, GuestSettings? settings);
 
@@ -88,6 +93,7 @@ public sealed record GroupsState
 internal sealed partial class GroupsGrain(
     [PersistentState("groups")] IPersistentState<GroupsState> stored,
     [PersistentState("line")] IPersistentState<GroupLine> line,
+    IAuditLog audit,
     Announcer changes,
     TimeProvider clock,
     ILogger<GroupsGrain> logger) : Grain, IGroupsGrain
@@ -155,19 +161,28 @@ internal sealed partial class GroupsGrain(
             }
         }
 
+        if (settings is null)
+        {
+            await Audit(next, "its guest was deleted");
+        }
+
         await Store(stored.State.Groups, stored.State.Protections, next);
         return null;
     }
 
-    public Task MoveSettings(SettingsMove move) => Store(
-        MachineSettings.Move(stored.State.Groups, move),
-        MachineSettings.Move(stored.State.Protections, move),
-        stored.State.GuestSettings is { } settings ? MachineSettings.Move(settings, move) : null);
+    public async Task MoveSettings(SettingsMove move)
+    {
+        var next = stored.State.GuestSettings is { } settings ? MachineSettings.Move(settings, move) : [];
+        await Audit(next, "it takes the place of another machine");
+        await Store(MachineSettings.Move(stored.State.Groups, move), MachineSettings.Move(stored.State.Protections, move), next);
+    }
 
-    public Task DropSettings(SettingsDrop drop) => Store(
-        MachineSettings.Drop(stored.State.Groups, drop),
-        MachineSettings.Drop(stored.State.Protections, drop),
-        stored.State.GuestSettings is { } settings ? MachineSettings.Drop(settings, drop) : null);
+    public async Task DropSettings(SettingsDrop drop)
+    {
+        var next = stored.State.GuestSettings is { } settings ? MachineSettings.Drop(settings, drop) : [];
+        await Audit(next, "its machine was forgotten or replaced");
+        await Store(MachineSettings.Drop(stored.State.Groups, drop), MachineSettings.Drop(stored.State.Protections, drop), next);
+    }
 
     public async Task<Dictionary<JobId, string>> Admit(string owner, Ticket[] tickets, DownMember[]? down)
     {
@@ -181,6 +196,26 @@ internal sealed partial class GroupsGrain(
 
     private static Dictionary<string, T> Without<T>(IReadOnlyDictionary<string, T>? scopes, string scope) =>
         scopes?.Where(entry => entry.Key != scope).ToDictionary() ?? [];
+
+    // Before the change: what can't be written down is not done. The entry has what a person needs to set a permission again.
+    private Task Audit(Dictionary<string, GuestSettings> next, string reason)
+    {
+        var entries = new List<AuditEntry>();
+        var before = stored.State.GuestSettings ?? new Dictionary<string, GuestSettings>();
+        foreach (var scope in before.Keys.Union(next.Keys))
+        {
+            var changed = GuestSettingsChanges.Of(before.GetValueOrDefault(scope) ?? new(), next.GetValueOrDefault(scope) ?? new());
+            if (changed is not [])
+            {
+                var action = next.ContainsKey(scope) ? "put-guest-settings" : "delete-guest-settings";
+                var detail = $"{reason}: {string.Join("; ", changed)}";
+                var entry = new AuditEntry(clock.GetUtcNow(), AuditEntry.System, action, scope, "done", detail);
+                entries.Add(entry with { Cluster = Targets.ClusterOf(scope) });
+            }
+        }
+
+        return Task.WhenAll(entries.Select(audit.Add));
+    }
 
     private async Task Store(
         IReadOnlyList<Group> groups, IReadOnlyDictionary<string, Protection> protections,

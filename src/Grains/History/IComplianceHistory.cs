@@ -11,8 +11,8 @@ public interface IComplianceHistory
     /// <summary>True when this process has stored just this for the day.</summary>
     bool Has(Roster roster, TrendDay day);
 
-    /// <summary>Stores a cluster's roster for today.</summary>
-    Task Keep(Roster roster, TrendDay day, DateTimeOffset now);
+    /// <summary>Stores a cluster's roster for today, in one transaction with the entries of the audit log that follow from it.</summary>
+    Task Keep(Roster roster, TrendDay day, DateTimeOffset now, IReadOnlyList<AuditEntry>? entries = null);
 
     /// <summary>Stores an empty roster for each cluster that is not in the fleet any more.</summary>
     Task CloseGone(IReadOnlyList<ClusterId> fleet, DateTimeOffset now);

@@ -27,7 +27,7 @@ internal sealed class ComplianceHistory(IDbContextFactory<HistoryDb> databases, 
     public bool Has(Roster roster, TrendDay day) => written.TryGetValue(roster.Cluster, out var last) && last == (day, HashOf(roster));
 
     // What was pending on a machine that has left ends with it: the next guest of its number does not inherit the days.
-    public async Task Keep(Roster roster, TrendDay day, DateTimeOffset now)
+    public async Task Keep(Roster roster, TrendDay day, DateTimeOffset now, IReadOnlyList<AuditEntry>? entries = null)
     {
         var at = now.ToUnixTimeMilliseconds();
         var before = (await Rosters(DateOnly.MaxValue, [roster.Cluster.Value])).SelectMany(one => one.Machines);
@@ -38,8 +38,13 @@ internal sealed class ComplianceHistory(IDbContextFactory<HistoryDb> databases, 
             await JsonSerializer.SerializeAsync(packing, roster, Json);
         }
 
-        await writes.Write(async database =>
+        await writes.Write(async (database, audit) =>
         {
+            foreach (var entry in entries ?? [])
+            {
+                audit.Add(entry);
+            }
+
             var (cluster, number) = (roster.Cluster.Value, day.Day.DayNumber);
             await database.Execute($"""DELETE FROM "rosters" WHERE "Cluster" = {cluster} AND "Day" = {number}""");
             foreach (var machine in left)
