@@ -67,6 +67,10 @@ internal sealed class RunningProgram : IAsyncDisposable
 
     public string Log => string.Join('\n', Lines);
 
+    /// <summary>Takes the warnings of <c>nannyctl</c> out of a <see cref="Log"/>, which has its standard error too.</summary>
+    public static string WithoutWarnings(string log) =>
+        string.Join('\n', log.Split('\n').Where(line => !line.StartsWith("Warning: ", StringComparison.Ordinal)));
+
     /// <summary>The first line that contains <paramref name="text"/>, once it has said it.</summary>
     /// <exception cref="InvalidOperationException">It ended without.</exception>
     public async Task<string> Line(string text)

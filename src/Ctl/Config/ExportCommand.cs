@@ -16,7 +16,7 @@ internal static class ExportCommand
         var command = new Command(
             "export",
             "Write schedules, groups, freezes, protections, guest settings, holds, limits, rules, targets and accepted risks as one YAML "
-            + "file, without secrets: nannyctl export > nanny.yaml");
+            + "file. Stored secrets are left out; commands, probes and templates are not. Example: nannyctl export > nanny.yaml");
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
             var export = await OfNewServer(server.Get<Export>("api/config", cancellation));
@@ -24,10 +24,9 @@ internal static class ExportCommand
             // UTF-8, whatever the terminal's language is.
             await using var output = Console.OpenStandardOutput();
             await output.WriteAsync(Encoding.UTF8.GetBytes(YamlExport.Of(export.Document)), cancellation);
-            var guestSettings = (export.Document["guest_settings"] as JsonArray ?? []).OfType<JsonObject>();
-            if (guestSettings.Any(entry => (entry["applications"] ?? entry["before"] ?? entry["after"]) is not null))
+            if (FreeTexts.Warning(export.Document) is { } warning)
             {
-                Sentences.Warn("guest_settings has your commands in plain text. Look for passwords in them before you share the file.");
+                Sentences.Warn(warning);
             }
 
             if (export.LeftOut.Count > 0)

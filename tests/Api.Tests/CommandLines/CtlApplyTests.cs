@@ -162,13 +162,13 @@ public sealed class CtlApplyTests(SharedServer shared) : IDisposable
         await Expect(first, example, secrets, 0, "10 added, 1 changed");
         var audit = await first.Audit();
         await Expect(first, example, secrets, 0, "Nothing to change.");
-        var (_, exported) = await Run(first.Url, first.Admin, [], "export");
+        var exported = RunningProgram.WithoutWarnings((await Run(first.Url, first.Admin, [], "export")).Said);
         await Expect(first, exported, [], 0, "Nothing to change.", "--prune");
         Assert.Equal(audit, await first.Audit());
         Assert.Contains("put-target", audit);
 
         await Expect(second, exported, [("TARGET_PHONE_URL", secrets[0].Item2), ("TARGET_PHONE_SECRET", "hunter2")], 0, "10 added");
-        Assert.Equal(exported, (await Run(second.Url, second.Admin, [], "export")).Said);
+        Assert.Equal(exported, RunningProgram.WithoutWarnings((await Run(second.Url, second.Admin, [], "export")).Said));
 
         await Expect(first, example, [("GOTIFY_TOKEN", "hunter3")], 0, "secret: (secret) -> (another secret)");
         await Expect(first, example, [("GOTIFY_URL", "http://127.0.0.1:2/hunter4")], 1, "another one. Set the variable GOTIFY_TOKEN");
