@@ -1,12 +1,18 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
+using Microsoft.Extensions.DependencyInjection;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Batches;
+using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Groups;
+using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Schedules;
+using NannyOrleans.Domain.Targets;
+using NannyOrleans.Domain.Verdicts;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Groups;
+using NannyOrleans.Grains.Operations;
 using NannyOrleans.Grains.Schedules;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
@@ -112,6 +118,38 @@ public sealed class SourceTests : IAsyncLifetime
     {
         var order = new PatchOrder(PatchMode.Apply, [], "admin") { Source = sources[0], Sources = sources is [_] ? null : sources };
         return fleet.Nightly(name) with { When = LeapDay, Patch = order.Guarded() };
+    }
+
+    [Fact]
+    public async Task A_guest_that_may_not_ask_registries_gets_no_task_for_its_images_and_is_not_fine()
+    {
+        var groups = fleet.Grains.GetGrain<IGroupsGrain>(0);
+        var settings = fleet.Services.GetRequiredService<PatchSettings>();
+        var check = new PatchOrder(PatchMode.DryRun, [], "admin") { Source = SourceName.Compose };
+        await AddGuests(["asks", "silent"], Guest("asks"), Guest("silent"));
+        var schedule = await fleet.Add(With("nightly", SourceName.Packages, SourceName.Compose));
+        await fleet.RunNow(schedule);
+        var before = await fleet.Machine("silent");
+        await fleet.End((await fleet.Grains.Queue((await Prepare(before, check)).Value!)).Value!.Id);
+        await fleet.Until(() => fleet.Machine("silent"), machine => FacetOf(machine).State is not FacetState.Unknown, "its list");
+
+        Assert.Null(await groups.SetGuestSettings("default", new() { AskRegistries = false }));
+        Assert.Null(await groups.SetGuestSettings((await fleet.Machine("asks")).Id, new() { AskRegistries = true }));
+        var facet = FacetOf(await fleet.Machine("silent"));
+        Assert.Equal((FacetState.Unknown, ViewApplications.RegistriesOff), (facet.State, facet.Reason));
+
+        // A cluster that can't read the settings shows none, and still asks for its daily check.
+        Assert.Equal("registries-off", (await Prepare(before, UpdateChecks.Order(fleet.Now, SourceName.Compose))).Refusal?.Code);
+        Assert.Equal("registries-off", (await Prepare(await fleet.Machine("silent"), check)).Refusal?.Code);
+
+        offered = Digest('3');
+        Assert.Equal(["asks", "asks", "silent"], (await fleet.RunNow(schedule)).Ends());
+        Assert.Equal((Digest('3'), Digest('2')), (running["asks"], running["silent"]));
+
+        static Facet FacetOf(Target machine) => machine.Guest!.Standing!.Facets.Applications;
+
+        Task<Outcome<OutboxEntry>> Prepare(Target machine, PatchOrder order) =>
+            fleet.Grains.PreparePatch(settings, fleet.NewId(), machine, order, fleet.Now);
     }
 
     private async Task AddGuests(string[] withCompose, params GuestSeen[] guests)

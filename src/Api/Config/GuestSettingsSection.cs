@@ -43,6 +43,11 @@ internal sealed class GuestSettingsSection(Draft draft) : ScopeSection(draft)
             entry.Warnings.Add("This lets helper scripts and your commands run as root there. Nobody has signed or checked them.");
         }
 
+        if (settings.AskRegistries is null && Kept.GetValueOrDefault(scope)?.AskRegistries is false)
+        {
+            entry.Warnings.Add("Without ask_registries: false, registries are asked again there, unless a wider scope says no.");
+        }
+
         Plan(next);
         return step with { AuditDetail = Changes(scope, settings) };
     }
@@ -50,7 +55,7 @@ internal sealed class GuestSettingsSection(Draft draft) : ScopeSection(draft)
     public override Step? Remove(Thing thing, Entry errors)
     {
         Plan(With(thing.Key, new()));
-        var step = Removal(thing, "delete-guest-settings", () => Grain().SetGuestSettings(thing.Key, null));
+        var step = Removal(thing, "delete-guest-settings", () => Grain().SetGuestSettings(thing.Key, new()));
         return step with { AuditDetail = Changes(thing.Key, new()) };
     }
 

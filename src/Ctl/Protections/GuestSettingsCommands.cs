@@ -21,7 +21,7 @@ internal static class GuestSettingsCommands
     /// <summary>Adds those below <c>nannyctl applications</c>.</summary>
     public static Command AddTo(Command applications)
     {
-        Array.ForEach([Allow(), Deny(), Add(), Remove(), Forges()], applications.Subcommands.Add);
+        Array.ForEach([Allow(), Deny(), Add(), Remove(), Forges(), Registries()], applications.Subcommands.Add);
         return applications;
     }
 
@@ -117,23 +117,48 @@ internal static class GuestSettingsCommands
             "forges", "Ask forges, such as GitHub, for the newest versions of applications. Example: nannyctl applications forges on --all",
             scope =>
             {
-                var isOn = Switches.Read(scope.Call.Parsed.GetRequiredValue(state));
-                if (isOn.Problem is not null)
-                {
-                    throw CtlFailure.Usage("STATE must be on or off, before the guest. Example: nannyctl applications forges on shop");
-                }
-
-                if (isOn.Value)
+                var isOn = IsOn(scope, state, "forges");
+                if (isOn)
                 {
                     scope.Agree(
                         "The server then asks each repository once a day. A forge sees the server's address, and what you run.",
                         $"Ask forges for {scope.Name}?");
                 }
 
-                scope.Spec["ask_forges"] = isOn.Value;
-                return scope.Save($"Forges are {(isOn.Value ? "asked" : "not asked")} for {scope.Name}.");
+                scope.Spec["ask_forges"] = isOn;
+                return scope.Save($"Forges are {(isOn ? "asked" : "not asked")} for {scope.Name}.");
             },
             state, Consent.Yes);
+    }
+
+    private static Command Registries()
+    {
+        var state = Choice("STATE", "on or off.", "on", "off");
+        return GuestScope.Command(
+            "registries", "Ask registries, such as Docker Hub, for newer images. Example: nannyctl applications registries off --all",
+            scope =>
+            {
+                var isOn = IsOn(scope, state, "registries");
+                scope.Spec["ask_registries"] = isOn;
+                if (isOn)
+                {
+                    return scope.Save($"Registries are asked for {scope.Name}.");
+                }
+
+                return scope.Save($"Registries are not asked for {scope.Name}. Images there are not updated, and show as not checked.");
+            },
+            state);
+    }
+
+    private static bool IsOn(GuestScope scope, Argument<string> state, string command)
+    {
+        var isOn = Switches.Read(scope.Call.Parsed.GetRequiredValue(state));
+        if (isOn.Problem is not null)
+        {
+            throw CtlFailure.Usage($"STATE must be on or off, before the guest. Example: nannyctl applications {command} on shop");
+        }
+
+        return isOn.Value;
     }
 
     private static Command AllowGuestAgent()

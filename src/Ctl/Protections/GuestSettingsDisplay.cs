@@ -10,17 +10,20 @@ internal static class GuestSettingsDisplay
 {
     private const string None = "No guest settings. Nothing is allowed. See nannyctl applications --help and nannyctl guest-agent --help.";
 
-    private static readonly string[] Switches = ["guest_agent", "allow_commands", "ask_forges"];
+    private static readonly string[] Switches = ["guest_agent", "allow_commands", "ask_forges", "ask_registries"];
     private static readonly string[] Times = ["before", "after"];
 
     // A list has no commands: they may have passwords in them.
     private static readonly Column[] OfList =
     [
         Column.Of("name") with { Words = GuestScope.NameOf },
-        .. Switches.Select(Column.OfSpec),
+        Column.OfSpec("guest_agent"),
+        Column.OfSpec("allow_commands"),
+        Column.OfSpec("ask_forges"),
         new("applications", row => new JsonArray([.. Applications(row["spec"]).Select(known => known["name"]!.DeepClone())])),
         new("commands", row => string.Join(", ", Times.Where(row["spec"]!.AsObject().ContainsKey))),
         Column.Of("scope", 2),
+        Column.OfSpec("ask_registries"),
     ];
 
     private static readonly Column[] OfOne = [Column.Of("setting"), Column.Of("value") with { Lines = 8 }, Column.Of("from")];
@@ -37,7 +40,8 @@ internal static class GuestSettingsDisplay
 
     private static Command Reset()
     {
-        var only = new Option<string?>("--only") { Description = "Only guest-agent, allow-commands or ask-forges.", HelpName = "FIELD" };
+        const string Fields = "guest-agent, allow-commands, ask-forges or ask-registries";
+        var only = new Option<string?>("--only") { Description = $"Only {Fields}.", HelpName = "FIELD" };
         only.CompletionSources.Add([.. Switches.Select(field => field.Replace('_', '-'))]);
         return GuestScope.Command(
             "delete", "Remove own settings, so that the wider ones hold. Example: nannyctl guest-settings delete shop",
@@ -46,7 +50,7 @@ internal static class GuestSettingsDisplay
                 var field = scope.Call.Parsed.GetValue(only)?.Replace('-', '_');
                 if (field is not null && !Switches.Contains(field))
                 {
-                    throw CtlFailure.Usage("--only must be guest-agent, allow-commands or ask-forges.");
+                    throw CtlFailure.Usage($"--only must be {Fields}.");
                 }
 
                 scope.Agree("What a group allows, or what is allowed for all guests, then holds.", $"Remove this from {scope.Name}?");
@@ -55,7 +59,7 @@ internal static class GuestSettingsDisplay
                     return scope.Call.Do(HttpMethod.Delete, scope.Path, $"The settings of {scope.Name} are removed.");
                 }
 
-                scope.Spec.Remove(field);
+                scope.Spec[field] = null; // a newer field that is only left out may stay
                 return scope.Save($"{field} is removed from the settings of {scope.Name}.");
             },
             only, Consent.Yes);
@@ -74,7 +78,12 @@ internal static class GuestSettingsDisplay
         var rows = new List<JsonObject>();
         foreach (var field in Switches.Where(field => field is not "guest_agent" || Listing.Plain(effect?["kind"]) is null or "vm"))
         {
-            var unset = field is "guest_agent" ? "off" : "false";
+            var unset = field switch
+            {
+                "guest_agent" => "off",
+                "ask_registries" => "true",
+                _ => "false",
+            };
             Row(field, field, Listing.Plain(settings[field]) ?? (effect is null ? null : unset));
         }
 

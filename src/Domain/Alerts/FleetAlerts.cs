@@ -127,7 +127,7 @@ public sealed class FleetAlerts(ClusterView cluster, Roster roster, AlertSetting
         [
             .. Together(notChecked, unknown with { AfterMinutes = UncheckedMinutes }),
             .. Together(
-                roster.Machines.Where(machine => machine.ApplicationsUnknown is not null),
+                roster.Machines.Where(machine => machine.ApplicationsUnknown is not (null or ViewApplications.RegistriesOff)),
                 ofApplications with { AfterMinutes = UncheckedApplicationsMinutes }),
             .. Together(lateSecurity, Of("overdue", AlertLevel.Warning, "security", "security updates are overdue")),
             .. Together(lateOthers, Of("overdue", AlertLevel.Info, "other", "updates are overdue")),

@@ -12,6 +12,10 @@ namespace NannyOrleans.Domain.Clusters;
 /// <param name="StandsFor">For how long what a check has seen stands.</param>
 public sealed record ViewApplications(MachineUpdates Updates, GuestAccess? Access, DateTimeOffset Now, TimeSpan StandsFor)
 {
+    /// <summary>Why no image is known of a machine that may not ask registries.</summary>
+    public const string RegistriesOff =
+        "Its images are not compared: asking registries is off. An administrator can switch it on in the guest settings: ask_registries.";
+
     private const string Check = "Check them for updates.";
 
     private bool IsHost { get; init; }
@@ -58,6 +62,11 @@ public sealed record ViewApplications(MachineUpdates Updates, GuestAccess? Acces
     /// <summary>Why the list of a source does not count now, with the cure; null when it does.</summary>
     public string? WhyUnknown(string source)
     {
+        if (MachineSources.IsSwitchedOff(Access, source))
+        {
+            return RegistriesOff;
+        }
+
         var cause = Doubt ?? CauseOf(Updates.Of(source));
         return cause is null ? null : $"Its {ApplicationWords.OfSource(source)} are not known: {cause}";
     }

@@ -57,6 +57,7 @@ public sealed record GuestSettingsEffect(
         Note("guest_agent", layer => layer.GuestAgent);
         Note("allow_commands", layer => layer.AllowCommands);
         Note("ask_forges", layer => layer.AskForges);
+        Note("ask_registries", layer => layer.AskRegistries);
         Note("before", layer => layer.Before);
         Note("after", layer => layer.After);
         foreach (var name in settings.Applications!.Select(application => application.Name))

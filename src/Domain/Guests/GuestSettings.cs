@@ -19,6 +19,10 @@ public sealed record GuestSettings
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public bool? AskForges { get; init; }
 
+    /// <summary>Whether guests ask the registries of their images; <c>true</c> where no scope says. If not, no image is updated.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public bool? AskRegistries { get; init; }
+
     /// <summary>Applications that a command updates. Those of all scopes count; of two with one name, that of the narrower scope.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<Application>? Applications { get; init; }
@@ -33,12 +37,13 @@ public sealed record GuestSettings
 
     /// <summary>True when no field is set.</summary>
     [JsonIgnore]
-    public bool IsEmpty => this is { GuestAgent: null, AllowCommands: null, AskForges: null, Before: null, After: null }
-        && Applications is null or [];
+    public bool IsEmpty => this is { GuestAgent: null, AllowCommands: null, AskForges: null, AskRegistries: null }
+        && this is { Applications: null or [], Before: null, After: null };
 
     /// <summary>The part of it that lists and pages may know.</summary>
     public GuestAccess Access() => new(GuestAgent ?? GuestAgentUse.Off, AllowCommands is true, AskForges is true)
     {
+        SkipsRegistries = AskRegistries is false,
         Applications = [.. (Applications ?? []).Select(application => application.Name)],
     };
 
@@ -51,6 +56,7 @@ public sealed record GuestSettings
             GuestAgent = GuestAgent ?? wider.GuestAgent,
             AllowCommands = AllowCommands ?? wider.AllowCommands,
             AskForges = AskForges ?? wider.AskForges,
+            AskRegistries = AskRegistries ?? wider.AskRegistries,
             Applications = [.. (Applications ?? []).UnionBy(wider.Applications ?? [], application => application.Name)],
             Before = around.Before,
             After = around.After,
@@ -81,6 +87,10 @@ public sealed record GuestAccess(GuestAgentUse GuestAgent, bool AllowsCommands, 
     /// <summary>True when <see cref="GuestAgent"/> comes from the VM's <c>agentless_vm</c>, and not from a scope.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool GuestAgentByFlag { get; init; }
+
+    /// <summary>True when no registry is asked for its images, so that they are neither checked nor updated.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool SkipsRegistries { get; init; }
 
     /// <summary>The names of the applications that are set for it.</summary>
     public IReadOnlyList<string> Applications { get; init; } = [];

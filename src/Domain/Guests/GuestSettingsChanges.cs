@@ -15,6 +15,7 @@ public static class GuestSettingsChanges
         Value("allow_commands", before.AllowCommands, after.AllowCommands);
         Value("guest_agent", before.GuestAgent, after.GuestAgent);
         Value("ask_forges", before.AskForges, after.AskForges);
+        Value("ask_registries", before.AskRegistries, after.AskRegistries);
         Around("before", before.Before, after.Before);
         Around("after", before.After, after.After);
         var earlier = (before.Applications ?? []).ToDictionary(application => application.Name);

@@ -20,6 +20,10 @@ public static class MachineSources
         return updates.Of(source) is { Applications: [_, ..] } && !IsRemoved(updates, source);
     }
 
+    /// <summary>True for a source of images on a machine that may not ask their registries.</summary>
+    public static bool IsSwitchedOff(GuestAccess? access, string source) =>
+        access is { SkipsRegistries: true } && SourceName.IsOfImages(source);
+
     /// <summary>True when the last check of packages has seen the source.</summary>
     public static bool IsSeen(MachineUpdates updates, string source) => updates.Patches?.SourcesSeen?.Contains(source) is true;
 

@@ -138,6 +138,8 @@ public sealed partial record FailureAdvice(string Cause, string Cure, FailureHel
         ["unsupported-system"] = NotKnown,
         ["os-unread"] = new("has not reported its operating system yet", "Try again in a minute."),
         ["requires-agent"] = NoInsideAgent,
+        ["registries-off"] = new(
+            "may not ask the registries of its images", "An administrator can switch that on in the guest settings: ask_registries."),
         ["checks-only"] = new(
             "may only be checked through its QEMU guest agent", "Install the agent in it, or allow updates in the guest settings."),
         ["not-covered"] = new("runs a system that is not updated from here", "Update it with its own tools. Its page says more."),

@@ -25,6 +25,7 @@ public static class GuestScopes
             GuestAgent = ofGroups.Min(settings => settings.GuestAgent),
             AllowCommands = ofGroups.Min(settings => settings.AllowCommands),
             AskForges = ofGroups.Min(settings => settings.AskForges),
+            AskRegistries = ofGroups.Min(settings => settings.AskRegistries),
         };
         var ofAll = (scopes.GetValueOrDefault(ProtectionScopes.Default) ?? new()) with { AllowCommands = null };
         GuestSettings?[] layers = [.. Own(target).Select(scopes.GetValueOrDefault), cautious, .. ofGroups, ofAll];

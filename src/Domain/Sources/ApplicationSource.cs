@@ -17,7 +17,8 @@ public abstract class ApplicationSource : IUpdateSource
     public bool IsOn(Target machine)
     {
         var updates = machine.Guest?.Updates ?? machine.Node.Updates;
-        return !machine.IsHost && MachineSources.Has(updates, machine.Access, Name);
+        return !machine.IsHost && MachineSources.Has(updates, machine.Access, Name)
+            && !MachineSources.IsSwitchedOff(machine.Access, Name);
     }
 
     /// <inheritdoc/>

@@ -1,3 +1,4 @@
+using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Targets;
 using NannyOrleans.Domain.Verdicts;
@@ -27,11 +28,29 @@ public static class SourceRequests
             return new(ReleaseSource.NoUpgrade, "A release upgrade is never part of a rolling update or of automatic work.");
         }
 
-        if (source.IsOn(machine) || (source is ApplicationSource && origin is OperationOrigin.Person))
+        // What is switched off is refused later, with its cure.
+        var isSwitchedOff = MachineSources.IsSwitchedOff(machine.Access, source.Name);
+        if (source.IsOn(machine) || isSwitchedOff || (source is ApplicationSource && origin is OperationOrigin.Person))
         {
             return null;
         }
 
         return new(NotThere, $"{name} has no updates of source {source.Name}.");
+    }
+
+    /// <summary>Refuses each check, download and installation of images where no registry may be asked; else null.</summary>
+    /// <param name="operation">The work.</param>
+    /// <param name="settings">The settings of its machine as they are stored: a view's may be old or missing.</param>
+    public static Refusal? Refused(OperationRecord operation, GuestSettings settings)
+    {
+        if (settings.AskRegistries is not false || !SourceName.IsOfImages(operation.Source))
+        {
+            return null;
+        }
+
+        return new(
+            "registries-off",
+            $"Asking registries is off for {operation.Name}, so its images are not checked or updated. "
+            + "An administrator can switch it on in the guest settings: ask_registries.");
     }
 }

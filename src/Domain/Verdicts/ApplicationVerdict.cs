@@ -103,7 +103,7 @@ public static class ApplicationVerdict
             return "Applications are looked for with the first check that succeeds. Check it for updates.";
         }
 
-        var sentences = facts.Sources.Select(source => source.WhyUnknown).ToList();
+        var sentences = facts.Sources.Select(source => source.WhyUnknown).Distinct().ToList();
         var unknown = ItemsOf(facts).Where(IsOpen).ToArray();
         var causes = unknown.GroupBy(ApplicationWords.ReasonOf).ToArray();
         sentences.AddRange(causes.Take(MostCauses).Select(alike => $"{Names(alike)}: {Cut(alike.Key!)}"));

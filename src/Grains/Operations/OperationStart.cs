@@ -132,8 +132,8 @@ public static class OperationStart
         // The VM around a machine is hidden from who does not see its cluster. Its protection holds all the same, and as it is set.
         var asked = order.Protection;
         var mayBeProtected = order.Mode is PatchMode.Apply && (rules.Groups.Protections.Count > 0 || asked is not null);
-        var mayHaveCommands = order.Mode is PatchMode.Apply && rules.Groups.GuestSettings is not null;
-        if (target.Machine is { Vm: null } && (mayBeProtected || mayHaveCommands || order.Source is SourceName.Application)
+        var mayHaveSettings = DependsOnGuestSettings(order.Mode, order.Source, rules);
+        if (target.Machine is { Vm: null } && (mayBeProtected || mayHaveSettings || order.Source is SourceName.Application)
             && await grains.Find(target.Id, Sight.All) is [{ Machine.Vm: not null } whole])
         {
             target = whole;
@@ -183,7 +183,7 @@ public static class OperationStart
         var isOfApplications = ApplicationRules.IsOfApplications(entry.Operation);
         if (rules.Groups is { Groups: [], Protections.Count: 0 } && entry.Operation is { Protection: null, IsServiceRestart: false }
             && entry.Operation is { Rehearse: false, Source: not SourceName.Release }
-            && !isOfApplications && (rules.Groups.GuestSettings is null || entry.Operation.Mode is not PatchMode.Apply))
+            && !isOfApplications && !DependsOnGuestSettings(entry.Operation.Mode, entry.Operation.Source, rules))
         {
             return PatchEntries.Merge(entry.WithServiceRestart(byGroup: false, never: []), rules.Holds);
         }
@@ -241,6 +241,9 @@ public static class OperationStart
     public static INodeGrain NodeOf(this IGrainFactory grains, OperationRecord operation) =>
         grains.GetGrain<INodeGrain>(new NodeKey(operation.Cluster, operation.Node).ToString());
 
+    private static bool DependsOnGuestSettings(PatchMode? mode, string source, PatchSettings.Answers rules) =>
+        rules.Groups.GuestSettings is not null && (mode is PatchMode.Apply || SourceName.IsOfImages(source));
+
     // Of the packages that it names, or that its plan has named. Null for none.
     private static async Task<WantedFix[]?> FixesOf(this IGrainFactory grains, PatchOrder order, Target target, PlatformFamily family)
     {
@@ -280,6 +283,11 @@ public static class OperationStart
     {
         var groups = await grains.GroupsOf(rules.Groups.Rules, target);
         var guestSettings = GuestScopes.Of(rules.Groups.GuestSettings, target, groups);
+        if (SourceRequests.Refused(entry.Operation, guestSettings) is { } switchedOff)
+        {
+            return switchedOff;
+        }
+
         if (entry.Job is PatchVm job && target.Guest is { } vm)
         {
             var current = GuestScopes.Lowered(vm, rules.Groups.GuestSettings, guestSettings);

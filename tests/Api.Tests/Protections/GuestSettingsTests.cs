@@ -20,6 +20,23 @@ public sealed class GuestSettingsTests(SharedServer shared)
         Assert.Contains(cure, (await Put(shared.Admin, "guest-settings/default", body)).NamesField(field));
 
     [Fact]
+    public async Task A_program_that_does_not_know_ask_registries_keeps_it_and_null_or_a_file_removes_it()
+    {
+        const string Scope = "guest-settings/group:no-registries";
+        (await Put(shared.Admin, "groups/no-registries", """{"tags":["no-registries"]}""")).Is(200);
+        (await Put(shared.Admin, Scope, """{"ask_registries":false}""")).Is(200);
+
+        var saved = (await Put(shared.Admin, Scope, """{"ask_forges":false}""")).Is(200);
+        Assert.False(saved.Json.GetProperty("spec").GetProperty("ask_registries").GetBoolean());
+
+        var file = new { document = new { guest_settings = new[] { new { scope = "group:no-registries", ask_forges = false } } } };
+        Assert.Contains("registries are asked again", (await shared.Admin.PostJson("/api/config/plan", file)).Is(200).Body);
+        saved = (await Put(shared.Admin, Scope, """{"ask_forges":false,"ask_registries":null}""")).Is(200);
+        Assert.False(saved.Json.GetProperty("spec").TryGetProperty("ask_registries", out _));
+        (await shared.Admin.Send("DELETE", "/api/groups/no-registries")).Is(204);
+    }
+
+    [Fact]
     [Long]
     public async Task An_administrator_sets_them_with_commands_and_a_file_and_nobody_else_moves_a_guest_under_them()
     {
@@ -39,6 +56,10 @@ public sealed class GuestSettingsTests(SharedServer shared)
         await Run(0, "used for checks", "guest-agent", "allow", "checks", "--all", "--yes");
         Assert.DoesNotContain("is not updated", await Run(0, "vm is still checked", "edit", "vm", "--agentless", "false"));
         await Run(0, "are asked", "applications", "forges", "on", "shop", "--yes");
+        await Run(0, "are not asked", "applications", "registries", "off", "shop");
+        await Run(0, "is removed", "guest-settings", "delete", "shop", "--only", "ask-registries", "--yes");
+        Assert.DoesNotContain("ask_registries", (await admin.Get("/api/guest-settings")).Body);
+        await Run(0, "are not asked", "applications", "registries", "off", "--all");
         string[] add = ["applications", "add", "pi-hole", "shop", "--version-command", "v", "--update-command", "u"];
         await Run(2, "--repository: ", [.. add, "--repository", "pi-hole"]);
         await Run(0, "update_commands: true", [.. add, "--repository", "github.com/pi-hole/pi-hole/releases"]);
@@ -65,8 +86,8 @@ public sealed class GuestSettingsTests(SharedServer shared)
         Assert.DoesNotContain("hunter2", (await olga.Get("/api/config")).Body + (await olga.Get("/api/topology")).Body);
 
         var stored = (await admin.Get("/api/guest-settings")).Body;
-        var exported = (await Run(0, "Look for passwords", "export")).Split('\n').Where(line => !line.Contains("Look for passwords"));
-        File.WriteAllLines(data.PathOf("nanny.yaml"), exported);
+        var exported = RunningProgram.WithoutWarnings(await Run(0, "guest_settings.before.command (group:web)", "export"));
+        File.WriteAllText(data.PathOf("nanny.yaml"), exported);
         await Run(0, "Nothing to change", "apply", "-f", data.PathOf("nanny.yaml"));
         await Run(0, "is removed", "applications", "remove", "pi-hole", "shop");
         await Run(0, "any more", "update-commands", "remove", "--group", "web");

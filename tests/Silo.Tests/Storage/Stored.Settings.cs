@@ -76,6 +76,7 @@ internal static partial class Stored
                     GuestAgent = GuestAgentUse.Checks,
                     AllowCommands = true,
                     AskForges = true,
+                    AskRegistries = false,
                     Applications = [new("pi-hole", "pihole -v", "pihole -up") { Repository = "https://github.com/pi-hole/pi-hole" }],
                     Before = new("stop-queue") { TimeoutSeconds = 60, OnFailure = CommandFailure.Warn },
                     After = new("start-queue"),

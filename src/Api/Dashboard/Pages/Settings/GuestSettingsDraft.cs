@@ -13,6 +13,8 @@ internal sealed class GuestSettingsDraft(GuestSettings start)
 
     public string? AskForges { get; set; } = $"{start.AskForges}";
 
+    public string? AskRegistries { get; set; } = $"{start.AskRegistries}";
+
     public List<ApplicationDraft> Applications { get; } = [.. (start.Applications ?? []).Select(known => new ApplicationDraft(known))];
 
     public CommandDraft Before { get; } = new("before", start.Before);
@@ -25,6 +27,7 @@ internal sealed class GuestSettingsDraft(GuestSettings start)
         GuestAgent = Enum.TryParse<GuestAgentUse>(GuestAgent, out var use) ? use : null,
         AllowCommands = bool.TryParse(AllowCommands, out var allows) ? allows : null,
         AskForges = bool.TryParse(AskForges, out var asks) ? asks : null,
+        AskRegistries = bool.TryParse(AskRegistries, out var compares) ? compares : null,
         Applications = [.. Applications.Select(application => application.Read())],
         Before = Before.Read(errors),
         After = After.Read(errors),

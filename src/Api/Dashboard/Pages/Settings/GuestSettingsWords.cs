@@ -25,6 +25,7 @@ internal static class GuestSettingsWords
             GuestAgent = effect.Kind is "vm" ? effect.Settings.GuestAgent ?? GuestAgentUse.Off : null,
             AllowCommands = effect.Settings.AllowCommands ?? false,
             AskForges = effect.Settings.AskForges ?? false,
+            AskRegistries = effect.Settings.AskRegistries ?? true,
         };
         return Sentences(settings).Select(sentence => (sentence.Text, From(effect.From.GetValueOrDefault(sentence.Field))));
     }
@@ -79,6 +80,11 @@ internal static class GuestSettingsWords
         if (settings.AskForges is { } asks)
         {
             yield return ("ask_forges", asks ? "Forges are asked for versions." : "Forges are not asked for versions.");
+        }
+
+        if (settings.AskRegistries is { } compares)
+        {
+            yield return ("ask_registries", compares ? "Registries are asked for newer images." : "Registries are not asked.");
         }
 
         foreach (var application in settings.Applications ?? [])
