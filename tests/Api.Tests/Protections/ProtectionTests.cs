@@ -1,5 +1,6 @@
 using System.Text;
 using NannyOrleans.Api.Tests.Support;
+using NannyOrleans.Domain.Guests;
 
 namespace NannyOrleans.Api.Tests.Protections;
 
@@ -35,7 +36,7 @@ public sealed class ProtectionTests(SharedServer shared)
         (await Put(person, guest.Name, WithCommand)).Is(403);
         (await Put(shared.Admin, guest.Name, WithCommand)).Is(200);
         (await Put(person, guest.Name, WithCommand)).Is(200);
-        Assert.Contains("pg_isready", (await shared.Admin.Get("/api/audit?action=put-protection")).Body);
+        Assert.Contains(AuditTexts.DigestOf("pg_isready"), (await shared.Admin.Get("/api/audit?action=put-protection")).Body);
     }
 
     [Theory]
