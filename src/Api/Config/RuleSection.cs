@@ -23,6 +23,8 @@ internal sealed class RuleSection(Draft draft) : Section(draft)
 
     protected override Dictionary<string, Type> Shape { get; } = ShapeOf<NotificationRule>("name");
 
+    protected override string[] Choices { get; } = ["kinds", "groups", "clusters", "targets"];
+
     private AlertSettings Planned
     {
         get => Draft.Planned.Alerts;

@@ -17,11 +17,15 @@ namespace NannyOrleans.Api.Config;
 /// <summary>The schedules of a document.</summary>
 internal sealed class ScheduleSection(Draft draft) : Section(draft)
 {
+    private static readonly string[] OptionChoices = ["nodes", "packages"];
+
     public override string Name => "schedules";
 
     public override string Kind => "schedule";
 
     protected override Dictionary<string, Type> Shape { get; } = ShapeOf<ScheduleSpec>();
+
+    protected override string[] Choices { get; } = ["tags", "pools", "names", "filter", "groups", "clusters"];
 
     private UpdateSources Sources => Draft.Services.GetRequiredService<UpdateSources>();
 
@@ -60,6 +64,7 @@ internal sealed class ScheduleSection(Draft draft) : Section(draft)
             {
                 var known = Shapes.Of(request);
                 known[ExploitedFixes.Option] = typeof(bool?);
+                shapes.RefuseEmpty(options, OptionChoices.Where(known.ContainsKey), $"{path}/options");
                 fields["options"] = shapes.Read(options, known, $"{path}/options");
             }
         }

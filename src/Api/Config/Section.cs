@@ -24,6 +24,9 @@ internal abstract class Section(Draft draft)
     /// <summary>The fields that an entry may have.</summary>
     protected abstract Dictionary<string, Type> Shape { get; }
 
+    /// <summary>The fields that limit what an entry is for. None of them may be there and empty.</summary>
+    protected virtual string[] Choices => [];
+
     protected Draft Draft => draft;
 
     protected Requester Who => draft.Who;
@@ -42,7 +45,11 @@ internal abstract class Section(Draft draft)
     }
 
     /// <summary>An entry's fields with their types; null when it has none.</summary>
-    public virtual JsonObject? Read(Shapes shapes, JsonNode? entry, string path) => shapes.Read(entry, Shape, path);
+    public virtual JsonObject? Read(Shapes shapes, JsonNode? entry, string path)
+    {
+        shapes.RefuseEmpty(entry, Choices, path);
+        return shapes.Read(entry, Shape, path);
+    }
 
     /// <summary>Gives each entry the key of its thing. One that gets none has an error.</summary>
     public virtual Task Identify(IReadOnlyList<Entry> entries)

@@ -52,6 +52,20 @@ internal sealed class Shapes(List<ConfigRemark> problems)
         return read;
     }
 
+    /// <summary>Notes each of some fields that is there without a value, or as an empty list. That would mean "all".</summary>
+    public void RefuseEmpty(JsonNode? entry, IEnumerable<string> choices, string path)
+    {
+        if (entry is not JsonObject fields)
+        {
+            return;
+        }
+
+        foreach (var name in choices.Where(name => fields.ContainsKey(name) && fields[name] is null or JsonArray { Count: 0 }))
+        {
+            Wrong(Below(path, name), "It is empty, so it would not limit anything. Give it a value, or remove the field.");
+        }
+    }
+
     /// <summary>Notes a name that is not known, with the nearest one.</summary>
     public void Unknown(string path, string name, IEnumerable<string> known, string what)
     {
