@@ -5,10 +5,12 @@ using NannyOrleans.Api.Accounts;
 using NannyOrleans.Api.Audit;
 using NannyOrleans.Api.Http;
 using NannyOrleans.Api.Schedules;
+using NannyOrleans.Api.Settings;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Alerts;
 using NannyOrleans.Domain.Protections;
+using NannyOrleans.Domain.Settings;
 using NannyOrleans.Grains.Alerts;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Groups;
@@ -71,6 +73,12 @@ internal static class AlertSettingEndpoints
         notice.SayTime("until", body.Value.Until, now, Zones.Local());
         errors.Check("reason", mute.Reason?.Trim() is { Length: > 0 and <= 500 }, "Say why, in up to 500 characters.");
         errors.Check("key", mute.Key is not { Length: > 20_000 }, "It must be the key of an alert.");
+        var settings = await grains.Alerting().Get();
+        if (errors.Count is 0)
+        {
+            notice.Say(await grains.ReachInWords($"Mute {name}", settings.Mutes.GetValueOrDefault(name), mute));
+        }
+
         return await errors.Save(new MuteView(name, mute), note, () => grains.Alerting().PutMute(name, mute));
     }
 
@@ -149,6 +157,18 @@ internal static class AlertSettingEndpoints
         }
 
         return selector with { Kinds = kinds, Groups = knownGroups, Clusters = [.. clusters.Select(id => id.Value)] };
+    }
+
+    /// <summary>Says that a changed rule or mute is for more machines; null when it is not, or is new.</summary>
+    internal static async Task<string?> ReachInWords(this IGrainFactory grains, string setting, AlertSelector? before, AlertSelector after)
+    {
+        if (before is null)
+        {
+            return null;
+        }
+
+        var rules = await grains.ReadGroups();
+        return await new ReachCount(grains, []).InWords(setting, MachineSelection.Of(before, rules), MachineSelection.Of(after, rules));
     }
 
     /// <summary>Stores a setting whose fields are right, and writes its view into the audit log.</summary>

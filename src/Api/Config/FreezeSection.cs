@@ -6,6 +6,7 @@ using NannyOrleans.Api.Schedules;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Schedules;
+using NannyOrleans.Domain.Settings;
 using NannyOrleans.Grains.Schedules;
 using NannyOrleans.Readers;
 using NannyOrleans.Silo.Audit;
@@ -79,6 +80,12 @@ internal sealed class FreezeSection(Draft draft) : Section(draft)
 
         Draft.Planned = Draft.Planned with { Book = next.Value! };
         return step;
+    }
+
+    public override MachineSelection? SelectionOf(string name, Stores stores)
+    {
+        var freeze = stores.Book.Freezes.FirstOrDefault(known => known.Name == name);
+        return freeze is null ? null : MachineSelection.Of(freeze, stores.Groups.Rules);
     }
 
     public override Step? Remove(Thing thing, Entry errors)

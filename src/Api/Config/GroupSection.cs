@@ -5,6 +5,7 @@ using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Protections;
+using NannyOrleans.Domain.Settings;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Groups;
 
@@ -56,6 +57,8 @@ internal sealed class GroupSection(Draft draft) : Section(draft)
         Plan(next.Value!);
         return step;
     }
+
+    public override MachineSelection? SelectionOf(string name, Stores stores) => MachineSelection.Of(stores.Groups.Rules.Find(name));
 
     public override void StandIn(string key)
     {

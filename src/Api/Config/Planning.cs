@@ -1,5 +1,8 @@
 using System.Text.Json.Nodes;
 using NannyOrleans.Api.Protections;
+using NannyOrleans.Api.Settings;
+using NannyOrleans.Domain.Settings;
+using NannyOrleans.Protocol.Ids;
 
 namespace NannyOrleans.Api.Config;
 
@@ -101,7 +104,11 @@ internal sealed class Planning
             }
         }
 
-        await WarnOfGaps();
+        if (problems.Count is 0)
+        {
+            await CountReach(sections);
+            await WarnOfGaps();
+        }
     }
 
     private bool IsReadable(JsonObject document, Section[] sections)
@@ -260,9 +267,33 @@ internal sealed class Planning
         warnings.AddRange(entry.Warnings.Select(warning => new ConfigRemark(entry.Path, warning)));
     }
 
+    // The count is a line of the difference, so that every nannyctl shows it and the audit log has it.
+    private async Task CountReach(Section[] sections)
+    {
+        var count = new ReachCount(draft.Real, [.. draft.Who.Sight.Clusters ?? Enumerable.Empty<ClusterId>()]);
+        foreach (var (index, step) in puts.ToArray().Index())
+        {
+            var change = step.Change;
+            var section = sections.First(known => known.Kind == change.Kind);
+            var before = section.SelectionOf(change.Name, draft.Stored) ?? MachineSelection.None;
+            if (section.SelectionOf(change.Name, draft.Planned) is { } after && await count.Of(before, after) is { } wider)
+            {
+                var reach = new ConfigField("reaches", change.Action is "add" ? null : wider.BeforeInWords(), wider.AfterInWords());
+                puts[index] = step with { Change = change with { Fields = [.. change.Fields, reach] } };
+            }
+        }
+
+        if (!ReferenceEquals(draft.Planned.Groups, draft.Stored.Groups))
+        {
+            var unchangedSchedules = draft.Planned.Book.Schedules.Intersect(draft.Stored.Book.Schedules);
+            var sentences = await count.Consequences(draft.Stored.Groups, draft.Planned.Groups, unchangedSchedules);
+            warnings.AddRange(sentences.Select(sentence => new ConfigRemark(string.Empty, sentence)));
+        }
+    }
+
     private async Task WarnOfGaps()
     {
-        if (problems.Count > 0 || ReferenceEquals(draft.Planned.Groups, draft.Stored.Groups))
+        if (ReferenceEquals(draft.Planned.Groups, draft.Stored.Groups))
         {
             return;
         }

@@ -5,6 +5,7 @@ using NannyOrleans.Domain.Alerts;
 using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Notifications;
 using NannyOrleans.Domain.Schedules;
+using NannyOrleans.Domain.Settings;
 using NannyOrleans.Grains.Alerts;
 
 namespace NannyOrleans.Api.Config;
@@ -65,6 +66,9 @@ internal sealed class RuleSection(Draft draft) : Section(draft)
         var hasSameTimes = stored?.Digest == rule.Digest && stored?.TimeZone == rule.TimeZone;
         return hasSameTimes ? step : step with { Change = step.Change with { Understood = understood?.Text } };
     }
+
+    public override MachineSelection? SelectionOf(string name, Stores stores) =>
+        stores.Alerts.Rules.TryGetValue(name, out var rule) ? MachineSelection.Of(rule, stores.Groups.Rules) : null;
 
     public override Step? Remove(Thing thing, Entry errors)
     {

@@ -6,6 +6,7 @@ using NannyOrleans.Api.Reboots;
 using NannyOrleans.Api.Schedules;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Schedules;
+using NannyOrleans.Domain.Settings;
 using NannyOrleans.Domain.Sources;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Schedules;
@@ -141,6 +142,9 @@ internal sealed class ScheduleSection(Draft draft) : Section(draft)
         var understood = UnderstoodTimes.Of(schedule, Draft.Clock.GetUtcNow());
         return step with { Change = step.Change with { Understood = understood.Text } };
     }
+
+    public override MachineSelection? SelectionOf(string name, Stores stores) =>
+        stores.Book.Find(name) is { } schedule ? MachineSelection.Of(schedule, stores.Groups.Rules) : null;
 
     public override void StandIn(string key)
     {

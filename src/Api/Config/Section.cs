@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Http.HttpResults;
 using NannyOrleans.Api.Accounts;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
+using NannyOrleans.Domain.Settings;
 
 namespace NannyOrleans.Api.Config;
 
@@ -70,6 +71,9 @@ internal abstract class Section(Draft draft)
     /// <param name="entry">The entry, which takes the errors.</param>
     /// <param name="before">The stored thing of its key; null when there is none that the caller sees.</param>
     public abstract Task<Step?> Put(Entry entry, Thing? before);
+
+    /// <summary>The machines that a thing is for; null where there is no such thing, or its kind selects none.</summary>
+    public virtual MachineSelection? SelectionOf(string name, Stores stores) => null;
 
     /// <summary>Puts something into the draft for a new thing that has errors, so that what names it has none of its own.</summary>
     public virtual void StandIn(string key)

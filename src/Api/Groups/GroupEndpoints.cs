@@ -6,6 +6,7 @@ using NannyOrleans.Api.Http;
 using NannyOrleans.Api.PackageHolds;
 using NannyOrleans.Api.Protections;
 using NannyOrleans.Api.Schedules;
+using NannyOrleans.Api.Settings;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Agents;
@@ -13,6 +14,7 @@ using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Schedules;
+using NannyOrleans.Domain.Settings;
 using NannyOrleans.Grains.Alerts;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Groups;
@@ -79,7 +81,8 @@ internal static class GroupEndpoints
         [Description(Named)] string name, JsonBody<GroupSpec> body, Requester who, IGrainFactory grains, TimeProvider clock,
         AnswerNotice notice)
     {
-        var before = (await grains.ReadGroups()).Find(name);
+        var stored = await grains.GetGrain<IGroupsGrain>(0).All();
+        var before = stored.Rules.Find(name);
         body.KeepUnnamed(before is null ? null : GroupSpec.Of(before), notice);
         var errors = new Dictionary<string, string[]>();
         var group = body.Value.Read(errors, name);
@@ -104,6 +107,11 @@ internal static class GroupEndpoints
             return problem;
         }
 
+        if (before is not null && before.Members != group.Members)
+        {
+            await SayReach(stored, group, grains, notice);
+        }
+
         return TypedResults.Ok(await View(group, await grains.ReadGaps(who), who, grains));
     }
 
@@ -123,7 +131,7 @@ internal static class GroupEndpoints
     }
 
     internal static async Task<Results<NoContent, ProblemHttpResult>> Remove(
-        [Description(Named)] string name, Requester who, IGrainFactory grains, AuditNote note)
+        [Description(Named)] string name, Requester who, IGrainFactory grains, AuditNote note, AnswerNotice notice)
     {
         if ((await grains.ReadGroups()).Find(name) is null)
         {
@@ -140,7 +148,8 @@ internal static class GroupEndpoints
             return guarded;
         }
 
-        var settings = (await grains.GetGrain<IGroupsGrain>(0).All()).GuestSettings?.GetValueOrDefault(ProtectionScopes.Group + name);
+        var stored = await grains.GetGrain<IGroupsGrain>(0).All();
+        var settings = stored.GuestSettings?.GetValueOrDefault(ProtectionScopes.Group + name);
         if (settings is not null)
         {
             note.Detail = $"Its guest settings go with it: {string.Join("; ", GuestSettingsChanges.Of(settings, new()))}";
@@ -152,7 +161,29 @@ internal static class GroupEndpoints
             return problem;
         }
 
+        // Its settings may have denied what a wider scope allows.
+        if (settings is not null)
+        {
+            var others = stored.Groups.Where(group => group.Name != name);
+            var after = new GroupsState { Groups = [.. others], GuestSettings = stored.GuestSettings };
+            notice.Say(await new ReachCount(grains, []).ConsequencesInWords(stored, after, schedules: []));
+        }
+
         return TypedResults.NoContent();
+    }
+
+    private static async Task SayReach(GroupsState stored, Group group, IGrainFactory grains, AnswerNotice notice)
+    {
+        var count = new ReachCount(grains, []);
+        var before = MachineSelection.Of(stored.Rules.Find(group.Name));
+        notice.Say(await count.InWords($"Group {group.Name}", before, MachineSelection.Of(group)));
+        var after = new GroupsState
+        {
+            Groups = [.. stored.Groups.Select(other => other.Name == group.Name ? group : other)],
+            GuestSettings = stored.GuestSettings,
+        };
+        var book = await grains.Book().Get();
+        notice.Say(await count.ConsequencesInWords(stored, after, book.Schedules));
     }
 
     private static async Task<GroupRules> ReadSeen(Requester who, IGrainFactory grains)

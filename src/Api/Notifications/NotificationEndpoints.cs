@@ -118,6 +118,7 @@ internal static class NotificationEndpoints
         }
 
         var view = RuleView.Of(name, rule, clock);
+        notice.Say(await grains.ReachInWords($"Rule {name}", settings.Rules.GetValueOrDefault(name), rule));
         notice.Say(view.Understood?.Notice);
         return TypedResults.Ok(view);
     }

@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Http.HttpResults;
 using NannyOrleans.Api.Accounts;
 using NannyOrleans.Api.Audit;
 using NannyOrleans.Api.Http;
+using NannyOrleans.Api.Settings;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Guests;
@@ -140,6 +141,7 @@ internal static class GuestSettingsEndpoints
         if (GuestSettingsChanges.Of(found.Spec, settings) is [_, ..] changes)
         {
             note.Detail = $"{found.Scope}: {string.Join("; ", changes)}";
+            await SayReach(found, settings, grains, notice);
         }
         else
         {
@@ -148,6 +150,20 @@ internal static class GuestSettingsEndpoints
         }
 
         return null;
+    }
+
+    // The settings of one machine reach no other.
+    private static async Task SayReach(FoundScope found, GuestSettings settings, IGrainFactory grains, AnswerNotice notice)
+    {
+        if (!ProtectionScopes.IsWide(found.Scope))
+        {
+            return;
+        }
+
+        var next = found.All.GuestSettings?.ToDictionary() ?? [];
+        next[found.Scope] = settings;
+        var after = new GroupsState { Groups = found.All.Groups, GuestSettings = next };
+        notice.Say(await new ReachCount(grains, []).ConsequencesInWords(found.All, after, schedules: []));
     }
 
     private static async Task<(FoundScope? Found, ProblemHttpResult? Problem)> Find(string scope, Requester who, IGrainFactory grains)

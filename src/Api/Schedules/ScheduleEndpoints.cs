@@ -4,10 +4,13 @@ using Microsoft.AspNetCore.Http.HttpResults;
 using NannyOrleans.Api.Accounts;
 using NannyOrleans.Api.Audit;
 using NannyOrleans.Api.Http;
+using NannyOrleans.Api.Settings;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Schedules;
+using NannyOrleans.Domain.Settings;
 using NannyOrleans.Domain.Sources;
+using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.Schedules;
 
 namespace NannyOrleans.Api.Schedules;
@@ -112,6 +115,9 @@ internal static class ScheduleEndpoints
 
         await ticks.Tick(schedule);
         var view = await View(name, who, grains, previews);
+        var rules = await grains.ReadGroups();
+        var count = ReachCount.In(grains, before.Clusters, schedule.Clusters);
+        notice.Say(await count.InWords($"Schedule {name}", MachineSelection.Of(before, rules), MachineSelection.Of(schedule, rules)));
         notice.Say(await Doubts(schedule, view, grains));
         return TypedResults.Ok(view);
     }

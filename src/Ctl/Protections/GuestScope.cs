@@ -16,6 +16,8 @@ internal sealed record GuestScope(Invocation Call, JsonObject View)
     private const string All = "default";
     private const string Group = "group:";
 
+    private readonly JsonNode stored = View["spec"]!.DeepClone();
+
     /// <summary>What it is called in a sentence.</summary>
     public string Name => NameOf(View);
 
@@ -111,7 +113,8 @@ internal sealed record GuestScope(Invocation Call, JsonObject View)
             throw CtlFailure.Usage(string.Join('\n', fields.Select(field => $"{OptionOf(field.Key)}{string.Join(' ', field.Value)}")));
         }
 
-        if (!Call.Server.HasSaidNotice)
+        // Otherwise the server has said that nothing was changed.
+        if (!JsonNode.DeepEquals(stored, saved["spec"]))
         {
             Console.WriteLine(Safe.Line(done));
         }

@@ -74,6 +74,7 @@ public static class GuestPatches
 
     private const int MostNamed = 20;
 
-    private static bool IsMeant(CampaignOrder order, GuestView guest) =>
+    /// <summary>True for a guest that the order updates first, if it can.</summary>
+    public static bool IsMeant(CampaignOrder order, GuestView guest) =>
         order.Guests is GuestsFirst.All || (order.GuestTag is { } tag && guest.Tags.Contains(tag, StringComparer.Ordinal));
 }

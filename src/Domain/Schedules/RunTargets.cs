@@ -154,6 +154,10 @@ public static class RunTargets
         return null;
     }
 
+    /// <summary>True for a machine of the kind that an action is for, also while it needs no restart.</summary>
+    internal static bool CanBeMeant(ScheduleAction action, FleetMember member) =>
+        action is ScheduleAction.Reboot ? !member.Target.IsHost : IsMeant(action, member);
+
     private static bool IsMeant(ScheduleAction action, FleetMember member) => action switch
     {
         not ScheduleAction.Reboot when member.Target.Guest is { IsImage: true } => false,
