@@ -18,6 +18,8 @@ internal sealed class GroupSection(Draft draft) : Section(draft)
 
     public override string Kind => "group";
 
+    public override int? Most => GroupRules.MaxCount;
+
     // Whoever sees single clusters is shown groups that are cut to those, and must not save them so.
     public override Powers ReadWith => Powers.View;
 

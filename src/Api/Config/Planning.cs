@@ -27,6 +27,7 @@ internal sealed class Planning
     private readonly List<Step> removals = [];
     private readonly List<string> removedIds = [];
     private readonly List<ConfigThing> kept = [];
+    private readonly HashSet<string> limitsSaid = [];
     private readonly Draft draft;
     private readonly Shapes shapes;
     private int unchanged;
@@ -55,7 +56,16 @@ internal sealed class Planning
         return planning;
     }
 
-    public ConfigPlan View() => new(problems, warnings, [.. Steps.Select(step => step.Change)], unchanged, kept, removedIds);
+    public ConfigPlan View()
+    {
+        var listed = problems.Take(Shapes.MostProblems).ToList();
+        if (problems.Count > listed.Count)
+        {
+            listed.Add(new(string.Empty, $"There are more than {listed.Count} errors. Correct these first."));
+        }
+
+        return new(listed, warnings, [.. Steps.Select(step => step.Change)], unchanged, kept, removedIds);
+    }
 
     private static int Turn(Step step) => Array.IndexOf(WritingOrder, step.Change.Kind);
 
@@ -125,13 +135,19 @@ internal sealed class Planning
             return false;
         }
 
+        var overfull = sections.Where(section => (document[section.Name] as JsonArray)?.Count > section.Most).ToArray();
+        foreach (var section in overfull)
+        {
+            problems.Add(new($"/{section.Name}", $"There may be {section.Most} {section.Name} at most. Remove some from the file."));
+        }
+
         string[] known = ["version", .. sections.Select(section => section.Name)];
         foreach (var name in document.Select(section => section.Key).Except(known))
         {
             shapes.Unknown(string.Empty, name, known, "section");
         }
 
-        return true;
+        return overfull is [];
     }
 
     private List<Entry> EntriesOf(Section section, JsonNode? value)
@@ -258,9 +274,10 @@ internal sealed class Planning
         {
             var parts = field.Split(['.', '[', ']'], StringSplitOptions.RemoveEmptyEntries);
             var path = parts.Aggregate(entry.Path, Shapes.Below);
-            if (!shapes.Explained.Contains(path))
+            var message = string.Join(' ', messages);
+            if (!shapes.Explained.Contains(path) && (!entry.IsOneTooMany || limitsSaid.Add(message)))
             {
-                problems.Add(new(path, string.Join(' ', messages)));
+                problems.Add(new(path, message));
             }
         }
 

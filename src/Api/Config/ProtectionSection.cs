@@ -14,6 +14,8 @@ internal sealed class ProtectionSection(Draft draft) : ScopeSection(draft)
 
     public override string Kind => "protection";
 
+    public override int? Most => ProtectionScopes.MaxCount;
+
     protected override Dictionary<string, Type> Shape { get; } = ShapeOf<Protection>("scope", "machine", "cluster");
 
     private IReadOnlyDictionary<string, Protection> Planned

@@ -20,6 +20,8 @@ internal sealed class RuleSection(Draft draft) : Section(draft)
 
     public override string Kind => "rule";
 
+    public override int? Most => AlertSettings.MaxCount;
+
     public override Powers ReadWith => Powers.Administer;
 
     protected override Dictionary<string, Type> Shape { get; } = ShapeOf<NotificationRule>("name");

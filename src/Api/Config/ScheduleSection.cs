@@ -24,6 +24,8 @@ internal sealed class ScheduleSection(Draft draft) : Section(draft)
 
     public override string Kind => "schedule";
 
+    public override int? Most => ScheduleBook.MaxCount;
+
     protected override Dictionary<string, Type> Shape { get; } = ShapeOf<ScheduleSpec>();
 
     protected override string[] Choices { get; } = ["tags", "pools", "names", "filter", "groups", "clusters"];

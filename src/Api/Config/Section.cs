@@ -20,6 +20,9 @@ internal abstract class Section(Draft draft)
     /// <summary>The permission, on all clusters, without which nothing of it is shown.</summary>
     public virtual Powers ReadWith => Powers.None;
 
+    /// <summary>The most of its things; null where entries may be passed over, so that their number says nothing.</summary>
+    public virtual int? Most => null;
+
     public bool MayRead => Who.Rights.Everywhere.HasFlag(ReadWith);
 
     /// <summary>The fields that an entry may have.</summary>
@@ -162,6 +165,9 @@ internal sealed class Entry(string path, JsonObject fields)
 
     public bool IsWrong => Errors.Count > 0;
 
+    /// <summary>True when it was refused because there are too many of something.</summary>
+    public bool IsOneTooMany { get; private set; }
+
     /// <summary>A field's text without spaces around it; null when it is missing.</summary>
     public string? Text(string field) => fields[field]?.ToString().Trim();
 
@@ -169,7 +175,11 @@ internal sealed class Entry(string path, JsonObject fields)
     public T As<T>() => fields.Deserialize<T>(Config.Fields.Json)!;
 
     /// <summary>Notes a refusal, at the field that its message begins with if there is one. True when there is a refusal.</summary>
-    public bool IsRefused(Refusal? refusal) => IsRefused(refusal?.Message);
+    public bool IsRefused(Refusal? refusal)
+    {
+        IsOneTooMany |= refusal?.Code.StartsWith("too-many", StringComparison.Ordinal) is true;
+        return IsRefused(refusal?.Message);
+    }
 
     /// <inheritdoc cref="IsRefused(Refusal?)"/>
     public bool IsRefused(ProblemHttpResult? problem) => IsRefused(problem?.ProblemDetails.Detail);

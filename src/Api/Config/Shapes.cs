@@ -12,6 +12,9 @@ namespace NannyOrleans.Api.Config;
 /// </summary>
 internal sealed class Shapes(List<ConfigRemark> problems)
 {
+    /// <summary>The most problems that are listed. One more is noted, to tell that there are more.</summary>
+    public const int MostProblems = 1000;
+
     // Fields that the requests have as text, and that take one of a few words.
     private static readonly string[] Keywords =
         ["action", "at_end", "mode", "guests", "drain", "ha_pinned", "reboot", "on_failure", "without_quorum", "kind", "security"];
@@ -69,6 +72,11 @@ internal sealed class Shapes(List<ConfigRemark> problems)
     /// <summary>Notes a name that is not known, with the nearest one.</summary>
     public void Unknown(string path, string name, IEnumerable<string> known, string what)
     {
+        if (problems.Count > MostProblems)
+        {
+            return;
+        }
+
         if (Spelling.Nearest(name, known) is { } near)
         {
             Explained.Add(Below(path, near));
@@ -165,8 +173,12 @@ internal sealed class Shapes(List<ConfigRemark> problems)
 
     private JsonNode? Wrong(string path, string cure)
     {
-        Explained.Add(path);
-        problems.Add(new(path, cure));
+        if (problems.Count <= MostProblems)
+        {
+            Explained.Add(path);
+            problems.Add(new(path, cure));
+        }
+
         return null;
     }
 }

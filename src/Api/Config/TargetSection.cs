@@ -18,6 +18,8 @@ internal sealed class TargetSection(Draft draft) : Section(draft)
 
     public override string Kind => "target";
 
+    public override int? Most => AlertSettings.MaxCount;
+
     public override Powers ReadWith => Powers.Administer;
 
     protected override Dictionary<string, Type> Shape { get; } = ShapeOf<NotificationTarget>("name");

@@ -30,6 +30,7 @@ internal sealed record JsonBody<T>(T Value) : IJsonBody, IEndpointParameterMetad
         UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow,
         AllowDuplicateProperties = false,
         NumberHandling = JsonNumberHandling.Strict,
+        Converters = { new CountedJson() },
         TypeInfoResolver = new DefaultJsonTypeInfoResolver { Modifiers = { TargetText.Allow, ReleasedForms.AddWhole } },
     };
 
