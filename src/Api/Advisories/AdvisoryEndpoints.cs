@@ -20,6 +20,9 @@ internal static class AdvisoryEndpoints
 {
     private static readonly string[] ImportParameters = ["date", "modified_at", "force"];
 
+    // Above the limit of a file, so that the import refuses a large one in its own words. A 413 is then always a proxy's.
+    private static readonly long MostBodyBytes = 2 * FeedLimits.Default.FileBytes;
+
     public static void MapAdvisories(this IEndpointRouteBuilder routes)
     {
         var advisories = routes.MapGroup("/api/advisories").WithTags("Advisories");
@@ -30,7 +33,7 @@ internal static class AdvisoryEndpoints
         advisories.MapPost("/download", Download).NeedsEverywhere(Powers.Administer).WithName("DownloadAdvisories")
             .WithSummary("Download all feeds now. The answer comes at once, and the list of feeds shows the result.");
         advisories.MapPost("/import", Import).NeedsEverywhere(Powers.Administer).WithName("ImportAdvisories")
-            .Accepts<Stream>("application/octet-stream", "*/*").WithMetadata(new RequestSizeLimitAttribute(FeedLimits.Default.FileBytes))
+            .Accepts<Stream>("application/octet-stream", "*/*").WithMetadata(new RequestSizeLimitAttribute(MostBodyBytes))
             .WithSummary("Import one file of advisories, which is the body. The answer comes when the file is read.");
         advisories.MapDelete("/feeds/{name}", RemoveFeed).NeedsEverywhere(Powers.Administer).WithName("DeleteFeed")
             .WithSummary("Remove one feed, with all its advisories.");
@@ -162,6 +165,11 @@ internal static class AdvisoryEndpoints
 
     private static async Task<Outcome<Feed>> Read(HttpContext http, FeedImports imports, FileArrival arrival)
     {
+        if (http.Request.ContentLength > FeedLimits.Default.FileBytes)
+        {
+            return FeedLimits.Default.TooLarge();
+        }
+
         // The file may come through a pipe from a slow download. The import has its own limit for silence.
         http.Features.Get<IHttpMinRequestBodyDataRateFeature>()?.MinDataRate = null;
         try

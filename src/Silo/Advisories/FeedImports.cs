@@ -102,7 +102,7 @@ public sealed partial class FeedImports(
 
         if (await file.HashToEnd(Limits.FileBytes) is not { } hash)
         {
-            return new Refusal("feed-too-large", $"The file has more than {Limits.FileBytes >> 30} GiB. The stored data stays.");
+            return Limits.TooLarge();
         }
 
         if (feed.Skipped > 0)

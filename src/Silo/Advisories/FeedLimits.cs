@@ -1,3 +1,5 @@
+using NannyOrleans.Domain;
+
 namespace NannyOrleans.Silo.Advisories;
 
 /// <summary>How small and how large a file of advisories may be.</summary>
@@ -41,4 +43,9 @@ public sealed record FeedLimits
 
     /// <summary>Where a zip is kept while it is read; null for the system's temporary directory.</summary>
     public string? SpoolDirectory { get; init; }
+
+    /// <summary>The refusal of a file that has more than <see cref="FileBytes"/>.</summary>
+    public Refusal TooLarge() => new(
+        "feed-too-large",
+        $"The file has more than {FileBytes >> 30} GiB, which is the limit. Use it as its publisher offers it, and do not unpack it.");
 }

@@ -30,6 +30,27 @@ public sealed class AdvisoryRouteTests(SharedServer shared)
     }
 
     [Fact]
+    public async Task A_file_above_our_own_limit_is_refused_with_that_limit_before_it_is_sent()
+    {
+        using var files = new DataDirectory();
+        await using (var sparse = File.Create(files.PathOf("large.json")))
+        {
+            sparse.SetLength((2L << 30) + 1);
+        }
+
+        var environment = new Dictionary<string, string>
+        {
+            ["NANNY_URL"] = shared.Server.Url.ToString(),
+            ["NANNY_TOKEN"] = shared.Admin.Token!,
+            ["XDG_CONFIG_HOME"] = files.Path,
+        };
+        await using var ctl = new RunningProgram([BuiltProgram.Of("Ctl"), "advisories", "import", files.PathOf("large.json")], environment);
+
+        Assert.Equal(1, await ctl.Exit());
+        Assert.Contains("more than 2 GiB, which is the limit", ctl.Log);
+    }
+
+    [Fact]
     [Long]
     public async Task Nannyctl_imports_lists_and_removes_through_an_api_without_a_database_and_its_silo_downloads_through_a_proxy()
     {
