@@ -1,4 +1,3 @@
-using System.Globalization;
 using NannyOrleans.Api.Vulnerabilities;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Targets;
@@ -35,6 +34,7 @@ internal sealed class AcceptedRiskSection(Draft draft) : Section(draft)
     {
         foreach (var entry in entries)
         {
+            FileEnds.SpellOut(entry, "until", Draft.Version);
             var number = CveNumbers.Read(entry.Text("cve"));
             var machine = entry.Text("machine");
             if (number.Problem is { } problem)
@@ -141,9 +141,7 @@ internal sealed class AcceptedRiskSection(Draft draft) : Section(draft)
         var target = risk.AgentId is null ? null : Draft.Names.WithId(risk.AgentId);
         var machine = Draft.Names.Machine(target is { Guest.Agent: not null } ? null : target, risk.AgentId ?? All);
         var name = risk.AgentId is null ? "all machines" : Thing.MachineOf(machine);
-        var end = risk.Until.UtcDateTime;
-        var form = end.TimeOfDay == TimeSpan.Zero ? "yyyy-MM-dd" : "yyyy-MM-dd'T'HH:mm:ss.FFFFFFF'Z'";
-        var until = end.ToString(form, CultureInfo.InvariantCulture);
+        var until = FileEnds.Write(risk.Until);
         return new(KeyOf(risk.Cve, risk.AgentId), $"{risk.Cve} on {name}", Fields.Of(machine, new RiskEntry(risk.Cve, risk.Reason, until)));
     }
 

@@ -50,6 +50,9 @@ internal sealed class Draft
     /// <summary>The names of the stored schedules that the caller sees, whole or in part.</summary>
     public IReadOnlySet<string> SeenSchedules { get; }
 
+    /// <summary>The version of the document's form. One that names none has the first.</summary>
+    public int Version { get; set; } = 1;
+
     /// <summary>What is stored.</summary>
     public Stores Stored { get; }
 

@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using NannyOrleans.Api.PackageHolds;
@@ -50,6 +49,8 @@ internal sealed class HoldSection(Draft draft) : Section(draft)
         var open = new List<(Entry Entry, HoldEntry Wanted, ExceptionRecord[] Holds)>();
         foreach (var entry in entries)
         {
+            FileEnds.SpellOut(entry, "expires_at", Draft.Version);
+
             // The hold of a machine that is gone is exported with the id that it was made with.
             var wanted = entry.As<HoldEntry>();
             ExceptionRecord[] byId = [.. ofUnnamed[entry.Text("machine") ?? string.Empty].Where(wanted.HasPackagesOf)];
@@ -202,13 +203,7 @@ internal sealed class HoldSection(Draft draft) : Section(draft)
         var target = Draft.Names.WithKey(hold.Target);
         var machine = Draft.Names.Machine(target is { Guest.Agent: not null } ? null : target, hold.AgentId);
         var name = Thing.MachineOf(machine);
-        string? end = null;
-        if (hold.ExpiresAt?.UtcDateTime is { } time)
-        {
-            var form = time.TimeOfDay == TimeSpan.Zero ? "yyyy-MM-dd" : "yyyy-MM-dd'T'HH:mm:ss.FFFFFFF'Z'";
-            end = time.ToString(form, CultureInfo.InvariantCulture);
-        }
-
+        var end = hold.ExpiresAt is { } time ? FileEnds.Write(time) : null;
         var first = hold.PackageNames.Min(StringComparer.Ordinal);
         var more = hold.PackageNames.Count > 1 ? $" and {hold.PackageNames.Count - 1} more" : string.Empty;
         return new(hold.Id.Value, $"{name} ({first}{more})", Fields.Of(machine, new HoldEntry(hold.PackageNames, hold.Reason, end)));

@@ -9,8 +9,8 @@ namespace NannyOrleans.Api.Config;
 /// <summary>Judges a whole document against a <see cref="Draft"/>, and lists the writes that it needs. Stores nothing.</summary>
 internal sealed class Planning
 {
-    /// <summary>The version of the document's form.</summary>
-    public const int Version = 1;
+    /// <summary>The newest version of the document's form. <see cref="FileEnds"/> has what it has changed.</summary>
+    public const int Version = 2;
 
     /// <summary>The most entries of one document: more than all sections together may have.</summary>
     public const int MostEntries = 5000;
@@ -123,9 +123,14 @@ internal sealed class Planning
 
     private bool IsReadable(JsonObject document, Section[] sections)
     {
-        if (document["version"] is { } version && version.ToString() != $"{Version}")
+        if (document["version"] is { } version)
         {
-            problems.Add(new("/version", $"This server reads version {Version}. Upgrade the server, or export the file from this one."));
+            draft.Version = Enumerable.Range(1, Version).FirstOrDefault(known => $"{known}" == version.ToString());
+        }
+
+        if (draft.Version is 0)
+        {
+            problems.Add(new("/version", $"This server reads versions 1 to {Version}. Upgrade it, or export the file from it."));
             return false;
         }
 
@@ -233,6 +238,10 @@ internal sealed class Planning
             if (!isAsStored && await section.Put(entry, before) is { } step)
             {
                 puts.Add(step);
+                if (entry.WarningOfChange is { } warning)
+                {
+                    entry.Warnings.Add(warning);
+                }
             }
             else if (!entry.IsWrong)
             {

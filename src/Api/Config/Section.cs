@@ -163,6 +163,9 @@ internal sealed class Entry(string path, JsonObject fields)
 
     public List<string> Warnings { get; } = [];
 
+    /// <summary>A warning that is given only when the entry changes something.</summary>
+    public string? WarningOfChange { get; set; }
+
     public bool IsWrong => Errors.Count > 0;
 
     /// <summary>True when it was refused because there are too many of something.</summary>
