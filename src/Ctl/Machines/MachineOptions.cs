@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.CommandLine.Parsing;
 using System.Text.Json.Nodes;
 using NannyOrleans.Ctl.Completion;
 using NannyOrleans.Ctl.Listings;
@@ -50,6 +51,12 @@ internal sealed class MachineOptions
                 Arity = ArgumentArity.ZeroOrMore,
             });
             machines.CompletionSources.Add(ServerNames.Machines);
+        }
+
+        machines?.Validators.Add(result => RefuseEmpty(result, machines.Name));
+        foreach (var option in new Option?[] { on, tags, cluster, group }.OfType<Option>())
+        {
+            option.Validators.Add(result => RefuseEmpty(result, option.Name));
         }
 
         tags.CompletionSources.Add(ServerNames.Tags);
@@ -133,6 +140,15 @@ internal sealed class MachineOptions
         }
 
         return Selection.Of(all, wanted, tags, cluster is null ? null : await MembersOf(server, cluster, cancellation));
+    }
+
+    // As from a script's variable that is not set. In an address, an empty name would ask for the list of all.
+    private static void RefuseEmpty(SymbolResult result, string name)
+    {
+        if (result.Tokens.Any(token => string.IsNullOrWhiteSpace(token.Value)))
+        {
+            result.AddError($"{name}: It is empty. Give a name, or leave it out.");
+        }
     }
 
     private string[] Texts(ParseResult parsed) => (machines is not null ? parsed.GetValue(machines) : parsed.GetValue(on!)) ?? [];

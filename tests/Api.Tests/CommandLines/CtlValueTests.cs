@@ -37,6 +37,15 @@ public sealed class CtlValueTests
             option is TimeOption or DayOption || (option.ValueType != typeof(string) && option.ValueType != typeof(FileInfo));
     }
 
+    [Theory]
+    [InlineData("MACHINE", "install", "")]
+    [InlineData("--tag", "install", "--tag", "web", "--tag", "")]
+    [InlineData("--cluster", "install", "--cluster", "")]
+    [InlineData("--group", "check", "--group", " ")]
+    [InlineData("--on", "release", "nginx", "--on", "")]
+    public void An_empty_choice_of_machines_is_wrong_usage(string name, params string[] typed) =>
+        Assert.Contains($"{name}: It is empty. Give a name, or leave it out.", Wrong(typed));
+
     [Fact]
     public void Every_time_has_the_one_grammar_and_a_zone_to_choose()
     {
