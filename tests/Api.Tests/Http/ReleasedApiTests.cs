@@ -28,6 +28,18 @@ public sealed class ReleasedApiTests(SharedServer shared)
         Assert.DoesNotContain(more, line => routes.Contains(string.Join(' ', line.Split(' ').Take(2))));
     }
 
+    [Fact] // ReleasedDataTests compares the headers
+    public void Each_route_that_answers_with_csv_has_a_golden_header()
+    {
+        var files = Directory.GetFiles(Path.Combine(BuiltProgram.Repository, "tests", "Golden", "csv"));
+        var golden = files.SelectMany(File.ReadLines).Where(line => line.StartsWith("GET ", StringComparison.Ordinal));
+
+        var paths = shared.Document.Json.GetProperty("paths").EnumerateObject();
+        var withCsv = paths.Where(path => path.Value.GetRawText().Contains("csv", StringComparison.OrdinalIgnoreCase));
+
+        Assert.Equal(withCsv.Select(path => $"GET {path.Name}").Order(), golden.Select(line => line.Split('?')[0]).Distinct().Order());
+    }
+
     /// <summary>A line without the untruth that a number may be sent, or come, as a string: neither ever was so.</summary>
     private static string WithNumbers(string line) =>
         Regex.Replace(Regex.Replace(line, "\"(integer|number)\",\"string\"", "\"$1\""), "\\[\"(\\w+)\"\\]$", "$1");

@@ -1,5 +1,3 @@
-using System.Net.Http.Headers;
-using System.Net.Http.Json;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using NannyOrleans.Tests.Postgres;
@@ -8,56 +6,69 @@ namespace NannyOrleans.Silo.Tests.Backups;
 
 /// <summary>What a server of a release has stored opens whole: its backup is restored and started, and says what that server said.</summary>
 [NotQuick]
-public sealed partial class ReleasedDataTests(SharedPostgres postgres) : IDisposable
+public sealed partial class ReleasedDataTests(SharedPostgres postgres, LastRelease last) : IClassFixture<LastRelease>
 {
     /// <summary>What hosts say of the present, and these are not there; and the scripts, which each release has of its own.</summary>
     private static readonly string[] OfThePresent = ["agents", "clusters", "scripts"];
 
-    private readonly DataDirectory data = new();
-
-    public void Dispose() => data.Dispose();
-
-    [Theory] // of installations that were made for this and thrown away, at their own time: later some of it has expired
-    [InlineData("0.1.0-38e5b6a", "syiMXWkZZiRLgAGxhwc5", "2026-12-19 12:00:00")]
+    [Theory] // of installations that were made for this and thrown away
+    [InlineData("0.1.0-38e5b6a", "syiMXWkZZiRLgAGxhwc5", "2026-12-19 12:00:00", Traits = [TestSize.Trait, TestSize.Long])]
     [InlineData("0.1.0-38e5b6a-postgres", "t8aZU9yTcfbRSQz29uJt", "2026-12-24 12:00:00", Traits = [TestSize.Trait, TestSize.Long])]
     [InlineData("0.1.0-990dc8d", "h53T7e6ZsJEGMcxZktHw", "2026-12-25 22:38:00", Traits = [TestSize.Trait, TestSize.Long])]
     [InlineData("0.1.0-990dc8d-postgres", "h53T7e6ZsJEGMcxZktHw", "2026-12-25 22:38:00", "0.1.0-990dc8d")]
+    [InlineData(
+        "0.1.0-83b182da-postgres", LastRelease.Password, LastRelease.Time, "0.1.0-83b182da", Traits = [TestSize.Trait, TestSize.Long])]
     public async Task A_backup_of_a_release_says_what_its_server_said(
         string release, string password, string time, string? answersOf = null)
     {
-        var released = Path.Combine(AppContext.BaseDirectory, "Golden", "released", release);
-        var clock = await SetClock.Begin(data.PathOf("clock"));
-        await clock.Set($"@{time}");
-        var database = File.Exists(Path.Combine(released, "data", "database.dump")) ? await postgres.NewDatabase() : string.Empty;
+        var isDump = File.Exists(Path.Combine(RestoredRelease.FolderOf(release), "data", "database.dump"));
+        await using var server = new RestoredRelease();
+        await server.Start(release, password, time, isDump ? await postgres.NewDatabase() : string.Empty);
 
-        // The time is set once, so the programs need not read its file at each look at the clock.
-        var cachedClock = clock.Environment.Where(setting => setting.Name is not "FAKETIME_NO_CACHE");
-        (string, string)[] settings = [("NANNY_Silo__DataDirectory", data.PathOf("data")), ("NANNY_Silo__Postgres", database),
-            ("NANNY_Silo__AlertSeconds", "3600"), .. cachedClock];
-        string[] command = [BuiltProgram.Of("Api"), "restore", Path.Combine(released, "data")];
-        await using (var restore = new RunningProgram(command, settings.ToDictionary()))
+        await AssertSaysWhatWasSaid(server, answersOf ?? release);
+    }
+
+    [Fact]
+    public async Task The_backup_of_the_last_release_says_what_its_server_said() =>
+        await AssertSaysWhatWasSaid(await last.Server(), LastRelease.Name);
+
+    [Fact]
+    public async Task The_schedules_of_the_last_release_select_the_same_machines()
+    {
+        var server = await last.Server();
+        var released = await File.ReadAllLinesAsync(Path.Combine(RestoredRelease.FolderOf(LastRelease.Name), "selected.txt"));
+
+        var selected = new List<string>();
+        foreach (var name in (await server.Get("schedules")).AsArray().Select(schedule => $"{schedule!["name"]}"))
         {
-            Assert.True(await restore.Exit() is 0, restore.Log);
+            var targets = (await server.Get($"schedules/{Uri.EscapeDataString(name)}/targets")).AsArray();
+            selected.Add($"{name}: {string.Join(", ", targets.Select(target => $"{target!["name"]}"))}".TrimEnd());
         }
 
-        await using var server = await NannyOrleans.Tests.Support.ServerProcess.Start(data.PathOf("data"), adminPassword: null, more: settings);
-        using var client = new HttpClient { BaseAddress = server.Url };
-        var signedIn = await client.PostAsync("/connect/token", new FormUrlEncodedContent(
-            [new("grant_type", "password"), new("client_id", "nanny-cli"), new("scope", "api"), new("username", "admin"), new("password", password)]));
-        Assert.True(signedIn.IsSuccessStatusCode, await signedIn.Content.ReadAsStringAsync());
-        var token = (string)(await signedIn.Content.ReadFromJsonAsync<JsonNode>())!["access_token"]!;
-        client.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", token);
-        Assert.Contains("was restored from its backup", $"{(await client.GetFromJsonAsync<JsonNode>("/api/pause"))!["notice"]}");
-        (await client.DeleteAsync("/api/pause")).EnsureSuccessStatusCode();
+        Assert.Equal(released, selected);
+    }
+
+    [Fact]
+    public async Task The_export_of_the_last_release_applies_to_its_data_without_a_difference()
+    {
+        var export = Path.Combine(RestoredRelease.FolderOf(LastRelease.Name), "export.yml");
+
+        var (code, lines) = await (await last.Server()).Ctl("apply", "--file", export, "--prune", "--dry-run");
+
+        Assert.True(code is 0 && lines.Contains("Nothing to change."), string.Join('\n', lines));
+    }
+
+    private static async Task AssertSaysWhatWasSaid(RestoredRelease server, string release)
+    {
         var lost = new List<string>();
-        foreach (var file in Directory.GetFiles(Path.Combine(released, "..", answersOf ?? release, "answers")))
+        foreach (var file in Directory.GetFiles(Path.Combine(RestoredRelease.FolderOf(release), "answers")))
         {
             var list = Path.GetFileNameWithoutExtension(file);
             var then = ById(JsonNode.Parse(await File.ReadAllTextAsync(file))!);
 
             // On a busy machine not all nodes are read for the first list.
             var now = await Waiting.Until(
-                async () => ById((await client.GetFromJsonAsync<JsonNode>($"/api/{list.Replace('_', '/')}"))!),
+                async () => ById(await server.Get(list.Replace('_', '/'))),
                 all => then.Keys.All(all.ContainsKey),
                 $"all of {list} to be there");
             if (!OfThePresent.Contains(list))
@@ -81,8 +92,13 @@ public sealed partial class ReleasedDataTests(SharedPostgres postgres) : IDispos
     }
 
     /// <summary>Fields that depend on the time, or on hosts that report now.</summary>
-    [GeneratedRegex(@"restore-points \d+\.warning$|^schedules \d+\.next$|^compliance \.(?!totals(\.(open|security|closed|installs))?$)")]
+    [GeneratedRegex(
+        @"restore-points \d+\.warning$|^schedules \d+\.next(_unfrozen)?$|^compliance \.(?!totals(\.(open|security|closed|installs))?$)")]
     private static partial Regex OfThisMoment();
+
+    /// <summary>A restore pauses the schedules, and that withdraws their downloads.</summary>
+    [GeneratedRegex(@"^schedules \d+\.download$")]
+    private static partial Regex Withdrawn();
 
     /// <summary>Advice for people. It follows from the kind and code, and each release has its own words for it.</summary>
     [GeneratedRegex(@"^alerts \w+\.cure$")]
@@ -98,9 +114,10 @@ public sealed partial class ReleasedDataTests(SharedPostgres postgres) : IDispos
         _ when OfThisMoment().IsMatch(path) => [],
         (JsonValue, JsonValue) when Advice().IsMatch(path) => [],
         (JsonValue, JsonValue) when RunInWords().IsMatch(path) && $"{then}".Replace(" patched", " updated") == $"{now}" => [],
-        (JsonObject fields, JsonObject others) => fields.SelectMany(field => others.ContainsKey(field.Key)
-            ? Lost(field.Value, others[field.Key], $"{path}.{field.Key}")
-            : [$"{path}.{field.Key} is gone"]),
+        (JsonObject fields, JsonObject others) => fields.Where(field => !Withdrawn().IsMatch($"{path}.{field.Key}"))
+            .SelectMany(field => others.ContainsKey(field.Key)
+                ? Lost(field.Value, others[field.Key], $"{path}.{field.Key}")
+                : [$"{path}.{field.Key} is gone"]),
         (JsonArray items, JsonArray others) when items.Count == others.Count =>
             items.Zip(others).SelectMany((pair, at) => Lost(pair.First, pair.Second, $"{path}[{at}]")),
         _ => JsonNode.DeepEquals(then, now) ? [] : [$"{path}: {then?.ToJsonString()} is {now?.ToJsonString()}"],

@@ -68,7 +68,8 @@ public sealed class MixedReleasesTests(SharedSilo shared)
         {
             if (!char.IsWhiteSpace(line[0]))
             {
-                owner = line;
+                // Only the name in quotes is on the wire: an interface may be renamed, or move to another folder.
+                owner = line.Split('"')[1];
             }
             else
             {
