@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
-# build-release.sh COMMIT: builds the server and the agent of an earlier release, once, and prints the folder that has them.
+# build-release.sh COMMIT: builds the server, the agent and nannyctl of an earlier release, once, and prints the folder that has them.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 commit=${1:?usage: build-release.sh COMMIT}
 built=$PWD/artifacts/releases/$commit
 
-if [[ ! -d $built ]]; then
+if [[ ! -d $built/Ctl ]]; then
     if ! git cat-file -e "$commit^{commit}" 2>/dev/null; then
         echo "This clone does not have commit $commit. Run: git fetch --unshallow" >&2
         exit 1
@@ -16,14 +16,14 @@ if [[ ! -d $built ]]; then
     trap 'rm -rf "$work"' EXIT
     git archive "$commit" | tar -x -C "$work"
     mkdir "$work/built"
-    for project in Api Agent; do
+    for project in Api Agent Ctl; do
         (cd "$work" && dotnet build "src/$project" --configuration Release -p:RunAnalyzers=false --disable-build-servers >&2)
         cp -r "$work/src/$project/bin/Release/net10.0" "$work/built/$project"
     done
 
     rm "$work"/built/Api/*.staticwebassets.runtime.json # it names the sources, which are about to go; no test needs these styles
     mkdir -p "${built%/*}"
-    rm -rf "$built.new"
+    rm -rf "$built" "$built.new"
     mv "$work/built" "$built.new"
     mv "$built.new" "$built"
 fi

@@ -7,10 +7,11 @@ namespace NannyOrleans.EndToEnd.Tests.Protections;
 /// The real server and agent of a release, built from this repository's history, are replaced in the middle of their work.
 /// </summary>
 [Long]
-public sealed class ReleaseUpgradeTests
+public sealed partial class ReleaseUpgradeTests
 {
     [Theory]
     [InlineData("990dc8d")]
+    [InlineData("83b182da")]
     public async Task A_protected_update_and_one_that_waits_for_its_group_end_under_the_new_server(string commit)
     {
         Cluster.NeedContainers();
