@@ -105,8 +105,8 @@ internal static class ConfigEndpoints
 
     private static AuditEntry EntryOf(Step step, HttpContext http, TimeProvider clock)
     {
-        var fields = step.Change.Fields.Select(field => $"{field.Field}: {field.Before ?? "not set"} -> {field.After ?? "not set"}");
-        var detail = string.Concat((step.AuditDetail ?? string.Join("; ", fields)).EnumerateRunes().Take(Audited.MaxDetail / 2));
+        var whole = step.AuditDetail ?? AuditedSteps.InWords(step.Change.Fields);
+        var detail = string.Concat(whole.EnumerateRunes().Take(Audited.MaxDetail / 2));
         return new(clock.GetUtcNow(), Audited.Actor(http.User), step.AuditAction, step.AuditTarget, "asked", detail)
         {
             Address = Audited.Address(http),

@@ -35,7 +35,8 @@ internal sealed class ProtectionSection(Draft draft) : ScopeSection(draft)
         var scope = entry.Key!;
         var protection = entry.As<Protection>();
         NoteProblems(entry);
-        var step = Change(before, ThingOf(scope, protection), "put-protection", () => Grain().Protect(scope, protection));
+        var after = ThingOf(scope, protection);
+        var step = Change(before, after, "put-protection", () => Grain().Protect(scope, protection));
         if (entry.IsWrong || step is null)
         {
             return Task.FromResult<Step?>(null);
@@ -55,7 +56,7 @@ internal sealed class ProtectionSection(Draft draft) : ScopeSection(draft)
         }
 
         Planned = next;
-        return Task.FromResult<Step?>(step);
+        return Task.FromResult<Step?>(step.WithDigests(before, after));
     }
 
     public override Step? Remove(Thing thing, Entry errors)
@@ -66,7 +67,7 @@ internal sealed class ProtectionSection(Draft draft) : ScopeSection(draft)
         }
 
         Planned = Planned.Where(scope => scope.Key != thing.Key).ToDictionary();
-        return Removal(thing, "delete-protection", () => Grain().Protect(thing.Key, null));
+        return Removal(thing, "delete-protection", () => Grain().Protect(thing.Key, null)).WithDigests(thing, after: null);
     }
 
     // A protection names one wrong field at a time.

@@ -88,7 +88,7 @@ internal sealed class TargetSection(Draft draft) : Section(draft)
         }
 
         Planned = next;
-        return step;
+        return step.WithDigests(before, after);
     }
 
     public override void StandIn(string key) => Planned = With(key, new(string.Empty, new(), null, string.Empty, 0));
@@ -101,7 +101,7 @@ internal sealed class TargetSection(Draft draft) : Section(draft)
             return null;
         }
 
-        return Removal(thing, "delete-target", () => Draft.Real.Alerting().PutTarget(thing.Key, null));
+        return Removal(thing, "delete-target", () => Draft.Real.Alerting().PutTarget(thing.Key, null)).WithDigests(thing, after: null);
     }
 
     private static void NoteUnset(Entry entry, IEnumerable<string> lacking, Dictionary<string, string> known)
