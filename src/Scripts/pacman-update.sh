@@ -47,7 +47,7 @@ main() {
         find_orphans # anew: an upgrade leaves more over
         keep_to_approved_removals
         # shellcheck disable=SC2046 # names without blanks
-        [ ! -s "$work/autoremovals" ] || with_lock wait pacman --noconfirm -Rns $(cat "$work/orphans") \
+        [ ! -s "$work/autoremovals" ] || with_lock wait pacman --noconfirm -Rs $(cat "$work/orphans") \
             || { status=100; explain pacman-failed; }
     fi
     finish "$status"

@@ -106,6 +106,20 @@ public sealed class FamilyTests(FamilyLab lab) : IClassFixture<FamilyLab>
         Assert.Equal(New[1..], await container.Versions());
     }
 
+    [Theory]
+    [Long]
+    [InlineData("dnf", "dnf mark remove", "rpmsave")]
+    [InlineData("pacman", "pacman -D --asdeps", "pacsave")]
+    public async Task Autoremove_saves_a_changed_configuration_file(string family, string forOthers, string ending)
+    {
+        var container = await lab.Container(family);
+        await container.Run($"{forOthers} lab-web; echo mine >/etc/lab-web.conf");
+
+        Assert.Equal(["lab-web"], (await container.Patch("--autoremove")).Succeeded().Removed);
+
+        Assert.Equal("mine\n", await container.Run($"cat /etc/lab-web.conf.{ending}"));
+    }
+
     [Fact]
     [Long]
     public async Task What_an_upgrade_of_dnf_leaves_over_and_replaces_is_in_a_plan_or_stays()
