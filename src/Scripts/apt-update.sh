@@ -259,6 +259,7 @@ find_autoremovals() {
         : >"$work/autoremovals"
         autoremove=
     fi
+    spares_held "$(among "$work/excluded" "$work/autoremovals")" || : >"$work/autoremovals"
 }
 
 # In braces, so that this line does nothing either unless all of it has arrived: "main" alone would apply.

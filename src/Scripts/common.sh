@@ -324,6 +324,17 @@ keep_to_approved_removals() {
     : >"$work/autoremovals"
 }
 
+# spares_held NAMES: true when autoremove would take no held or skipped package, so that NAMES is empty. Otherwise it ends autoremove for
+# this run: a package manager cannot tell that somebody wants such a package, and would remove what it needs, too.
+spares_held() {
+    [ -n "$1" ] || return 0
+    held_names=$(printf '%s\n' "$1" | cut -f 1 | head -n 20 | tr '\n' ' ')
+    warn "No unused package was removed, since held or skipped ones would go too: ${held_names% }. Mark them as installed by hand."
+    # shellcheck disable=SC2034 # for the package manager's part
+    autoremove=
+    return 1
+}
+
 # Sets keep_until: the Unix time until which a download for a window is kept. It is empty in any other run.
 read_keep_until() {
     keep_until=

@@ -353,7 +353,7 @@ find_autoremovals() {
         || fail_because dnf-failed
     cp "$work/plan" "$work/plan.kept"
     read_table
-    cut -f 1 "$work/removals" >>"$work/autoremovals"
+    if spares_held "$(matched "$work/removals")"; then cut -f 1 "$work/removals" >>"$work/autoremovals"; fi
     mv "$work/plan.kept" "$work/plan"
     : >"$work/removals"
 }

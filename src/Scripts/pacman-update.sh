@@ -186,6 +186,7 @@ find_orphans() {
     ask_pacman "$work/orphans" -Qdtq
     # shellcheck disable=SC2046 # names without blanks
     [ ! -s "$work/orphans" ] || ask_pacman "$work/autoremovals" --noconfirm -Rs --print --print-format %n $(cat "$work/orphans")
+    spares_held "$(matched "$work/autoremovals")" || : >"$work/autoremovals"
 }
 
 # ask_pacman FILE QUERY...: pacman ends with 1 where it finds nothing and where it cannot look; only then has it an error to say. Any

@@ -36,6 +36,21 @@ public sealed class AptOptionTests
     }
 
     [Fact]
+    public async Task Autoremove_takes_no_package_that_is_held_here_or_on_the_machine()
+    {
+        await using var machine = await DebianMachine.Start();
+        await machine.Install(new("lab-skipped", "1.0"), new("lab-held", "1.0"));
+        await machine.Publish(new Package("lab-other", "1.0"));
+        await machine.Succeed("apt-mark auto lab-skipped lab-held; apt-mark hold lab-held");
+
+        var skipped = (await machine.Patch("--autoremove", "--exclude", "lab-s*")).Succeeded();
+        Assert.Empty(skipped.Removed);
+        Assert.Contains("would go too: lab-skipped.", Assert.Single(skipped.Warnings), StringComparison.Ordinal);
+
+        Assert.Equal(["lab-skipped"], (await machine.Patch("--autoremove")).Succeeded().Removed);
+    }
+
+    [Fact]
     public async Task A_pinned_plan_is_carried_out_only_as_long_as_it_is_the_plan()
     {
         await using var machine = await DebianMachine.Start();

@@ -120,6 +120,21 @@ public sealed class FamilyTests(FamilyLab lab) : IClassFixture<FamilyLab>
         Assert.Equal("mine\n", await container.Run($"cat /etc/lab-web.conf.{ending}"));
     }
 
+    [Theory]
+    [Long]
+    [InlineData("dnf", "dnf mark remove")]
+    [InlineData("pacman", "pacman -D --asdeps")]
+    public async Task Autoremove_takes_no_package_that_is_held_or_skipped(string family, string forOthers)
+    {
+        var container = await lab.Container(family);
+        await container.Run($"{forOthers} lab-db");
+
+        var found = (await container.Patch("--autoremove", "--exclude", "lab-db")).Succeeded();
+
+        Assert.Contains("would go too: lab-db.", Assert.Single(found.Warnings), StringComparison.Ordinal);
+        Assert.Contains(Old[0], await container.Versions());
+    }
+
     [Fact]
     [Long]
     public async Task What_an_upgrade_of_dnf_leaves_over_and_replaces_is_in_a_plan_or_stays()
