@@ -88,13 +88,14 @@ find_new_configs() { new_configs_in_etc .pacnew; }
 
 backups() { echo "Restore ${real%/}/local from a backup; /var/log/pacman.log has the names and versions that were in it."; }
 
-# pacman never waits for its lock, and a killed one leaves it behind. It is a dead one's if no pacman runs in here.
+# pacman never waits for its lock, and a killed one leaves it behind. It is a dead one's if no pacman runs in here, and no other
+# program has it open, as all that use pacman's library do.
 settle_lock() {
     [ "$mode" = apply ] || return 0
     lock_deadline
     while [ -e "${real%/}/db.lck" ]; do
         # shellcheck disable=SC2046 # numbers
-        if grep -qsE '^(pacman|pamac|yay|paru|packagekitd)$' $(set +f; echo /proc/[0-9]*/comm); then
+        if grep -qsE '^(pacman|pamac|yay|paru|packagekitd)$' $(set +f; echo /proc/[0-9]*/comm) || lock_is_open; then
             echo "${real%/}/db.lck exists" >"$work/log"
             wait_for_lock
             continue
@@ -103,6 +104,12 @@ settle_lock() {
         warn "pacman had been interrupted and had left its lock behind; it was removed first."
     done
 }
+
+lock_is_open() (
+    set +f
+    # shellcheck disable=SC2010 # it reads the links without following them: one may lead to a share that hangs
+    ls -l /proc/[0-9]*/fd 2>/dev/null | grep -q '/db[.]lck$'
+)
 
 lock_is_taken() { grep -q 'unable to lock database' "$work/log"; }
 

@@ -246,6 +246,17 @@ public sealed class FamilyTests(FamilyLab lab) : IClassFixture<FamilyLab>
     }
 
     [Fact]
+    [Long]
+    public async Task A_lock_of_pacman_that_a_program_of_any_name_has_open_is_never_removed()
+    {
+        var container = await lab.Container("pacman");
+
+        (await container.PatchAfter("export NANNY_LOCK_TIMEOUT=1; exec 8>/var/lib/pacman/db.lck")).Failed("lock-timeout");
+
+        Assert.Equal(Old, await container.Versions());
+    }
+
+    [Fact]
     public async Task A_lock_that_a_killed_pacman_left_behind_is_removed_and_said()
     {
         var container = await lab.Container("pacman");
