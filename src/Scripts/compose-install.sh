@@ -236,11 +236,11 @@ make_service() {
     [ "$made" -ne 0 ] || watch_service
 }
 
-# Lets the service's tag name the image that it is to get.
+# Lets the service's tag name the image that it is to get. Only the images that it ran may go: the tag may have named a person's own build.
 point_tag() {
     [ -n "$target" ] || return 1
     # shellcheck disable=SC2086 # ids
-    [ "$role" != update ] || may_go $images $tagged 2>"$work/log" || return 1
+    [ "$role" != update ] || may_go $images 2>"$work/log" || return 1
     [ "$tagged" != "$target" ] || return 0
     if [ -n "$tagged" ]; then printf '%s %s %s %s\n' "$reference" "$target" "$tagged" "$role" | keep lent 2>"$work/log" || return 1; fi
     engine_says tag -- "$target" "$reference"
