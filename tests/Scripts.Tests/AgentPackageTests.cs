@@ -86,6 +86,19 @@ public sealed class AgentPackageTests
         Assert.Equal([port], Ports(machine));
     }
 
+    [Long]
+    [Fact]
+    public async Task An_agent_that_the_owner_holds_is_not_upgraded()
+    {
+        await using var machine = await Host("");
+        await machine.Succeed($"{Install} && apt-mark hold nannyagent");
+
+        await machine.Succeed($"{Release}\nrelease 2 && ! /usr/lib/nannyagent/upgrade 2");
+
+        Assert.Equal("1 installed", await machine.Version("nannyagent"));
+        Assert.Equal("nannyagent\n", await machine.Succeed("apt-mark showhold"));
+    }
+
     [Fact]
     public async Task A_job_in_the_way_refuses_the_removal_and_no_upgrade()
     {
