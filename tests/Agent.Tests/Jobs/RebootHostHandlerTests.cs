@@ -56,6 +56,25 @@ public sealed class RebootHostHandlerTests : IDisposable
         Assert.Equal((outcome, detail), (end.Outcome, end.Detail));
     }
 
+    [Theory]
+    [InlineData(false, $"kernel pin {Old} --next-boot\nrefresh\n")]
+    [InlineData(true, "")]
+    public async Task After_a_wrong_kernel_only_the_next_boot_is_pinned_and_never_over_the_owners_pin(bool isPinned, string calls)
+    {
+        host.Write(
+            "var/lib/dpkg/status", HostFiles.Package($"proxmox-kernel-{Old}-signed") + HostFiles.Package($"proxmox-kernel-{New}-signed"));
+        host.Write($"boot/vmlinuz-{New}", string.Empty);
+        host.Write("boot-tool.calls", string.Empty);
+        host.Command("proxmox-boot-tool", "echo \"$*\" >> $root/boot-tool.calls");
+        if (isPinned)
+        {
+            host.Write("etc/kernel/proxmox-boot-pin", $"{New}\n");
+        }
+
+        Assert.Equal(JobCode.WrongKernel, (await Run()).Code);
+        Assert.Equal(calls, host.Read("boot-tool.calls"));
+    }
+
     [Fact]
     public async Task Where_the_kernels_cannot_be_compared_the_restart_counts_and_it_is_said()
     {
