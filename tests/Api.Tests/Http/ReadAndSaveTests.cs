@@ -65,9 +65,6 @@ public sealed class ReadAndSaveTests(SharedServer shared)
 
     public static TheoryData<string> All => [.. Cases.Keys];
 
-    // A target's later fields stay when they are left out since they came, and an empty text removes them.
-    public static TheoryData<string> WithoutTargets => [.. Cases.Keys.Where(name => Cases[name].Route is not Targets)];
-
     private JsonNode Document => field ??= JsonNode.Parse(shared.Document.Body)!;
 
     [Fact]
@@ -108,12 +105,18 @@ public sealed class ReadAndSaveTests(SharedServer shared)
         }
     }
 
+    // A target's later fields have always stayed when they are left out. An empty text removes them.
     [Theory]
-    [MemberData(nameof(WithoutTargets))]
+    [InlineData("schedule")]
+    [InlineData("group")]
+    [InlineData("protection")]
+    [InlineData("guest settings")]
+    [InlineData("limit")]
     public async Task A_later_field_is_removed_by_null_and_by_a_program_that_sends_back_all_the_rest(string name)
     {
         var known = Cases[name];
         await using var thing = await Thing.Make(shared, known);
+        Assert.NotEmpty(LaterFields(known.Route));
         foreach (var later in LaterFields(known.Route))
         {
             // As --unset does in the nannyctl of each release.
