@@ -3,9 +3,12 @@ using Microsoft.AspNetCore.Http.HttpResults;
 using NannyOrleans.Api.Accounts;
 using NannyOrleans.Api.Http;
 using NannyOrleans.Api.Schedules;
+using NannyOrleans.Api.Settings;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Schedules;
+using NannyOrleans.Domain.Settings;
+using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.Schedules;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Silo.Audit;
@@ -69,8 +72,8 @@ internal static class FreezeEndpoints
             return Problems.Invalid(errors);
         }
 
-        var before = await Find(name, grains) ?? freeze;
-        var forbidden = who.Refused(before.Clusters) ?? who.Refused(freeze.Clusters);
+        var before = await Find(name, grains);
+        var forbidden = who.Refused((before ?? freeze).Clusters) ?? who.Refused(freeze.Clusters);
         if (forbidden is not null)
         {
             return forbidden;
@@ -83,6 +86,13 @@ internal static class FreezeEndpoints
         }
 
         await ticks.Now();
+        if (before is not null)
+        {
+            var rules = await grains.ReadGroups();
+            var count = ReachCount.In(grains, before.Clusters, freeze.Clusters);
+            notice.Say(await count.InWords($"Freeze {name}", MachineSelection.Of(before, rules), MachineSelection.Of(freeze, rules)));
+        }
+
         var view = FreezeView.Of(freeze, clock);
         if (view.Periods is [])
         {

@@ -17,6 +17,8 @@ internal sealed class ReachCount(IGrainFactory grains, IReadOnlyList<ClusterId> 
         ("The permission for commands", access => access.AllowsCommands),
         ("The permission to check through the guest agent", access => access.GuestAgent is not GuestAgentUse.Off),
         ("The permission to update through the guest agent", access => access.GuestAgent is GuestAgentUse.Updates),
+        ("The permission to ask forges", access => access.AsksForges),
+        ("The permission to ask registries", access => !access.SkipsRegistries),
     ];
 
     private IReadOnlyList<FleetMember>? fleet;

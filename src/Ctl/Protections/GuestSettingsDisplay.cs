@@ -45,7 +45,7 @@ internal static class GuestSettingsDisplay
         only.CompletionSources.Add([.. Switches.Select(field => field.Replace('_', '-'))]);
         return GuestScope.Command(
             "delete", "Remove own settings, so that the wider ones hold. Example: nannyctl guest-settings delete shop",
-            scope =>
+            async scope =>
             {
                 var field = scope.Call.Parsed.GetValue(only)?.Replace('-', '_');
                 if (field is not null && !Switches.Contains(field))
@@ -56,11 +56,13 @@ internal static class GuestSettingsDisplay
                 scope.Agree("What a group allows, or what is allowed for all guests, then holds.", $"Remove this from {scope.Name}?");
                 if (field is null)
                 {
-                    return scope.Call.Do(HttpMethod.Delete, scope.Path, $"The settings of {scope.Name} are removed.");
+                    // Where there were none, the server says so.
+                    await scope.Call.Server.Do(HttpMethod.Delete, scope.Path, null, scope.Call.Cancellation);
+                    return scope.Spec.Count is 0 ? null : $"The settings of {scope.Name} are removed.";
                 }
 
                 scope.Spec[field] = null; // a newer field that is only left out may stay
-                return scope.Save($"{field} is removed from the settings of {scope.Name}.");
+                return await scope.Save($"{field} is removed from the settings of {scope.Name}.");
             },
             only, Consent.Yes);
     }

@@ -70,11 +70,12 @@ public sealed record MachineSelection(Func<FleetMember, bool> Includes, Breadth 
     /// <summary>The machines for which the guest settings give a permission.</summary>
     public static MachineSelection Of(GuestRules? rules, Func<GuestAccess, bool> isGiven)
     {
+        var usual = new GuestSettings().Access();
         var known = rules ?? new(new Dictionary<string, GuestSettings>(), []);
-        return new(member => !member.Target.IsHost && AccessOf(member) is { } access && isGiven(access));
+        return new(member => !member.Target.IsHost && isGiven(AccessOf(member)));
 
-        GuestAccess? AccessOf(FleetMember member) =>
-            GuestScopes.AccessOf(known.Scopes, member.Target, known.GroupsOf(member.Target, member.Around));
+        GuestAccess AccessOf(FleetMember member) =>
+            GuestScopes.AccessOf(known.Scopes, member.Target, known.GroupsOf(member.Target, member.Around)) ?? usual;
     }
 
     /// <summary>Compares it with what it replaces; null when it reaches no further.</summary>

@@ -1,3 +1,5 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
 using NannyOrleans.Api.Tests.Support;
 using NannyOrleans.Ctl.Config;
 
@@ -44,25 +46,32 @@ public sealed class ReachTests(SharedServer shared)
         await using var cluster = await OwnCluster.Make(shared);
         await cluster.Apply(Group + Guests + "groups: [OWN]");
         Assert.Equal(
-            "The permission for commands reaches more machines: 0 machines -> 1 machine.",
-            await cluster.Put("guest-settings/group:OWN", """{"allow_commands":true}"""));
+            "The permission for commands reaches more machines: +1.",
+            Growth(await cluster.Put("guest-settings/group:OWN", """{"allow_commands":true,"ask_registries":false}""")));
         string[] consequences =
         [
-            "The permission for commands reaches more machines: 1 machine -> 5 machines.",
-            cluster.Own("Schedule OWN reaches more machines: 1 machine -> 5 machines."),
+            "The permission for commands reaches more machines: +4.",
+            cluster.Own("Schedule OWN reaches more machines: +4."),
         ];
 
         var plan = await cluster.PlanOf("groups:\n  - {name: OWN, tags: [OWN]}");
         var notice = await cluster.Put("groups/OWN", """{"tags":["OWN"]}""");
 
         Assert.Contains("    reaches: 1 machine -> 5 machines", PlanText.Difference(plan));
-        Assert.Equal(consequences, plan.Warnings.Where(warning => warning.Path is "").Select(warning => warning.Message));
-        Assert.Equal(cluster.Own($"Group OWN reaches more machines: 1 machine -> 5 machines. {string.Join(' ', consequences)}"), notice);
-        Assert.Equal(string.Empty, await cluster.Put("groups/OWN", """{"tags":["OWN-docs"]}"""));
+        Assert.Equal(consequences, plan.Warnings.Where(warning => warning.Path is "").Select(warning => Growth(warning.Message)));
+        Assert.Equal(cluster.Own($"Group OWN reaches more machines: +4. {string.Join(' ', consequences)}"), Growth(notice));
+
+        // A smaller group takes its "no" away from the others.
+        var smaller = await cluster.Put("groups/OWN", """{"tags":["OWN-docs"]}""");
+        Assert.Equal("The permission to ask registries reaches more machines: +4.", Growth(smaller));
+        (await shared.Admin.Send("DELETE", $"/api/schedules/{cluster.Name}")).Is(204);
+        var removed = (await shared.Admin.Send("DELETE", $"/api/groups/{cluster.Name}")).Is(204);
+        Assert.Equal("The permission to ask registries reaches more machines: +1.", Growth(removed.Header("X-Notice")!));
     }
 
     [Theory]
     [InlineData("schedules", "Schedule", 5, """ "action":"patch-guests","when":"0 0 29 2 *" """)]
+    [InlineData("freezes", "Freeze", 6, """ "from":"2900-01-01","until":"2900-01-02" """)]
     [InlineData("alerts/mutes", "Mute", 6, """ "until":"7d","reason":"a" """)]
     [InlineData("notifications/rules", "Rule", 6, """ "digest":"0 0 29 2 *" """)]
     public async Task A_request_counts_them_in_its_notice(string list, string kind, int all, string fields)
@@ -78,4 +87,10 @@ public sealed class ReachTests(SharedServer shared)
         Assert.Contains($"{kind} {cluster.Name} reaches more machines: 1 machine -> {all} machines (all in its clusters).", wider);
         Assert.DoesNotContain("reaches", narrower);
     }
+
+    // A permission counts the machines of other tests too, on both sides.
+    private static string Growth(string text) => Regex.Replace(
+        text, @"(\d+) machines? -> (\d+) machines?", counts => $"+{Number(counts.Groups[2]) - Number(counts.Groups[1])}");
+
+    private static int Number(Capture digits) => int.Parse(digits.Value, CultureInfo.InvariantCulture);
 }
