@@ -26,7 +26,8 @@ internal static class ProbeScript
     // range, of DHCP clients and of forwarded displays. The arguments are the configured commands.
     // An engine is asked only while it runs: a question would start it. A container has the name of its service, which outlives it.
     // Of the processes of one name, the 50 newest are listed.
-    // A request for a password is gone when the start has failed. The time of its directory still tells whose start it was.
+    // When a start that asks for a password times out, its request is left behind or is removed. The time of either tells whose it was.
+    // The boot makes the requests' directory, but not at the end of a long start.
     public const string Text = """
         exec </dev/null 2>/dev/null
         export PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin LC_ALL=C
@@ -54,10 +55,12 @@ internal static class ProbeScript
         fields=Id,Type,ActiveState,SubState,Result,UnitFileState,TriggeredBy,ConditionResult,ConditionTimestampMonotonic
         fields=$fields,NRestarts,InvocationID,MainPID,RemainAfterExit,Accept,Transient,LoadState
         fields=$fields,InactiveExitTimestampMonotonic,InactiveEnterTimestampMonotonic
-        asked_ago=
-        if asked_at=$(stat -c %Y /run/systemd/ask-password); then asked_ago=$(($(date +%s) - asked_at)); fi
+        age() { changed=$(stat -c %Y "$1") && echo $(($(date +%s) - changed)); }
+        request_ages=
         for request in /run/systemd/ask-password/ask.*; do
-            [ ! -f "$request" ] || sed -n 's|.*/\([^/]*[.]service\).*|@password\t\1|p' "/proc/$(sed -n 's/^PID=//p' "$request")/cgroup"
+            [ -f "$request" ] || continue
+            request_ages="$request_ages $(age "$request")"
+            sed -n 's|.*/\([^/]*[.]service\).*|@password\t\1|p' "/proc/$(sed -n 's/^PID=//p' "$request")/cgroup"
         done
         started='
             function started(pid,  file, line, words) {
@@ -68,15 +71,18 @@ internal static class ProbeScript
             }'
         [ ! -d /run/systemd/system ] ||
         { systemctl show --all -p "$fields" '*.service' '*.socket' '*.timer' || echo Id=unread; } |
-        awk -F = -v asked_ago="$asked_ago" "$started"'
-            function has_asked(  at) {
-                at = now / 100 - asked_ago
-                return at > is["InactiveExitTimestampMonotonic"] / 1e6 - 2 && at < is["InactiveEnterTimestampMonotonic"] / 1e6 + 2
+        awk -F = -v request_ages="$request_ages" -v removal_age="$(age /run/systemd/ask-password)" "$started"'
+            function has_asked(  start_age, end_age, ages, i) {
+                start_age = now / 100 - is["InactiveExitTimestampMonotonic"] / 1e6
+                end_age = now / 100 - is["InactiveEnterTimestampMonotonic"] / 1e6
+                if (start_age - end_age < 10) return 0
+                for (i = split(request_ages, ages, " "); i > 0; i--) if (ages[i] < start_age + 2 && ages[i] > end_age) return 1
+                return removal_age != "" && removal_age < end_age + 2 && removal_age > end_age - 2
             }
             function unit(  since, age, skipped) {
                 if (is["Id"] == "unread") print "@unread"
                 if (is["Accept"] == "yes") accepts[is["Id"]] = 1
-                if (is["ActiveState"] == "failed" && asked_ago != "" && has_asked()) print "@password\t" is["Id"]
+                if (is["ActiveState"] == "failed" && has_asked()) print "@password\t" is["Id"]
                 since = started(is["MainPID"] + 0)
                 if (since != "") age = int((now - since) / 100)
                 skipped = is["ConditionResult"] == "no" && is["ConditionTimestampMonotonic"] != "0"
