@@ -12,6 +12,9 @@ restart_anyway=/etc/nanny-restart
 # The services that have asked for a password at a restart.
 password_memory=/var/lib/nanny-patch/asks-for-password
 
+# The services that did not start after a restart, and not after the rollback either. The agent writes it.
+failure_memory=/var/lib/nanny-patch/did-not-come-back
+
 password_requests=/run/systemd/ask-password
 
 # These start sealed. Only locked memory shows that, and their manuals advise against it in containers and with their own storage.
@@ -129,6 +132,9 @@ may_not_come_back() {
     elif asks_for_password; then
         spared='they ask for a password at their start'
         remedy='Restart them yourself, and give the password.'
+    elif grep -qsxF -e "$examined" "$failure_memory"; then
+        spared='they did not start after an earlier restart, and not after its rollback either'
+        remedy='Restart them yourself.'
     elif is_one_of "$sealed_programs" || locks_its_memory; then
         spared='they may be stores of secrets that a person must unlock after each start'
         remedy='Restart them yourself, and unlock them.'

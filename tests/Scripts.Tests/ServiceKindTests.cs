@@ -55,6 +55,7 @@ public sealed class ServiceKindTests
             ln -s /opt/site.conf /etc/site/on/; echo 'key ssl/b.key;' >/etc/near/near.conf; echo '# key ca.key' >/etc/spare/spare.conf
             echo 'secret=$(systemd-ask-password)' >/opt/start; unit script 'ExecStart={ path=/bin/sh ; argv[]=/bin/sh /opt/start ; }'
             unit console StandardInput=tty-force
+            unit manual; mkdir /var/lib/nanny-patch; echo manual >/var/lib/nanny-patch/did-not-come-back
             ip link set lo up 2>/dev/null || perl -e 'socket S, 2, 2, 0; ioctl S, 0x8914, my $up = pack "a16 s x22", "lo", 1 or die'
             member() { perl_unit "$1" "\$l = listens '$2:$4'; \$c = calls '$2', '$3:$4'; \$a = \$l->accept"; }
             member one 127.0.0.2 127.0.0.3 7000; member two 127.0.0.3 127.0.0.2 7000
@@ -75,6 +76,7 @@ public sealed class ServiceKindTests
                 "unlock after each start: safe, vault. Restart them yourself",
                 "lose a vote or its leader: etcd, one, patroni, two. Restart the members",
                 "a password at their start: console, script.",
+                "not after its rollback either: manual.",
                 "a key with a passphrase, /opt/keys/a.pem: site.",
                 "a key with a passphrase, /etc/near/ssl/b.key: near.",
             ],

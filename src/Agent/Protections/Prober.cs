@@ -101,6 +101,16 @@ internal sealed class Prober(Host host, PveGuest? guest, ProtectionOrder order, 
         }
     }
 
+    /// <summary>Notes in the guest that these services do not come back by themselves. <c>service-kinds.sh</c> reads that.</summary>
+    public async Task NeverRestartAgain(IReadOnlyList<string> services)
+    {
+        const string Note = """mkdir -p /var/lib/nanny-patch && printf '%s\n' "$@" >>/var/lib/nanny-patch/did-not-come-back""";
+        if (services is not [])
+        {
+            await RunInside((await guest!.Read()).Type, ["sh", "-c", Note, "note", .. services], seconds: 30);
+        }
+    }
+
     private NetworkProbes Network(GuestType? type, int? firstProcess)
     {
         IPAddress[] addresses = [];
@@ -126,6 +136,11 @@ internal sealed class Prober(Host host, PveGuest? guest, ProtectionOrder order, 
         Probe[] commands = [.. configured.Where(probe => probe.Command is not null)];
         var seconds = 130 + (11 * commands.Length);
         string[] script = ["sh", "-c", ProbeScript.Text, "probes", .. commands.Select(probe => probe.Command!)];
+        return GuestLook.Parse(await RunInside(type, script, seconds), commands);
+    }
+
+    private async Task<string> RunInside(GuestType? type, string[] script, int seconds)
+    {
         string[] command = type switch
         {
             GuestType.Lxc => ["pct", "exec", $"{guest!.Vmid}", "--", .. script],
@@ -137,7 +152,7 @@ internal sealed class Prober(Host host, PveGuest? guest, ProtectionOrder order, 
         if (type is not GuestType.Qemu)
         {
             var end = await Run();
-            return end.Problem is { } reason ? throw new StepException(reason) : GuestLook.Parse(end.Output, commands);
+            return end.Problem is { } reason ? throw new StepException(reason) : end.Output;
         }
 
         var (output, problem) = await channel!.Exec(Run, stopping);
@@ -146,6 +161,6 @@ internal sealed class Prober(Host host, PveGuest? guest, ProtectionOrder order, 
             throw new StepException(problem.Text);
         }
 
-        return GuestLook.Parse(output!, commands);
+        return output!;
     }
 }

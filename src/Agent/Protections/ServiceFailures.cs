@@ -74,6 +74,14 @@ internal static class ServiceFailures
         return !restarted.Contains(unit) && probed.Before!.Any(probe => probe.Name == unit);
     }
 
+    /// <summary>Names the services that did not start after their restart, and not after the rollback either.</summary>
+    public static string[] DownAfterRollback(Evidence evidence)
+    {
+        var stillFailing = (evidence.StillFailing ?? []).Select(probe => probe.Name).ToHashSet();
+        var units = (evidence.Failed ?? []).Select(probe => ProbeResult.UnitOfStart(probe.Name)).OfType<string>();
+        return [.. units.Where(stillFailing.Contains).Select(unit => unit["unit ".Length..^".service".Length])];
+    }
+
     /// <summary>Names the probe of a service's unit.</summary>
     public static string UnitOf(string service) => UnitSeen.NameOf($"{service}.service");
 

@@ -193,6 +193,7 @@ internal sealed class Judge : IUpdateStep
         if (sequel is UpdateSequel.RollBack)
         {
             update.Evidence = update.Evidence.After(await RollBack(update));
+            await update.Warn(() => update.Prober.NeverRestartAgain(ServiceFailures.DownAfterRollback(update.Evidence)));
         }
 
         if (sequel is UpdateSequel.RollBack or UpdateSequel.Keep && update.Evidence.LeavesWorse())

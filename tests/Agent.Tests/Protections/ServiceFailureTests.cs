@@ -71,6 +71,8 @@ public sealed class ServiceFailureTests
 
         Assert.False(evidence.After(new() { RolledBack = true, StillFailing = [Down] }).BlamesUpdate());
         Assert.True(evidence.After(new() { RolledBack = true, StillFailing = [] }).BlamesUpdate());
+        Assert.Equal(["web"], ServiceFailures.DownAfterRollback(evidence.After(new() { RolledBack = true, StillFailing = [Down] })));
+        Assert.Empty(ServiceFailures.DownAfterRollback(evidence.After(new() { RolledBack = true, StillFailing = [] })));
     }
 
     [Fact]

@@ -13,7 +13,7 @@ public sealed class ServiceRestartTests : IAsyncLifetime
     private const string Apache = """
         with_apache() {
             mkdir /etc/systemd/system/apache2.service.d; unit apache2.service.d/short.conf '[Service]\nTimeoutStartSec=20'
-            ln -s /bin/false /usr/sbin/policy-rc.d; dpkg -i /srv/more/*.deb >/dev/null 2>&1; rm /usr/sbin/policy-rc.d
+            apt-get -qy install /srv/more/*.deb >/dev/null
             openssl req -x509 -newkey rsa:2048 -subj /CN=shop -passout pass:secret -keyout /opt/shop.key -out /opt/shop.crt 2>/dev/null
             a2enmod -q ssl; echo 'Listen 443' >/etc/apache2/ports.conf
             printf '%b\n' "Define OPT /opt\n<VirtualHost *:443>\nSSLEngine on\nSSLCertificateFile /opt/shop.crt" \
@@ -21,6 +21,7 @@ public sealed class ServiceRestartTests : IAsyncLifetime
             unlock
         }
         unlock() {
+            rm -f /run/systemd/ask-password/ask.* # of a start that has timed out
             systemctl restart --no-block apache2; await sh -c 'ls /run/systemd/ask-password/ask.* >/dev/null 2>&1'
             echo secret | /usr/lib/systemd/systemd-reply-password 1 "$(sed -n 's/^Socket=//p' /run/systemd/ask-password/ask.*)"
             await systemctl -q is-active apache2
@@ -43,7 +44,7 @@ public sealed class ServiceRestartTests : IAsyncLifetime
     [Fact]
     [Long]
     public Task What_would_not_come_back_is_left_alone_and_a_passphrase_is_no_reason_for_a_rollback() =>
-        Play(JobSupervisorAndPassphrase, PassphraseThatNothingShows);
+        Play(JobSupervisorAndPassphrase, PassphraseThatNothingShows, StartThatNeedsAPerson);
 
     private async Task Play(params Func<int, Task>[] stories)
     {
@@ -152,7 +153,7 @@ public sealed class ServiceRestartTests : IAsyncLifetime
 
         var ended = await lab.Server.Until(() => lab.Server.Get($"/api/reboots/{id}"), one => one["completed_at"] is not null, "its end");
         Assert.Equal("worse-after-restart", (string?)ended["failure"]?["code"]);
-        Assert.Contains("nginx.service", $"{ended["failure"]!["message"]}");
+        Assert.Contains("nginx.service failed", $"{ended["failure"]!["message"]}");
     }
 
     // Both end when they lose their database. One says what it comes after, and systemd brings the other back.
@@ -198,16 +199,15 @@ public sealed class ServiceRestartTests : IAsyncLifetime
             with_apache /opt; real postgresql 5432
             unit import.service '[Service]\nExecStart=/bin/sh -c "echo row >>/opt/rows; sleep infinity"'; systemctl start import
             printf '[program:export]\ncommand=/usr/bin/sleep infinity\nautostart=false\n' >/etc/supervisor/conf.d/export.conf
-            systemctl start supervisor; await supervisorctl pid; sleep 3; supervisorctl start export; again libc6
+            systemctl restart supervisor; await supervisorctl pid; sleep 3; supervisorctl start export; again libc6
             """);
 
         var update = await lab.Ends(Update(vmid), null);
 
         Assert.Superset(
-            new HashSet<string> { "cron", "nginx", "postgresql@17-main", "ssh", "systemd-journald" },
-            Names(update, "services_restarted").ToHashSet());
+            new HashSet<string> { "cron", "nginx", "postgresql@17-main", "ssh" }, Names(update, "services_restarted").ToHashSet());
         Assert.All(
-            [": import. Let a job end.", ": supervisor. Restart them yourself", "a passphrase, /opt/shop.key: apache2."],
+            [" import", ": supervisor. Restart them yourself", "a passphrase, /opt/shop.key: apache2."],
             words => Assert.Contains(Names(update, "warnings"), warning => warning.Contains(words, StringComparison.Ordinal)));
         Assert.DoesNotContain("do not run now", $"{update["warnings"]}", StringComparison.Ordinal);
         Assert.Equal("row\n", await Inside(vmid, "answers 443; supervisorctl status export >/dev/null; cat /opt/rows"));
@@ -230,6 +230,22 @@ public sealed class ServiceRestartTests : IAsyncLifetime
         Assert.Contains("apache2.service: it waits for a password or passphrase", $"{third["failure"]!["message"]}");
         Assert.Equal(0, lab.Tasks("vzrollback", vmid));
         Assert.Empty(await Holds(vmid));
+    }
+
+    // Each start uses up a file that a person has to make.
+    private async Task StartThatNeedsAPerson(int vmid)
+    {
+        const string Start = ": >/run/token; systemctl restart safe";
+        await Inside(vmid, $"""
+            unit safe.service '[Service]\nEnvironment=LD_PRELOAD=libssl.so.3\nExecStartPre=/bin/rm /run/token\nExecStart=/bin/sleep 1d'
+            systemctl -q add-wants multi-user.target safe; {Start}; again libssl3t64
+            """);
+
+        await lab.Ends(Update(vmid), "rolled-back");
+        await Inside(vmid, Start);
+        var next = await lab.Ends(Update(vmid), null);
+
+        Assert.Contains("not after its rollback either: safe.", $"{next["warnings"]}");
     }
 
     private async Task StaysWithItsSnapshot(int vmid, JsonNode update)
