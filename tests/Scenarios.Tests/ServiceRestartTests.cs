@@ -70,6 +70,27 @@ public sealed class ServiceRestartTests : IAsyncLifetime
         Assert.True(fleet.Done.Last().Job is PatchGuest { RestartServices: null, NeverRestart: ["redis"], Protection: null });
     }
 
+    [Theory]
+    [InlineData(ScheduleAction.PatchGuests)]
+    [InlineData(ScheduleAction.Campaign)]
+    public async Task A_schedule_that_an_earlier_release_stored_with_false_restarts_nothing_though_a_group_asks(ScheduleAction action)
+    {
+        await fleet.Add(new Group("db") { Tags = ["db"], RestartServices = true });
+        fleet.Publish("libtls");
+        var schedule = fleet.Nightly() with { Action = action, Options = """{"restart_services":false}""" };
+        if (action is ScheduleAction.Campaign)
+        {
+            var order = new CampaignOrder(PatchMode.Apply, "admin") { Guests = GuestsFirst.All, Limits = new() { SettleSeconds = 0 } };
+            schedule = schedule with { Campaign = order with { Reboot = RebootPolicy.Never } };
+        }
+
+        await fleet.RunNow(await fleet.Add(schedule));
+
+        var updates = fleet.Done.Select(work => work.Job).OfType<PatchGuest>().Where(job => job.Mode is PatchMode.Apply).ToList();
+        Assert.Equal(2, updates.Count);
+        Assert.All(updates, job => Assert.True(job is { RestartServices: null, NeverRestart: ["*"] }));
+    }
+
     [Fact]
     public async Task A_service_that_is_down_after_an_update_without_a_protection_is_in_sight_until_it_is_back()
     {

@@ -185,6 +185,16 @@ public sealed class ServiceRestartTests
         Assert.Contains("they may be jobs that a restart would run a second time: import.", run["warnings"], StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task The_needrestart_of_Ubuntu_restarts_nothing_when_all_services_are_spared()
+    {
+        await using var machine = await ServiceMachine.Start($"{Needrestart}hook '-m u'");
+
+        var run = await machine.PatchWith("NANNY_NEVER_RESTART='*'");
+
+        Assert.Equal((null, "", ""), (run.Code, run["services_restarted"], machine.Read("/calls")));
+    }
+
     [Theory]
     [InlineData("", "a", "", "web\n")]
     [InlineData("-m u", "l", "", "")]

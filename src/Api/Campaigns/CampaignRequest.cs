@@ -71,8 +71,14 @@ internal record CampaignRequest(string? Mode) : IAudited
     /// <summary>Whether only security updates are installed, on nodes and guests.</summary>
     public bool SecurityOnly { get; init; }
 
-    /// <summary>Whether the update of each guest restarts its services that run old code. No service of a host is restarted.</summary>
-    public bool RestartServices { get; init; }
+    /// <summary>
+    /// Whether the update of each guest restarts its services that run old code. No service of a host is restarted. Absent: only if a
+    /// group or the guest's needrestart asks for it. <c>false</c>: none is restarted, whoever asks.
+    /// </summary>
+    public bool RestartServices { get => WishForServices is true; init => WishForServices = value; }
+
+    /// <summary>The same, and null while the field is absent. The released schema has no null for it.</summary>
+    protected bool? WishForServices { get; init; }
 
     /// <summary>Only <c>packages</c>: a rolling update installs no other source, on hosts or guests.</summary>
     public string? Source { get; init; }
@@ -112,6 +118,7 @@ internal record CampaignRequest(string? Mode) : IAudited
             Exclusions = ReadExclusions(errors),
             SecurityOnly = SecurityOnly,
             RestartServices = RestartServices,
+            RestartsNoService = WishForServices is false,
             Plans = ReadPlans(errors),
             Limits = (Limits ?? new()).Read(errors),
         };

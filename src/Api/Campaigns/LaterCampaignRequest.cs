@@ -64,5 +64,14 @@ internal sealed record LaterCampaignRequest(string? Mode) : CampaignRequest(Mode
     }
 
     /// <summary>The fields that were given, as the options of a schedule.</summary>
-    public string AsOptions() => JsonSerializer.Serialize<CampaignRequest>(this with { Mode = null, WindowEnd = null }, OnlyGiven);
+    public string AsOptions()
+    {
+        var options = JsonSerializer.SerializeToNode<CampaignRequest>(this with { Mode = null, WindowEnd = null }, OnlyGiven)!;
+        if (WishForServices is false)
+        {
+            options["restart_services"] = false;
+        }
+
+        return options.ToJsonString();
+    }
 }

@@ -80,7 +80,7 @@ internal sealed record PatchRequest(string? AgentId = null, [property: Required]
 
     /// <summary>
     /// Whether the services that run old code are restarted after the installation; never on a Proxmox VE host. Absent: as the plan,
-    /// or not. A group of the target may ask for it, too.
+    /// or only if a group of the target or the machine's needrestart asks for it. <c>false</c>: none is restarted, whoever asks.
     /// </summary>
     public bool? RestartServices { get; init; }
 
@@ -169,6 +169,7 @@ internal sealed record PatchRequest(string? AgentId = null, [property: Required]
             Rehearse = Rehearse,
             Download = Download,
             RestartServices = RestartServices ?? run?.RestartServices ?? false,
+            RestartsNoService = !RestartServices ?? run?.RestartsNoService ?? false,
             Protection = Protection ?? run?.Protection,
             TimeoutSeconds = TimeoutSeconds ?? PatchOrder.UsualTimeoutOf(source, mode, Rehearse),
             WaitSeconds = WaitSeconds ?? PatchOrder.UsualWaitSeconds,

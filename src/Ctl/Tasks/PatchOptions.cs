@@ -45,6 +45,12 @@ internal sealed class PatchOptions
         Arity = ArgumentArity.Zero,
     };
 
+    private readonly Option<bool> noRestartServices = new("--no-restart-services")
+    {
+        Description = "Restart no service, even if a group or the machine's needrestart asks for it.",
+        Arity = ArgumentArity.Zero,
+    };
+
     private readonly Option<bool> rehearse = new("--rehearse")
     {
         Description = "Also try the updates on a copy of each container, without a network. Nothing is installed where that fails.",
@@ -102,6 +108,7 @@ internal sealed class PatchOptions
     public Command AddToInstallation(Command command)
     {
         AddTo(command).Options.Add(restartServices);
+        command.Options.Add(noRestartServices);
         return command;
     }
 
@@ -116,9 +123,16 @@ internal sealed class PatchOptions
         AddSources(check, parsed.GetValue(source) ?? [], isOneMachine);
 
         // A server of an earlier release refuses the field. The installation takes it from its plan.
-        if (parsed.GetValue(restartServices))
+        var restarts = parsed.GetValue(restartServices);
+        var restartsNone = parsed.GetValue(noRestartServices);
+        if (restarts && restartsNone)
         {
-            check["restart_services"] = true;
+            throw CtlFailure.Usage("Give either --restart-services or --no-restart-services.");
+        }
+
+        if (restarts || restartsNone)
+        {
+            check["restart_services"] = restarts;
         }
 
         if (parsed.GetValue(rehearse))

@@ -59,10 +59,10 @@ public static class PatchEntries
             return entry;
         }
 
-        // A list that is cut would have services restarted that must not be.
-        var spared = never.Count > ServiceRestart.MaxNever ? ["*"] : never;
+        // A list that is cut would have services restarted that must not be. "*" also covers the choice of needrestart.
+        var spared = operation.RestartsNoService || never.Count > ServiceRestart.MaxNever ? ["*"] : never;
         ServiceRestart? wanted = null;
-        if (operation.Source is SourceName.Packages && (operation.RestartServices || byGroup))
+        if (operation.Source is SourceName.Packages && (operation.RestartServices || byGroup) && !operation.RestartsNoService)
         {
             wanted = new(spared) { Alone = operation.ServicesOnly };
         }

@@ -34,6 +34,10 @@ public record PatchOptions
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool RestartServices { get; init; }
 
+    /// <summary>Whether no service is restarted, whatever a group, a plan or the machine's needrestart asks for.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool RestartsNoService { get; init; }
+
     /// <summary>Whether the services that run old code are restarted, and nothing is installed.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool ServicesOnly { get; init; }
@@ -68,7 +72,8 @@ public record PatchOptions
         Versions = Source is SourceName.Release ? Versions : plan.Versions, // the pin of its step, which no plan has
         SecurityOnly = SecurityOnly || plan.SecurityOnly,
         Autoremove = Autoremove || plan.Autoremove,
-        RestartServices = RestartServices || plan.RestartServices,
+        RestartServices = RestartServices || (plan.RestartServices && !RestartsNoService),
+        RestartsNoService = RestartsNoService || (plan.RestartsNoService && !RestartServices),
         Protection = Protection ?? plan.Protection,
     };
 

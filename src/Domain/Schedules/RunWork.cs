@@ -1,3 +1,4 @@
+using System.Text.Json;
 using NannyOrleans.Domain.Batches;
 using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Domain.Operations;
@@ -21,6 +22,7 @@ public static class RunWork
             ApprovedBy = run.AnsweredBy,
             Origin = OperationOrigin.Schedule,
             IsScheduledCheck = run.Schedule.Action is ScheduleAction.Check,
+            RestartsNoService = run.Schedule.Patch.RestartsNoService || RestartsNoService(run.Schedule),
         },
         Restart = run.Schedule.RestartReason,
         CreatedAt = now,
@@ -46,6 +48,7 @@ public static class RunWork
             WindowEnd = hosts.Min(host => host.StartBy!.Value.AddSeconds(host.Takes.LongSeconds)), // earlier where a freeze begins
             Scheduled = [.. hosts.Select(host => new ScheduledNode(host.Via.Node, host.StartBy!.Value, host.IsFirst))],
             Plans = plans,
+            RestartsNoService = order.RestartsNoService || RestartsNoService(run.Schedule),
         };
         return ExploitedFixes.Limit(scheduled, hosts);
     }
@@ -157,5 +160,12 @@ public static class RunWork
             Fixes = target.Fixes,
         };
         return inBatch.For(target.Source);
+    }
+
+    // Earlier releases have stored "restart_services": false only among the options as they were sent.
+    private static bool RestartsNoService(Schedule schedule)
+    {
+        using var options = JsonDocument.Parse(schedule.Options);
+        return options.RootElement.TryGetProperty("restart_services", out var wish) && wish.ValueKind is JsonValueKind.False;
     }
 }

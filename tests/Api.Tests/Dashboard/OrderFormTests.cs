@@ -71,6 +71,20 @@ public sealed class OrderFormTests
     }
 
     [Theory]
+    [InlineData("", false, false)]
+    [InlineData("true", true, false)]
+    [InlineData("false", false, true)]
+    public void The_choice_for_services_reaches_the_order_and_comes_back_from_it(string choice, bool restarts, bool restartsNone)
+    {
+        var order = Read(OrderForm.Read([$"restart_services:{choice}"])).Order!;
+
+        Assert.Equal((restarts, restartsNone), (order.RestartServices, order.RestartsNoService));
+        Assert.Equal(choice, OrderForm.Of(JsonSerializer.SerializeToElement(order, Json))["restart_services"]);
+        var later = new LaterCampaignRequest("apply") { RestartServices = restarts };
+        Assert.Contains($"\"restart_services\":{(restarts ? "true" : "false")}", later.AsOptions(), StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData("limits.gate_seconds:0", "limits.gate_seconds")]
     [InlineData("soak_seconds:-1", "soak_seconds")]
     [InlineData("reboot:sometimes", "reboot")]

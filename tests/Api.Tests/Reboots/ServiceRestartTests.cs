@@ -4,6 +4,7 @@ using System.Text.Json.Nodes;
 using Microsoft.AspNetCore.Components;
 using NannyOrleans.Api.Dashboard.Calls;
 using NannyOrleans.Api.Dashboard.Pages.Operations;
+using NannyOrleans.Api.Dashboard.Pages.Patching;
 using NannyOrleans.Api.Patches;
 using NannyOrleans.Api.Tests.Dashboard;
 using NannyOrleans.Api.Tests.Schedules;
@@ -45,6 +46,28 @@ public sealed class ServiceRestartTests(SharedServer shared)
         Assert.DoesNotContain("install", page);
         Assert.Equal(
             ["Restarted services: nginx.", "These services still run old code: mariadb. Restart the machine when you can."], Notes(task));
+    }
+
+    [Theory]
+    [InlineData(null, false, true)]
+    [InlineData(true, false, true)]
+    [InlineData(false, null, true)]
+    [InlineData(false, true, false)]
+    [InlineData(null, null, false)] // needrestart decides
+    public async Task An_explicit_false_of_the_request_or_else_of_its_plan_spares_all_services(bool? ofPlan, bool? asked, bool sparesAll)
+    {
+        await using var host = await HostPeer.Register(shared.Admin, Some.Cluster());
+        var web = await Connect(host);
+        (await shared.Admin.PostJson("/api/patches", new { agent_id = web, mode = "dry-run", restart_services = ofPlan })).Is(202);
+        var plan = (await End(host, await host.NextJob(), """ "packages":[{"name":"libtls","to":"2"}] """)).Text("operation_id");
+
+        (await shared.Admin.PostJson("/api/patches", new { agent_id = web, mode = "apply", restart_services = asked, plan })).Is(202);
+        var job = await host.NextJob();
+        var task = await End(host, job, """ "packages":[{"name":"libtls","to":"2"}] """);
+
+        Assert.Equal((sparesAll, asked is true), (job.NeverRestart is ["*"], job.RestartServices is not null));
+        var again = InstallChoice.Of(SimulatedFleet.Read<PatchView>(task)).Body("agent_id", web);
+        Assert.Equal(sparesAll, again.GetValueOrDefault("restart_services") is false);
     }
 
     [Fact]
@@ -100,6 +123,8 @@ public sealed class ServiceRestartTests(SharedServer shared)
         await fleet.Ctl("group", "set", "web", "--filter", "name=='web'", "--restart-services");
         fleet.OldCode.Running["web"] = ["cron"];
         Assert.Contains("web: Restarted services: cron.", await fleet.Ctl("patch", "web", "--yes"));
+        fleet.OldCode.Running["web"] = ["cron"];
+        Assert.DoesNotContain("Restarted services", await fleet.Ctl("patch", "web", "--no-restart-services", "--yes"));
 
         await fleet.Add("presets/homelab", "{}");
         Assert.True((await fleet.View("guests")).Spec.Options!["restart_services"].GetBoolean());
@@ -125,7 +150,8 @@ public sealed class ServiceRestartTests(SharedServer shared)
 
     private async Task<Answer> End(HostPeer host, PatchJob job, string findings)
     {
-        var document = $$"""{"mode":"apply","kept_back":[],"held":[],"removed":[],"failed":[],"reboot_required":false,{{findings}}}""";
+        var mode = job.Mode is PatchMode.Apply ? "apply" : "dry-run";
+        var document = $$"""{"mode":"{{mode}}","kept_back":[],"held":[],"removed":[],"failed":[],"reboot_required":false,{{findings}}}""";
         await host.Report(Some.Success(job) with { StandardOutput = document });
         return (await shared.Admin.Get($"/api/patches/{job.Id}")).Is(200);
     }

@@ -73,6 +73,11 @@ public sealed class OrderForm
             }
         }
 
+        if (Find(order, "restarts_no_service") is "true")
+        {
+            form["restart_services"] = "false";
+        }
+
         return form;
 
         static string? Find(JsonElement at, string name) =>
@@ -165,9 +170,9 @@ public sealed class OrderForm
             Choices = [("none", "none"), ("tagged", "those with a tag"), ("all", "all that run")],
         },
         new("guest_tag", "Tag of those guests", "", OrderFieldKind.Text, "Only for “those with a tag”."),
-        new("restart_services", "Services in those guests", "false", OrderFieldKind.Switch, "Those that run old code after the update.")
+        new("restart_services", "Services in those guests", "", OrderFieldKind.Switch, "Those that run old code after the update.")
         {
-            Choices = [("false", "leave them running"), ("true", "restart them")],
+            Choices = [("", "as each guest is set up"), ("true", "restart them"), ("false", "restart none")],
         },
         new("exclusions", "Skip these packages", "", OrderFieldKind.Names, "Names or patterns with *, separated by commas."),
         new("nodes", "Hosts, in this order", "", OrderFieldKind.Names, "Separated by commas. Empty: all, in the best order."),

@@ -26,6 +26,9 @@ public sealed record InstallChoice(IReadOnlyList<string> Exclusions, bool Securi
     /// <summary>The method of an earlier try, which another one keeps.</summary>
     public Protection? Protection { get; init; }
 
+    /// <summary>Whether an earlier try was to restart no service, which another one keeps.</summary>
+    public bool RestartsNoService { get; init; }
+
     /// <summary>Whether it is all there is, without any option.</summary>
     public bool IsPlain => this is { Exclusions.Count: 0, SecurityOnly: false, Switches.Count: 0, Packages: null, StartAt: null };
 
@@ -35,6 +38,7 @@ public sealed record InstallChoice(IReadOnlyList<string> Exclusions, bool Securi
         {
             Source = patch.Source,
             Packages = patch.OnlyPackages,
+            RestartsNoService = patch.RestartsNoService,
             Switches = [.. PatchOptions.Switches.Where(one => one.IsOn(patch)).Select(one => one.Field)],
             Protection = patch.Protection?.Saves() is true ? new() { Method = patch.Protection.Method } : null,
         };
@@ -62,8 +66,9 @@ public sealed record InstallChoice(IReadOnlyList<string> Exclusions, bool Securi
     /// <param name="field"><c>agent_id</c>, <c>agent_ids</c> or <c>filter</c>.</param>
     /// <param name="targets">That field's value.</param>
     /// <param name="mode"><c>apply</c> or <c>dry-run</c>.</param>
-    public Dictionary<string, object?> Body(string field, object targets, string mode = "apply") =>
-        new(Switches.ToDictionary(name => name, object? (_) => true))
+    public Dictionary<string, object?> Body(string field, object targets, string mode = "apply")
+    {
+        var body = new Dictionary<string, object?>(Switches.ToDictionary(name => name, object? (_) => true))
         {
             [field] = targets,
             ["mode"] = mode,
@@ -74,4 +79,11 @@ public sealed record InstallChoice(IReadOnlyList<string> Exclusions, bool Securi
             ["start_at"] = StartAt,
             ["protection"] = Protection,
         };
+        if (RestartsNoService)
+        {
+            body["restart_services"] = false;
+        }
+
+        return body;
+    }
 }
