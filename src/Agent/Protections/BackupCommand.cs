@@ -94,7 +94,7 @@ internal sealed class BackupCommand(PveGuest guest, Protection policy, OwnersBac
     {
         if (followsJob)
         {
-            var why = reasons is [] ? "this host does not have it" : string.Join(", ", reasons.Take(3));
+            var why = reasons is [] ? "it is disabled, or this host does not have it" : string.Join(", ", reasons.Take(3));
             return $"the storage of its backup job can't take the backup: {why}. To use another one, set storage in its protection";
         }
 

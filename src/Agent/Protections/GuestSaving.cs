@@ -216,17 +216,7 @@ internal sealed class GuestSaving(PveGuest guest, JobId update, ProtectionOrder 
         var notes = BackupRetention.NotesFor(update) + (UpgradeKeeping.IsMarked(order.Owner) ? UpgradeKeeping.Mark : string.Empty);
         var now = node.Clock.GetUtcNow();
         var diskBytes = (await guest.Read()).Conf.Disks.Sum(disk => disk.SizeBytes ?? 0);
-        var limit = CommandLimits.WithCopying(CommandLimits.Backup, diskBytes);
-
-        // The limit of a command that an earlier agent began is in the journal.
-        var left = steps.HasBegun("backup") ? null : await owners.TimeForBackup();
-        string? forOwner = null;
-        if (left is var (time, run) && time < limit)
-        {
-            limit = time;
-            forOwner = $": {run.Text}, and would not wait for it";
-        }
-
+        var (limit, whyShort) = await owners.LimitOfBackup(CommandLimits.WithCopying(CommandLimits.Backup, diskBytes));
         if (await steps.Command("backup", Command, limit, progress.Cancelled) is { } problem)
         {
             // vzdump cleans up when it is asked to end. Its lock stays when it had to be killed.
@@ -236,7 +226,7 @@ internal sealed class GuestSaving(PveGuest guest, JobId update, ProtectionOrder 
                 await guest.Unlock("backup", "snapshot");
             }
 
-            throw new StepException(steps.WasEnded("backup") ? problem + forOwner : problem);
+            throw new StepException(steps.WasEnded("backup") && whyShort is not null ? $"{problem}: {whyShort}" : problem);
         }
 
         var archives = await backups.WithDamaged();
@@ -265,7 +255,7 @@ internal sealed class GuestSaving(PveGuest guest, JobId update, ProtectionOrder 
 
             if (limit <= TimeSpan.Zero)
             {
-                throw new StepException($"no backup is made now{forOwner}");
+                throw new StepException($"no backup is made now: {whyShort}");
             }
 
             return await new BackupCommand(guest, policy, owners, known).WithNotes(notes);

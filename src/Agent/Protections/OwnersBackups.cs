@@ -3,6 +3,7 @@ using NannyOrleans.Agent.Jobs;
 using NannyOrleans.Agent.Linux;
 using NannyOrleans.Agent.Proxmox;
 using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Protocol.Inventories;
 
 namespace NannyOrleans.Agent.Protections;
 
@@ -81,7 +82,17 @@ internal sealed class OwnersBackups(PveGuest guest)
     /// <summary>Lets a job that is due just now begin before a snapshot. People choose the full hour for both.</summary>
     public async Task LetJobBegin(Action<string> waitsFor, CancellationToken wanted)
     {
-        if (await NextRun() is not { } next || next.At > node.Clock.GetUtcNow() + SnapshotTime)
+        BackupRun? next;
+        try
+        {
+            next = await NextRun();
+        }
+        catch (StepException)
+        {
+            return; // an update without its snapshot is the greater danger, and a backup that meets the lock is named afterwards
+        }
+
+        if (next is null || next.At > node.Clock.GetUtcNow() + SnapshotTime)
         {
             return;
         }
@@ -94,18 +105,21 @@ internal sealed class OwnersBackups(PveGuest guest)
     }
 
     /// <summary>
-    /// How long a backup of ours may take; null when no job limits that. A node makes one backup at a time, and a job that has waited
-    /// for its <c>lockwait</c> gives up all its guests.
+    /// Shortens the time limit of a backup of ours, and says why; to zero when none may begin. A node makes one backup at a time, and a
+    /// job that has waited for its <c>lockwait</c> gives up all its guests.
     /// </summary>
-    public async Task<(TimeSpan Time, BackupRun Run)?> TimeForBackup()
+    public async Task<(TimeSpan Limit, string? Reason)> LimitOfBackup(TimeSpan usual)
     {
-        var next = await Known(jobs.NextRuns(_ => true, node.Stopping));
-        if (next.MinBy(GivesUpAt) is not { } first)
+        try
         {
-            return null;
+            var first = (await Known(jobs.NextRuns(_ => true, node.Stopping))).MinBy(GivesUpAt);
+            var left = first is null ? usual : GivesUpAt(first) - Margin - node.Clock.GetUtcNow();
+            return left < usual ? (left, $"{first!.Text}, and would not wait for it") : (usual, null);
         }
-
-        return (GivesUpAt(first) - Margin - node.Clock.GetUtcNow(), first);
+        catch (StepException unknown)
+        {
+            return (TimeSpan.Zero, unknown.Message);
+        }
     }
 
     /// <summary>Warns of a backup of the guest that has failed at one of these locks since a time; null when none has.</summary>
@@ -125,20 +139,36 @@ internal sealed class OwnersBackups(PveGuest guest)
         return $"a backup of guest {guest.Vmid} has failed because this task had locked it: run that backup again";
     }
 
-    /// <summary>Warns of the guest's jobs that leave out the guest which has taken its place; null when there are none.</summary>
-    public async Task<string?> LackedBy(Vmid restored)
+    /// <summary>Warns of what a restored guest lacks in the place of this one: jobs, and the paths that backups leave out.</summary>
+    public async Task<List<string>> LackedBy(Vmid restored)
     {
+        var warnings = new List<string>();
         try
         {
-            var backups = (await All()).Where(job => job.Includes(guest.Vmid) && !job.Includes(restored));
+            var ofGuest = Array.FindAll(await All(), job => job.Includes(guest.Vmid));
+            var backups = ofGuest.Where(job => !job.Includes(restored)).Select(job => $"backup job {job.Id}");
             var replications = ConfigSection.Parse(await node.Text("/etc/pve/replication.cfg"))
-                .Where(job => job.Id.StartsWith($"{guest.Vmid}-", StringComparison.Ordinal));
-            string[] names = [.. backups.Select(job => $"backup job {job.Id}"), .. replications.Select(job => $"replication {job.Id}")];
-            return names is [] ? null : PlainText.Of($"set up for guest {restored} what only the old guest has: {string.Join(", ", names)}");
+                .Where(job => job.Id.StartsWith($"{guest.Vmid}-", StringComparison.Ordinal)).Select(job => $"replication {job.Id}");
+            Warn($"set up for guest {restored} what only the old guest has", backups.Concat(replications));
+            if ((await guest.Read()).Type is GuestType.Lxc)
+            {
+                var paths = ofGuest.SelectMany(job => job.Values("exclude-path")).Append(Option(null, "exclude-path")).OfType<string>();
+                Warn("copy from the old guest what backups leave out", paths.Distinct());
+            }
         }
         catch (StepException failure)
         {
-            return $"check that guest {restored} is in your backup jobs ({failure.Message})";
+            warnings.Add($"check that guest {restored} is in your backup jobs ({failure.Message})");
+        }
+
+        return warnings;
+
+        void Warn(string advice, IEnumerable<string> names)
+        {
+            if (string.Join(", ", names) is [_, ..] list)
+            {
+                warnings.Add(PlainText.Of($"{advice}: {list}"));
+            }
         }
     }
 

@@ -229,7 +229,7 @@ internal sealed class ProtectionHandler(Host host, PveNode? node, PatchHandler p
                 string?[] warnings = [owed.Warning(done), await GuestAftercare.AfterRollback(guest, back.To, done)];
                 if (done.RestoredAs is { } restored)
                 {
-                    warnings = [.. warnings, await new OwnersBackups(guest).LackedBy(restored)];
+                    warnings = [.. warnings, .. await new OwnersBackups(guest).LackedBy(restored)];
                 }
 
                 var warning = string.Join("; ", warnings.OfType<string>());

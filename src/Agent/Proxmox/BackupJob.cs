@@ -16,7 +16,7 @@ internal sealed record BackupJob(JsonElement Row, IReadOnlyDictionary<Vmid, stri
     public string Id => PlainText.Of(this["id"] ?? "without a name", 60);
 
     /// <summary>The value of an option; null when the job does not set it.</summary>
-    public string? this[string option] => Values(option).FirstOrDefault();
+    public string? this[string option] => Values(option) is [var first, ..] ? first : null;
 
     /// <summary>True when it backs the guest up (<c>get_included_guests</c> of PVE::VZDump).</summary>
     public bool Includes(Vmid vmid)
@@ -38,16 +38,16 @@ internal sealed record BackupJob(JsonElement Row, IReadOnlyDictionary<Vmid, stri
     /// <summary>The arguments of vzdump that make a backup as this job does.</summary>
     public string[] Options() => [.. TakenOptions.SelectMany(option => Values(option).Select(value => $"--{option}={value}"))];
 
-    private bool Lists(string option, Vmid vmid) => ConfigSection.Words(this[option] ?? string.Empty).Contains($"{vmid}");
-
-    // Proxmox VE gives a repeated option as a list, and a property string as an object.
-    private IReadOnlyList<string> Values(string option) => Property(Row, option) switch
+    /// <summary>All values of an option. Proxmox VE gives a repeated option as a list, and a property string as an object.</summary>
+    public IReadOnlyList<string> Values(string option) => Property(Row, option) switch
     {
         { ValueKind: JsonValueKind.Array } list => Texts(list),
         { ValueKind: JsonValueKind.Object } parts => [string.Join(',', Members(parts).Select(part => $"{part.Name}={Word(part.Value)}"))],
         { ValueKind: not JsonValueKind.Null } value when Word(value) is not "" => [Word(value)],
         _ => [],
     };
+
+    private bool Lists(string option, Vmid vmid) => ConfigSection.Words(this[option] ?? string.Empty).Contains($"{vmid}");
 
     private static string Word(JsonElement value) => value.ValueKind switch
     {

@@ -128,7 +128,8 @@ internal sealed class CopyMaking(PveGuest original, PatchGuest job, JobSteps ste
     {
         if (await owners.Obstacle(lockTime) is { } reason)
         {
-            throw new StepException($"{reason}. The copying would make the container's backup fail. Try again after that backup");
+            throw new StepException($"{reason}. The copying would make the container's backup fail. Try again after that backup. "
+                + "If the job runs every few minutes, disable it for the rehearsal");
         }
     }
 

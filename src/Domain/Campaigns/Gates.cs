@@ -313,7 +313,7 @@ public static class Gates
             return tasks;
         }
 
-        var isEmptied = campaign.Nodes.Any(progress => progress.Node == node && progress.Guests is not null);
+        var isEmptied = campaign.Nodes.Any(progress => progress.Node == node && progress is { Guests: not null, Step: not NodeStep.Ready });
         return isEmptied ? tasks : Wait("tasks", $"A restart of {node} could cost its guests a backup: {due}.");
     }
 

@@ -98,6 +98,16 @@ public sealed class OwnersBackupsTests : IDisposable
         }
     }
 
+    [Fact]
+    public async Task Jobs_whose_times_are_not_known_stop_a_new_backup_but_no_snapshot()
+    {
+        host.Files.Write("runs-night", "timeout");
+
+        Assert.NotNull((await host.Save(new Protection { Method = ProtectionMethod.Snapshot })).Snapshot);
+        var made = await host.Save(new Protection { Method = ProtectionMethod.Backup, Storage = "local" }, 2);
+        Assert.StartsWith("no backup is made now: the backup jobs are not known", made.Unprotected);
+    }
+
     [Theory]
     [InlineData("ERROR: Backup of VM 100 failed - CT is locked (disk)", -1, true)]
     [InlineData("ERROR: Backup of VM 100 failed - CT is locked (disk)", 1, false)]
@@ -126,13 +136,16 @@ public sealed class OwnersBackupsTests : IDisposable
     }
 
     [Fact]
-    public async Task A_restore_names_the_jobs_that_only_the_old_guest_has()
+    public async Task A_restore_names_the_jobs_and_paths_that_only_the_old_guest_has()
     {
-        host.Jobs("{'id':'all','all':1}", "{'id':'offsite','vmid':'100,200'}");
+        host.Jobs("{'id':'all','all':1,'exclude-path':['/srv/media']}", "{'id':'offsite','vmid':'100,200'}");
         host.Files.Write("etc/pve/replication.cfg", "local: 100-0\n\ttarget pve2\n\nlocal: 1000-0\n\ttarget pve2\n");
 
         Assert.Equal(
-            "set up for guest 101 what only the old guest has: backup job offsite, replication 100-0",
+            [
+                "set up for guest 101 what only the old guest has: backup job offsite, replication 100-0",
+                "copy from the old guest what backups leave out: /srv/media",
+            ],
             await new OwnersBackups(host.Guest).LackedBy(new(101)));
     }
 

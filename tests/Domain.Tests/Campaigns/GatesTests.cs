@@ -60,6 +60,8 @@ public sealed class GatesTests
         Assert.False(RestartGates.Of(Some.Pve1, picture, RestartGates.Others(null), Some.Noon).Hold());
         Assert.True(Gates.BeforePatch(Campaign, Some.Pve1, picture, Some.Noon).Hold());
         Assert.True(Gates.BeforeTakeDown(emptied, Some.Pve1, picture, Some.Noon).Hold());
+        var resumed = Campaign with { Nodes = [new(Some.Pve1, NodeStep.Ready) { Guests = [] }] };
+        Assert.False(Gates.BeforeTakeDown(resumed, Some.Pve1, picture, Some.Noon).Hold());
     }
 
     [Fact]
