@@ -222,7 +222,7 @@ public sealed class ServiceRestartTests : IAsyncLifetime
         await Inside(vmid, Apache + $"unlock; {Reinstall}");
         Assert.DoesNotContain("is still marked as worse", await lab.Ctl("probe", $"{vmid}"));
         var second = await lab.Ends(RestartServices(vmid), null);
-        await Inside(vmid, "answers 443; update site 'systemctl restart apache2 || :'");
+        await Inside(vmid, "answers 443; update site 'systemctl --no-ask-password restart apache2 || :'");
         var third = await lab.Ends(lab.Start(vmid), "probe-failed");
 
         Assert.Contains("apache2 did not start again: it waits for a password or passphrase", $"{first["failure"]!["message"]}");
