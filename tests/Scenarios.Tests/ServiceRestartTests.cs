@@ -73,9 +73,9 @@ public sealed class ServiceRestartTests : IAsyncLifetime
     [Theory]
     [InlineData(ScheduleAction.PatchGuests)]
     [InlineData(ScheduleAction.Campaign)]
-    public async Task A_schedule_that_an_earlier_release_stored_with_false_restarts_nothing_though_a_group_asks(ScheduleAction action)
+    public async Task A_schedule_that_an_earlier_release_stored_with_false_restarts_nothing_unless_a_group_asks(ScheduleAction action)
     {
-        await fleet.Add(new Group("db") { Tags = ["db"], RestartServices = true });
+        await fleet.Add(new Group("one") { Filter = "name=='b'", RestartServices = true });
         fleet.Publish("libtls");
         var schedule = fleet.Nightly() with { Action = action, Options = """{"restart_services":false}""" };
         if (action is ScheduleAction.Campaign)
@@ -88,7 +88,8 @@ public sealed class ServiceRestartTests : IAsyncLifetime
 
         var updates = fleet.Done.Select(work => work.Job).OfType<PatchGuest>().Where(job => job.Mode is PatchMode.Apply).ToList();
         Assert.Equal(2, updates.Count);
-        Assert.All(updates, job => Assert.True(job is { RestartServices: null, NeverRestart: ["*"] }));
+        Assert.Single(updates, job => job is { RestartServices: null, NeverRestart: ["*"] });
+        Assert.Single(updates, job => job is { RestartServices.Never: [] });
     }
 
     [Fact]

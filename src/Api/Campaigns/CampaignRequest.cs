@@ -73,7 +73,7 @@ internal record CampaignRequest(string? Mode) : IAudited
 
     /// <summary>
     /// Whether the update of each guest restarts its services that run old code. No service of a host is restarted. Absent: only if a
-    /// group or the guest's needrestart asks for it. <c>false</c>: none is restarted, whoever asks.
+    /// group or the guest's needrestart asks for it. <c>false</c>: only if a group asks for it.
     /// </summary>
     public bool RestartServices { get => WishForServices is true; init => WishForServices = value; }
 

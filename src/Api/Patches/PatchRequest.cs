@@ -80,7 +80,7 @@ internal sealed record PatchRequest(string? AgentId = null, [property: Required]
 
     /// <summary>
     /// Whether the services that run old code are restarted after the installation; never on a Proxmox VE host. Absent: as the plan,
-    /// or only if a group of the target or the machine's needrestart asks for it. <c>false</c>: none is restarted, whoever asks.
+    /// or only if a group of the target or the machine's needrestart asks for it. <c>false</c>: only if a group asks for it.
     /// </summary>
     public bool? RestartServices { get; init; }
 

@@ -47,7 +47,7 @@ internal sealed class PatchOptions
 
     private readonly Option<bool> noRestartServices = new("--no-restart-services")
     {
-        Description = "Restart no service, even if a group or the machine's needrestart asks for it.",
+        Description = "Restart no service, even if the machine's needrestart would. A group can still ask for it.",
         Arity = ArgumentArity.Zero,
     };
 

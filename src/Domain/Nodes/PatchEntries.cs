@@ -60,9 +60,10 @@ public static class PatchEntries
         }
 
         // A list that is cut would have services restarted that must not be. "*" also covers the choice of needrestart.
-        var spared = operation.RestartsNoService || never.Count > ServiceRestart.MaxNever ? ["*"] : never;
+        var sparesAll = operation.RestartsNoService && !byGroup; // a request can't switch a group's wish off
+        var spared = sparesAll || never.Count > ServiceRestart.MaxNever ? ["*"] : never;
         ServiceRestart? wanted = null;
-        if (operation.Source is SourceName.Packages && (operation.RestartServices || byGroup) && !operation.RestartsNoService)
+        if (operation.Source is SourceName.Packages && (operation.RestartServices || byGroup))
         {
             wanted = new(spared) { Alone = operation.ServicesOnly };
         }

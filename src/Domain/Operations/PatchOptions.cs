@@ -34,7 +34,7 @@ public record PatchOptions
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool RestartServices { get; init; }
 
-    /// <summary>Whether no service is restarted, whatever a group, a plan or the machine's needrestart asks for.</summary>
+    /// <summary>Whether no service is restarted, though a plan or the machine's needrestart asks for it. A group's wish stays.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool RestartsNoService { get; init; }
 

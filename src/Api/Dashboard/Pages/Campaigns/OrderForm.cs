@@ -172,7 +172,7 @@ public sealed class OrderForm
         new("guest_tag", "Tag of those guests", "", OrderFieldKind.Text, "Only for “those with a tag”."),
         new("restart_services", "Services in those guests", "", OrderFieldKind.Switch, "Those that run old code after the update.")
         {
-            Choices = [("", "as each guest is set up"), ("true", "restart them"), ("false", "restart none")],
+            Choices = [("", "as each guest is set up"), ("true", "restart them"), ("false", "only if a group asks")],
         },
         new("exclusions", "Skip these packages", "", OrderFieldKind.Names, "Names or patterns with *, separated by commas."),
         new("nodes", "Hosts, in this order", "", OrderFieldKind.Names, "Separated by commas. Empty: all, in the best order."),
