@@ -30,8 +30,9 @@ public sealed class CtlFreezeZoneOfServerTests(SharedServer shared)
     public async Task A_freeze_without_a_zone_names_the_terminals_and_the_servers()
     {
         const string Far = "Pacific/Kiritimati";
+        await using var host = await HostPeer.Register(shared.Admin, Some.Cluster());
         var lastDay = $"{TimeProvider.System.GetUtcNow().AddDays(400):yyyy-MM-dd}";
-        string[] set = ["freeze", "set", "far-away", "--from", lastDay, "--until", lastDay];
+        string[] set = ["freeze", "set", "far-away", "--from", lastDay, "--until", lastDay, "--cluster", host.Cluster.Value];
 
         Assert.Contains($"your time zone, {Far}. The server's is ", await Run(set));
         Assert.DoesNotContain("Warning", await Run([.. set, "--time-zone", Far]));
