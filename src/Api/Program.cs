@@ -134,7 +134,7 @@ static WebApplication Build(string[] args)
         json.SerializerOptions.PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower;
         json.SerializerOptions.DictionaryKeyPolicy = null;
         json.SerializerOptions.TypeInfoResolver = json.SerializerOptions.TypeInfoResolver!
-            .WithAddedModifier(FailureCures.Add).WithAddedModifier(ReleasedForms.AddWhole);
+            .WithAddedModifier(FailureCures.Add).WithAddedModifier(ReleasedForms.AddWhole).WithAddedModifier(ScheduleSpec.ShowWholeFilter);
         json.SerializerOptions.NumberHandling = JsonNumberHandling.Strict; // answers have numbers, and the OpenAPI document says so
     });
     builder.Services.Configure<RouteHandlerOptions>(routes => routes.ThrowOnBadRequest = true);

@@ -37,6 +37,9 @@ internal sealed record JsonBody<T>(T Value) : IJsonBody, IEndpointParameterMetad
     /// <summary>The fields that its sender may not know: see <see cref="ReleasedForms"/>.</summary>
     private JsonPropertyInfo[] Unnamed { get; init; } = [];
 
+    /// <summary>True when it names all fields of its type's first form, also those that are null.</summary>
+    private bool NamesFirstForm { get; init; }
+
     /// <summary>Reads a JSON object that is part of another body.</summary>
     public static T Parse(string json) => JsonSerializer.Deserialize<T>(json, Json)!;
 
@@ -56,7 +59,8 @@ internal sealed record JsonBody<T>(T Value) : IJsonBody, IEndpointParameterMetad
             var value = await Read(copy, context.RequestAborted);
             copy.Position = 0;
             using var sent = await JsonDocument.ParseAsync(copy, cancellationToken: context.RequestAborted);
-            return new(value) { Unnamed = UnnamedIn(sent.RootElement) };
+            var names = sent.RootElement.EnumerateObject().Select(field => field.Name);
+            return new(value) { Unnamed = UnnamedIn(sent.RootElement), NamesFirstForm = ReleasedForms.NamesFirstForm(typeof(T), names) };
         }
         catch (JsonException malformed)
         {
@@ -71,14 +75,18 @@ internal sealed record JsonBody<T>(T Value) : IJsonBody, IEndpointParameterMetad
     /// <summary>Gives <see cref="Value"/> the stored values of the fields that its sender may not know, and says so.</summary>
     /// <param name="stored">What the body replaces; null when there is nothing.</param>
     /// <param name="notice">Gets the names of the fields that stay.</param>
-    public void KeepUnnamed(T? stored, AnswerNotice notice)
+    /// <param name="wasRead">True when the body shows in another way that it was made of an answer.</param>
+    public void KeepUnnamed(T? stored, AnswerNotice notice, bool wasRead = false)
     {
         if (stored is null)
         {
             return;
         }
 
-        var kept = Unnamed.Where(field => ReleasedForms.IsSet(field, stored)).ToArray();
+        var isReadAndSave = wasRead || NamesFirstForm;
+        var kept = Unnamed.Where(field => isReadAndSave || !ReleasedForms.GoesWhenLeftOut(typeof(T), field.Name))
+            .Where(field => ReleasedForms.IsSet(field, stored))
+            .ToArray();
         foreach (var field in kept)
         {
             field.Set!(Value, field.Get!(stored));

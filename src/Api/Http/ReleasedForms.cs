@@ -5,7 +5,8 @@ namespace NannyOrleans.Api.Http;
 
 /// <summary>
 /// The forms that the bodies of <c>PUT</c> have had. A program that reads a thing and saves it drops the fields that its release did not
-/// have. So a body is read in the oldest form that has all its fields, and the fields of later forms keep their stored values.
+/// have. So a body is read in the oldest form that has all its fields, and the fields of later forms keep their stored values. But in
+/// 83b182da, leaving a field out removed it. So its fields stay only for a body that is plainly an earlier client's read-and-save.
 /// </summary>
 internal static class ReleasedForms
 {
@@ -78,6 +79,13 @@ internal static class ReleasedForms
 
         int FormOf(string name) => forms.TakeWhile(form => !form.Contains(name, StringComparer.OrdinalIgnoreCase)).Count();
     }
+
+    /// <summary>True for a body that names all fields of the first form, as a generated client does that sends back an answer.</summary>
+    public static bool NamesFirstForm(Type type, IEnumerable<string> sent) =>
+        !Forms[type.Name][0].Except(sent, StringComparer.OrdinalIgnoreCase).Any();
+
+    /// <summary>True for a field that 83b182da has removed when a body left it out.</summary>
+    public static bool GoesWhenLeftOut(Type type, string field) => Forms[type.Name].Take(2).Any(form => form.Contains(field));
 
     /// <summary>True when a field has a value, and not the one that it has by itself.</summary>
     public static bool IsSet(JsonPropertyInfo field, object settings)

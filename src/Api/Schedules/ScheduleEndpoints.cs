@@ -100,9 +100,8 @@ internal static class ScheduleEndpoints
             return problem!;
         }
 
-        body.KeepUnnamed(ScheduleSpec.Of(before), notice);
         var errors = new Dictionary<string, string[]>();
-        var schedule = await body.Value.Read(errors, before, who, grains, sources, clock);
+        var schedule = await Replacing(ScheduleSpec.Of(before), body, notice).Read(errors, before, who, grains, sources, clock);
         if (errors.Count > 0)
         {
             return Problems.Invalid(errors);
@@ -227,6 +226,19 @@ internal static class ScheduleEndpoints
         }
 
         return (found, null);
+    }
+
+    // The filter of an answer stands for the whole choice. Sent back unchanged, it keeps that choice; any other filter replaces it.
+    private static ScheduleSpec Replacing(ScheduleSpec stored, JsonBody<ScheduleSpec> body, AnswerNotice notice)
+    {
+        if (stored.WholeFilter() is { } shown && body.Value.Filter == shown)
+        {
+            body.KeepUnnamed(stored, notice, wasRead: true);
+            return body.Value with { Filter = stored.Filter };
+        }
+
+        body.KeepUnnamed(stored with { Tags = null, Pools = null, Names = null }, notice);
+        return body.Value;
     }
 
     private static async Task<ProblemHttpResult?> Save(Schedule schedule, Requester who, IGrainFactory grains)

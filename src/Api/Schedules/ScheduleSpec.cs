@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
 using NannyOrleans.Api.Accounts;
 using NannyOrleans.Api.Audit;
 using NannyOrleans.Api.Campaigns;
@@ -18,8 +19,10 @@ using NannyOrleans.Protocol.Jobs;
 namespace NannyOrleans.Api.Schedules;
 
 /// <summary>A schedule as it is sent and shown.</summary>
-public sealed record ScheduleSpec : IAudited
+public sealed record ScheduleSpec : IAudited, IJsonOnDeserialized
 {
+    private string? filter;
+
     /// <summary>Its name, which is its id.</summary>
     public string? Name { get; init; }
 
@@ -41,8 +44,8 @@ public sealed record ScheduleSpec : IAudited
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string?>? Names { get; init; }
 
-    /// <summary>Only what a filter of <c>GET /api/agents</c> selects.</summary>
-    public string? Filter { get; init; }
+    /// <summary>Only what a filter of <c>GET /api/agents</c> selects. In an answer, it includes tags, pools and names.</summary>
+    public string? Filter { get => filter; init => filter = value; }
 
     /// <summary>Only members of any of these groups.</summary>
     public IReadOnlyList<string?>? Groups { get; init; }
@@ -76,6 +79,32 @@ public sealed record ScheduleSpec : IAudited
     public bool? Enabled { get; init; }
 
     string? IAudited.AuditTarget => Name;
+
+    private MachineChoice? Choice => MachineChoice.Of(Texts(Tags), Texts(Pools), Texts(Names));
+
+    // Whoever knows tags, pools and names gets the schedule's own filter back.
+    void IJsonOnDeserialized.OnDeserialized()
+    {
+        if (filter is ['(', .. var joined, ')'] && MachineChoice.Split(Choice, MachineChoice.And, joined) is (not null, var own))
+        {
+            filter = own;
+        }
+    }
+
+    /// <summary>Makes answers show <see cref="WholeFilter"/>: to a program of 990dc8d, a null means all machines.</summary>
+    internal static void ShowWholeFilter(JsonTypeInfo type)
+    {
+        if (type.Type == typeof(ScheduleSpec))
+        {
+            var shown = type.Properties.Single(field => field.Name is "filter");
+            shown.Get = spec => ((ScheduleSpec)spec).WholeFilter() ?? ((ScheduleSpec)spec).Filter;
+        }
+    }
+
+    /// <summary>
+    /// Its tags, pools, names and filter as one filter; null without the first three. Its outer parentheses tell it from a typed one.
+    /// </summary>
+    internal string? WholeFilter() => Choice is { } choice ? $"({MachineChoice.Join(choice, MachineChoice.And, Filter)})" : null;
 
     internal static ScheduleSpec Of(Schedule schedule)
     {
@@ -183,6 +212,8 @@ public sealed record ScheduleSpec : IAudited
 
         return schedule;
     }
+
+    private static string[] Texts(IReadOnlyList<string?>? texts) => [.. (texts ?? []).OfType<string>()];
 
     private TimeSpan? ReadApprovalLead(Dictionary<string, string[]> errors)
     {

@@ -92,7 +92,9 @@ public sealed class ReadAndSaveTests(SharedServer shared)
         await using var thing = await Thing.Make(shared, known);
         foreach (var release in Released.Where(body => body.Route == known.Route))
         {
-            foreach (var sendsNulls in (bool[])[true, false])
+            // Without its nulls, such a body of 990dc8d is one that was written by hand for 83b182da.
+            var needsNulls = release.Name is "990dc8d" && name is "group" or "protection" or "limit";
+            foreach (var sendsNulls in needsNulls ? [true] : (bool[])[true, false])
             {
                 var expected = await thing.Reset(BodyOf(known, thing.Own));
                 expected[change.Key] = change.Value!.DeepClone();
@@ -134,6 +136,24 @@ public sealed class ReadAndSaveTests(SharedServer shared)
         }
     }
 
+    [Theory]
+    [InlineData("schedule", """{"action":"patch-guests","when":"0 0 29 2 *","clusters":["OWN"]}""", "tags download_hours filter", null)]
+    [InlineData("group", """{"tags":["OWN"]}""", "names", null)]
+    [InlineData("protection", """{"method":"backup"}""", "never_restart look_again_seconds", "keep_backups")]
+    [InlineData("limit", """{"security_days":2}""", "exploited_days", null)]
+    public async Task A_body_that_was_written_by_hand_for_83b182da_removes_what_it_leaves_out(
+        string name, string body, string removed, string? kept)
+    {
+        await using var thing = await Thing.Make(shared, Cases[name]);
+        await thing.Reset(BodyOf(Cases[name], thing.Own));
+
+        await thing.Save(JsonNode.Parse(body.Replace("OWN", thing.Own, StringComparison.Ordinal))!);
+
+        var saved = await thing.Read();
+        Assert.All(removed.Split(' '), gone => Assert.Null(saved[gone]));
+        Assert.True(kept is null || saved[kept] is not null, $"{kept} is not in {saved}");
+    }
+
     [Fact]
     public async Task An_old_body_hears_what_stays_and_a_new_one_replaces_the_whole_choice()
     {
@@ -141,12 +161,15 @@ public sealed class ReadAndSaveTests(SharedServer shared)
         var body = await thing.Reset(BodyOf(Cases["schedule"], thing.Own));
         var old = Cut(body, Released.First(release => release.Route == Cases["schedule"].Route).Fields, sendsNulls: false)!;
 
+        Assert.Equal("((tags=='docs'||pool=='shop'||name=='wiki')&&(os~'debian'))", old["filter"]!.ToString().Replace('"', '\''));
+        Assert.Equal("os~'debian'", new ApiAnswer(200, Encoding.UTF8.GetBytes(body.ToJsonString())).Read<ScheduleSpec>().Filter);
         Assert.Contains("these fields stay: tags, pools, names, download_hours.", (await thing.Save(old)).Header("X-Notice"));
 
         old["Pools"] = new JsonArray("other");
         await thing.Save(old);
         var saved = await thing.Read();
         Assert.Equal((null, """["other"]"""), (saved["tags"], saved["pools"]!.ToJsonString()));
+        Assert.DoesNotContain("docs", saved["filter"]!.ToString());
     }
 
     [Fact]
@@ -158,7 +181,7 @@ public sealed class ReadAndSaveTests(SharedServer shared)
         api.Take(async http =>
         {
             var body = await JsonBody<ScheduleSpec>.BindAsync(http);
-            body.KeepUnnamed(new() { Tags = ["docs"] }, new(http.Response));
+            body.KeepUnnamed(new() { Tags = ["docs"] }, new(http.Response), wasRead: true);
             saved = body.Value;
         });
 
