@@ -27,7 +27,7 @@ internal sealed class FreezeSection(Draft draft) : Section(draft)
 
     protected override Dictionary<string, Type> Shape { get; } = new(ShapeOf<FreezeSpec>()) { ["periods"] = typeof(string[]) };
 
-    protected override string[] Choices { get; } = ["schedules", "groups", "clusters"];
+    public override string[] Choices { get; } = ["schedules", "groups", "clusters"];
 
     private DateTimeOffset Now => Draft.Clock.GetUtcNow();
 

@@ -237,7 +237,7 @@ internal sealed class Planning
             var isAsStored = before is not null && JsonNode.DeepEquals(Fields.Tidy(entry.Fields), before.Fields);
             if (!isAsStored && await section.Put(entry, before) is { } step)
             {
-                puts.Add(step);
+                puts.Add(step with { Path = entry.Path });
                 if (entry.WarningOfChange is { } warning)
                 {
                     entry.Warnings.Add(warning);
@@ -302,7 +302,10 @@ internal sealed class Planning
             var change = step.Change;
             var section = sections.First(known => known.Kind == change.Kind);
             var before = section.SelectionOf(change.Name, draft.Stored) ?? MachineSelection.None;
-            if (section.SelectionOf(change.Name, draft.Planned) is { } after && await count.Of(before, after) is { } wider)
+            var after = section.SelectionOf(change.Name, draft.Planned);
+            var wider = after is null ? null : await count.Of(before, after);
+            RefuseEmpty(section, step, wider);
+            if (wider is not null)
             {
                 var reach = new ConfigField("reaches", change.Action is "add" ? null : wider.BeforeInWords(), wider.AfterInWords());
                 puts[index] = step with { Change = change with { Fields = [.. change.Fields, reach] } };
@@ -314,6 +317,26 @@ internal sealed class Planning
             var unchangedSchedules = draft.Planned.Book.Schedules.Intersect(draft.Stored.Book.Schedules);
             var sentences = await count.Consequences(draft.Stored.Groups, draft.Planned.Groups, unchangedSchedules);
             warnings.AddRange(sentences.Select(sentence => new ConfigRemark(string.Empty, sentence)));
+        }
+    }
+
+    // An empty field beside a choice that holds is harmless, and programs write such fields.
+    private void RefuseEmpty(Section section, Step step, Widening? wider)
+    {
+        IEnumerable<string> widening = [];
+        if (step.Change.Action is not "add")
+        {
+            var limiting = wider is null ? section.Bounds : [.. section.Bounds, .. section.Choices];
+            widening = limiting.Intersect(step.Change.Fields.Select(changed => changed.Field));
+        }
+        else if (wider is { Breadth: not Breadth.Chosen })
+        {
+            widening = section.Choices;
+        }
+
+        foreach (var path in widening.Select(name => $"{step.Path}/{name.Replace('.', '/')}").Where(shapes.Empty.Contains))
+        {
+            problems.Add(new(path, "It is empty, so it would not limit anything. Give it a value, or remove the field."));
         }
     }
 

@@ -26,7 +26,9 @@ internal sealed class RuleSection(Draft draft) : Section(draft)
 
     protected override Dictionary<string, Type> Shape { get; } = ShapeOf<NotificationRule>("name");
 
-    protected override string[] Choices { get; } = ["kinds", "groups", "clusters", "targets"];
+    public override string[] Choices { get; } = ["groups", "clusters"];
+
+    public override string[] Bounds { get; } = ["kinds", "targets"];
 
     private AlertSettings Planned
     {

@@ -18,8 +18,6 @@ namespace NannyOrleans.Api.Config;
 /// <summary>The schedules of a document.</summary>
 internal sealed class ScheduleSection(Draft draft) : Section(draft)
 {
-    private static readonly string[] OptionChoices = ["nodes", "packages"];
-
     public override string Name => "schedules";
 
     public override string Kind => "schedule";
@@ -28,7 +26,9 @@ internal sealed class ScheduleSection(Draft draft) : Section(draft)
 
     protected override Dictionary<string, Type> Shape { get; } = ShapeOf<ScheduleSpec>();
 
-    protected override string[] Choices { get; } = ["tags", "pools", "names", "filter", "groups", "clusters"];
+    public override string[] Choices { get; } = ["tags", "pools", "names", "filter", "groups", "clusters", "options.nodes"];
+
+    public override string[] Bounds { get; } = ["options.packages"];
 
     private UpdateSources Sources => Draft.Services.GetRequiredService<UpdateSources>();
 
@@ -67,7 +67,6 @@ internal sealed class ScheduleSection(Draft draft) : Section(draft)
             {
                 var known = Shapes.Of(request);
                 known[ExploitedFixes.Option] = typeof(bool?);
-                shapes.RefuseEmpty(options, OptionChoices.Where(known.ContainsKey), $"{path}/options");
                 fields["options"] = shapes.Read(options, known, $"{path}/options");
             }
         }

@@ -23,13 +23,16 @@ internal abstract class Section(Draft draft)
     /// <summary>The most of its things; null where entries may be passed over, so that their number says nothing.</summary>
     public virtual int? Most => null;
 
+    /// <summary>The fields that choose machines. One that is there and empty must not make an entry reach more.</summary>
+    public virtual string[] Choices => [];
+
+    /// <summary>The other fields that mean "all" when they are empty. One that is stored must not be emptied.</summary>
+    public virtual string[] Bounds => [];
+
     public bool MayRead => Who.Rights.Everywhere.HasFlag(ReadWith);
 
     /// <summary>The fields that an entry may have.</summary>
     protected abstract Dictionary<string, Type> Shape { get; }
-
-    /// <summary>The fields that limit what an entry is for. None of them may be there and empty.</summary>
-    protected virtual string[] Choices => [];
 
     protected Draft Draft => draft;
 
@@ -49,11 +52,7 @@ internal abstract class Section(Draft draft)
     }
 
     /// <summary>An entry's fields with their types; null when it has none.</summary>
-    public virtual JsonObject? Read(Shapes shapes, JsonNode? entry, string path)
-    {
-        shapes.RefuseEmpty(entry, Choices, path);
-        return shapes.Read(entry, Shape, path);
-    }
+    public virtual JsonObject? Read(Shapes shapes, JsonNode? entry, string path) => shapes.Read(entry, Shape, path);
 
     /// <summary>Gives each entry the key of its thing. One that gets none has an error.</summary>
     public virtual Task Identify(IReadOnlyList<Entry> entries)
@@ -141,6 +140,9 @@ internal sealed record Step(ConfigChange Change, string AuditAction, string Audi
 {
     /// <summary>What the audit log says in the place of the changed fields, where those may have passwords in them.</summary>
     public string? AuditDetail { get; init; }
+
+    /// <summary>The JSON pointer of its entry; null for a removal.</summary>
+    public string? Path { get; init; }
 }
 
 /// <summary>One entry of a document, and what was found about it.</summary>

@@ -22,6 +22,9 @@ internal sealed class Shapes(List<ConfigRemark> problems)
     /// <summary>The places that have a problem already, or whose field is there under a wrong name.</summary>
     public HashSet<string> Explained { get; } = [];
 
+    /// <summary>The places of the fields that are there without a value, or as an empty list.</summary>
+    public HashSet<string> Empty { get; } = [];
+
     /// <summary>The fields of a request's type.</summary>
     public static Dictionary<string, Type> Of(Type type) => Fields.Json.GetTypeInfo(type).Properties
         .Where(property => property.Set is not null || property.AssociatedParameter is not null)
@@ -45,28 +48,21 @@ internal sealed class Shapes(List<ConfigRemark> problems)
             if (!known.TryGetValue(name, out var type))
             {
                 Unknown(path, name, known.Keys, "field");
+                continue;
             }
-            else if (field is not null && Read(field, type, Below(path, name)) is { } typed)
+
+            if (field is null or JsonArray { Count: 0 })
+            {
+                Empty.Add(Below(path, name));
+            }
+
+            if (field is not null && Read(field, type, Below(path, name)) is { } typed)
             {
                 read[name] = typed;
             }
         }
 
         return read;
-    }
-
-    /// <summary>Notes each of some fields that is there without a value, or as an empty list. That would mean "all".</summary>
-    public void RefuseEmpty(JsonNode? entry, IEnumerable<string> choices, string path)
-    {
-        if (entry is not JsonObject fields)
-        {
-            return;
-        }
-
-        foreach (var name in choices.Where(name => fields.ContainsKey(name) && fields[name] is null or JsonArray { Count: 0 }))
-        {
-            Wrong(Below(path, name), "It is empty, so it would not limit anything. Give it a value, or remove the field.");
-        }
     }
 
     /// <summary>Notes a name that is not known, with the nearest one.</summary>

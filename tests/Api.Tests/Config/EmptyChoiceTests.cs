@@ -13,11 +13,10 @@ public sealed class EmptyChoiceTests(SharedServer shared)
 
     [Theory]
     [InlineData(Schedule, "/schedules/0/", "tags pools names filter groups clusters")]
-    [InlineData(Schedule + "options:\n      ", "/schedules/0/options/", "packages")]
     [InlineData(Campaign + "options:\n      ", "/schedules/0/options/", "nodes")]
     [InlineData(Freeze, "/freezes/0/", "schedules groups clusters")]
-    [InlineData(Rule, "/rules/0/", "kinds groups clusters targets")]
-    public async Task In_a_file_it_is_an_error_of_its_field(string entry, string path, string fields)
+    [InlineData(Rule, "/rules/0/", "groups clusters")]
+    public async Task In_a_new_entry_without_another_choice_it_is_an_error_of_its_field(string entry, string path, string fields)
     {
         foreach (var field in fields.Split(' '))
         {
@@ -31,12 +30,30 @@ public sealed class EmptyChoiceTests(SharedServer shared)
         }
     }
 
-    [Fact]
-    public async Task An_empty_list_that_means_none_stays_allowed()
-    {
-        const string Yaml = Schedule + "options: {exclusions: []}\ngroups:\n  - {name: few, tags: [a], pools: [], after: []}";
+    [Theory]
+    [InlineData(Schedule + "tags: [docs]\n    pools: []\n    groups: []\n    filter: null\n    options: {exclusions: []}")]
+    [InlineData(Rule + "kinds: []\n    targets: []")]
+    [InlineData("groups:\n  - {name: few, tags: [a], pools: [], after: []}")]
+    public async Task An_empty_field_that_means_no_more_stays_allowed(string yaml) =>
+        Assert.Empty((await OwnCluster.PlanOf(shared.Admin, yaml)).Problems);
 
-        Assert.Empty((await OwnCluster.PlanOf(shared.Admin, Yaml)).Problems);
+    [Theory]
+    [InlineData("tags: [OWN-docs]", "tags: []", "/schedules/0/tags")]
+    [InlineData("tags: [OWN-docs]", "tags: ", "/schedules/0/tags")]
+    [InlineData("tags: [OWN], filter: name=='docs'", "tags: [OWN], filter: null", "/schedules/0/filter")]
+    [InlineData("options: {packages: [nginx]}", "options: {packages: null}", "/schedules/0/options/packages")]
+    [InlineData("tags: [OWN], names: [docs]", "tags: [], names: [docs]", null)]
+    [InlineData("tags: [OWN-docs]", "tags: [OWN], groups: []", null)]
+    [InlineData("window_minutes: 60", "groups: [], filter: null", null)]
+    public async Task In_a_stored_entry_it_is_an_error_where_emptying_it_means_more(string before, string after, string? path)
+    {
+        const string Entry = "schedules:\n  - {name: OWN, action: patch-guests, when: 0 0 29 2 *, clusters: [OWN], ";
+        await using var cluster = await OwnCluster.Make(shared);
+        await cluster.Apply($"{Entry}{before} }}");
+
+        var plan = await cluster.PlanOf($"{Entry}{after} }}");
+
+        Assert.Equal(path, plan.Problems.SingleOrDefault()?.Path);
     }
 
     [Theory]
