@@ -30,6 +30,11 @@ internal sealed class ReachCount(IGrainFactory grains, IReadOnlyList<ClusterId> 
     /// <summary>Compares two selections; null when the second reaches no further.</summary>
     public async Task<Widening?> Of(MachineSelection before, MachineSelection after)
     {
+        if (after.Definition is not null && after.Definition == before.Definition && after.Breadth == before.Breadth)
+        {
+            return null;
+        }
+
         fleet ??= await grains.ReadMembers(new([]), clusters);
         return after.Beyond(before, fleet);
     }

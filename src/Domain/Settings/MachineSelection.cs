@@ -17,6 +17,9 @@ public sealed record MachineSelection(Func<FleetMember, bool> Includes, Breadth 
     /// <summary>No machine.</summary>
     public static MachineSelection None { get; } = new(_ => false);
 
+    /// <summary>What it is made of. Two with the same text are equal without a look at the fleet; null where that is not known.</summary>
+    public string? Definition { get; init; }
+
     /// <summary>The members of a group; none without it.</summary>
     public static MachineSelection Of(Group? group) => group is null ? None : new(Matching(group.Members));
 
@@ -26,12 +29,14 @@ public sealed record MachineSelection(Func<FleetMember, bool> Includes, Breadth 
         var within = Within(schedule.Clusters, schedule.Groups, rules);
         var matches = schedule.Filter is null ? _ => true : Matching(schedule.Filter);
         var breadth = schedule is { Filter: null, Campaign: null or { Nodes: null } } ? within.Breadth : Breadth.Chosen;
+        var definition = $"{within.Definition}\n{schedule.Action}\n{schedule.Filter}";
         if (schedule.Campaign is not { } order)
         {
-            return new(member => RunTargets.CanBeMeant(schedule.Action, member) && IsChosen(member), breadth);
+            return new(member => RunTargets.CanBeMeant(schedule.Action, member) && IsChosen(member), breadth) { Definition = definition };
         }
 
-        return new(member => IsInCampaign(member, order), breadth);
+        definition += $"\n{string.Join(',', order.Nodes ?? [])}\n{order.Guests}\n{order.GuestTag}";
+        return new(member => IsInCampaign(member, order), breadth) { Definition = definition };
 
         bool IsChosen(FleetMember member) => within.Includes(member) && matches(member);
 
@@ -94,13 +99,14 @@ public sealed record MachineSelection(Func<FleetMember, bool> Includes, Breadth 
 
     private static MachineSelection Within(IReadOnlyList<ClusterId> clusters, IReadOnlyList<string> groups, GroupRules rules)
     {
+        var definition = $"{string.Join(',', clusters)}\n{string.Join('\t', groups.Select(name => rules.Find(name)?.Members))}";
         if (groups is [])
         {
-            return new(member => member.IsIn(clusters), clusters is [] ? Breadth.All : Breadth.Clusters);
+            return new(member => member.IsIn(clusters), clusters is [] ? Breadth.All : Breadth.Clusters) { Definition = definition };
         }
 
         var members = groups.Select(name => Of(rules.Find(name))).ToArray();
-        return new(member => member.IsIn(clusters) && members.Any(group => group.Includes(member)));
+        return new(member => member.IsIn(clusters) && members.Any(group => group.Includes(member))) { Definition = definition };
     }
 
     // A filter that does not parse selects nothing.

@@ -1,7 +1,9 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
+using NannyOrleans.Api.Settings;
 using NannyOrleans.Api.Tests.Support;
 using NannyOrleans.Ctl.Config;
+using NannyOrleans.Domain.Settings;
 
 namespace NannyOrleans.Api.Tests.Config;
 
@@ -86,6 +88,16 @@ public sealed class ReachTests(SharedServer shared)
 
         Assert.Contains($"{kind} {cluster.Name} reaches more machines: 1 machine -> {all} machines (all in its clusters).", wider);
         Assert.DoesNotContain("reaches", narrower);
+    }
+
+    [Fact]
+    public async Task A_change_that_leaves_the_choice_as_it_was_reads_no_machine()
+    {
+        var before = new Domain.Schedules.Schedule { Filter = "tags=='web'" };
+        var after = before with { Enabled = false };
+        var count = new ReachCount(grains: null!, []);
+
+        Assert.Null(await count.Of(MachineSelection.Of(before, new([])), MachineSelection.Of(after, new([]))));
     }
 
     // A permission counts the machines of other tests too, on both sides.
