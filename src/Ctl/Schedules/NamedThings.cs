@@ -82,7 +82,10 @@ internal sealed class NamedThings(string kind, string under = "")
             throw new CtlFailure($"{name} stays.");
         }
 
-        return await call.Do(HttpMethod.Delete, path, $"{name} is deleted.");
+        // Only where each name exists can there be nothing to delete. Elsewhere a notice tells what follows from it.
+        var done = $"{name} is deleted.";
+        var said = await call.Do(HttpMethod.Delete, path, done);
+        return AllExist ? said : done;
     }, Consent.Yes);
 
     public static Command With(Command command, params Option[] options)
