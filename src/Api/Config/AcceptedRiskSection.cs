@@ -141,7 +141,7 @@ internal sealed class AcceptedRiskSection(Draft draft) : Section(draft)
         var target = risk.AgentId is null ? null : Draft.Names.WithId(risk.AgentId);
         var machine = Draft.Names.Machine(target is { Guest.Agent: not null } ? null : target, risk.AgentId ?? All);
         var name = risk.AgentId is null ? "all machines" : Thing.MachineOf(machine);
-        var until = FileEnds.Write(risk.Until);
+        var until = FileEnds.Write(risk.Until, Draft.Version);
         return new(KeyOf(risk.Cve, risk.AgentId), $"{risk.Cve} on {name}", Fields.Of(machine, new RiskEntry(risk.Cve, risk.Reason, until)));
     }
 

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Microsoft.AspNetCore.Http.HttpResults;
@@ -30,10 +31,18 @@ internal static class ConfigEndpoints
             .WithSummary("Apply a document, unless anything in it is wrong. Call again while done is less than the number of changes.");
     }
 
-    internal static async Task<Ok<ConfigExport>> Export(Requester who, HttpContext http)
+    internal static async Task<Results<Ok<ConfigExport>, ValidationProblem>> Export(
+        [Description("The version of the document's form: 1, which is the default, or 2.")] string? version,
+        Requester who, HttpContext http)
     {
+        if (version is not (null or "1" or "2"))
+        {
+            return Problems.Invalid(new Dictionary<string, string[]> { ["version"] = ["It must be 1 or 2."] });
+        }
+
         var draft = await Draft.Read(who, http);
-        var document = new JsonObject { ["version"] = Planning.Version };
+        draft.Version = version is "2" ? 2 : 1;
+        var document = new JsonObject { ["version"] = draft.Version };
         var leftOut = new List<string>();
         foreach (var section in Planning.SectionsOf(draft))
         {

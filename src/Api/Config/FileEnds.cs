@@ -11,9 +11,12 @@ internal static class FileEnds
 {
     private const int IncludedFrom = 2;
 
-    /// <summary>An end with its time of day, which means the same in each version.</summary>
-    public static string Write(DateTimeOffset end) =>
-        end.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.FFFFFFF'Z'", CultureInfo.InvariantCulture);
+    /// <summary>An end with its time of day. Version 1 leaves out a midnight.</summary>
+    public static string Write(DateTimeOffset end, int version)
+    {
+        var isDay = version < IncludedFrom && end.UtcDateTime.TimeOfDay == TimeSpan.Zero;
+        return end.UtcDateTime.ToString(isDay ? "yyyy-MM-dd" : "yyyy-MM-dd'T'HH:mm:ss.FFFFFFF'Z'", CultureInfo.InvariantCulture);
+    }
 
     /// <summary>Replaces a day alone in a field by the moment that it means. Any other text is left to the field's checks.</summary>
     public static void SpellOut(Entry entry, string field, int version)
@@ -25,7 +28,7 @@ internal static class FileEnds
             return;
         }
 
-        entry.Fields[field] = Write(end.Value.At);
+        entry.Fields[field] = Write(end.Value.At, version);
         if (version < IncludedFrom)
         {
             entry.WarningOfChange = $"It ends before the day in {field}. To include that day, as a freeze does, "

@@ -203,7 +203,7 @@ internal sealed class HoldSection(Draft draft) : Section(draft)
         var target = Draft.Names.WithKey(hold.Target);
         var machine = Draft.Names.Machine(target is { Guest.Agent: not null } ? null : target, hold.AgentId);
         var name = Thing.MachineOf(machine);
-        var end = hold.ExpiresAt is { } time ? FileEnds.Write(time) : null;
+        var end = hold.ExpiresAt is { } time ? FileEnds.Write(time, Draft.Version) : null;
         var first = hold.PackageNames.Min(StringComparer.Ordinal);
         var more = hold.PackageNames.Count > 1 ? $" and {hold.PackageNames.Count - 1} more" : string.Empty;
         return new(hold.Id.Value, $"{name} ({first}{more})", Fields.Of(machine, new HoldEntry(hold.PackageNames, hold.Reason, end)));

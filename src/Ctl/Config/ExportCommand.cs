@@ -19,7 +19,7 @@ internal static class ExportCommand
             + "file. Stored secrets are left out; commands, probes and templates are not. Example: nannyctl export > nanny.yaml");
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
-            var export = await OfNewServer(server.Get<Export>("api/config", cancellation));
+            var export = await OfNewServer(server.Get<Export>("api/config?version=2", cancellation));
 
             // UTF-8, whatever the terminal's language is.
             await using var output = Console.OpenStandardOutput();

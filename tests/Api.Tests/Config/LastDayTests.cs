@@ -12,10 +12,10 @@ public sealed class LastDayTests(SharedServer shared)
     private static readonly string Day = TimeProvider.System.GetUtcNow().AddDays(30).ToString("yyyy-MM-dd", CultureInfo.InvariantCulture);
 
     [Theory]
-    [InlineData("version: 2", "", "23:59:59", 0)]
-    [InlineData("version: 2", " 00:00", "00:00:00", 0)]
-    [InlineData("version: 1", "", "00:00:00", 2)] // as each export of 83b182da
-    [InlineData("", "", "00:00:00", 2)]
+    [InlineData("version: 2", "", "T23:59:59Z", 0)]
+    [InlineData("version: 2", " 00:00", "T00:00:00Z", 0)]
+    [InlineData("version: 1", "", "", 2)] // as each export of 83b182da
+    [InlineData("", "", "", 2)]
     public async Task A_hold_and_an_accepted_risk_end_as_the_version_says_and_come_back_the_same(
         string version, string time, string end, int warnings)
     {
@@ -34,11 +34,13 @@ public sealed class LastDayTests(SharedServer shared)
         (await person.PostJson("/api/config/apply", OwnCluster.Request(yaml))).Is(200);
 
         var ends = plan.Changes.SelectMany(change => change.Fields).Where(field => field.Field is "expires_at" or "until");
-        Assert.Equal([$"{Day}T{end}Z", $"{Day}T{end}Z"], ends.Select(field => field.After));
+        Assert.Equal([Day + end, Day + end], ends.Select(field => field.After));
         Assert.Equal(warnings, plan.Warnings.Count(warning => warning.Message.Contains("'version: 2'", StringComparison.Ordinal)));
-        var exported = YamlExport.Of(JsonNode.Parse((await person.Get("/api/config")).Is(200).Body)!["document"]!.AsObject());
+        var exported = await Export(person, "?version=2");
+        var released = await Export(person, string.Empty);
         Assert.Contains("\nversion: 2\n", exported);
-        foreach (var same in (string[])[yaml, exported, exported.Replace("version: 2", "version: 1", StringComparison.Ordinal)])
+        Assert.Contains("\nversion: 1\n", released);
+        foreach (var same in (string[])[yaml, exported, released])
         {
             var again = await OwnCluster.PlanOf(person, same);
             Assert.Equal((0, 0, 0, 2), (again.Problems.Count, again.Warnings.Count, again.Changes.Count, again.Unchanged));
@@ -51,4 +53,7 @@ public sealed class LastDayTests(SharedServer shared)
     [Fact]
     public async Task A_later_version_is_refused() =>
         Assert.Equal("/version", Assert.Single((await OwnCluster.PlanOf(shared.Admin, "version: 3")).Problems).Path);
+
+    private static async Task<string> Export(Caller who, string query) =>
+        YamlExport.Of(JsonNode.Parse((await who.Get($"/api/config{query}")).Is(200).Body)!["document"]!.AsObject());
 }
