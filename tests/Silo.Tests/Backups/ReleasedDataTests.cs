@@ -108,10 +108,16 @@ public sealed partial class ReleasedDataTests(SharedPostgres postgres, LastRelea
     [GeneratedRegex(@"^schedules\S* \S+\.text$")]
     private static partial Regex RunInWords();
 
+    /// <summary>A schedule's filter includes its tags, pools and names, as in 990dc8d. 83b182da showed it without them.</summary>
+    private static bool IsWholeFilter(JsonNode? then, JsonNode? now, string path) =>
+        path.StartsWith("schedules ", StringComparison.Ordinal) && path.EndsWith(".spec.filter", StringComparison.Ordinal)
+        && $"{now}" is ['(', .., ')'] && $"{now}".Contains($"{then}", StringComparison.Ordinal);
+
     /// <summary>What is not there any more or says something else. There may be more than there was.</summary>
     private static IEnumerable<string> Lost(JsonNode? then, JsonNode? now, string path) => (then, now) switch
     {
         _ when OfThisMoment().IsMatch(path) => [],
+        _ when IsWholeFilter(then, now, path) => [],
         (JsonValue, JsonValue) when Advice().IsMatch(path) => [],
         (JsonValue, JsonValue) when RunInWords().IsMatch(path) && $"{then}".Replace(" patched", " updated") == $"{now}" => [],
         (JsonObject fields, JsonObject others) => fields.Where(field => !Withdrawn().IsMatch($"{path}.{field.Key}"))
