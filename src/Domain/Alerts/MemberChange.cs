@@ -18,18 +18,19 @@ public sealed record MemberChange(RosterMachine Machine, string Group, bool HasJ
     /// <summary>The kind of its alert.</summary>
     public const string Kind = "group-membership";
 
-    private const string Joined = "joined";
-    private const string Left = "left";
+    private const int MostNames = 5;
 
     /// <summary>The change for a person. It has no command: viewers read alerts.</summary>
-    public string Text => $"{Machine.Name} has {Verb} group {Group}, " + Settings.AllowCommands switch
+    public string Text => $"{Machine.Name} has {Deed}";
+
+    private string Deed => $"{Verb} group {Group}, " + Settings.AllowCommands switch
     {
         true => "which allows commands as root",
         false => "which denies commands",
         null => "which has guest settings",
     };
 
-    private string Verb => HasJoined ? Joined : Left;
+    private string Verb => HasJoined ? "joined" : "left";
 
     /// <summary>Compares two rosters of a cluster. A new machine joins its groups; one that is gone has no settings to lose.</summary>
     /// <param name="before">The last stored roster; null for none.</param>
@@ -59,26 +60,47 @@ public sealed record MemberChange(RosterMachine Machine, string Group, bool HasJ
     }
 
     /// <summary>
-    /// Makes its alert. Each change of a day has a key of its own. One that is found a second time, because its roster was not stored,
-    /// gets the key that it had.
+    /// Makes one alert for each group and direction. Each search with changes has keys of its own. Changes that are found a second time,
+    /// because their roster was not stored, get the keys that they had.
     /// </summary>
+    /// <param name="changes">The changes of one search.</param>
     /// <param name="roster">The roster of now.</param>
     /// <param name="openKeys">The keys of the cluster's open alerts.</param>
-    public Alert ToAlert(Roster roster, IEnumerable<string> openKeys)
+    public static IEnumerable<Alert> ToAlerts(IEnumerable<MemberChange> changes, Roster roster, IEnumerable<string> openKeys)
     {
-        var prefix = $"{Kind}/{roster.Cluster}/{Machine.Id}/{Group}/";
-        var last = openKeys.Where(known => known.StartsWith(prefix, StringComparison.Ordinal)).MaxBy(NumberOf);
-        var key = last;
-        if (key is null || !key.EndsWith(Verb, StringComparison.Ordinal))
+        foreach (var ofGroup in changes.GroupBy(change => change.Group))
         {
-            key = string.Create(CultureInfo.InvariantCulture, $"{prefix}{NumberOf(last) + 1}/{Verb}");
+            var prefix = $"{Kind}/{roster.Cluster}/{ofGroup.Key}/";
+            var all = ofGroup.Select(change => $"{change.Machine.Id} {change.Verb}").Order(StringComparer.Ordinal);
+            var mark = AuditTexts.DigestOf(string.Join(',', all));
+            var last = openKeys.Where(known => known.StartsWith(prefix, StringComparison.Ordinal)).MaxBy(NumberOf);
+            var isRepeated = last?.Contains(mark, StringComparison.Ordinal) is true;
+            var number = isRepeated ? NumberOf(last) : NumberOf(last) + 1;
+            foreach (var alike in ofGroup.GroupBy(change => change.Verb))
+            {
+                var key = string.Create(CultureInfo.InvariantCulture, $"{prefix}{mark}/{number}/{alike.Key}");
+                yield return AlertOf([.. alike], roster, key);
+            }
+        }
+    }
+
+    private static Alert AlertOf(MemberChange[] alike, Roster roster, string key)
+    {
+        var first = alike[0];
+        var names = string.Join(", ", alike.Take(MostNames).Select(change => change.Machine.Name));
+        if (alike.Length > MostNames)
+        {
+            names += $" and {alike.Length - MostNames} more";
         }
 
-        return new(Kind, AlertLevel.Warning, key, roster.Name is null ? Text : $"{roster.Name}: {Text}", $"/agents/{Machine.Id}")
+        var isOne = alike.Length is 1;
+        var text = isOne ? first.Text : $"{names} have {first.Deed}";
+        var page = isOne ? $"/agents/{first.Machine.Id}" : $"/clusters/{roster.Cluster}";
+        return new(Kind, AlertLevel.Warning, key, roster.Name is null ? text : $"{roster.Name}: {text}", page)
         {
             Cluster = roster.Cluster,
-            Machine = Machine.Id,
-            Groups = [.. Machine.Groups.Union([Group])],
+            Machine = isOne ? first.Machine.Id : null,
+            Groups = [.. alike.SelectMany(change => change.Machine.Groups).Union([first.Group])],
         };
     }
 

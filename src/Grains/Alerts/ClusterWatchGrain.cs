@@ -1,5 +1,4 @@
 using Microsoft.Extensions.Logging;
-using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Alerts;
 using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Domain.Clusters;
@@ -127,7 +126,7 @@ internal sealed partial class ClusterWatchGrain(
             MemberChange[] changes = [.. MemberChange.Between(before.SingleOrDefault(), roster, search.Groups.GuestSettings)];
             if (!id.IsMachine || changes.All(change => change.HasJoined) || await AreGroupsSure(cluster, roster, search))
             {
-                present.AddRange(changes.Select(change => change.ToAlert(roster, search.Open.Select(alert => alert.Key))));
+                present.AddRange(MemberChange.ToAlerts(changes, roster, search.Open.Select(alert => alert.Key)));
                 unstored = (roster, day, search.Now, changes);
             }
         }
@@ -156,7 +155,7 @@ internal sealed partial class ClusterWatchGrain(
     // A machine has the groups of the VM around it. While that VM's host is not read, it would seem to have left them.
     private async Task<bool> AreGroupsSure(ClusterView machine, Roster roster, ClusterSearch search)
     {
-        if (await GrainFactory.HasUnreadNode(Sight.All))
+        if (await GrainFactory.HasUnreadNode(await GrainFactory.Links().WithRelated([machine.Id])))
         {
             return false;
         }

@@ -28,8 +28,18 @@ public sealed class MemberChangeTests
         Assert.Distinct([joined, left, KeyOf(outside, inside, joined, left)]);
     }
 
+    [Fact]
+    public void Many_guests_make_one_alert_for_each_direction()
+    {
+        var now = RosterOf([Member("old"), .. Enumerable.Range(1, 7).Select(number => Member($"ct{number}", "media"))]);
+        var alerts = MemberChange.ToAlerts(MemberChange.Between(RosterOf(Member("old", "media")), now, Scopes), now, []);
+        Assert.Equal(
+            ["old has left group media", "ct1, ct2, ct3, ct4, ct5 and 2 more have joined group media"],
+            alerts.Select(alert => alert.Text.Split(", which")[0]));
+    }
+
     private static string KeyOf(Roster before, Roster now, params string[] open) =>
-        MemberChange.Between(before, now, Scopes).Single().ToAlert(now, open).Key;
+        MemberChange.ToAlerts(MemberChange.Between(before, now, Scopes), now, open).Single().Key;
 
     private static Roster RosterOf(params RosterMachine[] machines) => new(Some.Cluster, machines, [], [], []);
 
