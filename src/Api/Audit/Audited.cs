@@ -25,7 +25,7 @@ internal interface IAudited
             try
             {
                 var json = JsonSerializer.Serialize(this, GetType(), Json);
-                return json.Contains("probes", StringComparison.Ordinal) ? Audited.WithDigests(json) : json;
+                return json.Contains("\"protection\"", StringComparison.OrdinalIgnoreCase) ? Audited.WithDigests(json) : json;
             }
             catch (JsonException)
             {

@@ -9,7 +9,7 @@ internal static class FreeTexts
 
     // In any section, and at any depth.
     private static readonly string[] FieldNames =
-        ["template", "command", "version_command", "update_command", "url", "text", "reason", "filter"];
+        ["template", "command", "version_command", "update_command", "url", "text", "ignore", "reason", "filter"];
 
     /// <summary>Names each such field with the entries that have it, but never its text; null when there is none.</summary>
     public static string? Warning(JsonObject document)

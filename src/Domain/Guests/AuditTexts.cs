@@ -22,14 +22,15 @@ public static partial class AuditTexts
         return servers is [] ? digest : $"{digest} (names {string.Join(", ", servers)})";
     }
 
-    /// <summary>Copies settings with digests for the commands and addresses of probes, and for a webhook's template.</summary>
+    /// <summary>Copies settings with digests for the commands and addresses of probes, for ignored probes, and for a template.</summary>
     public static JsonNode? WithDigests(JsonNode? settings) => WithDigests(settings, isInProbes: false);
 
     /// <summary>
-    /// Takes probes' commands and addresses' queries out of the message of a failure. Nothing marks the end of a command, so the message
-    /// ends at the first one. The task has all of it.
+    /// Takes probes' commands and all of an address but its server out of the message of a failure. Nothing marks the end of a command,
+    /// so the message ends at the first one. The task has all of it.
     /// </summary>
-    public static string WithoutProbes(string message) => Query().Replace(ProbeCommand().Replace(message, "a probe's command …"), "?…");
+    public static string WithoutProbes(string message) =>
+        Address().Replace(ProbeCommand().Replace(message, "a probe's command …"), found => $"{ServerOf(found.Value)}…");
 
     private static JsonNode? WithDigests(JsonNode? node, bool isInProbes)
     {
@@ -46,6 +47,13 @@ public static partial class AuditTexts
         var copy = new JsonObject();
         foreach (var (name, value) in fields)
         {
+            if (name is "ignore" && value is JsonArray ignored)
+            {
+                // A probe's name is its whole command or address.
+                copy[name] = new JsonArray([.. ignored.Select(probe => JsonValue.Create(DigestOf($"{probe}")))]);
+                continue;
+            }
+
             var isFree = name is "template" || (isInProbes && name is "command" or "url");
             copy[name] = isFree && value is JsonValue ? DigestOf(value.ToString()) : WithDigests(value, name is "probes");
         }
@@ -70,7 +78,4 @@ public static partial class AuditTexts
     // A probe's name, where ProbeResult.Summary puts it.
     [GeneratedRegex(@"(?<=^|[:;] |\()command .*", RegexOptions.Singleline)]
     private static partial Regex ProbeCommand();
-
-    [GeneratedRegex(@"\?(?<=\bhttps?://[^\s?]*\?)\S*", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
-    private static partial Regex Query();
 }

@@ -11,6 +11,7 @@ public sealed class CtlExportWarningTests
     [InlineData("""{"protections":[{"scope":"default","probes":[{"url":"http://a?hunter2"}]}]}""", "protections.probes.url (default)")]
     [InlineData("""{"guest_settings":[{"machine":"shop","after":{"command":"hunter2"}}]}""", "guest_settings.after.command (shop)")]
     [InlineData("""{"guest_settings":[{"machine":"a","applications":[{"update_command":"hunter2"}]}]}""", "update_command (a)")]
+    [InlineData("""{"protections":[{"machine":"shop","ignore":["command hunter2"]}]}""", "protections.ignore (shop)")]
     [InlineData("""{"holds":[{"machine":"shop","reason":"hunter2"}]}""", "holds.reason (shop)")]
     public void A_field_with_free_text_is_named_without_its_text(string document, string named)
     {

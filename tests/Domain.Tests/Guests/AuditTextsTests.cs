@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Protocol.Protections;
 
@@ -20,19 +21,26 @@ public sealed class AuditTextsTests
     [InlineData("the restored guest 101 fails its probes ({0}) and stays stopped")]
     public void The_message_of_a_failure_keeps_no_secret_of_a_probe(string sentence)
     {
-        Probe[] probes = [new() { Port = 80 }, new() { Url = "http://localhost/health?api_key=hunter2" }, new() { Command = Line }];
+        Probe[] probes = [new() { Port = 80 }, new() { Url = "http://localhost/hunter2?api_key=hunter2" }, new() { Command = Line }];
         ProbeResult[] failed = [.. probes.Select(probe => new ProbeResult($"{probe}", "failed"))];
 
         var ofAll = AuditTexts.WithoutProbes(sentence.Replace("{0}", ProbeResult.Summary(failed)));
         var ofCommand = AuditTexts.WithoutProbes(sentence.Replace("{0}", ProbeResult.Summary(failed[2..])));
         Assert.DoesNotContain("hunter2", ofAll + ofCommand);
-        Assert.Contains("connection to port 80: failed; http://localhost/health?… failed; a probe's command", ofAll);
+        Assert.Contains("connection to port 80: failed; http://localhost… failed; a probe's command", ofAll);
+    }
+
+    [Fact]
+    public void An_ignored_probe_is_a_digest_too()
+    {
+        var protection = new JsonObject { ["ignore"] = new JsonArray(Line), ["tries"] = 2 };
+        Assert.Equal($$"""{"ignore":["{{Digest}}"],"tries":2}""", AuditTexts.WithDigests(protection)!.ToJsonString());
     }
 
     [Fact]
     public void Other_messages_stay_whole()
     {
-        const string Message = "Is it up? the command before the update failed: see https://deb.example.org/dists.";
+        const string Message = "Is it up? the command before the update failed: exit code 1.";
         Assert.Equal(Message, AuditTexts.WithoutProbes(Message));
     }
 }
