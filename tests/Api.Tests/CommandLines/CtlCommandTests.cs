@@ -110,7 +110,7 @@ public sealed class CtlCommandTests(SharedServer shared) : IDisposable
         Assert.Equal(0, code);
         Assert.Contains($"nginx, php* held on {web.Name}.", said);
         Assert.Contains($"Warning: 'php*' matches no known update of {web.Name}.", said);
-        Assert.Equal((0, $"machine,packages,until,reason,by\n{web.Name},\"nginx, php*\",,'=1+1,admin"),
+        Assert.Equal((0, $"machine,packages,until,reason,by\n{web.Name},\"nginx, php*\",,\"'=1+1\",admin"),
             await Ctl("hold", "--on", web.Name, "-o", "csv"));
         Assert.Equal((0, $"nginx released on {web.Name}."), await Ctl("release", "nginx", "--on", web.Name, "--yes"));
         Assert.Equal((1, "PACKAGE: 'nginx' is not held there. nannyctl hold lists held packages."),
