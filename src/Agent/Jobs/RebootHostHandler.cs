@@ -4,6 +4,7 @@ using NannyOrleans.Agent.Configuration;
 using NannyOrleans.Agent.Inventories;
 using NannyOrleans.Agent.Journal;
 using NannyOrleans.Agent.Linux;
+using NannyOrleans.Agent.Proxmox;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
 
@@ -24,7 +25,7 @@ internal sealed partial class RebootHostHandler(Host host, bool isProxmox, TimeP
         var (started, resumed) = (entry.Started, true);
         if (started is null)
         {
-            if ((Refusal(job) ?? await BackupServerRefusal(job, stopping)) is { } refusal)
+            if ((Refusal(job) ?? await BackupRefusal(job, stopping)) is { } refusal)
             {
                 entry.Fail(refusal);
                 return;
@@ -126,11 +127,17 @@ internal sealed partial class RebootHostHandler(Host host, bool isProxmox, TimeP
         _ => null,
     };
 
-    private async Task<Cause?> BackupServerRefusal(RebootHost job, CancellationToken stopping)
+    private async Task<Cause?> BackupRefusal(RebootHost job, CancellationToken stopping)
     {
         if (job.Forced)
         {
             return null;
+        }
+
+        // The server has no conditions for a host without a cluster, and a backup may have begun since it looked at another.
+        if (isProxmox && RunningTasks.On(host).Any(task => task.Type is "vzdump"))
+        {
+            return Cause.NotReady("not restarted: a backup runs on this host. Try again after it, or force the restart");
         }
 
         var inContainer = isProxmox ? await new ContainerBackupServers(host, Probe, clock).HostObstacle(stopping) : null;

@@ -70,7 +70,6 @@ internal sealed class GuestLock(PveGuest guest)
             return false;
         }
 
-        var active = HaFiles.Text(node.Host, "/var/log/pve/tasks/active") ?? string.Empty;
-        return RunningTasks.Read(active, process => process.IsAlive()).Tasks.Any(task => task.Type is "vzdump");
+        return RunningTasks.On(node.Host).Any(task => task.Type is "vzdump");
     }
 }

@@ -72,10 +72,8 @@ internal sealed class OwnersBackups(PveGuest guest)
         }
 
         // The task of a job with several guests names none.
-        var active = HaFiles.Text(node.Host, "/var/log/pve/tasks/active") ?? string.Empty;
-        var tasks = RunningTasks.Read(active, process => process.IsAlive()).Tasks;
         var lastBackup = NewestLog?.LastWriteTimeUtc ?? DateTime.UnixEpoch;
-        var isAhead = tasks.Any(task => task is { Type: "vzdump", Id: "" } && task.StartedAt > lastBackup);
+        var isAhead = RunningTasks.On(node.Host).Any(task => task is { Type: "vzdump", Id: "" } && task.StartedAt > lastBackup);
         return isAhead ? "a backup job runs, and has not come to this guest yet" : null;
     }
 

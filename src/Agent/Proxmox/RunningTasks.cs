@@ -38,6 +38,10 @@ internal static class RunningTasks
             .Select(task => $"{task.Type} by {task.User} (pid {task.Pid.ToString(CultureInfo.InvariantCulture)})"),
     ];
 
+    /// <summary>Lists those that run on a host now.</summary>
+    public static IReadOnlyList<RunningTask> On(Host host) =>
+        Read(HaFiles.Text(host, "/var/log/pve/tasks/active") ?? string.Empty, process => process.IsAlive()).Tasks;
+
     /// <summary>Reads the list. A task whose process is gone does not run.</summary>
     /// <param name="active">The list.</param>
     /// <param name="isAlive">Whether a process with this number and start time runs.</param>

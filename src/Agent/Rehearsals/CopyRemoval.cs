@@ -146,11 +146,7 @@ internal sealed class CopyRemoval(GuestCopy copy)
         }
     }
 
-    private IEnumerable<RunningTask> TasksOf(Vmid guest)
-    {
-        var active = HaFiles.Text(node.Host, "/var/log/pve/tasks/active") ?? string.Empty;
-        return RunningTasks.Read(active, process => process.IsAlive()).Tasks.Where(task => task.Id == $"{guest}");
-    }
+    private IEnumerable<RunningTask> TasksOf(Vmid guest) => RunningTasks.On(node.Host).Where(task => task.Id == $"{guest}");
 
     // A file without a description has no volumes either. It is ours only while something else of ours names its number.
     private async Task<bool> IsOurs(bool isRetry)

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using NannyOrleans.Agent.Jobs;
 using NannyOrleans.Agent.Journal;
+using NannyOrleans.Agent.Linux;
 using NannyOrleans.Agent.Tests.Support;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
@@ -24,6 +25,19 @@ public sealed class RebootHostHandlerTests : IDisposable
     }
 
     public void Dispose() => host.Dispose();
+
+    [Fact]
+    public async Task A_host_is_not_restarted_under_a_running_backup()
+    {
+        Assert.True(ProcessStat.TryParse(await File.ReadAllTextAsync("/proc/self/stat"), out var process));
+        host.Write("var/log/pve/tasks/active", $"UPID:pve1:{process.Pid:X8}:{process.StartTime:X8}:69000000:vzdump::root@pam: 0\n");
+
+        var end = await Run();
+
+        Assert.Equal(JobOutcome.Failed, end.Outcome);
+        Assert.StartsWith("not restarted: a backup runs on this host", end.Detail);
+        Assert.Equal(0, host.Calls("systemctl"));
+    }
 
     [Fact]
     public async Task A_machine_under_another_boot_id_was_restarted_and_its_kernel_is_named()
