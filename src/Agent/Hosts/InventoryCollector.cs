@@ -56,7 +56,7 @@ internal sealed class InventoryCollector(Host host, NodeName node, BoundedReads 
         described = described?.Select(own.WithoutFalseTrial).ToList();
         (machine, described) = await WithOldCode(machine, described, cancellationToken);
         var storages = Storages.Read(files, node, texts, problems);
-        var dueBackup = guests is null ? null : await backupJobs.DueDuringRestart([.. guests.Select(guest => guest.Vmid)], cancellationToken);
+        var dueBackup = await backupJobs.DueDuringRestart([.. (guests ?? []).Select(guest => guest.Vmid)], cancellationToken);
         var whole = new Inventory(
             clock.GetUtcNow(), agentVersion, Hostname(problems), version, host.BootId(), seen, described, Shortened(problems))
         {

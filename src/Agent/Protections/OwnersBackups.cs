@@ -23,7 +23,7 @@ internal sealed class OwnersBackups(PveGuest guest)
     private readonly PveNode node = guest.Node;
     private readonly BackupJobs jobs = new(guest.Node.Host, guest.Node.Name, guest.Node.Reads, guest.Node.Clock);
 
-    // vzdump writes it anew when it comes to the guest.
+    // vzdump writes it again when it comes to the guest.
     private FileInfo LogOf(string kind) => new(node.Host.At($"/var/log/vzdump/{kind}-{guest.Vmid}.log"));
 
     private FileInfo? NewestLog => new[] { LogOf("lxc"), LogOf("qemu") }.Where(log => log.Exists).MaxBy(log => log.LastWriteTimeUtc);
@@ -56,7 +56,8 @@ internal sealed class OwnersBackups(PveGuest guest)
     }
 
     /// <summary>The next run that includes the guest; null when there is none.</summary>
-    public async Task<BackupRun?> NextRun() => (await Known(jobs.NextRuns(job => job.Includes(guest.Vmid), node.Stopping))).FirstOrDefault();
+    public async Task<BackupRun?> NextRun() =>
+        (await Known(jobs.NextRuns(job => job.Includes(guest.Vmid), node.Stopping))).FirstOrDefault();
 
     /// <summary>Says why the guest must not be locked for so long now; null when it may.</summary>
     public async Task<string?> Obstacle(TimeSpan lockTime)

@@ -23,10 +23,16 @@ public sealed class SnapshotTests(ProtectionLab lab)
     {
         var vmid = await lab.Guest("local", breaks: null);
         Assert.Contains("(dir) can't take snapshots", $"{(await lab.Server.Get($"/api/protections/{vmid}"))["no_snapshot"]}");
-        Assert.StartsWith("nas:backup/", await Backup("""{"method":"snapshot-or-backup"}"""));
+        var first = await Backup("""{"method":"snapshot-or-backup"}""");
+        Assert.StartsWith("nas:backup/", first);
         Assert.Equal(await Backup("""{"method":"backup","storage":"pbs"}"""), await Backup("""{"method":"backup"}"""));
         Assert.Equal(2, lab.Tasks("vzdump", vmid));
-        Assert.Contains(await Backup("""{"method":"backup","storage":"nas"}"""), await lab.Lab.OnHost("pve1", "pvesm", "list", "nas"));
+        await lab.OfferUpdate(vmid);
+        var last = (await lab.Ends(lab.Start(vmid, """{"method":"backup","storage":"nas","keep_backups":1}"""), null))["evidence"]!;
+        var listed = await lab.Lab.OnHost("pve1", "pvesm", "list", "nas");
+        Assert.Contains($"{last["backup"]!["name"]}", listed);
+        Assert.DoesNotContain(first, listed);
+        Assert.Equal([first], PatchingTests.Texts(last["removed_backups"]));
         Assert.Equal(3, lab.Tasks("vzdump", vmid));
         await lab.OfferUpdate(vmid);
         await lab.Ends(lab.Start(vmid, """{"method":"backup","storage":"local"}"""), "no-protection");
