@@ -203,9 +203,20 @@ internal sealed class CopyRemoval(GuestCopy copy)
             await copy.Guest.Run("set", "--protection", "0");
         }
 
-        if (!await copy.Guest.IsStopped())
+        try
         {
-            await copy.Guest.Run("stop");
+            if (!await copy.Guest.IsStopped())
+            {
+                await copy.Guest.Run("stop");
+            }
+        }
+        catch (StepException)
+        {
+            // The command of an earlier agent may have stopped it first.
+            if (!await copy.Guest.IsStopped())
+            {
+                throw;
+            }
         }
     }
 

@@ -29,6 +29,7 @@ public sealed class CopyMarkTests : IDisposable
             conf=$root/etc/pve/nodes/pve1/lxc/$2.conf
             case $1 in
               unlock) sed -i /^lock:/d $conf ;;
+              stop) sed -i "\|/$2/command|d" $root/proc/net/unix; echo "CT $2 not running" >&2; exit 255 ;;
               destroy) rm $conf ;;
               delsnapshot) sed -i "/^\[$3\]/,\$d" $conf ;;
             esac
@@ -96,6 +97,18 @@ public sealed class CopyMarkTests : IDisposable
                 $"delsnapshot 100 {Mark.Snapshot}",
             ],
             host.Calls);
+    }
+
+    [Fact]
+    public async Task A_copy_that_an_earlier_command_stops_first_is_destroyed()
+    {
+        host.Container($"hostname: original\n{Snapshot}");
+        host.Files.Container(101, $"#{Mark.Description}\n");
+        host.Files.Runs(101);
+        host.Files.Command("lxc-info", "exit 1");
+
+        Assert.True(await Sweep());
+        Assert.Equal(["stop 101", "destroy 101"], host.Calls[..2]);
     }
 
     [Fact]
