@@ -129,7 +129,7 @@ internal sealed class UpgradeHost : IAsyncDisposable
         storage.Free("local", 50, 100);
         storage.Free("pbs", 0, 100);
         Files.Command("vzdump", """
-            for notes; do :; done
+            for notes; do [ "$option" != --notes-template ] || break; option=$notes; done
             printf '[{"volid":"local:backup/new","ctime":%s,"notes":"%s"}]' $(date +%s) "$notes" >$root/content-local
             """);
     }
