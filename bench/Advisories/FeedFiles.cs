@@ -15,7 +15,7 @@ internal sealed class FeedFiles : IDisposable
         using var first = File.Create(First);
         GeneratedFeeds.Debian(first, Bytes);
         using var second = File.Create(Second);
-        GeneratedFeeds.Debian(second, Bytes, new GeneratedHole(GeneratedFeeds.Source(1), NewHole, "9.0-1"));
+        GeneratedFeeds.Debian(second, Bytes, new GeneratedFinding(GeneratedFeeds.Source(1), NewHole, "9.0-1"));
     }
 
     /// <summary>About the size of each.</summary>

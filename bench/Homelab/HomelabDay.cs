@@ -70,7 +70,7 @@ internal sealed class HomelabDay(BenchServer server, CampaignLab lab, Webhook we
     {
         var now = DateTimeOffset.UtcNow;
         await Import(file => GeneratedFeeds.Exploited(file, now, others: 1500, (Cve, DateOnly.FromDateTime(now.UtcDateTime))));
-        await Import(file => GeneratedFeeds.Debian(file, GeneratedFeeds.RealDebianBytes, new GeneratedHole("lab-tls", Cve, Fixed)));
+        await Import(file => GeneratedFeeds.Debian(file, GeneratedFeeds.RealDebianBytes, new GeneratedFinding("lab-tls", Cve, Fixed)));
         await AwaitAlert("exploited");
     }
 

@@ -14,7 +14,7 @@ namespace NannyOrleans.Bench.Scale;
 internal sealed class PlayedPackages
 {
     /// <summary>The vulnerability of every machine that has pending updates.</summary>
-    public static readonly GeneratedHole CommonHole = new(GeneratedFeeds.Source(1), "CVE-2099-1000", GeneratedFeeds.Patched);
+    public static readonly GeneratedFinding CommonHole = new(GeneratedFeeds.Source(1), "CVE-2099-1000", GeneratedFeeds.Patched);
 
     private const string Newer = "2.0-4";
     private const int SecurityUpdates = 2;

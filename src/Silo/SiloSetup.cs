@@ -208,7 +208,7 @@ public static class SiloSetup
         services.AddSingleton<IPendingUpdates>(provider => provider.GetRequiredService<PendingUpdates>());
         services.AddSingleton<ComplianceHistory>();
         services.AddSingleton<IComplianceHistory>(provider => provider.GetRequiredService<ComplianceHistory>());
-        services.AddSingleton<IHoleHistory, HoleHistory>();
+        services.AddSingleton<IFindingHistory, FindingHistory>();
         services.AddSingleton<IAlertLog, AlertLog>();
         services.AddSingleton<IFeedTables, FeedTables>().AddAdvisoryStore();
         services.AddSingleton<IMessageSender, MessageSender>();

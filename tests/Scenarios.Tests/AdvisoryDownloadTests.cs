@@ -124,7 +124,7 @@ public sealed class AdvisoryDownloadTests : IDisposable
     }
 
     private static MirroredFile Debian(string fixedIn) =>
-        new(GeneratedFeeds.Bytes(file => GeneratedFeeds.Debian(file, 0, new GeneratedHole("curl", "CVE-2030-1000", fixedIn))), Yesterday);
+        new(GeneratedFeeds.Bytes(file => GeneratedFeeds.Debian(file, 0, new GeneratedFinding("curl", "CVE-2030-1000", fixedIn))), Yesterday);
 
     private static async Task<Dictionary<string, FeedStatus>> Downloaded(IAdvisoriesGrain advisories) =>
         (await Waiting.Until(advisories.Status, status => !status.IsBusy, "the downloads")).Feeds.ToDictionary(feed => feed.Name);

@@ -146,7 +146,7 @@ public sealed class SourceTests : IAsyncLifetime
         Assert.Equal(["asks", "asks", "silent"], (await fleet.RunNow(schedule)).Ends());
         Assert.Equal((Digest('3'), Digest('2')), (running["asks"], running["silent"]));
 
-        static Facet FacetOf(Target machine) => machine.Guest!.Standing!.Facets.Applications;
+        static Facet FacetOf(Target machine) => machine.Guest!.MachineStatus!.Facets.Applications;
 
         Task<Outcome<OutboxEntry>> Prepare(Target machine, PatchOrder order) =>
             fleet.Grains.PreparePatch(settings, fleet.NewId(), machine, order, fleet.Now);

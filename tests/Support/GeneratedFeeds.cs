@@ -10,7 +10,7 @@ namespace NannyOrleans.Tests.Support;
 /// <param name="Source">The source package.</param>
 /// <param name="Cve">The number.</param>
 /// <param name="Fixed">The version that closes it; null for no fix, and "0" for never affected.</param>
-internal sealed record GeneratedHole(string Source, string Cve, string? Fixed)
+internal sealed record GeneratedFinding(string Source, string Cve, string? Fixed)
 {
     /// <summary>A codename of Debian's, or an ecosystem of Ubuntu's such as <c>Ubuntu:24.04:LTS</c>; null for all usual ones.</summary>
     public string? Release { get; init; }
@@ -63,10 +63,10 @@ internal static class GeneratedFeeds
     public static IReadOnlyList<string> DebianSources(long bytes) => [.. Spread(PairsIn(bytes)).Select((_, index) => Source(index))];
 
     /// <summary>The generated holes of a Debian file of this size, by source package.</summary>
-    public static IEnumerable<GeneratedHole> DebianHoles(long bytes) => Holes(PairsIn(bytes));
+    public static IEnumerable<GeneratedFinding> DebianHoles(long bytes) => Holes(PairsIn(bytes));
 
     /// <summary>Holes by source package. Of 100, 78 were fixed long ago, 6 lately and 5 not yet; 11 never matter.</summary>
-    public static IEnumerable<GeneratedHole> Holes(int count)
+    public static IEnumerable<GeneratedFinding> Holes(int count)
     {
         var number = 0;
         foreach (var (index, pairs) in Spread(count).Index())
@@ -97,7 +97,7 @@ internal static class GeneratedFeeds
     }
 
     /// <summary>Debian's tracker with bullseye, bookworm, trixie and sid. With 0 bytes it has the extra holes alone.</summary>
-    public static void Debian(Stream file, long bytes, params IEnumerable<GeneratedHole> extra)
+    public static void Debian(Stream file, long bytes, params IEnumerable<GeneratedFinding> extra)
     {
         var extras = extra.GroupBy(hole => hole.Source).ToDictionary(package => package.Key, package => package.ToList());
         using var json = new Utf8JsonWriter(file);
@@ -177,7 +177,7 @@ internal static class GeneratedFeeds
     }
 
     /// <summary>A file of Alpine's, such as of "3.22" and "main". It has only fixed holes. Its versions end in <c>-rN</c>.</summary>
-    public static void Alpine(Stream file, string version, string repository, int holes, params IEnumerable<GeneratedHole> extra)
+    public static void Alpine(Stream file, string version, string repository, int holes, params IEnumerable<GeneratedFinding> extra)
     {
         var generated = Holes(holes).Select(hole => hole with { Fixed = hole.Fixed?.Replace("-", "-r", StringComparison.Ordinal) });
         var packages = generated.Concat(extra).Where(hole => hole.Fixed is not null).GroupBy(hole => hole.Source).Select(package => new
@@ -192,7 +192,7 @@ internal static class GeneratedFeeds
     }
 
     /// <summary>Ubuntu's records for 22.04, 24.04 and 26.04 as a tar. <see cref="Xz"/> makes <c>osv-all.tar.xz</c> of it.</summary>
-    public static void UbuntuTar(Stream file, DateTimeOffset modified, int holes, params IEnumerable<GeneratedHole> extra)
+    public static void UbuntuTar(Stream file, DateTimeOffset modified, int holes, params IEnumerable<GeneratedFinding> extra)
     {
         using var tar = new TarWriter(file, leaveOpen: true);
         foreach (var (cve, record) in UbuntuRecords(modified, holes, extra))
@@ -206,7 +206,7 @@ internal static class GeneratedFeeds
     }
 
     /// <summary>The same records as osv.dev's <c>all.zip</c>.</summary>
-    public static void UbuntuZip(Stream file, DateTimeOffset modified, int holes, params IEnumerable<GeneratedHole> extra)
+    public static void UbuntuZip(Stream file, DateTimeOffset modified, int holes, params IEnumerable<GeneratedFinding> extra)
     {
         using var zip = new ZipArchive(file, ZipArchiveMode.Create, leaveOpen: true);
         foreach (var (cve, record) in UbuntuRecords(modified, holes, extra))
@@ -254,7 +254,7 @@ internal static class GeneratedFeeds
         }
     }
 
-    private static void DebianRecord(Utf8JsonWriter json, List<GeneratedHole> holes)
+    private static void DebianRecord(Utf8JsonWriter json, List<GeneratedFinding> holes)
     {
         json.WriteStartObject(holes[0].Cve);
         json.WriteString("description", holes[0].Description ?? Sentence(holes[0].Cve, 810));
@@ -292,15 +292,15 @@ internal static class GeneratedFeeds
     }
 
     /// <summary>A hole that names its release goes before one for all releases.</summary>
-    private static IEnumerable<(string Release, GeneratedHole Hole)> ByRelease(IEnumerable<GeneratedHole> holes, string[] usual) =>
+    private static IEnumerable<(string Release, GeneratedFinding Finding)> ByRelease(IEnumerable<GeneratedFinding> holes, string[] usual) =>
         holes.OrderBy(hole => hole.Release is null)
-            .SelectMany(hole => hole.Release is null ? usual : [hole.Release], (hole, release) => (Release: release, Hole: hole))
-            .DistinctBy(place => (place.Release, place.Hole.Source));
+            .SelectMany(hole => hole.Release is null ? usual : [hole.Release], (hole, release) => (Release: release, Finding: hole))
+            .DistinctBy(place => (place.Release, place.Finding.Source));
 
     private static IEnumerable<(string Cve, byte[] Record)> UbuntuRecords(
-        DateTimeOffset modified, int count, IEnumerable<GeneratedHole> extra)
+        DateTimeOffset modified, int count, IEnumerable<GeneratedFinding> extra)
     {
-        var records = Holes(count).Select(hole => new List<GeneratedHole> { hole })
+        var records = Holes(count).Select(hole => new List<GeneratedFinding> { hole })
             .Concat(extra.GroupBy(hole => hole.Cve).Select(record => record.ToList()));
         foreach (var holes in records)
         {
@@ -314,12 +314,12 @@ internal static class GeneratedFeeds
                 severity = new[] { new { type = "Ubuntu", score = priority } },
                 modified = modified.UtcDateTime,
                 affected = ByRelease(holes.Where(hole => hole.Fixed is not "0"), Ecosystems)
-                    .Select(place => Affected(place.Release, place.Hole)),
+                    .Select(place => Affected(place.Release, place.Finding)),
             }));
         }
     }
 
-    private static object Affected(string ecosystem, GeneratedHole hole)
+    private static object Affected(string ecosystem, GeneratedFinding hole)
     {
         object[] events = hole.Fixed is null ? [new { introduced = "0" }] : [new { introduced = "0" }, new { @fixed = hole.Fixed }];
         return new

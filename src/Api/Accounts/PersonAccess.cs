@@ -25,12 +25,12 @@ internal sealed class PersonAccess(IServiceScopeFactory scopes, TimeProvider clo
     /// <summary>An account as it is now; null when there is none, or when it may not sign in.</summary>
     /// <param name="id">The account.</param>
     /// <exception cref="Exception">The database can't be asked, and nothing recent is known.</exception>
-    public async ValueTask<Standing?> Of(string id)
+    public async ValueTask<AccountStatus?> Of(string id)
     {
         var before = known.GetValueOrDefault(id);
         if (before is not null && clock.GetElapsedTime(before.At) < Fresh)
         {
-            return before.Standing;
+            return before.AccountStatus;
         }
 
         if (before is null || clock.GetElapsedTime(before.At) >= Usable)
@@ -44,7 +44,7 @@ internal sealed class PersonAccess(IServiceScopeFactory scopes, TimeProvider clo
         }
         catch (Exception failure) when (failure is TimeoutException || Http.Problems.IsUnavailable(failure))
         {
-            return before.Standing;
+            return before.AccountStatus;
         }
     }
 
@@ -60,7 +60,7 @@ internal sealed class PersonAccess(IServiceScopeFactory scopes, TimeProvider clo
         .. (await people.GetClaimsAsync(person)).Where(claim => claim.Type is GrantClaim).Select(claim => Grant.TryParse(claim.Value, out var grant) ? grant : null).OfType<Grant>()
     ];
 
-    private async Task<Standing?> Ask(string id)
+    private async Task<AccountStatus?> Ask(string id)
     {
         var at = clock.GetTimestamp();
         await using var scope = scopes.CreateAsyncScope();
@@ -71,18 +71,18 @@ internal sealed class PersonAccess(IServiceScopeFactory scopes, TimeProvider clo
             return null;
         }
 
-        var standing = new Standing(person.UserName!, person.SecurityStamp, await GrantsOf(people, person));
+        var account = new AccountStatus(person.UserName!, person.SecurityStamp, await GrantsOf(people, person));
 
         // Of two that ask at once, what was asked later stays.
-        known.AddOrUpdate(id, new Known(standing, at), (_, other) => other.At > at ? other : new(standing, at));
-        return standing;
+        known.AddOrUpdate(id, new Known(account, at), (_, other) => other.At > at ? other : new(account, at));
+        return account;
     }
 
-    private sealed record Known(Standing Standing, long At);
+    private sealed record Known(AccountStatus AccountStatus, long At);
 }
 
 /// <summary>An account as it is now.</summary>
 /// <param name="Name">Its user name.</param>
 /// <param name="Stamp">Changes with the password and whatever else ends what was signed in before.</param>
 /// <param name="Grants">What was granted to it.</param>
-internal sealed record Standing(string Name, string? Stamp, IReadOnlyList<Grant> Grants);
+internal sealed record AccountStatus(string Name, string? Stamp, IReadOnlyList<Grant> Grants);

@@ -3,6 +3,8 @@ using Microsoft.AspNetCore.OpenApi;
 using Microsoft.OpenApi;
 using NannyOrleans.Api.Agents;
 using NannyOrleans.Api.Http;
+using NannyOrleans.Domain.Verdicts;
+using NannyOrleans.Domain.Vulnerabilities;
 
 namespace NannyOrleans.Api.Hosting;
 
@@ -11,7 +13,20 @@ internal static class ApiDocument
 {
     private const string Bearer = "bearer";
 
+    // Generated clients name their classes after the schemas, so a schema keeps its name when its type is renamed.
+    private static readonly Dictionary<string, string> ReleasedNames = new()
+    {
+        [nameof(Finding)] = "Hole",
+        [nameof(FindingCounts)] = "HoleCounts",
+        [nameof(FindingState)] = "HoleState",
+        [nameof(FindingTotals)] = "HoleTotals",
+        [nameof(FleetFindings)] = "FleetHoles",
+        [nameof(MachineStatus)] = "Standing",
+        [nameof(VulnerabilityName)] = "HoleName",
+    };
+
     public static void AddApiDocument(this IServiceCollection services) => services.AddOpenApi(document => document
+        .KeepReleasedNames()
         .AddSchemaTransformer<AgentRowSchema>()
         .AddSchemaTransformer<WireSchema>()
         .AddSchemaTransformer(AddCode)
@@ -19,6 +34,16 @@ internal static class ApiDocument
         .AddOperationTransformer(AddProblem)
         .AddOperationTransformer(AskForJson)
         .AddDocumentTransformer(Introduce));
+
+    private static OpenApiOptions KeepReleasedNames(this OpenApiOptions document)
+    {
+        document.CreateSchemaReferenceId = type =>
+        {
+            var name = OpenApiOptions.CreateDefaultSchemaReferenceId(type);
+            return name is null ? null : ReleasedNames.GetValueOrDefault(name, name);
+        };
+        return document;
+    }
 
     private static Task AddCode(OpenApiSchema schema, OpenApiSchemaTransformerContext context, CancellationToken cancellation)
     {

@@ -126,16 +126,16 @@ internal sealed record ReportTable(string Title, string[] Columns, IEnumerable<s
         { Overdue: true } => "overdue",
         { IsAccepted: true } => "accepted",
         { DaysCounted: null } => "no limit",
-        { EndedBy: HoleRecord.MachineRemoved or HoleRecord.AdvisoriesOff } => "unknown",
+        { EndedBy: FindingRecord.MachineRemoved or FindingRecord.AdvisoriesOff } => "unknown",
         _ => "in time",
     };
 
-    private static string StateOf(HoleState state) => state switch
+    private static string StateOf(FindingState state) => state switch
     {
-        HoleState.Fixable => "fixable",
-        HoleState.Held => "held",
-        HoleState.OldCode => "old-code",
-        HoleState.NoFix => "no-fix",
+        FindingState.Fixable => "fixable",
+        FindingState.Held => "held",
+        FindingState.OldCode => "old-code",
+        FindingState.NoFix => "no-fix",
         _ => "unknown",
     };
 

@@ -126,13 +126,13 @@ internal static class ReportWords
     {
         var state = hole switch
         {
-            { EndedBy: HoleRecord.MachineRemoved } => "machine removed",
-            { EndedBy: HoleRecord.AdvisoriesOff } => "advisories switched off",
+            { EndedBy: FindingRecord.MachineRemoved } => "machine removed",
+            { EndedBy: FindingRecord.AdvisoriesOff } => "advisories switched off",
             { Until: not null } => "closed",
             { IsAccepted: true } => "accepted",
-            { State: HoleState.Held } => "fix is held",
-            { State: HoleState.OldCode } => "fix installed, old code runs",
-            { State: HoleState.NoFix } => "no fix yet",
+            { State: FindingState.Held } => "fix is held",
+            { State: FindingState.OldCode } => "fix installed, old code runs",
+            { State: FindingState.NoFix } => "no fix yet",
             _ => "fix can be installed",
         };
         if (!hole.Overdue)

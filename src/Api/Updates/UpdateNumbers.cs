@@ -25,23 +25,23 @@ internal sealed partial class UpdateNumbers(IGrainFactory grains, TimeProvider c
     {
         var machines = page.Items.Where(update => update.Source is SourceName.Packages)
             .ToLookup(update => update.Cluster, update => update.AgentId);
-        return UpdateHoles.Join(page.Items, await grains.ListHoles(machines, withoutFix: false), knowsExploited);
+        return UpdateFindings.Join(page.Items, await grains.ListHoles(machines, withoutFix: false), knowsExploited);
     });
 
     public Task<PendingPage<PendingPackage>> AddTo(PendingPage<PendingPackage> page, PendingQuery query, Sight sight) =>
         Try(page, async knowsExploited =>
         {
             var clusters = (await grains.SeenClusters(sight)).Where(id => query.Cluster is null || id.Value == query.Cluster);
-            HoleGroup[] groups = [.. (await grains.SumHoles([.. clusters])).SelectMany(cluster => cluster.Groups)];
+            FindingGroup[] groups = [.. (await grains.SumHoles([.. clusters])).SelectMany(cluster => cluster.Groups)];
             var only = query.AgentId is { } one ? [one] : query.AgentIds?.ToHashSet();
-            if (UpdateHoles.Samples(page.Items, groups, only) is not [_, ..] samples)
+            if (UpdateFindings.Samples(page.Items, groups, only) is not [_, ..] samples)
             {
                 return page.Items;
             }
 
             var ofSamples = query with { Skip = 0, Take = MostSampleUpdates, AgentIds = samples, Source = SourceName.Packages };
             var updates = await grains.GetGrain<IUpdatesGrain>(0).List(ofSamples);
-            return UpdateHoles.Join(page.Items, updates.Items, groups, knowsExploited);
+            return UpdateFindings.Join(page.Items, updates.Items, groups, knowsExploited);
         });
 
     private async Task<PendingPage<T>> Try<T>(PendingPage<T> page, Func<bool, Task<IReadOnlyList<T>>> join)
@@ -63,7 +63,7 @@ internal sealed partial class UpdateNumbers(IGrainFactory grains, TimeProvider c
         async Task<PendingPage<T>> Joined()
         {
             var book = await grains.GetGrain<IAdvisoriesGrain>(0).Book();
-            return book.IsOn ? page with { Items = await join(DataDoubt.KnowsExploited(book, clock.GetUtcNow())) } : page;
+            return book.IsOn ? page with { Items = await join(FeedFreshness.KnowsExploited(book, clock.GetUtcNow())) } : page;
         }
     }
 

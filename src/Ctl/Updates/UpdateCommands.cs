@@ -111,7 +111,7 @@ internal static class UpdateCommands
     private static bool IsExploited(JsonObject row) => (bool?)row["exploited"] is true;
 
     private static string? NumbersOf(JsonObject row) =>
-        row["cves"] is JsonArray cves ? HoleWords.Numbers([.. cves.Select(Listing.Plain)], (int?)row["cve_count"] ?? cves.Count) : null;
+        row["cves"] is JsonArray cves ? FindingWords.Numbers([.. cves.Select(Listing.Plain)], (int?)row["cve_count"] ?? cves.Count) : null;
 
     private static string SeverityOf(JsonObject row) =>
         string.Join(", ", new[] { IsExploited(row) ? "exploited" : null, Listing.Plain(row["severity"]) }.OfType<string>());

@@ -44,7 +44,7 @@ internal static class CveCommand
             {
                 var path = NannyServer.Address(
                     $"api/vulnerabilities/{Uri.EscapeDataString(number)}", ("cluster", parsed.GetValue(cluster)));
-                answers.Add(await HoleWords.OfNewServer(server.Get<JsonObject>(path, cancellation)));
+                answers.Add(await FindingWords.OfNewServer(server.Get<JsonObject>(path, cancellation)));
             }
 
             CveReport[] reports = [.. answers.Select(CveReport.Of)];
@@ -153,7 +153,7 @@ internal static class CveCommand
             select Row(answer, machine, hole);
         return rows.DefaultIfEmpty(Row(null, null, null));
 
-        JsonObject Row(CveAnswer? answer, NamedMachine? machine, OpenHole? hole) => new()
+        JsonObject Row(CveAnswer? answer, NamedMachine? machine, OpenFinding? hole) => new()
         {
             ["cve"] = report.Cve,
             ["verdict"] = report.Verdict,

@@ -36,7 +36,7 @@ internal static class CveText
             lines.Add($"{Machines(doubts.Skip(MostDoubts))} with other reasons. To list them, add -o csv.");
         }
 
-        lines.AddRange([report.Answers is [] ? null : string.Empty, HoleWords.DataDate(report.DataAt)]);
+        lines.AddRange([report.Answers is [] ? null : string.Empty, FindingWords.DataDate(report.DataAt)]);
         return lines.OfType<string>();
     }
 
@@ -71,7 +71,7 @@ internal static class CveText
         return $"{state}: {Sentences.Some([.. answer.Machines.Select(machine => machine.Name)])}";
     }
 
-    private static IEnumerable<string> Details(OpenHole hole)
+    private static IEnumerable<string> Details(OpenFinding hole)
     {
         var fix = hole.Fixed is null ? "has no fix" : $"is fixed in {hole.Fixed}";
         var severity = hole.Severity is null ? null : $"Severity: {hole.Severity}.";

@@ -81,7 +81,7 @@ internal static class RiskCommands
                     ["reason"] = parsed.GetValue(reason),
                     ["until"] = Times.ForServer(end.At),
                 };
-                await HoleWords.OfNewServer(server.Post<JsonObject>(Path, body, cancellation));
+                await FindingWords.OfNewServer(server.Post<JsonObject>(Path, body, cancellation));
                 return $"{risk.Cve} is accepted on {risk.Name} until {end.InWords()}.";
             }
         }));
@@ -151,7 +151,7 @@ internal static class RiskCommands
     }
 
     private static Task<JsonObject[]> All(NannyServer server, CancellationToken cancellation) =>
-        HoleWords.OfNewServer(server.Get<JsonObject[]>(Path, cancellation));
+        FindingWords.OfNewServer(server.Get<JsonObject[]>(Path, cancellation));
 
     private static string IdOf(JsonObject risk) => Listing.Plain(risk["id"])!;
 

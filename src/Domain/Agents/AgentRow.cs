@@ -267,21 +267,21 @@ public abstract record AgentRow
             NetworkOutPerSecond = metrics?.NetworkOutPerSecond,
             UptimeSeconds = metrics?.UptimeSeconds,
             PendingUpdates = node.PendingUpdates,
-            SecurityUpdates = Standing.Shown(UpdateStatuses.SecurityOn(node), node.Standing),
-            OtherUpdates = OthersPending(node.Updates, node.Standing),
+            SecurityUpdates = MachineStatus.Shown(UpdateStatuses.SecurityOn(node), node.MachineStatus),
+            OtherUpdates = OthersPending(node.Updates, node.MachineStatus),
             OtherSecurityUpdates = node.Updates.SumOfOthers(source => source.Security),
-            OtherUpdateFailure = WhyOthersAreUnknown(node.Updates, node.Standing),
+            OtherUpdateFailure = WhyOthersAreUnknown(node.Updates, node.MachineStatus),
             UpdateStatus = Spell(node.UpdateStatus),
             UpdatesAt = UpdateStatuses.CountedAt(node),
             UpdateFailure = node.Updates.Trouble?.Failure,
             InstallFailure = node.Updates.InstallFailure,
             UpdateOperation = (node.Updates.Trouble?.Operation ?? node.Patches?.Operation)?.Value,
             RebootRequired = node.RebootRequired,
-            Gaps = node.Standing?.Gaps,
-            Facets = node.Standing?.Facets,
-            ServicesToRestart = node.Standing?.OldServices,
-            Release = node.Standing?.Release,
-            SupportedUntil = node.Standing?.SupportedUntil,
+            Gaps = node.MachineStatus?.Gaps,
+            Facets = node.MachineStatus?.Facets,
+            ServicesToRestart = node.MachineStatus?.OldServices,
+            Release = node.MachineStatus?.Release,
+            SupportedUntil = node.MachineStatus?.SupportedUntil,
             PaidSupportUntil = node.PaidSupportUntil,
             NewConfigFiles = node.Patches?.NewConfigFiles,
             Tags = node.Tags,
@@ -290,17 +290,17 @@ public abstract record AgentRow
     }
 
     /// <summary>The pending updates of other sources. None is not zero while an image or application is not known.</summary>
-    protected static int? OthersPending(MachineUpdates updates, Standing? standing)
+    protected static int? OthersPending(MachineUpdates updates, MachineStatus? judged)
     {
         var pending = updates.SumOfOthers(source => source.Pending);
-        return pending is 0 && standing?.ApplicationsUnknown is not null ? null : pending;
+        return pending is 0 && judged?.ApplicationsUnknown is not null ? null : pending;
     }
 
     /// <summary>Why they are not all known; null when they are, or no other source is known.</summary>
-    protected static Refusal? WhyOthersAreUnknown(MachineUpdates updates, Standing? standing)
+    protected static Refusal? WhyOthersAreUnknown(MachineUpdates updates, MachineStatus? judged)
     {
         var hasLooked = updates.OtherSources is not null || updates.Patches?.SourcesSeen is not null;
-        var ofItems = hasLooked && standing?.ApplicationsUnknown is { } why ? new Refusal(FacetCode.NotChecked, why) : null;
+        var ofItems = hasLooked && judged?.ApplicationsUnknown is { } why ? new Refusal(FacetCode.NotChecked, why) : null;
         return updates.WhyOthersAreUnknown() ?? ofItems;
     }
 

@@ -133,18 +133,18 @@ public sealed record GuestRow : AgentRow
             NetworkOutPerSecond = metrics?.NetworkOutPerSecond,
             UptimeSeconds = guest.UptimeSeconds,
             PendingUpdates = guest.PendingUpdates,
-            SecurityUpdates = Standing.Shown(guest.Patches?.Security, guest.Standing),
-            Gaps = guest.Standing?.Gaps,
-            OtherUpdates = OthersPending(guest.Updates, guest.Standing),
+            SecurityUpdates = MachineStatus.Shown(guest.Patches?.Security, guest.MachineStatus),
+            Gaps = guest.MachineStatus?.Gaps,
+            OtherUpdates = OthersPending(guest.Updates, guest.MachineStatus),
             OtherSecurityUpdates = guest.Updates.SumOfOthers(source => source.Security),
-            OtherUpdateFailure = WhyOthersAreUnknown(guest.Updates, guest.Standing),
+            OtherUpdateFailure = WhyOthersAreUnknown(guest.Updates, guest.MachineStatus),
             UpdateStatus = Spell(guest.UpdateStatus),
             RebootRequired = guest.RebootRequired,
-            Facets = guest.Standing?.Facets,
-            ServicesToRestart = guest.Standing?.OldServices,
-            Release = guest.Standing?.Release,
+            Facets = guest.MachineStatus?.Facets,
+            ServicesToRestart = guest.MachineStatus?.OldServices,
+            Release = guest.MachineStatus?.Release,
             UpgradeTo = NextReleaseOf(guest),
-            SupportedUntil = guest.Standing?.SupportedUntil,
+            SupportedUntil = guest.MachineStatus?.SupportedUntil,
             PaidSupportUntil = guest.PaidSupportUntil,
             NewConfigFiles = guest.Patches?.NewConfigFiles,
             Entrypoint = seen.Entrypoint,
@@ -172,7 +172,7 @@ public sealed record GuestRow : AgentRow
 
     // Templates, spare and deleted guests have no standing.
     private static string? NextReleaseOf(GuestView guest) =>
-        guest is { Type: GuestType.Lxc, Seen.Entrypoint: null, Standing.Release: not null }
+        guest is { Type: GuestType.Lxc, Seen.Entrypoint: null, MachineStatus.Release: not null }
             ? NextRelease.Of(SystemSeen.ReleaseOf(guest.Seen, guest.Patches?.System), guest.Patches?.UnfinishedRelease)
             : null;
 }

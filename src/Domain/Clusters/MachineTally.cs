@@ -49,10 +49,10 @@ public sealed record MachineTally(
     /// <param name="isMachine">True outside Proxmox VE.</param>
     public static MachineTally Of(IReadOnlyList<NodeView> nodes, bool isMachine)
     {
-        var hosts = nodes.Where(node => node.Standing is not null).ToArray();
-        var guests = nodes.SelectMany(node => node.Guests ?? []).Where(guest => guest.Standing is not null).ToArray();
+        var hosts = nodes.Where(node => node.MachineStatus is not null).ToArray();
+        var guests = nodes.SelectMany(node => node.Guests ?? []).Where(guest => guest.MachineStatus is not null).ToArray();
         var covered = guests.Where(guest => guest.UpdateStatus is not null).ToArray();
-        Facets[] facets = [.. hosts.Select(host => host.Standing!.Facets), .. covered.Select(guest => guest.Standing!.Facets)];
+        Facets[] facets = [.. hosts.Select(host => host.MachineStatus!.Facets), .. covered.Select(guest => guest.MachineStatus!.Facets)];
         var containers = guests.Count(guest => guest.Type is GuestType.Lxc);
         var ofHosts = hosts.Where(host => host.UpdateStatus is UpdateStatus.Pending).Sum(host => (long?)UpdateStatuses.SecurityOn(host));
         var ofGuests = covered.Where(guest => guest.UpdateStatus is UpdateStatus.Pending).Sum(guest => (long?)guest.Patches?.Security);

@@ -44,7 +44,7 @@ public sealed record PatchCounts(int UpToDate, int Pending, int Unknown, int Unm
             foreach (var guest in node.Guests ?? [])
             {
                 Count(guest.UpdateStatus, guest.Patches?.Pending, guest.Patches?.Security, guest.RebootRequired);
-                images += guest is { IsImage: true, Standing: not null } ? 1 : 0;
+                images += guest is { IsImage: true, MachineStatus: not null } ? 1 : 0;
                 unmanaged += guest is { DeletedAt: null, Template: false, Agent: null } && !GuestAgents.IsCovered(guest) ? 1 : 0;
             }
         }

@@ -254,15 +254,16 @@ public sealed record NodeView(
 
     /// <summary>Its verdict; null without an agent.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    public Standing? Standing { get; init; }
+    [JsonPropertyName("standing")]
+    public MachineStatus? MachineStatus { get; init; }
 
     /// <summary>Its own pending updates; null when not known, and in place of none where none can come.</summary>
     [JsonIgnore]
-    public int? PendingUpdates => Standing.Shown(UpdateStatuses.PendingOn(this), Standing);
+    public int? PendingUpdates => MachineStatus.Shown(UpdateStatuses.PendingOn(this), MachineStatus);
 
     /// <summary>Whether it needs a restart, as its agent or else its last check says; null when not known.</summary>
     [JsonIgnore]
-    public bool? RebootRequired => Standing?.Facets.Restart.Code is FacetCode.RestartNeeded ? true : Host?.RebootRequired;
+    public bool? RebootRequired => MachineStatus?.Facets.Restart.Code is FacetCode.RestartNeeded ? true : Host?.RebootRequired;
 
     /// <summary>Why fixes can't arrive, as its agent and its last check say; empty when they can.</summary>
     [JsonIgnore]
@@ -403,11 +404,12 @@ public sealed record GuestView(
 
     /// <summary>Its verdict; null for a template, a spare or deleted guest, and a VM with an agent, which is judged as a machine.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    public Standing? Standing { get; init; }
+    [JsonPropertyName("standing")]
+    public MachineStatus? MachineStatus { get; init; }
 
     /// <inheritdoc cref="NodeView.PendingUpdates"/>
     [JsonIgnore]
-    public int? PendingUpdates => Standing.Shown(Patches?.Pending, Standing);
+    public int? PendingUpdates => MachineStatus.Shown(Patches?.Pending, MachineStatus);
 
     /// <summary>Whether its last check or update asked for a restart; null when not known, as after a later start.</summary>
     [JsonIgnore]

@@ -85,7 +85,7 @@ public static class TopologyView
     /// <param name="holes">The advisories; null while they are off.</param>
     public static NodeView Node(
         ClusterId cluster, ClusterIndex index, Member member, IReadOnlyDictionary<Vmid, AgentId> agents, Freshness freshness,
-        IViewAccess? access = null, HoleMatcher? holes = null)
+        IViewAccess? access = null, FindingMatcher? holes = null)
     {
         var known = index.Known.GetValueOrDefault(member.Node) ?? NodeKnown.Nothing;
         var metrics = freshness.Measured ? known.Metrics : null;
@@ -192,8 +192,8 @@ public static class TopologyView
     private static IEnumerable<FacetState> VerdictsOf(IReadOnlyList<NodeView> nodes)
     {
         var guests = nodes.SelectMany(node => node.Guests ?? []).Where(guest => guest.UpdateStatus is not null);
-        var standings = nodes.Select(node => node.Standing).Concat(guests.Select(guest => guest.Standing));
-        return standings.OfType<Standing>().Select(standing => standing.Facets.Verdict);
+        var statuses = nodes.Select(node => node.MachineStatus).Concat(guests.Select(guest => guest.MachineStatus));
+        return statuses.OfType<MachineStatus>().Select(status => status.Facets.Verdict);
     }
 
     private static GuestView WithAccess(GuestView guest, GuestAccess? access)

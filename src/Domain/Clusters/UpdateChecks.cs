@@ -95,14 +95,14 @@ public static class UpdateChecks
             && GuestAgents.TakesCommands(guest);
 
     private static bool HasUnseenStart(GuestView guest, string source) =>
-        source is SourceName.Packages && IsUnseenSince(guest.Seen.StartedAt, guest.Patches, guest.Standing);
+        source is SourceName.Packages && IsUnseenSince(guest.Seen.StartedAt, guest.Patches, guest.MachineStatus);
 
     private static bool HasUnseenStart(NodeView node, string source) =>
-        source is SourceName.Packages && IsUnseenSince(node.Host?.BootedAt, node.Patches, node.Standing);
+        source is SourceName.Packages && IsUnseenSince(node.Host?.BootedAt, node.Patches, node.MachineStatus);
 
     // Where no agent can tell what runs since a start, a check can.
-    private static bool IsUnseenSince(DateTimeOffset? start, PatchState? check, Standing? standing) =>
-        check is { Failure: null } && start > check.At && standing?.Facets.Restart.State is FacetState.Unknown;
+    private static bool IsUnseenSince(DateTimeOffset? start, PatchState? check, MachineStatus? judged) =>
+        check is { Failure: null } && start > check.At && judged?.Facets.Restart.State is FacetState.Unknown;
 
     private static bool IsDue(NodeView node, PatchState? known, CheckRhythm rhythm, DateTimeOffset now, TimeOnly time) => known switch
     {

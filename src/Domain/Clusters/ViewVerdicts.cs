@@ -23,7 +23,7 @@ public static class ViewVerdicts
     /// <param name="now">The server's clock.</param>
     /// <param name="standsFor">For how long what a check has seen stands.</param>
     /// <param name="holes">The advisories; null while they are off.</param>
-    public static NodeView Judge(NodeView node, bool isMachine, DateTimeOffset now, TimeSpan standsFor, HoleMatcher? holes = null)
+    public static NodeView Judge(NodeView node, bool isMachine, DateTimeOffset now, TimeSpan standsFor, FindingMatcher? holes = null)
     {
         if (UpdateStatuses.Of(node, now, standsFor) is not { } found)
         {
@@ -44,11 +44,11 @@ public static class ViewVerdicts
         var restart = RestartOf(node, isMachine, now, standsFor);
         var facts = new MachineFacts(packages, restart, release, node.PaidSupportUntil)
         {
-            Holes = holes?.Of(new ViewHoles(now, standsFor).Of(node, restart), now),
+            Holes = holes?.Of(new ViewFindings(now, standsFor).Of(node, restart), now),
             Applications = ViewApplications.Of(node, isMachine, now, standsFor).Facts(),
         };
-        var judged = Standing.Of(facts, DateOnly.FromDateTime(now.UtcDateTime));
-        return node with { UpdateStatus = Honest(found, judged), Standing = judged };
+        var judged = MachineStatus.Of(facts, DateOnly.FromDateTime(now.UtcDateTime));
+        return node with { UpdateStatus = Honest(found, judged), MachineStatus = judged };
     }
 
     /// <summary>Judges a guest.</summary>
@@ -56,13 +56,13 @@ public static class ViewVerdicts
     /// <param name="now">The server's clock.</param>
     /// <param name="standsFor">For how long what a check has seen stands.</param>
     /// <param name="holes">The advisories; null while they are off.</param>
-    public static GuestView Judge(GuestView guest, DateTimeOffset now, TimeSpan standsFor, HoleMatcher? holes = null)
+    public static GuestView Judge(GuestView guest, DateTimeOffset now, TimeSpan standsFor, FindingMatcher? holes = null)
     {
         if (UpdateStatuses.Of(guest, now, standsFor) is not { } found)
         {
             // A VM with an agent is judged as that agent's machine.
             var isInUse = guest is { DeletedAt: null, Template: false, ReplacedBy: null, Agent: null };
-            return isInUse ? guest with { Standing = new(guest.IsImage ? OfImage : GuestAgents.NotCovered(guest)) } : guest;
+            return isInUse ? guest with { MachineStatus = new(guest.IsImage ? OfImage : GuestAgents.NotCovered(guest)) } : guest;
         }
 
         guest = guest with { OtherSources = MachineSources.Present(guest.Updates, guest.Access) };
@@ -77,11 +77,11 @@ public static class ViewVerdicts
         var restart = RestartOf(guest, now, standsFor);
         var facts = new MachineFacts(packages, restart, release, guest.PaidSupportUntil)
         {
-            Holes = holes?.Of(new ViewHoles(now, standsFor).Of(guest, restart), now),
+            Holes = holes?.Of(new ViewFindings(now, standsFor).Of(guest, restart), now),
             Applications = ViewApplications.Of(guest, now, standsFor).Facts(),
         };
-        var judged = Standing.Of(facts, DateOnly.FromDateTime(now.UtcDateTime));
-        return guest with { UpdateStatus = Honest(found, judged), Standing = judged };
+        var judged = MachineStatus.Of(facts, DateOnly.FromDateTime(now.UtcDateTime));
+        return guest with { UpdateStatus = Honest(found, judged), MachineStatus = judged };
     }
 
     /// <summary>Why the updates of a node are not known.</summary>
@@ -108,7 +108,7 @@ public static class ViewVerdicts
     };
 
     // An empty list from the wrong or from dead sources is no answer.
-    private static UpdateStatus Honest(UpdateStatus found, Standing judged) =>
+    private static UpdateStatus Honest(UpdateStatus found, MachineStatus judged) =>
         found is UpdateStatus.UpToDate && judged.IsCutOff ? UpdateStatus.Unknown : found;
 
     internal static RestartFacts RestartOf(NodeView node, bool isMachine, DateTimeOffset now, TimeSpan standsFor)

@@ -113,10 +113,10 @@ internal static class ComplianceReasons
 
     private static string Count(int number, string thing) => number is 1 ? $"1 {thing}" : $"{number} {thing}s";
 
-    private static string WaitOf(HoleState state) => state switch
+    private static string WaitOf(FindingState state) => state switch
     {
-        HoleState.Held => "The fix is held.",
-        HoleState.OldCode => "The fix is installed, but old code runs.",
+        FindingState.Held => "The fix is held.",
+        FindingState.OldCode => "The fix is installed, but old code runs.",
         _ => "The fix can be installed.",
     };
 

@@ -85,7 +85,7 @@ public sealed record TrendDay(DateOnly Day, int Open, int Security, int Overdue,
     /// <summary>Counts for a cluster now, with its open records of exploited holes.</summary>
     public static TrendDay Of(
         IReadOnlyDictionary<string, RosterMachine> machines, IEnumerable<OpenUpdates> updates, DateTimeOffset now,
-        IEnumerable<HoleRecord>? holes = null)
+        IEnumerable<FindingRecord>? holes = null)
     {
         var open = updates.Where(update => machines.ContainsKey(update.Machine)).ToArray();
         var pending = open.Sum(update => update.Count);
@@ -156,7 +156,7 @@ public sealed record ComplianceReport(
     /// </summary>
     public static ComplianceReport Of(
         ComplianceQuery query, IReadOnlyList<Roster> rosters, IEnumerable<Exposure> exposures, IReadOnlyList<InstallRecord> installs,
-        string? seal, HoleRecordPage? records = null)
+        string? seal, FindingRecordPage? records = null)
     {
         var machines = MachinesOf(query, rosters);
         var aged = exposures.Select(exposure => AsOf(exposure, query.At, machines.GetValueOrDefault(exposure.Machine)))
@@ -166,7 +166,7 @@ public sealed record ComplianceReport(
         var open = aged.Where(exposure => exposure.Until is null && machines.ContainsKey(exposure.Machine)).ToArray();
         var closed = aged.Where(exposure => exposure.Until >= query.From).ToArray();
 
-        var holes = ReportedVulnerabilities.Of(records ?? HoleRecordPage.None, machines, query.At);
+        var holes = ReportedVulnerabilities.Of(records ?? FindingRecordPage.None, machines, query.At);
         var hasHoles = holes.OpenTotal + holes.ClosedTotal > 0 || machines.Values.Any(machine => machine.ExploitedDays is not null);
         var holesByMachine = holes.Open.ToLookup(hole => hole.Machine);
 

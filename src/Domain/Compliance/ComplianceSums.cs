@@ -41,7 +41,7 @@ public sealed class ComplianceSums(ComplianceQuery query, IReadOnlyList<Roster> 
     }
 
     /// <summary>Gives the report of all that was counted.</summary>
-    public ComplianceReport ToReport(int installs, string? seal, HoleRecordPage? records)
+    public ComplianceReport ToReport(int installs, string? seal, FindingRecordPage? records)
     {
         var report = ComplianceReport.Of(query with { Take = 0 }, rosters, samples.Values, [], seal, records);
         return report with { Totals = report.Totals with { Open = open, Security = security, Closed = closed, Installs = installs } };

@@ -6,10 +6,10 @@ namespace NannyOrleans.Domain.Compliance;
 /// <param name="Records">All open ones that are or were exploited, and the first of the others.</param>
 /// <param name="Open">How many were open at the report's time.</param>
 /// <param name="Closed">How many ended in its period.</param>
-public sealed record HoleRecordPage(IReadOnlyList<HoleRecord> Records, int Open, int Closed)
+public sealed record FindingRecordPage(IReadOnlyList<FindingRecord> Records, int Open, int Closed)
 {
     /// <summary>Nothing is recorded.</summary>
-    public static readonly HoleRecordPage None = new([], 0, 0);
+    public static readonly FindingRecordPage None = new([], 0, 0);
 }
 
 /// <summary>The vulnerabilities of a report: those with a fix, and those that are known to be exploited.</summary>
@@ -24,7 +24,7 @@ public sealed record ReportedVulnerabilities(
     public const int MaxRows = 100_000;
 
     /// <summary>Makes the lists, with all rows that were read.</summary>
-    public static ReportedVulnerabilities Of(HoleRecordPage page, IReadOnlyDictionary<string, RosterMachine> machines, DateTimeOffset at)
+    public static ReportedVulnerabilities Of(FindingRecordPage page, IReadOnlyDictionary<string, RosterMachine> machines, DateTimeOffset at)
     {
         var byEnd = page.Records.Select(record => ReportedVulnerability.Of(record, machines.GetValueOrDefault(record.Machine), at))
             .OrderByDescending(hole => (hole.Overdue, hole.ExploitedSince is not null, hole.Days))
@@ -52,7 +52,7 @@ public sealed record ReportedVulnerabilities(
 /// <param name="Since">When the server first knew it.</param>
 /// <param name="Days">Days open.</param>
 public sealed record ReportedVulnerability(
-    string Machine, string Name, string Cve, string Source, string Installed, string? Fixed, HoleState State, DateTimeOffset Since,
+    string Machine, string Name, string Cve, string Source, string Installed, string? Fixed, FindingState State, DateTimeOffset Since,
     double Days)
 {
     /// <summary>The distribution's word; null when it has none.</summary>
@@ -80,7 +80,7 @@ public sealed record ReportedVulnerability(
     public bool IsAccepted { get; init; }
 
     /// <summary>A record as of a time. The machine is null when it had left by then.</summary>
-    public static ReportedVulnerability Of(HoleRecord record, RosterMachine? machine, DateTimeOffset at)
+    public static ReportedVulnerability Of(FindingRecord record, RosterMachine? machine, DateTimeOffset at)
     {
         var hasEnded = record.Until <= at;
         var end = hasEnded ? record.Until!.Value : at;
@@ -102,7 +102,7 @@ public sealed record ReportedVulnerability(
     }
 
     // One that a person has taken back ends with its phase.
-    private static RiskAcceptance? LastAcceptance(HoleRecord record, DateTimeOffset end)
+    private static RiskAcceptance? LastAcceptance(FindingRecord record, DateTimeOffset end)
     {
         RiskAcceptance? last = null;
         foreach (var phase in record.Phases.Where(phase => phase.From <= end))

@@ -55,9 +55,9 @@ public sealed record Roster(
         var hosts = cluster.Nodes.SelectMany(node => node.Guests ?? [], (node, guest) => (guest.Id, Host: node.Name.Value))
             .DistinctBy(guest => guest.Id).ToDictionary(guest => guest.Id, guest => guest.Host);
         var ofNodes = cluster.Nodes
-            .Select(node => Machine(IdOf(node), node.Hostname ?? node.Name.Value, WhyUnchecked(node, now), node.Standing));
+            .Select(node => Machine(IdOf(node), node.Hostname ?? node.Name.Value, WhyUnchecked(node, now), node.MachineStatus));
         var ofGuests = guests.Where(guest => guest is { Template: false, Agent: null, ReplacedBy: null })
-            .Select(guest => Machine(guest.Id, guest.Name, WhyUnchecked(guest), guest.Standing) with { Host = hosts[guest.Id] });
+            .Select(guest => Machine(guest.Id, guest.Name, WhyUnchecked(guest), guest.MachineStatus) with { Host = hosts[guest.Id] });
         RosterMachine[] machines = [.. ofNodes, .. ofGuests];
 
         var ownHolds = exceptions.Where(hold => !hold.IsExpired(now))
@@ -86,19 +86,19 @@ public sealed record Roster(
             return IdOf(host);
         }
 
-        RosterMachine Machine(string id, string name, string? why, Standing? standing)
+        RosterMachine Machine(string id, string name, string? why, MachineStatus? judged)
         {
             var groups = groupsOf(id);
             var (securityDays, otherDays) = allowedDays(groups);
             return new(id, name, groups, securityDays, otherDays, why)
             {
-                Os = standing?.Release,
-                Facets = standing?.Facets,
-                Gaps = standing?.Gaps,
-                ApplicationsUnknown = why is null ? standing?.ApplicationsUnknown : null,
-                ApplicationsRemark = standing?.ApplicationsRemark,
-                OldCodeStartedAt = standing?.OldSince,
-                VulnerabilitiesUnknown = standing?.Facets.Vulnerabilities.NeedsWork is true ? standing.Holes?.WhyUnknown : null,
+                Os = judged?.Release,
+                Facets = judged?.Facets,
+                Gaps = judged?.Gaps,
+                ApplicationsUnknown = why is null ? judged?.ApplicationsUnknown : null,
+                ApplicationsRemark = judged?.ApplicationsRemark,
+                OldCodeStartedAt = judged?.OldSince,
+                VulnerabilitiesUnknown = judged?.Facets.Vulnerabilities.NeedsWork is true ? judged.Holes?.WhyUnknown : null,
             };
         }
     }
@@ -155,7 +155,7 @@ public sealed record Roster(
         }
 
         var hasFreshList = node.Patches is { Pending: not null } known && now - known.At < ListStands;
-        return hasFreshList && WasChecked(node.UpdateStatus, node.Standing) ? null : ViewVerdicts.WhyUnknown(node);
+        return hasFreshList && WasChecked(node.UpdateStatus, node.MachineStatus) ? null : ViewVerdicts.WhyUnknown(node);
     }
 
     private static string? WhyUnchecked(GuestView guest) => guest switch
@@ -163,14 +163,14 @@ public sealed record Roster(
         { IsImage: true } => OfImage,
         { UpdateStatus: null } => NoAgent,
         { Patches.Gaps: not null } => NoFixes,
-        _ when WasChecked(guest.UpdateStatus, guest.Standing) => null,
+        _ when WasChecked(guest.UpdateStatus, guest.MachineStatus) => null,
         _ when GuestAgents.IsNoAlert(guest) => NoGuestAgent,
         _ => ViewVerdicts.WhyUnknown(guest),
     };
 
     // An ended release is not up to date, and that is no fault of its check.
-    private static bool WasChecked(UpdateStatus? status, Standing? standing) =>
-        status is not UpdateStatus.Unknown || standing?.Facets.Packages.Code is FacetCode.ReleaseEnded;
+    private static bool WasChecked(UpdateStatus? status, MachineStatus? judged) =>
+        status is not UpdateStatus.Unknown || judged?.Facets.Packages.Code is FacetCode.ReleaseEnded;
 }
 
 /// <summary>A host, guest or machine on one day.</summary>

@@ -15,7 +15,7 @@ public sealed record MachineFacts(PackageFacts Packages, RestartFacts Restart, R
     public ApplicationFacts Applications { get; init; } = ApplicationFacts.NotLookedFor;
 
     /// <summary>Its open holes; null while advisories are off.</summary>
-    public MachineHoles? Holes { get; init; }
+    public MachineFindings? Holes { get; init; }
 
     /// <summary>The last day with updates, paid or not; null when none is known.</summary>
     public DateOnly? LastDayOn(DateOnly today)

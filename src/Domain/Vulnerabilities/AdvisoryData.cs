@@ -11,8 +11,8 @@ namespace NannyOrleans.Domain.Vulnerabilities;
 public sealed class AdvisoryData(IEnumerable<CveText> exploited)
 {
     private readonly ConcurrentDictionary<(string Release, string Source), IReadOnlyList<Advisory>> advisories = new();
-    private readonly ConcurrentDictionary<(PlatformFamily Family, string Basis, SourceUse Use), HoleSet[]> matches = new();
-    private readonly ConcurrentDictionary<(HoleSet Set, string Risks), HoleSet> accepted = new();
+    private readonly ConcurrentDictionary<(PlatformFamily Family, string Basis, InstalledSourcePackage Use), FindingSet[]> matches = new();
+    private readonly ConcurrentDictionary<(FindingSet Set, string Risks), FindingSet> accepted = new();
     private readonly Dictionary<string, DateOnly> exploitedSince = exploited.Where(text => text.ExploitedSince is not null)
         .DistinctBy(text => text.Cve).ToDictionary(text => text.Cve, text => text.ExploitedSince!.Value);
 
@@ -33,7 +33,7 @@ public sealed class AdvisoryData(IEnumerable<CveText> exploited)
         advisories.TryGetValue((release, source), out var all) && all.Any(advisory => advisory.Cve == cve);
 
     /// <summary>The holes that the feeds name; null when the advisories of that source package have not been added.</summary>
-    internal HoleSet[]? Match(PlatformFamily family, string release, SourceUse use)
+    internal FindingSet[]? Match(PlatformFamily family, string release, InstalledSourcePackage use)
     {
         if (!advisories.TryGetValue((release, use.Source), out var all))
         {
@@ -44,14 +44,14 @@ public sealed class AdvisoryData(IEnumerable<CveText> exploited)
     }
 
     /// <summary>The holes that repositories or changelogs name.</summary>
-    internal HoleSet[] Match(PlatformFamily family, IReadOnlyList<NamedFix> fixes, SourceUse use)
+    internal FindingSet[] Match(PlatformFamily family, IReadOnlyList<NamedFix> fixes, InstalledSourcePackage use)
     {
         var basis = string.Join(' ', fixes.Select(fix => $"{fix.Cve} {fix.Version} {fix.Severity}"));
         return Match(family, basis, use, fixes.Select(fix => new Advisory(fix.Cve, fix.Version, fix.Severity)));
     }
 
     /// <summary>A set with the acceptances of its holes.</summary>
-    internal HoleSet WithAccepted(HoleSet set, IReadOnlyList<AcceptedRisk> risks)
+    internal FindingSet WithAccepted(FindingSet set, IReadOnlyList<AcceptedRisk> risks)
     {
         var own = risks.Where(risk => set.Find(risk.Cve) is not null).ToArray();
         if (own is [])
@@ -64,7 +64,7 @@ public sealed class AdvisoryData(IEnumerable<CveText> exploited)
             _ => new(set.Holes.Select(hole => hole with { Accepted = own.Where(risk => risk.Cve == hole.Cve).MaxBy(risk => risk.Until) })));
     }
 
-    private HoleSet[] Match(PlatformFamily family, string basis, SourceUse use, IEnumerable<Advisory> all)
+    private FindingSet[] Match(PlatformFamily family, string basis, InstalledSourcePackage use, IEnumerable<Advisory> all)
     {
         if (matches.TryGetValue((family, basis, use), out var known))
         {

@@ -21,24 +21,25 @@ public static class CveMerging
     /// <param name="holds">The server's holds.</param>
     /// <param name="now">The server's clock.</param>
     public static CveReport Of(
-        string cve, AdvisoryBook book, IReadOnlyList<CveText> texts, IReadOnlyList<CveAnswers> clusters, HoleHolds holds,
+        string cve, AdvisoryBook book, IReadOnlyList<CveText> texts, IReadOnlyList<CveAnswers> clusters, HeldFixes holds,
         DateTimeOffset now)
     {
         var answers = clusters.SelectMany(cluster => cluster.Answers).SelectMany(holds.Apply).GroupBy(Likeness)
-            .Select(alike => alike.First() with { Machines = [.. alike.SelectMany(answer => answer.Machines).Order(HoleMerging.ByName)] })
+            .Select(
+                alike => alike.First() with { Machines = [.. alike.SelectMany(answer => answer.Machines).Order(FindingMerging.ByName)] })
             .OrderBy(answer => answer.State).ThenBy(answer => answer.Holes.All(hole => hole.Accepted is not null))
-            .ThenByDescending(answer => answer.Machines.Count).ThenBy(answer => answer.Machines[0], HoleMerging.ByName)
+            .ThenByDescending(answer => answer.Machines.Count).ThenBy(answer => answer.Machines[0], FindingMerging.ByName)
             .ToArray();
         var holes = answers.SelectMany(answer => answer.Holes).ToArray();
         var notAffected = clusters.Sum(cluster => cluster.NotAffected);
-        var why = DataDoubt.Of(book, now) ?? WhyNotKnown(cve, texts);
+        var why = FeedFreshness.Of(book, now) ?? WhyNotKnown(cve, texts);
         if (answers is [] && notAffected is 0)
         {
             why ??= "There is no machine to look at. Connect a host first.";
         }
 
         var exploitedSince = texts.Select(text => text.ExploitedSince).Concat(holes.Select(hole => hole.ExploitedSince)).Min();
-        return new(cve, VerdictOf(answers, why), DataDoubt.DateOf(book), answers, notAffected)
+        return new(cve, VerdictOf(answers, why), FeedFreshness.DateOf(book), answers, notAffected)
         {
             Summary = texts.OrderBy(text => text.ExploitedSince is not null).Select(text => text.Summary).OfType<string>().FirstOrDefault(),
             ExploitedSince = exploitedSince,
@@ -56,7 +57,7 @@ public static class CveMerging
 
     private static string VerdictOf(CveAnswer[] answers, string? whyUnknown)
     {
-        if (answers.Any(answer => answer.State <= HoleState.NoFix))
+        if (answers.Any(answer => answer.State <= FindingState.NoFix))
         {
             return CveVerdict.Affected;
         }

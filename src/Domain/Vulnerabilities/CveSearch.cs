@@ -25,7 +25,7 @@ public sealed class CveSearch(CveQuery query, AdvisoryData data)
     private readonly bool isOfKernel = query.Sources?.Any(Kernels.IsSource) is true;
 
     /// <summary>Answers for all machines, alike ones together.</summary>
-    public CveAnswers Of(IEnumerable<(MachineName Name, MachineHoles Holes)> machines)
+    public CveAnswers Of(IEnumerable<(MachineName Name, MachineFindings Holes)> machines)
     {
         var answers = new Dictionary<string, (CveAnswer Answer, List<MachineName> Machines)>();
         var notAffected = 0;
@@ -46,18 +46,18 @@ public sealed class CveSearch(CveQuery query, AdvisoryData data)
         return new([.. all.OrderBy(answer => answer.State)], notAffected);
     }
 
-    private static string KeyOf(Hole hole) =>
+    private static string KeyOf(Finding hole) =>
         $"{hole.Source} {hole.Installed} {hole.Fixed} {hole.State} {hole.Accepted?.Id} {string.Join(' ', hole.Packages)}";
 
     private static string[] WordsOf(string name) =>
         [.. name.Split('-', '.').Select(word => word.TrimEnd(Digits)).Where(word => word is not ("" or "io"))];
 
-    private static CveAnswer NotCovered(string reason) => new(HoleState.NotCovered, [], reason, []);
+    private static CveAnswer NotCovered(string reason) => new(FindingState.NotCovered, [], reason, []);
 
     // Null: not affected.
-    private CveAnswer? AnswerOf(MachineHoles machine)
+    private CveAnswer? AnswerOf(MachineFindings machine)
     {
-        Hole[] open = [.. machine.Sets.Select(set => set.Find(query.Cve)).OfType<Hole>()];
+        Finding[] open = [.. machine.Sets.Select(set => set.Find(query.Cve)).OfType<Finding>()];
         if (open is not [])
         {
             return new(open.Min(hole => hole.State), open, null, []);
@@ -65,7 +65,7 @@ public sealed class CveSearch(CveQuery query, AdvisoryData data)
 
         if (machine is { Doubt: { } doubt, RunsUnlistedCode: false })
         {
-            return new(doubt.Kind is DoubtKind.NotCovered ? HoleState.NotCovered : HoleState.Unknown, [], doubt.Reason, []);
+            return new(doubt.Kind is DoubtKind.NotCovered ? FindingState.NotCovered : FindingState.Unknown, [], doubt.Reason, []);
         }
 
         if (machine.Cover?.Key is not { } release)
@@ -76,7 +76,7 @@ public sealed class CveSearch(CveQuery query, AdvisoryData data)
         if (query.Sources is null)
         {
             var reason = "No distribution's advisories have this number. It may be too new, or of software that they do not ship.";
-            return new(HoleState.Unknown, [], reason, []);
+            return new(FindingState.Unknown, [], reason, []);
         }
 
         var others = machine.Uncovered.Where(IsRelated).ToArray();
@@ -96,13 +96,14 @@ public sealed class CveSearch(CveQuery query, AdvisoryData data)
         if (!isInItsFeed && (hasItsKernel || machine.Code.Current.Packages.Any(package => package.Kernel is null && IsRelated(package))))
         {
             var reason = $"The advisories for {machine.Cover.Name} do not have this number yet. Those of another distribution have it.";
-            return new(HoleState.Unknown, [], reason, []);
+            return new(FindingState.Unknown, [], reason, []);
         }
 
         var sources = query.Sources.Where(name => !Kernels.IsSource(name) && data.Names(release, name, query.Cve));
         if (machine.RunsUnlistedCode && sources.Any(name => machine.Code.Current.Packages.Any(package => package.Source == name)))
         {
-            return new(HoleState.Unknown, [], "The fix is installed. But old code runs, and its versions are not known. Restart it.", []);
+            return new(
+                FindingState.Unknown, [], "The fix is installed. But old code runs, and its versions are not known. Restart it.", []);
         }
 
         return null;

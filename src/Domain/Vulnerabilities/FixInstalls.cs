@@ -22,12 +22,12 @@ public static class FixInstalls
     }
 
     /// <summary>The fixes of some holes: for the same packages, the one version that closes all.</summary>
-    public static WantedFix[] Of(IEnumerable<Hole> holes, PlatformFamily family)
+    public static WantedFix[] Of(IEnumerable<Finding> holes, PlatformFamily family)
     {
         var withFix = holes.Where(hole => hole is { Fixed: not null, Packages.Count: > 0 });
         return [.. withFix.GroupBy(hole => (hole.Source, hole.InKernel, string.Join(' ', hole.Packages))).Select(FixOf)];
 
-        WantedFix FixOf(IEnumerable<Hole> alike)
+        WantedFix FixOf(IEnumerable<Finding> alike)
         {
             var newestFirst = alike.OrderByDescending(hole => hole.Fixed!, VersionOrder.Of(family)).ToArray();
             var newest = newestFirst[0];
@@ -37,11 +37,11 @@ public static class FixInstalls
     }
 
     /// <summary>The fixes that are not installed, of the packages that a request names.</summary>
-    public static WantedFix[] OfNamed(IEnumerable<Hole> holes, IReadOnlyList<string> names, PlatformFamily family)
+    public static WantedFix[] OfNamed(IEnumerable<Finding> holes, IReadOnlyList<string> names, PlatformFamily family)
     {
         var named =
             from hole in holes
-            where hole is { State: HoleState.Fixable or HoleState.Held, Accepted: null }
+            where hole is { State: FindingState.Fixable or FindingState.Held, Accepted: null }
             select hole with { Packages = [.. hole.Packages.Intersect(names)] };
         return Of(named, family);
     }

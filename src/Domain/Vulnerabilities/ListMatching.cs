@@ -22,9 +22,9 @@ internal sealed class ListMatching(InstalledCode code, string? release, Advisory
     private readonly ILookup<string, InstalledPackage> earlier = (code.Earlier?.Packages ?? []).ToLookup(package => package.Source);
 
     /// <summary>Finds all open holes; null when the advisories of a source package have not been added to the data.</summary>
-    public List<HoleSet>? Find()
+    public List<FindingSet>? Find()
     {
-        var sets = new List<HoleSet>();
+        var sets = new List<FindingSet>();
         var sources = code.Current.Packages.Where(package => !isOfKernel(package))
             .GroupBy(package => (package.Source, Version: VersionOf(package, HasFeed(package)), HasFeed: HasFeed(package)));
         foreach (var packages in sources)
@@ -56,7 +56,7 @@ internal sealed class ListMatching(InstalledCode code, string? release, Advisory
     // Feeds name versions of source packages. Repositories and changelogs name those of packages.
     private static string VersionOf(InstalledPackage package, bool hasFeed) => hasFeed ? package.SourceVersion : package.Version;
 
-    private HoleSet[]? OfSource(InstalledPackage[] packages)
+    private FindingSet[]? OfSource(InstalledPackage[] packages)
     {
         var hasFeed = HasFeed(packages[0]);
         NamedFix[] named = hasFeed ? [] : [.. packages.SelectMany(package => fixes[package.Name])];
@@ -77,11 +77,12 @@ internal sealed class ListMatching(InstalledCode code, string? release, Advisory
         }
 
         var names = string.Join(' ', packages.Select(package => package.Name).Distinct());
-        var use = new SourceUse(judged.Source, installed, running, names, packages.Any(package => package.IsHeld), IsKernel: false);
+        var use = new InstalledSourcePackage(
+            judged.Source, installed, running, names, packages.Any(package => package.IsHeld), IsKernel: false);
         return Match(use with { IsOfProxmox = judged.Origin is PackageOrigin.Proxmox }, hasFeed, named);
     }
 
-    private HoleSet[]? OfKernel(InstalledPackage kernel)
+    private FindingSet[]? OfKernel(InstalledPackage kernel)
     {
         var hasFeed = HasFeed(kernel);
         var series = code.Current.Packages.Where(package => isOfKernel(package) && Kernels.AreOfOneSeries(kernel, package)).ToArray();
@@ -89,7 +90,7 @@ internal sealed class ListMatching(InstalledCode code, string? release, Advisory
         var newest = images.MaxBy(package => VersionOf(package, hasFeed), order) ?? kernel;
         var names = Kernels.NamesToUpdate(newest, series);
         var isHeld = series.Any(package => package.IsHeld && names.Contains(package.Name));
-        var use = new SourceUse(
+        var use = new InstalledSourcePackage(
             kernel.Source, VersionOf(newest, hasFeed), VersionOf(kernel, hasFeed), string.Join(' ', names), isHeld, IsKernel: true);
 
         // Tools that are built with the kernel can have versions of their own, as bpftool has.
@@ -97,6 +98,6 @@ internal sealed class ListMatching(InstalledCode code, string? release, Advisory
         return Match(use, hasFeed, [.. alike.Append(kernel).Select(package => package.Name).Distinct().SelectMany(name => fixes[name])]);
     }
 
-    private HoleSet[]? Match(SourceUse use, bool hasFeed, NamedFix[] named) =>
+    private FindingSet[]? Match(InstalledSourcePackage use, bool hasFeed, NamedFix[] named) =>
         hasFeed ? data.Match(code.Current.System.Family, release!, use) : data.Match(code.Current.System.Family, named, use);
 }

@@ -13,7 +13,7 @@ public static class PackageSearch
     /// <param name="machines">The machines.</param>
     /// <param name="lists">Their lists, by their ids.</param>
     public static PackageAnswers Find(
-        PackageQuery query, IEnumerable<(MachineName Name, MachineCode Code)> machines, IReadOnlyDictionary<string, PackageList> lists)
+        PackageQuery query, IEnumerable<(MachineName Name, RunningSoftware Code)> machines, IReadOnlyDictionary<string, PackageList> lists)
     {
         var found = new Dictionary<InstalledPackage, List<MachineName>>();
         var unknown = new List<UnknownMachine>();

@@ -63,7 +63,7 @@ public sealed class AdvisoryCache(IAdvisoryStore store, IPackageLists texts)
     /// <summary>Adds to the data the advisories that some lists need.</summary>
     public async Task Complete(AdvisoryData data, AdvisoryBook book, IEnumerable<PackageList> needing)
     {
-        foreach (var alike in needing.GroupBy(list => ReleaseCover.KeyOf(list.System)))
+        foreach (var alike in needing.GroupBy(list => FeedCoverage.KeyOf(list.System)))
         {
             var feeds = book.Feeds.Where(feed => feed.Releases.Contains(alike.Key)).ToArray();
             if (alike.Key is not { } release || feeds is [])

@@ -49,11 +49,11 @@ public sealed record ClusterFindings(IReadOnlyList<Alert> Present, IReadOnlyList
 
 [GrainType("cluster-watch")]
 internal sealed partial class ClusterWatchGrain(
-    IComplianceHistory history, IHoleHistory holes, TimeProvider clock, ILogger<ClusterWatchGrain> logger) : Grain, IClusterWatchGrain
+    IComplianceHistory history, IFindingHistory holes, TimeProvider clock, ILogger<ClusterWatchGrain> logger) : Grain, IClusterWatchGrain
 {
     private static readonly TimeSpan RecordAgainAfter = TimeSpan.FromSeconds(30);
 
-    private HoleRecorder? recorder;
+    private FindingRecorder? recorder;
     private Task recording = Task.CompletedTask;
     private DateTimeOffset? recordingFailedAt;
     private DateTimeOffset? partialSince;
@@ -91,7 +91,7 @@ internal sealed partial class ClusterWatchGrain(
         }
 
         recorder ??= new(id, holes, GrainFactory, clock);
-        var exploited = await SearchHoles(recorder, WatchedHoles.Of(cluster, roster), isPartial, search.Now);
+        var exploited = await SearchHoles(recorder, WatchedFindings.Of(cluster, roster), isPartial, search.Now);
         var isRecording = !recording.IsCompleted;
         var alerts = new FleetAlerts(cluster, roster, search.Limits) { IsPartial = isPartial };
         var failures = search.Failures.Select(alerts.OfFailure).Concat(alerts.StillUndone(search.Open));
@@ -167,7 +167,7 @@ internal sealed partial class ClusterWatchGrain(
 
     // No search waits for the history: after a first import that has a row for each hole of each machine.
     private async Task<ExploitedFinding[]> SearchHoles(
-        HoleRecorder records, IReadOnlyList<WatchedHoles> machines, bool isPartial, DateTimeOffset now)
+        FindingRecorder records, IReadOnlyList<WatchedFindings> machines, bool isPartial, DateTimeOffset now)
     {
         var isIdle = recording.IsCompleted;
         if (isIdle)
@@ -188,7 +188,7 @@ internal sealed partial class ClusterWatchGrain(
         return found;
     }
 
-    private async Task Record(HoleRecorder records, IReadOnlyList<WatchedHoles> machines, bool areAdvisoriesOff)
+    private async Task Record(FindingRecorder records, IReadOnlyList<WatchedFindings> machines, bool areAdvisoriesOff)
     {
         try
         {

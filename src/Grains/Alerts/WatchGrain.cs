@@ -40,7 +40,7 @@ public interface IWatchGrain : IGrainWithIntegerKey
 // again, and their keys make them the same.
 [GrainType("watch")]
 internal sealed partial class WatchGrain(
-    IAlertLog log, IComplianceHistory history, IHoleHistory holes, ICampaignHistory campaigns, Passes passes, Announcer changes,
+    IAlertLog log, IComplianceHistory history, IFindingHistory holes, ICampaignHistory campaigns, Passes passes, Announcer changes,
     TimeProvider clock, ILogger<WatchGrain> logger) : Grain, IWatchGrain, ISearchRequests
 {
     private const int LongestText = 400;

@@ -20,7 +20,7 @@ internal sealed class ShownNodes
     public IViewAccess? Access { get; set; }
 
     /// <summary>The advisories; null while they are off.</summary>
-    public HoleMatcher? Holes { get; set; } = HoleMatcher.Unread();
+    public FindingMatcher? Holes { get; set; } = FindingMatcher.Unread();
 
     /// <summary>All nodes, and the rows of hosts and guests.</summary>
     public (IReadOnlyList<NodeView> Views, IEnumerable<AgentRow> Rows) Of(ClusterId cluster, ClusterIndex index, IReadOnlyList<MachineLink> machines, DateTimeOffset now)
@@ -115,7 +115,7 @@ internal sealed class ShownNodes
 
         public IViewAccess? Access { get; init; }
 
-        public (HoleMatcher? Matcher, object? Lists) Holes { get; init; }
+        public (FindingMatcher? Matcher, object? Lists) Holes { get; init; }
 
         public bool IsSame(Source other) =>
             ReferenceEquals(Member, other.Member) && ReferenceEquals(Notes, other.Notes) && Name == other.Name && ReferenceEquals(Known, other.Known)

@@ -35,7 +35,7 @@ public interface IComplianceGrain : IGrainWithIntegerKey
 
 [StatelessWorker]
 [GrainType("compliance")]
-internal sealed class ComplianceGrain(IComplianceHistory history, IHoleHistory holes, IAuditLog audit, TimeProvider clock)
+internal sealed class ComplianceGrain(IComplianceHistory history, IFindingHistory holes, IAuditLog audit, TimeProvider clock)
     : Grain, IComplianceGrain
 {
     private static readonly Refusal TooLarge =

@@ -20,7 +20,7 @@ public interface IFleetPartGrain : IGrainWithStringKey
     [Alias("Summary")]
     Task<FleetSummary> Summary(ClusterList part);
 
-    /// <inheritdoc cref="HoleSums.ForTotals"/>
+    /// <inheritdoc cref="FindingSums.ForTotals"/>
     [Alias("HoleTotals")]
     Task<ClusterHoles> HoleTotals(ClusterList part);
 
@@ -83,7 +83,7 @@ internal sealed class FleetPartGrain : Grain, IFleetPartGrain, IIncomingGrainCal
             found.AddRange(await GrainFactory.SumHoles([id]));
         }
 
-        return HoleSums.ForTotals(found);
+        return FindingSums.ForTotals(found);
     }
 
     public async Task<bool> HasUnreadNode(ClusterList part) =>

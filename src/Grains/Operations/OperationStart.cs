@@ -248,10 +248,10 @@ public static class OperationStart
     private static async Task<WantedFix[]?> FixesOf(this IGrainFactory grains, PatchOrder order, Target target, PlatformFamily family)
     {
         var names = order.Packages ?? NamedPackages.In(order.Exclusions);
-        var standing = target.Guest is null ? target.Node.Standing : target.Guest.Standing;
+        var judged = target.Guest is null ? target.Node.MachineStatus : target.Guest.MachineStatus;
 
         // A ring's versions are older on purpose.
-        if (order is not { Source: SourceName.Packages, Versions: null } || names is null || standing?.Holes is null or { Fixable: 0 })
+        if (order is not { Source: SourceName.Packages, Versions: null } || names is null || judged?.Holes is null or { Fixable: 0 })
         {
             return null;
         }

@@ -211,7 +211,7 @@ internal sealed class ComplianceHistory(IDbContextFactory<HistoryDb> databases, 
     public async Task Prune(DateTimeOffset before)
     {
         await PruneModel(before);
-        await HoleHistory.Prune(writes, before);
+        await FindingHistory.Prune(writes, before);
     }
 
     private Task PruneModel(DateTimeOffset before) => writes.Write(async database =>

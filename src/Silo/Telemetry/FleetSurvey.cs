@@ -100,11 +100,11 @@ internal sealed partial class FleetSurvey : RecurringService
                 {
                     var parts = await FleetParts.Of(grains, some);
                     var found = parts is null ? await grains.SumHoles(some) : await parts.HoleTotals();
-                    clusters = [HoleSums.ForTotals([.. clusters, .. found])];
+                    clusters = [FindingSums.ForTotals([.. clusters, .. found])];
                 }
 
                 figures.Add(new("nanny.vulnerabilities.unchecked", clusters.Sum(cluster => cluster.Unknown.Count)));
-                var sums = HoleMerging.Known(book, clusters, now);
+                var sums = FindingMerging.Known(book, clusters, now);
                 figures.AddRange(sums.Select(sum => new Figure("nanny.vulnerabilities", sum.Value, sum.Key)));
             }
         }

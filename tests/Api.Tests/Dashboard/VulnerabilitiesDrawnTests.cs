@@ -20,16 +20,16 @@ public sealed class VulnerabilitiesDrawnTests
     private static readonly ClusterId Office = ClusterId.Parse("cfedcba9876543210");
     private static readonly MachineName Shop = new($"{Home}-lxc-100", "shop", Home, IsHost: false);
     private static readonly DateTimeOffset Day = new(2026, 12, 20, 3, 0, 0, TimeSpan.Zero);
-    private static readonly FleetHoles Clean = new(IsOn: true, Day, [], [], [], new(0, 0, 0, 0, 0, Machines: 2, 0));
+    private static readonly FleetFindings Clean = new(IsOn: true, Day, [], [], [], new(0, 0, 0, 0, 0, Machines: 2, 0));
 
     private static readonly FixView Openssl =
-        new("Debian 13", "openssl", "3.5.4-1", HoleState.Fixable, ["libssl3"], [new("CVE-2099-1001", "high", null)], [Shop]);
+        new("Debian 13", "openssl", "3.5.4-1", FindingState.Fixable, ["libssl3"], [new("CVE-2099-1001", "high", null)], [Shop]);
 
     [Fact]
     public async Task An_empty_list_is_green_only_when_all_is_known()
     {
         Assert.Contains(Green, await Draw(Clean), StringComparison.Ordinal);
-        (FleetHoles Answer, string Words)[] doubts =
+        (FleetFindings Answer, string Words)[] doubts =
         [
             (Clean with { IsOn = false }, "An administrator can switch them on"),
             (Clean with { Unknown = [new(Shop, "It is stopped.")] }, "It is stopped."),
@@ -49,7 +49,7 @@ public sealed class VulnerabilitiesDrawnTests
     {
         var wide = Openssl with
         {
-            Holes = [.. Enumerable.Range(1000, 50).Select(number => new HoleName($"CVE-2099-{number}", null, null))],
+            Holes = [.. Enumerable.Range(1000, 50).Select(number => new VulnerabilityName($"CVE-2099-{number}", null, null))],
             MoreHoles = 1000,
             Machines = [.. Enumerable.Range(100, 50).Select(number => Shop with { AgentId = $"{Home}-lxc-{number}" })],
             MoreMachines = 9950,
@@ -91,7 +91,7 @@ public sealed class VulnerabilitiesDrawnTests
     [Fact]
     public async Task A_number_that_is_not_known_is_not_called_harmless()
     {
-        CveAnswer stopped = new(HoleState.Unknown, [], "It is stopped.", [Shop]);
+        CveAnswer stopped = new(FindingState.Unknown, [], "It is stopped.", [Shop]);
         var report = new CveReport("CVE-2099-1001", CveVerdict.Unknown, Day, [stopped], NotAffected: 4) { Summary = "<script>" };
         await using var pages = DrawnPages.With(ClientWith(report));
 
@@ -140,7 +140,7 @@ public sealed class VulnerabilitiesDrawnTests
         return new(path => new ApiAnswer(200, JsonSerializer.SerializeToUtf8Bytes(path is "/api/advisories" ? status : answer, Json)));
     }
 
-    private static async Task<string> Draw(FleetHoles answer)
+    private static async Task<string> Draw(FleetFindings answer)
     {
         await using var pages = DrawnPages.With(ClientWith(answer));
         var page = await pages.Draw<VulnerabilitiesPage>();

@@ -52,7 +52,7 @@ public sealed class HostCountTests
         Assert.Equal("at least 4 updates", SummaryOf(reported));
         Assert.Equal("12 updates", SummaryOf(reported with { Patches = new(Id(1), Noon, 12, false, null) }));
 
-        static string SummaryOf(NodeInventory said) => View(Lab((Pve1, said))).Nodes[0].Standing!.Facets.Packages.Summary;
+        static string SummaryOf(NodeInventory said) => View(Lab((Pve1, said))).Nodes[0].MachineStatus!.Facets.Packages.Summary;
     }
 
     [Fact]

@@ -40,7 +40,7 @@ public sealed class GuestAgentTests
     public void A_system_that_is_not_covered_is_named_gets_nothing_and_raises_no_alert(string id, string? name, string kernel, string shown)
     {
         var view = With(Vm with { Os = new(id, [], null, name) { Kernel = kernel } }, GuestAgentUse.Updates);
-        var packages = GuestOf(view).Standing!.Facets.Packages;
+        var packages = GuestOf(view).MachineStatus!.Facets.Packages;
         Assert.Equal((FacetCode.NotCovered, shown), (packages.Code, packages.Summary));
         Assert.Equal(packages.Reason, AgentRow.Of(view).OfType<GuestRow>().Single().NotCovered);
         Assert.Equal("not-covered", PatchRoutes.Of(TargetOf(view)).Refusal?.Code);
@@ -57,7 +57,7 @@ public sealed class GuestAgentTests
         var view = With(Vm, use);
         Assert.Equal((check, install, isLookedAt, isLookedAt), Outcome(view));
         Assert.Equal(PlatformFamily.Debian, GuestOf(view).PlatformFamily);
-        Assert.Equal(isLookedAt ? "Debian 12" : null, GuestOf(view).Standing!.Release);
+        Assert.Equal(isLookedAt ? "Debian 12" : null, GuestOf(view).MachineStatus!.Release);
         Assert.Equal(use is GuestAgentUse.Updates, AgentRow.Of(view).OfType<GuestRow>().Single().AgentlessVm);
         var order = new CampaignOrder(PatchMode.Apply, "admin") { Guests = GuestsFirst.All };
         Assert.Equal(install is null, GuestPatches.Of(order, view.Nodes[0])![0].Target is not null);
@@ -70,7 +70,7 @@ public sealed class GuestAgentTests
     {
         var view = With(Vm with { Os = null, QemuAgent = isOn }, GuestAgentUse.Updates);
         Assert.Equal(UpdateStatus.Unknown, GuestOf(view).UpdateStatus);
-        Assert.Contains(cure, GuestOf(view).Standing!.Facets.Packages.Reason, StringComparison.Ordinal);
+        Assert.Contains(cure, GuestOf(view).MachineStatus!.Facets.Packages.Reason, StringComparison.Ordinal);
         Assert.Equal((code, code, false, false), Outcome(view));
     }
 

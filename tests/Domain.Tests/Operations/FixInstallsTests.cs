@@ -17,10 +17,10 @@ public sealed class FixInstallsTests
     [Fact]
     public void The_newest_fix_of_the_named_packages_is_wanted()
     {
-        var hole = new Hole(Cve, "tls", ["libtls", "tls-tools"], "3.0-1", "3.0-9", HoleState.Fixable);
-        Hole[] holes =
+        var hole = new Finding(Cve, "tls", ["libtls", "tls-tools"], "3.0-1", "3.0-9", FindingState.Fixable);
+        Finding[] holes =
         [
-            hole, hole with { Cve = "CVE-2030-2000", Fixed = "3.0-10" }, hole with { Fixed = null, State = HoleState.NoFix },
+            hole, hole with { Cve = "CVE-2030-2000", Fixed = "3.0-10" }, hole with { Fixed = null, State = FindingState.NoFix },
             hole with { Source = "db", Packages = ["db"] },
         ];
 

@@ -73,7 +73,7 @@ public sealed class OneAnswerTests
         Assert.Contains("Releases get no more fixes: Ubuntu 20.04 ended on 2025-05-31, on web-01.", digest.Lines);
 
         var paid = view.Nodes[0].Guests![0] with { PaidSupportUntil = new(2030, 4, 30) };
-        Assert.True(ViewVerdicts.Judge(paid, Noon, TimeSpan.FromDays(2)) is { UpdateStatus: UpdateStatus.UpToDate, Standing.Facets.Verdict: FacetState.Fine });
+        Assert.True(ViewVerdicts.Judge(paid, Noon, TimeSpan.FromDays(2)) is { UpdateStatus: UpdateStatus.UpToDate, MachineStatus.Facets.Verdict: FacetState.Fine });
     }
 
     [Theory]
@@ -160,7 +160,8 @@ public sealed class OneAnswerTests
         Assert.True(backupServer is { Release: "Proxmox Backup Server 3", Verdict: "urgent" });
 
         var withOlderAgent = With(Web, Checked).Nodes[0] with { Patches = Checked with { System = new(BackupServer: "3.4.1-1") } };
-        Assert.Equal("Proxmox Backup Server 3", ViewVerdicts.Judge(withOlderAgent, isMachine: true, Noon, TimeSpan.FromDays(2)).Standing!.Release);
+        Assert.Equal("Proxmox Backup Server 3", ViewVerdicts.Judge(withOlderAgent, isMachine: true, Noon, TimeSpan.FromDays(2))
+            .MachineStatus!.Release);
     }
 
     [Fact]

@@ -19,7 +19,7 @@ public sealed class MatchingTests
     private readonly List<AdvisoryEntry> entries = [];
     private readonly List<CveText> exploited = [];
     private readonly List<PackageList> lists = [];
-    private MachineCode machine = new("web", null, null);
+    private RunningSoftware machine = new("web", null, null);
     private AdvisoryData data = new([]);
     private AdvisoryBook book = new()
     {
@@ -32,12 +32,12 @@ public sealed class MatchingTests
     };
 
     [Theory]
-    [InlineData("3.0.9-1", "3.0.11-1~deb12u2", HoleState.Fixable, FacetState.NeedsWork)]
-    [InlineData("3.0.11-1~deb12u1", "3.0.11-1~deb12u2", HoleState.Fixable, FacetState.NeedsWork)]
-    [InlineData("3.0.11-1~deb12u2", "3.0.11-1~deb12u2", HoleState.NotAffected, FacetState.Fine)]
-    [InlineData("1:1.0-1", "3.0.11-1", HoleState.NotAffected, FacetState.Fine)]
-    [InlineData("3.0.11-1", null, HoleState.NoFix, FacetState.Fine)]
-    public void The_source_version_decides(string installed, string? fix, HoleState state, FacetState facet)
+    [InlineData("3.0.9-1", "3.0.11-1~deb12u2", FindingState.Fixable, FacetState.NeedsWork)]
+    [InlineData("3.0.11-1~deb12u1", "3.0.11-1~deb12u2", FindingState.Fixable, FacetState.NeedsWork)]
+    [InlineData("3.0.11-1~deb12u2", "3.0.11-1~deb12u2", FindingState.NotAffected, FacetState.Fine)]
+    [InlineData("1:1.0-1", "3.0.11-1", FindingState.NotAffected, FacetState.Fine)]
+    [InlineData("3.0.11-1", null, FindingState.NoFix, FacetState.Fine)]
+    public void The_source_version_decides(string installed, string? fix, FindingState state, FacetState facet)
     {
         Advise("openssl", One, fix);
         Install(Debian, new InstalledPackage("libssl3", "9:99+b1", "openssl", installed, PackageOrigin.Distribution));
@@ -50,16 +50,16 @@ public sealed class MatchingTests
         Advise("qemu", One, "9", "debian/trixie");
         Advise("zfs-linux", Two, "9");
         Install(Debian, Package("qemu"), Package("zfs-linux") with { Origin = PackageOrigin.Proxmox });
-        Assert.Equal((HoleState.NotAffected, HoleState.NotCovered), (Search(One), Search(Two)));
+        Assert.Equal((FindingState.NotAffected, FindingState.NotCovered), (Search(One), Search(Two)));
         Assert.Equal("no known fix is missing, 1 package not covered", Judged().Summary);
     }
 
     [Theory]
-    [InlineData("qemu", "pve-qemu-kvm", HoleState.NotCovered)]
-    [InlineData("docker.io", "docker-ce", HoleState.NotCovered)]
-    [InlineData("runc", "containerd.io", HoleState.NotCovered)]
-    [InlineData("openssl", "pve-qemu-kvm", HoleState.NotAffected)]
-    public void A_build_of_others_under_another_name_is_never_clean(string source, string installed, HoleState state)
+    [InlineData("qemu", "pve-qemu-kvm", FindingState.NotCovered)]
+    [InlineData("docker.io", "docker-ce", FindingState.NotCovered)]
+    [InlineData("runc", "containerd.io", FindingState.NotCovered)]
+    [InlineData("openssl", "pve-qemu-kvm", FindingState.NotAffected)]
+    public void A_build_of_others_under_another_name_is_never_clean(string source, string installed, FindingState state)
     {
         Advise(source, One, "9");
         Install(Debian, Package("bash"), Package(installed) with { Origin = PackageOrigin.Other });
@@ -72,7 +72,7 @@ public sealed class MatchingTests
         Advise("sudo", One, "2");
         exploited.Add(new(One, null, []) { ExploitedSince = new(2026, 11, 1) });
         Install(Debian, Package("sudo") with { IsHeld = true });
-        Assert.Equal((FacetState.Urgent, HoleState.Held), (Judged().State, Search(One)));
+        Assert.Equal((FacetState.Urgent, FindingState.Held), (Judged().State, Search(One)));
         Assert.Equal($"Known to be exploited: {One} in sudo. Install the fix. The data is from 2026-11-23.", Judged().Reason);
 
         book = book with { Accepted = [new("a", One, "other", "no users", Noon.AddDays(1), "admin", Noon)] };
@@ -81,7 +81,7 @@ public sealed class MatchingTests
         var matcher = Matcher();
         var accepted = matcher.Of(machine, Noon);
         Assert.Equal((FacetState.Fine, 1), (VulnerabilityVerdict.Of(accepted).State, accepted.Counts.Accepted));
-        Assert.Equal(HoleState.Held, Search(One));
+        Assert.Equal(FindingState.Held, Search(One));
         var later = matcher.Of(machine, Noon.AddDays(1));
         Assert.Equal(FacetState.Urgent, VulnerabilityVerdict.Of(later).State);
         Assert.NotEqual(accepted.Counts.Mark, later.Counts.Mark);
@@ -122,17 +122,17 @@ public sealed class MatchingTests
         Install(Debian with { Id = id, VersionId = version, Codename = codename }, Package("sudo"));
         Assert.Equal(FacetState.Unknown, Judged().State);
         Assert.Contains(reason, Judged().Reason, StringComparison.Ordinal);
-        Assert.NotEqual(HoleState.NotAffected, Search(One));
+        Assert.NotEqual(FindingState.NotAffected, Search(One));
     }
 
     [Fact]
     public void A_list_or_advisories_that_were_not_read_are_never_clean()
     {
         Install(Debian, Package("sudo"));
-        Assert.Equal(FacetState.Unknown, VulnerabilityVerdict.Of(HoleMatcher.Unread().Of(machine, Noon)).State);
-        Assert.NotNull(new HoleMatcher(book, new([])).Of(machine, Noon).Doubt);
-        Assert.NotNull(new HoleMatcher(book, new([])) { Lists = lists.ToDictionary(list => list.Id) }.Of(machine, Noon).Doubt);
-        Assert.Equal(HoleState.Unknown, Search("CVE-2099-9999"));
+        Assert.Equal(FacetState.Unknown, VulnerabilityVerdict.Of(FindingMatcher.Unread().Of(machine, Noon)).State);
+        Assert.NotNull(new FindingMatcher(book, new([])).Of(machine, Noon).Doubt);
+        Assert.NotNull(new FindingMatcher(book, new([])) { Lists = lists.ToDictionary(list => list.Id) }.Of(machine, Noon).Doubt);
+        Assert.Equal(FindingState.Unknown, Search("CVE-2099-9999"));
     }
 
     [Fact]
@@ -141,16 +141,16 @@ public sealed class MatchingTests
         Advise("openssl", One, "2");
         Install(Debian, Package("openssl"));
         Install(Debian, Package("openssl", "2"));
-        Assert.Equal(HoleState.NotAffected, Search(One));
+        Assert.Equal(FindingState.NotAffected, Search(One));
         machine = machine with { OldSince = machine.Lists!.Seen[1].Since.AddMinutes(-1) };
-        Assert.Equal((HoleState.OldCode, FacetCode.OldCode), (Search(One), Judged().Code));
+        Assert.Equal((FindingState.OldCode, FacetCode.OldCode), (Search(One), Judged().Code));
         machine = machine with { IsOldCodeUnseen = true };
-        Assert.Equal((HoleState.Unknown, FacetState.Unknown), (Search(One), Judged().State));
+        Assert.Equal((FindingState.Unknown, FacetState.Unknown), (Search(One), Judged().State));
         machine = machine with { OldSince = machine.Lists!.Seen[1].Since.AddMinutes(1), IsOldCodeUnseen = false };
-        Assert.Equal(HoleState.NotAffected, Search(One));
+        Assert.Equal(FindingState.NotAffected, Search(One));
         machine = machine with { OldSince = null, RunsUnlistedCode = true };
         Advise("nginx", Two, "2");
-        Assert.Equal((HoleState.Unknown, HoleState.NotAffected, FacetState.Unknown), (Search(One), Search(Two), Judged().State));
+        Assert.Equal((FindingState.Unknown, FindingState.NotAffected, FacetState.Unknown), (Search(One), Search(Two), Judged().State));
     }
 
     [Fact]
@@ -160,7 +160,7 @@ public sealed class MatchingTests
         Install(Debian, Package("libssl3") with { Source = "openssl" });
         Install(Debian, Package("libssl3t64", "2") with { Source = "openssl" });
         machine = machine with { OldSince = machine.Lists!.Seen[1].Since.AddMinutes(-1) };
-        Assert.Equal(HoleState.OldCode, Search(One));
+        Assert.Equal(FindingState.OldCode, Search(One));
     }
 
     [Fact]
@@ -169,7 +169,7 @@ public sealed class MatchingTests
         Advise("linux", One, "2");
         Install(Debian, Package("tar"));
         machine = machine with { HasKernel = true };
-        Assert.Equal(HoleState.Unknown, Search(One));
+        Assert.Equal(FindingState.Unknown, Search(One));
     }
 
     [Fact]
@@ -178,24 +178,24 @@ public sealed class MatchingTests
         Advise("linux", One, "2");
         Advise("qemu", One, "2");
         Install(Debian, Package("tar"), Package("pve-qemu-kvm") with { Origin = PackageOrigin.Proxmox });
-        Assert.Equal(HoleState.NotCovered, Search(One));
+        Assert.Equal(FindingState.NotCovered, Search(One));
     }
 
     [Fact]
     public void The_old_feed_of_a_release_that_has_ended_is_no_doubt_about_all_machines()
     {
         book = book with { Feeds = [.. book.Feeds, new(FeedName.Alpine("3.17", "main"), "5", Noon.AddYears(-1), ["alpine/3.17"], 1)] };
-        Assert.Null(DataDoubt.Of(book, Noon));
-        Assert.NotNull(DataDoubt.Of(book, Noon.AddDays(8)));
+        Assert.Null(FeedFreshness.Of(book, Noon));
+        Assert.NotNull(FeedFreshness.Of(book, Noon.AddDays(8)));
     }
 
     [Theory]
-    [InlineData(false, null, HoleState.NotAffected, HoleState.NotAffected)]
-    [InlineData(true, "6.1.0-1-amd64", HoleState.OldCode, HoleState.Fixable)]
-    [InlineData(true, "6.1.0-2-amd64", HoleState.NotAffected, HoleState.Fixable)]
-    [InlineData(true, "6.9.9-own", HoleState.Unknown, HoleState.Unknown)]
-    [InlineData(true, null, HoleState.Unknown, HoleState.Unknown)]
-    public void Only_the_kernel_that_runs_counts(bool hasKernel, string? running, HoleState first, HoleState second)
+    [InlineData(false, null, FindingState.NotAffected, FindingState.NotAffected)]
+    [InlineData(true, "6.1.0-1-amd64", FindingState.OldCode, FindingState.Fixable)]
+    [InlineData(true, "6.1.0-2-amd64", FindingState.NotAffected, FindingState.Fixable)]
+    [InlineData(true, "6.9.9-own", FindingState.Unknown, FindingState.Unknown)]
+    [InlineData(true, null, FindingState.Unknown, FindingState.Unknown)]
+    public void Only_the_kernel_that_runs_counts(bool hasKernel, string? running, FindingState first, FindingState second)
     {
         Advise("linux", One, "2");
         Advise("linux", Two, "3");
@@ -221,7 +221,8 @@ public sealed class MatchingTests
         NamedFix[] fixes = [new(meta.Name, "6.8.12-2", One, null), new(meta.Name, "6.8.12-3", Two, null)];
         Install(Debian, fixes, meta, Image("6.8.12-1"), Image("6.8.12-2"));
         machine = machine with { HasKernel = true, Kernel = "6.8.12-1-pve" };
-        Assert.Equal((HoleState.OldCode, HoleState.Fixable, HoleState.NotCovered), (Search(One), Search(Two), Search("CVE-2099-0003")));
+        Assert.Equal(
+            (FindingState.OldCode, FindingState.Fixable, FindingState.NotCovered), (Search(One), Search(Two), Search("CVE-2099-0003")));
         Assert.Contains(meta.Name, Matcher().Of(machine, Noon).List(withoutFix: false)[0].Packages);
     }
 
@@ -232,10 +233,10 @@ public sealed class MatchingTests
         Install(Debian, qemu);
         Install(Debian, [new(qemu.Name, "2", One, null)], qemu);
         Install(Debian, qemu);
-        Assert.Equal(HoleState.Fixable, Search(One));
+        Assert.Equal(FindingState.Fixable, Search(One));
         Install(Debian, qemu with { Version = "2", SourceVersion = "2" });
         machine = machine with { OldSince = machine.Lists!.Seen[0].Since };
-        Assert.Equal(HoleState.OldCode, Search(One));
+        Assert.Equal(FindingState.OldCode, Search(One));
     }
 
     [Fact]
@@ -244,11 +245,11 @@ public sealed class MatchingTests
         Advise("sudo", One, "2");
         entries.Add(new("debian/bookworm", "redis", new(Two, null, null) { PaidFix = "2" }));
         Install(Debian, Package("sudo"), Package("redis"));
-        Assert.Equal((HoleState.Fixable, HoleState.NoFix), (Search(One), Search(Two)));
+        Assert.Equal((FindingState.Fixable, FindingState.NoFix), (Search(One), Search(Two)));
         Install(Debian, Package("sudo", "2"), Package("redis", "2"));
-        Assert.Equal(HoleState.NotAffected, Search(Two));
+        Assert.Equal(FindingState.NotAffected, Search(Two));
         machine = machine with { OldSince = machine.Lists!.Seen[0].Since };
-        Assert.Equal(HoleState.NotAffected, Search(One));
+        Assert.Equal(FindingState.NotAffected, Search(One));
     }
 
     [Fact]
@@ -258,7 +259,7 @@ public sealed class MatchingTests
         var image = Package("linux-image-5.15.0-1060-kvm", "5.15.0-1060.65") with { Source = "linux-kvm", Kernel = "runs" };
         Install(Debian, image, Package("linux-kvm", "5.15.0-1060.56"));
         machine = machine with { HasKernel = true, Kernel = "runs" };
-        Assert.Equal(HoleState.NotAffected, Search(One));
+        Assert.Equal(FindingState.NotAffected, Search(One));
 
         var core = Package("kernel-core", "5.14.0-1") with { Source = "kernel", Kernel = "runs" };
         NamedFix[] fixes = [new("bpftool", "7.4.0-2", Two, null), new(core.Name, "5.14.0-2", Two, null)];
@@ -272,7 +273,7 @@ public sealed class MatchingTests
         Install(Debian, Package("libssl3") with { Source = "openssl" });
         var holes = Matcher().Of(machine, Noon);
         CveAnswers Ask(string source) => new CveSearch(new(One, [source]) { Releases = ["ubuntu/24.04"] }, data).Of([(Name, holes)]);
-        Assert.Equal((HoleState.Unknown, 1), (Assert.Single(Ask("openssl").Answers).State, Ask("nginx").NotAffected));
+        Assert.Equal((FindingState.Unknown, 1), (Assert.Single(Ask("openssl").Answers).State, Ask("nginx").NotAffected));
     }
 
     [Fact]
@@ -291,7 +292,7 @@ public sealed class MatchingTests
         Advise("openssl", Two, "2");
         var library = Package("openssl-libs", "1:3.2-1.el9") with { Source = "openssl" };
         Install(Alma, [new(library.Name, "1:3.2-2.el9", One, "important")], library);
-        Assert.Equal((HoleState.Fixable, HoleState.NotCovered, "1 with a fix"), (Search(One), Search(Two), Judged().Summary));
+        Assert.Equal((FindingState.Fixable, FindingState.NotCovered, "1 with a fix"), (Search(One), Search(Two), Judged().Summary));
         Install(Alma with { HasAdvisories = false }, Package("openssl-libs"));
         Assert.Equal((FacetState.Unknown, FacetCode.NotCovered), (Judged().State, Judged().Code));
     }
@@ -302,7 +303,7 @@ public sealed class MatchingTests
         Advise("openssl", One, "3.5.1-r0", "alpine/3.22");
         Advise("openssl", Two, null);
         Install(Alpine, Package("libssl3", "3.5.1-r0") with { Source = "openssl" });
-        Assert.Equal((HoleState.NotAffected, HoleState.NotCovered), (Search(One), Search(Two)));
+        Assert.Equal((FindingState.NotAffected, FindingState.NotCovered), (Search(One), Search(Two)));
     }
 
     [Fact]
@@ -312,7 +313,7 @@ public sealed class MatchingTests
         Advise("curl", Two, null);
         Install(Debian, Package("curl"), Package("libcurl4") with { Source = "curl" });
         var matcher = Matcher();
-        var sums = HoleSums.Of(
+        var sums = FindingSums.Of(
         [
             (Name, matcher.Of(machine, Noon)),
             (Name with { AgentId = "db" }, matcher.Of(machine with { Id = "db" }, Noon)),
@@ -323,8 +324,8 @@ public sealed class MatchingTests
         Assert.Equal((Two, 2), (Assert.Single(Assert.Single(sums.Unfixed).Cves), sums.Unfixed[0].Machines));
         Assert.Equal("Never checked.", Assert.Single(sums.Unknown).Reason);
 
-        var joined = HoleSums.ForTotals([HoleSums.ForTotals([sums, sums]), sums]);
-        Assert.Equal(HoleMerging.Totals([sums, sums, sums]), HoleMerging.Totals([joined]));
+        var joined = FindingSums.ForTotals([FindingSums.ForTotals([sums, sums]), sums]);
+        Assert.Equal(FindingMerging.Totals([sums, sums, sums]), FindingMerging.Totals([joined]));
         Assert.Equal((1, 1, 3), (joined.Groups.Sum(kept => kept.Holes.Count), joined.Unfixed[0].Cves.Count, joined.Unknown.Count));
     }
 
@@ -354,12 +355,12 @@ public sealed class MatchingTests
         machine = machine with { Lists = new([.. lists.Select((list, number) => new ListSeen(list.Id, Noon.AddHours(number - 9)))], Noon) };
     }
 
-    private HoleMatcher Matcher()
+    private FindingMatcher Matcher()
     {
         data = new(exploited);
-        foreach (var list in lists.Where(list => ReleaseCover.KeyOf(list.System) is not null))
+        foreach (var list in lists.Where(list => FeedCoverage.KeyOf(list.System) is not null))
         {
-            var release = ReleaseCover.KeyOf(list.System)!;
+            var release = FeedCoverage.KeyOf(list.System)!;
             foreach (var source in data.Lacks(release, list))
             {
                 var own = entries.Where(entry => entry.Release == release && entry.Source == source);
@@ -372,11 +373,11 @@ public sealed class MatchingTests
 
     private Facet Judged() => VulnerabilityVerdict.Of(Matcher().Of(machine, Noon));
 
-    private HoleState Search(string cve)
+    private FindingState Search(string cve)
     {
         var holes = Matcher().Of(machine, Noon);
         string[] sources = [.. entries.Where(entry => entry.Advisory.Cve == cve).Select(entry => entry.Source)];
         var answers = new CveSearch(new(cve, sources is [] ? null : sources), data).Of([(Name, holes)]);
-        return answers.NotAffected is 1 ? HoleState.NotAffected : Assert.Single(answers.Answers).State;
+        return answers.NotAffected is 1 ? FindingState.NotAffected : Assert.Single(answers.Answers).State;
     }
 }

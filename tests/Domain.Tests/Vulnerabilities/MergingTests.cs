@@ -31,13 +31,13 @@ public sealed class MergingTests
             Unfixed = [new("Debian 12", "tar", ["CVE-2020-0001", "CVE-2020-0002"], 1)],
         };
 
-        var fleet = HoleMerging.Of(Book, [one, other], HoleHolds.None, Noon);
+        var fleet = FindingMerging.Of(Book, [one, other], HeldFixes.None, Noon);
 
         Assert.Equal(
             [("sudo", "3.0.2-1", 1, 1), ("openssl", "3.0.10-1", 2, 3)],
             fleet.Fixes.Select(fix => (fix.Source, fix.Fixed!, fix.Holes.Count, fix.Machines.Count)));
         Assert.Equal(
-            new HoleTotals(Exploited: 1, Fixable: 3, OldCode: 0, NoFix: 2, Accepted: 1, Machines: 3, PartlyCovered: 0), fleet.Totals);
+            new FindingTotals(Exploited: 1, Fixable: 3, OldCode: 0, NoFix: 2, Accepted: 1, Machines: 3, PartlyCovered: 0), fleet.Totals);
         Assert.Equal((2, 3), (Assert.Single(fleet.Unfixed).Cves.Count, fleet.Unfixed[0].Machines));
         Assert.Equal(Noon.AddDays(-2), fleet.DataAt);
     }
@@ -48,10 +48,10 @@ public sealed class MergingTests
         int[] many = [.. Enumerable.Range(100, 10_000)];
         MachineName[] all = [.. many.Select(Guest)];
         var wide = Enumerable.Range(0, 6).Select(at => Group([Open(Cve, $"wide{at}")]) with { Machines = all });
-        var narrow = Enumerable.Range(0, HoleMerging.MostFixes).Select(at => Group([Open(Cve, $"narrow{at}")], 100));
-        UnknownMachine[] unknown = [.. all.Take(HoleMerging.MostUnknown + 3).Select(machine => new UnknownMachine(machine, "Why."))];
+        var narrow = Enumerable.Range(0, FindingMerging.MostFixes).Select(at => Group([Open(Cve, $"narrow{at}")], 100));
+        UnknownMachine[] unknown = [.. all.Take(FindingMerging.MostUnknown + 3).Select(machine => new UnknownMachine(machine, "Why."))];
 
-        var fleet = HoleMerging.Of(Book, [new([.. wide, .. narrow], unknown, all.Length)], HoleHolds.None, Noon);
+        var fleet = FindingMerging.Of(Book, [new([.. wide, .. narrow], unknown, all.Length)], HeldFixes.None, Noon);
 
         Assert.Equal((6, 3), (fleet.MoreFixes, fleet.MoreUnknown));
         Assert.Equal([(10_000, 0), (10, 9990), (1, 0)], fleet.Fixes.Skip(4).Take(3).Select(fix => (fix.Machines.Count, fix.MoreMachines)));
@@ -66,20 +66,21 @@ public sealed class MergingTests
             Hold(102, "libssl3") with { ExpiresAt = Noon }, Hold(103, "vim"), Hold(103, "compose:*"),
             Hold(1, "openssl") with { Target = new(Cluster, null, Pve1), AgentId = OtherAgent.Value },
         ];
-        var holds = new HoleHolds(own, new[] { "openssl" }.ToLookup(_ => Guest(104).AgentId), Noon);
+        var holds = new HeldFixes(own, new[] { "openssl" }.ToLookup(_ => Guest(104).AgentId), Noon);
         MachineName[] machines = [.. Enumerable.Range(100, 6).Select(Guest), new(Agent.Value, "pve1.example", Cluster, IsHost: true)];
         string[] expected = ["Fixable ct102 ct103 ct105", "Held ct100 ct101 ct104 pve1.example"];
 
-        var fleet = HoleMerging.Of(Book, [new([Group([Open(Cve)]) with { Machines = machines }], [], 7)], holds, Noon);
-        var report = CveMerging.Of(Cve, Book, Known, [new([new(HoleState.Fixable, [Open(Cve)], null, machines)], 0)], holds, Noon);
+        var fleet = FindingMerging.Of(Book, [new([Group([Open(Cve)]) with { Machines = machines }], [], 7)], holds, Noon);
+        var report = CveMerging.Of(Cve, Book, Known, [new([new(FindingState.Fixable, [Open(Cve)], null, machines)], 0)], holds, Noon);
         var list = holds.Apply(new MachineHoleList(Guest(100), new(1, 0, 0, 0, 0, [Open(Cve)]), [Open(Cve), Open(Cve, "vim")]));
 
         Assert.Equal(expected, fleet.Fixes.Select(fix => Words(fix.State, fix.Machines)).Order());
         Assert.Equal(expected, report.Answers.Select(answer => Words(answer.State, answer.Machines)));
-        Assert.Equal([("vim", HoleState.Fixable), ("openssl", HoleState.Held)], list.Holes.Select(hole => (hole.Source, hole.State)));
-        Assert.Equal(HoleState.Held, list.Counts.Exploited[0].State);
+        Assert.Equal([("vim", FindingState.Fixable), ("openssl", FindingState.Held)], list.Holes.Select(hole => (hole.Source, hole.State)));
+        Assert.Equal(FindingState.Held, list.Counts.Exploited[0].State);
 
-        static string Words(HoleState state, IEnumerable<MachineName> some) => $"{state} {string.Join(' ', some.Select(one => one.Name))}";
+        static string Words(FindingState state, IEnumerable<MachineName> some) =>
+            $"{state} {string.Join(' ', some.Select(one => one.Name))}";
     }
 
     [Fact]
@@ -95,7 +96,7 @@ public sealed class MergingTests
         Assert.Equal(CveVerdict.Unknown, Verdict(Book, [], clean));
         Assert.Equal(CveVerdict.Unknown, Verdict(Book, onlyListed, clean));
         Assert.Equal(CveVerdict.Unknown, Verdict(Book, Known));
-        Assert.Equal(CveVerdict.Unknown, Verdict(Book, Known, clean, new([new(HoleState.NotCovered, [], "Arch.", [Guest(100)])], 0)));
+        Assert.Equal(CveVerdict.Unknown, Verdict(Book, Known, clean, new([new(FindingState.NotCovered, [], "Arch.", [Guest(100)])], 0)));
         Assert.Null(CveMerging.Query(Cve, onlyListed).Sources);
         Assert.Equal(["openssl", "edk2"], CveMerging.Query(Cve, [.. Known, .. onlyListed, new(Cve, null, ["openssl", "edk2"])]).Sources);
     }
@@ -104,9 +105,9 @@ public sealed class MergingTests
     public void A_machine_is_affected_also_by_an_accepted_hole_and_with_old_data()
     {
         CveAnswers accepted =
-            new([new(HoleState.NoFix, [Open(Cve) with { State = HoleState.NoFix, Accepted = Risk }], null, [Guest(100)])], 0);
+            new([new(FindingState.NoFix, [Open(Cve) with { State = FindingState.NoFix, Accepted = Risk }], null, [Guest(100)])], 0);
 
-        var report = CveMerging.Of(Cve, Book with { Feeds = [FeedOf(FeedName.Debian, 8)] }, [], [accepted], HoleHolds.None, Noon);
+        var report = CveMerging.Of(Cve, Book with { Feeds = [FeedOf(FeedName.Debian, 8)] }, [], [accepted], HeldFixes.None, Noon);
 
         Assert.Equal((CveVerdict.Affected, true, Risk), (report.Verdict, report.IsKnown, report.Answers[0].Holes[0].Accepted));
         Assert.Contains("'debian' are from 2026-11-15", report.WhyUnknown);
@@ -118,10 +119,10 @@ public sealed class MergingTests
         ClusterHoles open = new([Group([Open(Cve)], 100)], [], 1);
         ClusterHoles blind = new([], [new(Guest(100), "Why.")], 1);
 
-        Assert.Equal([0, 1, 0, 0], HoleMerging.Known(Book, [open], Noon).Values);
-        Assert.Equal(["fixable"], HoleMerging.Known(Book, [open], Noon.AddDays(7)).Keys);
-        Assert.DoesNotContain("exploited", HoleMerging.Known(Book with { Feeds = [Book.Feeds[0]] }, [open], Noon).Keys);
-        Assert.Empty(HoleMerging.Known(Book, [blind], Noon));
+        Assert.Equal([0, 1, 0, 0], FindingMerging.Known(Book, [open], Noon).Values);
+        Assert.Equal(["fixable"], FindingMerging.Known(Book, [open], Noon.AddDays(7)).Keys);
+        Assert.DoesNotContain("exploited", FindingMerging.Known(Book with { Feeds = [Book.Feeds[0]] }, [open], Noon).Keys);
+        Assert.Empty(FindingMerging.Known(Book, [blind], Noon));
     }
 
     [Theory]
@@ -138,7 +139,7 @@ public sealed class MergingTests
     public void An_update_closes_a_hole_when_its_source_version_reaches_the_fix(
         string source, string fix, string installed, string available, bool closes) =>
         Assert.Equal(
-            closes, UpdateHoles.Closes(Open(Cve, fix: fix) with { Installed = source }, PlatformFamily.Debian, installed, available));
+            closes, UpdateFindings.Closes(Open(Cve, fix: fix) with { Installed = source }, PlatformFamily.Debian, installed, available));
 
     [Theory]
     [InlineData(PlatformFamily.Debian, "5.15.0-101.111", "5.15.0.100.97", false)]
@@ -148,21 +149,21 @@ public sealed class MergingTests
     [InlineData(PlatformFamily.Rhel, "1:5.14.0-28.el9", "5.14.0-28.el9", true)]
     [InlineData(PlatformFamily.Rhel, "5.14.0-28.el9", "1:5.14.0-27.el9", false)]
     public void So_does_that_of_a_kernel(PlatformFamily family, string fix, string available, bool closes) =>
-        Assert.Equal(closes, UpdateHoles.Closes(Open(Cve, fix: fix) with { InKernel = true }, family, null, available));
+        Assert.Equal(closes, UpdateFindings.Closes(Open(Cve, fix: fix) with { InKernel = true }, family, null, available));
 
     [Fact]
     public void A_package_gets_no_number_from_another_release_whose_fix_has_a_lower_version()
     {
         var old = Open("CVE-2026-0500", fix: "1.1.2-1") with { Installed = "1.1.1-1", Severity = "low" };
         var worst = Open("CVE-2026-1001") with { Severity = "critical" };
-        HoleGroup[] groups =
+        FindingGroup[] groups =
             [Group([Open(Cve) with { ExploitedSince = Listed }, worst], 100), Group([old], 101) with { Release = "Debian 11" }];
         PendingPackage[] page =
             [new("libssl3", "3.0.2-1", true, 1, Noon), new("libssl3", "1.1.2-1", true, 1, Noon), new("mc", "4", false, 1, Noon)];
         PendingUpdate[] updates = [Update(100, "3.0.1-1", "3.0.2-1"), Update(101, "1.1.1-1", "1.1.2-1")];
 
-        Assert.Equal(updates.Select(update => update.AgentId), UpdateHoles.Samples(page, groups, only: null));
-        var joined = UpdateHoles.Join(page, updates, groups, knowsExploited: false);
+        Assert.Equal(updates.Select(update => update.AgentId), UpdateFindings.Samples(page, groups, only: null));
+        var joined = UpdateFindings.Join(page, updates, groups, knowsExploited: false);
 
         Assert.Equal([Cve, "CVE-2026-1001"], joined[0].Cves);
         Assert.Equal(["CVE-2026-0500"], joined[1].Cves);
@@ -174,16 +175,16 @@ public sealed class MergingTests
     }
 
     private static string Verdict(AdvisoryBook book, CveText[] texts, params CveAnswers[] clusters) =>
-        CveMerging.Of(Cve, book, texts, clusters, HoleHolds.None, Noon).Verdict;
+        CveMerging.Of(Cve, book, texts, clusters, HeldFixes.None, Noon).Verdict;
 
     private static Feed FeedOf(string name, int days) => new(name, name, Noon.AddDays(-days), [], 1);
 
     private static MachineName Guest(int vmid) => new($"{Cluster}-lxc-{vmid}", $"ct{vmid}", Cluster, IsHost: false);
 
-    private static Hole Open(string cve, string source = "openssl", string fix = "3.0.2-1") =>
-        new(cve, source, source is "openssl" ? ["libssl3", "openssl"] : [source], "3.0.1-1", fix, HoleState.Fixable) { Severity = "high" };
+    private static Finding Open(string cve, string source = "openssl", string fix = "3.0.2-1") =>
+        new(cve, source, source is "openssl" ? ["libssl3", "openssl"] : [source], "3.0.1-1", fix, FindingState.Fixable) { Severity = "high" };
 
-    private static HoleGroup Group(Hole[] holes, params int[] guests) =>
+    private static FindingGroup Group(Finding[] holes, params int[] guests) =>
         new("Debian 12", PlatformFamily.Debian, holes, [.. guests.Select(Guest)]);
 
     private static ExceptionRecord Hold(int vmid, string name) => new()

@@ -8,10 +8,10 @@ namespace NannyOrleans.Silo.Tests.Advisories;
 public sealed class FeedFileTests
 {
     private static readonly DateTimeOffset Day = new(2030, 1, 2, 0, 0, 0, TimeSpan.Zero);
-    private static readonly GeneratedHole Hole = new("kettle", "CVE-2030-1000", "2.0-1") { Description = "Böils över." };
-    private static readonly byte[] Json = GeneratedFeeds.Bytes(file => GeneratedFeeds.Debian(file, 0, Hole));
-    private static readonly byte[] Tar = GeneratedFeeds.Bytes(file => GeneratedFeeds.UbuntuTar(file, Day, 1, Hole));
-    private static readonly byte[] Zip = GeneratedFeeds.Bytes(file => GeneratedFeeds.UbuntuZip(file, Day, 1, Hole));
+    private static readonly GeneratedFinding Finding = new("kettle", "CVE-2030-1000", "2.0-1") { Description = "Böils över." };
+    private static readonly byte[] Json = GeneratedFeeds.Bytes(file => GeneratedFeeds.Debian(file, 0, Finding));
+    private static readonly byte[] Tar = GeneratedFeeds.Bytes(file => GeneratedFeeds.UbuntuTar(file, Day, 1, Finding));
+    private static readonly byte[] Zip = GeneratedFeeds.Bytes(file => GeneratedFeeds.UbuntuZip(file, Day, 1, Finding));
 
     public static TheoryData<string> WithChecksum => ["gzip", "xz", "tar.xz", "zip"];
 
@@ -37,8 +37,8 @@ public sealed class FeedFileTests
             var feed = await ReadFeed.Of(file, bytesAtOnce: bytesAtOnce);
 
             Assert.Null(feed.Outcome.Refusal);
-            Assert.Contains(feed.Entries, entry => entry.Advisory == new Advisory(Hole.Cve, Hole.Fixed, Hole.Severity));
-            Assert.Contains(feed.Texts, text => text.Summary == Hole.Description);
+            Assert.Contains(feed.Entries, entry => entry.Advisory == new Advisory(Finding.Cve, Finding.Fixed, Finding.Severity));
+            Assert.Contains(feed.Texts, text => text.Summary == Finding.Description);
         }
     }
 
@@ -132,7 +132,7 @@ public sealed class FeedFileTests
     [Fact]
     public async Task Each_feed_has_a_floor()
     {
-        var alpine = GeneratedFeeds.Bytes(file => GeneratedFeeds.Alpine(file, "3.22", "main", 0, Hole));
+        var alpine = GeneratedFeeds.Bytes(file => GeneratedFeeds.Alpine(file, "3.22", "main", 0, Finding));
         var exploited = GeneratedFeeds.Bytes(file => GeneratedFeeds.Exploited(file, Day, 20));
         foreach (var file in (byte[][])[Json, Tar, alpine, exploited])
         {
@@ -193,7 +193,7 @@ public sealed class FeedFileTests
     [Fact]
     public async Task One_large_package_comes_in_parts_and_the_reading_ends_with_its_caller()
     {
-        var holes = Enumerable.Range(0, 6_000).Select(index => Hole with { Cve = GeneratedFeeds.Cve(index) });
+        var holes = Enumerable.Range(0, 6_000).Select(index => Finding with { Cve = GeneratedFeeds.Cve(index) });
         var file = GeneratedFeeds.Bytes(file => GeneratedFeeds.Debian(file, 0, holes));
         await using var failing = new ReadFeed.Body(file, int.MaxValue);
         await using var cancelled = new ReadFeed.Body(file, int.MaxValue);

@@ -1,6 +1,8 @@
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Microsoft.Extensions.DependencyInjection;
+using NannyOrleans.Domain.Verdicts;
+using NannyOrleans.Domain.Vulnerabilities;
 using NannyOrleans.Grains.Nodes;
 using NannyOrleans.Silo.Tests.Storage;
 using Orleans.Serialization;
@@ -15,6 +17,16 @@ public sealed class MixedReleasesTests(SharedSilo shared)
 {
     private static readonly string Golden = Path.Combine(AppContext.BaseDirectory, "Golden", "calls");
     private static readonly JsonSerializerOptions Json = Wire.Configure(new());
+
+    // What the golden files call the types that were renamed since. Only those inside a record may be: the contracts hold the others.
+    private static readonly Dictionary<Type, string> ReleasedNames = new()
+    {
+        [typeof(Finding)] = "Domain.Vulnerabilities.Hole",
+        [typeof(FindingCounts)] = "Domain.Vulnerabilities.HoleCounts",
+        [typeof(FindingGroup)] = "Domain.Vulnerabilities.HoleGroup",
+        [typeof(FindingState)] = "Domain.Vulnerabilities.HoleState",
+        [typeof(MachineStatus)] = "Domain.Verdicts.Standing",
+    };
 
     public static TheoryData<string> Releases => ["0.1.0", "0.1.0-83b182da"];
 
@@ -56,6 +68,20 @@ public sealed class MixedReleasesTests(SharedSilo shared)
         var released = Methods(Path.Combine(Golden, $"{release}.contracts.txt"));
         var lost = released.Except(Methods(Path.Combine(Golden, "now.contracts.txt"))).ToArray();
         Assert.True(released.Count > 60 && lost.Length is 0, $"Lost:\n{string.Join('\n', lost)}");
+    }
+
+    [Fact]
+    public void A_call_carries_the_name_of_a_record_and_not_the_names_of_those_inside_it()
+    {
+        var finding = new Finding("CVE-2099-1001", "openssl", ["libssl3"], "3.0.1-1", "3.0.2-1", FindingState.Fixable);
+        var list = new MachineHoleList(null!, new FindingCounts(1, 0, 0, 0, 0, [finding]), [finding]);
+
+        var sent =
+            System.Text.Encoding.UTF8.GetString(shared.Silo.Services.GetRequiredService<Serializer>().SerializeToArray<object>(list));
+
+        Assert.Contains(typeof(MachineHoleList).FullName!, sent, StringComparison.Ordinal);
+        Assert.Contains(finding.Cve, sent, StringComparison.Ordinal);
+        Assert.DoesNotContain(nameof(Finding), sent, StringComparison.Ordinal);
     }
 
     private const string Required = " required";
@@ -145,5 +171,6 @@ public sealed class MixedReleasesTests(SharedSilo shared)
 
     private static string Name(Type type) => type.IsGenericType
         ? $"{type.Name.Split('`')[0]}<{string.Join(", ", type.GetGenericArguments().Select(Name))}>"
-        : type.FullName!.Replace("NannyOrleans.", string.Empty, StringComparison.Ordinal).Replace("System.", string.Empty, StringComparison.Ordinal);
+        : ReleasedNames.GetValueOrDefault(type, type.FullName!)
+            .Replace("NannyOrleans.", string.Empty, StringComparison.Ordinal).Replace("System.", string.Empty, StringComparison.Ordinal);
 }

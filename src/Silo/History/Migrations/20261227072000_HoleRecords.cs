@@ -3,7 +3,7 @@ using Microsoft.EntityFrameworkCore.Migrations;
 
 namespace NannyOrleans.Silo.History.Migrations;
 
-/// <summary>Adds the tables of <see cref="HoleHistory"/>. They are not in the model.</summary>
+/// <summary>Adds the tables of <see cref="FindingHistory"/>. They are not in the model.</summary>
 [DbContext(typeof(HistoryDb))]
 [Migration("20261227072000_HoleRecords")]
 internal sealed class HoleRecords : Migration

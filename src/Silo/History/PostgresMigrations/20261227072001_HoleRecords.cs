@@ -3,7 +3,7 @@ using Microsoft.EntityFrameworkCore.Migrations;
 
 namespace NannyOrleans.Silo.History.PostgresMigrations;
 
-/// <summary>Adds the tables of <see cref="HoleHistory"/>. They are not in the model.</summary>
+/// <summary>Adds the tables of <see cref="FindingHistory"/>. They are not in the model.</summary>
 [DbContext(typeof(PostgresHistoryDb))]
 [Migration("20261227072001_HoleRecords")]
 internal sealed class HoleRecords : Migration

@@ -142,7 +142,7 @@ internal static class AlertNeeds
         { Kind: "approval" } => new("Review", alert.Page),
         { Kind: VerdictAlerts.ReleaseEnded or VerdictAlerts.ReleaseEnds } => new("See machines", "/guests?state=release"),
         { Kind: VerdictAlerts.RestartNeeded } => new("See machines", "/guests?state=restart"),
-        { Kind: AlertKind.Exploited, Cves: [var only] } => new("See the fix", HoleWords.PageOf(only)),
+        { Kind: AlertKind.Exploited, Cves: [var only] } => new("See the fix", FindingWords.PageOf(only)),
         { Kind: AlertKind.Exploited } => new("See the fix", "/vulnerabilities?state=exploited"),
         { Kind: "unchecked" } => new("See machines", "/guests?state=unknown"),
         { Kind: "overdue" } => new("See updates", "/updates"),

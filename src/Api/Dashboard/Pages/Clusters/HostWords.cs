@@ -8,12 +8,12 @@ namespace NannyOrleans.Api.Dashboard.Pages.Clusters;
 internal static class HostWords
 {
     /// <summary>Its verdict; not checked without one.</summary>
-    public static FacetState VerdictOf(NodeView host) => host.Standing?.Facets.Verdict ?? FacetState.Unknown;
+    public static FacetState VerdictOf(NodeView host) => host.MachineStatus?.Facets.Verdict ?? FacetState.Unknown;
 
     /// <summary>The cause of that, in a few words.</summary>
     public static string CauseOf(NodeView host)
     {
-        if (host.Standing?.Facets is not { } facets)
+        if (host.MachineStatus?.Facets is not { } facets)
         {
             return host.Agent is null ? "it has no agent" : "it has not reported yet";
         }
@@ -24,7 +24,7 @@ internal static class HostWords
 
     private static string WordsOf((string Name, Facet Facet) named) => named switch
     {
-        { Name: nameof(Facets.Vulnerabilities) } => HoleWords.CauseOf(named.Facet),
+        { Name: nameof(Facets.Vulnerabilities) } => FindingWords.CauseOf(named.Facet),
         { Facet.NeedsWork: true } => named.Facet.Summary,
         _ => $"{named.Name.ToLowerInvariant()} not checked",
     };

@@ -33,7 +33,7 @@ internal static class TileWords
         return worst.Code switch
         {
             FacetCode.Exploited => "Exploited vulnerability",
-            _ when name is nameof(Facets.Vulnerabilities) => MachineWords.Capital(HoleWords.CauseOf(worst)),
+            _ when name is nameof(Facets.Vulnerabilities) => MachineWords.Capital(FindingWords.CauseOf(worst)),
             FacetCode.NotCovered => $"Not covered: {worst.Summary}",
             FacetCode.ReleaseEnded when row.Release is { } release => $"{release} has ended",
             FacetCode.NotChecked => WhyNotChecked(row, name),

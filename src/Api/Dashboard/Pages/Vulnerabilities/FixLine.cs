@@ -24,8 +24,8 @@ public sealed record FixLine(FixView Fix)
     public Mood Mood => this switch
     {
         { Accepted: not null } => Mood.Neutral,
-        { IsExploited: true, Fix.State: not HoleState.NoFix } => Mood.Bad,
-        { IsExploited: false, Fix.State: HoleState.NoFix } => Mood.Neutral,
+        { IsExploited: true, Fix.State: not FindingState.NoFix } => Mood.Bad,
+        { IsExploited: false, Fix.State: FindingState.NoFix } => Mood.Neutral,
         _ => Mood.Warning,
     };
 
@@ -33,7 +33,7 @@ public sealed record FixLine(FixView Fix)
     public string Key => $"{Fix.Release} {Fix.Source} {Fix.Fixed} {Fix.State} {Installed} {Accepted?.Id}";
 
     /// <summary>The rows of some holes that some machines have alike, in the order of the holes.</summary>
-    public static IReadOnlyList<FixLine> Of(IEnumerable<Hole> holes, IReadOnlyList<MachineName> machines) =>
+    public static IReadOnlyList<FixLine> Of(IEnumerable<Finding> holes, IReadOnlyList<MachineName> machines) =>
         [.. holes.GroupBy(hole => (hole.Source, hole.State, hole.Accepted?.Id)).Select(alike => OfAlike([.. alike], machines))];
 
     /// <summary>One row for rows of the same fix that differ in their machines.</summary>
@@ -67,13 +67,13 @@ public sealed record FixLine(FixView Fix)
             .Concat(Fix.Machines.Select(machine => machine.Name))
             .Any(name => name.Contains(text, StringComparison.OrdinalIgnoreCase));
 
-    private static FixLine OfAlike(Hole[] holes, IReadOnlyList<MachineName> machines)
+    private static FixLine OfAlike(Finding[] holes, IReadOnlyList<MachineName> machines)
     {
         // Which of several versions closes them all, only the package manager's order says.
         var first = holes[0];
         var fixedIn = holes.All(hole => hole.Fixed == first.Fixed) ? first.Fixed : null;
         string[] packages = [.. holes.SelectMany(hole => hole.Packages).Distinct()];
-        HoleName[] names = [.. holes.Select(hole => new HoleName(hole.Cve, hole.Severity, hole.ExploitedSince))];
+        VulnerabilityName[] names = [.. holes.Select(hole => new VulnerabilityName(hole.Cve, hole.Severity, hole.ExploitedSince))];
         var fix = new FixView(string.Empty, first.Source, fixedIn, first.State, packages, names, machines);
         return new(fix with { InKernel = first.InKernel, IsOfProxmox = first.IsOfProxmox })
         {

@@ -6,7 +6,7 @@ using NannyOrleans.Readers;
 namespace NannyOrleans.Api.Dashboard.Pages.Vulnerabilities;
 
 /// <summary>Words and addresses for holes.</summary>
-internal static class HoleWords
+internal static class FindingWords
 {
     /// <summary>The page on which advisories are switched on.</summary>
     public const string SettingsPage = "/settings/advisories";
@@ -44,8 +44,8 @@ internal static class HoleWords
     public static bool IsCve(string number) => number.StartsWith("CVE-", StringComparison.Ordinal);
 
     /// <summary>The worst of the distribution's words; null when it has none.</summary>
-    public static string? WorstSeverity(IEnumerable<HoleName> holes) =>
-        holes.Select(hole => hole.Severity).MaxBy(HoleMerging.Weight);
+    public static string? WorstSeverity(IEnumerable<VulnerabilityName> holes) =>
+        holes.Select(hole => hole.Severity).MaxBy(FindingMerging.Weight);
 
     /// <summary>The pages of others about a number: those of the distributions that have a feed here, and the CVE record.</summary>
     public static IEnumerable<(string Name, string Address)> TrackersOf(string cve, IReadOnlyList<string> feeds)

@@ -6,7 +6,7 @@ namespace NannyOrleans.Domain.Vulnerabilities;
 /// <param name="Id">The machine's id in the API.</param>
 /// <param name="Lists">The ids of those lists; null when no run has listed its packages.</param>
 /// <param name="WhyUnknown">Why the newest list may be wrong or is missing, with the cure; null when it is right.</param>
-public sealed record MachineCode(string Id, InstalledLists? Lists, string? WhyUnknown)
+public sealed record RunningSoftware(string Id, InstalledLists? Lists, string? WhyUnknown)
 {
     /// <summary>False for a container, which runs on its host's kernel.</summary>
     public bool HasKernel { get; init; }

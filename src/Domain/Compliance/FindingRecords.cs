@@ -5,7 +5,7 @@ using NannyOrleans.Domain.Vulnerabilities;
 namespace NannyOrleans.Domain.Compliance;
 
 /// <summary>Decides the records of holes: of those with a fix and the exploited ones, never of the many others.</summary>
-public static class HoleRecords
+public static class FindingRecords
 {
     /// <summary>The most phases of a record. It keeps its first and its newest ones.</summary>
     public const int MostPhases = 40;
@@ -19,7 +19,7 @@ public static class HoleRecords
     private const int LongestText = 500;
 
     /// <summary>Changes when the records of a machine may: with its holes, the server's holds, and whether they are all.</summary>
-    public static string MarkOf(HoleCounts counts, IReadOnlyList<string> held)
+    public static string MarkOf(FindingCounts counts, IReadOnlyList<string> held)
     {
         var mark = counts.WhyUnknown is null ? counts.Mark : $"{counts.Mark}?";
         if (held.Count is 0)
@@ -34,13 +34,13 @@ public static class HoleRecords
     /// <summary>The machines whose records may have changed, in portions. Those with exploited holes are first: their days count.</summary>
     /// <param name="machines">All machines of a cluster.</param>
     /// <param name="written">The mark with which each machine's records were last written.</param>
-    public static IEnumerable<IReadOnlyList<WatchedHoles>> Portions(
-        IEnumerable<WatchedHoles> machines, IReadOnlyDictionary<string, string> written)
+    public static IEnumerable<IReadOnlyList<WatchedFindings>> Portions(
+        IEnumerable<WatchedFindings> machines, IReadOnlyDictionary<string, string> written)
     {
         var changed = machines
             .Where(watched => HasNews(watched, written.GetValueOrDefault(watched.Machine.Id)))
             .OrderByDescending(watched => watched.Counts!.Exploited.Count > 0);
-        var portion = new List<WatchedHoles>();
+        var portion = new List<WatchedFindings>();
         var holes = 0;
         foreach (var watched in changed)
         {
@@ -67,16 +67,16 @@ public static class HoleRecords
     /// <param name="list">Its holes now.</param>
     /// <param name="known">Its open records, and the ended ones of the listed numbers.</param>
     /// <param name="now">The server's clock, in whole milliseconds.</param>
-    public static IReadOnlyList<HoleRecord> Changes(
-        WatchedHoles watched, MachineHoleList list, IEnumerable<HoleRecord> known, DateTimeOffset now)
+    public static IReadOnlyList<FindingRecord> Changes(
+        WatchedFindings watched, MachineHoleList list, IEnumerable<FindingRecord> known, DateTimeOffset now)
     {
         var newest = known.OrderBy(record => record.Until is not null).ThenByDescending(record => record.Since)
             .DistinctBy(record => (record.Cve, record.Source))
             .ToDictionary(record => (record.Cve, record.Source));
-        var holes = list.Holes.Where(hole => hole.State is not HoleState.NoFix || hole.ExploitedSince is not null)
+        var holes = list.Holes.Where(hole => hole.State is not FindingState.NoFix || hole.ExploitedSince is not null)
             .OrderBy(watched.StateOf)
             .DistinctBy(KeyOf);
-        var changed = new List<HoleRecord>();
+        var changed = new List<FindingRecord>();
         foreach (var hole in holes)
         {
             var key = KeyOf(hole);
@@ -103,7 +103,7 @@ public static class HoleRecords
     }
 
     // Where nothing is seen, as after a start of the server, no record can begin or end.
-    private static bool HasNews(WatchedHoles watched, string? mark)
+    private static bool HasNews(WatchedFindings watched, string? mark)
     {
         if (watched.Counts is not { } counts || (watched.IsUnknown && SizeOf(counts) is 0))
         {
@@ -113,12 +113,12 @@ public static class HoleRecords
         return MarkOf(counts, watched.Held) != mark;
     }
 
-    private static int SizeOf(HoleCounts counts) => counts.Fixable + counts.OldCode + counts.Accepted + counts.Exploited.Count;
+    private static int SizeOf(FindingCounts counts) => counts.Fixable + counts.OldCode + counts.Accepted + counts.Exploited.Count;
 
-    private static (string Cve, string Source) KeyOf(Hole hole) => (Text(hole.Cve), Text(hole.Source));
+    private static (string Cve, string Source) KeyOf(Finding hole) => (Text(hole.Cve), Text(hole.Source));
 
     // The same version again is a rollback, which counts as never fixed. Another one was installed later, and has a count of its own.
-    private static HoleRecord? GoesOn(HoleRecord? record, HolePhase phase)
+    private static FindingRecord? GoesOn(FindingRecord? record, FindingPhase phase)
     {
         if (record is null)
         {
@@ -130,7 +130,7 @@ public static class HoleRecords
             return With(record, phase);
         }
 
-        if (record.EndedBy is HoleRecord.Closed && record.Phases.Any(earlier => earlier.Installed == phase.Installed))
+        if (record.EndedBy is FindingRecord.Closed && record.Phases.Any(earlier => earlier.Installed == phase.Installed))
         {
             return With(record with { Until = null, EndedBy = null }, phase);
         }
@@ -138,7 +138,7 @@ public static class HoleRecords
         return null;
     }
 
-    private static HoleRecord With(HoleRecord record, HolePhase phase)
+    private static FindingRecord With(FindingRecord record, FindingPhase phase)
     {
         var last = record.Phases[^1];
         if (last == phase with { From = last.From, CountedBefore = last.CountedBefore })
@@ -151,13 +151,13 @@ public static class HoleRecords
         return record with { Phases = [record.Phases[0], .. record.Phases.Skip(1).TakeLast(MostPhases - 2), next] };
     }
 
-    private static HoleRecord Close(HoleRecord record, DateTimeOffset now) =>
-        record with { Until = NotBefore(record.Phases[^1].From, now), EndedBy = HoleRecord.Closed };
+    private static FindingRecord Close(FindingRecord record, DateTimeOffset now) =>
+        record with { Until = NotBefore(record.Phases[^1].From, now), EndedBy = FindingRecord.Closed };
 
     // A clock may be set back.
     private static DateTimeOffset NotBefore(DateTimeOffset earliest, DateTimeOffset time) => time > earliest ? time : earliest;
 
-    private static HolePhase PhaseOf(Hole hole, HoleState state, DateTimeOffset now) =>
+    private static FindingPhase PhaseOf(Finding hole, FindingState state, DateTimeOffset now) =>
         new(now, state, Text(hole.Installed), hole.Fixed is null ? null : Text(hole.Fixed))
         {
             Severity = hole.Severity is null ? null : Text(hole.Severity),

@@ -9,7 +9,7 @@ namespace NannyOrleans.Domain.Vulnerabilities;
 /// <param name="Installed">The source version that has it: the installed one, or the one that still runs.</param>
 /// <param name="Fixed">The version that closes it; null when there is none yet.</param>
 /// <param name="State">What it waits for.</param>
-public sealed record Hole(string Cve, string Source, IReadOnlyList<string> Packages, string Installed, string? Fixed, HoleState State)
+public sealed record Finding(string Cve, string Source, IReadOnlyList<string> Packages, string Installed, string? Fixed, FindingState State)
 {
     /// <summary>The distribution's word; null when it has none.</summary>
     public string? Severity { get; init; }
@@ -31,9 +31,11 @@ public sealed record Hole(string Cve, string Source, IReadOnlyList<string> Packa
     public AcceptedRisk? Accepted { get; init; }
 }
 
-/// <summary>How a machine stands with one hole, from the worst to the best. An open <see cref="Hole"/> has one of the first four.</summary>
-[JsonConverter(typeof(JsonStringEnumConverter<HoleState>))]
-public enum HoleState
+/// <summary>
+/// How a machine stands with one hole, from the worst to the best. An open <see cref="Finding"/> has one of the first four.
+/// </summary>
+[JsonConverter(typeof(JsonStringEnumConverter<FindingState>))]
+public enum FindingState
 {
     /// <summary>A fix can be installed.</summary>
     [JsonStringEnumMemberName("fixable")]
@@ -71,7 +73,7 @@ public enum HoleState
 /// <param name="Accepted">Those that a person has accepted.</param>
 /// <param name="NotCovered">The packages that no feed speaks for.</param>
 /// <param name="Exploited">Those that are known to be exploited and not accepted, with or without a fix.</param>
-public sealed record HoleCounts(int Fixable, int OldCode, int NoFix, int Accepted, int NotCovered, IReadOnlyList<Hole> Exploited)
+public sealed record FindingCounts(int Fixable, int OldCode, int NoFix, int Accepted, int NotCovered, IReadOnlyList<Finding> Exploited)
 {
     /// <summary>The date of the oldest data behind them; null when there is none.</summary>
     public DateTimeOffset? DataAt { get; init; }

@@ -9,25 +9,25 @@ using NannyOrleans.Protocol.Ids;
 namespace NannyOrleans.Api.Vulnerabilities;
 
 /// <summary>Reads the holds that may keep fixes out.</summary>
-internal static class HoleHoldReading
+internal static class HeldFixReading
 {
     /// <summary>Reads the holds for some holes. Members are looked for only of the groups that hold one of their packages.</summary>
     /// <param name="grains">The control plane.</param>
     /// <param name="holes">The holes.</param>
     /// <param name="part">The clusters and machines that have them.</param>
     /// <param name="now">The server's clock.</param>
-    public static async Task<HoleHolds> HoldsOf(
-        this IGrainFactory grains, IEnumerable<Hole> holes, IReadOnlyList<ClusterId> part, DateTimeOffset now)
+    public static async Task<HeldFixes> HoldsOf(
+        this IGrainFactory grains, IEnumerable<Finding> holes, IReadOnlyList<ClusterId> part, DateTimeOffset now)
     {
-        var fixable = holes.Where(hole => hole.State is HoleState.Fixable).DistinctBy(hole => string.Join(' ', hole.Packages)).ToArray();
+        var fixable = holes.Where(hole => hole.State is FindingState.Fixable).DistinctBy(hole => string.Join(' ', hole.Packages)).ToArray();
         if (fixable is [])
         {
-            return HoleHolds.None;
+            return HeldFixes.None;
         }
 
         var own = await grains.GetGrain<IPackageExceptionsGrain>(0).All();
         var groups = await grains.ReadGroups();
-        var holding = groups.All.Where(group => fixable.Any(hole => HoleHolds.Covers(group.HeldPackages, hole))).ToArray();
+        var holding = groups.All.Where(group => fixable.Any(hole => HeldFixes.Covers(group.HeldPackages, hole))).ToArray();
         var members = await grains.MembersOf([.. holding.Select(group => group.Members)], part);
         var ofGroups =
             from pair in holding.Zip(members)

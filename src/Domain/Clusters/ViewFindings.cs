@@ -9,13 +9,13 @@ namespace NannyOrleans.Domain.Clusters;
 /// <summary>Gathers what is known of the code on nodes and guests, from which their holes follow.</summary>
 /// <param name="now">The server's clock.</param>
 /// <param name="standsFor">For how long what a check has seen stands.</param>
-public readonly struct ViewHoles(DateTimeOffset now, TimeSpan standsFor)
+public readonly struct ViewFindings(DateTimeOffset now, TimeSpan standsFor)
 {
     /// <summary>All machines of a cluster. A VM with an agent of its own is that agent's machine.</summary>
     /// <param name="cluster">The cluster.</param>
     /// <param name="nodes">Its nodes as shown.</param>
     /// <param name="ids">The machines that are wanted; null for all.</param>
-    public IEnumerable<(MachineName Name, MachineCode Code)> All(
+    public IEnumerable<(MachineName Name, RunningSoftware Code)> All(
         ClusterId cluster, IReadOnlyList<NodeView> nodes, IReadOnlyList<string>? ids)
     {
         var wanted = ids?.ToHashSet();
@@ -30,9 +30,10 @@ public readonly struct ViewHoles(DateTimeOffset now, TimeSpan standsFor)
                 yield return (new(id, node.Hostname ?? node.Name.Value, cluster, IsHost: !cluster.IsMachine), code);
             }
 
-            foreach (var guest in (node.Guests ?? []).Where(guest => guest is { Standing: not null, Agent: null } && IsWanted(guest.Id)))
+            foreach (var guest in (node.Guests ?? [])
+                .Where(guest => guest is { MachineStatus: not null, Agent: null } && IsWanted(guest.Id)))
             {
-                var facet = guest.Standing!.Facets.Packages;
+                var facet = guest.MachineStatus!.Facets.Packages;
                 var code = guest.UpdateStatus is null
                     ? new(guest.Id, null, facet.Reason ?? facet.Summary)
                     : Of(guest, ViewVerdicts.RestartOf(guest, now, standsFor));
@@ -44,7 +45,7 @@ public readonly struct ViewHoles(DateTimeOffset now, TimeSpan standsFor)
     }
 
     /// <summary>That of a host, or of a machine with an agent of its own.</summary>
-    internal MachineCode Of(NodeView node, RestartFacts restart)
+    internal RunningSoftware Of(NodeView node, RestartFacts restart)
     {
         var why = node.Status is NodeStatus.Offline
             ? "Its agent does not report. Start the agent."
@@ -53,7 +54,7 @@ public readonly struct ViewHoles(DateTimeOffset now, TimeSpan standsFor)
     }
 
     /// <summary>That of a guest.</summary>
-    internal MachineCode Of(GuestView guest, RestartFacts restart)
+    internal RunningSoftware Of(GuestView guest, RestartFacts restart)
     {
         var cure = guest.Status is GuestStatus.Stopped ? "Start it, and check it for updates." : "Check it for updates.";
         var why = guest.ClaimedBy is null
@@ -63,10 +64,10 @@ public readonly struct ViewHoles(DateTimeOffset now, TimeSpan standsFor)
         return guest.Type is GuestType.Lxc ? code : code with { HasKernel = true, Kernel = guest.Seen.Os?.Kernel?.Split(' ')[0] };
     }
 
-    private static MachineCode Of(string id, PatchState? known, string? whyUnknown, RestartFacts restart)
+    private static RunningSoftware Of(string id, PatchState? known, string? whyUnknown, RestartFacts restart)
     {
         var runsOldCode = restart is { Runs: true, OldCode: { Services.Count: > 0 } or { Others.Count: > 0 } };
-        var code = new MachineCode(id, known?.Installed, whyUnknown) { RunsUnlistedCode = runsOldCode };
+        var code = new RunningSoftware(id, known?.Installed, whyUnknown) { RunsUnlistedCode = runsOldCode };
         if (known?.Installed is not { Seen: [var first, _, ..] })
         {
             return code;

@@ -9,7 +9,7 @@ namespace NannyOrleans.Domain.Vulnerabilities;
 /// A hold of a rollback counts whatever version closes the hole: an installation leaves its packages out until a check has found
 /// another version, and that check releases them.
 /// </remarks>
-public sealed class HoleHolds
+public sealed class HeldFixes
 {
     private readonly ILookup<(ClusterId Cluster, string Place), ExceptionRecord> byPlace;
     private readonly ILookup<string, ExceptionRecord> ofHostsById;
@@ -19,7 +19,7 @@ public sealed class HoleHolds
     /// <param name="holds">The holds of single machines, also ended ones.</param>
     /// <param name="ofGroups">The names and patterns that groups hold, by the ids of their members.</param>
     /// <param name="now">The server's clock.</param>
-    public HoleHolds(IEnumerable<ExceptionRecord> holds, ILookup<string, string> ofGroups, DateTimeOffset now)
+    public HeldFixes(IEnumerable<ExceptionRecord> holds, ILookup<string, string> ofGroups, DateTimeOffset now)
     {
         var inForce = holds.Where(hold => !hold.IsExpired(now)).ToArray();
         byPlace = inForce.ToLookup(hold => (hold.Target.Cluster, PlaceOf(hold.Target)));
@@ -28,13 +28,13 @@ public sealed class HoleHolds
     }
 
     /// <summary>No holds.</summary>
-    public static HoleHolds None { get; } = new([], Array.Empty<string>().ToLookup(name => name), default);
+    public static HeldFixes None { get; } = new([], Array.Empty<string>().ToLookup(name => name), default);
 
     private bool IsEmpty => byPlace.Count is 0 && ofGroups.Count is 0;
 
     /// <summary>True when a name or pattern keeps the fix of a hole out. One package is enough: the hole stays open in it.</summary>
-    public static bool Covers(IReadOnlyList<string> patterns, Hole hole) =>
-        hole.State is HoleState.Fixable
+    public static bool Covers(IReadOnlyList<string> patterns, Finding hole) =>
+        hole.State is FindingState.Fixable
         && hole.Packages.Any(package => HoldChecks.Covers(patterns, package) || HoldChecks.Covers(patterns, package.Split(':')[0]));
 
     /// <summary>The holes of one machine.</summary>
@@ -51,9 +51,9 @@ public sealed class HoleHolds
     }
 
     /// <summary>Splits a group into the machines that can get its fix, and those that hold it.</summary>
-    public IEnumerable<HoleGroup> Apply(HoleGroup group)
+    public IEnumerable<FindingGroup> Apply(FindingGroup group)
     {
-        if (IsEmpty || group.Holes[0].State is not HoleState.Fixable)
+        if (IsEmpty || group.Holes[0].State is not FindingState.Fixable)
         {
             return [group];
         }
@@ -65,7 +65,7 @@ public sealed class HoleHolds
     /// <summary>Splits an answer by what its machines hold.</summary>
     public IEnumerable<CveAnswer> Apply(CveAnswer answer)
     {
-        if (IsEmpty || answer.State is not HoleState.Fixable)
+        if (IsEmpty || answer.State is not FindingState.Fixable)
         {
             yield return answer;
             yield break;
@@ -78,10 +78,10 @@ public sealed class HoleHolds
         }
     }
 
-    private static Hole[] Apply(string[] patterns, IReadOnlyList<Hole> holes) =>
+    private static Finding[] Apply(string[] patterns, IReadOnlyList<Finding> holes) =>
         [.. holes.Select(hole => Covers(patterns, hole) ? AsHeld(hole) : hole)];
 
-    private static Hole AsHeld(Hole hole) => hole with { State = HoleState.Held };
+    private static Finding AsHeld(Finding hole) => hole with { State = FindingState.Held };
 
     // A machine outside Proxmox VE is a cluster of its own. No node's name begins with #.
     private static string PlaceOf(ExceptionTarget target)

@@ -6,7 +6,7 @@ using NannyOrleans.Protocol.Ids;
 namespace NannyOrleans.Grains.Fleet;
 
 /// <summary>Asks clusters and machines for their holes. When one fails, this throws: a part is no answer.</summary>
-public static class HoleReading
+public static class FindingReading
 {
     /// <summary>The open holes of each.</summary>
     public static Task<ClusterHoles[]> SumHoles(this IGrainFactory grains, IReadOnlyList<ClusterId> part) =>

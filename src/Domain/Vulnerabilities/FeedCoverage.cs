@@ -8,7 +8,7 @@ namespace NannyOrleans.Domain.Vulnerabilities;
 /// <param name="Key">Its <see cref="AdvisoryEntry.Release"/>; null when no feed has it.</param>
 /// <param name="DataAt">The date of the oldest feed that counts for it; null without one.</param>
 /// <param name="Doubt">Why its holes may not be all; null when they are.</param>
-public sealed record ReleaseCover(string Name, string? Key, DateTimeOffset? DataAt, HoleDoubt? Doubt)
+public sealed record FeedCoverage(string Name, string? Key, DateTimeOffset? DataAt, UnknownReason? Doubt)
 {
     private const string Cure = "Check the downloads in the settings for advisories, or import the file.";
 
@@ -23,7 +23,7 @@ public sealed record ReleaseCover(string Name, string? Key, DateTimeOffset? Data
     };
 
     /// <summary>Finds the feeds of a system.</summary>
-    public static ReleaseCover Of(PackageSystem system, AdvisoryBook book, DateTimeOffset now)
+    public static FeedCoverage Of(PackageSystem system, AdvisoryBook book, DateTimeOffset now)
     {
         var name = NameOf(system);
         var key = KeyOf(system);
@@ -38,7 +38,7 @@ public sealed record ReleaseCover(string Name, string? Key, DateTimeOffset? Data
         string[] needed = [.. FeedsOf(system, key), FeedName.Exploited];
         var feeds = book.Feeds.Where(feed => needed.Contains(feed.Name)).ToArray();
         var isCovered = feeds.Any(feed => feed.Releases.Contains(key));
-        var cover = new ReleaseCover(name, isCovered ? key : null, feeds.Min(feed => (DateTimeOffset?)feed.DataAt), null);
+        var cover = new FeedCoverage(name, isCovered ? key : null, feeds.Min(feed => (DateTimeOffset?)feed.DataAt), null);
         string[] missing = [.. needed.Except(feeds.Select(feed => feed.Name)).Select(TitleOf)];
         if (missing is not [])
         {
@@ -112,9 +112,9 @@ public sealed record ReleaseCover(string Name, string? Key, DateTimeOffset? Data
 /// <summary>Why the holes of a machine may not be all.</summary>
 /// <param name="Kind">The cause.</param>
 /// <param name="Reason">Cause and cure in whole sentences.</param>
-public sealed record HoleDoubt(DoubtKind Kind, string Reason);
+public sealed record UnknownReason(DoubtKind Kind, string Reason);
 
-/// <summary>The causes of a <see cref="HoleDoubt"/>.</summary>
+/// <summary>The causes of a <see cref="UnknownReason"/>.</summary>
 public enum DoubtKind
 {
     /// <summary>What is installed or runs there is not known now.</summary>

@@ -12,7 +12,7 @@ namespace NannyOrleans.Grains.Clusters;
 // Keeps in memory what the holes of its machines follow from. Who reads a view waits a while for it; reports do not.
 internal sealed partial class ClusterGrain
 {
-    private static readonly MachineHoles WithoutAdvisories = MachineHoles.Unknown(
+    private static readonly MachineFindings WithoutAdvisories = MachineFindings.Unknown(
         new(DoubtKind.NoData, "Advisories are off. An administrator can switch on their download, or import them."));
 
     private Task matching = Task.CompletedTask;
@@ -43,12 +43,12 @@ internal sealed partial class ClusterGrain
         return Task.CompletedTask;
     }
 
-    public async Task<ClusterHoles> SumHoles(IReadOnlyList<MachineLink> machines) => HoleSums.Of(await Matched(machines, ids: null));
+    public async Task<ClusterHoles> SumHoles(IReadOnlyList<MachineLink> machines) => FindingSums.Of(await Matched(machines, ids: null));
 
     public async Task<IReadOnlyList<MachineHoleList>> ListHoles(HoleQuery query, IReadOnlyList<MachineLink> machines)
     {
         var matched = await Matched(machines, query.AgentIds);
-        return shown.Holes is null ? [] : [.. matched.Select(machine => HoleSums.ListOf(machine.Name, machine.Holes, query.WithoutFix))];
+        return shown.Holes is null ? [] : [.. matched.Select(machine => FindingSums.ListOf(machine.Name, machine.Holes, query.WithoutFix))];
     }
 
     public async Task<CveAnswers> FindCve(CveQuery query, IReadOnlyList<MachineLink> machines)
@@ -61,7 +61,7 @@ internal sealed partial class ClusterGrain
         var matched = await Matched(machines, ids: null);
         if (shown.Holes?.Book?.Revision < query.Revision)
         {
-            matched = [.. matched.Select(machine => (machine.Name, HoleMatcher.NotRead))];
+            matched = [.. matched.Select(machine => (machine.Name, FindingMatcher.NotRead))];
         }
 
         return new CveSearch(query, shown.Holes?.Data ?? new([])).Of(matched);
@@ -78,14 +78,14 @@ internal sealed partial class ClusterGrain
         });
     }
 
-    private async Task<(MachineName Name, MachineCode Code)[]> Code(IReadOnlyList<MachineLink> links, IReadOnlyList<string>? ids)
+    private async Task<(MachineName Name, RunningSoftware Code)[]> Code(IReadOnlyList<MachineLink> links, IReadOnlyList<string>? ids)
     {
         await GatherWithAccess();
         machines = links;
-        return [.. new ViewHoles(Hour, index.UpdatesStandFor).All(Id, Shown().Views, ids)];
+        return [.. new ViewFindings(Hour, index.UpdatesStandFor).All(Id, Shown().Views, ids)];
     }
 
-    private async Task<(MachineName Name, MachineHoles Holes)[]> Matched(IReadOnlyList<MachineLink> links, IReadOnlyList<string>? ids)
+    private async Task<(MachineName Name, MachineFindings Holes)[]> Matched(IReadOnlyList<MachineLink> links, IReadOnlyList<string>? ids)
     {
         var all = await Code(links, ids);
         var hour = Hour;
@@ -138,7 +138,7 @@ internal sealed partial class ClusterGrain
                 book = await GrainFactory.GetGrain<IAdvisoriesGrain>(0).Book();
             }
 
-            shown.Holes = book is { IsOn: true } ? shown.Holes ?? HoleMatcher.Unread() : null;
+            shown.Holes = book is { IsOn: true } ? shown.Holes ?? FindingMatcher.Unread() : null;
             if (book is { IsOn: true })
             {
                 shown.Holes = await MatcherOf(book);
@@ -156,12 +156,12 @@ internal sealed partial class ClusterGrain
             matchingFailedAt = clock.GetTimestamp();
             if (shown.Holes is null && bookRead != bookChanges)
             {
-                shown.Holes = HoleMatcher.Unread(); // they may be on
+                shown.Holes = FindingMatcher.Unread(); // they may be on
             }
         }
     }
 
-    private async Task<HoleMatcher> MatcherOf(AdvisoryBook book)
+    private async Task<FindingMatcher> MatcherOf(AdvisoryBook book)
     {
         var ledgers = (index.Stored.Guests, Nodes: ListsOfNodes.ToArray());
         var ids = ledgers.Guests.Select(note => note.Patches?.Installed).Concat(ledgers.Nodes)

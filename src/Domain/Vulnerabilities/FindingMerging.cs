@@ -3,7 +3,7 @@ using NannyOrleans.Domain.Guests;
 namespace NannyOrleans.Domain.Vulnerabilities;
 
 /// <summary>Makes the fleet's list of holes from the lists of its clusters.</summary>
-public static class HoleMerging
+public static class FindingMerging
 {
     /// <summary>The most updates in an answer.</summary>
     public const int MostFixes = 1000;
@@ -21,51 +21,52 @@ public static class HoleMerging
     public const int MostUnknown = 1000;
 
     /// <summary>The open holes of some clusters, grouped by the update that closes them.</summary>
-    public static FleetHoles Of(AdvisoryBook book, IReadOnlyList<ClusterHoles> clusters, HoleHolds holds, DateTimeOffset now)
+    public static FleetFindings Of(AdvisoryBook book, IReadOnlyList<ClusterHoles> clusters, HeldFixes holds, DateTimeOffset now)
     {
         var open = clusters.SelectMany(cluster => cluster.Groups).Select(WithoutAccepted).Where(group => group.Holes.Count > 0);
         var updates = open.SelectMany(holds.Apply)
             .GroupBy(group => (group.Release, group.Holes[0].Source, group.Holes[0].State, group.Holes[0].InKernel))
             .Select(alike => FixOf([.. alike]))
-            .OrderBy(fix => fix.Holes[0].ExploitedSince is null).ThenBy(fix => fix.State is HoleState.NoFix)
+            .OrderBy(fix => fix.Holes[0].ExploitedSince is null).ThenBy(fix => fix.State is FindingState.NoFix)
             .ThenByDescending(fix => fix.Machines.Count).ThenBy(fix => fix.State)
             .ThenBy(fix => fix.Source, StringComparer.Ordinal).ThenBy(fix => fix.Release, StringComparer.Ordinal)
             .ToArray();
         var unknown = clusters.SelectMany(cluster => cluster.Unknown).OrderBy(machine => machine.Machine, ByName).ToArray();
-        return new(book.IsOn, DataDoubt.DateOf(book), Bounded(updates), Unfixed(clusters), [.. unknown.Take(MostUnknown)], Totals(clusters))
+        return new(
+            book.IsOn, FeedFreshness.DateOf(book), Bounded(updates), Unfixed(clusters), [.. unknown.Take(MostUnknown)], Totals(clusters))
         {
             MoreFixes = Math.Max(0, updates.Length - MostFixes),
             MoreUnknown = Math.Max(0, unknown.Length - MostUnknown),
-            WhyUnknown = DataDoubt.Of(book, now),
+            WhyUnknown = FeedFreshness.Of(book, now),
         };
     }
 
     /// <summary>The sums of some clusters. Holds do not change them.</summary>
-    public static HoleTotals Totals(IReadOnlyList<ClusterHoles> clusters)
+    public static FindingTotals Totals(IReadOnlyList<ClusterHoles> clusters)
     {
         var holes = clusters.SelectMany(cluster => cluster.Groups).SelectMany(group => group.Holes).ToLookup(hole => hole.Accepted is null);
         var open = holes[true];
         var folded = clusters.SelectMany(cluster => cluster.Unfixed).SelectMany(source => source.Cves);
         return new(
             Numbers(open.Where(hole => hole.ExploitedSince is not null)).Count(),
-            Numbers(open.Where(hole => hole.State is HoleState.Fixable or HoleState.Held)).Count(),
-            Numbers(open.Where(hole => hole.State is HoleState.OldCode)).Count(),
-            Numbers(open.Where(hole => hole.State is HoleState.NoFix)).Union(folded).Count(),
+            Numbers(open.Where(hole => hole.State is FindingState.Fixable or FindingState.Held)).Count(),
+            Numbers(open.Where(hole => hole.State is FindingState.OldCode)).Count(),
+            Numbers(open.Where(hole => hole.State is FindingState.NoFix)).Union(folded).Count(),
             Numbers(holes[false]).Count(),
             clusters.Sum(cluster => cluster.Machines),
             clusters.Sum(cluster => cluster.PartlyCovered));
 
-        static IEnumerable<string> Numbers(IEnumerable<Hole> some) => some.Select(hole => hole.Cve).Distinct();
+        static IEnumerable<string> Numbers(IEnumerable<Finding> some) => some.Select(hole => hole.Cve).Distinct();
     }
 
     /// <summary>The sums for metrics, by kind. A zero is left out while the data does not count, or no machine is known.</summary>
     public static Dictionary<string, int> Known(AdvisoryBook book, IReadOnlyList<ClusterHoles> clusters, DateTimeOffset now)
     {
         var totals = Totals(clusters);
-        var isKnown = DataDoubt.Of(book, now) is null && clusters.Any(cluster => cluster.Machines > cluster.Unknown.Count);
+        var isKnown = FeedFreshness.Of(book, now) is null && clusters.Any(cluster => cluster.Machines > cluster.Unknown.Count);
         (string Kind, int Count, bool IsKnown)[] sums =
         [
-            ("exploited", totals.Exploited, isKnown && DataDoubt.KnowsExploited(book, now)), ("fixable", totals.Fixable, isKnown),
+            ("exploited", totals.Exploited, isKnown && FeedFreshness.KnowsExploited(book, now)), ("fixable", totals.Fixable, isKnown),
             ("old-code", totals.OldCode, isKnown), ("no-fix", totals.NoFix, isKnown),
         ];
         return sums.Where(sum => sum.IsKnown || sum.Count > 0).ToDictionary(sum => sum.Kind, sum => sum.Count);
@@ -79,12 +80,12 @@ public static class HoleMerging
     });
 
     /// <summary>Each number once: exploited ones first, then the worst, then the newest.</summary>
-    internal static HoleName[] Names(IEnumerable<Hole> holes) =>
+    internal static VulnerabilityName[] Names(IEnumerable<Finding> holes) =>
     [
         .. holes.DistinctBy(hole => (hole.Cve, hole.Severity))
             .OrderBy(hole => hole.ExploitedSince is null).ThenByDescending(hole => Weight(hole.Severity))
             .ThenByDescending(hole => hole.Cve, StringComparer.Ordinal)
-            .DistinctBy(hole => hole.Cve).Select(hole => new HoleName(hole.Cve, hole.Severity, hole.ExploitedSince)),
+            .DistinctBy(hole => hole.Cve).Select(hole => new VulnerabilityName(hole.Cve, hole.Severity, hole.ExploitedSince)),
     ];
 
     /// <summary>Orders the words of Debian, Ubuntu, Red Hat and SUSE. It is never shown.</summary>
@@ -99,10 +100,10 @@ public static class HoleMerging
         _ => 1,
     };
 
-    private static HoleGroup WithoutAccepted(HoleGroup group) =>
+    private static FindingGroup WithoutAccepted(FindingGroup group) =>
         group with { Holes = [.. group.Holes.Where(hole => hole.Accepted is null)] };
 
-    private static FixView FixOf(HoleGroup[] groups)
+    private static FixView FixOf(FindingGroup[] groups)
     {
         var first = groups[0].Holes[0];
         var holes = groups.SelectMany(group => group.Holes).ToArray();
@@ -115,7 +116,7 @@ public static class HoleMerging
         };
     }
 
-    private static string? Newest(Hole[] holes, PlatformFamily family) =>
+    private static string? Newest(Finding[] holes, PlatformFamily family) =>
         holes.Select(hole => hole.Fixed).OfType<string>().Distinct().Max(VersionOrder.Of(family));
 
     private static List<FixView> Bounded(FixView[] updates)

@@ -10,7 +10,7 @@ using NannyOrleans.Protocol.Ids;
 namespace NannyOrleans.Silo.History;
 
 /// <summary>The records of holes in SQL. A portion goes as one JSON parameter: a statement for each row would take minutes.</summary>
-internal sealed class HoleHistory(IDbContextFactory<HistoryDb> databases, HistoryWrites writes) : IHoleHistory, IDisposable
+internal sealed class FindingHistory(IDbContextFactory<HistoryDb> databases, HistoryWrites writes) : IFindingHistory, IDisposable
 {
     private const int PortionsAtOnce = 2;
     private const int PrunedAtOnce = 5000;
@@ -60,11 +60,11 @@ internal sealed class HoleHistory(IDbContextFactory<HistoryDb> databases, Histor
         return marks.ToDictionary();
     }
 
-    public async Task<IReadOnlyList<HoleRecord>> Exploited(ClusterId cluster) =>
+    public async Task<IReadOnlyList<FindingRecord>> Exploited(ClusterId cluster) =>
         await Query(_ => $$"""{{Records}} WHERE "Cluster" = {0} AND "Exploited" = 1 AND "Until" IS NULL""", RecordOf, cluster.Value);
 
     // An expression has no index: the machines choose the rows, and no plan looks up each number on each machine.
-    public async Task<IReadOnlyList<HoleRecord>> Read(
+    public async Task<IReadOnlyList<FindingRecord>> Read(
         ClusterId cluster, IReadOnlyCollection<string> machines, IReadOnlyCollection<string> cves) =>
         await Query(
             database => $$"""
@@ -76,7 +76,7 @@ internal sealed class HoleHistory(IDbContextFactory<HistoryDb> databases, Histor
             JsonSerializer.Serialize(machines),
             JsonSerializer.Serialize(cves));
 
-    public Task Keep(ClusterId cluster, IReadOnlyCollection<HoleRecord> records, IReadOnlyDictionary<string, string> marks) =>
+    public Task Keep(ClusterId cluster, IReadOnlyCollection<FindingRecord> records, IReadOnlyDictionary<string, string> marks) =>
         Task.Run(() =>
         {
             var recordRows = JsonSerializer.Serialize(records.Select(RowOf));
@@ -104,14 +104,14 @@ internal sealed class HoleHistory(IDbContextFactory<HistoryDb> databases, Histor
         var recorded = await Query(_ => """SELECT DISTINCT "Cluster" FROM "hole_marks" """, row => ClusterId.Parse(row.GetString(0)));
         foreach (var gone in recorded.Except(fleet))
         {
-            foreach (var machines in (await Marks(gone)).Keys.Chunk(HoleRecords.MachinesAtOnce))
+            foreach (var machines in (await Marks(gone)).Keys.Chunk(FindingRecords.MachinesAtOnce))
             {
-                await Finish(gone, machines, HoleRecord.MachineRemoved, now);
+                await Finish(gone, machines, FindingRecord.MachineRemoved, now);
             }
         }
     }
 
-    public async Task<HoleRecordPage> Find(ComplianceQuery query)
+    public async Task<FindingRecordPage> Find(ComplianceQuery query)
     {
         const string Open = """ "Since" <= {1} AND ("Until" IS NULL OR "Until" > {1})""";
         const string Closed = """ "Until" >= {0} AND "Until" <= {1}""";
@@ -125,11 +125,11 @@ internal sealed class HoleHistory(IDbContextFactory<HistoryDb> databases, Histor
         var closed = await Count(Closed);
         if (open + closed is 0)
         {
-            return HoleRecordPage.None;
+            return FindingRecordPage.None;
         }
 
         var texts = new SharedTexts();
-        HoleRecord[] records =
+        FindingRecord[] records =
         [
             .. await Rows($"""{Open} AND "Exploited" = 1"""),
             .. await Rows($"""{Open} AND "Exploited" = 0 ORDER BY "Since", "Target", "Cve" {limit}"""),
@@ -139,7 +139,7 @@ internal sealed class HoleHistory(IDbContextFactory<HistoryDb> databases, Histor
         // One that changes between the queries may be in two answers.
         return new([.. records.DistinctBy(record => (record.Machine, record.Cve, record.Source, record.Since))], open, closed);
 
-        Task<List<HoleRecord>> Rows(string condition) =>
+        Task<List<FindingRecord>> Rows(string condition) =>
             Query(database => $"{Records} {Where(database)} {condition}", row => Sharing(RecordOf(row), texts), values);
 
         async Task<int> Count(string condition)
@@ -179,15 +179,15 @@ internal sealed class HoleHistory(IDbContextFactory<HistoryDb> databases, Histor
         await database.Execute(FormattableStringFactory.Create(ofMarks, cluster.Value, marks));
     }
 
-    private static object?[] RowOf(HoleRecord record) =>
+    private static object?[] RowOf(FindingRecord record) =>
     [
         record.Machine, record.Cve, record.Source, record.Since.ToUnixTimeMilliseconds(), record.Name,
         JsonSerializer.Serialize(record.Phases, Json), record.Until?.ToUnixTimeMilliseconds(), record.EndedBy, record.WasExploited ? 1 : 0,
     ];
 
-    private static HoleRecord RecordOf(DbDataReader row)
+    private static FindingRecord RecordOf(DbDataReader row)
     {
-        var phases = JsonSerializer.Deserialize<HolePhase[]>(row.GetString(4), Json)!;
+        var phases = JsonSerializer.Deserialize<FindingPhase[]>(row.GetString(4), Json)!;
         return new(row.GetString(0), row.GetString(1), row.GetString(2), row.GetString(3), phases)
         {
             Until = row.IsDBNull(5) ? null : DateTimeOffset.FromUnixTimeMilliseconds(row.GetInt64(5)),
@@ -195,7 +195,7 @@ internal sealed class HoleHistory(IDbContextFactory<HistoryDb> databases, Histor
         };
     }
 
-    private static HoleRecord Sharing(HoleRecord record, SharedTexts texts)
+    private static FindingRecord Sharing(FindingRecord record, SharedTexts texts)
     {
         var phases = record.Phases.Select(phase => phase with
         {

@@ -5,7 +5,7 @@ using NannyOrleans.Grains.Changes;
 namespace NannyOrleans.Api.Dashboard.Pages.Vulnerabilities;
 
 /// <summary>A page whose answer comes from all clusters. The longer that takes, the more news it gathers before it asks again.</summary>
-public abstract class HolesPage : LivePage
+public abstract class FindingsPage : LivePage
 {
     private const int RestPerReading = 10;
 

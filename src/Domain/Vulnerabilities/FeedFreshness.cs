@@ -3,7 +3,7 @@ using System.Globalization;
 namespace NannyOrleans.Domain.Vulnerabilities;
 
 /// <summary>What each answer says of the data behind it.</summary>
-public static class DataDoubt
+public static class FeedFreshness
 {
     /// <summary>Why nothing is known while advisories are off.</summary>
     public const string Off =

@@ -7,9 +7,9 @@ namespace NannyOrleans.Domain.Vulnerabilities;
 /// <param name="Unfixed">The other holes without a fix, by source package.</param>
 /// <param name="Unknown">The machines whose holes may not be all.</param>
 /// <param name="Totals">The sums.</param>
-public sealed record FleetHoles(
+public sealed record FleetFindings(
     bool IsOn, DateTimeOffset? DataAt, IReadOnlyList<FixView> Fixes, IReadOnlyList<UnfixedSource> Unfixed,
-    IReadOnlyList<UnknownMachine> Unknown, HoleTotals Totals)
+    IReadOnlyList<UnknownMachine> Unknown, FindingTotals Totals)
 {
     /// <summary>How many entries are left out at the end of <see cref="Fixes"/>. The totals count them.</summary>
     public int MoreFixes { get; init; }
@@ -21,7 +21,7 @@ public sealed record FleetHoles(
     public string? WhyUnknown { get; init; }
 }
 
-/// <summary>The sums of <see cref="FleetHoles"/>. A number counts once, on however many machines it is open.</summary>
+/// <summary>The sums of <see cref="FleetFindings"/>. A number counts once, on however many machines it is open.</summary>
 /// <param name="Exploited">Open holes that are known to be exploited.</param>
 /// <param name="Fixable">Holes with a fix that is not installed somewhere, held or not.</param>
 /// <param name="OldCode">Holes whose fix waits for a restart somewhere.</param>
@@ -29,7 +29,7 @@ public sealed record FleetHoles(
 /// <param name="Accepted">Holes that are accepted somewhere.</param>
 /// <param name="Machines">All machines.</param>
 /// <param name="PartlyCovered">Machines with packages that no feed speaks for.</param>
-public sealed record HoleTotals(int Exploited, int Fixable, int OldCode, int NoFix, int Accepted, int Machines, int PartlyCovered);
+public sealed record FindingTotals(int Exploited, int Fixable, int OldCode, int NoFix, int Accepted, int Machines, int PartlyCovered);
 
 /// <summary>One update, with the holes that it closes and the machines that need it. Accepted holes are left out.</summary>
 /// <param name="Release">The release, such as <c>Debian 12</c>.</param>
@@ -40,7 +40,8 @@ public sealed record HoleTotals(int Exploited, int Fixable, int OldCode, int NoF
 /// <param name="Holes">The holes, exploited ones first.</param>
 /// <param name="Machines">The machines.</param>
 public sealed record FixView(
-    string Release, string Source, string? Fixed, HoleState State, IReadOnlyList<string> Packages, IReadOnlyList<HoleName> Holes,
+    string Release, string Source, string? Fixed, FindingState State, IReadOnlyList<string> Packages,
+    IReadOnlyList<VulnerabilityName> Holes,
     IReadOnlyList<MachineName> Machines)
 {
     /// <summary>True when it is the kernel, which needs a restart afterwards.</summary>
@@ -60,7 +61,7 @@ public sealed record FixView(
 /// <param name="Cve">Its number.</param>
 /// <param name="Severity">The distribution's word; null when it has none.</param>
 /// <param name="ExploitedSince">The day on which CISA listed it as exploited; null when it is not listed.</param>
-public sealed record HoleName(string Cve, string? Severity, DateOnly? ExploitedSince);
+public sealed record VulnerabilityName(string Cve, string? Severity, DateOnly? ExploitedSince);
 
 /// <summary>The answer to "Are we affected?".</summary>
 /// <param name="Cve">The number.</param>

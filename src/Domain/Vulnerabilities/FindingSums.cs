@@ -1,17 +1,17 @@
 namespace NannyOrleans.Domain.Vulnerabilities;
 
 /// <summary>Puts the holes of many machines together.</summary>
-public static class HoleSums
+public static class FindingSums
 {
     /// <summary>Sums the machines of a cluster.</summary>
-    public static ClusterHoles Of(IReadOnlyList<(MachineName Name, MachineHoles Holes)> machines)
+    public static ClusterHoles Of(IReadOnlyList<(MachineName Name, MachineFindings Holes)> machines)
     {
         var having = machines
             .SelectMany(machine => machine.Holes.Sets, (machine, set) => (machine.Name, machine.Holes, Set: set))
             .GroupBy(found => (Release: found.Holes.Cover!.Name, found.Holes.Code!.Current.System.Family, found.Set), found => found.Name)
             .ToArray();
         var groups = having.Where(alike => alike.Key.Set.Notable is not [])
-            .Select(alike => new HoleGroup(alike.Key.Release, alike.Key.Family, alike.Key.Set.Notable, [.. alike]));
+            .Select(alike => new FindingGroup(alike.Key.Release, alike.Key.Family, alike.Key.Set.Notable, [.. alike]));
         var unfixed = having.Where(alike => alike.Key.Set.Holes.Length > alike.Key.Set.Notable.Length)
             .GroupBy(alike => (alike.Key.Release, alike.Key.Set.Holes[0].Source))
             .Select(source => new UnfixedSource(
@@ -29,7 +29,7 @@ public static class HoleSums
     }
 
     /// <summary>
-    /// Joins answers into one that has the same <see cref="HoleMerging.Totals"/> and is good for nothing else. It grows with the numbers
+    /// Joins answers into one that has the same <see cref="FindingMerging.Totals"/> and is good for nothing else. It grows with the numbers
     /// that are open, and not with the machines that have them.
     /// </summary>
     public static ClusterHoles ForTotals(IReadOnlyList<ClusterHoles> clusters)
@@ -37,7 +37,7 @@ public static class HoleSums
         var holes = clusters.SelectMany(cluster => cluster.Groups).SelectMany(group => group.Holes)
             .DistinctBy(hole => (hole.Cve, hole.State, hole.ExploitedSince is null, hole.Accepted is null));
         var unfixed = clusters.SelectMany(cluster => cluster.Unfixed).SelectMany(source => source.Cves).Distinct();
-        var group = new HoleGroup(string.Empty, Guests.PlatformFamily.Unknown, [.. holes], []);
+        var group = new FindingGroup(string.Empty, Guests.PlatformFamily.Unknown, [.. holes], []);
         return new([group], [.. clusters.SelectMany(cluster => cluster.Unknown)], clusters.Sum(cluster => cluster.Machines))
         {
             Unfixed = [new(string.Empty, string.Empty, [.. unfixed], 0)],
@@ -46,12 +46,12 @@ public static class HoleSums
     }
 
     /// <summary>Lists the holes of one machine.</summary>
-    public static MachineHoleList ListOf(MachineName name, MachineHoles holes, bool withoutFix) =>
+    public static MachineHoleList ListOf(MachineName name, MachineFindings holes, bool withoutFix) =>
         new(name, holes.Counts, holes.List(withoutFix))
         {
             NotCovered = withoutFix ? [.. holes.Uncovered.Select(package => package.Name)] : [],
             Family = holes.Code?.Current.System.Family ?? Guests.PlatformFamily.Unknown,
         };
 
-    private static bool IsQuiet(Hole hole) => hole is { ExploitedSince: null, Accepted: null };
+    private static bool IsQuiet(Finding hole) => hole is { ExploitedSince: null, Accepted: null };
 }

@@ -6,14 +6,14 @@ namespace NannyOrleans.Domain.Vulnerabilities;
 /// </summary>
 /// <param name="book">The feeds and acceptances; null when they could not be read.</param>
 /// <param name="data">The advisories of those feeds.</param>
-public sealed class HoleMatcher(AdvisoryBook? book, AdvisoryData data)
+public sealed class FindingMatcher(AdvisoryBook? book, AdvisoryData data)
 {
     /// <summary>The holes of any machine while the newest book is not read.</summary>
-    public static readonly MachineHoles NotRead = MachineHoles.Unknown(
+    public static readonly MachineFindings NotRead = MachineFindings.Unknown(
         new(DoubtKind.NoData, "The advisories are not read yet. If this stays so, look at the server's log."));
 
     private readonly Dictionary<string, Kept> kept = [];
-    private readonly Dictionary<PackageSystem, ReleaseCover> covers = [];
+    private readonly Dictionary<PackageSystem, FeedCoverage> covers = [];
     private readonly ILookup<string?, AcceptedRisk> accepted = (book?.Accepted ?? []).ToLookup(risk => risk.AgentId);
     private DateTimeOffset keptHour;
 
@@ -27,12 +27,12 @@ public sealed class HoleMatcher(AdvisoryBook? book, AdvisoryData data)
     public IReadOnlyDictionary<string, PackageList> Lists { get; set; } = new Dictionary<string, PackageList>();
 
     /// <summary>The one for a book that may be on and has not been read. It knows no machine's holes.</summary>
-    public static HoleMatcher Unread() => new(book: null, new([]));
+    public static FindingMatcher Unread() => new(book: null, new([]));
 
     /// <summary>The holes of a machine.</summary>
     /// <param name="machine">The machine.</param>
     /// <param name="hour">The start of the hour. An acceptance stops counting at the start of the hour in which it ends.</param>
-    public MachineHoles Of(MachineCode machine, DateTimeOffset hour)
+    public MachineFindings Of(RunningSoftware machine, DateTimeOffset hour)
     {
         if (book is null)
         {
@@ -51,7 +51,7 @@ public sealed class HoleMatcher(AdvisoryBook? book, AdvisoryData data)
         }
 
         AcceptedRisk[] risks = [.. accepted[null].Concat(accepted[machine.Id]).Where(risk => Counts(risk, hour))];
-        var holes = MachineHoles.Of(machine, Lists, CoverOf, data, risks);
+        var holes = MachineFindings.Of(machine, Lists, CoverOf, data, risks);
         kept[machine.Id] = new(machine, loaded, holes);
         return holes;
     }
@@ -59,13 +59,13 @@ public sealed class HoleMatcher(AdvisoryBook? book, AdvisoryData data)
     private static bool Counts(AcceptedRisk risk, DateTimeOffset hour) => risk.Until >= hour.AddHours(1);
 
     // Each check confirms its list, which changes no hole.
-    private static bool AreAlike(MachineCode one, MachineCode other) =>
+    private static bool AreAlike(RunningSoftware one, RunningSoftware other) =>
         one == other || (one with { Lists = other.Lists } == other && (one.Lists?.Seen ?? []).SequenceEqual(other.Lists?.Seen ?? []));
 
     private void Advance(DateTimeOffset hour)
     {
         var hasChanged = book!.Accepted.Any(risk => Counts(risk, hour) != Counts(risk, keptHour))
-            || covers.Any(cover => cover.Value != ReleaseCover.Of(cover.Key, book, hour));
+            || covers.Any(cover => cover.Value != FeedCoverage.Of(cover.Key, book, hour));
         keptHour = hour;
         if (hasChanged)
         {
@@ -74,15 +74,15 @@ public sealed class HoleMatcher(AdvisoryBook? book, AdvisoryData data)
         }
     }
 
-    private ReleaseCover CoverOf(PackageSystem system)
+    private FeedCoverage CoverOf(PackageSystem system)
     {
         if (!covers.TryGetValue(system, out var cover))
         {
-            covers[system] = cover = ReleaseCover.Of(system, book!, keptHour);
+            covers[system] = cover = FeedCoverage.Of(system, book!, keptHour);
         }
 
         return cover;
     }
 
-    private sealed record Kept(MachineCode Machine, int Loaded, MachineHoles Holes);
+    private sealed record Kept(RunningSoftware Machine, int Loaded, MachineFindings Holes);
 }

@@ -5,7 +5,7 @@ namespace NannyOrleans.Domain.Verdicts;
 
 /// <summary>The facets of a machine, with the few facts behind them that programs ask for.</summary>
 /// <param name="Facets">The facets.</param>
-public sealed record Standing(Facets Facets)
+public sealed record MachineStatus(Facets Facets)
 {
     /// <summary>Its release, such as <c>Debian 12</c>; null when not known.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
@@ -37,17 +37,17 @@ public sealed record Standing(Facets Facets)
 
     /// <summary>The sums of its open holes; null while advisories are off, and for a machine that can't be looked into.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    public HoleCounts? Holes { get; init; }
+    public FindingCounts? Holes { get; init; }
 
     /// <summary>True when an empty list of updates is no answer: fixes can't arrive, or none are published any more.</summary>
     [JsonIgnore]
     public bool IsCutOff => Gaps is not null || Facets.Release.Code is FacetCode.ReleaseEnded;
 
     /// <summary>A number of pending updates as it is shown: none is not zero where none can come.</summary>
-    public static int? Shown(int? pending, Standing? standing) => pending is 0 && standing is { IsCutOff: true } ? null : pending;
+    public static int? Shown(int? pending, MachineStatus? judged) => pending is 0 && judged is { IsCutOff: true } ? null : pending;
 
     /// <summary>Judges a machine.</summary>
-    public static Standing Of(MachineFacts facts, DateOnly today) => new(MachineVerdict.Of(facts, today))
+    public static MachineStatus Of(MachineFacts facts, DateOnly today) => new(MachineVerdict.Of(facts, today))
     {
         Release = facts.Release?.Name,
         SupportedUntil = facts.LastDayOn(today),

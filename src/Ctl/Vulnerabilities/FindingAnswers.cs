@@ -9,12 +9,12 @@ internal sealed record NamedMachine(string AgentId, string Name, bool IsHost = f
 internal sealed record Acceptance(string Reason, DateTimeOffset Until, string AcceptedBy);
 
 /// <summary>A hole in one source package.</summary>
-internal sealed record OpenHole(
+internal sealed record OpenFinding(
     string Source, IReadOnlyList<string> Packages, string Installed, string? Fixed, string State, string? Severity = null,
     string? Note = null, bool InKernel = false, Acceptance? Accepted = null, bool IsOfProxmox = false);
 
 /// <summary>How some machines stand with one number, all alike.</summary>
-internal sealed record CveAnswer(string State, IReadOnlyList<OpenHole> Holes, string? Reason, IReadOnlyList<NamedMachine> Machines);
+internal sealed record CveAnswer(string State, IReadOnlyList<OpenFinding> Holes, string? Reason, IReadOnlyList<NamedMachine> Machines);
 
 /// <summary>What the server says of one number.</summary>
 internal sealed record CveReport(

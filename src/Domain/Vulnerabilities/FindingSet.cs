@@ -5,32 +5,32 @@ using System.Text;
 namespace NannyOrleans.Domain.Vulnerabilities;
 
 /// <summary>The holes of one source package that have the same state. All machines that have these share the object.</summary>
-internal sealed class HoleSet
+internal sealed class FindingSet
 {
-    private readonly Dictionary<string, Hole> byCve;
+    private readonly Dictionary<string, Finding> byCve;
 
     /// <summary>Takes at least one hole, and each number once.</summary>
-    public HoleSet(IEnumerable<Hole> holes)
+    public FindingSet(IEnumerable<Finding> holes)
     {
         Holes = [.. holes.OrderByDescending(hole => hole.ExploitedSince).ThenByDescending(hole => hole.Cve, StringComparer.Ordinal)];
         byCve = Holes.ToDictionary(hole => hole.Cve);
-        Notable = [.. Holes.Where(hole => hole is not { State: HoleState.NoFix, ExploitedSince: null, Accepted: null })];
+        Notable = [.. Holes.Where(hole => hole is not { State: FindingState.NoFix, ExploitedSince: null, Accepted: null })];
         var lines = Notable.Select(hole => $"{hole.Cve} {hole.Source} {hole.Installed} {hole.Fixed} {hole.State} "
             + $"{hole.ExploitedSince?.DayNumber} {hole.Accepted?.Id} {hole.Accepted?.Until.UtcTicks}");
         Mark = Notable is [] ? 0 : BinaryPrimitives.ReadUInt64BigEndian(SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\n', lines))));
     }
 
     /// <summary>All of them, exploited ones first.</summary>
-    public Hole[] Holes { get; }
+    public Finding[] Holes { get; }
 
     /// <summary>Those that have a fix, are exploited or are accepted.</summary>
-    public Hole[] Notable { get; }
+    public Finding[] Notable { get; }
 
     /// <summary>A hash of those.</summary>
     public ulong Mark { get; }
 
     /// <summary>The hole with a number; null when there is none.</summary>
-    public Hole? Find(string cve) => byCve.GetValueOrDefault(cve);
+    public Finding? Find(string cve) => byCve.GetValueOrDefault(cve);
 }
 
 /// <summary>One source package on a machine. Its holes follow from this and its advisories alone.</summary>
@@ -40,15 +40,16 @@ internal sealed class HoleSet
 /// <param name="Packages">The packages to name in an installation, with blanks between them.</param>
 /// <param name="IsHeld">True when one of them is held on the machine.</param>
 /// <param name="IsKernel">True for the kernel that runs.</param>
-internal readonly record struct SourceUse(string Source, string Installed, string Running, string Packages, bool IsHeld, bool IsKernel)
+internal readonly record struct InstalledSourcePackage(
+    string Source, string Installed, string Running, string Packages, bool IsHeld, bool IsKernel)
 {
     /// <summary>True when its packages are Proxmox's own, and no kernel.</summary>
     public bool IsOfProxmox { get; init; }
 
     /// <summary>Finds its holes, in a set for each state.</summary>
-    public HoleSet[] Match(IEnumerable<Advisory> advisories, IComparer<string> order, IReadOnlyDictionary<string, DateOnly> exploited)
+    public FindingSet[] Match(IEnumerable<Advisory> advisories, IComparer<string> order, IReadOnlyDictionary<string, DateOnly> exploited)
     {
-        var holes = new Dictionary<string, Hole>();
+        var holes = new Dictionary<string, Finding>();
         var packages = Packages.Split(' ');
         foreach (var advisory in advisories)
         {
@@ -57,8 +58,8 @@ internal readonly record struct SourceUse(string Source, string Installed, strin
                 continue;
             }
 
-            var version = IsKernel || state is HoleState.OldCode ? Running : Installed;
-            var hole = new Hole(advisory.Cve, Source, packages, version, advisory.Fixed, state)
+            var version = IsKernel || state is FindingState.OldCode ? Running : Installed;
+            var hole = new Finding(advisory.Cve, Source, packages, version, advisory.Fixed, state)
             {
                 Severity = advisory.Severity,
                 Note = advisory.Note,
@@ -74,7 +75,7 @@ internal readonly record struct SourceUse(string Source, string Installed, strin
             }
         }
 
-        return [.. holes.Values.GroupBy(hole => hole.State).Select(alike => new HoleSet(alike))];
+        return [.. holes.Values.GroupBy(hole => hole.State).Select(alike => new FindingSet(alike))];
     }
 
     private static bool IsLater(string? fix, string? other, IComparer<string> order) =>
@@ -84,7 +85,7 @@ internal readonly record struct SourceUse(string Source, string Installed, strin
         ((advisory.Fixed ?? advisory.PaidFix) is not { } fix || order.Compare(version, fix) < 0)
         && (advisory.Introduced is null || order.Compare(version, advisory.Introduced) >= 0);
 
-    private HoleState? StateOf(Advisory advisory, IComparer<string> order)
+    private FindingState? StateOf(Advisory advisory, IComparer<string> order)
     {
         var isInstalled = Has(Installed, advisory, order);
         var runs = Running == Installed ? isInstalled : Has(Running, advisory, order);
@@ -95,14 +96,14 @@ internal readonly record struct SourceUse(string Source, string Installed, strin
 
         if (advisory.Fixed is null)
         {
-            return HoleState.NoFix;
+            return FindingState.NoFix;
         }
 
         if (order.Compare(Installed, advisory.Fixed) >= 0)
         {
-            return HoleState.OldCode;
+            return FindingState.OldCode;
         }
 
-        return IsHeld ? HoleState.Held : HoleState.Fixable;
+        return IsHeld ? FindingState.Held : FindingState.Fixable;
     }
 }

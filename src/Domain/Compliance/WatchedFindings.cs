@@ -9,32 +9,33 @@ namespace NannyOrleans.Domain.Compliance;
 /// <param name="Counts">The sums of its holes; null when there are none to be seen.</param>
 /// <param name="Family">Its package manager.</param>
 /// <param name="Held">The names and globs that the server holds on it.</param>
-public sealed record WatchedHoles(RosterMachine Machine, HoleCounts? Counts, PlatformFamily Family, IReadOnlyList<string> Held)
+public sealed record WatchedFindings(RosterMachine Machine, FindingCounts? Counts, PlatformFamily Family, IReadOnlyList<string> Held)
 {
     /// <summary>True when a hole that is not among them may be open.</summary>
     public bool IsUnknown => Counts is not { WhyUnknown: null };
 
     /// <summary>All machines of a roster, which was made of this view.</summary>
-    public static IReadOnlyList<WatchedHoles> Of(ClusterView cluster, Roster roster)
+    public static IReadOnlyList<WatchedFindings> Of(ClusterView cluster, Roster roster)
     {
-        var seen = new Dictionary<string, (HoleCounts? Counts, PlatformFamily Family)>();
+        var seen = new Dictionary<string, (FindingCounts? Counts, PlatformFamily Family)>();
         foreach (var node in cluster.Nodes)
         {
             if (node.Agent is { } agent)
             {
-                seen.TryAdd(agent.Value, (node.Standing?.Holes, node.PlatformFamily ?? PlatformFamilies.Of(node.Host?.Os, osType: null)));
+                seen.TryAdd(
+                    agent.Value, (node.MachineStatus?.Holes, node.PlatformFamily ?? PlatformFamilies.Of(node.Host?.Os, osType: null)));
             }
 
-            foreach (var guest in (node.Guests ?? []).Where(guest => guest is { DeletedAt: null, Standing.Holes: not null }))
+            foreach (var guest in (node.Guests ?? []).Where(guest => guest is { DeletedAt: null, MachineStatus.Holes: not null }))
             {
-                seen.TryAdd(guest.Id, (guest.Standing!.Holes, guest.PlatformFamily));
+                seen.TryAdd(guest.Id, (guest.MachineStatus!.Holes, guest.PlatformFamily));
             }
         }
 
         var holds = roster.Holds.ToLookup(hold => hold.Machine);
         return [.. roster.Machines.DistinctBy(machine => machine.Id).Select(Watch)];
 
-        WatchedHoles Watch(RosterMachine machine)
+        WatchedFindings Watch(RosterMachine machine)
         {
             var (counts, family) = seen.GetValueOrDefault(machine.Id);
             string[] held = [.. holds[machine.Id].SelectMany(hold => hold.Packages).Order(StringComparer.Ordinal)];
@@ -43,5 +44,5 @@ public sealed record WatchedHoles(RosterMachine Machine, HoleCounts? Counts, Pla
     }
 
     /// <summary>The state of one of its holes. A cluster knows only the holds that were made on the machine itself.</summary>
-    public HoleState StateOf(Hole hole) => Held.Count > 0 && HoleHolds.Covers(Held, hole) ? HoleState.Held : hole.State;
+    public FindingState StateOf(Finding hole) => Held.Count > 0 && HeldFixes.Covers(Held, hole) ? FindingState.Held : hole.State;
 }

@@ -12,17 +12,17 @@ namespace NannyOrleans.Grains.Alerts;
 /// Keeps the history of one cluster's holes. A machine's records are stored together with its mark, so the marks say what is due, also
 /// after a crash. It belongs to one grain, whose searches go on between the steps of <see cref="Record"/>.
 /// </summary>
-internal sealed class HoleRecorder(ClusterId cluster, IHoleHistory history, IGrainFactory grains, TimeProvider clock)
+internal sealed class FindingRecorder(ClusterId cluster, IFindingHistory history, IGrainFactory grains, TimeProvider clock)
 {
     // The records of a cluster that is removed are ended by another grain, and the cluster may come back.
     private static readonly TimeSpan CopyStands = TimeSpan.FromMinutes(10);
 
     private Dictionary<string, string> marks = [];
-    private Dictionary<string, HoleRecord[]> exploited = [];
+    private Dictionary<string, FindingRecord[]> exploited = [];
     private DateTimeOffset? readAt;
 
     /// <summary>The open records of exploited holes.</summary>
-    public IEnumerable<HoleRecord> Exploited => exploited.Values.SelectMany(records => records);
+    public IEnumerable<FindingRecord> Exploited => exploited.Values.SelectMany(records => records);
 
     /// <summary>Reads what is stored, unless its copy is new. Not while <see cref="Record"/> runs.</summary>
     public async Task Refresh(DateTimeOffset now)
@@ -39,7 +39,7 @@ internal sealed class HoleRecorder(ClusterId cluster, IHoleHistory history, IGra
     }
 
     /// <summary>The book, where a machine with records can't be seen. Only it tells "off" from "unknown". Else null.</summary>
-    public async Task<AdvisoryBook?> BookFor(IReadOnlyList<WatchedHoles> machines)
+    public async Task<AdvisoryBook?> BookFor(IReadOnlyList<WatchedFindings> machines)
     {
         if (!machines.Any(watched => watched.IsUnknown && marks.ContainsKey(watched.Machine.Id)))
         {
@@ -50,24 +50,24 @@ internal sealed class HoleRecorder(ClusterId cluster, IHoleHistory history, IGra
     }
 
     /// <summary>True when <see cref="Record"/> has something to do.</summary>
-    public bool IsBehind(IReadOnlyList<WatchedHoles> machines, bool areAdvisoriesOff) =>
-        areAdvisoriesOff || Gone(machines) is not [] || HoleRecords.Portions(machines, marks).Any();
+    public bool IsBehind(IReadOnlyList<WatchedFindings> machines, bool areAdvisoriesOff) =>
+        areAdvisoriesOff || Gone(machines) is not [] || FindingRecords.Portions(machines, marks).Any();
 
     /// <summary>Writes what has changed, a portion at a time.</summary>
     /// <param name="machines">All machines of the cluster.</param>
     /// <param name="areAdvisoriesOff">True when nobody looks for holes any more.</param>
-    public async Task Record(IReadOnlyList<WatchedHoles> machines, bool areAdvisoriesOff)
+    public async Task Record(IReadOnlyList<WatchedFindings> machines, bool areAdvisoriesOff)
     {
         try
         {
-            await Finish(Gone(machines), HoleRecord.MachineRemoved);
+            await Finish(Gone(machines), FindingRecord.MachineRemoved);
             if (areAdvisoriesOff)
             {
-                await Finish([.. marks.Keys], HoleRecord.AdvisoriesOff);
+                await Finish([.. marks.Keys], FindingRecord.AdvisoriesOff);
                 return;
             }
 
-            foreach (var portion in HoleRecords.Portions(machines, marks).ToArray())
+            foreach (var portion in FindingRecords.Portions(machines, marks).ToArray())
             {
                 await history.InTurn(() => Write(portion));
             }
@@ -79,12 +79,12 @@ internal sealed class HoleRecorder(ClusterId cluster, IHoleHistory history, IGra
         }
     }
 
-    private string[] Gone(IReadOnlyList<WatchedHoles> machines) =>
+    private string[] Gone(IReadOnlyList<WatchedFindings> machines) =>
         marks.Count is 0 ? [] : [.. marks.Keys.Except(machines.Select(watched => watched.Machine.Id))];
 
     private async Task Finish(string[] machines, string endedBy)
     {
-        foreach (var portion in machines.Chunk(HoleRecords.MachinesAtOnce))
+        foreach (var portion in machines.Chunk(FindingRecords.MachinesAtOnce))
         {
             await history.InTurn(() => history.Finish(cluster, portion, endedBy, clock.GetUtcNow()));
             foreach (var machine in portion)
@@ -96,7 +96,7 @@ internal sealed class HoleRecorder(ClusterId cluster, IHoleHistory history, IGra
     }
 
     // A machine that the cluster does not list now keeps its mark, and is asked for again.
-    private async Task Write(IReadOnlyList<WatchedHoles> portion)
+    private async Task Write(IReadOnlyList<WatchedFindings> portion)
     {
         var asked = portion.ToDictionary(watched => watched.Machine.Id);
         var links = cluster.IsMachine ? [] : (await grains.Links().Inside([cluster]))[0].Links;
@@ -111,8 +111,9 @@ internal sealed class HoleRecorder(ClusterId cluster, IHoleHistory history, IGra
         var cves = lists.Values.SelectMany(list => list.Holes).Select(hole => hole.Cve).ToHashSet();
         var known = (await history.Read(cluster, lists.Keys, cves)).ToLookup(record => record.Machine);
         var now = DateTimeOffset.FromUnixTimeMilliseconds(clock.GetUtcNow().ToUnixTimeMilliseconds());
-        var changes = lists.ToDictionary(list => list.Key, list => HoleRecords.Changes(asked[list.Key], list.Value, known[list.Key], now));
-        var written = lists.ToDictionary(list => list.Key, list => HoleRecords.MarkOf(list.Value.Counts, asked[list.Key].Held));
+        var changes =
+            lists.ToDictionary(list => list.Key, list => FindingRecords.Changes(asked[list.Key], list.Value, known[list.Key], now));
+        var written = lists.ToDictionary(list => list.Key, list => FindingRecords.MarkOf(list.Value.Counts, asked[list.Key].Held));
         await history.Keep(cluster, [.. changes.Values.SelectMany(records => records)], written);
 
         foreach (var (machine, mark) in written)

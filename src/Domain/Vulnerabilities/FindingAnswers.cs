@@ -23,7 +23,7 @@ public sealed record HoleQuery
 /// <param name="Machine">The machine.</param>
 /// <param name="Counts">Their sums, also of those that were not asked for.</param>
 /// <param name="Holes">The holes.</param>
-public sealed record MachineHoleList(MachineName Machine, HoleCounts Counts, IReadOnlyList<Hole> Holes)
+public sealed record MachineHoleList(MachineName Machine, FindingCounts Counts, IReadOnlyList<Finding> Holes)
 {
     /// <summary>The names of the packages that no feed speaks for; empty unless holes without a fix were asked for.</summary>
     public IReadOnlyList<string> NotCovered { get; init; } = [];
@@ -36,7 +36,7 @@ public sealed record MachineHoleList(MachineName Machine, HoleCounts Counts, IRe
 /// <param name="Groups">The holes, each group with the machines that have exactly these.</param>
 /// <param name="Unknown">The machines whose holes may not be all, each with the reason.</param>
 /// <param name="Machines">How many machines there are, with those.</param>
-public sealed record ClusterHoles(IReadOnlyList<HoleGroup> Groups, IReadOnlyList<UnknownMachine> Unknown, int Machines)
+public sealed record ClusterHoles(IReadOnlyList<FindingGroup> Groups, IReadOnlyList<UnknownMachine> Unknown, int Machines)
 {
     /// <summary>The holes without a fix that are neither exploited nor accepted. They are in no group.</summary>
     public IReadOnlyList<UnfixedSource> Unfixed { get; init; } = [];
@@ -50,8 +50,8 @@ public sealed record ClusterHoles(IReadOnlyList<HoleGroup> Groups, IReadOnlyList
 /// <param name="Family">Its package manager.</param>
 /// <param name="Holes">The holes, at least one. All have the same source package, packages, installed version and state.</param>
 /// <param name="Machines">The machines.</param>
-public sealed record HoleGroup(
-    string Release, Guests.PlatformFamily Family, IReadOnlyList<Hole> Holes, IReadOnlyList<MachineName> Machines);
+public sealed record FindingGroup(
+    string Release, Guests.PlatformFamily Family, IReadOnlyList<Finding> Holes, IReadOnlyList<MachineName> Machines);
 
 /// <summary>The holes without a fix in one source package.</summary>
 /// <param name="Release">The release, such as <c>Debian 12</c>.</param>
@@ -87,7 +87,7 @@ public sealed record CveAnswers(IReadOnlyList<CveAnswer> Answers, int NotAffecte
 /// <param name="Holes">The hole in each source package; empty unless it is open.</param>
 /// <param name="Reason">Why it is unknown or not covered, in whole sentences; else null.</param>
 /// <param name="Machines">The machines.</param>
-public sealed record CveAnswer(HoleState State, IReadOnlyList<Hole> Holes, string? Reason, IReadOnlyList<MachineName> Machines);
+public sealed record CveAnswer(FindingState State, IReadOnlyList<Finding> Holes, string? Reason, IReadOnlyList<MachineName> Machines);
 
 /// <summary>A search for installed packages.</summary>
 /// <param name="Name">The name of a package or source package, in which <c>*</c> stands for anything; null for all of one machine.</param>

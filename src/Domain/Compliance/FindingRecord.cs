@@ -9,7 +9,7 @@ namespace NannyOrleans.Domain.Compliance;
 /// <param name="Cve">The hole's number.</param>
 /// <param name="Source">The source package.</param>
 /// <param name="Phases">How it stood, the oldest first, at least one.</param>
-public sealed record HoleRecord(string Machine, string Name, string Cve, string Source, IReadOnlyList<HolePhase> Phases)
+public sealed record FindingRecord(string Machine, string Name, string Cve, string Source, IReadOnlyList<FindingPhase> Phases)
 {
     /// <summary>It is not open any more, as a check with current data has shown. Only such a record is opened again.</summary>
     public const string Closed = "closed";
@@ -33,7 +33,7 @@ public sealed record HoleRecord(string Machine, string Name, string Cve, string 
     public bool WasExploited => Phases.Any(phase => phase.ExploitedSince is not null);
 
     /// <summary>How it stood at a time.</summary>
-    public HolePhase At(DateTimeOffset time) => Phases.LastOrDefault(phase => phase.From <= time) ?? Phases[0];
+    public FindingPhase At(DateTimeOffset time) => Phases.LastOrDefault(phase => phase.From <= time) ?? Phases[0];
 
     /// <summary>For how long it had been exploited, with a fix and not accepted, at a time.</summary>
     public TimeSpan CountedAt(DateTimeOffset time) => At(time).CountedAt(time);
@@ -47,7 +47,7 @@ public sealed record HoleRecord(string Machine, string Name, string Cve, string 
 /// <param name="State">What it waited for.</param>
 /// <param name="Installed">The version that had it.</param>
 /// <param name="Fixed">The version that closes it; null without one.</param>
-public sealed record HolePhase(DateTimeOffset From, HoleState State, string Installed, string? Fixed)
+public sealed record FindingPhase(DateTimeOffset From, FindingState State, string Installed, string? Fixed)
 {
     /// <summary>The distribution's word; null when it has none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
@@ -65,7 +65,7 @@ public sealed record HolePhase(DateTimeOffset From, HoleState State, string Inst
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public TimeSpan CountedBefore { get; init; }
 
-    private bool IsExploitedWithFix => ExploitedSince is not null && State is not HoleState.NoFix;
+    private bool IsExploitedWithFix => ExploitedSince is not null && State is not FindingState.NoFix;
 
     /// <summary>True when it is exploited, has a fix, and is not accepted at a time.</summary>
     public bool Counts(DateTimeOffset time) => IsExploitedWithFix && !(Accepted?.Until > time);

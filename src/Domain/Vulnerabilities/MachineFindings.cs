@@ -4,17 +4,18 @@ using NannyOrleans.Domain.Guests;
 namespace NannyOrleans.Domain.Vulnerabilities;
 
 /// <summary>The open holes of one machine.</summary>
-public sealed class MachineHoles
+public sealed class MachineFindings
 {
     // Of holes and their packages. An old kernel of Ubuntu has a tenth of that.
     private const int MostPairs = 1_000_000;
 
     private const string Unmatched = "Its packages are not compared with the advisories yet. If this stays so, check it for updates.";
 
-    private static readonly HoleDoubt UnlistedCode =
+    private static readonly UnknownReason UnlistedCode =
         new(DoubtKind.NotChecked, "Old code runs on it, and its versions are not known. Restart its services or the machine.");
 
-    private MachineHoles(InstalledCode? code, ReleaseCover? cover, HoleDoubt? doubt, IReadOnlyList<HoleSet> sets, string? looseKernel)
+    private MachineFindings(
+        InstalledCode? code, FeedCoverage? cover, UnknownReason? doubt, IReadOnlyList<FindingSet> sets, string? looseKernel)
     {
         Code = code;
         Cover = cover;
@@ -26,10 +27,10 @@ public sealed class MachineHoles
     }
 
     /// <summary>Their sums.</summary>
-    public HoleCounts Counts { get; }
+    public FindingCounts Counts { get; }
 
     /// <summary>Why they may not be all; null when they are.</summary>
-    public HoleDoubt? Doubt { get; }
+    public UnknownReason? Doubt { get; }
 
     /// <summary>True when only repositories speak for the machine. They name no hole that has no fix.</summary>
     public bool KnowsFixesOnly => Code?.Current.System.Family is not PlatformFamily.Debian;
@@ -39,9 +40,9 @@ public sealed class MachineHoles
 
     internal InstalledCode? Code { get; }
 
-    internal ReleaseCover? Cover { get; }
+    internal FeedCoverage? Cover { get; }
 
-    internal IReadOnlyList<HoleSet> Sets { get; }
+    internal IReadOnlyList<FindingSet> Sets { get; }
 
     /// <summary>The packages that no feed speaks for. Of kernels only the one that runs is among them.</summary>
     internal IReadOnlyList<InstalledPackage> Uncovered { get; }
@@ -50,7 +51,7 @@ public sealed class MachineHoles
     private string? LooseKernel { get; }
 
     /// <summary>Those of a machine of which nothing is known.</summary>
-    public static MachineHoles Unknown(HoleDoubt doubt) => new(null, null, doubt, [], null);
+    public static MachineFindings Unknown(UnknownReason doubt) => new(null, null, doubt, [], null);
 
     /// <summary>Matches a machine.</summary>
     /// <param name="machine">The machine.</param>
@@ -58,11 +59,12 @@ public sealed class MachineHoles
     /// <param name="coverOf">Says who speaks for a system.</param>
     /// <param name="data">The advisories.</param>
     /// <param name="risks">The acceptances that count for it now.</param>
-    public static MachineHoles Of(
-        MachineCode machine, IReadOnlyDictionary<string, PackageList> lists, Func<PackageSystem, ReleaseCover> coverOf, AdvisoryData data,
+    public static MachineFindings Of(
+        RunningSoftware machine, IReadOnlyDictionary<string, PackageList> lists, Func<PackageSystem, FeedCoverage> coverOf,
+        AdvisoryData data,
         IReadOnlyList<AcceptedRisk> risks)
     {
-        var doubt = machine.WhyUnknown is { } why ? new HoleDoubt(DoubtKind.NotChecked, why) : null;
+        var doubt = machine.WhyUnknown is { } why ? new UnknownReason(DoubtKind.NotChecked, why) : null;
         if (machine.Lists is null || lists.GetValueOrDefault(machine.Lists.Seen[^1].Id) is not { } current)
         {
             return Unknown(doubt ?? new(DoubtKind.NotChecked, Unmatched));
@@ -70,7 +72,7 @@ public sealed class MachineHoles
 
         // The versions of another release say nothing in this one.
         var known = machine.Lists.Seen.Select(seen => lists.GetValueOrDefault(seen.Id)).OfType<PackageList>()
-            .Where(list => ReleaseCover.KeyOf(list.System) == ReleaseCover.KeyOf(current.System)).ToArray();
+            .Where(list => FeedCoverage.KeyOf(list.System) == FeedCoverage.KeyOf(current.System)).ToArray();
         var earlier = known.FirstOrDefault(list => list.Id == machine.EarlierList());
         var kernel = RunningKernel(machine, [.. earlier is null ? [] : (PackageList[])[earlier], .. Enumerable.Reverse(known)]);
         var code = new InstalledCode(current, earlier, kernel, [.. known.SelectMany(list => list.Fixes).Distinct()]);
@@ -91,7 +93,7 @@ public sealed class MachineHoles
             doubt ??= new(DoubtKind.NotChecked, "Old code runs on it, and its versions are not known. Restart the machine.");
         }
 
-        if (machine.IsOldCodeUnseen && sets.RemoveAll(set => set.Holes[0] is { State: HoleState.OldCode, InKernel: false }) > 0)
+        if (machine.IsOldCodeUnseen && sets.RemoveAll(set => set.Holes[0] is { State: FindingState.OldCode, InKernel: false }) > 0)
         {
             doubt ??= new(DoubtKind.NotChecked, "Fixes are installed, and it is not known whether old code runs. Check it for updates.");
         }
@@ -102,13 +104,13 @@ public sealed class MachineHoles
         }
 
         var looseKernel = machine.HasKernel && kernel is null ? machine.Kernel : null;
-        HoleSet[] open = [.. risks.Count is 0 ? sets : sets.Select(set => data.WithAccepted(set, risks))];
+        FindingSet[] open = [.. risks.Count is 0 ? sets : sets.Select(set => data.WithAccepted(set, risks))];
         return new(code, cover, doubt, open, looseKernel);
     }
 
     /// <summary>The holes: exploited ones first, then by state.</summary>
     /// <param name="withoutFix">Whether those without a fix are wanted too. Exploited and accepted ones always are.</param>
-    public IReadOnlyList<Hole> List(bool withoutFix) =>
+    public IReadOnlyList<Finding> List(bool withoutFix) =>
     [
         .. Sets.SelectMany(set => withoutFix ? set.Holes : set.Notable)
             .OrderBy(hole => hole.ExploitedSince is null).ThenBy(hole => hole.State).ThenBy(hole => hole.Source, StringComparer.Ordinal),
@@ -140,12 +142,12 @@ public sealed class MachineHoles
     }
 
     // A package may have been replaced by one of the same kernel release, or removed, since that kernel started.
-    private static InstalledPackage? RunningKernel(MachineCode machine, PackageList[] lists) =>
+    private static InstalledPackage? RunningKernel(RunningSoftware machine, PackageList[] lists) =>
         machine is { HasKernel: true, Kernel: not null }
             ? lists.SelectMany(list => list.Packages).FirstOrDefault(package => package.Kernel == machine.Kernel)
             : null;
 
-    private static HoleDoubt? DoubtOfOrigins(PackageList list)
+    private static UnknownReason? DoubtOfOrigins(PackageList list)
     {
         if (2 * list.Packages.Count(package => package.Origin is PackageOrigin.Other) <= list.Packages.Count)
         {
@@ -157,7 +159,7 @@ public sealed class MachineHoles
             "Most of its packages do not seem to come from its distribution. A mirror must keep the field Origin of the Release file.");
     }
 
-    private static HoleDoubt? DoubtOfKernel(MachineCode machine, InstalledCode code)
+    private static UnknownReason? DoubtOfKernel(RunningSoftware machine, InstalledCode code)
     {
         // A kernel of other makers is named as not covered.
         var isOfOthers = machine.Kernel is not null
@@ -173,11 +175,11 @@ public sealed class MachineHoles
         return new(DoubtKind.NotChecked, reason);
     }
 
-    private HoleCounts Count()
+    private FindingCounts Count()
     {
-        var states = new Dictionary<string, HoleState>();
+        var states = new Dictionary<string, FindingState>();
         var accepted = new HashSet<string>();
-        var exploited = new List<Hole>();
+        var exploited = new List<Finding>();
         foreach (var hole in Sets.SelectMany(set => set.Holes))
         {
             if (hole.Accepted is not null)
@@ -197,8 +199,8 @@ public sealed class MachineHoles
             }
         }
 
-        var fixable = states.Values.Count(state => state is HoleState.Fixable or HoleState.Held);
-        var oldCode = states.Values.Count(state => state is HoleState.OldCode);
+        var fixable = states.Values.Count(state => state is FindingState.Fixable or FindingState.Held);
+        var oldCode = states.Values.Count(state => state is FindingState.OldCode);
         var mark = Sets.Aggregate(Doubt is null ? 1UL : 0UL, (sum, set) => unchecked(sum + set.Mark));
         return new(fixable, oldCode, states.Count - fixable - oldCode, accepted.Count, Uncovered.Count, exploited)
         {

@@ -7,12 +7,12 @@ using NannyOrleans.Tests.Postgres;
 
 namespace NannyOrleans.Silo.Tests.History;
 
-public sealed class HoleHistoryTests(SharedPostgres postgres)
+public sealed class FindingHistoryTests(SharedPostgres postgres)
 {
     private static readonly ClusterId Home = ClusterId.Parse("c0000000000000001");
     private static readonly ClusterId Other = ClusterId.Parse("c0000000000000002");
     private static readonly DateTimeOffset First = new(2027, 2, 2, 12, 0, 0, TimeSpan.Zero);
-    private static readonly HolePhase Fixable = new(First, HoleState.Fixable, "3.0.1-1", "3.0.9-1") { Severity = "high" };
+    private static readonly FindingPhase Fixable = new(First, FindingState.Fixable, "3.0.1-1", "3.0.9-1") { Severity = "high" };
 
     [Theory]
     [InlineData(false)]
@@ -21,10 +21,11 @@ public sealed class HoleHistoryTests(SharedPostgres postgres)
     {
         await using var tables = await Tables(onPostgres);
         using var writes = tables.Writes();
-        using var history = new HoleHistory(tables, writes);
+        using var history = new FindingHistory(tables, writes);
         var phase = Fixable with { ExploitedSince = new(2020, 1, 1), Accepted = new("anna", "It's {0} \"fine\"\0 ✓", First.AddDays(9)) };
-        var exploited = new HoleRecord("web", "wéb", "CVE-1", "openssl", [phase]);
-        var closed = new HoleRecord("web", "wéb", "CVE-2", "tar", [Fixable]) { Until = First.AddDays(2), EndedBy = HoleRecord.Closed };
+        var exploited = new FindingRecord("web", "wéb", "CVE-1", "openssl", [phase]);
+        var closed =
+            new FindingRecord("web", "wéb", "CVE-2", "tar", [Fixable]) { Until = First.AddDays(2), EndedBy = FindingRecord.Closed };
         var marks = new Dictionary<string, string> { ["web"] = "a" };
         await history.Keep(Home, [exploited, closed with { Until = null, EndedBy = null }], marks);
         await history.Keep(Home, [exploited, closed], marks);
@@ -44,7 +45,7 @@ public sealed class HoleHistoryTests(SharedPostgres postgres)
         Assert.Empty(await history.Marks(Home));
         Assert.Empty(await history.Read(Home, ["web"], ["CVE-1", "CVE-2"]));
         var ended = await history.Find(new(First, First.AddDays(6), [Home.Value], null, 9));
-        Assert.Equal([HoleRecord.MachineRemoved, HoleRecord.Closed], ended.Records.Select(record => record.EndedBy));
+        Assert.Equal([FindingRecord.MachineRemoved, FindingRecord.Closed], ended.Records.Select(record => record.EndedBy));
 
         await new ComplianceHistory(tables, writes).Prune(First.AddDays(3));
         Assert.Equal(2, await tables.Count("holes"));
@@ -66,16 +67,17 @@ public sealed class HoleHistoryTests(SharedPostgres postgres)
         const int Holes = 50;
         await using var tables = await Tables(onPostgres);
         using var writes = tables.Writes();
-        using var history = new HoleHistory(tables, writes);
+        using var history = new FindingHistory(tables, writes);
         string[] cves = [.. Enumerable.Range(0, Holes).Select(number => $"CVE-2026-{10_000 + number}")];
         var all = Stopwatch.StartNew();
         var longest = TimeSpan.Zero;
 
-        foreach (var guests in Enumerable.Range(100, Guests).Select(vmid => $"{Home}-lxc-{vmid}").Chunk(HoleRecords.HolesAtOnce / Holes))
+        foreach (var guests in Enumerable.Range(100, Guests).Select(vmid => $"{Home}-lxc-{vmid}").Chunk(FindingRecords.HolesAtOnce / Holes))
         {
             var began = all.Elapsed;
             Assert.Empty(await history.Read(Home, guests, cves));
-            HoleRecord[] records = [.. guests.SelectMany(_ => cves, (guest, cve) => new HoleRecord(guest, "web", cve, "curl", [Fixable]))];
+            FindingRecord[] records =
+                [.. guests.SelectMany(_ => cves, (guest, cve) => new FindingRecord(guest, "web", cve, "curl", [Fixable]))];
             await history.Keep(Home, records, guests.ToDictionary(guest => guest, _ => "a"));
             longest = TimeSpan.FromTicks(Math.Max(longest.Ticks, (all.Elapsed - began).Ticks));
         }

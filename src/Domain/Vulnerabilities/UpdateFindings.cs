@@ -5,7 +5,7 @@ using NannyOrleans.Domain.Updates;
 namespace NannyOrleans.Domain.Vulnerabilities;
 
 /// <summary>Finds the holes that pending updates close.</summary>
-public static partial class UpdateHoles
+public static partial class UpdateFindings
 {
     /// <summary>The most numbers that an update names.</summary>
     public const int MostNumbers = 50;
@@ -37,7 +37,7 @@ public static partial class UpdateHoles
     /// Chooses the machines whose updates stand for all: one of each group with holes in these packages, then a second of each, and so
     /// on. A row of packages does not say which release its version is for. The update of a machine does.
     /// </summary>
-    public static string[] Samples(IReadOnlyList<PendingPackage> packages, IReadOnlyList<HoleGroup> groups, IReadOnlySet<string>? only)
+    public static string[] Samples(IReadOnlyList<PendingPackage> packages, IReadOnlyList<FindingGroup> groups, IReadOnlySet<string>? only)
     {
         var names = packages.Select(package => Bare(package.Package)).ToHashSet();
         var concerned = groups.Where(group => HasFix(group.Holes[0]) && group.Holes[0].Packages.Select(Bare).Any(names.Contains));
@@ -52,7 +52,8 @@ public static partial class UpdateHoles
     /// <param name="groups">The holes of all machines.</param>
     /// <param name="knowsExploited">Whether there is a current list of exploited holes.</param>
     public static PendingPackage[] Join(
-        IReadOnlyList<PendingPackage> packages, IReadOnlyList<PendingUpdate> samples, IReadOnlyList<HoleGroup> groups, bool knowsExploited)
+        IReadOnlyList<PendingPackage> packages, IReadOnlyList<PendingUpdate> samples, IReadOnlyList<FindingGroup> groups,
+        bool knowsExploited)
     {
         var sampled = samples.Select(update => update.AgentId).ToHashSet();
         var open = Index(groups.SelectMany(
@@ -78,7 +79,7 @@ public static partial class UpdateHoles
     /// <param name="family">The package manager.</param>
     /// <param name="installed">The package's own version; null when it is not known.</param>
     /// <param name="available">The version of the update.</param>
-    public static bool Closes(Hole hole, PlatformFamily family, string? installed, string available)
+    public static bool Closes(Finding hole, PlatformFamily family, string? installed, string available)
     {
         if (hole.Fixed is not { } fix)
         {
@@ -141,10 +142,10 @@ public static partial class UpdateHoles
 
     private static string Bare(string package) => package.Split(':')[0];
 
-    private static bool HasFix(Hole hole) => hole.State is HoleState.Fixable or HoleState.Held;
+    private static bool HasFix(Finding hole) => hole.State is FindingState.Fixable or FindingState.Held;
 
-    private static ILookup<(string Machine, string Package), (Hole Hole, PlatformFamily Family)> Index(
-        IEnumerable<(string AgentId, PlatformFamily Family, IReadOnlyList<Hole> Holes)> machines)
+    private static ILookup<(string Machine, string Package), (Finding Finding, PlatformFamily Family)> Index(
+        IEnumerable<(string AgentId, PlatformFamily Family, IReadOnlyList<Finding> Holes)> machines)
     {
         var entries =
             from machine in machines
@@ -154,7 +155,8 @@ public static partial class UpdateHoles
         return entries.ToLookup(entry => entry.Key, entry => entry.Value);
     }
 
-    private static IEnumerable<Hole> ClosedBy(PendingUpdate update, ILookup<(string, string), (Hole Hole, PlatformFamily Family)> open)
+    private static IEnumerable<Finding> ClosedBy(
+        PendingUpdate update, ILookup<(string, string), (Finding Finding, PlatformFamily Family)> open)
     {
         if (update is not { Source: SourceName.Packages, Available: { } available })
         {
@@ -162,12 +164,12 @@ public static partial class UpdateHoles
         }
 
         return open[(update.AgentId, Bare(update.Package))]
-            .Where(found => Closes(found.Hole, found.Family, update.Installed, available)).Select(found => found.Hole);
+            .Where(found => Closes(found.Finding, found.Family, update.Installed, available)).Select(found => found.Finding);
     }
 
-    private static Numbers? Sum(IEnumerable<Hole> closed, bool knowsExploited)
+    private static Numbers? Sum(IEnumerable<Finding> closed, bool knowsExploited)
     {
-        var names = HoleMerging.Names(closed);
+        var names = FindingMerging.Names(closed);
         if (names is [])
         {
             return null;
@@ -177,7 +179,7 @@ public static partial class UpdateHoles
         return new(
             [.. names.Take(MostNumbers).Select(name => name.Cve)],
             names.Length,
-            names.MaxBy(name => HoleMerging.Weight(name.Severity))!.Severity,
+            names.MaxBy(name => FindingMerging.Weight(name.Severity))!.Severity,
             isExploited || knowsExploited ? isExploited : null);
     }
 

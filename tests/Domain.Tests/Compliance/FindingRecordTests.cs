@@ -10,24 +10,24 @@ using NannyOrleans.Protocol.Ids;
 namespace NannyOrleans.Domain.Tests.Compliance;
 
 /// <summary>From the holes of a machine to its records, its alerts, its status and the digest.</summary>
-public sealed class HoleRecordTests
+public sealed class FindingRecordTests
 {
     private const string Old = "The data is old.";
 
     private static readonly ClusterId Cluster = ClusterId.Parse("c0123456789abcdef");
     private static readonly Facet Fine = new(FacetState.Fine, "fine", "fine");
-    private static readonly Hole Plain = new("CVE-2026-1000", "openssl", ["libssl3"], "3.0.1-1", "3.0.9-1", HoleState.Fixable);
-    private static readonly Hole Exploited = Plain with { ExploitedSince = new(2020, 1, 1) };
+    private static readonly Finding Plain = new("CVE-2026-1000", "openssl", ["libssl3"], "3.0.1-1", "3.0.9-1", FindingState.Fixable);
+    private static readonly Finding Exploited = Plain with { ExploitedSince = new(2020, 1, 1) };
     private static readonly RosterMachine Web = new("web-id", "web", [], 7, 45, null) { ExploitedDays = 3, Facets = new(Fine, Fine, Fine) };
     private static readonly RosterMachine Urgent = With(new(FacetState.Urgent, FacetCode.Exploited, "1 known to be exploited"));
 
-    private HoleRecord[] records = [];
+    private FindingRecord[] records = [];
 
     [Fact]
     public void Only_holes_with_a_fix_and_exploited_ones_have_a_record_and_a_repeat_changes_nothing()
     {
-        var noFix = Plain with { Cve = "CVE-2026-2000", Fixed = null, State = HoleState.NoFix };
-        Hole[] holes = [Plain, noFix, Accepted(noFix with { Cve = "CVE-2026-2001" }, 9), Exploited with { Cve = "CVE-2026-3000" }];
+        var noFix = Plain with { Cve = "CVE-2026-2000", Fixed = null, State = FindingState.NoFix };
+        Finding[] holes = [Plain, noFix, Accepted(noFix with { Cve = "CVE-2026-2001" }, 9), Exploited with { Cve = "CVE-2026-3000" }];
         Assert.Equal(["CVE-2026-1000", "CVE-2026-3000"], See(0, holes).Select(record => record.Cve));
         Assert.Empty(See(1, holes));
     }
@@ -38,15 +38,15 @@ public sealed class HoleRecordTests
         See(0, [Exploited]);
         Assert.Empty(See(1, [], Old));
         Assert.Empty(See(2, [Plain], Old));
-        Assert.True(See(4, []) is [{ EndedBy: HoleRecord.Closed }]);
+        Assert.True(See(4, []) is [{ EndedBy: FindingRecord.Closed }]);
         Assert.True(Report(5).Vulnerabilities!.Closed is [{ Days: 4, DaysCounted: 4, Overdue: true }]);
         Assert.Equal("compliant", Report(5).Machines[0].Status);
     }
 
     [Theory]
-    [InlineData("3.0.1-1", HoleRecord.Closed, 10)]
-    [InlineData("3.0.2-1", HoleRecord.Closed, 0)]
-    [InlineData("3.0.1-1", HoleRecord.MachineRemoved, 0)]
+    [InlineData("3.0.1-1", FindingRecord.Closed, 10)]
+    [InlineData("3.0.2-1", FindingRecord.Closed, 0)]
+    [InlineData("3.0.1-1", FindingRecord.MachineRemoved, 0)]
     public void A_rollback_reopens_and_another_version_or_machine_begins_again(string installed, string endedBy, double days)
     {
         See(0, [Plain]);
@@ -58,14 +58,14 @@ public sealed class HoleRecordTests
     [Fact]
     public void The_days_count_while_it_is_exploited_with_a_fix_and_not_accepted_and_each_day_keeps_its_state()
     {
-        See(0, [Exploited with { Fixed = null, State = HoleState.NoFix }]);
+        See(0, [Exploited with { Fixed = null, State = FindingState.NoFix }]);
         See(10, [Exploited]);
         See(11, [Exploited], held: ["libssl*"]);
         See(12, [Accepted(Exploited, untilDay: 30)]);
-        See(20, [Exploited with { State = HoleState.OldCode }]);
+        See(20, [Exploited with { State = FindingState.OldCode }]);
 
-        Assert.True(On(9) is { State: HoleState.NoFix, Days: 9, DaysCounted: null, Acceptance: null });
-        Assert.True(On(11.5) is { State: HoleState.Held, DaysCounted: 1.5 });
+        Assert.True(On(9) is { State: FindingState.NoFix, Days: 9, DaysCounted: null, Acceptance: null });
+        Assert.True(On(11.5) is { State: FindingState.Held, DaysCounted: 1.5 });
         Assert.True(On(19) is { IsAccepted: true, DaysCounted: 2, Acceptance: { By: "anna", Reason: "Not reachable" } });
         Assert.True(On(21) is { IsAccepted: false, DaysCounted: 3, Overdue: false });
         Assert.Equal(Day(20), On(21).Acceptance!.Until);
@@ -94,10 +94,10 @@ public sealed class HoleRecordTests
     {
         for (var day = 0; day < 100; day++)
         {
-            See(day, [Exploited with { State = day % 2 is 0 ? HoleState.Fixable : HoleState.Held }]);
+            See(day, [Exploited with { State = day % 2 is 0 ? FindingState.Fixable : FindingState.Held }]);
         }
 
-        Assert.Equal(HoleRecords.MostPhases, Assert.Single(records).Phases.Count);
+        Assert.Equal(FindingRecords.MostPhases, Assert.Single(records).Phases.Count);
         Assert.True(Report(100).Vulnerabilities!.Open is [{ Days: 100, DaysCounted: 100 }]);
     }
 
@@ -111,16 +111,16 @@ public sealed class HoleRecordTests
     [Fact]
     public void Only_machines_with_another_mark_are_asked_for_in_bounded_portions_and_exploited_ones_first()
     {
-        var counts = new HoleCounts(Fixable: 50, 0, NoFix: 900, 0, 0, []) { Mark = "a" };
+        var counts = new FindingCounts(Fixable: 50, 0, NoFix: 900, 0, 0, []) { Mark = "a" };
         var many = Enumerable.Range(0, 100).Select(number => Watched($"{number}", counts)).ToArray();
-        WatchedHoles[] others =
+        WatchedFindings[] others =
         [
             Watched("unread", new(0, 0, 0, 0, 0, []) { WhyUnknown = Old }), Watched("off", null), Watched("same", counts),
             Watched("held", counts) with { Held = ["*"] }, Watched("kernel", counts with { Fixable = 3000, Exploited = [Exploited] }),
         ];
         var written = new Dictionary<string, string> { ["unread"] = "a", ["off"] = "a", ["same"] = "a", ["held"] = "a" };
 
-        var portions = HoleRecords.Portions([.. many, .. others], written).ToArray();
+        var portions = FindingRecords.Portions([.. many, .. others], written).ToArray();
 
         Assert.Equal([1, 40, 40, 21], portions.Select(portion => portion.Count));
         Assert.Equal(("kernel", "held"), (portions[0][0].Machine.Id, portions[^1][^1].Machine.Id));
@@ -152,7 +152,7 @@ public sealed class HoleRecordTests
     [Fact]
     public void Twenty_numbers_on_many_machines_are_one_finding_that_names_the_version_that_closes_all()
     {
-        Hole[] kernel =
+        Finding[] kernel =
         [
             .. Enumerable.Range(1, 20).Select(number =>
                 Exploited with { Cve = $"CVE-2026-{1000 + number}", Source = "linux", Fixed = $"6.1.{number}-1", InKernel = true }),
@@ -169,10 +169,10 @@ public sealed class HoleRecordTests
     }
 
     [Theory]
-    [InlineData(HoleState.Fixable, "*", "Release the hold and install version 3.0.9-1")]
-    [InlineData(HoleState.OldCode, "*", "The fix is installed. Restart the services")]
-    [InlineData(HoleState.NoFix, "mc", null)]
-    public void A_finding_says_what_closes_it(HoleState state, string held, string? cure)
+    [InlineData(FindingState.Fixable, "*", "Release the hold and install version 3.0.9-1")]
+    [InlineData(FindingState.OldCode, "*", "The fix is installed. Restart the services")]
+    [InlineData(FindingState.NoFix, "mc", null)]
+    public void A_finding_says_what_closes_it(FindingState state, string held, string? cure)
     {
         var watched = Watched(Web.Id, CountsOf([Exploited with { State = state }])) with { Held = [held] };
         Assert.Equal(cure, ExploitedAlerts.Find([watched], [], [], Some.Noon).SingleOrDefault()?.Text.Split("exploited. ")[1]);
@@ -210,22 +210,23 @@ public sealed class HoleRecordTests
 
     private static RosterMachine With(Facet facet) => Web with { Facets = Web.Facets! with { Vulnerabilities = facet } };
 
-    private static Hole Accepted(Hole hole, int untilDay) =>
+    private static Finding Accepted(Finding hole, int untilDay) =>
         hole with { Accepted = new("1", hole.Cve, null, "Not reachable", Day(untilDay), "anna", Some.Noon) };
 
-    private static HoleCounts CountsOf(Hole[] holes, string? whyUnknown = null) =>
+    private static FindingCounts CountsOf(Finding[] holes, string? whyUnknown = null) =>
         new(holes.Length, 0, 0, 0, 0, [.. holes.Where(hole => hole is { ExploitedSince: not null, Accepted: null })])
         {
             WhyUnknown = whyUnknown,
         };
 
-    private static WatchedHoles Watched(string id, HoleCounts? counts) => new(Web with { Id = id }, counts, PlatformFamily.Debian, []);
+    private static WatchedFindings Watched(string id, FindingCounts? counts) =>
+        new(Web with { Id = id }, counts, PlatformFamily.Debian, []);
 
-    private IReadOnlyList<HoleRecord> See(double day, Hole[] holes, string? whyUnknown = null, string[]? held = null)
+    private IReadOnlyList<FindingRecord> See(double day, Finding[] holes, string? whyUnknown = null, string[]? held = null)
     {
         var counts = CountsOf(holes, whyUnknown);
         var list = new MachineHoleList(new(Web.Id, Web.Name, Cluster, IsHost: false), counts, holes);
-        var changes = HoleRecords.Changes(Watched(Web.Id, counts) with { Held = held ?? [] }, list, records, Day(day));
+        var changes = FindingRecords.Changes(Watched(Web.Id, counts) with { Held = held ?? [] }, list, records, Day(day));
         records = [.. changes.UnionBy(records, record => (record.Cve, record.Since))];
         return changes;
     }
@@ -234,7 +235,7 @@ public sealed class HoleRecordTests
     {
         var open = records.Count(record => !(record.Until <= Day(day)));
         var roster = new Roster(Cluster, [machine ?? Web], [], [], []);
-        var page = new HoleRecordPage(records, open, records.Length - open);
+        var page = new FindingRecordPage(records, open, records.Length - open);
         return ComplianceReport.Of(new(Day(-1), Day(day), null, null, 100), [roster], [], [], null, page);
     }
 }

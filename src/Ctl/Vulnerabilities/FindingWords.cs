@@ -4,7 +4,7 @@ using NannyOrleans.Ctl.Listings;
 namespace NannyOrleans.Ctl.Vulnerabilities;
 
 /// <summary>What the commands about vulnerabilities say alike.</summary>
-internal static class HoleWords
+internal static class FindingWords
 {
     /// <summary>A state as people read it. One of a later release stays as it is.</summary>
     public static string? State(string? state) => state switch
