@@ -83,9 +83,10 @@ public static class TopologyView
     /// <param name="freshness">What of it stands for the present.</param>
     /// <param name="access">The guest settings; null where there are none.</param>
     /// <param name="holes">The advisories; null while they are off.</param>
+    /// <param name="earlier">The node as it was shown when only its sample was another. Its machines keep their statuses.</param>
     public static NodeView Node(
         ClusterId cluster, ClusterIndex index, Member member, IReadOnlyDictionary<Vmid, AgentId> agents, Freshness freshness,
-        IViewAccess? access = null, FindingMatcher? holes = null)
+        IViewAccess? access = null, FindingMatcher? holes = null, NodeView? earlier = null)
     {
         var known = index.Known.GetValueOrDefault(member.Node) ?? NodeKnown.Nothing;
         var metrics = freshness.Measured ? known.Metrics : null;
@@ -134,9 +135,10 @@ public static class TopologyView
         };
         var name = index.Stored.Name ?? cluster.Value;
         var judged = guests?.Select(guest => WithAccess(guest, access?.Of(cluster, name, node, guest)))
-            .Select(guest => ViewVerdicts.Judge(guest, freshness.Hour, index.UpdatesStandFor, holes));
+            .Select((guest, place) => ViewVerdicts.Keep(guest, earlier?.Guests?[place])
+                ?? ViewVerdicts.Judge(guest, freshness.Hour, index.UpdatesStandFor, holes));
         node = node with { Guests = judged?.ToArray(), Access = cluster.IsMachine ? access?.Of(cluster, name, node, guest: null) : null };
-        return ViewVerdicts.Judge(node, cluster.IsMachine, freshness.Hour, index.UpdatesStandFor, holes);
+        return ViewVerdicts.Keep(node, earlier) ?? ViewVerdicts.Judge(node, cluster.IsMachine, freshness.Hour, index.UpdatesStandFor, holes);
     }
 
     /// <summary>A machine outside Proxmox VE as shown.</summary>

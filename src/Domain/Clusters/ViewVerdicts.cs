@@ -96,6 +96,51 @@ public static class ViewVerdicts
         _ => GuestAgents.WhyUnknown(guest) ?? WhyUnknown(guest.Patches),
     };
 
+    /// <summary>Gives a node the answers that it had before its newest sample; null when it must be judged again.</summary>
+    internal static NodeView? Keep(NodeView node, NodeView? earlier)
+    {
+        if (earlier is null || earlier.Status != node.Status || !AreAlike(earlier.Access, node.Access))
+        {
+            return null;
+        }
+
+        return node with
+        {
+            OtherSources = earlier.OtherSources,
+            UpdateStatus = earlier.UpdateStatus,
+            MachineStatus = earlier.MachineStatus,
+        };
+    }
+
+    /// <summary>
+    /// The same for a guest. A sample can say that it has started or stopped, and can move it into a group with other settings.
+    /// </summary>
+    internal static GuestView? Keep(GuestView guest, GuestView? earlier)
+    {
+        if (earlier is null || earlier.Status != guest.Status || earlier.ReplacedBy != guest.ReplacedBy
+            || !AreAlike(earlier.Access, guest.Access))
+        {
+            return null;
+        }
+
+        return guest with
+        {
+            OtherSources = earlier.OtherSources,
+            UpdateStatus = earlier.UpdateStatus,
+            MachineStatus = earlier.MachineStatus,
+        };
+    }
+
+    private static bool AreAlike(GuestAccess? one, GuestAccess? other)
+    {
+        if (one is null || other is null)
+        {
+            return one == other;
+        }
+
+        return one with { Applications = other.Applications } == other && one.Applications.SequenceEqual(other.Applications);
+    }
+
     /// <summary>What fails since an update of one source; null when nothing does.</summary>
     internal static string? WorseOf(PatchState? summary) =>
         summary?.Care?.Problem ?? UpdateLedger.ServiceLeftDown(summary)?.Failure.Message;

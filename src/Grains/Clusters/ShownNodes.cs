@@ -7,7 +7,7 @@ namespace NannyOrleans.Grains.Clusters;
 
 /// <summary>
 /// A cluster's nodes as shown, kept until something of them changes: lists and searches come far more often than reports. Made anew is
-/// only the node that has spoken, or whose word has become old.
+/// only the node that has spoken, or whose word has become old. A sample of metrics alone has no machine judged again.
 /// </summary>
 internal sealed class ShownNodes
 {
@@ -69,9 +69,11 @@ internal sealed class ShownNodes
             Access = Access,
             Holes = (Holes, Holes?.Lists),
         };
-        if (!kept.TryGetValue(member.Node, out var known) || !known.From.IsSame(from))
+        var known = kept.GetValueOrDefault(member.Node);
+        var earlier = known?.From.HasSameFacts(from) is true ? known.View : null;
+        if (known is null || earlier is null || !ReferenceEquals(known.From.Known, from.Known))
         {
-            var view = TopologyView.Node(cluster, index, member, agents, from.Freshness, Access, Holes);
+            var view = TopologyView.Node(cluster, index, member, agents, from.Freshness, Access, Holes, earlier);
             kept[member.Node] = known = new(from, view, index.Stored.Name ?? cluster.Value);
         }
 
@@ -117,8 +119,10 @@ internal sealed class ShownNodes
 
         public (FindingMatcher? Matcher, object? Lists) Holes { get; init; }
 
-        public bool IsSame(Source other) =>
-            ReferenceEquals(Member, other.Member) && ReferenceEquals(Notes, other.Notes) && Name == other.Name && ReferenceEquals(Known, other.Known)
+        // All but the newest sample, and when the node was last heard.
+        public bool HasSameFacts(Source other) =>
+            ReferenceEquals(Member, other.Member) && ReferenceEquals(Notes, other.Notes) && Name == other.Name
+            && ReferenceEquals(Known?.Inventory, other.Known?.Inventory)
             && ReferenceEquals(Guests, other.Guests) && ReferenceEquals(Agents, other.Agents) && Freshness == other.Freshness
             && ReferenceEquals(Disputed, other.Disputed) && ReferenceEquals(Access, other.Access) && Holes == other.Holes;
     }
