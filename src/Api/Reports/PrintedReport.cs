@@ -79,6 +79,11 @@ internal sealed class PrintedReport(ComplianceReport report, ComplianceQuery que
         paper.Markup("""</dl><div class="result">""");
         paper.Element("p", Result(report), "headline");
         paper.Element("p", $"{Number(report.Totals.Overdue)} overdue, {Number(report.Totals.Unknown)} not checked", "lead");
+        foreach (var sentence in report.NotLookedAt)
+        {
+            paper.Element("p", sentence);
+        }
+
         paper.Element("p", $"{Activity(report.Totals)} {Holes(report)}".TrimEnd());
         paper.Markup("</div>");
         if (query.Take is not int.MaxValue)
@@ -168,14 +173,14 @@ internal sealed class PrintedReport(ComplianceReport report, ComplianceQuery que
         var ofApplications = report.Machines.Select(judged => judged.Machine)
             .Where(machine => machine.ApplicationsRemark is not null && machine.Facets?.Applications.Code is not FacetCode.Pending)
             .Select(machine => (machine.Id, Text: machine.ApplicationsRemark));
-        var withoutFeed = report.Machines.Where(judged => judged.Remark is not null)
+        var notLookedAt = report.Machines.Where(judged => judged.Remark is not null)
             .Select(judged => (judged.Machine.Id, Text: judged.Remark));
         var remarks = report.Machines
             .SelectMany(judged => judged.Machine.Facets?.All ?? [], (judged, named) => (judged.Machine.Id, named.Facet))
             .Where(found => found.Facet is { NeedsWork: true, Reason: not null, Code: not FacetCode.ReleaseEnded })
             .Select(found => (found.Id, Text: found.Facet.Reason))
             .Concat(ofApplications)
-            .Concat(withoutFeed)
+            .Concat(notLookedAt)
             .ToLookup<(string Id, string? Text), string?, string>(found => found.Text, found => found.Id);
         if (remarks.Count > 0)
         {

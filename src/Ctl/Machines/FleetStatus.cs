@@ -23,6 +23,12 @@ internal sealed record FleetStatus(
     /// <summary>Machines by their verdict; null from a server that has none.</summary>
     public JsonObject? Verdicts { get; init; }
 
+    /// <summary>The machines that the Overview counts as not checked; null from a server that does not say it.</summary>
+    public long? MachinesNotChecked { get; init; }
+
+    /// <summary>What the verdicts do not cover, in the server's sentences.</summary>
+    public IReadOnlyList<string> NotLookedAt { get; init; } = [];
+
     /// <summary>Names of machines whose services run old code.</summary>
     public IReadOnlyList<string> OldCode { get; init; } = [];
 
@@ -64,6 +70,8 @@ internal sealed record FleetStatus(
             [.. restartNeeded.Select(machine => machine.Name)], [.. silent.Select(machine => machine.Name)])
         {
             Images = Number("images"),
+            MachinesNotChecked = (long?)summary["not_checked"],
+            NotLookedAt = [.. (summary["not_looked_at"] as JsonArray ?? []).Select(sentence => $"{sentence}")],
         };
 
         long Number(string field) => (long?)counts[field] ?? 0;
@@ -95,21 +103,28 @@ internal sealed record FleetStatus(
     /// <summary>The verdicts in one line; null when all machines are fine, or the server has no verdicts.</summary>
     public string? VerdictLine()
     {
-        (string Field, string Words)[] states =
-            [("urgent", "urgent"), ("needs_work", "with work to do"), ("unknown", "not checked"), ("fine", "fine")];
-        var present = states.Where(state => (long?)Verdicts?[state.Field] > 0).ToArray();
-        if (present is [] or [("fine", _)])
+        (long? Number, string Words)[] states =
+        [
+            ((long?)Verdicts?["urgent"], "urgent"),
+            ((long?)Verdicts?["needs_work"], "with work to do"),
+            (MachinesNotChecked ?? (long?)Verdicts?["unknown"], "not checked"),
+            ((long?)Verdicts?["fine"], "fine"),
+        ];
+        var present = states.Where(state => state.Number > 0).ToArray();
+        if (present is [] or [(_, "fine")])
         {
             return null;
         }
 
-        return "Machines: " + string.Join(", ", present.Select(state => $"{Verdicts![state.Field]} {state.Words}"));
+        return "Machines: " + string.Join(", ", present.Select(state => $"{state.Number} {state.Words}"));
     }
 
     /// <summary>The first line a person reads.</summary>
     public string Summary()
     {
-        var unknown = $"{NotChecked} not checked";
+        // This line is about packages. Two numbers must not have one name.
+        var notChecked = MachinesNotChecked is null || MachinesNotChecked == NotChecked ? "not checked" : "with unknown updates";
+        var unknown = $"{NotChecked} {notChecked}";
         if (NeedUpdates > 0)
         {
             var security = NeedSecurityUpdates > 0 ? $" ({NeedSecurityUpdates} for security)" : string.Empty;
@@ -119,7 +134,7 @@ internal sealed record FleetStatus(
         return (UpToDate, NotChecked) switch
         {
             (0, 0) => "No machine is connected yet",
-            (0, _) => $"{Machines(NotChecked)} not checked",
+            (0, _) => $"{Machines(NotChecked)} {notChecked}",
             (_, 0) when VerdictLine() is not null => "No package update is pending",
             _ when ApplicationsOld.Count + ApplicationsUnknown.Count > 0 => $"{Machines(UpToDate)} without package updates, {unknown}",
             (1, 0) => "The only machine is up to date",

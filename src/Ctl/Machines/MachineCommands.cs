@@ -30,12 +30,24 @@ internal static class MachineCommands
         var command = machines.AddTo(new("machines", "List hosts, containers, VMs and other machines.") { Listing.Option });
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
-            Listing.For(parsed)
-                .Write(Columns, [.. (await machines.Read(parsed, server, cancellation)).Select(machine => machine.Row)], string.Empty);
+            JsonObject[] rows = [.. (await machines.Read(parsed, server, cancellation)).Select(machine => machine.Row)];
+            var listing = Listing.For(parsed);
+            listing.Write(Columns, rows, string.Empty);
+            foreach (var line in NotLookedAt(rows))
+            {
+                listing.Say(line);
+            }
+
             return ExitCodes.Done;
         }));
         return command;
     }
+
+    /// <summary>What the verdicts of some machines do not cover: each of the server's sentences once, with their names.</summary>
+    public static IEnumerable<string> NotLookedAt(IEnumerable<JsonObject> rows) => rows
+        .SelectMany(row => row["not_looked_at"] as JsonArray ?? [], (row, sentence) => (new Machine(row).Name, Sentence: $"{sentence}"))
+        .GroupBy(said => said.Sentence, said => said.Name)
+        .Select(names => $"{names.Key.TrimEnd('.')} ({Sentences.Some([.. names])}).");
 
     private static string State(JsonObject row)
     {

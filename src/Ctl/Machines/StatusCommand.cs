@@ -97,6 +97,8 @@ internal static class StatusCommand
                 ["exploited"] = List(status.Exploited),
                 ["vulnerable"] = List(status.Vulnerable),
                 ["vulnerabilities_unknown"] = List(status.VulnerabilitiesUnknown),
+                ["machines_not_checked"] = status.MachinesNotChecked,
+                ["not_looked_at"] = List(status.NotLookedAt),
             };
             if (!listing.Write(row))
             {
@@ -110,6 +112,11 @@ internal static class StatusCommand
         if (status.VerdictLine() is { } verdicts)
         {
             listing.Say(verdicts);
+        }
+
+        foreach (var sentence in status.NotLookedAt)
+        {
+            listing.Say(sentence);
         }
 
         Some("Vulnerabilities known to be exploited: ", status.Exploited);

@@ -147,6 +147,14 @@ public abstract record AgentRow
     /// <summary>How it stands in each respect, and why; null where there is no verdict.</summary>
     public Facets? Facets { get; init; }
 
+    /// <summary>What its verdict does not cover, in whole sentences; empty for nothing, and null where there is no verdict.</summary>
+    public IReadOnlyList<string>? NotLookedAt
+    {
+        // A silo of an earlier release sends only the facets.
+        get => field ?? (Facets is null ? null : Omissions.Of(Facets).OnMachine());
+        init;
+    }
+
     /// <summary>The state of the facet Packages.</summary>
     public string? PackagesState => FacetStates.Spell(Facets?.Packages.State);
 
@@ -279,6 +287,7 @@ public abstract record AgentRow
             RebootRequired = node.RebootRequired,
             Gaps = node.MachineStatus?.Gaps,
             Facets = node.MachineStatus?.Facets,
+            NotLookedAt = node.MachineStatus?.NotLookedAt.OnMachine(),
             ServicesToRestart = node.MachineStatus?.OldServices,
             Release = node.MachineStatus?.Release,
             SupportedUntil = node.MachineStatus?.SupportedUntil,

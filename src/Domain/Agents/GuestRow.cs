@@ -141,6 +141,7 @@ public sealed record GuestRow : AgentRow
             UpdateStatus = Spell(guest.UpdateStatus),
             RebootRequired = guest.RebootRequired,
             Facets = guest.MachineStatus?.Facets,
+            NotLookedAt = guest.MachineStatus?.NotLookedAt.OnMachine(),
             ServicesToRestart = guest.MachineStatus?.OldServices,
             Release = guest.MachineStatus?.Release,
             UpgradeTo = NextReleaseOf(guest),

@@ -20,6 +20,13 @@ public sealed record FleetSummary(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public MachineTally? Tally { get; init; }
 
+    /// <summary>The machines whose verdict is unknown, with those that can't be updated from here; null as for the verdicts.</summary>
+    public int? NotChecked => Verdicts?.Unknown + Tally?.NotCovered;
+
+    /// <summary>What the verdicts do not cover, in whole sentences; empty for nothing.</summary>
+    public IReadOnlyList<string> NotLookedAt =>
+        Tally?.Omissions?.InFleet() ?? ["What is left unchecked is not known: a part of the servers is of an older release."];
+
     /// <summary>The sum of clusters, and of machines, each of which is one of its own.</summary>
     public static FleetSummary Of(IReadOnlyList<ClusterOverview> all)
     {

@@ -20,7 +20,7 @@ public sealed record MachineTally(
     int Hosts, int Containers, int Vms, int Others, int NotCovered, VerdictCounts Packages, VerdictCounts Restart, VerdictCounts Release)
 {
     private static readonly VerdictCounts Nobody = new(0, 0, 0, 0);
-    private static readonly MachineTally None = new(0, 0, 0, 0, 0, Nobody, Nobody, Nobody);
+    private static readonly MachineTally None = new(0, 0, 0, 0, 0, Nobody, Nobody, Nobody) { Omissions = Omissions.None };
 
     /// <summary>
     /// The machines by the state of their images and applications. One without any is in none of the counts. One in which no check
@@ -30,6 +30,9 @@ public sealed record MachineTally(
 
     /// <summary>The machines by the state of their holes. While advisories are off, none is counted.</summary>
     public VerdictCounts Vulnerabilities { get; init; } = Nobody;
+
+    /// <summary>What the verdicts do not cover; null while a part of the servers is of an older release.</summary>
+    public Omissions? Omissions { get; init; }
 
     /// <summary>The pending updates that are known to be for security.</summary>
     public long SecurityUpdates { get; init; }
@@ -52,7 +55,8 @@ public sealed record MachineTally(
         var hosts = nodes.Where(node => node.MachineStatus is not null).ToArray();
         var guests = nodes.SelectMany(node => node.Guests ?? []).Where(guest => guest.MachineStatus is not null).ToArray();
         var covered = guests.Where(guest => guest.UpdateStatus is not null).ToArray();
-        Facets[] facets = [.. hosts.Select(host => host.MachineStatus!.Facets), .. covered.Select(guest => guest.MachineStatus!.Facets)];
+        MachineStatus[] statuses = [.. hosts.Select(host => host.MachineStatus!), .. covered.Select(guest => guest.MachineStatus!)];
+        var facets = statuses.Select(status => status.Facets).ToArray();
         var containers = guests.Count(guest => guest.Type is GuestType.Lxc);
         var ofHosts = hosts.Where(host => host.UpdateStatus is UpdateStatus.Pending).Sum(host => (long?)UpdateStatuses.SecurityOn(host));
         var ofGuests = covered.Where(guest => guest.UpdateStatus is UpdateStatus.Pending).Sum(guest => (long?)guest.Patches?.Security);
@@ -69,6 +73,7 @@ public sealed record MachineTally(
         {
             Applications = VerdictCounts.Of(facets.Select(CountedStateOfApplications)),
             Vulnerabilities = VerdictCounts.Of(facets.Select(machine => machine.Vulnerabilities.State)),
+            Omissions = Omissions.Sum(statuses.Select(status => status.NotLookedAt)),
             SecurityUpdates = ofHosts.GetValueOrDefault() + ofGuests.GetValueOrDefault(),
             WithoutSnapshot = covered.Count(guest => guest.Seen.NoSnapshot is not null),
             CheckedAt = checks.Where(check => check?.Pending is not null).Max(check => check?.At),
@@ -107,6 +112,7 @@ public sealed record MachineTally(
     {
         Applications = VerdictCounts.Sum([Applications, other.Applications])!,
         Vulnerabilities = VerdictCounts.Sum([Vulnerabilities, other.Vulnerabilities])!,
+        Omissions = other.Omissions is null ? null : Omissions?.Plus(other.Omissions),
         SecurityUpdates = SecurityUpdates + other.SecurityUpdates,
         WithoutSnapshot = WithoutSnapshot + other.WithoutSnapshot,
         CheckedAt = new[] { CheckedAt, other.CheckedAt }.Max(),

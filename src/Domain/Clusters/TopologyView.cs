@@ -138,7 +138,8 @@ public static class TopologyView
             .Select((guest, place) => ViewVerdicts.Keep(guest, earlier?.Guests?[place])
                 ?? ViewVerdicts.Judge(guest, freshness.Hour, index.UpdatesStandFor, holes));
         node = node with { Guests = judged?.ToArray(), Access = cluster.IsMachine ? access?.Of(cluster, name, node, guest: null) : null };
-        return ViewVerdicts.Keep(node, earlier) ?? ViewVerdicts.Judge(node, cluster.IsMachine, freshness.Hour, index.UpdatesStandFor, holes);
+        return ViewVerdicts.Keep(node, earlier) ?? ViewVerdicts.Judge(
+            node, cluster.IsMachine, freshness.Hour, index.UpdatesStandFor, holes);
     }
 
     /// <summary>A machine outside Proxmox VE as shown.</summary>

@@ -100,15 +100,24 @@ internal static class ComplianceReasons
         }
     }
 
+    /// <summary>Why the verdict of a machine is not known, or a part of it. Whatever the facet, such a machine is not compliant.</summary>
+    public static IEnumerable<string> OfVerdict(Facets? facets)
+    {
+        if (facets is null)
+        {
+            return [];
+        }
+
+        var unknown = facets.All.Where(named => named.Facet.State is FacetState.Unknown)
+            .Select(named => named.Facet.Reason ?? $"{named.Name}: {named.Facet.Summary}.");
+        return facets.Verdict is FacetState.Unknown ? unknown.DefaultIfEmpty("Nothing of it is checked.") : unknown;
+    }
+
     /// <summary>What a machine's status does not cover; null for nothing.</summary>
     public static string? Remark(RosterMachine machine)
     {
-        if (machine is not { HasNoFeed: true, Unchecked: null })
-        {
-            return null;
-        }
-
-        return $"Its vulnerabilities are not known. {machine.Facets!.Vulnerabilities.Reason}".TrimEnd();
+        var sentences = machine.NotLookedAt.OnMachine();
+        return sentences is [] ? null : string.Join(' ', sentences);
     }
 
     private static string Count(int number, string thing) => number is 1 ? $"1 {thing}" : $"{number} {thing}s";

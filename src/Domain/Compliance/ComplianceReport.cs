@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Updates;
+using NannyOrleans.Domain.Verdicts;
 
 namespace NannyOrleans.Domain.Compliance;
 
@@ -48,7 +49,7 @@ public sealed record MachineCompliance(RosterMachine Machine, string Status, int
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Reason { get; init; }
 
-    /// <summary>What its status does not cover, in whole sentences: that no advisories speak for its system. Else null.</summary>
+    /// <summary>What its status does not cover, in whole sentences, such as that advisories are off; null for nothing.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Remark { get; init; }
 }
@@ -146,6 +147,9 @@ public sealed record ComplianceReport(
     /// <summary>The limits of its machines, the most common first.</summary>
     public IReadOnlyList<ComplianceRule> Rules { get; init; } = [];
 
+    /// <summary>What the statuses of its machines do not cover, in whole sentences; empty for nothing.</summary>
+    public IReadOnlyList<string> NotLookedAt { get; init; } = [];
+
     /// <summary>The vulnerabilities that were open; null when advisories were off, and none is recorded in the period.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ReportedVulnerabilities? Vulnerabilities { get; init; }
@@ -207,6 +211,7 @@ public sealed record ComplianceReport(
         {
             Clusters = [.. clusters.Values.Distinct().Order(StringComparer.Ordinal)],
             Rules = RulesOf(machines.Values),
+            NotLookedAt = Omissions.Sum(machines.Values.Select(machine => machine.NotLookedAt)).InFleet(),
             Vulnerabilities = hasHoles ? holes.First(query.Take) : null,
         };
     }
@@ -264,6 +269,11 @@ public sealed record ComplianceReport(
     {
         string[] overdue = [.. ComplianceReasons.Overdue(machine, open, holes)];
         string[] notChecked = [.. ComplianceReasons.NotChecked(machine, open, holes, at)];
+        if (overdue is [] && notChecked is [])
+        {
+            notChecked = [.. ComplianceReasons.OfVerdict(machine.Facets)];
+        }
+
         var status = "compliant";
         string? reason = null;
         if (overdue is not [])

@@ -97,6 +97,7 @@ public sealed record Roster(
                 Gaps = judged?.Gaps,
                 ApplicationsUnknown = why is null ? judged?.ApplicationsUnknown : null,
                 ApplicationsRemark = judged?.ApplicationsRemark,
+                HasUncoveredPackages = judged?.HasUncoveredPackages is true,
                 OldCodeStartedAt = judged?.OldSince,
                 VulnerabilitiesUnknown = judged?.Facets.Vulnerabilities.NeedsWork is true ? judged.Holes?.WhyUnknown : null,
             };
@@ -139,6 +140,7 @@ public sealed record Roster(
             ApplicationsUnknown = null,
             ApplicationsRemark = null,
             VulnerabilitiesUnknown = null,
+            HasUncoveredPackages = false,
         })],
     };
 
@@ -217,17 +219,37 @@ public sealed record RosterMachine(string Id, string Name, IReadOnlyList<string>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? VulnerabilitiesUnknown { get; init; }
 
-    /// <summary>True when no feed speaks for its system. Nobody can change that, so it is a remark and breaks no rule.</summary>
+    /// <summary>See <see cref="MachineStatus.HasUncoveredPackages"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool HasUncoveredPackages { get; init; }
+
+    /// <summary>What its status does not cover.</summary>
+    [JsonIgnore]
+    public Omissions NotLookedAt
+    {
+        get
+        {
+            if (Facets is not null)
+            {
+                return Omissions.Of(Facets, HasUncoveredPackages, ApplicationsRemark is not null);
+            }
+
+            // Data formats 1 and 2 have no facets. Their releases looked only at packages.
+            return Unchecked is null ? Omissions.None with { Vulnerabilities = 1, Applications = 1 } : Omissions.None;
+        }
+    }
+
+    /// <summary>True when no feed speaks for its system.</summary>
     [JsonIgnore]
     public bool HasNoFeed => Facets?.Vulnerabilities is { State: FacetState.Unknown, Code: FacetCode.NotCovered };
 
-    /// <summary>Why its holes are not all known though they could be, in whole sentences; else null.</summary>
+    /// <summary>Why its vulnerabilities are not all known although advisories are on, in whole sentences; else null.</summary>
     [JsonIgnore]
     public string? WhyHolesUnknown
     {
         get
         {
-            if (HasNoFeed || Facets?.Vulnerabilities is not { State: FacetState.Unknown } facet)
+            if (Facets?.Vulnerabilities is not { State: FacetState.Unknown } facet)
             {
                 return VulnerabilitiesUnknown;
             }

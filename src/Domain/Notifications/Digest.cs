@@ -101,6 +101,11 @@ public static class Digest
         yield return $"Machines: {verdicts.Fine} fine, {verdicts.NeedsWork} with work to do, {verdicts.Urgent} urgent, "
             + $"{verdicts.Unknown} not checked.";
 
+        foreach (var sentence in Omissions.Sum(machines.Select(machine => machine.NotLookedAt)).InFleet())
+        {
+            yield return sentence;
+        }
+
         var withNewer = machines.Where(machine => machine.Facets?.Applications.Code is FacetCode.Pending).Select(machine => machine.Name);
         if (withNewer.ToArray() is [_, ..] behind)
         {
@@ -125,7 +130,7 @@ public static class Digest
         [
             ("Vulnerabilities that are known to be exploited are open", machine => CodeOf(machine) is FacetCode.Exploited),
             ("Vulnerabilities with a fix are open", machine => CodeOf(machine) is FacetCode.Fixable or FacetCode.OldCode),
-            ("Vulnerabilities are not checked", machine => machine is { Unchecked: null, WhyHolesUnknown: not null }),
+            ("Vulnerabilities are not checked", machine => machine is { Unchecked: null, WhyHolesUnknown: not null, HasNoFeed: false }),
             ("No advisories cover the system", machine => machine is { Unchecked: null, HasNoFeed: true }),
         ];
         foreach (var (text, has) in lines)

@@ -43,6 +43,14 @@ public sealed record MachineStatus(Facets Facets)
     [JsonIgnore]
     public bool IsCutOff => Gaps is not null || Facets.Release.Code is FacetCode.ReleaseEnded;
 
+    /// <summary>True when some of its packages have no advisories, while others have.</summary>
+    [JsonIgnore]
+    public bool HasUncoveredPackages => Holes?.NotCovered > 0;
+
+    /// <summary>What its verdict does not cover.</summary>
+    [JsonIgnore]
+    public Omissions NotLookedAt => Omissions.Of(Facets, HasUncoveredPackages, ApplicationsRemark is not null);
+
     /// <summary>A number of pending updates as it is shown: none is not zero where none can come.</summary>
     public static int? Shown(int? pending, MachineStatus? judged) => pending is 0 && judged is { IsCutOff: true } ? null : pending;
 

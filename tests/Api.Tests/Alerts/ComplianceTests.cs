@@ -44,6 +44,7 @@ public sealed class ComplianceTests
         var printed = (await fleet.Admin.Get($"{path}&format=html")).Body;
         Assert.Contains("&lt;b&gt;</td>", printed);
         Assert.Matches($"(?s)Example Ltd.*1 of 3 compliant.*it does not run.*Debian 12.*schedule of admin.*{report.Seal}", printed);
+        Assert.Matches("(?s)1 of 3 compliant.*Vulnerabilities are not checked on .*: advisories are off.*>Rules<", printed);
         Assert.All(report.Machines, judged => Assert.DoesNotContain(judged.Machine.Id, printed));
         Assert.Contains(report.Installs[0].Operation, (await fleet.Admin.Get($"{path}&format=html&details=true")).Body);
         Assert.Equal(3, Read<ComplianceReport>(await fleet.Admin.Get($"/api/compliance?day={day.AddDays(9):yyyy-MM-dd}")).Totals.Unknown);

@@ -166,6 +166,16 @@ public sealed class CtlPartsTests
     }
 
     [Theory]
+    [InlineData(0, 2, "No package update is pending")]
+    [InlineData(1, 3, "3 machines are up to date, 1 with unknown updates")]
+    public void Not_checked_is_the_number_of_the_Overview(int unknown, int notChecked, string first)
+    {
+        var summary = Read($$$"""{"not_checked":{{{notChecked}}},"patches":{"up_to_date":3,"unknown":{{{unknown}}},"unmanaged":2}}""");
+        var status = FleetStatus.Of(summary, [], []).With(Read($$"""{"fine":3,"unknown":{{unknown}}}"""), []);
+        Assert.Equal((first, $"Machines: {notChecked} not checked, 3 fine"), (status.Summary(), status.VerdictLine()));
+    }
+
+    [Theory]
     [InlineData("needs-work", "pending")]
     [InlineData("unknown", "not-checked")]
     public void A_machine_with_old_or_unknown_applications_is_not_called_up_to_date(string state, string code)

@@ -70,7 +70,10 @@ public sealed partial class CtlTerminalTests
     private static async Task Failures_lead_to_their_causes(SimulatedFleet fleet)
     {
         Assert.Contains("nannyctl protection set pihole --method", await Run(fleet, 3, "install pihole shop nextcloud --yes"));
-        Assert.Contains("nannyctl task --last --machine pihole", await Run(fleet, 0, "status"));
+        var status = await Run(fleet, 0, "status");
+        Assert.Contains("nannyctl task --last --machine pihole", status);
+        Assert.Matches(@"Vulnerabilities are not checked on \d+ machines: advisories are off\.", status);
+        Assert.Contains("Vulnerabilities are not checked: advisories are off (shop).", await Run(fleet, 0, "machines shop"));
         Assert.Contains("storage of type dir", await Run(fleet, 0, "task --last --machine pihole"));
         var task = ShortId().Match(await Run(fleet, 0, "task --on shop --limit 1")).Value;
         Assert.Contains("shop", await Run(fleet, 0, $"task {task}"));

@@ -30,6 +30,20 @@ public sealed class AgentPageDrawnTests
         Assert.Equal(isSaid, page.Contains("Its operating system (Odd Linux 3) was not recognised", StringComparison.Ordinal));
     }
 
+    [Theory]
+    [InlineData("[]", "Nothing has to be done.")]
+    [InlineData("""["Advisories are off."]""", "The checks have found nothing to do. Advisories are off.")]
+    public void A_fine_machine_says_what_was_not_looked_at(string notLookedAt, string words)
+    {
+        const string Fine = """{"state":"fine","code":"current","summary":"fine"}""";
+        var row = $$$"""
+            {"id":"c0123456789abcdef-lxc-100","name":"shop","os_type":"linux","status":"running","proxmox_role":"guest",
+            "proxmox_type":"lxc","proxmox_vmid":"100","tags":[],"template":false,"not_looked_at":{{{notLookedAt}}},
+            "facets":{"packages":{{{Fine}}},"restart":{{{Fine}}},"release":{{{Fine}}} }}
+            """;
+        Assert.Equal(words, MachineWords.Verdict(AgentRows.Read(JsonElement.Parse(row)), held: 0));
+    }
+
     [Fact]
     public async Task A_machine_whose_other_source_could_not_be_checked_is_listed_and_not_up_to_date()
     {

@@ -4,6 +4,7 @@ using Microsoft.Extensions.Time.Testing;
 using NannyOrleans.Api.Dashboard.Pages.Campaigns;
 using NannyOrleans.Api.Dashboard.Pages.Clusters;
 using NannyOrleans.Domain.Campaigns;
+using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Verdicts;
 using NannyOrleans.Protocol.Jobs;
 
@@ -62,6 +63,20 @@ public sealed class OverviewTests
         Assert.Contains("up from 7 to 9</b> since 10 Dec", trend);
         Assert.Contains("11 Dec: not recorded", trend);
         Assert.Equal(5, trend.Split("<i ").Length - 1);
+    }
+
+    [Fact]
+    public async Task The_headline_has_the_server_s_number_of_unchecked_machines_and_says_what_is_not_looked_at()
+    {
+        var fine = new VerdictCounts(3, 0, 0, 0);
+        var tally = new MachineTally(1, 2, 2, 0, NotCovered: 2, fine, fine, fine) { Omissions = new(Vulnerabilities: 3, 0, 0, 0) };
+        var fleet = new FleetSummary(1, 1, 3, null, true, []) { Verdicts = fine, Tally = tally };
+        await using var pages = DrawnPages.With(new SaidClient(_ => new(200, [.. "[]"u8])));
+
+        var page = await pages.Draw<FleetHeadline>(new Dictionary<string, object?> { ["Fleet"] = fleet });
+
+        Assert.Matches("<b>2</b> <span[^>]*>not checked", page);
+        Assert.Contains("Vulnerabilities are not checked on 3 machines: advisories are off.", page);
     }
 
     [Fact]

@@ -127,14 +127,15 @@ public sealed class FindingRecordTests
     }
 
     [Fact]
-    public void Old_data_is_not_checked_a_system_without_a_feed_has_a_remark_and_off_changes_nothing()
+    public void Old_data_and_a_system_without_a_feed_are_not_checked_and_off_is_a_remark()
     {
         var oldData = With(new(FacetState.Unknown, FacetCode.NoData, "too old", Old));
         var arch = With(new(FacetState.Unknown, FacetCode.NotCovered, "not covered", "Arch has no feed."));
         Assert.True(Report(0, oldData).Machines is [{ Status: "unknown", Reason: Old }]);
-        Assert.True(Report(0, arch).Machines is [{ Status: "compliant", Remark: "Its vulnerabilities are not known. Arch has no feed." }]);
+        Assert.True(Report(0, arch).Machines is [{ Status: "unknown", Reason: "Arch has no feed." }]);
         var off = Report(0, Web with { ExploitedDays = null });
-        Assert.True(off is { Vulnerabilities: null, Machines: [{ Status: "compliant", Remark: null }] });
+        Assert.True(off is { Vulnerabilities: null, Machines: [{ Status: "compliant" }] });
+        Assert.StartsWith("Vulnerabilities are not checked: advisories are off.", off.Machines[0].Remark);
         Assert.Contains("not recorded yet", Report(0, Urgent).Machines[0].Reason);
 
         See(0, [Exploited]);

@@ -41,6 +41,90 @@ public sealed class OneAnswerTests
     }
 
     [Fact]
+    public void Wherever_a_machine_is_fine_or_compliant_it_is_said_that_advisories_are_off()
+    {
+        const string OnMachine = "Vulnerabilities are not checked: advisories are off.";
+        const string InFleet = "Vulnerabilities are not checked on 2 machines: advisories are off.";
+        var view = With(Web, Checked with { SourcesSeen = [] });
+
+        Assert.All(AgentRow.Of(view), row => Assert.True(row is { Verdict: "fine", NotLookedAt: [OnMachine] }));
+        Assert.Equal([InFleet], FleetSummary.Of([view.Overview]).NotLookedAt);
+        Assert.All(Report(view).Machines, judged => Assert.Equal(("compliant", OnMachine), (judged.Status, judged.Remark)));
+        Assert.Equal([InFleet], Report(view).NotLookedAt);
+        Assert.Contains(InFleet, Digest.Of("1", MachinesOf(view), [], [], [], Noon).Lines);
+    }
+
+    [Fact]
+    public void All_that_is_left_out_on_purpose_is_said_and_nothing_else()
+    {
+        var view = With(Web, Checked);
+        var guest = view.Nodes[0].Guests![0];
+        var fine = new Facet(FacetState.Fine, FacetCode.AllFixed, "fine");
+        var whole = new MachineStatus(guest.MachineStatus!.Facets with { Vulnerabilities = fine, Applications = fine });
+        (MachineStatus Status, string? Words)[] cases =
+        [
+            (whole, null),
+            (new(whole.Facets with { Applications = ApplicationVerdict.NotLookedFor }), "Images and applications are not checked"),
+            (whole with { ApplicationsRemark = "Pinned." }, "Some images or applications are not compared"),
+            (whole with { Holes = new(0, 0, 0, 0, NotCovered: 4, []) }, "Some packages are not checked for vulnerabilities"),
+        ];
+
+        foreach (var (status, words) in cases)
+        {
+            var changed = view with { Nodes = [view.Nodes[0] with { Guests = [guest with { MachineStatus = status }] }] };
+            var said = RowOf(changed).NotLookedAt!.SingleOrDefault();
+            Assert.Equal(words, said?.Split(':')[0]);
+            Assert.Equal(said, Report(changed).Machines.Single(judged => judged.Machine.Id == guest.Id).Remark);
+        }
+    }
+
+    [Fact]
+    public void What_an_older_silo_does_not_say_is_not_taken_for_nothing()
+    {
+        var overview = With(Web, Checked).Overview;
+        var older = overview with { Tally = overview.Tally! with { Omissions = null } };
+
+        Assert.Contains("older release", Assert.Single(FleetSummary.Of([older, overview]).NotLookedAt));
+        Assert.Contains("older release", Assert.Single(FleetSummary.Of([overview, older]).NotLookedAt));
+        Assert.Equal(2, (RowOf(With(Web, Checked)) with { NotLookedAt = null }).NotLookedAt!.Count);
+    }
+
+    [Fact]
+    public void A_machine_with_any_facet_that_is_not_checked_is_never_compliant()
+    {
+        var roster = RosterOf(With(Web, Checked));
+        var fine = roster.Machines[0].Facets!;
+        var codes = typeof(FacetCode).GetFields().Select(code => (string)code.GetRawConstantValue()!);
+        var facets = typeof(Facets).GetProperties().Where(property => property.PropertyType == typeof(Facet)).ToArray();
+        Assert.Equal(fine.All.Count, facets.Length);
+
+        foreach (var (facet, code) in facets.SelectMany(_ => codes, (facet, code) => (facet, code)))
+        {
+            var unknown = fine with { };
+            facet.SetValue(unknown, new Facet(FacetState.Unknown, code, "not checked"));
+            Assert.True(Judged(unknown) is { Status: not "compliant", Reason: not null }, $"{facet.Name}: {code}");
+        }
+
+        var none = new Facet(FacetState.NotApplicable, FacetCode.NotCovered, "not checked");
+        Assert.Equal("unknown", Judged(new(none, none, none)).Status);
+        Assert.Equal("compliant", Judged(fine).Status);
+
+        MachineCompliance Judged(Facets given) =>
+            Report(roster with { Machines = [roster.Machines[0] with { Facets = given }] }).Machines[0];
+    }
+
+    [Fact]
+    public void The_summary_counts_as_not_checked_each_row_with_that_verdict()
+    {
+        ClusterView[] views = [With(Web, Checked), With(Web, null), With(Machine(100), null), With(Web with { Entrypoint = "/app" }, null)];
+        var summary = FleetSummary.Of([.. views.Select(view => view.Overview)]);
+
+        Assert.Equal(3, views.SelectMany(AgentRow.Of).Count(row => row.Verdict is "unknown"));
+        Assert.True(summary is { NotChecked: 3, Verdicts.Unknown: 1 });
+        Assert.Null((summary with { Tally = null }).NotChecked);
+    }
+
+    [Fact]
     public void The_tally_counts_each_row_that_has_a_verdict()
     {
         GuestSeen[] guests =

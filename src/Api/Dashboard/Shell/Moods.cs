@@ -38,7 +38,7 @@ internal static class Moods
         _ => Mood.Unknown,
     };
 
-    /// <summary>The facets that are shown of a machine. That advisories are off is said once, and not on every machine.</summary>
+    /// <summary>The facets that are shown of a machine. That advisories are off is said in words, and is no mark.</summary>
     public static IReadOnlyList<(string Name, Facet Facet)> Shown(Facets facets) =>
         [.. facets.All.Where(named => named.Name is not nameof(Facets.Vulnerabilities) || IsJudged(named.Facet))];
 

@@ -26,7 +26,14 @@ internal static class MachineWords
 
         if (facets.Verdict is FacetState.Fine)
         {
-            return held > 0 ? $"Nothing to install. It has {Show.Count(held, "held update")}." : "Nothing has to be done.";
+            var notLookedAt = row.NotLookedAt ?? [];
+            var found = notLookedAt is [] ? "Nothing has to be done." : "The checks have found nothing to do.";
+            if (held > 0)
+            {
+                found = $"Nothing to install. It has {Show.Count(held, "held update")}.";
+            }
+
+            return string.Join(' ', notLookedAt.Prepend(found));
         }
 
         var worst = facets.All.Select(named => named.Facet).MaxBy(facet => facet.State)!;
