@@ -60,14 +60,17 @@ public sealed class FirstRunTests(Installation installation)
         var rules = (await admin.Get("/api/notifications/rules")).Json.EnumerateArray().Select(rule => rule.GetProperty("spec"));
         Assert.Contains(("warning", ""), rules.Select(rule => ($"{rule.GetProperty("severity")}", $"{rule.GetProperty("digest")}")));
 
+        // The list stays until advisories have a yes or a no. The addresses of a test's server are empty.
         await tab.Visit("/");
-        await Expect(page.GetByText("All 4 machines are fine")).ToBeVisibleAsync();
-
-        // The addresses of a test's server are empty.
-        await tab.Visit("/?start=true");
+        await Expect(list.GetByRole(AriaRole.Button, new() { Name = "Leave off" })).ToBeVisibleAsync();
         await Click("Download daily");
         await Expect(list).ToContainTextAsync("5 of 5 done");
         Assert.True((await admin.Get("/api/advisories")).Json.GetProperty("download").GetBoolean());
+
+        Assert.Equal(204, (await admin.Send("DELETE", "/api/advisories/feeds")).Status);
+        await tab.Visit("/");
+        await Expect(page.GetByText("All 4 machines are fine")).ToBeVisibleAsync();
+        await Expect(page.GetByText("Vulnerabilities are not checked on 4 machines: advisories are off.")).ToBeVisibleAsync();
         Assert.Empty(tab.Complaints);
 
         Task Click(string name) => list.GetByRole(AriaRole.Button, new() { Name = name, Exact = true }).ClickAsync();

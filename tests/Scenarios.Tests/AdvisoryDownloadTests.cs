@@ -32,6 +32,9 @@ public sealed class AdvisoryDownloadTests : IDisposable
             new(GeneratedFeeds.Bytes(file => GeneratedFeeds.Alpine(file, release, "main", 30)), Yesterday);
         var advisories = fleet.Grains.GetGrain<IAdvisoriesGrain>(0);
         Assert.Equal("downloads-off", (await advisories.DownloadNow())?.Code);
+        Assert.False((await advisories.Status()).IsDecided);
+        await advisories.SetDownload(false);
+        Assert.True(await advisories.Status() is { IsDecided: true, IsOn: false });
         Assert.Empty(mirror.Requests);
 
         await advisories.SetDownload(true);

@@ -53,7 +53,7 @@ internal static class AdvisoryEndpoints
 
         var before = await Book(grains).Status();
         await Book(grains).SetDownload(download);
-        if (before.Download == download)
+        if (before.Download == download && before.IsDecided)
         {
             notice.NothingChanged($"Downloads are {(download ? "on" : "off")} already.");
         }

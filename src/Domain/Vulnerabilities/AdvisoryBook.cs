@@ -33,6 +33,10 @@ public sealed record AdvisoryBook
     [JsonIgnore]
     public bool IsOn => Download || Feeds.Count > 0 || Lost.Count > 0;
 
+    /// <summary>True when a person has said yes or no to advisories. Nothing else makes the first change.</summary>
+    [JsonIgnore]
+    public bool IsDecided => IsOn || Revision > 0;
+
     /// <summary>A feed by its name; null when there is none.</summary>
     public Feed? FindFeed(string name) => Feeds.FirstOrDefault(feed => feed.Name == name);
 }

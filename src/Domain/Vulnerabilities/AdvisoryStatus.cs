@@ -9,6 +9,9 @@ public sealed record AdvisoryStatus(bool Download, bool IsOn, IReadOnlyList<Feed
     /// <summary>True while a download is under way or due.</summary>
     public bool IsBusy { get; init; }
 
+    /// <summary>True when a person has switched advisories on, or has said that downloads stay off.</summary>
+    public bool IsDecided { get; init; }
+
     /// <summary>Describes a book.</summary>
     /// <param name="book">The book.</param>
     /// <param name="downloading">The feed whose download is under way; null for none.</param>
@@ -18,7 +21,11 @@ public sealed record AdvisoryStatus(bool Download, bool IsOn, IReadOnlyList<Feed
         var downloads = book.Downloads.Where(download => !FeedDownloads.IsUnpublished(book, download)).ToDictionary(known => known.Name);
         var names = book.Feeds.Select(feed => feed.Name).Union(downloads.Keys).Union(book.Lost).Order(StringComparer.Ordinal);
         var isDue = !book.HasPlan || FeedDownloads.Due(book, now) is not null;
-        return new(book.Download, book.IsOn, [.. names.Select(Describe)]) { IsBusy = book.Download && (isDue || downloading is not null) };
+        return new(book.Download, book.IsOn, [.. names.Select(Describe)])
+        {
+            IsBusy = book.Download && (isDue || downloading is not null),
+            IsDecided = book.IsDecided,
+        };
 
         FeedStatus Describe(string name)
         {

@@ -36,7 +36,7 @@ internal sealed partial class AdvisoriesGrain(
 
     public async Task SetDownload(bool download)
     {
-        if (stored.State.Download != download)
+        if (stored.State.Download != download || !stored.State.IsDecided)
         {
             await Store(stored.State with { Download = download, Downloads = [], HasPlan = false });
             signal.Raise();

@@ -21,6 +21,9 @@ public sealed record FirstSteps(
     /// <summary>True when advisories are downloaded or imported.</summary>
     public bool HasAdvisories => Advisories is { IsOn: true };
 
+    /// <summary>True when a person has said yes or no to advisories.</summary>
+    public bool HasDecidedOnAdvisories => HasAdvisories || Advisories is { IsDecided: true };
+
     /// <summary>True when guests get a snapshot or backup before an update.</summary>
     public bool TakesSnapshots => Protection.Saves();
 
@@ -28,8 +31,8 @@ public sealed record FirstSteps(
     public ScheduleView? Updating =>
         Schedules.FirstOrDefault(schedule => schedule is { Spec.Action: "patch-guests" or "patch-machines", Next: not null });
 
-    /// <summary>True when the steps after the first host are done. Advisories are a choice, and do not keep the list open.</summary>
-    public bool AreDone => TakesSnapshots && Updating is not null && Targets.Count > 0;
+    /// <summary>True when the steps after the first host are done.</summary>
+    public bool AreDone => TakesSnapshots && Updating is not null && Targets.Count > 0 && HasDecidedOnAdvisories;
 }
 
 /// <summary>A target of notifications, as far as the checklist needs it.</summary>

@@ -91,6 +91,11 @@ public partial class Overview
                 return null;
             }
 
+            if (advisories is { Value: null, Problem: null })
+            {
+                return null;
+            }
+
             var usual = scopes.FirstOrDefault(scope => scope.Scope is ProtectionScopes.Default)?.Spec ?? new();
             return new(usual, withGaps.Value?.Unprotected, schedules, [.. all.Select(FirstTarget.Of)]) { Advisories = advisories.Value };
         }
