@@ -33,7 +33,8 @@ public sealed class HoldPageTests
         await Expect(Button(page, "Install selected")).ToBeDisabledAsync();
 
         await Undo(staged, job);
-        await Expect(Row(page, "nginx")).ToContainTextAsync("Held by admin, no end date", new() { UseInnerText = true });
+        var words = new System.Text.RegularExpressions.Regex(@"Held\s+after the rollback of \d+ \w+, until a newer version appears");
+        await Expect(Row(page, "nginx")).ToContainTextAsync(words, new() { UseInnerText = true });
         await Button(page, "Release hold of tzdata").ClickAsync();
         await Expect(page.GetByText("2 packages are held until newer versions appear")).ToBeVisibleAsync();
 

@@ -225,6 +225,9 @@ public sealed record ExceptionView(
     /// <summary>Of such a hold: the version or digest that each name is held for; null where it holds all versions.</summary>
     public IReadOnlyDictionary<string, string>? Versions { get; init; }
 
+    /// <summary>Of such a hold: why it holds and what ends it, with days in UTC; null for a person's.</summary>
+    public string? Summary { get; init; }
+
     /// <summary>What the request that this answers has not done, such as that it changed nothing; absent otherwise.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Notice { get; init; }
@@ -236,5 +239,6 @@ public sealed record ExceptionView(
             Name = name,
             OfRollback = PackageExceptions.IsOfRollback(one),
             Versions = one.Versions,
+            Summary = HoldWords.Of(one),
         };
 }

@@ -113,8 +113,8 @@ internal sealed class PrintedReport(ComplianceReport report, ComplianceQuery que
             new("Machine", hold => hold.Name, "who"),
             new("Packages", hold => string.Join(", ", hold.Packages)),
             new("Reason", hold => hold.Reason ?? "none given"),
-            new("Held by", hold => hold.Owner),
-            new("Until", HoldEnd, Tight));
+            new("Held by", HoldOwner),
+            new("Until", HoldEnd) { ClassesOf = hold => hold.Summary is null ? Tight : string.Empty });
     }
 
     private string Scope()

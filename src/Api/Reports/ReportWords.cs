@@ -169,7 +169,9 @@ internal static class ReportWords
     public static string Outcome(InstallRecord install) =>
         install.Failure is null ? "succeeded" : $"failed: {install.Name} {FailureAdvice.Of(install.Failure).Cause}";
 
-    public static string HoldEnd(RosterHold hold) => hold.Until is { } until ? Time(until) : "no end date";
+    public static string HoldOwner(RosterHold hold) => hold.Summary is null ? hold.Owner : "the server";
+
+    public static string HoldEnd(RosterHold hold) => hold.Summary ?? (hold.Until is { } until ? Time(until) : "no end date");
 
     public static string Count(int number, string thing) => number is 1 ? $"1 {thing}" : $"{Number(number)} {thing}s";
 

@@ -125,9 +125,13 @@ internal static class HoldCommands
             [
                 new("machine", row => names[row]),
                 new("packages", row => row["package_names"]) { Lines = 4 },
-                new("until", row => row["expires_at"]) { Words = EndOf },
+                new("until", row => row["expires_at"]) { Words = row => Listing.Plain(row["summary"]) ?? EndOf(row), Lines = 6 },
                 new("reason", row => row["reason"]) { Rank = 1, Lines = 4 },
-                new("by", row => row["created_by"]) { Rank = 2 },
+                new("by", row => row["created_by"])
+                {
+                    Words = row => row["summary"] is null ? Listing.Plain(row["created_by"]) : "the server",
+                    Rank = 2,
+                },
             ],
             [.. held.Select(hold => hold.Row)], "No packages are held.");
         return ExitCodes.Done;

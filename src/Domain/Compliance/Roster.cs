@@ -61,7 +61,10 @@ public sealed record Roster(
         RosterMachine[] machines = [.. ofNodes, .. ofGuests];
 
         var ownHolds = exceptions.Where(hold => !hold.IsExpired(now))
-            .Select(hold => new RosterHold(MachineOf(hold), hold.PackageNames, hold.CreatedBy, hold.Reason, hold.ExpiresAt));
+            .Select(hold => new RosterHold(MachineOf(hold), hold.PackageNames, hold.CreatedBy, hold.Reason, hold.ExpiresAt)
+            {
+                Summary = HoldWords.Of(hold),
+            });
         var groupHolds = machines.SelectMany(
             machine => rules.Holds(machine.Groups),
             (machine, hold) => new RosterHold(machine.Id, hold.PackageNames, hold.Id, hold.Reason, null));
@@ -298,6 +301,10 @@ public sealed record RosterMachine(string Id, string Name, IReadOnlyList<string>
 /// <param name="Until">Its end; null for none.</param>
 public sealed record RosterHold(string Machine, IReadOnlyList<string> Packages, string Owner, string? Reason, DateTimeOffset? Until)
 {
+    /// <summary>Why and until when the server holds them after a bad update; null for other holds, and in earlier rosters.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Summary { get; init; }
+
     /// <summary>The machine's name. Only a report fills it in.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Name { get; init; }

@@ -63,7 +63,7 @@ public static class RememberedRollbacks
             AgentId = inside.Id,
             PackageNames = ["*"],
             IsOfRollback = true,
-            Reason = $"Update {update} was rolled back. Its packages are not known, since the server was restored from a backup",
+            Reason = $"Update {update} {HoldWords.RolledBack}. Its packages are not known, since the server was restored from a backup",
             CreatedBy = rollback.Operation.RequestedBy,
             CreatedAt = rollback.Operation.CreatedAt,
         };

@@ -34,7 +34,7 @@ public static class RollbackHolds
         }
 
         var isUndone = by.Kind is OperationKind.Rollback || by.Evidence is { RolledBack: true };
-        var reason = isUndone ? $"Update {undone[^1].Id} was rolled back" : $"Update {undone[^1].Id} has made the machine worse";
+        var reason = isUndone ? $"Update {undone[^1].Id} {HoldWords.RolledBack}" : $"Update {undone[^1].Id} has made the machine worse";
         if (undone.Any(update => update.Source is SourceName.Application))
         {
             reason += $". {OfApplications}";
