@@ -36,10 +36,6 @@ public static partial class Moments
     public static Reading<DateTimeOffset> ReadPeriodEnd(string? text, TimeZoneInfo zone, DateTimeOffset now) =>
         Instant(text, zone, now, MomentRole.PeriodEnd);
 
-    /// <summary>Reads a moment of the past: a length of time, a weekday or a time of day is before now.</summary>
-    public static Reading<DateTimeOffset> ReadPast(string? text, TimeZoneInfo zone, DateTimeOffset now) =>
-        Instant(text, zone, now, MomentRole.Past);
-
     /// <summary>Reads a text that is kept and must mean the same on every day. It needs a whole date, so <c>7d</c> is refused.</summary>
     public static Reading<DateTimeOffset> ReadDate(string? text, TimeZoneInfo zone, MomentRole role = MomentRole.Start)
     {

@@ -38,6 +38,10 @@ internal static class Some
     public static GuestSeen Machine(int vmid = 200, string name = "win", string? uuid = null) =>
         new(new(vmid), GuestType.Qemu, name, GuestStatus.Stopped, "win11", null, null, false, null) { SmbiosUuid = uuid };
 
+    /// <summary>Whether two say the same. Record equality compares lists by reference.</summary>
+    public static bool SameAs(this GuestSeen one, GuestSeen other) =>
+        System.Text.Json.JsonSerializer.Serialize(one) == System.Text.Json.JsonSerializer.Serialize(other);
+
     /// <summary>The same list, with or without quorum.</summary>
     public static Inventory WithQuorum(this Inventory inventory, bool quorate) => inventory with { Cluster = inventory.Cluster! with { Quorate = quorate } };
 

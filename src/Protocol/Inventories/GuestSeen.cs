@@ -128,15 +128,6 @@ public sealed record GuestSeen(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool HasNoShell { get; init; }
 
-    /// <summary>Whether the other says the same. (Record equality compares lists by reference.)</summary>
-    public bool SameAs(GuestSeen other) => this with { Os = null } == other with { Os = null }
-        && (Os, other.Os) switch
-        {
-            (null, null) => true,
-            ({ } mine, { } its) => mine with { IdLike = its.IdLike } == its && mine.IdLike.SequenceEqual(its.IdLike),
-            _ => false,
-        };
-
     internal bool HasGaps() => (Os?.IdLike.Any(id => id is null) ?? false) || (Disks?.Any(one => one is null) ?? false)
         || (Networks?.Any(one => one is null) ?? false) || (Addresses?.Any(one => one is null) ?? false)
             || (Tags?.Any(one => one is null) ?? false)

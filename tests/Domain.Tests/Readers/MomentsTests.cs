@@ -86,7 +86,8 @@ public sealed class MomentsTests
     [InlineData("monday", "2027-01-17 23:00:00")]
     [InlineData("24 Dec", "2026-12-23 23:00:00")]
     [InlineData("18:00", "2027-01-19 17:00:00")]
-    public void Looks_back_for_a_moment_of_the_past(string text, string utc) => Assert.Equal(utc, Utc(Moments.ReadPast(text, Berlin, Now)));
+    public void Looks_back_for_a_moment_of_the_past(string text, string utc) =>
+        Assert.Equal(utc, Utc(Reading.Of(Moments.Understand(text, Berlin, Now, MomentRole.Past).Value!.At)));
 
     [Fact]
     public void Reads_its_own_words_again()
