@@ -77,15 +77,7 @@ internal sealed partial class AgentHub(IGrainFactory grains, AgentConnections co
         }
 
         var caller = Of(Context);
-        var taken = await caller.Node.TakeReport(caller.Agent, report);
-        await Accept(taken.Refusal, "report-job");
-        if (report.Outcome.IsFinal() && (taken.Value is { Ended: not null } ended ? ended : await EndedBefore(report, caller.Key)) is { } told)
-        {
-            // Before the agent is answered: it says a final report again until then, so the cluster hears of it in the end.
-            await TellCluster(caller, told);
-            await TellMachineInside(told);
-        }
-
+        await Accept(await grains.TakeReport(caller.Key, caller.Agent, report), "report-job");
         Log.JobReported(logger, caller.Key, report.Id, report.Outcome);
     }
 
@@ -113,48 +105,6 @@ internal sealed partial class AgentHub(IGrainFactory grains, AgentConnections co
         if (await caller.Node.IsAgent(caller.Agent))
         {
             await grains.GetGrain<IOperationGrain>(output.Id.Value).TakeOutput(caller.Key, output);
-        }
-    }
-
-    // A report that is said again: the cluster may not have heard of it.
-    private async Task<TakenReport?> EndedBefore(JobReport report, NodeKey node)
-    {
-        if (await grains.GetGrain<IOperationGrain>(report.Id.Value).Get() is not { } operation || operation.Cluster != node.Cluster || operation.Node != node.Node)
-        {
-            return null;
-        }
-
-        if (operation.Vmid is not { } vmid)
-        {
-            return new(operation);
-        }
-
-        var guest = await grains.GetGrain<IGuestGrain>(new GuestKey(node.Cluster, vmid).ToString()).Get();
-        return new(operation, guest.Patches) { OtherSources = guest.OtherSources };
-    }
-
-    private static async Task TellCluster(Caller caller, TakenReport taken)
-    {
-        if (taken.Ended is { Vmid: null } and ({ Mode: not null } or { Follows: not null } or { Evidence: not null })
-            && await caller.Node.Inventory() is { Report: not null } inventory)
-        {
-            await caller.Cluster.RecordInventory(caller.Key.Node, inventory); // what was found of its updates, and what is in doubt now
-        }
-        else
-        {
-            await caller.Cluster.RecordUpdates(taken);
-        }
-    }
-
-    private async Task TellMachineInside(TakenReport taken)
-    {
-        try
-        {
-            await grains.TellOfRollback(taken.Ended);
-        }
-        catch (Exception failure) when (Silo.OlderSilo.Answered(failure))
-        {
-            // Such a silo keeps no list of packages that could be wrong now.
         }
     }
 

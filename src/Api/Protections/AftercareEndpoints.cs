@@ -9,6 +9,7 @@ using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Protections;
+using NannyOrleans.Domain.Updates;
 using NannyOrleans.Grains.Operations;
 using NannyOrleans.Grains.Requests;
 
@@ -27,7 +28,7 @@ internal static class AftercareEndpoints
         agent.MapPost("/probe", Probe).Needs(Powers.Operate).WithName("ProbeAgain")
             .WithSummary("Probe a machine that is marked as worse, without waiting for its next round of probes.");
         agent.MapPost("/accept", Accept).Needs(Powers.Operate).WithName("AcceptState")
-            .WithSummary("Accept the state of a machine that is marked as worse. "
+            .WithSummary("Accept the state of a machine that is marked as worse, or has an open failure. "
                 + "Schedules update it again, and its snapshot is removed when it expires.");
     }
 
@@ -40,7 +41,7 @@ internal static class AftercareEndpoints
             return problem!;
         }
 
-        return TypedResults.Ok(AftercareView.Of(LaterLooks.CareOf(await grains.Inside(target))));
+        return TypedResults.Ok(AftercareView.Of(LaterLooks.LedgerOf(await grains.Inside(target))));
     }
 
     internal static async Task<Results<Accepted<OperationView>, ProblemHttpResult>> Probe(
@@ -99,13 +100,17 @@ internal static class AftercareEndpoints
 public sealed record AftercareView(
     string State, string? Update, DateTimeOffset? Since, DateTimeOffset? NextLookAt, IReadOnlyList<string> Probes, string? Problem)
 {
-    internal static AftercareView Of(Aftercare? care)
+    /// <summary>The newest installation whose failure is still open; null when there is none.</summary>
+    public string? OpenFailure { get; init; }
+
+    internal static AftercareView Of(MachineUpdates ledger)
     {
-        if (care is null)
+        AftercareView view = new("none", null, null, null, [], null);
+        if (ledger.Care is { } care)
         {
-            return new("none", null, null, null, [], null);
+            view = new(care.IsWorse ? "worse" : "watched", care.Update.Value, care.Since, care.LookAt, care.Probes, care.Problem);
         }
 
-        return new(care.IsWorse ? "worse" : "watched", care.Update.Value, care.Since, care.LookAt, care.Probes, care.Problem);
+        return view with { OpenFailure = UpdateLedger.OpenFailure(ledger)?.Operation.Value };
     }
 }

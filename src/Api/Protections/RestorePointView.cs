@@ -20,6 +20,12 @@ public sealed record RestorePointView(
     /// <summary>True for a snapshot that stays beyond its end, since the guest is worse than it was then.</summary>
     public bool Kept { get; init; }
 
+    /// <summary>True for the snapshot to take when none is named: the newest, or of a guest that is worse the last good one.</summary>
+    public bool Default { get; init; }
+
+    /// <summary>Of a guest that is worse: how it was at that point. Null when nothing is to say.</summary>
+    public string? Note { get; init; }
+
     internal static RestorePointView Of(RollbackOption option, GuestView guest, DateTimeOffset now)
     {
         var point = option.Point;
@@ -41,8 +47,25 @@ public sealed record RestorePointView(
         }
 
         string[] undoes = [.. option.Undone.SelectMany(update => update.Findings?.Packages ?? []).Select(package => $"{package}")];
-        return new(point.Name, kind, point.At, point.Until, point.Owner, point.Obstacle, undoes, warning) { Kept = point.Kept };
+        if (option.IsOfWorseGuest)
+        {
+            warning = $"It was made while the guest was worse, so going back to it does not mend the guest. {warning}";
+        }
+
+        return new(point.Name, kind, point.At, point.Until, point.Owner, point.Obstacle, undoes, warning)
+        {
+            Kept = point.Kept,
+            Default = option.IsDefault,
+            Note = NoteOf(option),
+        };
     }
+
+    private static string? NoteOf(RollbackOption option) => option switch
+    {
+        { IsLastGood: true } => "last good state, before the guest became worse",
+        { IsOfWorseGuest: true } => "made while the guest was worse",
+        _ => null,
+    };
 
     private static string NameOf(string volume) => volume is "/" or "rootfs" ? "its root disk" : volume;
 }

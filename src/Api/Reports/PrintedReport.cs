@@ -141,7 +141,7 @@ internal sealed class PrintedReport(ComplianceReport report, ComplianceQuery que
 
     private void WriteMachines()
     {
-        var installed = report.Installs.Where(install => install.Failure is null).ToLookup(install => install.Machine);
+        var installed = report.Installs.Where(install => install.Trouble is null).ToLookup(install => install.Machine);
         List<PaperColumn<MachineCompliance>> columns =
         [
             new("Machine", judged => judged.Machine.Name, "who"),
@@ -264,7 +264,7 @@ internal sealed class PrintedReport(ComplianceReport report, ComplianceQuery que
             new("Updates", same => Number(same.Sum(install => install.Packages.Count)), Right),
             new("Started by", same => StartedBy(same[0])),
             new("Approved by", same => same[0].ApprovedBy ?? "not required"),
-            new("Result", same => Outcome(same[0])) { ClassesOf = same => same[0].Failure is null ? "" : "said urgent" });
+            new("Result", same => Outcome(same[0])) { ClassesOf = same => same[0].Trouble is null ? "" : "said urgent" });
     }
 
     private void WriteClosed()

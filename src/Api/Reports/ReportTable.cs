@@ -163,7 +163,7 @@ internal sealed record ReportTable(string Title, string[] Columns, IEnumerable<s
         install.Machine,
         install.Name,
         Time(install.At),
-        install.Failure ?? "succeeded",
+        install.Trouble ?? "succeeded",
         install.RequestedBy,
         install.ApprovedBy,
         string.Join(", ", install.Packages),

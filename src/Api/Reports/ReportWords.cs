@@ -1,9 +1,11 @@
 using System.Globalization;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Compliance;
+using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Updates;
 using NannyOrleans.Domain.Vulnerabilities;
+using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Api.Reports;
 
@@ -166,8 +168,17 @@ internal static class ReportWords
         _ => install.RequestedBy,
     };
 
-    public static string Outcome(InstallRecord install) =>
-        install.Failure is null ? "succeeded" : $"failed: {install.Name} {FailureAdvice.Of(install.Failure).Cause}";
+    public static string Outcome(InstallRecord install)
+    {
+        var result = install.Failure is null ? "succeeded" : $"failed: {install.Name} {FailureAdvice.Of(install.Failure).Cause}";
+        return install.Outcome switch
+        {
+            UpdateOutcome.Worse when install.Failure is null => "succeeded, and the machine turned worse later",
+            UpdateOutcome.RolledBack when install.Failure is not JobCode.RolledBack => $"{result}; rolled back later",
+            UpdateOutcome.Accepted => $"{result}; the machine was worse, and a person has accepted that",
+            _ => result,
+        };
+    }
 
     public static string HoldOwner(RosterHold hold) => hold.Summary is null ? hold.Owner : "the server";
 

@@ -2,6 +2,7 @@ using System.Text.Json.Serialization;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Batches;
+using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Grains.Schedules;
@@ -164,12 +165,24 @@ public sealed record RunTargetView(string AgentId, string Name, ClusterId Cluste
     /// <summary>The number of packages planned, then installed.</summary>
     public int? Packages { get; init; }
 
+    /// <summary>The number of updates that were left alone for a hold.</summary>
+    public int Held { get; init; }
+
+    /// <summary>What has become of its update; absent while there is no ended one.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public UpdateOutcome? Outcome { get; init; }
+
+    /// <summary>What it has got from an installation that has succeeded; absent for other tasks.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public TargetResult? Result { get; init; }
+
     /// <summary>The packages left out because the earlier ring has not tested their new version.</summary>
     public IReadOnlyList<string> Untested { get; init; } = [];
 
     internal static RunTargetView Of(RunTarget target, Schedule schedule)
     {
         var work = target.Status is TargetStatus.Waiting ? null : target.Work;
+        var hasInstalled = schedule.Installs && target.Status is TargetStatus.Succeeded;
         var isCampaign = schedule.Campaign is not null && (target.Plan is not null || !schedule.NeedsPlan);
         return new(target.Id, target.Name, target.Via.Cluster, target.Status, target.Reason)
         {
@@ -178,6 +191,9 @@ public sealed record RunTargetView(string AgentId, string Name, ClusterId Cluste
             CampaignId = isCampaign ? work : null,
             Plan = target.Plan,
             Packages = target.Packages,
+            Held = target.Held,
+            Outcome = target.Outcome,
+            Result = hasInstalled ? RunMachines.ResultOf(target) : null,
             Untested = target.Pins?.Excluded ?? [],
         };
     }

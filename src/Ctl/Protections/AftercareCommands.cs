@@ -16,12 +16,9 @@ internal static class AftercareCommands
         var command = NamedThings.Plain("probe", "Run the probes again on a machine that failed them after an update.", async call =>
         {
             var name = call.Parsed.GetRequiredValue(machine);
-            var ended = await Run(call, name, "probe", $"Probing {name}");
-            var failing = ended.Row["evidence"]?["still_failing"] as JsonArray;
-            if (failing is [_, ..])
+            if (await Failing(call, name) is { } failing)
             {
-                var named = failing.Take(5).Select(probe => $"{probe!["name"]}: {probe["problem"]}");
-                throw new CtlFailure($"{name} is still marked as worse. {string.Join("; ", named)}.");
+                throw new CtlFailure($"{name} is still marked as worse. {failing}.");
             }
 
             return $"{name} passes its probes again.";
@@ -33,14 +30,14 @@ internal static class AftercareCommands
     public static Command Accept()
     {
         var machine = Machine();
-        var command = NamedThings.Plain("accept", "Accept a machine as it is, although it fails probes since an update.", async call =>
+        var command = NamedThings.Plain("accept", "Accept a machine as it is: it fails probes, or its update has failed.", async call =>
         {
             var name = call.Parsed.GetRequiredValue(machine);
             var question = "Its alert ends, and schedules update it again. Its snapshot is deleted when it expires, which may be now. "
                 + $"Accept {name}?";
             if (!Consent.IsGiven(call.Parsed, question))
             {
-                throw new CtlFailure($"{name} stays marked as worse.");
+                throw new CtlFailure($"{name} is not accepted.");
             }
 
             await Run(call, name, "accept", $"Accepting {name}");
@@ -48,6 +45,24 @@ internal static class AftercareCommands
         });
         command.Arguments.Add(machine);
         return NamedThings.With(command, Consent.Yes, Listing.Option);
+    }
+
+    /// <summary>Probes a machine that is still marked as worse, and names what fails; null when nothing does.</summary>
+    public static async Task<string?> StillFailing(Invocation call, string name)
+    {
+        var watch = await call.Get<JsonObject>($"api/agents/{Uri.EscapeDataString(name)}/aftercare");
+        return Listing.Plain(watch["state"]) is "worse" ? await Failing(call, name) : null;
+    }
+
+    private static async Task<string?> Failing(Invocation call, string name)
+    {
+        var ended = await Run(call, name, "probe", $"Probing {name}");
+        if (ended.Row["evidence"]?["still_failing"] is not JsonArray { Count: > 0 } failing)
+        {
+            return null;
+        }
+
+        return string.Join("; ", failing.Take(5).Select(probe => $"{probe!["name"]}: {probe["problem"]}"));
     }
 
     private static Argument<string> Machine()

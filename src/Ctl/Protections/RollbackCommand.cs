@@ -21,6 +21,7 @@ internal static class RollbackCommand
         Column.Of("at") with { Time = TimeForm.Minute },
         Column.Of("undoes", 1) with { Words = UndoneInShort, Lines = 3 },
         Column.Of("obstacle", 2) with { Lines = 4 },
+        Column.Of("note") with { Lines = 3 },
     ];
 
     public static Command Build()
@@ -29,7 +30,7 @@ internal static class RollbackCommand
         guest.CompletionSources.Add(ServerNames.Machines);
         var to = new Option<string?>("--to")
         {
-            Description = "A snapshot or backup from --list. Default: the newest snapshot.",
+            Description = "A snapshot or backup from --list. Default: the newest snapshot; of a guest that is worse, the last good one.",
             HelpName = "NAME",
         };
         var list = new Option<bool>("--list") { Description = "Only list its snapshots and backups.", Arity = ArgumentArity.Zero };
@@ -42,20 +43,31 @@ internal static class RollbackCommand
                 return await call.List(path, Columns, "No snapshot or backup. To have them made: nannyctl protection set --help");
             }
 
-            var pointName = call.Parsed.GetValue(to);
-            var field = pointName is null ? "kind" : "name";
-            var wanted = pointName ?? "snapshot";
             var points = await call.Get<JsonObject[]>(path);
-            var found = Array.Find(points, point => Listing.Plain(point[field]) == wanted);
-            if (found is null)
-            {
-                throw new CtlFailure($"{name} has no {wanted}. --list shows what it has.");
-            }
-
-            return await GoBack(call, name, found);
+            return await GoBack(call, name, Choose(name, points, call.Parsed.GetValue(to)));
         });
         command.Arguments.Add(guest);
         return NamedThings.With(command, to, list, Consent.Yes, Listing.Option);
+    }
+
+    /// <summary>Finds the point that a person has named, or else the one that the server proposes.</summary>
+    internal static JsonObject Choose(string guest, JsonObject[] points, string? named)
+    {
+        if (named is not null)
+        {
+            return Array.Find(points, point => Listing.Plain(point["name"]) == named)
+                ?? throw new CtlFailure($"{guest} has no {named}. --list shows what it has.");
+        }
+
+        var snapshots = Array.FindAll(points, point => Listing.Plain(point["kind"]) is "snapshot");
+        if (snapshots is [])
+        {
+            throw new CtlFailure($"{guest} has no snapshot. --list shows what it has.");
+        }
+
+        // An older server proposes none, and lists the newest first.
+        return Array.Find(snapshots, point => (bool?)point["default"] is not false)
+            ?? throw new CtlFailure($"{guest} is worse, and has no snapshot from just before that. Choose one from --list with --to.");
     }
 
     /// <summary>What a person reads before the question: a sentence or a package a line.</summary>
@@ -124,6 +136,11 @@ internal static class RollbackCommand
         if (evidence?["restored_as"] is { } number)
         {
             return $"Guest {number} has taken over; the old one is stopped. Delete it when you do not need it.";
+        }
+
+        if (await AftercareCommands.StillFailing(call, name) is { } failing)
+        {
+            throw new CtlFailure($"{name} is rolled back, and is still worse: {failing}.");
         }
 
         return $"{name} is rolled back.";

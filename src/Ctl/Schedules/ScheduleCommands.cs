@@ -15,7 +15,8 @@ internal static class ScheduleCommands
     private static readonly Column[] Machines =
     [
         Column.Of("name") with { Words = row => new TaskSeen(row).Title },
-        Column.Of("status") with { IsState = true }, Column.Of("packages", 1), Column.Of("untested", 2),
+        Column.Of("status") with { IsState = true, Words = row => Listing.Plain(row["result"] ?? row["status"]) },
+        Column.Of("packages", 1), Column.Of("untested", 2),
         new("reason", row => row["reason"]?["message"]),
     ];
 

@@ -284,7 +284,7 @@ public sealed class FleetAlerts(ClusterView cluster, Roster roster, AlertSetting
             return ledger?.Patches?.SourcesSeen?.Contains(failure.Source) is false && UpdateLedger.HasHeardOf(ledger.Patches, failedAt);
         }
 
-        return UpdateLedger.IsWellSince(known, failedAt);
+        return UpdateLedger.HasEnded(known, failure.Code, failedAt);
     }
 
     private bool IsOfUnknownStorage(Alert alert) =>

@@ -1,4 +1,6 @@
+using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Operations;
+using NannyOrleans.Domain.Updates;
 using NannyOrleans.Protocol.Ids;
 
 namespace NannyOrleans.Domain.Batches;
@@ -46,9 +48,9 @@ public static class BatchSources
     /// <summary>Refuses the further sources of each machine whose installation has failed, was undone or cancelled, or is lost.</summary>
     /// <param name="batch">The batch.</param>
     /// <param name="statuses">Its operations by id.</param>
-    /// <param name="harmless">Its failed operations that have broken nothing: see <see cref="IsHarmless"/>.</param>
+    /// <param name="outcomes">What has become of those that have ended.</param>
     public static BatchState StopAfterFailures(
-        BatchState batch, IReadOnlyDictionary<string, OperationStatus> statuses, IReadOnlySet<JobId> harmless)
+        BatchState batch, IReadOnlyDictionary<string, OperationStatus> statuses, IReadOnlyDictionary<JobId, UpdateOutcome> outcomes)
     {
         if (!batch.Disturbs || !batch.NamesSources)
         {
@@ -69,18 +71,14 @@ public static class BatchSources
 
         bool HasFailed(BatchTarget task)
         {
-            if (!statuses.TryGetValue(task.Operation.Value, out var status))
+            if (outcomes.TryGetValue(task.Operation, out var outcome))
             {
-                return task.Step is BatchStep.Started;
+                return !outcome.IsInstalled() && outcome is not UpdateOutcome.PlanChanged;
             }
 
-            return status.IsFinal() && status is not OperationStatus.Succeeded && !harmless.Contains(task.Operation);
+            return task.Step is BatchStep.Started && !IsUnended(task, statuses);
         }
     }
-
-    /// <summary>True for a failed installation that has done all it could, or nothing at all since its plan has changed.</summary>
-    public static bool IsHarmless(OperationRecord failed) =>
-        failed is { HasOnlyLeftOpen: true } or { Failure.Code: OperationMachine.PlanChanged };
 
     /// <summary>Says what each target waits for: its groups, or an earlier source of its machine.</summary>
     /// <param name="batch">The batch.</param>

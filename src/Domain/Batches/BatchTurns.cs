@@ -1,6 +1,8 @@
 using NannyOrleans.Domain.Groups;
+using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Operations;
+using NannyOrleans.Domain.Updates;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
 
@@ -12,16 +14,13 @@ public static class BatchTurns
     /// <summary>Refuses the waiting targets that are too late, or whose groups are stopped.</summary>
     /// <param name="batch">The batch.</param>
     /// <param name="statuses">Its operations by id.</param>
+    /// <param name="outcomes">What has become of those that have ended.</param>
     /// <param name="rules">The groups.</param>
     /// <param name="waits">The last reasons of targets that wait for a group.</param>
     /// <param name="now">The server's clock.</param>
-    /// <param name="onlyLeftOpen">
-    /// Its operations that have <see cref="OperationRecord.HasOnlyLeftOpen"/>. They stop no group: nothing is broken, and the other
-    /// members need their fixes.
-    /// </param>
     public static BatchState Settle(
-        BatchState batch, IReadOnlyDictionary<string, OperationStatus> statuses, GroupRules rules, IReadOnlyDictionary<JobId, string> waits,
-        DateTimeOffset now, IReadOnlySet<JobId>? onlyLeftOpen = null)
+        BatchState batch, IReadOnlyDictionary<string, OperationStatus> statuses, IReadOnlyDictionary<JobId, UpdateOutcome> outcomes,
+        GroupRules rules, IReadOnlyDictionary<JobId, string> waits, DateTimeOffset now)
     {
         batch = Refuse(batch, statuses, target => now > StartBy(batch, target) ? TooLate(target) : null);
         if (!batch.Disturbs)
@@ -29,8 +28,7 @@ public static class BatchTurns
             return batch;
         }
 
-        var failed = batch.Targets.Where(target => StatusOf(target, statuses) is OperationStatus.Failed or OperationStatus.Interrupted)
-            .Where(target => onlyLeftOpen?.Contains(target.Operation) is not true)
+        var failed = batch.Targets.Where(target => outcomes.TryGetValue(target.Operation, out var outcome) && outcome.IsFailure())
             .DistinctBy(target => target.AgentId);
         var late = batch.Targets.Where(target => target.Refusal?.Code is JobCode.TooLate);
         var stops = rules.Stops(failed.SelectMany(GroupsOf), late.SelectMany(GroupsOf));

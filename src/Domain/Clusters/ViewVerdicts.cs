@@ -36,6 +36,7 @@ public static class ViewVerdicts
         {
             Worse = WorseOf(node.Patches),
             Security = UpdateStatuses.SecurityOn(node),
+            HeldAfterRollback = node.Patches?.HeldAfterRollback ?? 0,
             Gaps = node.Gaps,
             IsBeforeFirstCheck = node.Patches is null,
         };
@@ -71,6 +72,7 @@ public static class ViewVerdicts
         {
             Worse = WorseOf(guest.Patches),
             Security = guest.Patches?.Security,
+            HeldAfterRollback = guest.Patches?.HeldAfterRollback ?? 0,
             Gaps = guest.Patches?.Gaps ?? [],
         };
         var release = SystemSeen.ReleaseOf(guest.Seen, guest.Patches?.System);

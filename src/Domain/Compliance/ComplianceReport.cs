@@ -1,7 +1,9 @@
 using System.Text.Json.Serialization;
+using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Updates;
 using NannyOrleans.Domain.Verdicts;
+using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Domain.Compliance;
 
@@ -28,6 +30,27 @@ public sealed record InstallRecord(
     /// <summary>The way in which it was asked for.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public OperationOrigin? Origin { get; init; }
+
+    /// <summary>What has become of it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public UpdateOutcome? Outcome { get; init; }
+
+    /// <summary>True when its task has succeeded without anything to install.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool HadNothing { get; init; }
+
+    /// <summary>Its <see cref="Failure"/>, or the code for what has gone wrong since; null for neither.</summary>
+    [JsonIgnore]
+    public string? Trouble => Outcome switch
+    {
+        UpdateOutcome.Worse => Failure ?? JobCode.ProbeFailed,
+        UpdateOutcome.RolledBack => JobCode.RolledBack,
+        _ => Failure,
+    };
+
+    /// <summary>Takes what the ledger of its machine knew on a roster's day.</summary>
+    public InstallRecord AsKnownTo(RosterMachine? machine) =>
+        this with { Outcome = machine?.Outcomes?.FirstOrDefault(later => later.Update.Value == Operation)?.Outcome ?? Outcome };
 }
 
 /// <summary>A machine in a report.</summary>
@@ -206,7 +229,7 @@ public sealed record ComplianceReport(
             [.. worstFirst.Take(query.Take)],
             [.. open.Take(query.Take)],
             [.. closed.Take(query.Take)],
-            [.. installs.Take(query.Take)],
+            [.. installs.Take(query.Take).Select(install => install.AsKnownTo(machines.GetValueOrDefault(install.Machine)))],
             [.. holds.Take(query.Take)])
         {
             Clusters = [.. clusters.Values.Distinct().Order(StringComparer.Ordinal)],

@@ -2,6 +2,8 @@ using System.Text.Json.Serialization;
 using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Exceptions;
 using NannyOrleans.Domain.Groups;
+using NannyOrleans.Domain.Guests;
+using NannyOrleans.Domain.Updates;
 using NannyOrleans.Domain.Verdicts;
 using NannyOrleans.Protocol.Ids;
 
@@ -58,7 +60,9 @@ public sealed record Roster(
             .Select(node => Machine(IdOf(node), node.Hostname ?? node.Name.Value, WhyUnchecked(node, now), node.MachineStatus));
         var ofGuests = guests.Where(guest => guest is { Template: false, Agent: null, ReplacedBy: null })
             .Select(guest => Machine(guest.Id, guest.Name, WhyUnchecked(guest), guest.MachineStatus) with { Host = hosts[guest.Id] });
-        RosterMachine[] machines = [.. ofNodes, .. ofGuests];
+        var ledgers = cluster.Nodes.Select(node => (Id: IdOf(node), node.Updates)).Concat(guests.Select(guest => (guest.Id, guest.Updates)))
+            .DistinctBy(machine => machine.Id).ToDictionary();
+        RosterMachine[] machines = [.. ofNodes.Concat(ofGuests).Select(machine => machine with { Outcomes = Later(ledgers[machine.Id]) })];
 
         var ownHolds = exceptions.Where(hold => !hold.IsExpired(now))
             .Select(hold => new RosterHold(MachineOf(hold), hold.PackageNames, hold.CreatedBy, hold.Reason, hold.ExpiresAt)
@@ -147,6 +151,18 @@ public sealed record Roster(
         })],
     };
 
+    // A roster is stored again when it changes, and a watch is over in minutes.
+    private static RecordedOutcome[]? Later(MachineUpdates ledger)
+    {
+        RecordedOutcome[] later =
+        [
+            .. UpdateLedger.LaterOutcomes(ledger).DistinctBy(recorded => recorded.Update)
+                .Where(recorded => recorded.Outcome is not UpdateOutcome.Watching)
+                .Select(recorded => new RecordedOutcome(recorded.Update, recorded.Outcome)),
+        ];
+        return later is [] ? null : later;
+    }
+
     private static string? WhyUnchecked(NodeView node, DateTimeOffset now)
     {
         if (node.Agent is null)
@@ -199,7 +215,11 @@ public sealed record RosterMachine(string Id, string Name, IReadOnlyList<string>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public Facets? Facets { get; init; }
 
-    /// <summary>The worst of them.</summary>
+    /// <summary>The updates of which its ledger knows more than their tasks do; null for none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<RecordedOutcome>? Outcomes { get; init; }
+
+    /// <summary>The worst of its facets.</summary>
     public FacetState Verdict => Facets?.Verdict ?? FacetState.Unknown;
 
     /// <summary>The codes of the reasons why fixes can't arrive; null when they can.</summary>

@@ -21,6 +21,18 @@ public sealed record Aftercare(JobId Update, DateTimeOffset Since, DateTimeOffse
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Problem { get; init; }
 
+    /// <summary>True when <see cref="Update"/> has installed nothing. It has no snapshot then.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsOfRestart { get; init; }
+
+    /// <summary>Later work on the machine that is in question together with <see cref="Update"/>; null for none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<JobId>? Joined { get; init; }
+
+    /// <summary>All work that is in question.</summary>
+    [JsonIgnore]
+    public IEnumerable<JobId> Updates => (Joined ?? []).Prepend(Update);
+
     /// <summary>True when the machine is worse than before the update.</summary>
     [JsonIgnore]
     public bool IsWorse => Problem is not null;

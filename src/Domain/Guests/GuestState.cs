@@ -43,6 +43,7 @@ public sealed record PatchState(JobId Operation, DateTimeOffset At, int? Pending
 
     /// <summary>
     /// The last installation, if it failed. It stays until nothing is pending, another one succeeds, or a person checks the machine.
+    /// One whose items are known stays until those are installed: see <see cref="Outcomes"/>.
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public FailedPatch? FailedInstall { get; init; }
@@ -112,7 +113,15 @@ public sealed record PatchState(JobId Operation, DateTimeOffset At, int? Pending
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public Aftercare? Aftercare { get; init; }
 
-    /// <summary>The same, also from data format 2, which has a machine that is worse as its last failure alone.</summary>
+    /// <summary>The updates that have failed, or whose outcome has changed since their end, oldest first; null before the first.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<RecordedOutcome>? Outcomes { get; init; }
+
+    /// <summary>How many of <see cref="Pending"/> are held because they were rolled back.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int HeldAfterRollback { get; init; }
+
+    /// <summary>The <see cref="Aftercare"/>, also from data format 2, which has a machine that is worse as its last failure alone.</summary>
     [JsonIgnore]
     public Aftercare? Care
     {

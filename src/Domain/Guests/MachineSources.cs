@@ -64,6 +64,13 @@ public static class MachineSources
     }
 
     /// <summary>What is left of a source that a machine does not have any more.</summary>
-    public static PatchState WithoutItems(PatchState summary) =>
-        summary with { Pending = 0, Security = 0, Failure = null, FailedInstall = null, Applications = [] };
+    public static PatchState WithoutItems(PatchState summary) => summary with
+    {
+        Pending = 0,
+        Security = 0,
+        Failure = null,
+        FailedInstall = null,
+        Applications = [],
+        Outcomes = summary.Outcomes?.Select(recorded => recorded with { Failure = null, Missing = null }).ToArray(),
+    };
 }

@@ -27,8 +27,9 @@ public static class Digest
         IEnumerable<Alert> alerts, DateTimeOffset now)
     {
         var lastInstalls = installs
-            .Where(install => machines.ContainsKey(install.Machine) && install.Failure is not "cancelled")
+            .Where(install => machines.ContainsKey(install.Machine) && install.Failure is not "cancelled" && !install.HadNothing)
             .DistinctBy(install => install.Machine)
+            .Select(install => install.AsKnownTo(machines[install.Machine]))
             .ToArray();
         var title = TitleOf(lastInstalls);
         var failed = FailureLines(lastInstalls).ToArray();
@@ -62,14 +63,14 @@ public static class Digest
             return "No machine was updated";
         }
 
-        var patched = installs.Count(install => install.Failure is null);
+        var patched = installs.Count(install => install.Trouble is null);
         return $"{patched} of {installs.Length} updated";
     }
 
     private static IEnumerable<string> FailureLines(InstallRecord[] installs)
     {
-        var failed = installs.Where(install => install.Failure is not null);
-        foreach (var sameFailure in failed.GroupBy(install => install.Failure!))
+        var failed = installs.Where(install => install.Trouble is not null);
+        foreach (var sameFailure in failed.GroupBy(install => install.Trouble!))
         {
             var names = sameFailure.Select(install => install.Name).ToArray();
             var line = $"{names.Length} failed: {names[0]} {FailureAdvice.Of(sameFailure.Key).Cause}";

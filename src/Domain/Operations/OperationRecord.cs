@@ -219,6 +219,10 @@ public sealed record OperationRecord : PatchOptions
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public JobId? Follows { get; init; }
 
+    /// <summary>Of a rollback by hand: the updates that it takes back, newest first; null for other work.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<UndoneUpdate>? Undoes { get; init; }
+
     /// <summary>True when a person accepts the state that <see cref="Follows"/> has left.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Accepts { get; init; }

@@ -23,7 +23,10 @@ public static class LaterLooks
     private static readonly TimeSpan StartWithin = TimeSpan.FromMinutes(10);
 
     /// <summary>The update of a target that is not known to be good yet; null when there is none.</summary>
-    public static Aftercare? CareOf(Target target) => (target.Guest?.Updates ?? target.Node.Updates).Care;
+    public static Aftercare? CareOf(Target target) => LedgerOf(target).Care;
+
+    /// <summary>The cluster's copy of a target's ledger.</summary>
+    public static MachineUpdates LedgerOf(Target target) => target.Guest?.Updates ?? target.Node.Updates;
 
     /// <summary>When a target is looked after next; null while there is nothing to do.</summary>
     public static DateTimeOffset? DueAt(Target target)
@@ -123,15 +126,15 @@ public static class LaterLooks
     }
 
     /// <summary>The operation by which a person accepts a machine as it is. No agent gets its job.</summary>
-    public static Outcome<OutboxEntry> Accept(JobId id, Target target, Aftercare care, string person, DateTimeOffset now)
+    public static Outcome<OutboxEntry> Accept(JobId id, Target target, JobId update, string person, DateTimeOffset now)
     {
-        var look = Look(id, target, care, update: null, person, now);
+        var look = Look(id, target, new(update, now, now, []), update: null, person, now);
         if (look.IsRefused)
         {
             return look;
         }
 
-        var operation = look.Value.Operation with { Accepts = true, Reason = $"The state after update {care.Update} is accepted" };
+        var operation = look.Value.Operation with { Accepts = true, Reason = $"The state after update {update} is accepted" };
         return look.Value with { Operation = operation, Around = null };
     }
 }

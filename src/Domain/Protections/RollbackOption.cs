@@ -1,7 +1,9 @@
 using NannyOrleans.Domain.Clusters;
+using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Targets;
+using NannyOrleans.Domain.Updates;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
@@ -19,6 +21,50 @@ public sealed record RollbackOption(RestorePoint Point, OperationRecord? Update,
 
     // The person has agreed to lose the guest's work until now, not until its host is back.
     private static readonly TimeSpan StartWithin = TimeSpan.FromMinutes(15);
+
+    /// <summary>True for the point from just before the update that has made the guest worse.</summary>
+    public bool IsLastGood { get; init; }
+
+    /// <summary>True for a point that was made while the guest was worse.</summary>
+    public bool IsOfWorseGuest { get; init; }
+
+    /// <summary>True for the snapshot that a rollback takes when a person names none.</summary>
+    public bool IsDefault { get; init; }
+
+    /// <summary>Of such a point: the probes that passed before the guest became worse. Its own update knows them as failing.</summary>
+    public IReadOnlyList<ProbeResult> MustPass { get; init; } = [];
+
+    /// <summary>Marks the points of a guest by its ledger. Only the last good one is the default of a guest that is worse.</summary>
+    /// <param name="options">Its points, newest first.</param>
+    /// <param name="ledger">Its ledger, or that of the machine inside it.</param>
+    /// <param name="cause">The work that has made it worse; null when there is none, or history does not have it any more.</param>
+    public static RollbackOption[] Marked(RollbackOption[] options, MachineUpdates ledger, OperationRecord? cause)
+    {
+        if (UpdateLedger.LastGoodBefore(ledger) is not { } update)
+        {
+            var newest = options.FirstOrDefault(option => RestorePoint.UpdateOf(option.Point.Name) is not null);
+            return [.. options.Select(option => option with { IsDefault = ReferenceEquals(option, newest) })];
+        }
+
+        var mark = ledger.Care!;
+        var before = cause?.Evidence?.Before ?? [.. mark.Probes.Select(name => new ProbeResult(name))];
+        ProbeResult[] mustPass = [.. before.Where(probe => probe.Problem is null)];
+        return [.. options.Select(Mark)];
+
+        RollbackOption Mark(RollbackOption option)
+        {
+            var isItsSnapshot = RestorePoint.UpdateOf(option.Point.Name) == update;
+            var isLastGood = isItsSnapshot || option.Point.Name == cause?.Evidence?.Backup?.Name;
+            var isLater = !isLastGood && option.Point.At >= (cause?.StartedAt ?? mark.Since);
+            return option with
+            {
+                IsLastGood = isLastGood,
+                IsDefault = isItsSnapshot,
+                IsOfWorseGuest = isLater,
+                MustPass = isLater ? mustPass : [],
+            };
+        }
+    }
 
     /// <summary>Lists the guest's snapshots of ours, and the newest backup that an update or a refused rollback has named.</summary>
     public static RollbackOption[] All(GuestSeen guest, IReadOnlyList<OperationRecord> updates, IReadOnlyList<OperationRecord> rollbacks)
@@ -68,17 +114,18 @@ public sealed record RollbackOption(RestorePoint Point, OperationRecord? Update,
     {
         var guest = target.Guest!;
         var isOutside = !GuestAgents.TakesCommands(guest);
+        var before = MustPass.UnionBy(Update?.Evidence?.Before ?? [], probe => probe.Name);
         var order = new ProtectionOrder(Update?.Protection ?? new(), requestedBy)
         {
             Address = guest.IpAddress,
             FromOutside = isOutside,
-            Before = [.. (Update?.Evidence?.Before ?? []).Where(probe => !isOutside || probe.Problem is not null)],
+            Before = [.. before.Where(probe => !isOutside || probe.Problem is not null)],
         };
         var job = new RollBackGuest(id, LongestRollbackSeconds, guest.Vmid, Point.Name) { Protection = order, StartBy = now + StartWithin };
         var entry = OperationTarget.Of(target).Value!.Protect(job, now);
         return entry with
         {
-            Operation = entry.Operation with { Follows = Update?.Id },
+            Operation = entry.Operation with { Follows = Update?.Id, Undoes = UpdateLedger.Undoing(Undone) },
             Hold = RollbackHolds.Of(entry.Operation, Undone, [], now),
         };
     }

@@ -1,5 +1,7 @@
 using NannyOrleans.Domain.Agents;
+using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Operations;
+using NannyOrleans.Domain.Updates;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
 
@@ -18,8 +20,12 @@ public sealed record Ring(string Schedule, int Days = 3, int MaxFailures = 0)
     public const string Stopped = "ring-stopped";
 
     /// <summary>Lists the versions that the earlier ring ran with for long enough and without too many failures, the newest last.</summary>
-    public IReadOnlyList<PackageVersion> Tested(IReadOnlyList<RingResult> trials, DateTimeOffset now)
+    /// <param name="trials">The runs of the earlier ring.</param>
+    /// <param name="rejections">The versions that have not lasted on its machines.</param>
+    /// <param name="now">The server's clock.</param>
+    public IReadOnlyList<PackageVersion> Tested(IReadOnlyList<RingResult> trials, IEnumerable<RingRejection> rejections, DateTimeOffset now)
     {
+        var rejected = rejections.Distinct().CountBy(rejection => rejection.Version).ToDictionary();
         var tested = new List<PackageVersion>();
         var running = new Dictionary<PackageVersion, DateTimeOffset>();
         DateTimeOffset? wellSince = null;
@@ -42,7 +48,7 @@ public sealed record Ring(string Schedule, int Days = 3, int MaxFailures = 0)
         }
 
         Pass(now);
-        return tested;
+        return [.. tested.Where(version => rejected.GetValueOrDefault(version) <= MaxFailures)];
 
         void Pass(DateTimeOffset until)
         {
@@ -61,7 +67,8 @@ public sealed record Ring(string Schedule, int Days = 3, int MaxFailures = 0)
     /// </summary>
     /// <param name="earlier">The earlier ring.</param>
     /// <param name="unwell">The fleet's machines that do not run, or whose last check or update has failed.</param>
-    public Refusal? Stops(ScheduleState earlier, IReadOnlyList<AgentRow> unwell)
+    /// <param name="ledgers">The ledgers of those <see cref="MachinesOf"/> the ring that have a failure, by their ids.</param>
+    public Refusal? Stops(ScheduleState earlier, IReadOnlyList<AgentRow> unwell, IReadOnlyDictionary<string, MachineUpdates> ledgers)
     {
         var last = earlier.Past.FirstOrDefault(RingResult.IsOne);
         var patched = RingResult.Patched(last);
@@ -69,7 +76,8 @@ public sealed record Ring(string Schedule, int Days = 3, int MaxFailures = 0)
         var currentTargets = earlier.Run?.Targets ?? [];
         var failedInRun = currentTargets.Where(RingResult.HasFailed).Select(target => target.Id);
         var failedSince = since.Where(HasFailed).Select(row => row.Id);
-        var failed = RingResult.LastFailed(earlier.Trials).Union(failedInRun).Union(failedSince).ToArray();
+        var worse = ledgers.Where(ledger => ledger.Value.Care is { IsWorse: true }).Select(ledger => ledger.Key);
+        var failed = RingResult.LastFailed(earlier.Trials).Union(failedInRun).Union(failedSince).Union(worse).ToArray();
         if (failed.Length > MaxFailures)
         {
             return new(Stopped, $"In the test schedule {Schedule}, {failed.Length} failed or stopped running. The limit is {MaxFailures}.");
@@ -83,18 +91,29 @@ public sealed record Ring(string Schedule, int Days = 3, int MaxFailures = 0)
 
         return null;
 
-        bool HasFailed(AgentRow row) => row.UpdateFailure is { Code: not OperationMachine.SecurityLeftOpen }
-            || (row.Status is "stopped" && !last!.Schedule.Patch.StartStopped);
+        bool HasFailed(AgentRow row)
+        {
+            var troubles = ledgers.GetValueOrDefault(row.Id)?.All.Select(summary => summary.Trouble).OfType<FailedPatch>() ?? [];
+            return troubles.Any(IsOfMachine) || (row.Status is "stopped" && !last!.Schedule.Patch.StartStopped);
+        }
+
+        // An undone update can stay open for months. It speaks against its versions, and must not keep all other fixes back.
+        static bool IsOfMachine(FailedPatch trouble) =>
+            UpdateLedger.OutcomeOfFailure(trouble.Failure.Code) is not (UpdateOutcome.RolledBack or UpdateOutcome.Incomplete);
     }
 
     /// <summary>The refusal while a host of the earlier ring is not read: its guests are in no list, so they would count as well.</summary>
     public Refusal Unread() => new(Unknown, $"In the test schedule {Schedule}, the reports of a host can't be read now.");
 
     /// <summary>Names the clusters and machines that <see cref="Stops"/> has to know about.</summary>
-    public static IReadOnlyList<ClusterId> ClustersOf(ScheduleState earlier)
+    public static IReadOnlyList<ClusterId> ClustersOf(ScheduleState earlier) =>
+        [.. MachinesOf(earlier).Select(target => target.Via.Cluster).Distinct()];
+
+    /// <summary>Lists the machines of the earlier ring: those of its present run and of its last one, also the skipped ones.</summary>
+    public static IEnumerable<RunTarget> MachinesOf(ScheduleState earlier)
     {
-        var targets = earlier.Past.FirstOrDefault(RingResult.IsOne)?.Targets ?? [];
-        return [.. targets.Select(target => target.Via.Cluster).Distinct()];
+        RunTarget[] targets = [.. earlier.Run?.Targets ?? [], .. earlier.Past.FirstOrDefault(RingResult.IsOne)?.Targets ?? []];
+        return targets.DistinctBy(target => target.Id);
     }
 }
 
@@ -123,7 +142,7 @@ public sealed record RingResult(DateTimeOffset At, IReadOnlyList<string> Failed,
         var patched = Patched(state.Past.FirstOrDefault(IsOne));
         var failedBefore = LastFailed(trials).ToHashSet();
         var installed = InstalledByTarget(run, operations);
-        var failed = run.Targets.Where(target => HasFailed(target) || IsInDoubt(target));
+        var failed = run.Targets.Where(target => HasFailed(target) || IsSkippedAsUnwell(target));
         var versions = installed.SelectMany(ofTarget => ofTarget).Distinct().Take(MostKept);
         var trial = new RingResult(run.EndedAt!.Value, [.. failed.Select(target => target.Id).Distinct()], [.. versions]);
 
@@ -136,8 +155,8 @@ public sealed record RingResult(DateTimeOffset At, IReadOnlyList<string> Failed,
 
         return [.. NewestWithin(trials, MostKept), trial];
 
-        // Also in doubt: a machine that has gone down since its last update, and a host that is updated and not restarted.
-        bool IsInDoubt(RunTarget target)
+        // It has failed before, is worse, has gone down since its last update, or is a host that is updated and not restarted.
+        bool IsSkippedAsUnwell(RunTarget target)
         {
             if (target.Status is not TargetStatus.Skipped || RunMachines.IsNotAllowed(target))
             {
@@ -145,18 +164,19 @@ public sealed record RingResult(DateTimeOffset At, IReadOnlyList<string> Failed,
             }
 
             var hasGoneDown = patched.Contains(target.Id) && IsDown(target);
-            return failedBefore.Contains(target.Id) || installed.Contains((target.Id, target.Source)) || hasGoneDown;
+            var isWorse = target.Reason?.Code is Aftercare.StillWorse;
+            return failedBefore.Contains(target.Id) || isWorse || hasGoneDown || installed.Contains((target.Id, target.Source));
         }
     }
 
     internal static HashSet<string> Patched(ScheduleRun? run)
     {
         var targets = run?.Targets ?? [];
-        return [.. targets.Where(target => target.Status is TargetStatus.Succeeded || HasOnlyLeftOpen(target)).Select(target => target.Id)];
+        return [.. targets.Where(target => target.Status is TargetStatus.Succeeded || IsIncomplete(target)).Select(target => target.Id)];
     }
 
     // A fix that can't be installed says nothing against those that were, and would hold the next ring's for as long as it lasts.
-    internal static bool HasFailed(RunTarget target) => target.Status is TargetStatus.Failed && !HasOnlyLeftOpen(target);
+    internal static bool HasFailed(RunTarget target) => target.Status is TargetStatus.Failed && !IsIncomplete(target);
 
     internal static IReadOnlyList<string> LastFailed(IReadOnlyList<RingResult> trials)
     {
@@ -174,7 +194,7 @@ public sealed record RingResult(DateTimeOffset At, IReadOnlyList<string> Failed,
         var installations =
             from target in run.Targets
             join operation in operations on target.Id equals operation.Target
-            where operation is { Mode: PatchMode.Apply, Status: OperationStatus.Succeeded } or { HasOnlyLeftOpen: true }
+            where operation.Mode is PatchMode.Apply && UpdateLedger.OutcomeAtEnd(operation).IsInstalled()
             where target.Source is null || target.Source == operation.Source
             from version in RingVersions.InstalledBy(operation, target.System)
             select (Task: (target.Id, target.Source), Version: version);
@@ -200,7 +220,7 @@ public sealed record RingResult(DateTimeOffset At, IReadOnlyList<string> Failed,
         return kept;
     }
 
-    private static bool HasOnlyLeftOpen(RunTarget target) => target.Reason?.Code is OperationMachine.SecurityLeftOpen;
+    private static bool IsIncomplete(RunTarget target) => UpdateLedger.OutcomeOfFailure(target.Reason?.Code) is UpdateOutcome.Incomplete;
 
     internal static bool IsDown(RunTarget target) => target.Reason?.Code is "not-running" or "agent-offline";
 }

@@ -36,6 +36,13 @@ public sealed class RingVersions(IEnumerable<PackageVersion> tested)
         }
     }
 
+    /// <summary>Lists the versions of some items of an installation.</summary>
+    public static IEnumerable<PackageVersion> Of(IEnumerable<PackageChange> items, OperationRecord installation, string system) =>
+        from item in items
+        let name = NameOf(item, installation)
+        where name is not null
+        select new PackageVersion(system, name, item.To);
+
     /// <summary>The image or address of an item; null when its script has named none.</summary>
     public static string? OriginOf(PackageChange package, PatchFindings found) =>
         package.Origin ?? found.Applications?.FirstOrDefault(item => item.Name == package.Name)?.Origin;

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+using NannyOrleans.Domain.Guests;
 using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Domain.Schedules;
@@ -19,6 +21,16 @@ public static class RunMachines
     public static bool IsOnPurpose(RunTarget target) =>
         target.Reason?.Code is "frozen" or "paused" or RunPlans.NotTestedYet or RunTargets.IsHost || IsNotAllowed(target);
 
+    /// <summary>Says what a target has got whose installation has succeeded.</summary>
+    public static TargetResult ResultOf(RunTarget succeeded) => succeeded switch
+    {
+        { Outcome: UpdateOutcome.Worse } => TargetResult.Worse,
+        { Outcome: UpdateOutcome.RolledBack } => TargetResult.RolledBack,
+        { Packages: not 0 } => TargetResult.Updated,
+        { Held: > 0 } => TargetResult.Held,
+        _ => TargetResult.NothingToInstall,
+    };
+
     private static RunTarget Merged(RunTarget[] tasks)
     {
         var open = tasks.Where(task => task.IsOpen).Select(task => task.Takes).ToArray();
@@ -32,7 +44,32 @@ public static class RunMachines
         TargetStatus.Waiting => 1,
         TargetStatus.Failed => 2,
         TargetStatus.Skipped when !IsOnPurpose(task) => 3,
-        TargetStatus.Succeeded => 4,
-        _ => 5,
+        TargetStatus.Succeeded => 4 + (int)ResultOf(task),
+        _ => int.MaxValue,
     };
+}
+
+/// <summary>What a machine has got from a task that has succeeded. The one that says most comes first.</summary>
+[JsonConverter(typeof(JsonStringEnumConverter<TargetResult>))]
+public enum TargetResult
+{
+    /// <summary>Updates, and it is worse since.</summary>
+    [JsonStringEnumMemberName("worse")]
+    Worse,
+
+    /// <summary>Updates that a person has rolled back since.</summary>
+    [JsonStringEnumMemberName("rolled-back")]
+    RolledBack,
+
+    /// <summary>Updates.</summary>
+    [JsonStringEnumMemberName("updated")]
+    Updated,
+
+    /// <summary>Nothing: all its updates are held.</summary>
+    [JsonStringEnumMemberName("held")]
+    Held,
+
+    /// <summary>Nothing: it had no updates.</summary>
+    [JsonStringEnumMemberName("nothing-to-install")]
+    NothingToInstall,
 }

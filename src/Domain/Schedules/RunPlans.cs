@@ -116,8 +116,24 @@ public static class RunPlans
                 return planned;
             }
 
-            return ExploitedFixes.After(planned with { Status = TargetStatus.Succeeded }, check);
+            return ExploitedFixes.After(planned with { Status = TargetStatus.Succeeded, Held = RunOutcomes.HeldIn(check) }, check);
         }
+    }
+
+    /// <summary>Skips the targets whose plan has a version that is not tested any more.</summary>
+    public static ScheduleRun WithoutUntested(ScheduleRun run, IReadOnlyList<OperationRecord> plans, IReadOnlyList<PackageVersion> tested)
+    {
+        var versions = new RingVersions(tested);
+        var checks = plans.ToDictionary(plan => plan.Id);
+        return run.WithOpen(target =>
+        {
+            if (target.Plan is { } plan && checks.TryGetValue(plan, out var check) && versions.Untested(check, target.System).Any())
+            {
+                return target.Skip(new(NotTestedYet, "A version of its plan was rolled back on a test machine since."));
+            }
+
+            return target;
+        });
     }
 
     /// <summary>Lists the applications of a check that an installation runs although their newest version is unknown.</summary>

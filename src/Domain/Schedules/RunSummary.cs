@@ -19,6 +19,18 @@ public sealed record RunSummary(JobId Id, RunStatus Status, DateTimeOffset Start
     /// <summary>The number that have succeeded.</summary>
     public int Succeeded { get; init; }
 
+    /// <summary>Of a run that installs: the number of those that have got updates, and still have them without harm.</summary>
+    public int Updated { get; init; }
+
+    /// <summary>The number of those that have got nothing, since all their updates are held.</summary>
+    public int OnlyHeld { get; init; }
+
+    /// <summary>The number of those that have turned worse since.</summary>
+    public int Worse { get; init; }
+
+    /// <summary>The number of those that a person has rolled back since.</summary>
+    public int RolledBack { get; init; }
+
     /// <summary>The number that have failed.</summary>
     public int Failed { get; init; }
 
@@ -62,6 +74,8 @@ public sealed record RunSummary(JobId Id, RunStatus Status, DateTimeOffset Start
         var machines = RunMachines.Of(run.Targets);
         var counts = machines.CountBy(machine => machine.Status).ToDictionary();
         var unknown = machines.Count(machine => machine.Reason?.Code is ExploitedFixes.Unknown);
+        var results = machines.Where(machine => run.Schedule.Installs && machine.Status is TargetStatus.Succeeded)
+            .CountBy(RunMachines.ResultOf).ToDictionary();
         string[]? askedFor = null;
         if (run.Status is RunStatus.AwaitingApproval)
         {
@@ -73,6 +87,10 @@ public sealed record RunSummary(JobId Id, RunStatus Status, DateTimeOffset Start
             AskedFor = askedFor,
             Total = machines.Length,
             Succeeded = counts.GetValueOrDefault(TargetStatus.Succeeded),
+            Updated = results.GetValueOrDefault(TargetResult.Updated),
+            OnlyHeld = results.GetValueOrDefault(TargetResult.Held),
+            Worse = results.GetValueOrDefault(TargetResult.Worse),
+            RolledBack = results.GetValueOrDefault(TargetResult.RolledBack),
             Failed = counts.GetValueOrDefault(TargetStatus.Failed),
             Skipped = counts.GetValueOrDefault(TargetStatus.Skipped),
             Postponed = machines.Count(RunMachines.IsOnPurpose) + (run.Unaffected > 0 ? unknown : 0),
@@ -123,18 +141,31 @@ public sealed record RunSummary(JobId Id, RunStatus Status, DateTimeOffset Start
 
         string Counted(IEnumerable<RunTarget> targets)
         {
-            var parts = targets.CountBy(target => target.Status).OrderBy(count => count.Key)
-                .Select(count => $"{count.Value} {Called(count.Key)}");
+            var parts = targets.GroupBy(target => target.Status).OrderBy(alike => alike.Key).SelectMany(Called);
             return string.Join(", ", parts.DefaultIfEmpty("no machines"));
         }
 
-        string Called(TargetStatus status) => (status, run.Schedule.Action) switch
+        IEnumerable<string> Called(IGrouping<TargetStatus, RunTarget> alike) => (alike.Key, run.Schedule.Action) switch
         {
-            (TargetStatus.Succeeded, ScheduleAction.Check) => "checked",
-            (TargetStatus.Succeeded, ScheduleAction.Reboot) => "restarted",
-            (TargetStatus.Succeeded, _) => "updated",
-            _ => $"{status}".ToLowerInvariant(),
+            (TargetStatus.Succeeded, ScheduleAction.Check) => [$"{alike.Count()} checked"],
+            (TargetStatus.Succeeded, ScheduleAction.Reboot) => [$"{alike.Count()} restarted"],
+            (TargetStatus.Succeeded, _) => Installed(alike.ToLookup(RunMachines.ResultOf)),
+            _ => [$"{alike.Count()} {alike.Key}".ToLowerInvariant()],
         };
+    }
+
+    private static IEnumerable<string> Installed(ILookup<TargetResult, RunTarget> results)
+    {
+        var held = results[TargetResult.Held].ToArray();
+        (TargetResult Result, string Words)[] parts =
+        [
+            (TargetResult.Updated, "updated"),
+            (TargetResult.NothingToInstall, "had nothing"),
+            (TargetResult.Held, $"{(held.Length is 1 ? "has" : "have")} {held.Sum(target => target.Held)} held"),
+            (TargetResult.Worse, "turned worse"),
+            (TargetResult.RolledBack, "rolled back"),
+        ];
+        return parts.Where(part => results.Contains(part.Result)).Select(part => $"{results[part.Result].Count()} {part.Words}");
     }
 
     private static Refusal? CauseOf(ScheduleRun run, RunTarget[] machines)

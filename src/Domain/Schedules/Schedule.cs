@@ -80,6 +80,10 @@ public sealed record Schedule
     /// <summary>The time of the last save. Earlier windows are not caught up.</summary>
     public DateTimeOffset ChangedAt { get; init; }
 
+    /// <summary>True unless it only checks or restarts.</summary>
+    [JsonIgnore]
+    public bool Installs => Action is not (ScheduleAction.Check or ScheduleAction.Reboot);
+
     /// <summary>True when dry runs come first and the installation is held to them.</summary>
     [JsonIgnore]
     public bool NeedsPlan => Patch.Mode is PatchMode.Apply && (ApprovalLead is not null || Follows is not null);

@@ -147,7 +147,7 @@ public static class ScheduleMachine
     /// <summary>Ends a run. With a reason, its open targets are skipped for that reason.</summary>
     public static ScheduleState End(ScheduleState state, ScheduleRun run, IReadOnlyList<OperationRecord> operations, DateTimeOffset now)
     {
-        var ended = ExploitedFixes.After(run, operations).WithOpen(target => target.Skip(run.Reason)) with
+        var ended = RunOutcomes.AtEnd(ExploitedFixes.After(run, operations), operations).WithOpen(target => target.Skip(run.Reason)) with
         {
             Status = run.Reason is null ? RunStatus.Completed : RunStatus.Skipped,
             EndedAt = now,

@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Protocol.Ids;
@@ -148,6 +149,14 @@ public sealed record RunTarget(string Id, string Name, NodeKey Via)
     /// <summary>The number of packages planned, then installed; null when not known.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public int? Packages { get; init; }
+
+    /// <summary>The number of updates that were left alone for a hold.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int Held { get; init; }
+
+    /// <summary>What has become of its update, as its ledger said last; null while there is no ended one.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public UpdateOutcome? Outcome { get; init; }
 
     /// <summary>The limits that the ring sets; null for none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]

@@ -12,6 +12,7 @@ namespace NannyOrleans.Domain.Updates;
 public static class AftercareLedger
 {
     private const int MostProbes = 100;
+    private const int MostJoined = 10;
     private const int LongestProblem = 1500;
     private static readonly TimeSpan ShortestPause = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan LongestPause = TimeSpan.FromMinutes(30);
@@ -72,16 +73,14 @@ public static class AftercareLedger
         return isByPerson ? Soon(known, now) : known;
     }
 
-    private static Aftercare? AfterProbes(Aftercare? known, OperationRecord update, IReadOnlyList<ProbeResult>? failing, DateTimeOffset now)
+    private static Aftercare? AfterProbes(Aftercare? known, OperationRecord work, IReadOnlyList<ProbeResult>? failing, DateTimeOffset now)
     {
         if (failing is not null)
         {
-            var failed = Names(known, failing.Select(probe => probe.Name));
-
-            // The earlier update's snapshot is the last one that is known to be healthy.
-            var problem = Bounded(update.Failure?.Message);
-            var marked = new Aftercare(known?.Update ?? update.Id, now, now + ShortestPause, failed) { Problem = problem };
-            return known is { IsWorse: true } ? marked with { Since = known.Since, Problem = known.Problem } : marked;
+            var names = Names(known, failing.Select(probe => probe.Name));
+            var cause = IsCause(known, work) ? Join(known!, work) : Of(work, now);
+            var marked = cause with { LookAt = now + ShortestPause, Probes = names };
+            return cause.IsWorse ? marked : marked with { Since = now, Problem = Bounded(work.Failure?.Message) };
         }
 
         if (known is { IsWorse: true })
@@ -89,14 +88,41 @@ public static class AftercareLedger
             return Soon(known, now);
         }
 
-        if (update.Evidence is not { Watched: [_, ..] watched, RolledBack: false })
+        var isInstalled = UpdateLedger.OutcomeAtEnd(work).IsInstalled();
+        if (work.Evidence is not { Watched: [_, ..] watched, RolledBack: false })
         {
-            return known;
+            var joins = known is not null && isInstalled && work.Findings is { Packages: [_, ..] };
+            return joins ? Join(known!, work) : known;
         }
 
-        var lookAt = now + (update.Protection ?? new()).LookAgainAfter();
-        return new(known?.Update ?? update.Id, now, lookAt, Names(known, watched));
+        // An earlier update that is still watched has the last snapshot that is known to be healthy.
+        var watch = known is { IsOfRestart: false } ? Join(known, work) : Of(work, now);
+        var lookAt = now + (work.Protection ?? new()).LookAgainAfter();
+        return watch with { Since = now, LookAt = lookAt, Probes = Names(known, watched) };
     }
+
+    // True when probes that fail after some work are the fault of what was in question before it.
+    private static bool IsCause(Aftercare? known, OperationRecord work)
+    {
+        if (known is null || known.IsWorse)
+        {
+            return known is not null;
+        }
+
+        // A version may run for the first time after a restart.
+        if (work.Mode is not PatchMode.Apply)
+        {
+            return !known.IsOfRestart;
+        }
+
+        return (work.Evidence?.Before ?? []).Any(probe => probe.Problem is not null && known.Probes.Contains(probe.Name));
+    }
+
+    private static Aftercare Of(OperationRecord work, DateTimeOffset now) =>
+        new(work.Id, now, now, []) { IsOfRestart = work.Mode is not PatchMode.Apply };
+
+    private static Aftercare Join(Aftercare known, OperationRecord work) =>
+        known with { Joined = [.. (known.Joined ?? []).Append(work.Id).TakeLast(MostJoined)] };
 
     private static Aftercare? AfterLook(Aftercare known, OperationRecord look, DateTimeOffset now)
     {
@@ -122,7 +148,7 @@ public static class AftercareLedger
 
         var problem = $"Probes passed after the update, and failed later: {ProbeResult.Summary(failing)}. It was not rolled back.";
         var names = Names(known, failing.Select(probe => probe.Name).Except([ProbeResult.Guest]));
-        return new(known.Update, now, now + ShortestPause, names) { Problem = Bounded(problem) };
+        return known with { Since = now, LookAt = now + ShortestPause, Probes = names, Problem = Bounded(problem) };
     }
 
     private static Aftercare Soon(Aftercare known, DateTimeOffset now) => known.IsWorse ? known with { LookAt = now } : known;

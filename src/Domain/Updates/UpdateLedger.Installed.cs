@@ -8,10 +8,6 @@ namespace NannyOrleans.Domain.Updates;
 // The lists of all installed packages.
 public static partial class UpdateLedger
 {
-    /// <summary>Takes that the host of a machine's VM has rolled it back. Gives the same summary when that is no news.</summary>
-    public static PatchState? AfterRollbackAround(PatchState? known) =>
-        known?.Installed is { ConfirmedAt: not null } lists ? known with { Installed = lists with { ConfirmedAt = null } } : known;
-
     // Gives the known lists themselves when the operation says nothing about them.
     private static InstalledLists? InstalledAfter(InstalledLists? known, OperationRecord ended, DateTimeOffset? bootedAt)
     {

@@ -48,6 +48,30 @@ public static partial class UpdateLedger
         return updates;
     }
 
+    /// <summary>Takes the rollback of the VM around a machine, which the VM's host has done.</summary>
+    public static MachineUpdates TakeRollbackOfVm(MachineUpdates known, OperationRecord rollback)
+    {
+        var updates = known;
+        foreach (var before in known.All)
+        {
+            // Its host has another clock. And the update that it undoes may end after it, with an earlier time.
+            var byOwnClock = rollback with { CompletedAt = MarkOf(before).EndedAt };
+            if (Summarize(before, byOwnClock, before.Source, bootedAt: null) is { } summary)
+            {
+                updates = updates.With(summary with { Source = before.Source, WasSeen = before.WasSeen });
+            }
+        }
+
+        // Its host could only probe it from outside.
+        foreach (var worse in known.All.Where(before => before.Care is { IsWorse: true } && updates.Of(before.Source)!.Care is null))
+        {
+            var mark = worse.Care! with { LookAt = rollback.ReportedAt ?? worse.Care.LookAt };
+            updates = updates.With(updates.Of(worse.Source)! with { Aftercare = mark });
+        }
+
+        return updates;
+    }
+
     /// <summary>Takes a summary into a copy of the ledger, such as a cluster's. Summaries may arrive twice and in any order.</summary>
     public static MachineUpdates Copy(MachineUpdates copy, PatchState summary)
     {
@@ -57,20 +81,6 @@ public static partial class UpdateLedger
         }
 
         return copy.With(summary);
-    }
-
-    /// <summary>True when a machine has had a good installation since a failure, or was found to lack nothing.</summary>
-    /// <param name="known">What is known of the failure's source.</param>
-    /// <param name="failedAt">When the server learned of the failure.</param>
-    public static bool IsWellSince(PatchState? known, DateTimeOffset failedAt)
-    {
-        if (known is null || ServiceLeftDown(known) is not null || FailedUpgrade(known) is not null)
-        {
-            return false;
-        }
-
-        var lacksNothing = known is { Pending: 0, Trouble: null } && !HasUnansweredUpdate(known) && MarkOf(known).ReportedAt > failedAt;
-        return lacksNothing || known.InstalledAt > failedAt;
     }
 
     /// <summary>The installation after which a service did not start or a container was unhealthy; null when there is none.</summary>
@@ -115,7 +125,7 @@ public static partial class UpdateLedger
         };
         var knownCare = known?.Care;
         var care = AftercareLedger.Take(knownCare, ended, source);
-        if (!ReferenceEquals(care, knownCare))
+        if (!ReferenceEquals(care, knownCare) || (ended.Accepts && known is not null))
         {
             summary ??= known ?? Unknown(ended) with { Failure = null };
         }
@@ -138,7 +148,12 @@ public static partial class UpdateLedger
             summary = WithApplications(summary, known, ended);
         }
 
-        summary = summary with { UnfinishedRelease = UnfinishedAfter(known?.UnfinishedRelease, ended) };
+        summary = summary with
+        {
+            UnfinishedRelease = UnfinishedAfter(known?.UnfinishedRelease, ended),
+            Outcomes = OutcomesAfter(known, summary, care, ended, source),
+        };
+        summary = WithOpenFailure(summary, known, ended);
         var mark = NextMark(last, ended);
         var isGoodInstallation = ended is { Mode: PatchMode.Apply, Status: OperationStatus.Succeeded };
         var installedAt = isGoodInstallation ? mark.ReportedAt : known?.InstalledAt;
@@ -264,13 +279,13 @@ public static partial class UpdateLedger
             {
                 Pending = found.Packages.Count + NotAlsoPlanned(found.Held, found).Count() + found.KeptBack.Count,
                 Security = SecurityOf(found),
+                HeldAfterRollback = HeldAfterRollback(check, found),
                 RebootRequired = found.RebootRequired,
             };
         }
 
         // A person who checks a machine has seen its failure.
-        var lacksNothing = summary.Pending is 0 && !HasUnansweredUpdate(WithApplications(summary, known, check));
-        if (check.Origin is OperationOrigin.Person || lacksNothing)
+        if (check.Origin is OperationOrigin.Person || LacksNothing(WithApplications(summary, known, check)))
         {
             return summary;
         }
@@ -295,7 +310,13 @@ public static partial class UpdateLedger
         {
             var named = found.Failed.Concat(found.KeptBack).Concat(found.Held.Select(package => package.Name));
             var left = found.Failed.Count + found.Held.Count + found.KeptBack.Count + (found.SecurityLeftOpen ?? []).Except(named).Count();
-            return summary with { Pending = left, Security = left is 0 ? 0 : null, RebootRequired = found.RebootRequired };
+            return summary with
+            {
+                Pending = left,
+                Security = left is 0 ? 0 : null,
+                HeldAfterRollback = HeldAfterRollback(installation, found),
+                RebootRequired = found.RebootRequired,
+            };
         }
 
         // What was known to be pending still is. That nothing was pending stays true only if nothing was tried.

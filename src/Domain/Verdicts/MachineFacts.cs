@@ -37,6 +37,9 @@ public sealed record PackageFacts(int? Pending, string? WhyUnknown = null)
     /// <summary>How many of them are for security; null when not known.</summary>
     public int? Security { get; init; }
 
+    /// <summary>How many of them are held because they were rolled back.</summary>
+    public int HeldAfterRollback { get; init; }
+
     /// <summary>True when the count is Proxmox VE's own, from package lists that no check has renewed yet.</summary>
     public bool IsBeforeFirstCheck { get; init; }
 

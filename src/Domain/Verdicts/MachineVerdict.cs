@@ -50,6 +50,13 @@ public static class MachineVerdict
             return new(FacetState.NeedsWork, FacetCode.Pending, $"at least {PendingWords(facts)}", reason.TrimEnd());
         }
 
+        if (facts is { Pending: > 0, HeldAfterRollback: > 0 })
+        {
+            var reason = $"An update was rolled back, so {facts.HeldAfterRollback} of them are not installed again. "
+                + $"Each is held until a newer version appears, or until you release it. {gaps}";
+            return new(FacetState.NeedsWork, FacetCode.Pending, $"{PendingWords(facts)}, {facts.HeldAfterRollback} held", reason.TrimEnd());
+        }
+
         if (facts.Pending > 0)
         {
             return new(FacetState.NeedsWork, FacetCode.Pending, PendingWords(facts), gaps);

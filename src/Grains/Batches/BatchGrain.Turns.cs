@@ -1,7 +1,11 @@
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Batches;
 using NannyOrleans.Domain.Groups;
+using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Operations;
+using NannyOrleans.Domain.Updates;
+using NannyOrleans.Grains.Clusters;
+using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.Operations;
 using NannyOrleans.Protocol.Ids;
@@ -11,9 +15,7 @@ namespace NannyOrleans.Grains.Batches;
 // Batches that obey groups or a schedule.
 internal sealed partial class BatchGrain
 {
-    private readonly HashSet<JobId> readFailures = [];
-    private readonly HashSet<JobId> onlyLeftOpen = [];
-    private readonly HashSet<JobId> harmless = [];
+    private readonly Dictionary<JobId, UpdateOutcome> outcomes = [];
     private Dictionary<JobId, string> waits = [];
 
     public async Task Withdraw(Dictionary<JobId, Refusal> reasons, bool alsoRunning)
@@ -70,9 +72,9 @@ internal sealed partial class BatchGrain
     {
         var id = stored.State.Id!.Value;
         var statuses = await Statuses();
-        await ReadFailures(statuses, rules);
-        var unstopped = BatchSources.StopAfterFailures(stored.State, statuses, harmless);
-        await Store(BatchTurns.Settle(unstopped, statuses, rules, waits, clock.GetUtcNow(), onlyLeftOpen));
+        await ReadOutcomes(statuses, rules);
+        var unstopped = BatchSources.StopAfterFailures(stored.State, statuses, outcomes);
+        await Store(BatchTurns.Settle(unstopped, statuses, outcomes, rules, waits, clock.GetUtcNow()));
         var tickets = BatchTurns.Tickets(stored.State, statuses);
         var ofGroups = await GrainFactory.AskForTurn(rules, id.Value, tickets);
         var forTurns = BatchSources.Waits(stored.State, statuses, ofGroups);
@@ -103,29 +105,24 @@ internal sealed partial class BatchGrain
         }
     }
 
-    // A status does not say why an operation has failed. An end never changes, so each is read once.
-    private async Task ReadFailures(IReadOnlyDictionary<string, OperationStatus> statuses, GroupRules rules)
+    // Nobody waits for a second round of probes. But once it has failed, no further member begins.
+    private async Task ReadOutcomes(IReadOnlyDictionary<string, OperationStatus> statuses, GroupRules rules)
     {
-        if (rules.All.All(group => group.StopAfterFailures is null) && !stored.State.NamesSources)
+        var canStop = stored.State.NamesSources || rules.All.Any(group => group.StopAfterFailures is not null);
+        if (!canStop || !stored.State.Disturbs || !BatchMachine.HasWaiting(stored.State))
         {
             return;
         }
 
-        var failed = statuses.Where(status => status.Value is OperationStatus.Failed).Select(status => JobId.Parse(status.Key));
-        foreach (var id in failed.Where(id => !readFailures.Contains(id)))
+        var undone = await history.UndoneSince(stored.State.CreatedAt);
+        var ended = statuses.Where(status => status.Value.IsFinal()).Select(status => JobId.Parse(status.Key));
+        var unsettled = ended.Where(id => !outcomes.TryGetValue(id, out var outcome) || outcome.IsProbed() || undone.Contains(id));
+        foreach (var operation in await Portions.Ask(unsettled.ToArray(), id => history.Find(id.Value)))
         {
-            var operation = await history.Find(id.Value);
-            if (operation is { HasOnlyLeftOpen: true })
+            if (operation is not null)
             {
-                onlyLeftOpen.Add(id);
+                outcomes[operation.Id] = await GrainFactory.ReadOutcome(operation);
             }
-
-            if (operation is not null && BatchSources.IsHarmless(operation))
-            {
-                harmless.Add(id);
-            }
-
-            readFailures.Add(id);
         }
     }
 

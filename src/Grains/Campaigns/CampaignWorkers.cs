@@ -180,24 +180,25 @@ internal sealed class CampaignWorkers(ClusterId cluster, IGrainFactory grains, P
     private async Task<WorkEnd?> Of(BatchProgress batch)
     {
         var leftOut = batch.Batch.Targets.Where(target => target.Refusal?.Code is LeftOut).ToArray();
-        var failed = batch.Batch.Targets.Zip(batch.Statuses).Where(one => one.Second is not OperationStatus.Succeeded)
-            .Select(one => one.First).Except(leftOut).ToArray();
-
-        // A fix that a guest can't get has its own alert. It is no reason to keep the fixes of its host back.
-        var failures = await Task.WhenAll(failed.Select(FailureOf));
-        var leftOpen = failures.Where(guest => guest.Code is OperationMachine.SecurityLeftOpen).ToArray();
-        var guests = failures.Except(leftOpen).ToArray();
+        var ends = await Task.WhenAll(batch.Batch.Targets.Except(leftOut).Select(EndOf));
+        FailedGuest[] guests = [.. ends.Where(end => !end.Outcome.IsInstalled()).Select(end => end.Failure!)];
         if (guests is [])
         {
-            var notes = leftOpen.Take(5).Select(guest => guest.Reason)
+            // The guests move next, and most local disks don't move with the snapshot that stays until the second round of probes.
+            if (ends.Any(end => end.Outcome is UpdateOutcome.Watching))
+            {
+                return null;
+            }
+
+            // A fix that a guest can't get has its own alert. It is no reason to keep the fixes of its host back.
+            var notes = ends.Where(end => end.Outcome is UpdateOutcome.Incomplete).Take(5).Select(end => end.Failure!.Reason)
                 .Append(GuestPatches.LeftOut(leftOut.Select(target => target.Refusal!.Message))).OfType<string>().ToArray();
-            var good = new WorkEnd(true, notes is [] ? null : string.Join(' ', notes));
-            return await AfterSecondLooks(batch.Batch.Targets.Except(leftOut), good);
+            return new(true, notes is [] ? null : string.Join(' ', notes));
         }
 
         var isLate = guests.All(guest => guest.Code is JobCode.TooLate);
         var causes = guests.Take(5).Select(guest => guest.Reason);
-        return new(false, $"{guests.Length} of {batch.Batch.Targets.Count - leftOut.Length} guests failed. {string.Join(' ', causes)}")
+        return new(false, $"{guests.Length} of {ends.Length} guests failed. {string.Join(' ', causes)}")
         {
             NeverRan = isLate,
             TooLate = isLate,
@@ -205,45 +206,34 @@ internal sealed class CampaignWorkers(ClusterId cluster, IGrainFactory grains, P
         };
     }
 
-    // The guests move next, and most local disks don't move with the snapshot that stays until the second look.
-    private async Task<WorkEnd?> AfterSecondLooks(IEnumerable<BatchTarget> updated, WorkEnd good)
-    {
-        var updates = await Task.WhenAll(updated.Select(target => grains.GetGrain<IOperationGrain>(target.Operation.Value).Get()));
-        foreach (var update in updates.OfType<OperationRecord>().Where(update => update.Evidence is not null))
-        {
-            var ledger = update.Vmid is { } vmid
-                ? (await grains.GetGrain<IGuestGrain>(new GuestKey(update.Cluster, vmid).ToString()).Get()).Updates
-                : (await grains.NodeOf(update).Inventory()).Updates;
-            var known = ledger.Of(update.Source);
-            if (known?.Care is { Problem: { } problem })
-            {
-                var reason = $"{update.Name} is worse after its update. {problem}";
-                return new(false, reason) { Guests = [new(update.Target, update.Name, JobCode.ProbeFailed, reason, update.Id)] };
-            }
-
-            var isNotInLedger = update.Evidence!.Watched is not null && !UpdateLedger.HasHeardOf(known, update.ReportedAt!.Value);
-            if (known?.Care is not null || isNotInLedger)
-            {
-                return null;
-            }
-        }
-
-        return good;
-    }
-
-    private async Task<FailedGuest> FailureOf(BatchTarget target)
+    private async Task<(UpdateOutcome Outcome, FailedGuest? Failure)> EndOf(BatchTarget target)
     {
         var operation = await grains.GetGrain<IOperationGrain>(target.Operation.Value).Get();
-        if (operation is { Failure: { } failure })
+        if (operation is null)
         {
-            var code = target.Refusal?.Code ?? failure.Code;
-            return new(target.AgentId, operation.Name, code, $"{operation.Name} {FailureAdvice.For(failure).Cause}.", operation.Id);
+            var found = await grains.Find(target.AgentId, Sight.All);
+            var name = found is [var known] ? known.Guest?.Name ?? known.Node.Name.Value : target.AgentId;
+            var refusal = target.Refusal ?? new("cancelled", "Its update was cancelled.");
+            return (UpdateOutcome.Failed, new(target.AgentId, name, refusal.Code, $"{name}: {refusal.Message}", null));
         }
 
-        var found = await grains.Find(target.AgentId, Sight.All);
-        var name = found is [var known] ? known.Guest?.Name ?? known.Node.Name.Value : target.AgentId;
-        var refusal = target.Refusal ?? new("cancelled", "Its update was cancelled.");
-        return new(target.AgentId, name, refusal.Code, $"{name}: {refusal.Message}", operation?.Id);
+        var ledger = await grains.ReadLedger(operation);
+        var outcome = UpdateLedger.OutcomeOf(operation, ledger);
+        if (operation.Failure is { } failure)
+        {
+            return (outcome, Failed(target.Refusal?.Code ?? failure.Code, $"{FailureAdvice.For(failure).Cause}."));
+        }
+
+        return outcome switch
+        {
+            UpdateOutcome.Worse => (outcome, Failed(JobCode.ProbeFailed, $"is worse after its update. {ledger.Care?.Problem}")),
+            UpdateOutcome.RolledBack => (outcome, Failed(JobCode.RolledBack, "was rolled back after its update.")),
+            _ when outcome.IsInstalled() => (outcome, null),
+            _ => (outcome, Failed("cancelled", "has not finished its update.")),
+        };
+
+        FailedGuest Failed(string code, string cause) =>
+            new(target.AgentId, operation.Name, code, $"{operation.Name} {cause}", operation.Id);
     }
 
     private IOperationGrain Operation(CampaignWork work) => grains.GetGrain<IOperationGrain>(work.Job.Value);

@@ -59,7 +59,12 @@ public interface INodeGrain : IGrainWithStringKey
     [Alias("Inventory")]
     Task<NodeInventory> Inventory();
 
-    /// <summary>Takes that the VM of this machine was rolled back: its list of packages counts again after a check.</summary>
+    /// <summary>Takes the ended rollback of this machine's VM into its ledger. Repeating it changes nothing.</summary>
+    /// <returns>Its inventory, for its cluster.</returns>
+    [Alias("TakeRollback")]
+    Task<NodeInventory> TakeRollback(OperationRecord rollback);
+
+    /// <summary>Only for API processes of the release before, which call it in the place of <see cref="TakeRollback"/>.</summary>
     /// <returns>Its inventory, for its cluster.</returns>
     [Alias("DoubtPackages")]
     Task<NodeInventory> DoubtPackages();

@@ -1,5 +1,6 @@
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Exceptions;
+using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Protections;
@@ -19,7 +20,13 @@ internal sealed partial class NodeGrain
 {
     public async Task<TakenReport> Accept(OutboxEntry acceptance)
     {
-        await GrainFactory.GetGrain<IPackageExceptionsGrain>(0).Remove(ExceptionId.Parse(acceptance.Operation.Follows!.Value.Value));
+        // The hold of an undone update stays: its machine is well only without those versions.
+        var update = acceptance.Operation.Follows!.Value;
+        if (UpdateLedger.LastGoodBefore(await LedgerOf(acceptance.Operation)) == update)
+        {
+            await GrainFactory.GetGrain<IPackageExceptionsGrain>(0).Remove(ExceptionId.Parse(update.Value));
+        }
+
         return await Take(acceptance, new(acceptance.Job.Id, JobOutcome.Succeeded, null), reporter: null);
     }
 
@@ -64,6 +71,9 @@ internal sealed partial class NodeGrain
         return ProtectionScopes.OfRestart(restart, target, groups.Protections, await GrainFactory.GroupsOf(groups.Rules, target));
     }
 
+    private async Task<MachineUpdates> LedgerOf(OperationRecord operation) =>
+        operation.Vmid is { } vmid ? (await Guest(vmid).Get()).Updates : Latest.Updates;
+
     // Before the ledger takes the look: after a crash in between all of this is repeated.
     private async Task AfterLaterLook(OutboxEntry entry, OperationRecord look)
     {
@@ -72,7 +82,7 @@ internal sealed partial class NodeGrain
             return;
         }
 
-        var updates = look.Vmid is { } vmid ? (await Guest(vmid).Get()).Updates : Latest.Updates;
+        var updates = await LedgerOf(look);
         if (updates.All.Select(summary => summary.Care).FirstOrDefault(care => care?.Update == look.Follows) is not { } known)
         {
             return;

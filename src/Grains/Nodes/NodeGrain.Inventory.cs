@@ -40,6 +40,19 @@ internal sealed partial class NodeGrain
 
     public Task<NodeInventory> Inventory() => Task.FromResult(Latest);
 
+    public async Task<NodeInventory> TakeRollback(OperationRecord rollback)
+    {
+        var known = Latest.Updates;
+        var updates = UpdateLedger.TakeRollbackOfVm(known, rollback);
+        if (!ReferenceEquals(updates, known))
+        {
+            latest = Latest with { Patches = updates.Patches, OtherSources = updates.OtherSources };
+            await reported.Replace(latest, this);
+        }
+
+        return Latest;
+    }
+
     public async Task<Refusal?> Discover(Discover ask)
     {
         if (Online is not { } open)

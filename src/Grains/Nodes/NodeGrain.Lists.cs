@@ -12,10 +12,9 @@ internal sealed partial class NodeGrain
 {
     public async Task<NodeInventory> DoubtPackages()
     {
-        var doubted = UpdateLedger.AfterRollbackAround(Latest.Patches);
-        if (!ReferenceEquals(doubted, Latest.Patches))
+        if (Latest.Patches is { Installed: { ConfirmedAt: not null } lists } known)
         {
-            latest = Latest with { Patches = doubted };
+            latest = Latest with { Patches = known with { Installed = lists with { ConfirmedAt = null } } };
             await reported.Replace(latest, this);
         }
 

@@ -2,6 +2,7 @@ using NannyOrleans.Domain;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Targets;
+using NannyOrleans.Domain.Updates;
 using NannyOrleans.Grains.Clusters;
 using NannyOrleans.Grains.Operations;
 using NannyOrleans.Protocol.Ids;
@@ -14,7 +15,8 @@ namespace NannyOrleans.Grains.Requests;
 public static class AcceptRequests
 {
     /// <summary>
-    /// Ends the mark of a machine that is worse, releases that update's packages, and lets its kept snapshots go at their end.
+    /// Ends the mark of a machine that is worse, releases that update's packages, and lets its kept snapshots go at their end. Also ends
+    /// the machine's open failures; what a rollback has held stays held.
     /// </summary>
     /// <param name="grains">The control plane.</param>
     /// <param name="id">The id of the operation.</param>
@@ -28,42 +30,35 @@ public static class AcceptRequests
         // A server that was restored from a backup may not know why a snapshot is kept.
         var care = LaterLooks.CareOf(target) is { IsWorse: true } worse ? worse : null;
         var kept = guest?.Guest?.Seen.Snapshots?.FirstOrDefault(snapshot => snapshot.Kept);
-        if ((care?.Update ?? RestorePoint.UpdateOf(kept?.Name ?? string.Empty)) is not { } update)
-        {
-            return LaterLooks.NotWorse;
-        }
+        var marked = care?.Update ?? RestorePoint.UpdateOf(kept?.Name ?? string.Empty);
+        var inLedger = care?.Update ?? UpdateLedger.OpenFailure(LaterLooks.LedgerOf(target))?.Operation;
 
         // First: after a failure in between, the person sees the mark and accepts again.
-        if (guest is not null)
+        if (guest is not null && marked is { } update)
         {
             var release = LaterLooks.Settle(id.Derive("release"), guest, update, person, now);
             var queued = release.IsRefused ? release.Refusal : await grains.Queue(release.Value);
 
             // An agent that is too old for this has kept nothing.
-            if (care is null || queued.Refusal is { Code: not JobCode.UnsupportedJob })
+            if (inLedger is null || queued.Refusal is { Code: not JobCode.UnsupportedJob })
             {
                 return queued;
             }
         }
 
-        var acceptance = LaterLooks.Accept(id, target, care!, person, now);
+        if (inLedger is null)
+        {
+            return LaterLooks.NotWorse;
+        }
+
+        var acceptance = LaterLooks.Accept(id, target, inLedger.Value, person, now);
         if (acceptance.IsRefused)
         {
             return acceptance.Refusal;
         }
 
-        var node = grains.NodeOf(acceptance.Value.Operation);
-        var taken = await node.Accept(acceptance.Value);
-        var cluster = grains.GetGrain<IClusterGrain>(target.Cluster.Value);
-        if (target.Guest is null)
-        {
-            await cluster.RecordInventory(target.Node.Name, await node.Inventory());
-        }
-        else
-        {
-            await cluster.RecordUpdates(taken);
-        }
-
+        var taken = await grains.NodeOf(acceptance.Value.Operation).Accept(acceptance.Value);
+        await grains.PassOn(taken);
         return taken.Ended!;
     }
 }

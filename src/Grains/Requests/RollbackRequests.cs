@@ -3,6 +3,7 @@ using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Targets;
+using NannyOrleans.Domain.Updates;
 using NannyOrleans.Grains.Clusters;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Groups;
@@ -24,7 +25,14 @@ public static class RollbackRequests
         var inside = await grains.Inside(target);
         var updates = await operations.List(new(OperationKind.Patch, 0, UpdatesRead) { Target = inside.Id, Mode = PatchMode.Apply });
         var rollbacks = await operations.List(new(OperationKind.Rollback, 0, 1) { Target = target.Id });
-        return RollbackOption.All(target.Guest!.Seen, updates.Operations, rollbacks.Operations);
+        var ledger = LaterLooks.LedgerOf(inside);
+        OperationRecord? cause = null;
+        if (UpdateLedger.LastGoodBefore(ledger) is { } update)
+        {
+            cause = await grains.GetGrain<IOperationGrain>(update.Value).Get();
+        }
+
+        return RollbackOption.Marked(RollbackOption.All(target.Guest!.Seen, updates.Operations, rollbacks.Operations), ledger, cause);
     }
 
     /// <summary>Gives the rollback of a guest to one of its restore points, or why there can be none. Nothing is changed by it.</summary>

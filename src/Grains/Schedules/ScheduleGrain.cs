@@ -22,8 +22,6 @@ internal sealed partial class ScheduleGrain(
     Announcer changes,
     TimeProvider clock) : Grain, IScheduleGrain
 {
-    private const string Unwell = "update_failure!=null||(status!='running'&&status!='online'&&status!='maintenance')";
-
     private static readonly TimeSpan ReportStands = TimeSpan.FromMinutes(1);
 
     private ScheduleBook book = new();
@@ -59,6 +57,7 @@ internal sealed partial class ScheduleGrain(
             }
 
             await Store(Standstill.Note(State, context));
+            await DropUntested(context);
             var last = State;
             var next = ScheduleMachine.Step(State, context, NewId);
             if (ReferenceEquals(next, State))
@@ -69,7 +68,9 @@ internal sealed partial class ScheduleGrain(
             await Store(next);
             if (ReferenceEquals(last, State))
             {
-                await Download(context); // last, so that its failure keeps no run from its steps
+                // Last, so that their failures keep no run from its steps.
+                await Download(context);
+                await ReadOutcomes(context.Now);
                 return;
             }
         }
@@ -146,23 +147,6 @@ internal sealed partial class ScheduleGrain(
     }
 
     public Task<ScheduleRun?> Find(JobId run) => Task.FromResult(All.FirstOrDefault(kept => kept.Id == run));
-
-    public Task<PackageVersion[]> Tested(Ring ring) => Task.FromResult(ring.Tested(State.Trials, clock.GetUtcNow()).ToArray());
-
-    public async Task<Refusal?> Stops(Ring ring)
-    {
-        var earlier = State with { Run = Shown };
-        var clusters = Ring.ClustersOf(earlier);
-        var hasUnreadNode = await GrainFactory.HasUnreadNode(clusters);
-        var unwell = await GrainFactory.List(new(Unwell, Sort: null, Take: null, Deleted: false), clusters);
-        var refusal = ring.Stops(earlier, unwell.Rows);
-        if (refusal is null && hasUnreadNode)
-        {
-            return ring.Unread();
-        }
-
-        return refusal;
-    }
 
     private Schedule? Own(ScheduleBook all) => all.Schedules.FirstOrDefault(schedule => schedule.Id.Value == this.GetPrimaryKeyString());
 

@@ -36,13 +36,9 @@ public sealed record RestorePoint(string Name, DateTimeOffset At)
     public static JobId? UpdateOf(string name) =>
         name.StartsWith(Mark, StringComparison.Ordinal) && JobId.TryParse(name[Mark.Length..], null, out var id) ? id : null;
 
-    /// <summary>The newest of some snapshots of ours that is not of a later update than this work; null when there is none.</summary>
-    public static RestorePoint? Before(JobId work, IReadOnlyList<RestorePoint> snapshots)
-    {
-        var name = NameFor(work);
-        var earlier = snapshots.Where(snapshot => string.CompareOrdinal(snapshot.Name, name) <= 0);
-        return earlier.OrderBy(snapshot => snapshot.Name, StringComparer.Ordinal).LastOrDefault();
-    }
+    /// <summary>Finds the snapshot that was made for some work; null when it has none. An older one never stands for it.</summary>
+    public static RestorePoint? Before(JobId work, IReadOnlyList<RestorePoint> snapshots) =>
+        snapshots.FirstOrDefault(snapshot => snapshot.Name == NameFor(work));
 
     /// <summary>True when no part is missing, too long or beyond the calendar. An agent may say anything.</summary>
     public static bool IsSound(RestorePoint? point) =>

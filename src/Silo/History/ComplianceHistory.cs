@@ -170,6 +170,8 @@ internal sealed class ComplianceHistory(IDbContextFactory<HistoryDb> databases, 
                     : [])
             {
                 Origin = one.Origin,
+                Outcome = UpdateLedger.OutcomeAtEnd(one),
+                HadNothing = one is { Failure: null, Findings: { Packages: [], Removed: [] } },
             })
             .ToListAsync();
     }

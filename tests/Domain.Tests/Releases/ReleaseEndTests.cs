@@ -151,7 +151,7 @@ public sealed class ReleaseEndTests
 
         var known = UpdateLedger.Take(unfinished, Check(2, OperationOrigin.Automatic));
         Assert.Equal((0, "hook-failed"), (known.Patches!.Pending, known.Trouble?.Failure.Code));
-        Assert.False(UpdateLedger.IsWellSince(known.Patches, failed.ReportedAt!.Value));
+        Assert.False(UpdateLedger.HasEnded(known.Patches, failed.Failure!.Code, failed.ReportedAt!.Value));
 
         known = UpdateLedger.Take(known, Check(3, OperationOrigin.Person));
         Assert.Equal((null, null), (known.Trouble, known.Patches!.UnfinishedRelease));

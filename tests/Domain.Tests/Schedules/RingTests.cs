@@ -1,4 +1,5 @@
 using NannyOrleans.Domain.Agents;
+using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Schedules;
 
@@ -7,6 +8,7 @@ namespace NannyOrleans.Domain.Tests.Schedules;
 public sealed class RingTests
 {
     private static readonly Ring ThreeDays = new("test");
+    private static readonly Dictionary<string, MachineUpdates> NoLedgers = [];
 
     [Theory] // A letter for each day of the test ring: a version installed, f for a failure, m for its repair.
     [InlineData("1.", "")]
@@ -21,7 +23,7 @@ public sealed class RingTests
         var trials = days.Index().Where(day => day.Item is not '.').Select(day => new RingResult(
             Some.Noon.AddDays(day.Index), day.Item is 'f' ? ["g"] : [], char.IsDigit(day.Item)
                 ? [new("debian 13", "tls", $"{day.Item}")] : []));
-        Assert.Equal(tested, string.Concat(ThreeDays.Tested([.. trials], Some.Noon.AddDays(days.Length)).Select(one => one.Version)));
+        Assert.Equal(tested, string.Concat(ThreeDays.Tested([.. trials], [], Some.Noon.AddDays(days.Length)).Select(one => one.Version)));
     }
 
     [Fact]
@@ -29,15 +31,15 @@ public sealed class RingTests
     {
         var state = After(After(new(), TargetStatus.Failed), TargetStatus.Skipped);
         Assert.Equal("In the test schedule test, 1 failed or stopped running. The limit is 0.",
-            ThreeDays.Stops(state, [])?.Message);
-        Assert.Null((ThreeDays with { MaxFailures = 1 }).Stops(state, []));
+            ThreeDays.Stops(state, [], NoLedgers)?.Message);
+        Assert.Null((ThreeDays with { MaxFailures = 1 }).Stops(state, [], NoLedgers));
         state = After(state, TargetStatus.Succeeded);
-        Assert.Null(ThreeDays.Stops(state, []));
+        Assert.Null(ThreeDays.Stops(state, [], NoLedgers));
 
         var row = AgentRow.Of(Some.View(Some.Lab())).First() with { Id = "a" };
-        Assert.Equal("ring-stopped", ThreeDays.Stops(state, [row with { Status = "stopped" }])?.Code);
-        Assert.Equal(Ring.Unknown, ThreeDays.Stops(state, [row with { Status = "unknown" }])?.Code);
-        Assert.NotNull(ThreeDays.Stops(After(state, TargetStatus.Skipped), [])); // the next run has passed over it as stopped
+        Assert.Equal("ring-stopped", ThreeDays.Stops(state, [row with { Status = "stopped" }], NoLedgers)?.Code);
+        Assert.Equal(Ring.Unknown, ThreeDays.Stops(state, [row with { Status = "unknown" }], NoLedgers)?.Code);
+        Assert.NotNull(ThreeDays.Stops(After(state, TargetStatus.Skipped), [], NoLedgers)); // the next run has passed over it as stopped
 
         static ScheduleState After(ScheduleState state, TargetStatus status)
         {

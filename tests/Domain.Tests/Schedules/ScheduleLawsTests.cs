@@ -4,6 +4,7 @@ using NannyOrleans.Domain.Batches;
 using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Schedules;
+using NannyOrleans.Domain.Updates;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Readers;
 
@@ -113,7 +114,9 @@ public sealed class ScheduleLawsTests
             }
 
             var (id, (batch, run)) = open[dice.Next(open.Length)];
-            batch = BatchTurns.Settle(batch, statuses, rules, new Dictionary<JobId, string>(), now);
+            var outcomes = statuses.Where(status => status.Value.IsFinal()).ToDictionary(
+                status => JobId.Parse(status.Key), status => UpdateLedger.OutcomeAtEnd(Some.Operation() with { Status = status.Value }));
+            batch = BatchTurns.Settle(batch, statuses, outcomes, rules, new Dictionary<JobId, string>(), now);
             var tickets = BatchTurns.Tickets(batch, statuses);
             (line, var waits) = line.Ask(id.Value, tickets, rules, [], now);
             batches[id] = (batch with { TakesTurns = tickets is not [] || BatchMachine.HasWaiting(batch) }, run);

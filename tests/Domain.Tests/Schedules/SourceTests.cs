@@ -7,6 +7,7 @@ using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Schedules;
+using NannyOrleans.Domain.Updates;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
 
@@ -32,12 +33,19 @@ public sealed class SourceTests
         var compose = packages with { Operation = Some.Id(2), Step = BatchStep.Waiting };
         var batch = new BatchState { Order = Both, Targets = [packages.For(SourceName.Packages), compose.For(SourceName.Compose)] };
         var statuses = new Dictionary<string, OperationStatus>();
+        var outcomes = new Dictionary<JobId, UpdateOutcome>();
         if (first is { } status)
         {
             statuses[Some.Id(1).Value] = status;
         }
 
-        batch = BatchSources.StopAfterFailures(batch, statuses, new HashSet<JobId>(isHarmless ? [Some.Id(1)] : []));
+        if (first?.IsFinal() is true)
+        {
+            var failure = new Refusal(isHarmless ? OperationMachine.PlanChanged : "no-space", "");
+            outcomes[Some.Id(1)] = UpdateLedger.OutcomeAtEnd(Some.Operation() with { Status = first.Value, Failure = failure });
+        }
+
+        batch = BatchSources.StopAfterFailures(batch, statuses, outcomes);
         var waits = BatchSources.Waits(batch, statuses, new Dictionary<JobId, string>());
         Assert.Equal(next is "starts", BatchTurns.Next(batch, statuses, waits, 4).Any());
         Assert.Equal(next is "stopped" ? BatchSources.Stopped : null, batch.Targets[1].Refusal?.Code);

@@ -170,8 +170,8 @@ public sealed class UpdateLedgerTests
 
         var unseen = PackagesAfter(failed, daily, nextNight);
         Assert.Equal("web is down.", unseen.Trouble?.Failure.Message);
-        Assert.False(UpdateLedger.IsWellSince(unseen, Noon));
-        Assert.True(UpdateLedger.IsWellSince(PackagesAfter(failed, daily, nextNight, byPerson), Noon));
+        Assert.False(UpdateLedger.HasEnded(unseen, "service-failed", Noon));
+        Assert.True(UpdateLedger.HasEnded(PackagesAfter(failed, daily, nextNight, byPerson), "service-failed", Noon));
     }
 
     private static PatchState PackagesAfter(params OperationRecord[] ended) =>

@@ -172,7 +172,7 @@ public sealed class ApplicationFacetTests
 
         Take(Check(Web with { State = ApplicationState.Current }) with { Origin = OperationOrigin.Automatic });
         Assert.Equal((FacetCode.Worse, "web is unhealthy"), (Judged().Code, Judged().Reason));
-        Assert.False(UpdateLedger.IsWellSince(known.Of("compose"), failedAt));
+        Assert.False(UpdateLedger.HasEnded(known.Of("compose"), "unhealthy", failedAt));
 
         Take(Check(Web with { State = ApplicationState.Current }) with { Origin = OperationOrigin.Person });
         Assert.Equal(FacetState.Fine, Judged().State);

@@ -1,3 +1,4 @@
+using NannyOrleans.Domain;
 using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Grains.Clusters;
 using NannyOrleans.Grains.Fleet;
@@ -110,18 +111,5 @@ internal sealed class InProcessAgent(InProcessFleet fleet, NodeKey key, PlayedHo
         await Cluster.RecordInventory(key.Node, taken.Value!);
     }
 
-    private async Task Report(JobReport report)
-    {
-        var taken = (await Node.TakeReport(id, report)).Value;
-        if (taken?.Ended is { Vmid: null } and ({ Mode: not null } or { Follows: not null } or { Evidence: not null }))
-        {
-            await Cluster.RecordInventory(key.Node, await Node.Inventory());
-        }
-        else if (taken is not null)
-        {
-            await Cluster.RecordUpdates(taken);
-        }
-
-        await fleet.Grains.TellOfRollback(taken?.Ended);
-    }
+    private Task<Refusal?> Report(JobReport report) => fleet.Grains.TakeReport(key, id, report);
 }

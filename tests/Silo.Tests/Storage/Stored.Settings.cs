@@ -154,6 +154,7 @@ internal static partial class Stored
                         Vmid = new(100), Around = Cluster, System = "debian 13", CanPin = true, Groups = ["db"], Takes = new(60, 90),
                         IsFirst = true, Status = TargetStatus.Skipped, Reason = new("frozen", "Frozen."), Work = Running.Id,
                         StartBy = Noon, Plan = Running.Id, Packages = 2, Pins = new(["mc=1"], ["nginx"]), Source = "compose",
+                        Held = 1, Outcome = Domain.Guests.UpdateOutcome.Worse,
                         Fixes = [Fix],
                     },
                 ],

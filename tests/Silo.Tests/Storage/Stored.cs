@@ -217,7 +217,23 @@ internal static partial class Stored
         Applied = true,
         Security = 1,
         InstalledAt = Noon,
-        Aftercare = new(JobId.Parse("01M83HW1FS84TGPXTCYJ45S8G9"), Noon, Noon.AddMinutes(2), ["unit shop.service"]) { Problem = "It has failed." },
+        Aftercare = new(JobId.Parse("01M83HW1FS84TGPXTCYJ45S8G9"), Noon, Noon.AddMinutes(2), ["unit shop.service"])
+        {
+            Problem = "It has failed.",
+            IsOfRestart = true,
+            Joined = [Running.Id],
+        },
+        HeldAfterRollback = 1,
+        Outcomes =
+        [
+            new(Running.Id, UpdateOutcome.RolledBack)
+            {
+                Failure = new("rolled-back", "Update undone."),
+                Missing = [new("shop", "2") { IsNotOffered = true }],
+                SecurityOnly = true,
+                Reinstalled = ["mc"],
+            },
+        ],
         Last = new(Running.Id, Noon, Noon.AddSeconds(1)),
         Gaps = [new("no-security-archive", "Add it.")],
         OldServices = ["nginx"],
@@ -375,6 +391,7 @@ internal static partial class Stored
             Steps = new(["Download", "Install"], 1, 50, "Installing all other packages"),
             Follows = Whole.Id,
             Accepts = true,
+            Undoes = [new(Whole.Id, "packages", [new("shop", "2")])],
         },
         ["batch-state"] = new BatchState
         {

@@ -152,19 +152,24 @@ internal static class ScheduleWords
         RunStatus.Planning => ("checking for updates", Mood.Busy),
         RunStatus.Skipped when run.Reason?.Code is "frozen" => ("frozen", Mood.Neutral),
         RunStatus.Skipped => ("skipped", Mood.Warning),
-        RunStatus.Completed when run.Failed > 0 => ("with failures", Mood.Bad),
+        RunStatus.Completed when run.Failed + run.Worse + run.RolledBack > 0 => ("with failures", Mood.Bad),
         RunStatus.Completed when run.Skipped > 0 => (run.Succeeded > 0 ? "partly done" : "skipped", Mood.Warning),
+        RunStatus.Completed when run.OnlyHeld > 0 => ("updates held", Mood.Warning),
         RunStatus.Completed => ("done", Mood.Good),
         var status => ($"{status}".ToLowerInvariant(), Mood.Busy),
     };
 
-    public static Mood MoodOf(TargetStatus status) => status switch
+    public static (string Word, Mood Mood) State(RunTargetView target, bool isComing) => (target.Status, target.Result) switch
     {
-        TargetStatus.Succeeded => Mood.Good,
-        TargetStatus.Failed => Mood.Bad,
-        TargetStatus.Running => Mood.Busy,
-        TargetStatus.Waiting => Mood.Waiting,
-        _ => Mood.Neutral,
+        (_, TargetResult.Worse) => ("turned worse", Mood.Bad),
+        (_, TargetResult.RolledBack) => ("rolled back", Mood.Bad),
+        (_, TargetResult.Held) => ("updates held", Mood.Warning),
+        (_, TargetResult.NothingToInstall) => ("had nothing", Mood.Neutral),
+        (TargetStatus.Succeeded, _) => ("done", Mood.Good),
+        (TargetStatus.Failed, _) => ("failed", Mood.Bad),
+        (TargetStatus.Running, _) => ("running", Mood.Busy),
+        (TargetStatus.Waiting, _) => (isComing ? "planned" : "waiting", Mood.Waiting),
+        _ => ("skipped", Mood.Neutral),
     };
 
     /// <summary>True for a rolling update that was planned for later. It is stored as a schedule, and listed with its kind.</summary>

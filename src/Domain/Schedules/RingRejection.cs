@@ -1,0 +1,26 @@
+using NannyOrleans.Domain.Guests;
+using NannyOrleans.Domain.Operations;
+using NannyOrleans.Domain.Updates;
+
+namespace NannyOrleans.Domain.Schedules;
+
+/// <summary>A version that was rolled back on a test machine, or has left it worse.</summary>
+/// <param name="Machine">The machine's id.</param>
+/// <param name="Version">The version.</param>
+public sealed record RingRejection(string Machine, PackageVersion Version)
+{
+    /// <summary>Lists the updates of a ledger that speak against their versions.</summary>
+    public static IEnumerable<RecordedOutcome> In(MachineUpdates ledger) => UpdateLedger.LaterOutcomes(ledger)
+        .DistinctBy(recorded => recorded.Update)
+        .Where(recorded => recorded.Outcome is UpdateOutcome.RolledBack or UpdateOutcome.Worse);
+
+    /// <summary>Lists the versions of such an update. One that the machine has got again since is not among them.</summary>
+    /// <param name="update">The update.</param>
+    /// <param name="recorded">What its ledger says of it.</param>
+    /// <param name="system">See <see cref="RunTarget.System"/>.</param>
+    public static IEnumerable<RingRejection> Of(OperationRecord update, RecordedOutcome recorded, string system)
+    {
+        var items = (update.Findings?.Packages ?? []).Where(item => recorded.Reinstalled?.Contains(item.Name) is not true);
+        return RingVersions.Of(items, update, system).Select(version => new RingRejection(update.Target, version));
+    }
+}

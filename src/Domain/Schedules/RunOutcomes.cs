@@ -1,0 +1,82 @@
+using NannyOrleans.Domain.Exceptions;
+using NannyOrleans.Domain.Guests;
+using NannyOrleans.Domain.Operations;
+using NannyOrleans.Domain.Updates;
+using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Protocol.Jobs;
+
+namespace NannyOrleans.Domain.Schedules;
+
+/// <summary>Keeps in a run's targets what their updates have installed, and what the ledgers say has become of them.</summary>
+public static class RunOutcomes
+{
+    /// <summary>Gives the targets of an ended run the results of their installations.</summary>
+    public static ScheduleRun AtEnd(ScheduleRun run, IReadOnlyList<OperationRecord> operations)
+    {
+        var installations = operations.Where(operation => operation is { Mode: PatchMode.Apply, CompletedAt: not null })
+            .ToLookup(operation => operation.Target);
+        return run with { Targets = [.. run.Targets.Select(WithResult)] };
+
+        RunTarget WithResult(RunTarget target)
+        {
+            var installation = installations[target.Id].Where(operation => target.Source is null || operation.Source == target.Source)
+                .MaxBy(operation => operation.CreatedAt);
+            if (installation is null || target.Status is TargetStatus.Skipped)
+            {
+                return target;
+            }
+
+            // Without a ledger, an update with a second round of probes counts as watched. Its schedule asks soon.
+            target = target with { Outcome = UpdateLedger.OutcomeOf(installation, new(null, null)) };
+            if (target.Status is not TargetStatus.Succeeded || installation.Findings is not { } found)
+            {
+                return target;
+            }
+
+            return target with { Packages = found.Packages.Count, Held = HeldIn(installation) };
+        }
+    }
+
+    /// <summary>Counts the updates that a task has left alone for a hold. Those that it was only told to skip do not count.</summary>
+    public static int HeldIn(OperationRecord task)
+    {
+        var holds = (task.Exceptions ?? []).SelectMany(hold => hold.PackageNames).ToArray();
+        return (task.Findings?.Held ?? []).Count(held => held.Reason is not "excluded" || HoldChecks.Covers(holds, held.Name));
+    }
+
+    /// <summary>Names the updates of past runs whose outcome may have changed.</summary>
+    /// <param name="state">The schedule.</param>
+    /// <param name="undone">The updates that people have rolled back.</param>
+    public static IEnumerable<JobId> Unsettled(ScheduleState state, IReadOnlySet<JobId> undone)
+    {
+        foreach (var target in state.Past.SelectMany(run => run.Targets))
+        {
+            if (target is { Work: { } work, Outcome: { } outcome and not UpdateOutcome.RolledBack }
+                && (outcome.IsProbed() || undone.Contains(work)))
+            {
+                yield return work;
+            }
+        }
+    }
+
+    /// <summary>Takes the outcomes of some updates; the same state when none has changed.</summary>
+    public static ScheduleState Take(ScheduleState state, IReadOnlyDictionary<JobId, UpdateOutcome> outcomes)
+    {
+        if (!state.Past.SelectMany(run => run.Targets).Any(target => Now(target) != target))
+        {
+            return state;
+        }
+
+        return state with { Past = [.. state.Past.Select(run => run with { Targets = [.. run.Targets.Select(Now)] })] };
+
+        RunTarget Now(RunTarget target)
+        {
+            if (target.Work is { } work && outcomes.TryGetValue(work, out var outcome))
+            {
+                return target with { Outcome = outcome };
+            }
+
+            return target;
+        }
+    }
+}

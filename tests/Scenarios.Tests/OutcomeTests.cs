@@ -1,0 +1,278 @@
+using System.Text.Json;
+using NannyOrleans.Domain.Campaigns;
+using NannyOrleans.Domain.Compliance;
+using NannyOrleans.Domain.Guests;
+using NannyOrleans.Domain.Operations;
+using NannyOrleans.Domain.Protections;
+using NannyOrleans.Domain.Schedules;
+using NannyOrleans.Grains.Alerts;
+using NannyOrleans.Grains.Campaigns;
+using NannyOrleans.Grains.Compliance;
+using NannyOrleans.Grains.Groups;
+using NannyOrleans.Grains.Operations;
+using NannyOrleans.Grains.Requests;
+using NannyOrleans.Grains.Schedules;
+using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Protocol.Inventories;
+using NannyOrleans.Protocol.Jobs;
+using NannyOrleans.Protocol.Protections;
+
+namespace NannyOrleans.Scenarios.Tests;
+
+/// <summary>
+/// What becomes of the update of <c>db</c> reaches all who rely on it. <c>web</c> comes after <c>db</c> and <c>cache</c>, and the update
+/// of <c>cache</c> lasts until that outcome is there.
+/// </summary>
+public sealed class OutcomeTests : IAsyncLifetime
+{
+    // The alert and the ring are those after a further night, in which the test schedule has run again.
+    private const string Table = """
+        outcome             | group   | rolling update | run                                  | alert              | ring           | report
+        watching            | goes on | waits          | 3 updated                            |                    | installs       | Good
+        good                | goes on | goes on        | 3 updated                            |                    | installs       | Good
+        incomplete          | goes on | goes on        | 2 updated, 1 failed                  | security-left-open | installs       | Incomplete
+        failed              | stops   | halts          | 1 updated, 1 failed, 1 skipped       | no-space           | ring-stopped   | Failed
+        worse               | stops   | halts          | 1 updated, 1 turned worse, 1 skipped | probe-failed       | ring-stopped   | Worse
+        rolled back         | stops   | halts          | 1 updated, 1 failed, 1 skipped       | rolled-back        | not-tested-yet | RolledBack
+        rolled back by hand | stops   | halts          | 1 updated, 1 rolled back, 1 skipped  |                    | not-tested-yet | RolledBack
+        accepted            | stops   | goes on        | 2 updated, 1 skipped                 |                    | installs       | Accepted
+        plan changed        | stops   | halts          | 1 updated, 2 skipped                 | plan-changed       | installs       | PlanChanged
+        cancelled           | goes on | halts          | 2 updated, 1 skipped                 |                    | installs       | Cancelled
+        """;
+
+    private const string Shop = "unit shop.service";
+    private static readonly ProbeResult[] Before = [new(ProbeResult.Guest), new(Shop)];
+    private static readonly ProbeResult[] Dead = [new(Shop, "failed: exit-code")];
+
+    private readonly TaskCompletionSource<bool> cacheMayEnd = new();
+    private InProcessFleet fleet = null!;
+    private ClusterId cluster;
+    private Vmid db;
+    private string outcome = "";
+    private JobId? update;
+    private bool hasShop;
+
+    public static TheoryData<string, GuestType> Rows =>
+        new MatrixTheoryData<string, GuestType>(Cells.Skip(1).Select(row => row[0]), [GuestType.Lxc, GuestType.Qemu]);
+
+    private static string[][] Cells => [.. Table.Split('\n').Select(line => line.Split('|', StringSplitOptions.TrimEntries))];
+
+    public async ValueTask InitializeAsync() => fleet = await InProcessFleet.Start();
+
+    public ValueTask DisposeAsync()
+    {
+        cacheMayEnd.TrySetResult(true);
+        return fleet.DisposeAsync();
+    }
+
+    [Fact]
+    public void The_table_has_each_outcome()
+    {
+        var named = Cells.Select(row => row[0].Replace(" ", "", StringComparison.Ordinal));
+        Assert.All(Enum.GetNames<UpdateOutcome>(), name => Assert.Contains(name.ToLowerInvariant(), named));
+    }
+
+    [Theory]
+    [MemberData(nameof(Rows))]
+    public async Task Group_run_alert_ring_and_report_follow_the_ledger(string row, GuestType type)
+    {
+        await Build(row, type);
+        await fleet.Add(new Domain.Groups.Group("db") { Filter = "name=='db'", StopAfterFailures = 1 });
+        await fleet.Add(new Domain.Groups.Group("cache") { Filter = "name=='cache'" });
+        await fleet.Add(new Domain.Groups.Group("web") { Filter = "name=='web'", After = ["db", "cache"] });
+        await fleet.Add(new Domain.Groups.Group("prod") { Filter = "name=='prod'" });
+        var yearly = fleet.Nightly("test") with { When = "0 0 1 1 *", Groups = ["db", "cache", "web"] };
+        var test = await fleet.Add(yearly);
+        var production = await fleet.Add(yearly with { Id = fleet.NewId(), Name = "production", Groups = ["prod"], Follows = new("test", 1) });
+
+        var begun = await fleet.RunNow(test, RunStatus.Running);
+        await Become();
+        await fleet.Run(test, begun.Window.Start);
+        var group = fleet.Done.Any(work => work.Name is "web") ? "goes on" : "stops";
+        await Later(TimeSpan.FromMinutes(1));
+        var run = (await fleet.Grains.RunsOf(test).Runs(1))[0].Text;
+
+        await Later(TimeSpan.FromDays(1));
+        await fleet.RunNow(test);
+        await Later(TimeSpan.FromDays(2));
+        fleet.Watches = true;
+        await fleet.Pass(TimeSpan.FromSeconds(3));
+        var alerts = (await fleet.Grains.GetGrain<IAlertsGrain>(0).List(new(null, 0, 100) { IsOpen = true })).Items;
+        var alert = string.Join(' ', alerts.Where(open => open.Kind is "patch-failed").Select(open => open.Code));
+        fleet.Watches = false;
+
+        var ring = await Ring(production);
+        var query = new ComplianceQuery(InProcessFleet.Noon, fleet.Now.AddDays(1), null, null, 100);
+        var installs = (await fleet.Grains.GetGrain<IComplianceGrain>(0).Report(query)).Value!.Installs;
+        var report = $"{installs.Single(install => install.Operation == update!.Value.Value).Outcome}";
+        Assert.Equal(Expected("group", "run", "alert", "ring", "report"), $"{group} | {run} | {alert} | {ring} | {report}");
+    }
+
+    [Theory]
+    [MemberData(nameof(Rows))]
+    public async Task A_rolling_update_follows_the_ledger(string row, GuestType type)
+    {
+        await Build(row, type);
+        var orchestrator = fleet.Grains.GetGrain<IClusterPatchOrchestrator>(cluster.Value);
+        var order = new CampaignOrder(PatchMode.Apply, "admin") { Guests = GuestsFirst.All, Reboot = RebootPolicy.Never };
+        Assert.Null((await orchestrator.Start(fleet.NewId(), order)).Refusal);
+        await Become();
+        await fleet.Pass(TimeSpan.FromSeconds(15));
+
+        var campaign = await orchestrator.Get();
+        var hasGoneOn = fleet.Done.Any(work => work is { Job: PatchHost, Name: not "db" });
+        var seen = (campaign.Status, hasGoneOn) switch
+        {
+            (_, true) => "goes on",
+            (CampaignStatus.Halted, _) => "halts",
+            _ => "waits",
+        };
+        Assert.Equal(Expected("rolling update"), seen);
+    }
+
+    [Fact]
+    public async Task A_version_that_was_rolled_back_goes_on_when_it_has_been_installed_again()
+    {
+        await Build("rolled back by hand", GuestType.Lxc);
+        var yearly = fleet.Nightly("test") with { When = "0 0 1 1 *", Filter = "name=='db'" };
+        var test = await fleet.Add(yearly);
+        var production = await fleet.Add(
+            yearly with { Id = fleet.NewId(), Name = "production", Filter = "name=='prod'", Follows = new("test", 1) });
+        await fleet.RunNow(test);
+        await Become();
+        Assert.Equal("1 has 1 held", RunSummary.Of(await fleet.RunNow(test)).Text);
+        await Later(TimeSpan.FromDays(2));
+        Assert.Equal(RunPlans.NotTestedYet, await Ring(production));
+
+        var holds = fleet.Grains.GetGrain<Grains.Exceptions.IPackageExceptionsGrain>(0);
+        await holds.Remove(Assert.Single(await holds.All()).Id);
+        await fleet.RunNow(test);
+        await Later(TimeSpan.FromDays(2));
+        Assert.Equal("installs", await Ring(production));
+    }
+
+    private string Expected(params string[] columns)
+    {
+        var row = Cells.Single(cells => cells[0] == outcome);
+        return string.Join(" | ", columns.Select(column => row[Array.IndexOf(Cells[0], column)]));
+    }
+
+    private async Task Build(string row, GuestType type)
+    {
+        outcome = row;
+        fleet.Capabilities = [Capability.Protection, Capability.Aftercare];
+        var subject = Guest("db") with { Type = type, SmbiosUuid = type is GuestType.Qemu ? $"{Guid.NewGuid()}" : null };
+        db = subject.Vmid;
+        cluster = await fleet.AddCluster(1, subject, Guest("cache"), Guest("web"), Guest("prod"));
+        if (type is GuestType.Qemu)
+        {
+            await fleet.AddAgentInside(subject);
+        }
+
+        fleet.Publish("shop");
+        fleet.AtWork = work => work.Name is "cache" ? cacheMayEnd.Task : Task.FromResult(true);
+        fleet.OtherSources = (name, job) => name is "db" ? Task.FromResult(Play(job)) : null;
+        await fleet.Grains.GetGrain<IGroupsGrain>(0).Protect(ProtectionScopes.Default, new() { Method = ProtectionMethod.Snapshot });
+    }
+
+    private async Task Become()
+    {
+        await fleet.End((await fleet.Until(() => Task.FromResult(update), id => id is not null, "the update of db"))!.Value);
+        await Later(TimeSpan.FromMinutes(2));
+        var guest = await fleet.Machine($"{db}");
+        if (outcome is "accepted")
+        {
+            Assert.Null((await fleet.Grains.Accept(fleet.NewId(), await fleet.Grains.Inside(guest), guest, "admin", fleet.Now)).Refusal);
+        }
+
+        if (outcome is "rolled back by hand")
+        {
+            var rollback = await fleet.Grains.PrepareRollback(fleet.NewId(), guest, RestorePoint.NameFor(update!.Value), "admin", fleet.Now);
+            await fleet.End((await fleet.Grains.Queue(rollback.Value!)).Value!.Id);
+        }
+
+        await fleet.Pass(TimeSpan.FromSeconds(2));
+        cacheMayEnd.TrySetResult(true);
+    }
+
+    private async Task<string> Ring(Schedule production)
+    {
+        var run = await fleet.RunNow(production);
+        return fleet.Done.Any(work => work.Name is "prod") ? "installs" : (run.Reason ?? run.Targets.Single().Reason)!.Code;
+    }
+
+    private async Task Later(TimeSpan time)
+    {
+        await fleet.SetClockTo(fleet.Now + time);
+        await fleet.Pass(TimeSpan.FromSeconds(3));
+    }
+
+    // The container, or the VM's host together with the agent inside.
+    private JobReport Play(Job job)
+    {
+        var done = new JobReport(job.Id, JobOutcome.Succeeded, null) { StartedAt = fleet.Now, CompletedAt = fleet.Now };
+        switch (job)
+        {
+            case PatchJob patch:
+                return Patch(patch, done);
+            case ProtectGuest protect:
+                return done with { Evidence = new() { Snapshot = Snapshot(protect.Update) } };
+            case RollBackGuest:
+                hasShop = false;
+                return done with { Evidence = new() { RolledBack = true, StillFailing = [] } };
+            case { Protection.Look: not null } when outcome is "watching":
+                return done with { Outcome = JobOutcome.Failed, Code = JobCode.Locked };
+            default:
+                return done with { Evidence = new() { StillFailing = outcome is "worse" or "accepted" ? Dead : [] } };
+        }
+    }
+
+    private JobReport Patch(PatchJob job, JobReport done)
+    {
+        var isHeld = !hasShop && job.Exclusions.Contains("shop");
+        var isFirst = update is null;
+        var installs = !hasShop && !isHeld;
+        done = done with { StandardOutput = Document(job, installs, isHeld, leavesOpen: isFirst && outcome is "incomplete") };
+        if (job.Mode is PatchMode.DryRun || !installs)
+        {
+            return done;
+        }
+
+        update ??= job.Id;
+        if (outcome is "failed" or "plan changed" or "cancelled")
+        {
+            var end = outcome is "cancelled" ? JobOutcome.Cancelled : JobOutcome.Failed;
+            return done with { Outcome = end, Code = outcome is "failed" ? "no-space" : "plan-changed", StandardOutput = "" };
+        }
+
+        hasShop = true;
+        var evidence = new Evidence { Before = Before, Failed = [], Watched = [Shop], Snapshot = job is PatchGuest ? Snapshot(job.Id) : null };
+        if (outcome is "rolled back")
+        {
+            hasShop = job is not PatchGuest;
+            evidence = evidence with { Failed = Dead, Watched = null, RolledBack = job is PatchGuest };
+        }
+
+        return done with { Evidence = evidence };
+    }
+
+    private RestorePoint Snapshot(JobId before)
+    {
+        var snapshot = new RestorePoint(RestorePoint.NameFor(before), fleet.Now);
+        var host = fleet.Agents[0].Host;
+        host.Guests = [.. host.Guests.Select(guest => guest.Vmid == db ? guest with { Snapshots = [snapshot] } : guest)];
+        return snapshot;
+    }
+
+    private static string Document(PatchJob job, bool hasUpdate, bool isHeld, bool leavesOpen) => JsonSerializer.Serialize(new
+    {
+        mode = job.Mode,
+        packages = hasUpdate ? new[] { new { name = "shop", from = "0", to = "1", security = true } } : [],
+        held = isHeld ? new[] { new { name = "shop", reason = "excluded" } } : [],
+        security_left_open = leavesOpen ? new[] { "openssl" } : null,
+        kept_back = Array.Empty<string>(),
+        removed = Array.Empty<string>(),
+        failed = Array.Empty<string>(),
+        reboot_required = false,
+    });
+}
