@@ -195,7 +195,7 @@ static WebApplication Build(string[] args)
     audited.MapGuestSettings();
     audited.MapAdvisories();
     audited.MapRollbacks();
-    audited.MapAftercare();
+    audited.MapWatches();
     audited.MapAlerts();
     audited.MapNotifications();
     audited.MapConfig();

@@ -27,18 +27,18 @@ public sealed class OutcomeTests : IAsyncLifetime
 {
     // The alert and the ring are those after a further night, in which the test schedule has run again.
     private const string Table = """
-        outcome             | group   | rolling update | run                                  | alert              | ring           | report
-        watching            | goes on | waits          | 3 updated                            |                    | installs       | Good
-        good                | goes on | goes on        | 3 updated                            |                    | installs       | Good
-        incomplete          | goes on | goes on        | 2 updated, 1 failed                  | security-left-open | installs       | Incomplete
-        failed              | stops   | halts          | 1 updated, 1 failed, 1 skipped       | no-space           | ring-stopped   | Failed
-        worse               | stops   | halts          | 1 updated, 1 turned worse, 1 skipped | probe-failed       | ring-stopped   | Worse
-        rolled back         | stops   | halts          | 1 updated, 1 failed, 1 skipped       | rolled-back        | not-tested-yet | RolledBack
-        rolled back by hand | stops   | halts          | 1 updated, 1 rolled back, 1 skipped  |                    | not-tested-yet | RolledBack
-        accepted            | stops   | goes on        | 2 updated, 1 skipped                 |                    | installs       | Accepted
-        plan changed        | stops   | halts          | 1 updated, 2 skipped                 | plan-changed       | installs       | PlanChanged
-        cancelled           | goes on | halts          | 2 updated, 1 skipped                 |                    | installs       | Cancelled
-        """;
+    outcome             | group   | campaign | run                                  | alert              | ring           | report
+    watching            | goes on | waits    | 3 updated                            |                    | installs       | Good
+    good                | goes on | goes on  | 3 updated                            |                    | installs       | Good
+    incomplete          | goes on | goes on  | 2 updated, 1 failed                  | security-left-open | installs       | Incomplete
+    failed              | stops   | halts    | 1 updated, 1 failed, 1 skipped       | no-space           | ring-stopped   | Failed
+    worse               | stops   | halts    | 1 updated, 1 turned worse, 1 skipped | probe-failed       | ring-stopped   | Worse
+    rolled back         | stops   | halts    | 1 updated, 1 failed, 1 skipped       | rolled-back        | not-tested-yet | RolledBack
+    rolled back by hand | stops   | halts    | 1 updated, 1 rolled back, 1 skipped  |                    | not-tested-yet | RolledBack
+    accepted            | stops   | goes on  | 2 updated, 1 skipped                 |                    | installs       | Accepted
+    plan changed        | stops   | halts    | 1 updated, 2 skipped                 | plan-changed       | installs       | PlanChanged
+    cancelled           | goes on | halts    | 2 updated, 1 skipped                 |                    | installs       | Cancelled
+    """;
 
     private const string Shop = "unit shop.service";
     private static readonly ProbeResult[] Before = [new(ProbeResult.Guest), new(Shop)];
@@ -83,7 +83,8 @@ public sealed class OutcomeTests : IAsyncLifetime
         await fleet.Add(new Domain.Groups.Group("prod") { Filter = "name=='prod'" });
         var yearly = fleet.Nightly("test") with { When = "0 0 1 1 *", Groups = ["db", "cache", "web"] };
         var test = await fleet.Add(yearly);
-        var production = await fleet.Add(yearly with { Id = fleet.NewId(), Name = "production", Groups = ["prod"], Follows = new("test", 1) });
+        var production = await fleet.Add(
+            yearly with { Id = fleet.NewId(), Name = "production", Groups = ["prod"], Follows = new("test", 1) });
 
         var begun = await fleet.RunNow(test, RunStatus.Running);
         await Become();
@@ -127,7 +128,7 @@ public sealed class OutcomeTests : IAsyncLifetime
             (CampaignStatus.Halted, _) => "halts",
             _ => "waits",
         };
-        Assert.Equal(Expected("rolling update"), seen);
+        Assert.Equal(Expected("campaign"), seen);
     }
 
     [Fact]
@@ -187,7 +188,8 @@ public sealed class OutcomeTests : IAsyncLifetime
 
         if (outcome is "rolled back by hand")
         {
-            var rollback = await fleet.Grains.PrepareRollback(fleet.NewId(), guest, RestorePoint.NameFor(update!.Value), "admin", fleet.Now);
+            var snapshot = RestorePoint.NameFor(update!.Value);
+            var rollback = await fleet.Grains.PrepareRollback(fleet.NewId(), guest, snapshot, "admin", fleet.Now);
             await fleet.End((await fleet.Grains.Queue(rollback.Value!)).Value!.Id);
         }
 
@@ -246,7 +248,8 @@ public sealed class OutcomeTests : IAsyncLifetime
         }
 
         hasShop = true;
-        var evidence = new Evidence { Before = Before, Failed = [], Watched = [Shop], Snapshot = job is PatchGuest ? Snapshot(job.Id) : null };
+        var snapshot = job is PatchGuest ? Snapshot(job.Id) : null;
+        var evidence = new Evidence { Before = Before, Failed = [], Watched = [Shop], Snapshot = snapshot };
         if (outcome is "rolled back")
         {
             hasShop = job is not PatchGuest;

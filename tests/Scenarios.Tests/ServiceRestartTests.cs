@@ -104,10 +104,10 @@ public sealed class ServiceRestartTests : IAsyncLifetime
         Assert.Empty(await fleet.Grains.GetGrain<IPackageExceptionsGrain>(0).All());
 
         await Done("a", new(PatchMode.DryRun, [], "admin"));
-        Assert.True(LaterLooks.CareOf(await fleet.Machine("a"))?.IsWorse);
+        Assert.True(FollowUpProbes.WatchOf(await fleet.Machine("a"))?.IsWorse);
 
         fleet.Probes = (_, _) => new() { StillFailing = [] };
-        var well = await fleet.Until(() => fleet.Machine("a"), machine => LaterLooks.CareOf(machine) is null, "the mark to end");
+        var well = await fleet.Until(() => fleet.Machine("a"), machine => FollowUpProbes.WatchOf(machine) is null, "the mark to end");
         Assert.Null(well.Guest!.Patches!.Trouble);
     }
 

@@ -93,7 +93,7 @@ internal sealed class ProtectionHandler(Host host, PveNode? node, PatchHandler p
             }
             else if (job is Diagnose && order.Look is not null)
             {
-                entry.Finish(JobOutcome.Succeeded, null, evidence: GuestAftercare.EvidenceOf(await prober.LookLater()));
+                entry.Finish(JobOutcome.Succeeded, null, evidence: GuestWatch.EvidenceOf(await prober.LookLater()));
             }
             else if (job is Diagnose)
             {
@@ -218,7 +218,7 @@ internal sealed class ProtectionHandler(Host host, PveNode? node, PatchHandler p
             if (job is LookAgain look)
             {
                 var prober = new Prober(host, guest, job.Protection!, clock, guest.Node.Stopping);
-                await new GuestAftercare(guest, look.Update, job.Protection!).Look(prober, entry);
+                await new GuestWatch(guest, look.Update, job.Protection!).Look(prober, entry);
                 return;
             }
 
@@ -226,7 +226,7 @@ internal sealed class ProtectionHandler(Host host, PveNode? node, PatchHandler p
             {
                 var owed = new OwedCommand(back.Owed, runs);
                 var done = await GoBack(back, guest, steps, owed, wasRunning);
-                string?[] warnings = [owed.Warning(done), await GuestAftercare.AfterRollback(guest, back.To, done)];
+                string?[] warnings = [owed.Warning(done), await GuestWatch.AfterRollback(guest, back.To, done)];
                 if (done.RestoredAs is { } restored)
                 {
                     warnings = [.. warnings, .. await new OwnersBackups(guest).LackedBy(restored)];
@@ -259,7 +259,7 @@ internal sealed class ProtectionHandler(Host host, PveNode? node, PatchHandler p
 
             if (job is SettleSnapshots settle)
             {
-                await new GuestAftercare(guest, settle.Update, job.Protection!).Settle(settle.Keep, settle.Prune);
+                await new GuestWatch(guest, settle.Update, job.Protection!).Settle(settle.Keep, settle.Prune);
             }
 
             var hostRestarted = entry.Started!.BootId != host.BootId();

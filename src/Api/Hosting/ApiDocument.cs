@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.OpenApi;
 using Microsoft.OpenApi;
 using NannyOrleans.Api.Agents;
 using NannyOrleans.Api.Http;
+using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Verdicts;
 using NannyOrleans.Domain.Vulnerabilities;
 
@@ -22,6 +23,7 @@ internal static class ApiDocument
         [nameof(FindingTotals)] = "HoleTotals",
         [nameof(FleetFindings)] = "FleetHoles",
         [nameof(MachineStatus)] = "Standing",
+        [nameof(UpdateWatch)] = "Aftercare",
         [nameof(VulnerabilityName)] = "HoleName",
     };
 

@@ -138,7 +138,7 @@ internal static class RollbackCommand
             return $"Guest {number} has taken over; the old one is stopped. Delete it when you do not need it.";
         }
 
-        if (await AftercareCommands.StillFailing(call, name) is { } failing)
+        if (await WatchCommands.StillFailing(call, name) is { } failing)
         {
             throw new CtlFailure($"{name} is rolled back, and is still worse: {failing}.");
         }

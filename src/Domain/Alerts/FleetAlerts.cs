@@ -161,7 +161,7 @@ public sealed class FleetAlerts(ClusterView cluster, Roster roster, AlertSetting
         {
             foreach (var summary in updates.All)
             {
-                if (summary.Care is { Problem: { } problem } care)
+                if (summary.Watch is { Problem: { } problem } care)
                 {
                     yield return OfFailure(
                         new(care.Update.Value, cluster.Id, machine, summary.Source, JobCode.ProbeFailed, problem, care.Since));
@@ -264,7 +264,7 @@ public sealed class FleetAlerts(ClusterView cluster, Roster roster, AlertSetting
     private bool IsStillWorse(Alert failure)
     {
         var known = Ledgers.GetValueOrDefault(failure.Machine!)?.Of(failure.Source ?? SourceName.Packages);
-        if (known?.Care is { IsWorse: true })
+        if (known?.Watch is { IsWorse: true })
         {
             return true;
         }

@@ -48,7 +48,7 @@ public static class GuestPatches
             { IsImage: true } => new(guest.Vmid, guest.Type, guest.Name, null, ImageContainers.LeftAlone),
             { Status: not GuestStatus.Running } =>
                 new(guest.Vmid, guest.Type, guest.Name, null, $"It is {guest.Status.ToString().ToLowerInvariant()}."),
-            _ when guest.Updates.Care?.LeftAlone("It") is { } worse => new(guest.Vmid, guest.Type, guest.Name, null, worse.Message),
+            _ when guest.Updates.Watch?.LeftAlone("It") is { } worse => new(guest.Vmid, guest.Type, guest.Name, null, worse.Message),
             { PlatformFamily: PlatformFamily.Unknown, Seen.Os: { } os } when WholeSystems.UpdateOf(os) is { } update =>
                 new(guest.Vmid, guest.Type, guest.Name, null, $"It is updated as a whole, by itself ({update})."),
             _ when GuestSkips.IsSkipped(order, guest.Agent?.Value ?? guest.Id) =>

@@ -133,8 +133,8 @@ public sealed record ClusterIndex
     }
 
     /// <summary>True when an update of a node or guest is not known to be good yet.</summary>
-    public bool HasAftercare() =>
-        Stored.Guests.Any(note => note.Updates.Care is not null) || Known.Values.Any(node => node.Inventory?.Updates.Care is not null);
+    public bool HasWatch() =>
+        Stored.Guests.Any(note => note.Updates.Watch is not null) || Known.Values.Any(node => node.Inventory?.Updates.Watch is not null);
 
     /// <summary>Lists the guests whose ledger this index has and a later one has dropped.</summary>
     public IEnumerable<Vmid> LedgersDroppedIn(ClusterIndex later)

@@ -145,7 +145,7 @@ public static class ViewVerdicts
 
     /// <summary>What fails since an update of one source; null when nothing does.</summary>
     internal static string? WorseOf(PatchState? summary) =>
-        summary?.Care?.Problem ?? UpdateLedger.ServiceLeftDown(summary)?.Failure.Message;
+        summary?.Watch?.Problem ?? UpdateLedger.ServiceLeftDown(summary)?.Failure.Message;
 
     private static string WhyUnknown(PatchState? known) => known switch
     {

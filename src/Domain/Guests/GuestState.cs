@@ -109,9 +109,9 @@ public sealed record PatchState(JobId Operation, DateTimeOffset At, int? Pending
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public LedgerMark? Last { get; init; }
 
-    /// <summary>The update that is not known to be good yet; null when there is none. Read <see cref="Care"/>.</summary>
+    /// <summary>The update that is not known to be good yet; null when there is none. Read <see cref="Watch"/>.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    public Aftercare? Aftercare { get; init; }
+    public UpdateWatch? Aftercare { get; init; }
 
     /// <summary>The updates that have failed, or whose outcome has changed since their end, oldest first; null before the first.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
@@ -121,9 +121,9 @@ public sealed record PatchState(JobId Operation, DateTimeOffset At, int? Pending
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public int HeldAfterRollback { get; init; }
 
-    /// <summary>The <see cref="Aftercare"/>, also from data format 2, which has a machine that is worse as its last failure alone.</summary>
+    /// <summary><see cref="Aftercare"/>, also from data format 2, which has a worse machine as its last failure alone.</summary>
     [JsonIgnore]
-    public Aftercare? Care
+    public UpdateWatch? Watch
     {
         get
         {

@@ -44,7 +44,7 @@ public static class MachineSources
         PatchState[] present =
         [
             .. updates.OtherSources.Where(IsThere),
-            .. updates.OtherSources.Where(summary => !IsThere(summary) && summary.Care is not null).Select(WithoutItems),
+            .. updates.OtherSources.Where(summary => !IsThere(summary) && summary.Watch is not null).Select(WithoutItems),
         ];
         return present is [] ? null : present;
 

@@ -10,19 +10,19 @@ public sealed record MachineUpdates(PatchState? Patches, IReadOnlyList<PatchStat
 
     /// <summary>The failure that needs a person; null when no source has one.</summary>
     public FailedPatch? Trouble =>
-        Care?.Failure ?? Patches?.Trouble ?? OtherSources?.FirstOrDefault(summary => summary.Trouble is not null)?.Trouble;
+        Watch?.Failure ?? Patches?.Trouble ?? OtherSources?.FirstOrDefault(summary => summary.Trouble is not null)?.Trouble;
 
     /// <summary>The update that is not known to be good yet, one that has made the machine worse first; null when there is none.</summary>
-    public Aftercare? Care
+    public UpdateWatch? Watch
     {
         get
         {
             if (OtherSources is null)
             {
-                return Patches?.Care;
+                return Patches?.Watch;
             }
 
-            return All.Select(summary => summary.Care).OfType<Aftercare>().MaxBy(care => care.IsWorse);
+            return All.Select(summary => summary.Watch).OfType<UpdateWatch>().MaxBy(watch => watch.IsWorse);
         }
     }
 

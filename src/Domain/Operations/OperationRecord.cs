@@ -229,7 +229,7 @@ public sealed record OperationRecord : PatchOptions
 
     /// <summary>True for the probes some time after an update.</summary>
     [JsonIgnore]
-    public bool IsLaterLook => this is { Kind: OperationKind.ProtectionStep, Follows: not null, Accepts: false };
+    public bool IsFollowUpProbe => this is { Kind: OperationKind.ProtectionStep, Follows: not null, Accepts: false };
 
     /// <summary>What a diagnosis found; null when it is none, or has not ended.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]

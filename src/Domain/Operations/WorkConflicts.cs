@@ -94,7 +94,7 @@ public static class WorkConflicts
     {
         { Download: true } => WorkType.Download,
         { IsCheck: true, IsScheduledCheck: false } => WorkType.Check,
-        { IsLaterLook: true, Origin: OperationOrigin.Automatic } => WorkType.Check,
+        { IsFollowUpProbe: true, Origin: OperationOrigin.Automatic } => WorkType.Check,
         { Rehearse: true } => WorkType.Rehearsal,
         { Kind: OperationKind.Reboot } => WorkType.Restart,
         { Kind: OperationKind.Rollback } => WorkType.Rollback,

@@ -46,7 +46,7 @@ public sealed record RollbackOption(RestorePoint Point, OperationRecord? Update,
             return [.. options.Select(option => option with { IsDefault = ReferenceEquals(option, newest) })];
         }
 
-        var mark = ledger.Care!;
+        var mark = ledger.Watch!;
         var before = cause?.Evidence?.Before ?? [.. mark.Probes.Select(name => new ProbeResult(name))];
         ProbeResult[] mustPass = [.. before.Where(probe => probe.Problem is null)];
         return [.. options.Select(Mark)];

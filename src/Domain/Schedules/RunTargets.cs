@@ -122,7 +122,7 @@ public static class RunTargets
             cannotPatch ??= GuestAgents.LeftOut(guest, changes: schedule.Action is not ScheduleAction.Check);
         }
 
-        var isWorse = schedule.Action is ScheduleAction.Check ? null : LaterLooks.CareOf(machine)?.LeftAlone(member.Name);
+        var isWorse = schedule.Action is ScheduleAction.Check ? null : FollowUpProbes.WatchOf(machine)?.LeftAlone(member.Name);
         return target.Skip(NotAllowed(schedule, source, member) ?? isWorse ?? Unfit(schedule, machine) ?? cannotPatch);
     }
 

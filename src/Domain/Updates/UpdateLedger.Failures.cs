@@ -16,10 +16,10 @@ public static partial class UpdateLedger
 
     // Gives the known list itself when the operation changes nothing in it.
     private static IReadOnlyList<RecordedOutcome>? OutcomesAfter(
-        PatchState? known, PatchState summary, Aftercare? care, OperationRecord ended, string source)
+        PatchState? known, PatchState summary, UpdateWatch? watch, OperationRecord ended, string source)
     {
         var outcomes = (known?.Outcomes ?? FromOlderData(known, ended)).ToList();
-        if (known?.Care is { IsWorse: true } mark && care is null)
+        if (known?.Watch is { IsWorse: true } mark && watch is null)
         {
             foreach (var update in mark.Updates)
             {
@@ -57,7 +57,7 @@ public static partial class UpdateLedger
     // Data formats 1 to 3 have only the last failure. What its rollback has undone is in its hold.
     private static RecordedOutcome[] FromOlderData(PatchState? known, OperationRecord ended)
     {
-        if (FailedInstallOf(known) is not { IsOfRelease: false } failed || known!.Care is { IsWorse: true })
+        if (FailedInstallOf(known) is not { IsOfRelease: false } failed || known!.Watch is { IsWorse: true })
         {
             return [];
         }

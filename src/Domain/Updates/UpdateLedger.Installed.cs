@@ -116,7 +116,7 @@ public static partial class UpdateLedger
             Installed = installed,
             OldServices = ListFoundBy(ended) is null ? known.OldServices : ended.Findings!.ServicesToRestart,
             Last = NextMark(MarkOf(known), ended),
-            Aftercare = known.Care,
+            Aftercare = known.Watch,
         };
     }
 }

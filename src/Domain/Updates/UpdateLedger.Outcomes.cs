@@ -66,9 +66,9 @@ public static partial class UpdateLedger
         var recorded = ledger.All.SelectMany(summary => summary.Outcomes ?? []).ToLookup(one => one.Outcome is UpdateOutcome.RolledBack);
         var watched =
             from summary in ledger.All
-            where summary.Care is not null
-            from update in summary.Care!.Updates
-            select new RecordedOutcome(update, summary.Care!.IsWorse ? UpdateOutcome.Worse : UpdateOutcome.Watching);
+            where summary.Watch is not null
+            from update in summary.Watch!.Updates
+            select new RecordedOutcome(update, summary.Watch!.IsWorse ? UpdateOutcome.Worse : UpdateOutcome.Watching);
         return [.. recorded[true], .. watched, .. recorded[false]];
     }
 
@@ -118,7 +118,7 @@ public static partial class UpdateLedger
     }
 
     /// <summary>Names the update whose restore point is the last good one; null unless the machine is worse.</summary>
-    public static JobId? LastGoodBefore(MachineUpdates ledger) => ledger.Care is { IsWorse: true } care ? care.Update : null;
+    public static JobId? LastGoodBefore(MachineUpdates ledger) => ledger.Watch is { IsWorse: true } care ? care.Update : null;
 
     private static bool LacksNothing(PatchState summary) => summary.Pending is 0 && !HasUnansweredUpdate(summary);
 }

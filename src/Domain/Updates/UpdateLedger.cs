@@ -63,9 +63,9 @@ public static partial class UpdateLedger
         }
 
         // Its host could only probe it from outside.
-        foreach (var worse in known.All.Where(before => before.Care is { IsWorse: true } && updates.Of(before.Source)!.Care is null))
+        foreach (var worse in known.All.Where(before => before.Watch is { IsWorse: true } && updates.Of(before.Source)!.Watch is null))
         {
-            var mark = worse.Care! with { LookAt = rollback.ReportedAt ?? worse.Care.LookAt };
+            var mark = worse.Watch! with { LookAt = rollback.ReportedAt ?? worse.Watch.LookAt };
             updates = updates.With(updates.Of(worse.Source)! with { Aftercare = mark });
         }
 
@@ -123,9 +123,9 @@ public static partial class UpdateLedger
             { Kind: OperationKind.Reboot } => AfterRestart(known, ended),
             _ => null,
         };
-        var knownCare = known?.Care;
-        var care = AftercareLedger.Take(knownCare, ended, source);
-        if (!ReferenceEquals(care, knownCare) || (ended.Accepts && known is not null))
+        var knownWatch = known?.Watch;
+        var care = WatchLedger.Take(knownWatch, ended, source);
+        if (!ReferenceEquals(care, knownWatch) || (ended.Accepts && known is not null))
         {
             summary ??= known ?? Unknown(ended) with { Failure = null };
         }
@@ -137,7 +137,7 @@ public static partial class UpdateLedger
         }
 
         summary = WithFailedService(summary, known, ended);
-        if (knownCare is { IsWorse: true } && care is null)
+        if (knownWatch is { IsWorse: true } && care is null)
         {
             summary = WellAgain(summary);
         }

@@ -285,7 +285,7 @@ internal sealed partial class BatchGrain(
 
         // A person may update a machine that is worse, to fix it. If that has not helped, nothing more is installed on top.
         if (batch.Disturbs && BatchSources.IsFurther(batch, target)
-            && LaterLooks.CareOf(await GrainFactory.Inside(found))?.LeftAlone(found.Guest?.Name ?? found.Node.Name.Value) is { } worse)
+            && FollowUpProbes.WatchOf(await GrainFactory.Inside(found))?.LeftAlone(found.Guest?.Name ?? found.Node.Name.Value) is { } worse)
         {
             return worse;
         }

@@ -159,7 +159,7 @@ internal sealed class CampaignWorkers(ClusterId cluster, IGrainFactory grains, P
 
     private static BatchTarget TargetInVm(JobId operation, GuestPatch guest, Target machine)
     {
-        if (LaterLooks.CareOf(machine)?.LeftAlone("It") is { } worse)
+        if (FollowUpProbes.WatchOf(machine)?.LeftAlone("It") is { } worse)
         {
             var leftOut = new Refusal(LeftOut, GuestPatches.WhyNot(guest with { Reason = worse.Message }));
             return new(operation, guest.Target!, machine.Cluster, null, machine.Node.Name, BatchStep.Refused, leftOut);
@@ -226,7 +226,7 @@ internal sealed class CampaignWorkers(ClusterId cluster, IGrainFactory grains, P
 
         return outcome switch
         {
-            UpdateOutcome.Worse => (outcome, Failed(JobCode.ProbeFailed, $"is worse after its update. {ledger.Care?.Problem}")),
+            UpdateOutcome.Worse => (outcome, Failed(JobCode.ProbeFailed, $"is worse after its update. {ledger.Watch?.Problem}")),
             UpdateOutcome.RolledBack => (outcome, Failed(JobCode.RolledBack, "was rolled back after its update.")),
             _ when outcome.IsInstalled() => (outcome, null),
             _ => (outcome, Failed("cancelled", "has not finished its update.")),

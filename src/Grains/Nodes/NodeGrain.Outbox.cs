@@ -160,7 +160,7 @@ internal sealed partial class NodeGrain
                     continue;
                 }
 
-                if (await WithManifests(await WithAftercare(cleared), cleared) is not { } ready)
+                if (await WithManifests(await WithWatch(cleared), cleared) is not { } ready)
                 {
                     continue;
                 }
@@ -276,7 +276,7 @@ internal sealed partial class NodeGrain
         var taken = new TakenReport(operation);
         Log.Ended(logger, this.GetPrimaryKeyString(), report.Id, operation.Status);
         await ShareManifests(operation, report);
-        await AfterLaterLook(entry, operation);
+        await AfterFollowUpProbe(entry, operation);
         if (operation.Vmid is { } vmid)
         {
             taken = await RecordPatch(vmid, operation);

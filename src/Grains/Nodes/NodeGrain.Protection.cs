@@ -157,7 +157,7 @@ internal sealed partial class NodeGrain
         }
 
         await CancelSave(entry, ended.CreatedAt);
-        if (entry.Vm?.Afterwards(entry, ended, keepsEarlier: Latest.Updates.Care is not null, clock.GetUtcNow()) is { } onHost)
+        if (entry.Vm?.Afterwards(entry, ended, keepsEarlier: Latest.Updates.Watch is not null, clock.GetUtcNow()) is { } onHost)
         {
             await Step(onHost);
         }

@@ -70,7 +70,7 @@ public static class OperationStart
 
         // The run has selected it earlier, perhaps before another run's update ended.
         if (order is { Origin: OperationOrigin.Schedule, Mode: PatchMode.Apply }
-            && LaterLooks.CareOf(target)?.LeftAlone(route.Value.Name) is { } worse)
+            && FollowUpProbes.WatchOf(target)?.LeftAlone(route.Value.Name) is { } worse)
         {
             return worse;
         }

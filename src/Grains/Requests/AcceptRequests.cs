@@ -28,15 +28,15 @@ public static class AcceptRequests
         this IGrainFactory grains, JobId id, Target target, Target? guest, string person, DateTimeOffset now)
     {
         // A server that was restored from a backup may not know why a snapshot is kept.
-        var care = LaterLooks.CareOf(target) is { IsWorse: true } worse ? worse : null;
+        var watch = FollowUpProbes.WatchOf(target) is { IsWorse: true } worse ? worse : null;
         var kept = guest?.Guest?.Seen.Snapshots?.FirstOrDefault(snapshot => snapshot.Kept);
-        var marked = care?.Update ?? RestorePoint.UpdateOf(kept?.Name ?? string.Empty);
-        var inLedger = care?.Update ?? UpdateLedger.OpenFailure(LaterLooks.LedgerOf(target))?.Operation;
+        var marked = watch?.Update ?? RestorePoint.UpdateOf(kept?.Name ?? string.Empty);
+        var inLedger = watch?.Update ?? UpdateLedger.OpenFailure(FollowUpProbes.LedgerOf(target))?.Operation;
 
         // First: after a failure in between, the person sees the mark and accepts again.
         if (guest is not null && marked is { } update)
         {
-            var release = LaterLooks.Settle(id.Derive("release"), guest, update, person, now);
+            var release = FollowUpProbes.Settle(id.Derive("release"), guest, update, person, now);
             var queued = release.IsRefused ? release.Refusal : await grains.Queue(release.Value);
 
             // An agent that is too old for this has kept nothing.
@@ -48,10 +48,10 @@ public static class AcceptRequests
 
         if (inLedger is null)
         {
-            return LaterLooks.NotWorse;
+            return FollowUpProbes.NotWorse;
         }
 
-        var acceptance = LaterLooks.Accept(id, target, inLedger.Value, person, now);
+        var acceptance = FollowUpProbes.Accept(id, target, inLedger.Value, person, now);
         if (acceptance.IsRefused)
         {
             return acceptance.Refusal;

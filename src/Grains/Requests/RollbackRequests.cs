@@ -25,7 +25,7 @@ public static class RollbackRequests
         var inside = await grains.Inside(target);
         var updates = await operations.List(new(OperationKind.Patch, 0, UpdatesRead) { Target = inside.Id, Mode = PatchMode.Apply });
         var rollbacks = await operations.List(new(OperationKind.Rollback, 0, 1) { Target = target.Id });
-        var ledger = LaterLooks.LedgerOf(inside);
+        var ledger = FollowUpProbes.LedgerOf(inside);
         OperationRecord? cause = null;
         if (UpdateLedger.LastGoodBefore(ledger) is { } update)
         {

@@ -88,7 +88,7 @@ public sealed class ReleaseRuleTests
         using var host = new StorageHost();
         var owner = UpgradeKeeping.For(new(new(), new string('a', 200))).Owner;
         var conf = UpgradeHost.Disk + StorageHost.Snapshot(days).Replace("admin", owner, StringComparison.Ordinal);
-        var aftercare = new GuestAftercare(host.Guest, JobId.Parse(RunningAgent.AgentUlid), new(new() { KeepDays = 0 }, "admin"));
+        var aftercare = new GuestWatch(host.Guest, JobId.Parse(RunningAgent.AgentUlid), new(new() { KeepDays = 0 }, "admin"));
         Func<Task>[] removals = [() => host.Saving().Prune(changed: true), () => aftercare.Settle(keep: false, prune: true)];
         foreach (var removal in removals)
         {

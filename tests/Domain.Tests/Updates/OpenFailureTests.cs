@@ -134,7 +134,8 @@ public sealed class OpenFailureTests
     public void Work_that_is_still_watched_is_not_blamed_for_what_the_next_update_breaks(OperationKind kind, bool wasWell, bool isEarlier)
     {
         var watched = new Evidence { Before = Well, Failed = [], Watched = [Well[0].Name] };
-        var earlier = Take(Install("mc=2") with { Kind = kind, Mode = kind is OperationKind.Patch ? PatchMode.Apply : null, Evidence = watched });
+        PatchMode? mode = kind is OperationKind.Patch ? PatchMode.Apply : null;
+        var earlier = Take(Install("mc=2") with { Kind = kind, Mode = mode, Evidence = watched });
         var breaking = Take(Broken() with { Evidence = new() { Before = wasWell ? Well : Dead, Failed = Dead } });
         Assert.Equal(isEarlier ? earlier.Id : breaking.Id, UpdateLedger.LastGoodBefore(ledger));
         Assert.Equal(UpdateOutcome.Worse, UpdateLedger.OutcomeOf(breaking, ledger));
@@ -152,7 +153,8 @@ public sealed class OpenFailureTests
         var guest = Container() with { Snapshots = [PointOf(breaking), PointOf(harmless)] };
         var options = RollbackOption.Marked(RollbackOption.All(guest, [harmless, breaking], []), ledger, breaking);
 
-        Assert.Equal([(false, false, true), (true, true, false)], options.Select(one => (one.IsDefault, one.IsLastGood, one.IsOfWorseGuest)));
+        var marks = options.Select(option => (option.IsDefault, option.IsLastGood, option.IsOfWorseGuest));
+        Assert.Equal([(false, false, true), (true, true, false)], marks);
         Assert.Equal(Well, options[0].MustPass);
 
         var withoutIt = RollbackOption.All(guest with { Snapshots = [PointOf(harmless)] }, [harmless, breaking], []);
@@ -215,7 +217,8 @@ public sealed class OpenFailureTests
 
     private static PatchFindings Found(PatchMode mode, string[] versions, params string[] held)
     {
-        var packages = versions.Select(version => version.Split('=')).Select(parts => new PackageChange(parts[0], "1", parts[1], false, null));
+        var packages = versions.Select(version => version.Split('='))
+            .Select(parts => new PackageChange(parts[0], "1", parts[1], false, null));
         return new(mode, [.. packages], [], [.. held.Select(name => new HeldPackage(name, "excluded"))], [], [], false, [], null);
     }
 }

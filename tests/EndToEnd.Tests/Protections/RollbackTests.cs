@@ -217,7 +217,7 @@ public sealed class RollbackTests(ProtectionLab lab)
 
     // The machine only stands for the VM's inside: the rollback does not reach its files, so the unit still fails afterwards.
     [Fact]
-    [Long] // AftercareTests of the scenarios has such a VM
+    [Long] // UpdateWatchTests of the scenarios has such a VM
     public async Task A_VMs_own_agent_finds_a_failed_unit_and_its_host_rolls_it_back_though_the_server_is_killed()
     {
         Cluster.NeedContainers();

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Microsoft.Extensions.DependencyInjection;
+using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Verdicts;
 using NannyOrleans.Domain.Vulnerabilities;
 using NannyOrleans.Grains.Nodes;
@@ -26,6 +27,7 @@ public sealed class MixedReleasesTests(SharedSilo shared)
         [typeof(FindingGroup)] = "Domain.Vulnerabilities.HoleGroup",
         [typeof(FindingState)] = "Domain.Vulnerabilities.HoleState",
         [typeof(MachineStatus)] = "Domain.Verdicts.Standing",
+        [typeof(UpdateWatch)] = "Domain.Guests.Aftercare",
     };
 
     public static TheoryData<string> Releases => ["0.1.0", "0.1.0-83b182da"];

@@ -22,7 +22,7 @@ internal sealed partial class ClusterGrain
     {
         var now = clock.GetUtcNow();
         DateTimeOffset? next = null;
-        var cared = InAftercare();
+        var cared = Watched();
         foreach (var gone in askedLooks.Keys.Except(cared.Select(target => target.Id)).ToArray())
         {
             askedLooks.Remove(gone);
@@ -30,7 +30,7 @@ internal sealed partial class ClusterGrain
 
         foreach (var target in cared)
         {
-            if (LaterLooks.DueAt(target) is not { } lookAt)
+            if (FollowUpProbes.DueAt(target) is not { } lookAt)
             {
                 continue;
             }
@@ -65,10 +65,10 @@ internal sealed partial class ClusterGrain
         }
     }
 
-    private List<Target> InAftercare()
+    private List<Target> Watched()
     {
         var cared = new List<Target>();
-        if (!index.HasAftercare())
+        if (!index.HasWatch())
         {
             return cared;
         }
@@ -76,12 +76,12 @@ internal sealed partial class ClusterGrain
         foreach (var node in Shown().Views)
         {
             var itself = new Target(Id, index.Stored.Name ?? Id.Value, node, Guest: null);
-            if (node.Agent is not null && node.Updates.Care is not null)
+            if (node.Agent is not null && node.Updates.Watch is not null)
             {
                 cared.Add(itself);
             }
 
-            var guests = (node.Guests ?? []).Where(guest => guest.Updates.Care is not null);
+            var guests = (node.Guests ?? []).Where(guest => guest.Updates.Watch is not null);
             cared.AddRange(guests.Select(guest => itself with { Guest = guest }));
         }
 

@@ -11,36 +11,36 @@ using NannyOrleans.Protocol.Jobs;
 namespace NannyOrleans.Grains.Operations;
 
 /// <summary>Starts the work on a machine whose update is not known to be good yet.</summary>
-public static class AftercareStart
+public static class FollowUpStart
 {
     /// <summary>Queues its probes; without a person, as an automatic look.</summary>
     public static async Task<Outcome<OperationRecord>> LookAgain(
         this IGrainFactory grains, Target target, string? person, DateTimeOffset now)
     {
-        if (LaterLooks.CareOf(target) is not { } care || (person is not null && !care.IsWorse))
+        if (FollowUpProbes.WatchOf(target) is not { } watch || (person is not null && !watch.IsWorse))
         {
-            return LaterLooks.NotWorse;
+            return FollowUpProbes.NotWorse;
         }
 
-        if (LaterLooks.ShowsNothing(target, care))
+        if (FollowUpProbes.ShowsNothing(target, watch))
         {
             return new Refusal(JobCode.ContainerNotRunning, $"{target.Guest!.Name} is not running, so it can't be probed.");
         }
 
-        if (LaterLooks.NotAllowed(target) is { } notAllowed)
+        if (FollowUpProbes.NotAllowed(target) is { } notAllowed)
         {
             return notAllowed;
         }
 
-        var update = await grains.GetGrain<IOperationGrain>(care.Update.Value).Get();
+        var update = await grains.GetGrain<IOperationGrain>(watch.Update.Value).Get();
         if (update is not null && (target.Guest?.Id ?? target.Machine?.Vm?.Guest) is { } guest)
         {
             var all = await grains.GetGrain<IGroupsGrain>(0).All();
             var today = ProtectionScopes.Of(all.Protections, guest, await grains.GroupsOf(all.Rules, target));
-            update = update with { Protection = LaterLooks.WithProbesOfToday(update.Protection, today) };
+            update = update with { Protection = FollowUpProbes.WithProbesOfToday(update.Protection, today) };
         }
 
-        var look = LaterLooks.Look(JobId.Parse(Ulid.NewUlid(now).ToString()), target, care, update, person, now);
+        var look = FollowUpProbes.Look(JobId.Parse(Ulid.NewUlid(now).ToString()), target, watch, update, person, now);
         if (look.IsRefused)
         {
             return look.Refusal;
@@ -52,7 +52,7 @@ public static class AftercareStart
     /// <summary>Asks a guest's host, once an hour, to keep a snapshot that it has not kept yet.</summary>
     public static async Task KeepSnapshot(this IGrainFactory grains, Target target, DateTimeOffset now)
     {
-        if (LaterLooks.CareOf(target) is not { IsWorse: true } care)
+        if (FollowUpProbes.WatchOf(target) is not { IsWorse: true } watch)
         {
             return;
         }
@@ -63,9 +63,9 @@ public static class AftercareStart
             guest = around;
         }
 
-        var id = care.Update.Derive($"keep {now.ToUnixTimeSeconds() / 3600}");
-        if (LaterLooks.LacksKeptSnapshot(guest, care) && await grains.GetGrain<IOperationGrain>(id.Value).Get() is null
-            && LaterLooks.Settle(id, guest, care.Update, acceptedBy: null, now).Value is { } keep)
+        var id = watch.Update.Derive($"keep {now.ToUnixTimeSeconds() / 3600}");
+        if (FollowUpProbes.LacksKeptSnapshot(guest, watch) && await grains.GetGrain<IOperationGrain>(id.Value).Get() is null
+            && FollowUpProbes.Settle(id, guest, watch.Update, acceptedBy: null, now).Value is { } keep)
         {
             await grains.Queue(keep);
         }

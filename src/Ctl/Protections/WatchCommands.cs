@@ -8,7 +8,7 @@ using NannyOrleans.Ctl.Tasks;
 namespace NannyOrleans.Ctl.Protections;
 
 /// <summary><c>nannyctl probe</c> and <c>nannyctl accept</c>, for a machine that an update has left worse.</summary>
-internal static class AftercareCommands
+internal static class WatchCommands
 {
     public static Command Probe()
     {

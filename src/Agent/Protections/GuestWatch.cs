@@ -7,7 +7,7 @@ using NannyOrleans.Protocol.Protections;
 namespace NannyOrleans.Agent.Protections;
 
 /// <summary>Looks at a guest some time after its update, and keeps its snapshot for as long as it is worse.</summary>
-internal sealed class GuestAftercare(PveGuest guest, JobId update, ProtectionOrder order)
+internal sealed class GuestWatch(PveGuest guest, JobId update, ProtectionOrder order)
 {
     /// <summary>Probes, and settles the snapshots. A guest that can't be judged now ends the job as failed.</summary>
     public async Task Look(Prober prober, JournalEntry entry)

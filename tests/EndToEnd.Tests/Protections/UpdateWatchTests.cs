@@ -2,7 +2,7 @@ namespace NannyOrleans.EndToEnd.Tests.Protections;
 
 /// <summary>A guest that an update has left worse, and the days after.</summary>
 [Collection(nameof(ProtectionLab))]
-public sealed class AftercareTests(ProtectionLab lab)
+public sealed class UpdateWatchTests(ProtectionLab lab)
 {
     [Fact]
     public async Task The_healthy_snapshot_outlives_the_next_update_until_a_person_accepts_the_guest()

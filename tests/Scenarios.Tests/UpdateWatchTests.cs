@@ -14,7 +14,7 @@ using NannyOrleans.Protocol.Protections;
 namespace NannyOrleans.Scenarios.Tests;
 
 /// <summary>The days after an update that has made its guest worse, or is not known to be good yet.</summary>
-public sealed class AftercareTests : IAsyncLifetime
+public sealed class UpdateWatchTests : IAsyncLifetime
 {
     private const string Shop = "unit shop.service";
 
@@ -123,7 +123,7 @@ public sealed class AftercareTests : IAsyncLifetime
         var order = new CampaignOrder(PatchMode.Apply, "admin") { Guests = GuestsFirst.All, Reboot = RebootPolicy.Never };
         var schedule = await fleet.Add(fleet.Nightly() with { Action = ScheduleAction.Campaign, Campaign = order });
         await fleet.RunNow(schedule, RunStatus.Running);
-        await fleet.Until(Care, care => care is not null, "the update");
+        await fleet.Until(Watch, watch => watch is not null, "the update");
         await fleet.Pass(TimeSpan.FromSeconds(10));
         Assert.Single(fleet.Done);
 
@@ -139,8 +139,8 @@ public sealed class AftercareTests : IAsyncLifetime
     {
         await Break();
         var host = fleet.Agents[0].Host;
-        var care = await fleet.Until(Care, known => known is not null, "the mark");
-        var snapshot = new RestorePoint(RestorePoint.NameFor(care!.Update), fleet.Now);
+        var watch = await fleet.Until(Watch, known => known is not null, "the mark");
+        var snapshot = new RestorePoint(RestorePoint.NameFor(watch!.Update), fleet.Now);
         host.Guests = [host.Guests[0] with { Status = GuestStatus.Stopped, Snapshots = [snapshot] }];
         await Later(TimeSpan.FromMinutes(1));
         await Later(TimeSpan.FromMinutes(6));
@@ -171,7 +171,7 @@ public sealed class AftercareTests : IAsyncLifetime
     public void A_guest_that_was_worse_in_data_format_2_is_marked()
     {
         var stored = new PatchState(fleet.NewId(), fleet.Now, 0, false, new(JobCode.ProbeFailed, "Probes failed.")) { Applied = true };
-        Assert.Equal("still-worse", stored.Care?.LeftAlone("web")?.Code);
+        Assert.Equal("still-worse", stored.Watch?.LeftAlone("web")?.Code);
     }
 
     private async Task Upgrade()
@@ -197,7 +197,7 @@ public sealed class AftercareTests : IAsyncLifetime
         await fleet.Pass(TimeSpan.FromSeconds(3));
     }
 
-    private async Task<Aftercare?> Care() => LaterLooks.CareOf(await fleet.Machine("web"));
+    private async Task<UpdateWatch?> Watch() => FollowUpProbes.WatchOf(await fleet.Machine("web"));
 
     private async Task<AgentRow> Row() => AgentRow.Of(await fleet.Machine("web"))!;
 

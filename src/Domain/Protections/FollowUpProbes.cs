@@ -10,8 +10,8 @@ using NannyOrleans.Protocol.Protections;
 
 namespace NannyOrleans.Domain.Protections;
 
-/// <summary>The work that follows an update which is not known to be good yet (<see cref="Aftercare"/>).</summary>
-public static class LaterLooks
+/// <summary>The work that follows an update which is not known to be good yet (<see cref="UpdateWatch"/>).</summary>
+public static class FollowUpProbes
 {
     /// <summary>The refusal of what only a machine that is worse can have.</summary>
     public static readonly Refusal NotWorse = new("not-worse", "No update has left this machine worse, so nothing was done.");
@@ -23,7 +23,7 @@ public static class LaterLooks
     private static readonly TimeSpan StartWithin = TimeSpan.FromMinutes(10);
 
     /// <summary>The update of a target that is not known to be good yet; null when there is none.</summary>
-    public static Aftercare? CareOf(Target target) => LedgerOf(target).Care;
+    public static UpdateWatch? WatchOf(Target target) => LedgerOf(target).Watch;
 
     /// <summary>The cluster's copy of a target's ledger.</summary>
     public static MachineUpdates LedgerOf(Target target) => target.Guest?.Updates ?? target.Node.Updates;
@@ -31,24 +31,25 @@ public static class LaterLooks
     /// <summary>When a target is looked after next; null while there is nothing to do.</summary>
     public static DateTimeOffset? DueAt(Target target)
     {
-        if (CareOf(target) is not { } care || !target.Node.IsReporting || target.Guest is { DeletedAt: not null })
+        if (WatchOf(target) is not { } watch || !target.Node.IsReporting || target.Guest is { DeletedAt: not null })
         {
             return null;
         }
 
-        var hasNothingToDo = (ShowsNothing(target, care) || NotAllowed(target) is not null) && !LacksKeptSnapshot(target, care);
-        return hasNothingToDo ? null : care.LookAt;
+        var hasNothingToDo = (ShowsNothing(target, watch) || NotAllowed(target) is not null) && !LacksKeptSnapshot(target, watch);
+        return hasNothingToDo ? null : watch.LookAt;
     }
 
     /// <summary>Why no probe may run in a VM any more; null for any other target.</summary>
     public static Refusal? NotAllowed(Target target) => target.Guest is { } guest ? GuestAgents.Refused(guest, changes: false) : null;
 
     /// <summary>True for a guest that is worse and does not run. One that was well may have stopped by the update's fault.</summary>
-    public static bool ShowsNothing(Target target, Aftercare care) => care.IsWorse && target.Guest is { Status: not GuestStatus.Running };
+    public static bool ShowsNothing(Target target, UpdateWatch watch) =>
+        watch.IsWorse && target.Guest is { Status: not GuestStatus.Running };
 
     /// <summary>True for a guest that is worse, and whose host has not kept its snapshot, such as for a backup's lock.</summary>
-    public static bool LacksKeptSnapshot(Target guest, Aftercare care) =>
-        care.IsWorse && RestorePoint.Before(care.Update, guest.Guest?.Seen.Snapshots ?? []) is { Kept: false };
+    public static bool LacksKeptSnapshot(Target guest, UpdateWatch watch) =>
+        watch.IsWorse && RestorePoint.Before(watch.Update, guest.Guest?.Seen.Snapshots ?? []) is { Kept: false };
 
     /// <summary>The protection of an update, with the probes of today: a person may have corrected one, or chosen to ignore it.</summary>
     public static Protection WithProbesOfToday(Protection? ofUpdate, Protection today)
@@ -60,12 +61,12 @@ public static class LaterLooks
     /// <summary>The look, ready to be queued.</summary>
     /// <param name="id">The id it gets.</param>
     /// <param name="target">The guest, or the machine with the agent.</param>
-    /// <param name="care">What is in question.</param>
+    /// <param name="watch">What is in question.</param>
     /// <param name="update">The update; null when history does not have it any more.</param>
     /// <param name="person">Who asks; null when the look is due.</param>
     /// <param name="now">When.</param>
     public static Outcome<OutboxEntry> Look(
-        JobId id, Target target, Aftercare care, OperationRecord? update, string? person, DateTimeOffset now)
+        JobId id, Target target, UpdateWatch watch, OperationRecord? update, string? person, DateTimeOffset now)
     {
         var carrier = OperationTarget.Of(target);
         if (carrier.IsRefused)
@@ -76,13 +77,13 @@ public static class LaterLooks
         var order = new ProtectionOrder(update?.Protection ?? new(), person ?? Automatic)
         {
             Address = target.Guest is null ? target.Node.Host?.PrimaryAddress : target.Guest.IpAddress,
-            Before = update?.Evidence?.Before ?? [.. care.Probes.Select(name => new ProbeResult(name))],
-            Look = new(care.Probes, care.IsWorse),
+            Before = update?.Evidence?.Before ?? [.. watch.Probes.Select(name => new ProbeResult(name))],
+            Look = new(watch.Probes, watch.IsWorse),
         };
         Job job = new Diagnose(id, Seconds, null);
         if (target.Guest is { } guest)
         {
-            job = new LookAgain(id, Seconds, guest.Vmid, care.Update);
+            job = new LookAgain(id, Seconds, guest.Vmid, watch.Update);
         }
 
         var entry = carrier.Value.Protect(job with { Protection = order, StartBy = now + StartWithin }, now);
@@ -90,16 +91,16 @@ public static class LaterLooks
         {
             Operation = entry.Operation with
             {
-                Follows = care.Update,
+                Follows = watch.Update,
                 Origin = person is null ? OperationOrigin.Automatic : OperationOrigin.Person,
-                Reason = $"Probes after update {care.Update}",
+                Reason = $"Probes after update {watch.Update}",
             },
             Around = target.Machine?.Vm is { } vm ? new(vm.Cluster, vm.Node, vm.Vmid) : null,
         };
     }
 
     /// <summary>The host's part after a look by a VM's own agent; null when its snapshots stay as they are.</summary>
-    public static OutboxEntry? AfterLookInVm(OutboxEntry look, Aftercare known, Aftercare? next, DateTimeOffset now)
+    public static OutboxEntry? AfterLookInVm(OutboxEntry look, UpdateWatch known, UpdateWatch? next, DateTimeOffset now)
     {
         if (look.Around is not { } vm || (next is not null && next.IsWorse == known.IsWorse))
         {

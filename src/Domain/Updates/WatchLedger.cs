@@ -9,7 +9,7 @@ namespace NannyOrleans.Domain.Updates;
 /// Decides when a machine is marked as worse, and when that ends. Only probes that pass again, a rollback to before the update, or a
 /// person end it: no later update does.
 /// </summary>
-public static class AftercareLedger
+public static class WatchLedger
 {
     private const int MostProbes = 100;
     private const int MostJoined = 10;
@@ -24,7 +24,7 @@ public static class AftercareLedger
     /// <param name="known">What is in question for one source.</param>
     /// <param name="ended">The operation.</param>
     /// <param name="source">That source. What a restart shows is noted with the packages.</param>
-    public static Aftercare? Take(Aftercare? known, OperationRecord ended, string source = SourceName.Packages)
+    public static UpdateWatch? Take(UpdateWatch? known, OperationRecord ended, string source = SourceName.Packages)
     {
         var now = ended.ReportedAt ?? ended.CompletedAt!.Value;
         if (ended is { Kind: OperationKind.Patch, Mode: PatchMode.Apply, StartedAt: not null })
@@ -63,7 +63,7 @@ public static class AftercareLedger
             return null;
         }
 
-        if (ended.Follows == known.Update && ended.IsLaterLook)
+        if (ended.Follows == known.Update && ended.IsFollowUpProbe)
         {
             return AfterLook(known, ended, now);
         }
@@ -73,7 +73,8 @@ public static class AftercareLedger
         return isByPerson ? Soon(known, now) : known;
     }
 
-    private static Aftercare? AfterProbes(Aftercare? known, OperationRecord work, IReadOnlyList<ProbeResult>? failing, DateTimeOffset now)
+    private static UpdateWatch? AfterProbes(
+        UpdateWatch? known, OperationRecord work, IReadOnlyList<ProbeResult>? failing, DateTimeOffset now)
     {
         if (failing is not null)
         {
@@ -96,13 +97,13 @@ public static class AftercareLedger
         }
 
         // An earlier update that is still watched has the last snapshot that is known to be healthy.
-        var watch = known is { IsOfRestart: false } ? Join(known, work) : Of(work, now);
+        var joined = known is { IsOfRestart: false } ? Join(known, work) : Of(work, now);
         var lookAt = now + (work.Protection ?? new()).LookAgainAfter();
-        return watch with { Since = now, LookAt = lookAt, Probes = Names(known, watched) };
+        return joined with { Since = now, LookAt = lookAt, Probes = Names(known, watched) };
     }
 
     // True when probes that fail after some work are the fault of what was in question before it.
-    private static bool IsCause(Aftercare? known, OperationRecord work)
+    private static bool IsCause(UpdateWatch? known, OperationRecord work)
     {
         if (known is null || known.IsWorse)
         {
@@ -118,13 +119,13 @@ public static class AftercareLedger
         return (work.Evidence?.Before ?? []).Any(probe => probe.Problem is not null && known.Probes.Contains(probe.Name));
     }
 
-    private static Aftercare Of(OperationRecord work, DateTimeOffset now) =>
+    private static UpdateWatch Of(OperationRecord work, DateTimeOffset now) =>
         new(work.Id, now, now, []) { IsOfRestart = work.Mode is not PatchMode.Apply };
 
-    private static Aftercare Join(Aftercare known, OperationRecord work) =>
+    private static UpdateWatch Join(UpdateWatch known, OperationRecord work) =>
         known with { Joined = [.. (known.Joined ?? []).Append(work.Id).TakeLast(MostJoined)] };
 
-    private static Aftercare? AfterLook(Aftercare known, OperationRecord look, DateTimeOffset now)
+    private static UpdateWatch? AfterLook(UpdateWatch known, OperationRecord look, DateTimeOffset now)
     {
         var pause = TimeSpan.FromTicks(Math.Clamp((now - known.Since).Ticks / 4, ShortestPause.Ticks, LongestPause.Ticks));
         var again = known with { LookAt = now + pause };
@@ -151,9 +152,9 @@ public static class AftercareLedger
         return known with { Since = now, LookAt = now + ShortestPause, Probes = names, Problem = Bounded(problem) };
     }
 
-    private static Aftercare Soon(Aftercare known, DateTimeOffset now) => known.IsWorse ? known with { LookAt = now } : known;
+    private static UpdateWatch Soon(UpdateWatch known, DateTimeOffset now) => known.IsWorse ? known with { LookAt = now } : known;
 
-    private static string[] Names(Aftercare? known, IEnumerable<string> more) => [.. more.Union(known?.Probes ?? []).Take(MostProbes)];
+    private static string[] Names(UpdateWatch? known, IEnumerable<string> more) => [.. more.Union(known?.Probes ?? []).Take(MostProbes)];
 
     private static string Bounded(string? problem) => new([.. (problem ?? "Probes failed after the update.").Take(LongestProblem)]);
 }

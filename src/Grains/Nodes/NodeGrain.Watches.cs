@@ -31,7 +31,7 @@ internal sealed partial class NodeGrain
     }
 
     // Read when the job is sent: the update before it may have ended a moment ago, and the cluster's copy is not that quick.
-    private async Task<Job> WithAftercare(OutboxEntry entry)
+    private async Task<Job> WithWatch(OutboxEntry entry)
     {
         var job = entry.Job;
         if (job is RebootGuest || (job is RebootHost && Key.Cluster.IsMachine))
@@ -46,7 +46,7 @@ internal sealed partial class NodeGrain
             return job with { Protection = ProtectionScopes.OfRestartedServices(ofRestart) };
         }
 
-        if (job is not PatchJob { Protection: { } order, Target: { } vmid } || (await Guest(vmid).Get()).Updates.Care is null)
+        if (job is not PatchJob { Protection: { } order, Target: { } vmid } || (await Guest(vmid).Get()).Updates.Watch is null)
         {
             return job;
         }
@@ -75,20 +75,20 @@ internal sealed partial class NodeGrain
         operation.Vmid is { } vmid ? (await Guest(vmid).Get()).Updates : Latest.Updates;
 
     // Before the ledger takes the look: after a crash in between all of this is repeated.
-    private async Task AfterLaterLook(OutboxEntry entry, OperationRecord look)
+    private async Task AfterFollowUpProbe(OutboxEntry entry, OperationRecord look)
     {
-        if (!look.IsLaterLook)
+        if (!look.IsFollowUpProbe)
         {
             return;
         }
 
         var updates = await LedgerOf(look);
-        if (updates.All.Select(summary => summary.Care).FirstOrDefault(care => care?.Update == look.Follows) is not { } known)
+        if (updates.All.Select(summary => summary.Watch).FirstOrDefault(watch => watch?.Update == look.Follows) is not { } known)
         {
             return;
         }
 
-        var next = AftercareLedger.Take(known, look);
+        var next = WatchLedger.Take(known, look);
         var hasTurnedWorse = !known.IsWorse && next is { IsWorse: true };
         if (hasTurnedWorse && look.Evidence is { InDoubt: false } && await Operation(known.Update).Get() is { } update)
         {
@@ -104,7 +104,7 @@ internal sealed partial class NodeGrain
             await holds.Remove(id);
         }
 
-        if (LaterLooks.AfterLookInVm(entry, known, next, clock.GetUtcNow()) is { } onHost)
+        if (FollowUpProbes.AfterLookInVm(entry, known, next, clock.GetUtcNow()) is { } onHost)
         {
             await Step(onHost);
         }

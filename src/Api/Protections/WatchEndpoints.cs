@@ -16,11 +16,11 @@ using NannyOrleans.Grains.Requests;
 namespace NannyOrleans.Api.Protections;
 
 /// <summary>A machine whose last update is not known to be good: what is known, a look now, and a person's acceptance.</summary>
-internal static class AftercareEndpoints
+internal static class WatchEndpoints
 {
     private const string Named = "The guest or machine, by its id or any short form of it.";
 
-    public static void MapAftercare(this IEndpointRouteBuilder routes)
+    public static void MapWatches(this IEndpointRouteBuilder routes)
     {
         var agent = routes.MapGroup("/api/agents/{id}").WithTags("Protection");
         agent.MapGet("/aftercare", Get).Needs(Powers.View).WithName("GetAftercare")
@@ -41,7 +41,7 @@ internal static class AftercareEndpoints
             return problem!;
         }
 
-        return TypedResults.Ok(AftercareView.Of(LaterLooks.LedgerOf(await grains.Inside(target))));
+        return TypedResults.Ok(AftercareView.Of(FollowUpProbes.LedgerOf(await grains.Inside(target))));
     }
 
     internal static async Task<Results<Accepted<OperationView>, ProblemHttpResult>> Probe(
@@ -106,9 +106,9 @@ public sealed record AftercareView(
     internal static AftercareView Of(MachineUpdates ledger)
     {
         AftercareView view = new("none", null, null, null, [], null);
-        if (ledger.Care is { } care)
+        if (ledger.Watch is { } watch)
         {
-            view = new(care.IsWorse ? "worse" : "watched", care.Update.Value, care.Since, care.LookAt, care.Probes, care.Problem);
+            view = new(watch.IsWorse ? "worse" : "watched", watch.Update.Value, watch.Since, watch.LookAt, watch.Probes, watch.Problem);
         }
 
         return view with { OpenFailure = UpdateLedger.OpenFailure(ledger)?.Operation.Value };

@@ -12,7 +12,7 @@ namespace NannyOrleans.Domain.Guests;
 /// <param name="Since">When the update ended, or when the machine was found to be worse; by the server's clock.</param>
 /// <param name="LookAt">When the machine is probed next.</param>
 /// <param name="Probes">The names of the probes in question.</param>
-public sealed record Aftercare(JobId Update, DateTimeOffset Since, DateTimeOffset LookAt, IReadOnlyList<string> Probes)
+public sealed record UpdateWatch(JobId Update, DateTimeOffset Since, DateTimeOffset LookAt, IReadOnlyList<string> Probes)
 {
     /// <summary>The refusal of automatic work on a machine that is worse.</summary>
     public const string StillWorse = "still-worse";
