@@ -24,6 +24,9 @@ internal sealed class CtlFailure : Exception
     /// <summary>Whether the server knows no such thing.</summary>
     public bool IsNotFound { get; init; }
 
+    /// <summary>The code of the server's refusal; null for another failure.</summary>
+    public string? Code { get; init; }
+
     /// <summary>The fields that the server has refused, each with what is wrong; null for another failure.</summary>
     public IReadOnlyDictionary<string, string[]>? Fields { get; init; }
 

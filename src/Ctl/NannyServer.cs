@@ -280,6 +280,7 @@ internal sealed class NannyServer : IDisposable
             {
                 IsAway = (int)response.StatusCode >= 500,
                 IsNotFound = response.StatusCode is HttpStatusCode.NotFound,
+                Code = problem?.Code,
                 Fields = problem?.Errors,
                 ExitCode = problem?.Errors is null ? ExitCodes.Failed : ExitCodes.Usage,
             };
@@ -288,7 +289,7 @@ internal sealed class NannyServer : IDisposable
 
     /// <summary>Problem details (RFC 9457).</summary>
     private sealed record Problem(
-        string? Title, string? Detail, Dictionary<string, string[]>? Errors, IReadOnlyList<Candidate>? Candidates)
+        string? Title, string? Detail, Dictionary<string, string[]>? Errors, IReadOnlyList<Candidate>? Candidates, string? Code)
     {
         public static Problem? Of(string body)
         {

@@ -37,11 +37,11 @@ internal static class StatusCommand
             var tasks = await TaskCommands.List(server, "per_page=1000&status=pending,running", cancellation);
             var campaigns = (await server.Get<IReadOnlyList<JsonObject>>("api/campaigns", cancellation))
                 .Where(campaign => Listing.Plain(campaign["status"]) is not ("completed" or "aborted")).ToArray();
-            var setbacks = Setbacks.Of(
+            var failures = FailedInstallations.Of(
                 await Where(server, "update_failure!=null", cancellation),
                 await server.Get<IReadOnlyList<JsonObject>>("api/rollbacks", cancellation),
                 DateTimeOffset.UtcNow);
-            Write(Listing.For(parsed), status, setbacks, tasks, campaigns);
+            Write(Listing.For(parsed), status, failures, tasks, campaigns);
             await RestoreNotice.Write(server, Listing.For(parsed), cancellation);
             return ExitCodes.Done;
         }));
@@ -65,7 +65,8 @@ internal static class StatusCommand
         (await server.GetAll<JsonObject>($"api/agents?sort=name&filter={Uri.EscapeDataString(filter)}", cancellation))
             .Select(row => new Machine(row));
 
-    private static void Write(Listing listing, FleetStatus status, Setbacks setbacks, IReadOnlyList<TaskSeen> tasks, JsonObject[] campaigns)
+    private static void Write(
+        Listing listing, FleetStatus status, FailedInstallations failures, IReadOnlyList<TaskSeen> tasks, JsonObject[] campaigns)
     {
         if (!listing.IsTable)
         {
@@ -81,9 +82,9 @@ internal static class StatusCommand
                 ["silent"] = List(status.Silent),
                 ["running_tasks"] = tasks.Count,
                 ["running_campaigns"] = campaigns.Length,
-                ["installation_failed"] = List(setbacks.Failed),
-                ["rolled_back"] = List(setbacks.RolledBack),
-                ["rollback_failed"] = List(setbacks.RollbackFailed),
+                ["installation_failed"] = List(failures.Failed),
+                ["rolled_back"] = List(failures.RolledBack),
+                ["rollback_failed"] = List(failures.RollbackFailed),
                 ["fine"] = (long?)status.Verdicts?["fine"],
                 ["needs_work"] = (long?)status.Verdicts?["needs_work"],
                 ["urgent"] = (long?)status.Verdicts?["urgent"],
@@ -132,12 +133,12 @@ internal static class StatusCommand
         Some("Fixes can't arrive: ", status.NoFixes);
         Some("Images or applications need work: ", status.ApplicationsOld);
         Some("Images or applications not checked: ", status.ApplicationsUnknown);
-        Some("Last installation failed: ", setbacks.Failed);
-        Some("Update undone: ", setbacks.RolledBack);
-        Some("Rollback failed: ", setbacks.RollbackFailed);
-        if (setbacks.Failed.Concat(setbacks.RollbackFailed).Concat(setbacks.RolledBack).FirstOrDefault() is { } first)
+        Some("Last installation failed: ", failures.Failed);
+        Some("Update undone: ", failures.RolledBack);
+        Some("Rollback failed: ", failures.RollbackFailed);
+        if (failures.Failed.Concat(failures.RollbackFailed).Concat(failures.RolledBack).FirstOrDefault() is { } first)
         {
-            listing.Say($"  To see the cause: nannyctl task --last --machine {first}");
+            listing.Say($"  To see the cause: nannyctl task {failures.Task ?? $"--last --machine {first}"}");
         }
 
         Some("Restart needed: ", status.RestartNeeded);

@@ -140,7 +140,7 @@ internal static class RollbackCommand
 
         if (await WatchCommands.StillFailing(call, name) is { } failing)
         {
-            throw new CtlFailure($"{name} is rolled back, and is still worse: {failing}.");
+            throw new CtlFailure($"{name} is rolled back, and is still marked as worse: {failing}.");
         }
 
         return $"{name} is rolled back.";

@@ -51,7 +51,15 @@ internal static class WatchCommands
     public static async Task<string?> StillFailing(Invocation call, string name)
     {
         var watch = await call.Get<JsonObject>($"api/agents/{Uri.EscapeDataString(name)}/aftercare");
-        return Listing.Plain(watch["state"]) is "worse" ? await Failing(call, name) : null;
+        try
+        {
+            return Listing.Plain(watch["state"]) is "worse" ? await Failing(call, name) : null;
+        }
+        catch (CtlFailure failure)
+        {
+            // The mark may have ended since it was read.
+            return failure.Code is "not-worse" ? null : failure.Message.TrimEnd('.');
+        }
     }
 
     private static async Task<string?> Failing(Invocation call, string name)

@@ -251,10 +251,10 @@ internal static class PatchCommands
     {
         _ when ReleaseLines.IsPartlyTried(check) => "partly tried",
         { LeavesOpen: true } => "security updates left open",
-        _ when check.Row["packages_held"] is JsonArray { Count: > 0 } => "nothing to install but held updates",
         { Source: not null } when (check.Row["not_checked"] ?? check.Row["gaps"]) is JsonArray { Count: > 0 } => "not all checked",
         { Source: not null } => "nothing to install",
         _ when check.Row["gaps"] is JsonArray { Count: > 0 } => "not checked: fixes can't arrive",
+        _ when check.Row["packages_held"] is JsonArray { Count: > 0 } => "nothing to install but held updates",
         { RunsOldCode: true } => "nothing to install",
         _ => "up to date",
     };

@@ -61,6 +61,10 @@ public sealed record RecordedOutcome(JobId Update, UpdateOutcome Outcome)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool SecurityOnly { get; init; }
 
+    /// <summary>The versions of the items that had failed to install before the rollback. Its task names none; its hold does.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<MissingItem>? FailedVersions { get; init; }
+
     /// <summary>The items that were rolled back, and later installed again in the same version; null for none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? Reinstalled { get; init; }

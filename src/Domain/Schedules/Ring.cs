@@ -25,7 +25,7 @@ public sealed record Ring(string Schedule, int Days = 3, int MaxFailures = 0)
     /// <param name="now">The server's clock.</param>
     public IReadOnlyList<PackageVersion> Tested(IReadOnlyList<RingResult> trials, IEnumerable<RingRejection> rejections, DateTimeOffset now)
     {
-        var rejected = rejections.Distinct().CountBy(rejection => rejection.Version).ToDictionary();
+        var rejected = rejections.ToLookup(rejection => rejection.Version, rejection => rejection.Machine);
         var tested = new List<PackageVersion>();
         var running = new Dictionary<PackageVersion, DateTimeOffset>();
         DateTimeOffset? wellSince = null;
@@ -48,7 +48,10 @@ public sealed record Ring(string Schedule, int Days = 3, int MaxFailures = 0)
         }
 
         Pass(now);
-        return [.. tested.Where(version => rejected.GetValueOrDefault(version) <= MaxFailures)];
+        return [.. tested.Where(version => RejectedOn(version) <= MaxFailures)];
+
+        int RejectedOn(PackageVersion version) =>
+            rejected[version].Union(rejected[version with { Version = RingRejection.AnyVersion }]).Count();
 
         void Pass(DateTimeOffset until)
         {
@@ -91,15 +94,8 @@ public sealed record Ring(string Schedule, int Days = 3, int MaxFailures = 0)
 
         return null;
 
-        bool HasFailed(AgentRow row)
-        {
-            var troubles = ledgers.GetValueOrDefault(row.Id)?.All.Select(summary => summary.Trouble).OfType<FailedPatch>() ?? [];
-            return troubles.Any(IsOfMachine) || (row.Status is "stopped" && !last!.Schedule.Patch.StartStopped);
-        }
-
-        // An undone update can stay open for months. It speaks against its versions, and must not keep all other fixes back.
-        static bool IsOfMachine(FailedPatch trouble) =>
-            UpdateLedger.OutcomeOfFailure(trouble.Failure.Code) is not (UpdateOutcome.RolledBack or UpdateOutcome.Incomplete);
+        bool HasFailed(AgentRow row) => ledgers.GetValueOrDefault(row.Id)?.All.Any(HasFailedLast) is true
+            || (row.Status is "stopped" && !last!.Schedule.Patch.StartStopped);
     }
 
     /// <summary>The refusal while a host of the earlier ring is not read: its guests are in no list, so they would count as well.</summary>
@@ -114,6 +110,20 @@ public sealed record Ring(string Schedule, int Days = 3, int MaxFailures = 0)
     {
         RunTarget[] targets = [.. earlier.Run?.Targets ?? [], .. earlier.Past.FirstOrDefault(RingResult.IsOne)?.Targets ?? []];
         return targets.DistinctBy(target => target.Id);
+    }
+
+    // The failure of some packages can stay open for months. It must not keep all other fixes back.
+    private static bool HasFailedLast(PatchState known)
+    {
+        if (known.Trouble is not { } trouble)
+        {
+            return false;
+        }
+
+        var hasSucceededSince = known.Failure is null && known.InstalledAt > trouble.Operation.Time;
+        var outcome = UpdateLedger.OutcomeOfFailure(trouble.Failure.Code);
+        return UpdateLedger.ServiceLeftDown(known) is not null
+            || (!hasSucceededSince && outcome is not (UpdateOutcome.RolledBack or UpdateOutcome.Incomplete));
     }
 }
 

@@ -9,6 +9,9 @@ namespace NannyOrleans.Domain.Schedules;
 /// <param name="Version">The version.</param>
 public sealed record RingRejection(string Machine, PackageVersion Version)
 {
+    /// <summary>Stands for each version of a package that has failed to install, as long as nobody knows which one it was.</summary>
+    public const string AnyVersion = "*";
+
     /// <summary>Lists the updates of a ledger that speak against their versions.</summary>
     public static IEnumerable<RecordedOutcome> In(MachineUpdates ledger) => UpdateLedger.LaterOutcomes(ledger)
         .DistinctBy(recorded => recorded.Update)
@@ -20,7 +23,12 @@ public sealed record RingRejection(string Machine, PackageVersion Version)
     /// <param name="system">See <see cref="RunTarget.System"/>.</param>
     public static IEnumerable<RingRejection> Of(OperationRecord update, RecordedOutcome recorded, string system)
     {
-        var items = (update.Findings?.Packages ?? []).Where(item => recorded.Reinstalled?.Contains(item.Name) is not true);
+        var failed = (update.Findings?.Failed ?? []).Select(name =>
+        {
+            var version = recorded.FailedVersions?.FirstOrDefault(item => item.Name == name)?.Version;
+            return new PackageChange(name, null, version ?? AnyVersion, Security: false, Origin: null);
+        });
+        var items = (update.Findings?.Packages ?? []).Concat(failed).Where(item => recorded.Reinstalled?.Contains(item.Name) is not true);
         return RingVersions.Of(items, update, system).Select(version => new RingRejection(update.Target, version));
     }
 }

@@ -120,19 +120,21 @@ public static class RunPlans
         }
     }
 
-    /// <summary>Skips the targets whose plan has a version that is not tested any more.</summary>
+    /// <summary>Skips the targets whose plan has a version that is not tested any more. Of a run under way, it withdraws them.</summary>
     public static ScheduleRun WithoutUntested(ScheduleRun run, IReadOnlyList<OperationRecord> plans, IReadOnlyList<PackageVersion> tested)
     {
         var versions = new RingVersions(tested);
         var checks = plans.ToDictionary(plan => plan.Id);
         return run.WithOpen(target =>
         {
-            if (target.Plan is { } plan && checks.TryGetValue(plan, out var check) && versions.Untested(check, target.System).Any())
+            var check = target.Plan is { } plan ? checks.GetValueOrDefault(plan) : null;
+            if (check is null || target.Reason is not null || !versions.Untested(check, target.System).Any())
             {
-                return target.Skip(new(NotTestedYet, "A version of its plan was rolled back on a test machine since."));
+                return target;
             }
 
-            return target;
+            var reason = new Refusal(NotTestedYet, "A version of its plan was rolled back on a test machine since.");
+            return run.Status is RunStatus.Running ? target with { Reason = reason } : target.Skip(reason);
         });
     }
 

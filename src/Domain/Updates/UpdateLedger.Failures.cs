@@ -36,7 +36,7 @@ public static partial class UpdateLedger
         if (isOwnPatch)
         {
             var lacksNothing = ended.Failure is null && LacksNothing(summary);
-            outcomes = [.. outcomes.Select(recorded => AfterPatch(recorded, ended, lacksNothing))];
+            outcomes = [.. outcomes.Select(recorded => AfterPatch(WithFailedVersions(recorded, ended), ended, lacksNothing))];
         }
 
         if (isOwnPatch && ended.Mode is PatchMode.Apply && FailureOf(ended) is { } failed)
@@ -129,7 +129,8 @@ public static partial class UpdateLedger
     {
         if (InstalledBy(installation) is not { } found)
         {
-            return Some((NamedPackages.In(installation.Exclusions) ?? []).Select(name => new MissingItem(name)));
+            var failed = Some((installation.Findings?.Failed ?? []).Select(name => new MissingItem(name)));
+            return failed ?? Some((NamedPackages.In(installation.Exclusions) ?? []).Select(name => new MissingItem(name)));
         }
 
         var offered = NamesLeftBy(found);
@@ -178,6 +179,25 @@ public static partial class UpdateLedger
         return !earlier.Missing.ExceptBy(failed.Missing.Select(item => item.Name), item => item.Name).Any();
     }
 
+    private static RecordedOutcome WithFailedVersions(RecordedOutcome recorded, OperationRecord ended)
+    {
+        var held = ended.Exceptions?.FirstOrDefault(hold => hold.Id == recorded.Update.Value)?.Versions;
+        if (held is null || recorded is not { Missing: { } missing, FailedVersions: null })
+        {
+            return recorded;
+        }
+
+        var withoutVersion = missing.Where(item => item.Version is null && held.GetValueOrDefault(item.Name) is { Length: > 0 });
+        var learned = withoutVersion.ToDictionary(item => item.Name, item => item with { Version = held[item.Name] });
+        if (learned.Count is 0)
+        {
+            return recorded;
+        }
+
+        MissingItem[] withVersions = [.. missing.Select(item => learned.GetValueOrDefault(item.Name, item))];
+        return recorded with { Missing = withVersions, FailedVersions = [.. learned.Values] };
+    }
+
     private static RecordedOutcome AfterPatch(RecordedOutcome recorded, OperationRecord ended, bool lacksNothing)
     {
         if (recorded.Missing is not { } missing)
@@ -217,7 +237,8 @@ public static partial class UpdateLedger
             return recorded;
         }
 
-        var again = missing.Where(item => item.Version is not null && installed.GetValueOrDefault(item.Name) == item.Version);
+        var undone = recorded.Outcome is UpdateOutcome.RolledBack ? missing : [];
+        var again = undone.Where(item => installed.TryGetValue(item.Name, out var version) && version == (item.Version ?? version));
         string[] reinstalled = [.. recorded.Reinstalled ?? [], .. again.Select(item => item.Name)];
         return recorded with
         {
@@ -230,7 +251,8 @@ public static partial class UpdateLedger
     private static bool HasInstalledAll(OperationRecord ended, bool isSecurityEnough)
     {
         var isLimited = NamedPackages.In(ended.Exclusions) is not null || (ended.SecurityOnly && !isSecurityEnough);
-        return ended.Mode is PatchMode.Apply && OutcomeAtEnd(ended).IsInstalled() && !isLimited;
+        var hasOnlyHeld = ended.Findings is { Packages: [], Held: [_, ..] };
+        return ended.Mode is PatchMode.Apply && OutcomeAtEnd(ended).IsInstalled() && !isLimited && !hasOnlyHeld;
     }
 
     private static Dictionary<string, string> ItemsInstalledBy(OperationRecord ended, PatchFindings found)

@@ -13,13 +13,12 @@ public static partial class UpdateLedger
     /// <param name="ledger">The ledger of its machine.</param>
     public static UpdateOutcome OutcomeOf(OperationRecord ended, MachineUpdates ledger)
     {
-        var later = LaterOutcomes(ledger).FirstOrDefault(recorded => recorded.Update == ended.Id);
-        if (later is not null)
+        var atEnd = OutcomeAtEnd(ended);
+        if (LaterOutcomes(ledger).FirstOrDefault(recorded => recorded.Update == ended.Id) is { } later)
         {
-            return later.Outcome;
+            return Latest(atEnd, later.Outcome);
         }
 
-        var atEnd = OutcomeAtEnd(ended);
         var isWatched = ended.Evidence?.Watched is [_, ..] && atEnd.IsInstalled();
         var hasHeard = HasHeardOf(ledger.Of(SourceOf(ended)), ended.ReportedAt ?? DateTimeOffset.MinValue);
         return isWatched && !hasHeard ? UpdateOutcome.Watching : atEnd;
@@ -119,6 +118,10 @@ public static partial class UpdateLedger
 
     /// <summary>Names the update whose restore point is the last good one; null unless the machine is worse.</summary>
     public static JobId? LastGoodBefore(MachineUpdates ledger) => ledger.Watch is { IsWorse: true } care ? care.Update : null;
+
+    // An update that has failed may be watched too, for the services that it has restarted.
+    private static UpdateOutcome Latest(UpdateOutcome atEnd, UpdateOutcome later) =>
+        later is UpdateOutcome.Watching && !atEnd.IsInstalled() ? atEnd : later;
 
     private static bool LacksNothing(PatchState summary) => summary.Pending is 0 && !HasUnansweredUpdate(summary);
 }

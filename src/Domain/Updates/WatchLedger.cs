@@ -111,7 +111,7 @@ public static class WatchLedger
         }
 
         // A version may run for the first time after a restart.
-        if (work.Mode is not PatchMode.Apply)
+        if (InstallsNothing(work))
         {
             return !known.IsOfRestart;
         }
@@ -120,7 +120,10 @@ public static class WatchLedger
     }
 
     private static UpdateWatch Of(OperationRecord work, DateTimeOffset now) =>
-        new(work.Id, now, now, []) { IsOfRestart = work.Mode is not PatchMode.Apply };
+        new(work.Id, now, now, []) { IsOfRestart = InstallsNothing(work) };
+
+    private static bool InstallsNothing(OperationRecord work) =>
+        work.Mode is not PatchMode.Apply || work.Findings is { Packages: [], Removed: [], Failed: [], Error: null };
 
     private static UpdateWatch Join(UpdateWatch known, OperationRecord work) =>
         known with { Joined = [.. (known.Joined ?? []).Append(work.Id).TakeLast(MostJoined)] };

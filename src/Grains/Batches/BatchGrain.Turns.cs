@@ -5,7 +5,6 @@ using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Updates;
 using NannyOrleans.Grains.Clusters;
-using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.Operations;
 using NannyOrleans.Protocol.Ids;
@@ -16,6 +15,7 @@ namespace NannyOrleans.Grains.Batches;
 internal sealed partial class BatchGrain
 {
     private readonly Dictionary<JobId, UpdateOutcome> outcomes = [];
+    private readonly Dictionary<JobId, OperationRecord> probed = [];
     private Dictionary<JobId, string> waits = [];
 
     public async Task Withdraw(Dictionary<JobId, Refusal> reasons, bool alsoRunning)
@@ -117,12 +117,24 @@ internal sealed partial class BatchGrain
         var undone = await history.UndoneSince(stored.State.CreatedAt);
         var ended = statuses.Where(status => status.Value.IsFinal()).Select(status => JobId.Parse(status.Key));
         var unsettled = ended.Where(id => !outcomes.TryGetValue(id, out var outcome) || outcome.IsProbed() || undone.Contains(id));
-        foreach (var operation in await Portions.Ask(unsettled.ToArray(), id => history.Find(id.Value)))
+        foreach (var some in unsettled.ToArray().Chunk(AtOnce))
         {
-            if (operation is not null)
-            {
-                outcomes[operation.Id] = await GrainFactory.ReadOutcome(operation);
-            }
+            await Task.WhenAll(some.Select(ReadOutcome));
+        }
+    }
+
+    private async Task ReadOutcome(JobId id)
+    {
+        if ((probed.GetValueOrDefault(id) ?? await history.Find(id.Value)) is not { } operation)
+        {
+            return;
+        }
+
+        outcomes[id] = await GrainFactory.ReadOutcome(operation);
+        probed.Remove(id);
+        if (outcomes[id].IsProbed())
+        {
+            probed[id] = operation;
         }
     }
 

@@ -219,7 +219,7 @@ internal sealed class CampaignWorkers(ClusterId cluster, IGrainFactory grains, P
 
         var ledger = await grains.ReadLedger(operation);
         var outcome = UpdateLedger.OutcomeOf(operation, ledger);
-        if (operation.Failure is { } failure)
+        if (operation.Failure is { } failure && outcome == UpdateLedger.OutcomeAtEnd(operation))
         {
             return (outcome, Failed(target.Refusal?.Code ?? failure.Code, $"{FailureAdvice.For(failure).Cause}."));
         }

@@ -84,7 +84,7 @@ public static class JobReports
             return;
         }
 
-        var inventory = await grains.GetGrain<INodeGrain>(new NodeKey(machine.Cluster, machine.Node.Name).ToString()).TakeRollback(ended);
+        var inventory = await TakeRollback(grains.GetGrain<INodeGrain>(new NodeKey(machine.Cluster, machine.Node.Name).ToString()), ended);
         if (inventory.Report is null)
         {
             return;
@@ -95,6 +95,18 @@ public static class JobReports
         foreach (var summary in inventory.Updates.All)
         {
             await cluster.CheckSoon(machine.Id, summary.Source);
+        }
+    }
+
+    private static async Task<NodeInventory> TakeRollback(INodeGrain machine, OperationRecord rollback)
+    {
+        try
+        {
+            return await machine.TakeRollback(rollback);
+        }
+        catch (TypeLoadException)
+        {
+            return await machine.DoubtPackages(); // it is on a silo of the release before
         }
     }
 }

@@ -16,6 +16,7 @@ internal sealed partial class ScheduleGrain
     private static readonly TimeSpan ReadOutcomesEvery = TimeSpan.FromSeconds(30);
 
     private DateTimeOffset outcomesReadAt;
+    private DateTimeOffset plansReadAt;
 
     public async Task<PackageVersion[]> Tested(Ring ring)
     {
@@ -77,11 +78,11 @@ internal sealed partial class ScheduleGrain
             await history.Find(id.Value) is { } update ? await GrainFactory.ReadOutcome(update) : null;
     }
 
-    // A plan may wait days for its approval, and a test machine may be rolled back meanwhile.
+    // A plan may wait days for its approval, and a run takes hours. A test machine may be rolled back meanwhile.
     private async Task DropUntested(ScheduleContext context)
     {
-        if (State.Run is not { Status: RunStatus.Ready, Schedule: { Follows: not null, ApprovalLead: not null } } run
-            || context.Now < run.Window.Start || context.Ring is not null)
+        if (State.Run is not { Status: RunStatus.Ready or RunStatus.Running, Schedule.Follows: not null } run
+            || context.Now < run.Window.Start || context.Ring is not null || (context.Now - plansReadAt).Duration() < ReadOutcomesEvery)
         {
             return;
         }
@@ -89,5 +90,6 @@ internal sealed partial class ScheduleGrain
         var tested = await TestedByEarlierRing(run.Schedule);
         var plans = await Portions.Ask(run.Open.Select(target => target.Plan).OfType<JobId>(), plan => history.Find(plan.Value));
         await Store(State.With(RunPlans.WithoutUntested(run, [.. plans.OfType<OperationRecord>()], tested!)));
+        plansReadAt = context.Now;
     }
 }

@@ -71,10 +71,10 @@ public sealed class ForecastTests(SharedServer shared)
         [
             Rollback("wiki", "succeeded", 1), Rollback("wiki", "failed", 2), Rollback("db", "failed", 3), Rollback("old", "succeeded", 25),
         ];
-        var setbacks = Setbacks.Of(troubled.Select(row => new Machine(row)), rollbacks, Some.Noon);
-        Assert.Equal(["pihole"], setbacks.Failed);
-        Assert.Equal(["shop", "wiki"], setbacks.RolledBack);
-        Assert.Equal(["db"], setbacks.RollbackFailed);
+        var failures = FailedInstallations.Of(troubled.Select(row => new Machine(row)), rollbacks, Some.Noon);
+        Assert.Equal(["pihole"], failures.Failed);
+        Assert.Equal(["shop", "wiki"], failures.RolledBack);
+        Assert.Equal(["db"], failures.RollbackFailed);
 
         static JsonObject Troubled(string name, string code) =>
             new() { ["name"] = name, ["install_failure"] = new JsonObject { ["code"] = code } };

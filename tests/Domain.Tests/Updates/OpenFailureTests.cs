@@ -41,6 +41,49 @@ public sealed class OpenFailureTests
     }
 
     [Fact]
+    public void A_package_that_failed_to_install_before_the_rollback_is_rejected_in_the_version_of_its_hold()
+    {
+        var undone = Take(Undone() with { Findings = Found(PatchMode.Apply, []) with { Failed = ["shop"] } });
+        RingResult[] trials = [new(Noon, [], [new("debian", "shop", "2")]), new(Noon.AddDays(2), [], [new("debian", "shop", "3")])];
+        Assert.Empty(Tested());
+
+        Take(Check() with { Exceptions = [HoldOf(undone)], Findings = Found(PatchMode.DryRun, [], "shop") });
+        Take(Install("shop=3"));
+        Assert.Equal("3", Assert.Single(Tested()).Version);
+
+        IReadOnlyList<PackageVersion> Tested() =>
+            new Ring("test", 1).Tested(trials, RingRejection.Of(undone, RingRejection.In(ledger).Single(), "debian"), Noon.AddDays(4));
+    }
+
+    [Fact]
+    public void A_plan_loses_its_target_when_a_version_is_not_tested_any_more()
+    {
+        var plan = Check() with { Findings = Found(PatchMode.DryRun, ["shop=2"]) };
+        var ready = Schedules.Scheduled.Run(new RunTarget("a", "a", Key) { Plan = plan.Id }) with { Status = RunStatus.Ready };
+        Assert.Same(ready, RunPlans.WithoutUntested(ready, [plan], [new("", "shop", "2")]));
+        Assert.Equal(TargetStatus.Skipped, RunPlans.WithoutUntested(ready, [plan], []).Targets[0].Status);
+
+        var withdrawn = RunPlans.WithoutUntested(ready with { Status = RunStatus.Running }, [plan], []).Targets[0];
+        Assert.Equal((true, RunPlans.NotTestedYet), (withdrawn.IsOpen, withdrawn.Reason?.Code));
+    }
+
+    [Fact]
+    public void A_night_that_finds_only_held_updates_ends_no_failure()
+    {
+        var failed = Take(Failed("install-failed"));
+        Take(Install() with { Findings = Found(PatchMode.Apply, [], "shop") });
+        Assert.False(HasEnded(failed));
+    }
+
+    [Fact]
+    public void An_update_that_has_failed_counts_as_failed_while_its_services_are_watched()
+    {
+        var failed = Take(Failed("command-after-failed") with { Evidence = new() { Failed = [], Watched = [Well[0].Name] } });
+        Assert.NotNull(ledger.Watch);
+        Assert.Equal(UpdateOutcome.Failed, UpdateLedger.OutcomeOf(failed, ledger));
+    }
+
+    [Fact]
     public void A_later_failure_that_ends_does_not_end_an_earlier_one()
     {
         var undone = Take(Undone("shop=2"));
@@ -101,12 +144,7 @@ public sealed class OpenFailureTests
     {
         var undone = Take(Undone("shop=2"));
         ledger = ledger.With(ledger.Patches! with { Outcomes = null });
-        var hold = new PackageExceptionApplied(undone.Id.Value, ["shop"], null)
-        {
-            Versions = new Dictionary<string, string> { ["shop"] = "2" },
-            IsOfRollback = true,
-        };
-        Take(Install() with { Exclusions = ["shop"], Exceptions = [hold], Findings = Found(PatchMode.Apply, [], "shop") });
+        Take(Install() with { Exclusions = ["shop"], Exceptions = [HoldOf(undone)], Findings = Found(PatchMode.Apply, [], "shop") });
         Assert.False(HasEnded(undone));
         Assert.Equal(1, ledger.Patches!.HeldAfterRollback);
     }
@@ -175,6 +213,12 @@ public sealed class OpenFailureTests
         Take(undone);
         Assert.Equal(undone.Id, ledger.Trouble?.Operation);
     }
+
+    private static PackageExceptionApplied HoldOf(OperationRecord undone) => new(undone.Id.Value, ["shop"], null)
+    {
+        Versions = new Dictionary<string, string> { ["shop"] = "2" },
+        IsOfRollback = true,
+    };
 
     private bool HasEnded(OperationRecord failed) => UpdateLedger.HasEnded(ledger.Patches, failed.Failure!.Code, failed.ReportedAt!.Value);
 

@@ -26,7 +26,7 @@ public sealed class UpdateWatchTests(ProtectionLab lab)
     }
 
     [Fact]
-    public async Task A_restart_after_which_a_service_is_gone_has_failed_and_keeps_the_last_snapshot()
+    public async Task A_restart_after_which_a_service_is_gone_has_failed_and_keeps_no_snapshot_of_earlier_work()
     {
         var vmid = await lab.Guest(breaks: ":");
         await lab.Ends(lab.Start(vmid), null);
@@ -35,6 +35,8 @@ public sealed class UpdateWatchTests(ProtectionLab lab)
         Assert.Equal("worse-after-restart", (string?)ended["failure"]?["code"]);
         Assert.Contains("port 8080 stopped answering", $"{ended["failure"]!["message"]}");
         Assert.Contains("is still marked as worse", await lab.Ctl("probe", $"{vmid}"));
-        await lab.Points(vmid, points => points.Any(point => (bool)point!["kept"]!));
+        var point = Assert.Single((await lab.Server.Get($"/api/agents/{vmid}/restore-points")).AsArray())!;
+        Assert.Equal((false, false), ((bool)point["kept"]!, (bool)point["default"]!));
+        Assert.Contains("has no snapshot from just before that", await lab.Ctl("rollback", $"{vmid}", "--yes"));
     }
 }

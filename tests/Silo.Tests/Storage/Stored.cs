@@ -231,6 +231,7 @@ internal static partial class Stored
                 Failure = new("rolled-back", "Update undone."),
                 Missing = [new("shop", "2") { IsNotOffered = true }],
                 SecurityOnly = true,
+                FailedVersions = [new("shop", "2")],
                 Reinstalled = ["mc"],
             },
         ],

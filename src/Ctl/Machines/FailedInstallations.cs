@@ -8,19 +8,24 @@ namespace NannyOrleans.Ctl.Machines;
 /// <param name="Failed">Those where it failed and was not undone.</param>
 /// <param name="RolledBack">Those where it was undone, by itself or by a person within the last day.</param>
 /// <param name="RollbackFailed">Those that could not go back.</param>
-internal sealed record Setbacks(IReadOnlyList<string> Failed, IReadOnlyList<string> RolledBack, IReadOnlyList<string> RollbackFailed)
+internal sealed record FailedInstallations(
+    IReadOnlyList<string> Failed, IReadOnlyList<string> RolledBack, IReadOnlyList<string> RollbackFailed)
 {
     private static readonly TimeSpan Lately = TimeSpan.FromDays(1);
+
+    /// <summary>The task that has the cause of one of them; null when the server has named none.</summary>
+    public string? Task { get; init; }
 
     /// <summary>Sorts machines with a failure, and the newest rollbacks.</summary>
     /// <param name="troubled">The machines whose last check or installation has failed.</param>
     /// <param name="rollbacks">The rollbacks, newest first.</param>
     /// <param name="now">The clock.</param>
-    public static Setbacks Of(IEnumerable<Machine> troubled, IEnumerable<JsonObject> rollbacks, DateTimeOffset now)
+    public static FailedInstallations Of(IEnumerable<Machine> troubled, IEnumerable<JsonObject> rollbacks, DateTimeOffset now)
     {
         var failed = new List<string>();
         var rolledBack = new List<string>();
         var rollbackFailed = new List<string>();
+        string? task = null;
         foreach (var machine in troubled)
         {
             var names = Listing.Plain(machine.Row["install_failure"]?["code"]) switch
@@ -31,6 +36,10 @@ internal sealed record Setbacks(IReadOnlyList<string> Failed, IReadOnlyList<stri
                 _ => failed,
             };
             names?.Add(machine.Name);
+            if (names is not null && JsonNode.DeepEquals(machine.Row["install_failure"], machine.Row["update_failure"]))
+            {
+                task ??= Listing.Plain(machine.Row["update_operation"]);
+            }
         }
 
         var recent = rollbacks.Where(row => now - Times.Read(row["completed_at"]) < Lately).Select(row => new TaskSeen(row));
@@ -46,6 +55,6 @@ internal sealed record Setbacks(IReadOnlyList<string> Failed, IReadOnlyList<stri
             }
         }
 
-        return new(failed, [.. rolledBack.Distinct()], [.. rollbackFailed.Distinct()]);
+        return new(failed, [.. rolledBack.Distinct()], [.. rollbackFailed.Distinct()]) { Task = task };
     }
 }
