@@ -49,7 +49,7 @@ public sealed record RestorePointView(
         string[] undoes = [.. option.Undone.SelectMany(update => update.Findings?.Packages ?? []).Select(package => $"{package}")];
         if (option.IsOfWorseGuest)
         {
-            warning = $"It was made while the guest was worse, so going back to it does not mend the guest. {warning}";
+            warning = $"It was made while the guest was worse, so going back to it does not fix the guest. {warning}";
         }
 
         return new(point.Name, kind, point.At, point.Until, point.Owner, point.Obstacle, undoes, warning)
