@@ -7,6 +7,7 @@ using NannyOrleans.Grains.Advisories;
 using NannyOrleans.Grains.Alerts;
 using NannyOrleans.Grains.Campaigns;
 using NannyOrleans.Grains.Changes;
+using NannyOrleans.Grains.FeatureLevels;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.History;
 using NannyOrleans.Grains.Nodes;
@@ -16,6 +17,7 @@ using NannyOrleans.Grains.Updates;
 using NannyOrleans.Silo.Advisories;
 using NannyOrleans.Silo.Audit;
 using NannyOrleans.Silo.Backups;
+using NannyOrleans.Silo.FeatureLevels;
 using NannyOrleans.Silo.Forges;
 using NannyOrleans.Silo.Health;
 using NannyOrleans.Silo.History;
@@ -65,6 +67,7 @@ public static class SiloSetup
         var gateway = withGateway ? options.GatewayPort : 0;
         var database = options.OnPostgres ? builder.Services.AddPostgres(options) : null;
         DbDataSource storage = database is null ? GrainsOnSqlite(builder.Services, options) : database;
+        AddTakeover(builder.Services, options); // after the tables' migration, and before the silo joins
         builder.UseOrleans(silo =>
         {
             if (database is null)
@@ -221,6 +224,22 @@ public static class SiloSetup
         services.AddSingleton<MetricsHistory>();
         services.AddSingleton<IMetricsHistory>(provider => provider.GetRequiredService<MetricsHistory>());
         services.AddHostedService(provider => provider.GetRequiredService<MetricsHistory>());
+    }
+
+    private static void AddTakeover(IServiceCollection services, SiloOptions options)
+    {
+        if (options.OnPostgres)
+        {
+            services.AddSingleton<ILevelMark, PostgresLevelMark>();
+        }
+        else
+        {
+            services.AddSingleton<ILevelMark>(new SqliteLevelMark(options.PathOf("grains.db")));
+        }
+
+        services.AddSingleton<DataTakeover>();
+        services.AddSingleton<IDataLevel>(provider => provider.GetRequiredService<DataTakeover>());
+        services.AddHostedService(provider => provider.GetRequiredService<DataTakeover>());
     }
 
     private static GatedSqlite GrainsOnSqlite(IServiceCollection services, SiloOptions options)

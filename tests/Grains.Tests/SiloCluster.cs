@@ -6,6 +6,7 @@ using NannyOrleans.Domain.Agents;
 using NannyOrleans.Grains.Advisories;
 using NannyOrleans.Grains.Campaigns;
 using NannyOrleans.Grains.Changes;
+using NannyOrleans.Grains.FeatureLevels;
 using NannyOrleans.Grains.History;
 using NannyOrleans.Grains.Operations;
 using NannyOrleans.Grains.Scripts;
@@ -62,6 +63,7 @@ public sealed class SiloCluster : IAsyncLifetime
             silo.Services.AddSingleton<TimeProvider>(Clock);
             silo.Services.AddSingleton<IGrainStorage>(Storage);
             silo.Services.AddSingleton<IIncomingGrainCallFilter>(activations);
+            silo.Services.AddSingleton<IDataLevel, OwnDataLevel>();
             silo.Services.AddSingleton<Instruments>();
             silo.Services.AddAnnouncer().AddPatchSettings();
             silo.Services.AddSingleton(new ScriptKeys(ECDsa.Create(ECCurve.NamedCurves.nistP256), ECDsa.Create(ECCurve.NamedCurves.nistP256), release: null));
@@ -100,4 +102,10 @@ internal sealed class ShiftedClock : TimeProvider
     public TimeSpan Shift { get; set; }
 
     public override DateTimeOffset GetUtcNow() => System.GetUtcNow() + Shift;
+}
+
+/// <summary>Data that this release has taken over.</summary>
+internal sealed class OwnDataLevel : IDataLevel
+{
+    public Task<int> Get() => Task.FromResult(FeatureLevel.Own);
 }

@@ -10,8 +10,8 @@ using NannyOrleans.Domain;
 using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Targets;
+using NannyOrleans.Grains.FeatureLevels;
 using NannyOrleans.Protocol.Ids;
-using NannyOrleans.Silo;
 using Npgsql;
 
 namespace NannyOrleans.Api.Http;
@@ -19,8 +19,12 @@ namespace NannyOrleans.Api.Http;
 /// <summary>How a "no" looks over HTTP: problem details (RFC 9457), with a stable <c>code</c> that callers may branch on.</summary>
 internal static class Problems
 {
-    /// <summary>What the caller asks for contradicts the present state: 409.</summary>
-    public static ProblemDetails ToProblem(this Refusal refusal) => Of(StatusCodes.Status409Conflict, refusal.Code, refusal.Message);
+    /// <summary>What the caller asks for contradicts the present state: 409. If it only waits for the end of an upgrade: 503.</summary>
+    public static ProblemDetails ToProblem(this Refusal refusal)
+    {
+        var status = refusal.Code is ReleaseGate.OlderRelease ? StatusCodes.Status503ServiceUnavailable : StatusCodes.Status409Conflict;
+        return Of(status, refusal.Code, refusal.Message);
+    }
 
     /// <summary>As above, with the conditions that do not hold: <c>gates</c>, as a campaign's plan has them.</summary>
     public static ProblemDetails ToProblem(this Refusal refusal, IReadOnlyList<GateResult> gates)
@@ -218,9 +222,9 @@ internal static class Problems
                     // A body that is not what its head says: a form of several parts without an end, a chunk longer than there can be.
                     await Results.Problem(Of(StatusCodes.Status400BadRequest, "bad-request", broken.Message)).ExecuteAsync(httpContext);
                     return true;
-                case { } when OlderSilo.Answered(exception):
+                case { } when ReleaseGate.IsUnknownCall(exception):
                     await Results.Problem(
-                        Of(StatusCodes.Status503ServiceUnavailable, "older-release",
+                        Of(StatusCodes.Status503ServiceUnavailable, ReleaseGate.OlderRelease,
                             "Some servers still run an older release; try again once all are upgraded.")).ExecuteAsync(httpContext);
                     return true;
                 case { } when IsUnavailable(exception):

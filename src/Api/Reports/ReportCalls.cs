@@ -1,7 +1,6 @@
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Compliance;
 using NannyOrleans.Grains.Compliance;
-using NannyOrleans.Silo;
 
 namespace NannyOrleans.Api.Reports;
 
@@ -16,19 +15,12 @@ internal sealed class ReportCalls(IGrainFactory grains, bool isEmbedded)
             return await compliance.Report(query);
         }
 
-        try
+        var packed = await compliance.Packed(query);
+        if (packed.IsRefused)
         {
-            var packed = await compliance.Packed(query);
-            if (packed.IsRefused)
-            {
-                return packed.Refusal;
-            }
+            return packed.Refusal;
+        }
 
-            return packed.Value.Unpack();
-        }
-        catch (Exception failure) when (OlderSilo.Answered(failure))
-        {
-            return await compliance.Report(query);
-        }
+        return packed.Value.Unpack();
     }
 }

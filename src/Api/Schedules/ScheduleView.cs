@@ -8,7 +8,6 @@ using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Grains.Schedules;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
-using NannyOrleans.Silo;
 
 namespace NannyOrleans.Api.Schedules;
 
@@ -81,20 +80,8 @@ public sealed record ScheduleView(
             CalendarNotice = calendarNotice,
             NextUnfrozen = unfrozen,
             Partial = preview.IsPartial,
-            Download = preview.IsPartial ? null : await DownloadOf(schedule, grains),
+            Download = preview.IsPartial ? null : await grains.RunsOf(schedule).Downloaded(),
         };
-    }
-
-    private static async Task<DownloadProgress?> DownloadOf(Schedule schedule, IGrainFactory grains)
-    {
-        try
-        {
-            return await grains.RunsOf(schedule).Downloaded();
-        }
-        catch (Exception failure) when (OlderSilo.Answered(failure))
-        {
-            return null;
-        }
     }
 }
 

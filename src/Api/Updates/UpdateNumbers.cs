@@ -5,7 +5,6 @@ using NannyOrleans.Domain.Vulnerabilities;
 using NannyOrleans.Grains.Advisories;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Updates;
-using NannyOrleans.Silo;
 
 namespace NannyOrleans.Api.Updates;
 
@@ -49,10 +48,6 @@ internal sealed partial class UpdateNumbers(IGrainFactory grains, TimeProvider c
         try
         {
             return page.Items is [] ? page : await Joined().WaitAsync(LongestWait, clock);
-        }
-        catch (Exception failure) when (OlderSilo.Answered(failure))
-        {
-            return page;
         }
         catch (Exception failure)
         {

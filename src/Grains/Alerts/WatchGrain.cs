@@ -1,6 +1,5 @@
 using Microsoft.Extensions.Logging;
 using NannyOrleans.Domain.Alerts;
-using NannyOrleans.Domain.Batches;
 using NannyOrleans.Domain.Notifications;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Schedules;
@@ -195,12 +194,12 @@ internal sealed partial class WatchGrain(
                 var runs = await GrainFactory.RunsOf(schedule).Runs(10);
                 search.Present.AddRange(runs.Select(run => ServerAlerts.Of(schedule, run, now)).OfType<Alert>());
                 if (schedule.DownloadsHoursBefore() > 0
-                    && DownloadAlerts.Of(schedule, await DownloadOf(GrainFactory.RunsOf(schedule).Downloaded, search), now) is { } failed)
+                    && DownloadAlerts.Of(schedule, await GrainFactory.RunsOf(schedule).Downloaded(), now) is { } failed)
                 {
                     search.Present.Add(failed);
                 }
 
-                if (await StandstillOf(schedule, search) is not { } standstill)
+                if (await GrainFactory.RunsOf(schedule).StandstillToReport() is not { } standstill)
                 {
                     return;
                 }
@@ -230,35 +229,7 @@ internal sealed partial class WatchGrain(
         }
 
         async Task<Alert?> AlertOf(JobId batch) =>
-            DownloadAlerts.Of(batch, await DownloadOf(GrainFactory.GetGrain<IBatchGrain>(batch.Value).DownloadBefore, search), now);
-    }
-
-    private static async Task<DownloadProgress?> DownloadOf(Func<Task<DownloadProgress?>> ask, Search search)
-    {
-        try
-        {
-            return await ask();
-        }
-        catch (TypeLoadException)
-        {
-            // The grain is on a silo of the release before, which lacks the method.
-            search.LeaveOpen(DownloadAlerts.Kind);
-            return null;
-        }
-    }
-
-    private async Task<Standstill?> StandstillOf(Schedule schedule, Search search)
-    {
-        try
-        {
-            return await GrainFactory.RunsOf(schedule).StandstillToReport();
-        }
-        catch (TypeLoadException)
-        {
-            // The schedule is on a silo of the release before, which lacks the method.
-            search.LeaveOpen(AlertKind.ScheduleStopped, AlertKind.LongPause);
-            return null;
-        }
+            DownloadAlerts.Of(batch, await GrainFactory.GetGrain<IBatchGrain>(batch.Value).DownloadBefore(), now);
     }
 
     private async Task SearchClusters(

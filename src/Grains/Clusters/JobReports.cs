@@ -3,6 +3,7 @@ using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Operations;
+using NannyOrleans.Grains.FeatureLevels;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Guests;
 using NannyOrleans.Grains.Nodes;
@@ -84,7 +85,7 @@ public static class JobReports
             return;
         }
 
-        var inventory = await TakeRollback(grains.GetGrain<INodeGrain>(new NodeKey(machine.Cluster, machine.Node.Name).ToString()), ended);
+        var inventory = await grains.TakeRollback(new NodeKey(machine.Cluster, machine.Node.Name), ended);
         if (inventory.Report is null)
         {
             return;
@@ -98,15 +99,14 @@ public static class JobReports
         }
     }
 
-    private static async Task<NodeInventory> TakeRollback(INodeGrain machine, OperationRecord rollback)
+    private static async Task<NodeInventory> TakeRollback(this IGrainFactory grains, NodeKey node, OperationRecord rollback)
     {
-        try
+        var machine = grains.GetGrain<INodeGrain>(node.ToString());
+        if (await grains.AreAllSilosUpgraded())
         {
             return await machine.TakeRollback(rollback);
         }
-        catch (TypeLoadException)
-        {
-            return await machine.DoubtPackages(); // it is on a silo of the release before
-        }
+
+        return await machine.DoubtPackages(); // all that a silo of the release before can do
     }
 }

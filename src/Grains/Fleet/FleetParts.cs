@@ -27,7 +27,7 @@ public sealed class FleetParts(IGrainFactory grains, IReadOnlyList<ClusterId> id
     /// <summary>The most rows that one silo is asked for.</summary>
     public const int MostRows = 10_000;
 
-    /// <summary>Finds their silos. Null when they are few, or the links are on a silo of the release before.</summary>
+    /// <summary>Finds their silos. Null when they are few.</summary>
     public static async Task<FleetParts?> Of(IGrainFactory grains, IReadOnlyList<ClusterId> ids)
     {
         if (ids.Count <= MostAskedSingly)
@@ -35,14 +35,7 @@ public sealed class FleetParts(IGrainFactory grains, IReadOnlyList<ClusterId> id
             return null;
         }
 
-        try
-        {
-            return new(grains, ids, await grains.Links().Parts(new(ids)));
-        }
-        catch (TypeLoadException)
-        {
-            return null;
-        }
+        return new(grains, ids, await grains.Links().Parts(new(ids)));
     }
 
     /// <summary>Sums them.</summary>

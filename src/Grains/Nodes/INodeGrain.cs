@@ -64,7 +64,7 @@ public interface INodeGrain : IGrainWithStringKey
     [Alias("TakeRollback")]
     Task<NodeInventory> TakeRollback(OperationRecord rollback);
 
-    /// <summary>Only for API processes of the release before, which call it in the place of <see cref="TakeRollback"/>.</summary>
+    /// <summary>While a process of the release before runs, this is called in the place of <see cref="TakeRollback"/>.</summary>
     /// <returns>Its inventory, for its cluster.</returns>
     [Alias("DoubtPackages")]
     Task<NodeInventory> DoubtPackages();

@@ -2,12 +2,13 @@ using System.Reflection;
 using System.Security.Cryptography;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using NannyOrleans.Grains.FeatureLevels;
 using NannyOrleans.Silo.Audit;
 
 namespace NannyOrleans.Silo.Backups;
 
 /// <summary>What is in a backup: its file <c>backup.json</c>, written last.</summary>
-/// <param name="Store">Where the data lay: <see cref="Sqlite"/> or <see cref="Postgres"/>.</param>
+/// <param name="Store">Where the data lay: <see cref="Sqlite"/> or <see cref="Postgres"/>, and then <see cref="Newer"/>.</param>
 /// <param name="MadeAt">When.</param>
 /// <param name="Version">The version of the program that made it.</param>
 /// <param name="Files">Each file's SHA-256 in hex, by name.</param>
@@ -24,6 +25,10 @@ internal sealed record BackupContents(
     public const string Dump = "database.dump";
 
     private const string Name = "backup.json";
+
+    // Releases of level 1 read no level. They refuse a store that they do not know, and print it in their message.
+    private const string Newer = " with a newer release of NannyOrleans";
+
     private static readonly JsonSerializerOptions Json = new() { PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower, WriteIndented = true };
 
     /// <summary>The SQLite databases of an installation.</summary>
@@ -31,6 +36,9 @@ internal sealed record BackupContents(
 
     /// <summary>The keys of an installation. Whoever has them can give out tokens and sign scripts.</summary>
     public static IReadOnlyList<string> Keys { get; } = ["token-signing.pem", "token-encryption.key", "script-catalogue.pem", "script-custom.pem", "silo-tls.pem", AuditKey.File];
+
+    /// <summary>The feature level of the program that made it.</summary>
+    public int Level { get; init; } = FeatureLevel.Unnamed;
 
     /// <summary>Where the data of a server with these settings lies.</summary>
     public static string StoreOf(SiloOptions options) => options.OnPostgres ? Postgres : Sqlite;
@@ -40,11 +48,12 @@ internal sealed record BackupContents(
     {
         var files = Directory.EnumerateFiles(directory).Order(StringComparer.Ordinal).ToDictionary(path => Path.GetFileName(path)!, Sum, StringComparer.Ordinal);
         var version = typeof(BackupContents).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion ?? "unknown";
-        BackupFiles.Write(Path.Combine(directory, Name), JsonSerializer.SerializeToUtf8Bytes(new BackupContents(store, now, version, files), Json));
+        var contents = new BackupContents(store + Newer, now, version, files) { Level = FeatureLevel.Own };
+        BackupFiles.Write(Path.Combine(directory, Name), JsonSerializer.SerializeToUtf8Bytes(contents, Json));
     }
 
     /// <summary>Reads what a backup holds, and that all of it is there unchanged.</summary>
-    /// <exception cref="CannotStartException">It is no backup, not a whole one, or of the other kind of store.</exception>
+    /// <exception cref="CannotStartException">It is no backup, not a whole one, of a newer release, or of the other store.</exception>
     public static BackupContents Read(string directory, string store)
     {
         var path = Path.Combine(directory, Name);
@@ -58,9 +67,18 @@ internal sealed record BackupContents(
             throw new CannotStartException($"{directory} is not a complete backup: {unreadable.Message}", unreadable);
         }
 
-        if (contents.Store != store)
+        if (contents.Level > FeatureLevel.Own)
         {
-            throw new CannotStartException($"{directory} is a backup of a server on {contents.Store}, but this server is on {store} (see Silo:Postgres).");
+            throw new CannotStartException(
+                $"{directory} is a backup of a newer release ({contents.Version}), which this one would misread. "
+                + "Restore it with that release. To go back, restore the backup from before the upgrade.");
+        }
+
+        var madeOn = contents.Store.Replace(Newer, string.Empty, StringComparison.Ordinal);
+        if (madeOn != store)
+        {
+            throw new CannotStartException(
+                $"{directory} is a backup of a server on {madeOn}, but this server is on {store} (see Silo:Postgres).");
         }
 
         foreach (var file in Expected(store))

@@ -1,3 +1,4 @@
+using NannyOrleans.Silo.FeatureLevels;
 using Npgsql;
 
 namespace NannyOrleans.Silo.Storage;
@@ -14,6 +15,7 @@ public static class PostgresDatabase
         {
             var said = new NpgsqlConnectionStringBuilder(options.Postgres);
             Unless(said, "Application Name", "nannyorleans");
+            said.ApplicationName = PostgresLevelMark.WithLevel(said.ApplicationName);
 
             // Five processes with the driver's own hundred would be more than PostgreSQL's default allows for all.
             Unless(said, "Maximum Pool Size", 20);

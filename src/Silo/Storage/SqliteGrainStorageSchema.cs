@@ -1,5 +1,6 @@
 using System.Reflection;
 using Microsoft.Data.Sqlite;
+using NannyOrleans.Silo.FeatureLevels;
 
 namespace NannyOrleans.Silo.Storage;
 
@@ -16,9 +17,7 @@ internal static class SqliteGrainStorageSchema
         using var connection = new SqliteConnection(new SqliteConnectionStringBuilder { DataSource = path, Pooling = false }.ToString());
         connection.Open();
         using var transaction = connection.BeginTransaction();
-        using var command = connection.CreateCommand();
-        command.CommandText = reader.ReadToEnd();
-        command.ExecuteNonQuery();
+        SqliteLevelMark.PassGuard(connection, reader.ReadToEnd());
         transaction.Commit();
     }
 }

@@ -6,6 +6,7 @@ using Microsoft.AspNetCore.Hosting.Server.Features;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using NannyOrleans.Api.Http;
+using NannyOrleans.Domain;
 
 namespace NannyOrleans.Api.Tests.Http;
 
@@ -17,6 +18,12 @@ public sealed class ProblemsTests
         { """Unable to resolve type alias "("inv",[Orleans.Runtime.GrainReference],[ICampaignsGrain,Grains],"Select")".""", 503, "older-release" },
         { "Could not load type 'Secret'.", 500, "internal-error" }, // a broken installation is not an upgrade
     };
+
+    [Theory]
+    [InlineData("older-release", 503)]
+    [InlineData("in-use", 409)]
+    public void A_refusal_is_a_conflict_unless_it_only_waits_for_the_end_of_an_upgrade(string code, int status) =>
+        Assert.Equal(status, new Refusal(code, "No.").ToProblem().Status);
 
     [Theory]
     [MemberData(nameof(Failures))]

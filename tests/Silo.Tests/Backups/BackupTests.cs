@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text.Json.Nodes;
 using NannyOrleans.Silo.Backups;
 using NannyOrleans.Tests.Postgres;
 
@@ -70,6 +71,20 @@ public sealed class BackupTests(SharedPostgres postgres) : IDisposable
         File.Delete(Path.Combine(Saved, "backup.json"));
         await Ends(1, "is not a complete backup", "restore", Fresh);
         Assert.False(File.Exists(directory));
+    }
+
+    [Fact]
+    public void A_backup_of_a_newer_release_is_not_restored()
+    {
+        Save();
+        var path = Path.Combine(Saved, "backup.json");
+        var contents = JsonNode.Parse(File.ReadAllText(path))!;
+        Assert.Equal("sqlite with a newer release of NannyOrleans", $"{contents["store"]}"); // what level 1 refuses, and prints
+        contents["level"] = (int)contents["level"]! + 1;
+        File.WriteAllText(path, contents.ToJsonString());
+
+        var refused = Assert.Throws<CannotStartException>(() => BackupContents.Read(Saved, BackupContents.Sqlite));
+        Assert.Contains("is a backup of a newer release", refused.Message, StringComparison.Ordinal);
     }
 
     [Fact]

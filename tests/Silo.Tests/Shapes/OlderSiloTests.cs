@@ -1,6 +1,7 @@
 using System.Text;
 using Microsoft.Extensions.DependencyInjection;
 using NannyOrleans.Grains.Campaigns;
+using NannyOrleans.Grains.FeatureLevels;
 using Orleans.Serialization;
 using Orleans.Serialization.Invocation;
 
@@ -21,7 +22,7 @@ public sealed class OlderSiloTests(SharedSilo shared)
         var sent = Encoding.Latin1.GetBytes(Encoding.Latin1.GetString(known).Replace("\"Select\"", "\"Gather\"", StringComparison.Ordinal));
         Assert.NotEqual(known, sent);
         var failure = Assert.ThrowsAny<Exception>(() => serializer.Deserialize<object>(sent));
-        Assert.True(OlderSilo.Answered(failure), $"{failure}");
-        Assert.False(OlderSilo.Answered(new TimeoutException()));
+        Assert.True(ReleaseGate.IsUnknownCall(failure), $"{failure}");
+        Assert.False(ReleaseGate.IsUnknownCall(new TimeoutException()));
     }
 }
