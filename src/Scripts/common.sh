@@ -607,18 +607,13 @@ is_container() {
         || case " $(tr '\000' ' ' </proc/1/environ)" in *' container='*) true ;; *) false ;; esac
 }
 
+# Prints ,"NAME" for each source of updates that is there. The server's catalogue adds this function from its list of sources.
+find_sources() { :; }
+
 # Prints the sources of updates beside packages that this system has, as members of a JSON list. Files are looked at; none is run.
 sources_seen() {
     [ -z "$host" ] && ! has_program pveversion || return 0
-    seen=
-    # Docker's client alone is no engine. The snap has both, and shows only the client.
-    if has_program dockerd || [ -L /snap/bin/docker ] || [ -L /var/lib/snapd/snap/bin/docker ]; then seen=$seen,'"compose"'; fi
-    if has_program podman; then seen=$seen,'"podman"'; fi
-    # shellcheck disable=SC2016 # newer helper scripts have a variable in their address
-    if [ -f /usr/bin/update ] \
-        && head -c 8192 /usr/bin/update 2>/dev/null | LC_ALL=C grep -Eq '/(ct|tools/addon)/[A-Za-z0-9._${}-]+[.]sh'; then
-        seen=$seen,'"application"'
-    fi
+    seen=$(find_sources)
     printf '%s' "${seen#,}"
 }
 

@@ -116,7 +116,7 @@ public static class SiloSetup
         builder.Services.AddHostedService<UnfinishedWork>(); // after the silo, which it asks
         builder.Services.AddHostedService<RebootWatch>();
         builder.Services.AddHostedService<FleetSurvey>();
-        builder.Services.AddSingleton(ForgeOptions.Read(builder.Configuration)).AddHostedService<ForgeVisits>();
+        builder.Services.AddSingleton(ForgeOptions.Read(builder.Configuration)).AddHostedService<UpstreamReleasePoller>();
         FeedImports.AddTo(builder, options);
         builder.Services.AddHostedService<AdvisoryDownloads>();
         builder.Services.AddHostedService(provider => ActivatorUtilities.CreateInstance<OperationPruning>(provider, options));

@@ -1,39 +1,26 @@
-using Microsoft.AspNetCore.Hosting;
-using Microsoft.Extensions.DependencyInjection;
-using NannyOrleans.AppSource;
-using NannyOrleans.Domain.Guests;
-using NannyOrleans.Domain.Sources;
-using NannyOrleans.Domain.Targets;
-
-[assembly: HostingStartup(typeof(Apps))]
+using NannyOrleans.Domain.UpdateSourceKinds;
 
 namespace NannyOrleans.AppSource;
 
-/// <summary>A source of updates that only the tests have: with <c>app-update.sh</c> it is all that a source needs.</summary>
-public sealed class Apps : IUpdateSource, IHostingStartup
+/// <summary>Sources of updates that only the tests have. With its script and one line in the list, this is all that one needs.</summary>
+public static class Apps
 {
-    /// <inheritdoc/>
-    public string Name => "app";
+    /// <summary>A made-up shop, whose script is <c>app-update.sh</c>.</summary>
+    public static UpdateSourceKind Kind { get; } = new("app", "shop modules", "module")
+    {
+        Label = "Shop modules",
+        OtherNames = ["shop"],
+        OtherPrefixes = ["module"],
+        HasProjects = true,
+        Facet = UpdateSourceFacet.Applications,
+        FoundBy = "has_program nanny-test-shop",
+        IsCheckedDaily = true,
+    };
 
-    /// <inheritdoc/>
-    public bool IsCheckedDaily => false;
-
-    /// <inheritdoc/>
-    public bool IsOn(Target machine) => machine.Guest?.Tags.Contains("app") is true;
-
-    /// <inheritdoc/>
-    public string? ScriptOf(PatchRoute route) => "app-update.sh";
-
-    /// <inheritdoc/>
-    public bool IsItem(string? name) => name is "app:shop/web";
-
-    /// <inheritdoc/>
-    public bool CanPin(PatchRoute route) => false;
-
-    /// <inheritdoc/>
-    public string SystemOf(PatchRoute route) => Name;
-
-    /// <summary>Adds the source to a server that is started with this assembly.</summary>
-    public void Configure(IWebHostBuilder builder) =>
-        builder.ConfigureServices(services => services.AddSingleton<IUpdateSource>(this).AddSingleton<IUpdateSource, Staged>());
+    /// <summary>A source whose script runs in stages. A test adds that script as <c>staged-update.sh</c>.</summary>
+    public static UpdateSourceKind Staged { get; } = new("staged", "staged items", "item")
+    {
+        Facet = UpdateSourceFacet.Applications,
+        HasStages = true,
+    };
 }

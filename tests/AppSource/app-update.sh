@@ -21,5 +21,10 @@ if [ $mode = apply ] && [ -n "$packages" ]; then
     [ "$offered" != bad ] || kill "$(cat /run/web.pid)"
 fi
 
+installed=$(cat /app-installed)
+state=newer
+[ "$installed" != "$offered" ] || state=current
+
 printf '{"family":"app","mode":"%s","packages":[%s],"kept_back":[],"held":[%s],"removed":[],"failed":[],' "$mode" "$packages" "$held"
+printf '"applications":[{"name":"app:shop/web","state":"%s","installed":"%s","newest":"%s"}],' "$state" "$installed" "$offered"
 printf '"reboot_required":false,"services_to_restart":null,"warnings":[]}\n'

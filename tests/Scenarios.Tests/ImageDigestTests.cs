@@ -3,6 +3,7 @@ using System.Text.Json;
 using Microsoft.Extensions.DependencyInjection;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Operations;
+using NannyOrleans.Domain.UpdateSourceKinds;
 using NannyOrleans.Grains.Operations;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
@@ -46,7 +47,7 @@ public sealed class ImageDigestTests : IAsyncLifetime
         Assert.Equal(2, registry.Pulls);
 
         registry.Push("image0", "three");
-        var install = new PatchOrder(PatchMode.Apply, [], "admin") { Source = SourceName.Compose };
+        var install = new PatchOrder(PatchMode.Apply, [], "admin") { Source = ComposeImages.Name };
         await fleet.End((await Start(guests[0], install)).Value!.Id);
         var plan = await fleet.End(checks[1]);
         await fleet.End((await Start(guests[1], install.HeldTo(plan.Id, plan, plan.Target).Value!)).Value!.Id);
@@ -162,7 +163,7 @@ public sealed class ImageDigestTests : IAsyncLifetime
     private async Task<JobId[]> CheckAll(string[] guests, string state)
     {
         states.Clear();
-        var order = new PatchOrder(PatchMode.DryRun, [], "admin") { Source = SourceName.Compose };
+        var order = new PatchOrder(PatchMode.DryRun, [], "admin") { Source = ComposeImages.Name };
         var started = await Task.WhenAll(guests.Select(guest => Start(guest, order)));
         JobId[] checks = [.. started.Select(check => check.Value!.Id)];
         while (states.Count < guests.Length * running.Length)

@@ -9,6 +9,7 @@ using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Domain.Targets;
+using NannyOrleans.Domain.UpdateSourceKinds;
 using NannyOrleans.Domain.Verdicts;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Groups;
@@ -52,7 +53,7 @@ public sealed class SourceTests : IAsyncLifetime
             begun.Enqueue($"{work.Name} packages");
             return work.Name is "b" ? Task.FromResult(false) : release.Task;
         };
-        var schedule = await fleet.Add(With("nightly", SourceName.Packages, SourceName.Compose));
+        var schedule = await fleet.Add(With("nightly", SourceName.Packages, ComposeImages.Name));
         var run = await fleet.RunNow(schedule, RunStatus.Running);
         await fleet.Until(() => Task.FromResult(begun.Count), count => count > 0, "the first task");
         await fleet.Restart();
@@ -65,7 +66,7 @@ public sealed class SourceTests : IAsyncLifetime
 
         var times = await fleet.Grains.GetGrain<IDurationsGrain>(0).Of(ScheduleAction.PatchGuests);
         var machine = (await fleet.Machine("a")).Id;
-        Assert.Equal(40, times.For(Durations.KeyOf(machine, SourceName.Compose)).LongSeconds);
+        Assert.Equal(40, times.For(Durations.KeyOf(machine, ComposeImages.Name)).LongSeconds);
         Assert.NotEqual(40, times.For(machine).LongSeconds);
     }
 
@@ -73,9 +74,9 @@ public sealed class SourceTests : IAsyncLifetime
     public async Task A_ring_passes_a_digest_on_to_another_project_with_the_same_image()
     {
         await AddGuests(["test", "production"], Guest("test"), Guest("production"));
-        var test = await fleet.Add(With("test", SourceName.Compose) with { Filter = "name=='test'" });
+        var test = await fleet.Add(With("test", ComposeImages.Name) with { Filter = "name=='test'" });
         var production = await fleet.Add(
-            With("production", SourceName.Compose) with { Filter = "name=='production'", Follows = new("test", Days: 1) });
+            With("production", ComposeImages.Name) with { Filter = "name=='production'", Follows = new("test", Days: 1) });
         await fleet.RunNow(test);
         offered = Digest('3');
         Assert.Equal(["production not-tested-yet"], (await fleet.RunNow(production)).Ends());
@@ -95,7 +96,7 @@ public sealed class SourceTests : IAsyncLifetime
         Assert.Null(await fleet.Grains.GetGrain<IGroupsGrain>(0).SetGuestSettings(allowed, new() { AllowCommands = true }));
         await fleet.Until(() => fleet.Machine("allowed"), machine => machine.Access?.AllowsCommands is true, "the permission");
         var schedule = await fleet.Add(
-            With("nightly", SourceName.Packages, SourceName.Application) with { ApprovalLead = TimeSpan.FromHours(1) });
+            With("nightly", SourceName.Packages, CommandApplications.Name) with { ApprovalLead = TimeSpan.FromHours(1) });
 
         var run = await fleet.RunNow(schedule, RunStatus.AwaitingApproval);
         Assert.Equal(["allowed", "other"], RunSummary.Of(run).AskedFor);
@@ -125,9 +126,9 @@ public sealed class SourceTests : IAsyncLifetime
     {
         var groups = fleet.Grains.GetGrain<IGroupsGrain>(0);
         var settings = fleet.Services.GetRequiredService<PatchSettings>();
-        var check = new PatchOrder(PatchMode.DryRun, [], "admin") { Source = SourceName.Compose };
+        var check = new PatchOrder(PatchMode.DryRun, [], "admin") { Source = ComposeImages.Name };
         await AddGuests(["asks", "silent"], Guest("asks"), Guest("silent"));
-        var schedule = await fleet.Add(With("nightly", SourceName.Packages, SourceName.Compose));
+        var schedule = await fleet.Add(With("nightly", SourceName.Packages, ComposeImages.Name));
         await fleet.RunNow(schedule);
         var before = await fleet.Machine("silent");
         await fleet.End((await fleet.Grains.Queue((await Prepare(before, check)).Value!)).Value!.Id);
@@ -139,7 +140,7 @@ public sealed class SourceTests : IAsyncLifetime
         Assert.Equal((FacetState.Unknown, ViewApplications.RegistriesOff), (facet.State, facet.Reason));
 
         // A cluster that can't read the settings shows none, and still asks for its daily check.
-        Assert.Equal("registries-off", (await Prepare(before, UpdateChecks.Order(fleet.Now, SourceName.Compose))).Refusal?.Code);
+        Assert.Equal("registries-off", (await Prepare(before, UpdateChecks.Order(fleet.Now, ComposeImages.Name))).Refusal?.Code);
         Assert.Equal("registries-off", (await Prepare(await fleet.Machine("silent"), check)).Refusal?.Code);
 
         offered = Digest('3');
@@ -170,7 +171,7 @@ public sealed class SourceTests : IAsyncLifetime
         var source = job.Script.Name.Split('-')[0];
         List<object> packages = [];
         object[] applications = [new { name = "application:kuma", state = "unknown", origin = "https://example.org/ct/kuma.sh" }];
-        if (source is SourceName.Compose)
+        if (source is ComposeImages.Name)
         {
             var name = $"compose:{machine}/web";
             var from = running.GetValueOrDefault(machine, Digest('1'));

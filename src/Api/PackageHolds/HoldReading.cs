@@ -2,9 +2,9 @@ using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Exceptions;
 using NannyOrleans.Domain.Groups;
-using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Targets;
+using NannyOrleans.Domain.UpdateSourceKinds;
 using NannyOrleans.Grains.Clusters;
 using NannyOrleans.Grains.Exceptions;
 using NannyOrleans.Grains.Fleet;
@@ -106,7 +106,7 @@ internal static class HoldReading
     /// </summary>
     public static void CheckSourcesSoon(this IGrainFactory grains, ExceptionRecord hold, IReadOnlyList<string> names)
     {
-        foreach (var source in MachineSources.OfApplications)
+        foreach (var source in UpdateSourceList.FoundByCheck.Select(kind => kind.Name))
         {
             if (names.Any(name => SourcePatterns.IsFor(name, source)))
             {

@@ -315,7 +315,7 @@ internal sealed record PatchRequest(string? AgentId = null, [property: Required]
             errors["packages"] = [$"It must be 1 to {PackagePattern.MaxCount} package names, without globs."];
         }
 
-        if (SecurityOnly is true && chosen[0].Name is not SourceName.Packages)
+        if (SecurityOnly is true && !chosen.Any(source => source.Kind.HasSecurityUpdates))
         {
             errors["security_only"] = ["Only packages are marked as security updates. Remove this option, or add the source packages."];
         }

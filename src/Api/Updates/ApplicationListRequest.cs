@@ -7,6 +7,7 @@ using NannyOrleans.Domain;
 using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Updates;
+using NannyOrleans.Domain.UpdateSourceKinds;
 using NannyOrleans.Grains.Fleet;
 
 namespace NannyOrleans.Api.Updates;
@@ -64,7 +65,8 @@ internal sealed record ApplicationListRequest
 
         if (Source?.Trim() is SourceName.Packages)
         {
-            errors["source"] = ["Packages are listed by /api/updates. Use compose, podman or application."];
+            var others = UpdateSourceList.Names(kind => kind.Facet is UpdateSourceFacet.Applications, "or");
+            errors["source"] = [$"Packages are listed by /api/updates. Use {others}."];
         }
 
         var common = new UpdateListRequest

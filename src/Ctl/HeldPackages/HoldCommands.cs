@@ -4,6 +4,7 @@ using NannyOrleans.Ctl.Completion;
 using NannyOrleans.Ctl.Listings;
 using NannyOrleans.Ctl.Machines;
 using NannyOrleans.Ctl.Typos;
+using NannyOrleans.Ctl.Updates;
 using NannyOrleans.Readers;
 
 namespace NannyOrleans.Ctl.HeldPackages;
@@ -52,7 +53,7 @@ internal static class HoldCommands
 
             // A package without a pending update can be held too, so this is only a warning.
             var machines = await where.Read(parsed, server, cancellation);
-            await KnownNames.WarnOfPackages(server, [.. names.Select(HeldNames.Read)], machines, cancellation);
+            await KnownNames.WarnOfPackages(server, [.. names.Select(KnownUpdateSources.ReadHeld)], machines, cancellation);
             return await Several.Do(machines, machine => machine.Name, async machine =>
             {
                 var hold = await server.Post<JsonObject>(Path, new JsonObject
@@ -87,7 +88,8 @@ internal static class HoldCommands
             Consent.MustBePossible(parsed);
             var all = await Held(server, parsed, where, cancellation);
             var known = all.SelectMany(hold => Names(hold.Row)).ToHashSet();
-            string[] names = [.. parsed.GetValue(packages)!.Select(name => known.Contains(name) ? name : HeldNames.Read(name))];
+            string[] names =
+                [.. parsed.GetValue(packages)!.Select(name => known.Contains(name) ? name : KnownUpdateSources.ReadHeld(name))];
             var held = all.Where(hold => Names(hold.Row).Intersect(names).Any()).ToArray();
             if (names.FirstOrDefault(name => !held.Any(hold => Names(hold.Row).Contains(name))) is { } unknown)
             {

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
 using NannyOrleans.Ctl.Listings;
+using NannyOrleans.Ctl.Updates;
 using NannyOrleans.Readers;
 
 namespace NannyOrleans.Ctl.Protections;
@@ -255,6 +256,10 @@ internal static class GuestSettingsCommands
     private static JsonArray ApplicationsOf(GuestScope scope) => (scope.Spec["applications"] ??= new JsonArray()).AsArray();
 
     // Lists write its name with its source.
-    private static JsonObject? Find(JsonArray applications, string typed) => applications.OfType<JsonObject>().FirstOrDefault(
-        known => string.Equals(Listing.Plain(known["name"]), typed.Split("application:")[^1], StringComparison.OrdinalIgnoreCase));
+    private static JsonObject? Find(JsonArray applications, string typed)
+    {
+        var name = typed.Split($"{KnownUpdateSources.OfGuestSettings}:")[^1];
+        return applications.OfType<JsonObject>()
+            .FirstOrDefault(known => string.Equals(Listing.Plain(known["name"]), name, StringComparison.OrdinalIgnoreCase));
+    }
 }

@@ -51,7 +51,7 @@ internal static class ApplicationCommands
         state.CompletionSources.Add(
             "newer", "current", "unknown", "built-locally", "pinned", "managed", "unauthorized", "rate-limited", "no-answer");
         var source = new Option<string?>("--source") { Description = "Only compose, podman or application.", HelpName = "SOURCE" };
-        source.CompletionSources.Add("compose", "podman", "application");
+        source.CompletionSources.Add(KnownUpdateSources.Names);
         var command = new Command(name, description) { where.Machine, state, source, where.Cluster, where.Tags, Listing.Option };
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
@@ -87,7 +87,7 @@ internal static class ApplicationCommands
 
     private static string StateWords(JsonObject row)
     {
-        var isImage = Listing.Plain(row["source"]) is "compose" or "podman";
+        var isImage = KnownUpdateSources.VersionsAreDigests(Listing.Plain(row["source"]));
         var state = Listing.Plain(row["state"]) switch
         {
             "current" => isImage ? "newest of its tag" : "newest",

@@ -6,6 +6,7 @@ using NannyOrleans.Domain.Notifications;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Domain.Updates;
+using NannyOrleans.Domain.UpdateSourceKinds;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
 
@@ -278,7 +279,7 @@ public sealed class FleetAlerts(ClusterView cluster, Roster roster, AlertSetting
         var ledger = Ledgers.GetValueOrDefault(failure.Machine!);
         var known = ledger?.Of(failure.Source ?? SourceName.Packages);
         var failedAt = failure.FailedAt ?? failure.BeganAt;
-        if (known is null && MachineSources.IsOfApplications(failure.Source))
+        if (known is null && UpdateSourceKind.Of(failure.Source).IsFoundByCheck)
         {
             // A later check of its packages has not seen the source: Docker was removed.
             return ledger?.Patches?.SourcesSeen?.Contains(failure.Source) is false && UpdateLedger.HasHeardOf(ledger.Patches, failedAt);

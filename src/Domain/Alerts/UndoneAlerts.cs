@@ -2,6 +2,7 @@ using System.Text.RegularExpressions;
 using NannyOrleans.Domain.Exceptions;
 using NannyOrleans.Domain.Notifications;
 using NannyOrleans.Domain.Operations;
+using NannyOrleans.Domain.UpdateSourceKinds;
 using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Domain.Alerts;
@@ -23,12 +24,7 @@ public static partial class UndoneAlerts
         // The hold of a rollback has the id of its task.
         var hold = holds.FirstOrDefault(candidate => candidate.Id.Value == alert.Operation && !candidate.IsExpired(now));
         var cause = HoldSentence().Replace(alert.Text, string.Empty);
-        var noun = alert.Source switch
-        {
-            SourceName.Compose or SourceName.Podman => "image",
-            SourceName.Application => "application",
-            _ => "package",
-        };
+        var noun = UpdateSourceKind.Of(alert.Source).ItemNoun;
         var sentence = hold?.PackageNames switch
         {
             null or [] => null,

@@ -2,6 +2,7 @@ using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Updates;
+using NannyOrleans.Domain.UpdateSourceKinds;
 using NannyOrleans.Domain.Verdicts;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
@@ -80,7 +81,7 @@ public static class UpdateChecks
 
     /// <summary>True when what has ended makes a check of images or applications due, so that it need not wait for a report.</summary>
     public static bool MayBringCheck(PatchState ended) =>
-        ended.SourcesSeen is [_, ..] || (ended.Applied && MachineSources.IsOfApplications(ended.Source));
+        ended.SourcesSeen is [_, ..] || (ended.Applied && UpdateSourceKind.Of(ended.Source).IsFoundByCheck);
 
     private static bool HasOtherSettings(MachineUpdates updates, GuestAccess? access, string source) =>
         updates.Of(source)?.CheckedWith != MachineSources.MarkOf(access, source);
@@ -95,10 +96,10 @@ public static class UpdateChecks
             && GuestAgents.TakesCommands(guest);
 
     private static bool HasUnseenStart(GuestView guest, string source) =>
-        source is SourceName.Packages && IsUnseenSince(guest.Seen.StartedAt, guest.Patches, guest.MachineStatus);
+        UpdateSourceKind.Of(source).RestartsServices && IsUnseenSince(guest.Seen.StartedAt, guest.Patches, guest.MachineStatus);
 
     private static bool HasUnseenStart(NodeView node, string source) =>
-        source is SourceName.Packages && IsUnseenSince(node.Host?.BootedAt, node.Patches, node.MachineStatus);
+        UpdateSourceKind.Of(source).RestartsServices && IsUnseenSince(node.Host?.BootedAt, node.Patches, node.MachineStatus);
 
     // Where no agent can tell what runs since a start, a check can.
     private static bool IsUnseenSince(DateTimeOffset? start, PatchState? check, MachineStatus? judged) =>

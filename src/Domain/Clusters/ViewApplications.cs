@@ -1,5 +1,6 @@
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Operations;
+using NannyOrleans.Domain.UpdateSourceKinds;
 using NannyOrleans.Domain.Verdicts;
 using NannyOrleans.Protocol.Inventories;
 
@@ -52,7 +53,8 @@ public sealed record ViewApplications(MachineUpdates Updates, GuestAccess? Acces
             _ => SourceSearch.NotSaid,
         };
         var known = (Updates.OtherSources ?? []).Select(summary => summary.Source);
-        var had = MachineSources.OfApplications.Where(source => !IsHost && MachineSources.Has(Updates, Access, source));
+        var had = UpdateSourceList.FoundByCheck.Select(kind => kind.Name)
+            .Where(source => !IsHost && MachineSources.Has(Updates, Access, source));
         return new([.. had.Union(known).Select(FactsOf)], search)
         {
             Worse = Updates.OtherSources?.Select(ViewVerdicts.WorseOf).FirstOrDefault(problem => problem is not null),
@@ -68,7 +70,7 @@ public sealed record ViewApplications(MachineUpdates Updates, GuestAccess? Acces
         }
 
         var cause = Doubt ?? CauseOf(Updates.Of(source));
-        return cause is null ? null : $"Its {ApplicationWords.OfSource(source)} are not known: {cause}";
+        return cause is null ? null : $"Its {UpdateSourceKind.Of(source).Title} are not known: {cause}";
     }
 
     /// <summary>
@@ -102,13 +104,13 @@ public sealed record ViewApplications(MachineUpdates Updates, GuestAccess? Acces
 
         var items = ItemsOf(summary!);
         var pending = Math.Max(summary!.Pending ?? 0, items.Count(item => item.State is ApplicationState.Newer));
-        string[] unlisted = source is SourceName.Application ? [.. Unlisted(items)] : [];
+        string[] unlisted = UpdateSourceKind.Of(source).NeedsCommands ? [.. Unlisted(source, items)] : [];
         var whyUnlisted = unlisted is [] ? null : $"These applications were not checked yet: {string.Join(", ", unlisted)}. {Check}";
         return new(source, items, pending, whyUnlisted);
     }
 
-    private IEnumerable<string> Unlisted(IReadOnlyList<ApplicationSeen> items) =>
-        (Access?.Applications ?? []).Where(name => items.All(item => item.Name != $"{SourceName.Application}:{name}"));
+    private IEnumerable<string> Unlisted(string source, IReadOnlyList<ApplicationSeen> items) =>
+        (Access?.Applications ?? []).Where(name => items.All(item => item.Name != $"{source}:{name}"));
 
     private string? CauseOf(PatchState? summary)
     {

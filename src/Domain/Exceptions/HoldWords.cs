@@ -1,5 +1,6 @@
 using System.Globalization;
 using NannyOrleans.Domain.Operations;
+using NannyOrleans.Domain.UpdateSourceKinds;
 
 namespace NannyOrleans.Domain.Exceptions;
 
@@ -41,10 +42,12 @@ public static class HoldWords
             return ByPerson;
         }
 
-        var mayNeedPerson = versions.Any(held => IsForPerson(held) || SourceName.IsPrefixOf(SourceName.Application, held.Key));
+        var mayNeedPerson = versions.Any(held => IsForPerson(held) || MayLackVersion(held.Key));
         return mayNeedPerson ? $"{ByCheck} or, where versions are not known, {ByPerson}" : ByCheck;
 
         // No check finds another version than an unknown one, or another next release.
         static bool IsForPerson(KeyValuePair<string, string> held) => held.Value is "" || held.Key is ReleaseStep.Item;
+
+        static bool MayLackVersion(string item) => UpdateSourceKind.Of(SourcePatterns.SourceOf(item)).InstallsUnknownVersions;
     }
 }

@@ -1,6 +1,7 @@
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Targets;
+using NannyOrleans.Domain.UpdateSourceKinds;
 
 namespace NannyOrleans.Domain.Forges;
 
@@ -18,7 +19,7 @@ public sealed record ForgeInterest(string? Script, IReadOnlyList<string> Reposit
             return null;
         }
 
-        var known = (target.Guest?.Updates ?? target.Node.Updates).Of(SourceName.Application);
+        var known = (target.Guest?.Updates ?? target.Node.Updates).Of(UpdateSourceList.OfGuestSettings.Name);
         var script = ApplicationRun.Shown(known?.Applications ?? []).Select(order => order.Address).OfType<string>().FirstOrDefault();
         var repositories = (settings.Applications ?? []).Select(application => application.Repository).OfType<string>();
         return new(script, [.. repositories], known?.Operation.Time);

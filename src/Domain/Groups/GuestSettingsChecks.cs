@@ -2,6 +2,7 @@ using NannyOrleans.Domain.Agents;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Targets;
+using NannyOrleans.Domain.UpdateSourceKinds;
 using NannyOrleans.Protocol.Applications;
 using NannyOrleans.Protocol.Inventories;
 
@@ -10,7 +11,7 @@ namespace NannyOrleans.Domain.Groups;
 /// <summary>Decides which <see cref="GuestSettings"/> may be stored. No cure repeats a command: it may have a password in it.</summary>
 public static class GuestSettingsChecks
 {
-    private const string ItemPrefix = $"{SourceName.Application}:";
+    private static readonly string ItemPrefix = $"{UpdateSourceList.OfGuestSettings.Name}:";
 
     // What says which machine it is. Any other field changes with checks, updates and restarts, which an operator can start; and a
     // verdict depends on the settings in its turn.

@@ -1,18 +1,14 @@
+using NannyOrleans.Domain.UpdateSourceKinds;
+
 namespace NannyOrleans.Domain.Guests;
 
 /// <summary>Decides which sources of applications a guest or machine has. A Proxmox VE host has none.</summary>
 public static class MachineSources
 {
-    /// <summary>The sources that a check of packages looks for, in the order in which they are shown and checked.</summary>
-    public static IReadOnlyList<string> OfApplications { get; } = [SourceName.Compose, SourceName.Podman, SourceName.Application];
-
-    /// <summary>True for one of <see cref="OfApplications"/>.</summary>
-    public static bool IsOfApplications(string? source) => source is SourceName.Compose or SourceName.Podman or SourceName.Application;
-
     /// <summary>True when the last check of packages has seen the source, an administrator has set it, or its own list has items.</summary>
     public static bool Has(MachineUpdates updates, GuestAccess? access, string source)
     {
-        if (IsSeen(updates, source) || (source is SourceName.Application && access is { Applications: [_, ..] }))
+        if (IsSeen(updates, source) || (access is { Applications: [_, ..] } && UpdateSourceKind.Of(source).NeedsCommands))
         {
             return true;
         }
@@ -22,7 +18,7 @@ public static class MachineSources
 
     /// <summary>True for a source of images on a machine that may not ask their registries.</summary>
     public static bool IsSwitchedOff(GuestAccess? access, string source) =>
-        access is { SkipsRegistries: true } && SourceName.IsOfImages(source);
+        access is { SkipsRegistries: true } && UpdateSourceKind.Of(source).AsksRegistries;
 
     /// <summary>True when the last check of packages has seen the source.</summary>
     public static bool IsSeen(MachineUpdates updates, string source) => updates.Patches?.SourcesSeen?.Contains(source) is true;
@@ -48,13 +44,13 @@ public static class MachineSources
         ];
         return present is [] ? null : present;
 
-        bool IsThere(PatchState summary) => !IsOfApplications(summary.Source) || Has(updates, access, summary.Source);
+        bool IsThere(PatchState summary) => !UpdateSourceKind.Of(summary.Source).IsFoundByCheck || Has(updates, access, summary.Source);
     }
 
     /// <summary>A text that changes with those settings that a check of a source depends on; null when none is set.</summary>
     public static string? MarkOf(GuestAccess? access, string source)
     {
-        if (source is not SourceName.Application || access is null or { AllowsCommands: false, AsksForges: false, Applications: [] })
+        if (!UpdateSourceKind.Of(source).NeedsCommands || access is null or { AllowsCommands: false, AsksForges: false, Applications: [] })
         {
             return null;
         }

@@ -1,6 +1,7 @@
 using NannyOrleans.Domain.Exceptions;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Operations;
+using NannyOrleans.Domain.UpdateSourceKinds;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
 
@@ -63,7 +64,7 @@ public static class PatchEntries
         var sparesAll = operation.RestartsNoService && !byGroup; // a request can't switch a group's wish off
         var spared = sparesAll || never.Count > ServiceRestart.MaxNever ? ["*"] : never;
         ServiceRestart? wanted = null;
-        if (operation.Source is SourceName.Packages && (operation.RestartServices || byGroup))
+        if (UpdateSourceKind.Of(operation.Source).RestartsServices && (operation.RestartServices || byGroup))
         {
             wanted = new(spared) { Alone = operation.ServicesOnly };
         }

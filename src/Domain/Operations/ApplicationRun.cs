@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using NannyOrleans.Domain.Guests;
+using NannyOrleans.Domain.UpdateSourceKinds;
 using NannyOrleans.Protocol.Applications;
 
 namespace NannyOrleans.Domain.Operations;
@@ -23,7 +24,7 @@ public sealed record ApplicationRun(IReadOnlyList<ApplicationOrder> Orders)
     /// <summary>What a check has shown that an installation would run; null for a check of another source.</summary>
     public static IReadOnlyList<ApplicationOrder>? PlannedBy(OperationRecord check)
     {
-        if (check.Source is not SourceName.Application)
+        if (!UpdateSourceKind.Of(check.Source).NeedsCommands)
         {
             return null;
         }
@@ -34,10 +35,14 @@ public sealed record ApplicationRun(IReadOnlyList<ApplicationOrder> Orders)
     }
 
     /// <summary>The names and addresses of a check's items. An item with a name or address that no job may carry is left out.</summary>
-    public static IEnumerable<ApplicationOrder> Shown(IEnumerable<ApplicationSeen> items) => items
-        .Where(item => SourceName.IsPrefixOf(SourceName.Application, item.Name))
-        .Select(item => new ApplicationOrder(item.Name[(SourceName.Application.Length + 1)..]) { Address = item.Origin })
-        .Where(order => ApplicationOrder.IsName(order.Name) && (order.Address is null || ApplicationOrder.IsAddress(order.Address)));
+    public static IEnumerable<ApplicationOrder> Shown(IEnumerable<ApplicationSeen> items)
+    {
+        var source = UpdateSourceList.OfGuestSettings.Name;
+        return items
+            .Where(item => SourceName.IsPrefixOf(source, item.Name))
+            .Select(item => new ApplicationOrder(item.Name[(source.Length + 1)..]) { Address = item.Origin })
+            .Where(order => ApplicationOrder.IsName(order.Name) && (order.Address is null || ApplicationOrder.IsAddress(order.Address)));
+    }
 
     /// <summary>Names the risk to the host; null when an operation has none.</summary>
     public static string? Warning(OperationRecord operation)

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
+using NannyOrleans.Domain.UpdateSourceKinds;
 using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Domain.Operations;
@@ -35,7 +36,7 @@ public sealed class ReportedList
     /// <summary>Finds the list in the end of a job of packages. Null when it has none, or no readable document.</summary>
     public static ReportedList? Of(Job job, JobReport report)
     {
-        var isEndOfPackages = job is PatchJob { Source: null or SourceName.Packages } && report.Outcome.IsFinal();
+        var isEndOfPackages = job is PatchJob patch && UpdateSourceKind.Of(patch.Source).ListsInstalledPackages && report.Outcome.IsFinal();
         if (!isEndOfPackages || !MayBeIn(report.StandardOutput))
         {
             return null;

@@ -1,3 +1,4 @@
+using NannyOrleans.Domain.UpdateSourceKinds;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Readers;
 
@@ -6,8 +7,6 @@ namespace NannyOrleans.Domain.Operations;
 /// <summary>Says which source a held or skipped name is about. <c>*</c> is about all; a name without a source is about packages.</summary>
 public static class SourcePatterns
 {
-    private static readonly string[] Prefixed = [SourceName.Compose, SourceName.Podman, SourceName.Application, SourceName.Release];
-
     /// <summary>True when a job of a source gets a name or glob. An older agent refuses a job with another source's names.</summary>
     public static bool IsFor(string pattern, string source)
     {
@@ -21,24 +20,25 @@ public static class SourcePatterns
             return PackagePattern.IsValid(pattern) && SourceOf(pattern) is SourceName.Packages;
         }
 
-        return SourceName.IsPrefixOf(source, pattern) && !HeldNames.IsPackageWithArchitecture(pattern);
+        return SourceName.IsPrefixOf(source, pattern) && !HeldNames.IsPackageWithArchitecture(pattern, UpdateSourceList.ItemPrefixes);
     }
 
     /// <summary>True when a hold reaches a job of a source. A release upgrade also leaves held packages as they are.</summary>
     public static bool Reaches(string pattern, string source) =>
         IsFor(pattern, source) || (source is SourceName.Release && IsFor(pattern, SourceName.Packages));
 
-    /// <summary>The source of this release that a name begins with; else packages.</summary>
+    /// <summary>The source that a name begins with; else packages.</summary>
     public static string SourceOf(string name)
     {
-        if (HeldNames.IsPackageWithArchitecture(name))
+        var colon = name.IndexOf(':');
+        if (colon < 0 || HeldNames.IsPackageWithArchitecture(name, UpdateSourceList.ItemPrefixes))
         {
             return SourceName.Packages;
         }
 
-        return Prefixed.FirstOrDefault(source => SourceName.IsPrefixOf(source, name)) ?? SourceName.Packages;
+        return UpdateSourceList.Find(name[..colon])?.Name ?? SourceName.Packages;
     }
 
     /// <inheritdoc cref="HeldNames.Read"/>
-    public static string Read(string typed) => HeldNames.Read(typed);
+    public static string Read(string typed) => HeldNames.Read(typed, UpdateSourceList.ItemPrefixes);
 }

@@ -2,6 +2,7 @@ using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Targets;
+using NannyOrleans.Domain.UpdateSourceKinds;
 using NannyOrleans.Protocol.Applications;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
@@ -38,7 +39,7 @@ public static class ApplicationRules
         IEnumerable<string> groups, ForgeAnswers forges)
     {
         var operation = entry.Operation;
-        if (!IsOfApplications(operation) || entry.Job is not PatchJob job)
+        if (!NeedsCommands(operation) || entry.Job is not PatchJob job)
         {
             return entry;
         }
@@ -101,7 +102,7 @@ public static class ApplicationRules
     /// <summary>The helper script and the repositories whose newest versions a job is told. None while asking forges is off.</summary>
     public static IReadOnlyList<string> AddressesToAsk(OperationRecord operation, Target target, GuestSettings settings)
     {
-        if (!IsOfApplications(operation) || settings.AskForges is not true)
+        if (!NeedsCommands(operation) || settings.AskForges is not true)
         {
             return [];
         }
@@ -110,8 +111,9 @@ public static class ApplicationRules
         return [.. repositories.Append(HelperOf(operation, target, settings)?.Address).OfType<string>().Distinct()];
     }
 
-    /// <summary>True for a check or installation of the source <c>application</c>.</summary>
-    public static bool IsOfApplications(OperationRecord operation) => operation is { Source: SourceName.Application, Mode: not null };
+    /// <summary>True for a check or installation of the source that runs commands.</summary>
+    public static bool NeedsCommands(OperationRecord operation) =>
+        operation.Mode is not null && UpdateSourceKind.Of(operation.Source).NeedsCommands;
 
     /// <summary>Refuses work that has waited, and whose machine is not found any more: its permission can't be read.</summary>
     public static Refusal Gone(OperationRecord operation) => new(
@@ -160,7 +162,7 @@ public static class ApplicationRules
     }
 
     private static IReadOnlyList<ApplicationSeen>? LastCheckOf(Target target) =>
-        (target.Guest?.Updates ?? target.Node.Updates).Of(SourceName.Application)?.Applications;
+        (target.Guest?.Updates ?? target.Node.Updates).Of(UpdateSourceList.OfGuestSettings.Name)?.Applications;
 
     private static ApplicationOrder WithNewest(ApplicationOrder order, string? address, GuestSettings settings, ForgeAnswers forges)
     {

@@ -1,6 +1,7 @@
 using NannyOrleans.Domain.Exceptions;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Updates;
+using NannyOrleans.Domain.UpdateSourceKinds;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
 
@@ -35,7 +36,7 @@ public static class RollbackHolds
 
         var isUndone = by.Kind is OperationKind.Rollback || by.Evidence is { RolledBack: true };
         var reason = isUndone ? $"Update {undone[^1].Id} {HoldWords.RolledBack}" : $"Update {undone[^1].Id} has made the machine worse";
-        if (undone.Any(update => update.Source is SourceName.Application))
+        if (undone.Any(update => UpdateSourceKind.Of(update.Source).NeedsCommands))
         {
             reason += $". {OfApplications}";
         }

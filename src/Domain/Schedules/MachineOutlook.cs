@@ -4,6 +4,7 @@ using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Protections;
+using NannyOrleans.Domain.UpdateSourceKinds;
 using NannyOrleans.Domain.Verdicts;
 using NannyOrleans.Protocol.Protections;
 
@@ -113,7 +114,7 @@ public sealed record MachineOutlook(string Id, string Name, OutlookKind Kind, st
         }
 
         var method = asked?.Method ?? ProtectionScopes.Of(scopes, guest.Id, member.Groups).Method;
-        if (target.Source is SourceName.Application)
+        if (UpdateSourceKind.Of(target.Source).NeedsProtection)
         {
             method ??= ProtectionMethod.SnapshotOrBackup;
         }

@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
 using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Protections;
+using NannyOrleans.Domain.UpdateSourceKinds;
 using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Domain.Schedules;
@@ -247,7 +248,7 @@ public sealed class Preview(ScheduleContext context, IReadOnlyList<RunTarget> ta
         var notes = new List<string>();
         var inGaps = Gaps.Select(gap => gap.Message).ToHashSet();
         var withoutGap = skipped.Where(target => target.Reason!.Code is not JobCode.NoProtection
-            || (target.Source is SourceName.Application && !inGaps.Contains(target.Reason.Message)));
+            || (UpdateSourceKind.Of(target.Source).NeedsProtection && !inGaps.Contains(target.Reason.Message)));
         var working = open.Select(target => target.Id).ToHashSet();
         foreach (var sameReason in withoutGap.GroupBy(target => target.Reason!.Code))
         {

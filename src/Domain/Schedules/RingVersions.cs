@@ -1,5 +1,6 @@
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Operations;
+using NannyOrleans.Domain.UpdateSourceKinds;
 using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Domain.Schedules;
@@ -29,7 +30,7 @@ public sealed class RingVersions(IEnumerable<PackageVersion> tested)
             yield return new(system, name, package.To);
 
             // Digests have no order. All that is known of it is which one an installation has replaced.
-            if (IsOfImages(installation) && package.From is { Length: > 0 and <= PackagePattern.MaxLength } replaced)
+            if (HasDigests(installation) && package.From is { Length: > 0 and <= PackagePattern.MaxLength } replaced)
             {
                 yield return new(system, Before(name, package.To), replaced);
             }
@@ -66,7 +67,7 @@ public sealed class RingVersions(IEnumerable<PackageVersion> tested)
 
             // A package manager refuses to go back. An image would, and run its old program on data that a newer one has migrated.
             var newest = known.LastOrDefault();
-            var mayGoBack = IsOfImages(check) && newest is not null && !IsOlder(package.From, newest, system, name);
+            var mayGoBack = HasDigests(check) && newest is not null && !IsOlder(package.From, newest, system, name);
             yield return (package.Name, mayGoBack ? null : newest);
         }
     }
@@ -88,16 +89,16 @@ public sealed class RingVersions(IEnumerable<PackageVersion> tested)
 
     private static bool HasNoKnownVersion(PackageChange package, OperationRecord check) =>
         check.Findings!.Applications?.Any(item => item.Name == package.Name && item.State is ApplicationState.Unknown) is true
-        && check.Source is SourceName.Application;
+        && UpdateSourceKind.Of(check.Source).InstallsUnknownVersions;
 
-    private static bool IsOfImages(OperationRecord operation) => SourceName.IsOfImages(operation.Source);
+    private static bool HasDigests(OperationRecord operation) => UpdateSourceKind.Of(operation.Source).VersionsAreDigests;
 
     // No image has a blank in its name.
     private static string Before(string image, string digest) => $"{image} before {digest}";
 
     private static string? NameOf(PackageChange package, OperationRecord operation)
     {
-        if (!IsOfImages(operation))
+        if (!HasDigests(operation))
         {
             return PackagePattern.IsItem(package.Name) ? package.Name : null;
         }

@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using NannyOrleans.Domain.Guests;
+using NannyOrleans.Domain.UpdateSourceKinds;
 using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Domain.Schedules;
@@ -15,7 +16,8 @@ public static class RunMachines
 
     /// <summary>True for applications that are left out since no administrator, or no agent, allows their commands.</summary>
     public static bool IsNotAllowed(RunTarget target) =>
-        target is { Source: SourceName.Application, Status: TargetStatus.Skipped, Reason.Code: JobCode.CommandsNotAllowed };
+        target is { Status: TargetStatus.Skipped, Reason.Code: JobCode.CommandsNotAllowed }
+        && UpdateSourceKind.Of(target.Source).NeedsCommands;
 
     /// <summary>True for a target that is skipped as people have set it up, and so needs nobody.</summary>
     public static bool IsOnPurpose(RunTarget target) =>

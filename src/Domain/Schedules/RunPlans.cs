@@ -2,6 +2,7 @@ using NannyOrleans.Domain.Batches;
 using NannyOrleans.Domain.Exceptions;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Operations;
+using NannyOrleans.Domain.UpdateSourceKinds;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
 
@@ -141,7 +142,7 @@ public static class RunPlans
     /// <summary>Lists the applications of a check that an installation runs although their newest version is unknown.</summary>
     public static ApplicationSeen[] WithoutVersion(OperationRecord check)
     {
-        if (check is not { Source: SourceName.Application, Findings: { Applications: { } items } found })
+        if (!UpdateSourceKind.Of(check.Source).InstallsUnknownVersions || check.Findings is not { Applications: { } items } found)
         {
             return [];
         }

@@ -1,6 +1,7 @@
 using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Protections;
+using NannyOrleans.Domain.UpdateSourceKinds;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Protocol.Protections;
 
@@ -36,7 +37,7 @@ public sealed class RunProtection(Schedule schedule, IReadOnlyList<FleetMember> 
             }
 
             var member = members[target.Id].FirstOrDefault();
-            return target.Source is SourceName.Application && member is not null ? OfApplications(member) : null;
+            return UpdateSourceKind.Of(target.Source).NeedsProtection && member is not null ? OfApplications(member) : null;
         }
     }
 

@@ -129,7 +129,7 @@ public static class RunTargets
     // Its installation would be refused in every run.
     private static Refusal? NotAllowed(Schedule schedule, IUpdateSource source, FleetMember member)
     {
-        if (source.Name is not SourceName.Application || schedule.Patch.Mode is not PatchMode.Apply)
+        if (!source.Kind.NeedsCommands || schedule.Patch.Mode is not PatchMode.Apply)
         {
             return null;
         }

@@ -1,6 +1,7 @@
 using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Domain.Exceptions;
 using NannyOrleans.Domain.Operations;
+using NannyOrleans.Domain.UpdateSourceKinds;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
 
@@ -41,7 +42,8 @@ public static class ScheduleChecks
                 + "Remove the method, or set need to if-possible.");
         }
 
-        if (schedule.Action is ScheduleAction.PatchMachines && patch.SourceNames() is [SourceName.Application])
+        var needsProtection = patch.SourceNames() is [var only] && UpdateSourceKind.Of(only).NeedsProtection;
+        if (schedule.Action is ScheduleAction.PatchMachines && needsProtection)
         {
             yield return (
                 "options.sources",
@@ -188,7 +190,7 @@ public static class ScheduleChecks
         { Patch.SecurityOnly: true } => "It can't be combined with security_only. Remove one of them.",
         { Patch.Packages: not null } => "It chooses the packages of each machine itself. Remove the option packages.",
         { Campaign.Guests: not GuestsFirst.None } => "In a rolling update it is for hosts alone. Give the guests a schedule of their own.",
-        _ when schedule.Patch.SourceNames() is not [SourceName.Packages] =>
+        _ when schedule.Patch.SourceNames() is not [var only] || !UpdateSourceKind.Of(only).ListsInstalledPackages =>
             "It works only for packages. Give images and applications a schedule of their own.",
         _ => null,
     };

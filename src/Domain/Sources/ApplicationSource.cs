@@ -1,17 +1,17 @@
 using NannyOrleans.Domain.Guests;
+using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Targets;
+using NannyOrleans.Domain.UpdateSourceKinds;
 using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Domain.Sources;
 
-/// <summary>What the sources of the facet Applications have in common. None of them is on a Proxmox VE host.</summary>
-public abstract class ApplicationSource : IUpdateSource
+/// <summary>A source of the facet Applications. None of them is on a Proxmox VE host.</summary>
+/// <param name="kind">Which one.</param>
+public sealed class ApplicationSource(UpdateSourceKind kind) : IUpdateSource
 {
     /// <inheritdoc/>
-    public abstract string Name { get; }
-
-    /// <inheritdoc/>
-    public bool IsCheckedDaily => true;
+    public string Name => kind.Name;
 
     /// <inheritdoc/>
     public bool IsOn(Target machine)
@@ -28,38 +28,12 @@ public abstract class ApplicationSource : IUpdateSource
     public bool IsItem(string? name) => SourceName.IsPrefixOf(Name, name) && PackagePattern.IsItem(name);
 
     /// <inheritdoc/>
-    public abstract bool CanPin(PatchRoute route);
+    public bool CanPin(PatchRoute route) => kind.VersionsAreDigests;
 
     /// <inheritdoc/>
     public string SystemOf(PatchRoute route) => Name;
-}
 
-/// <summary>The images of Docker Compose's projects: <c>compose:PROJECT/SERVICE</c>. A version is a digest.</summary>
-public sealed class ComposeImages : ApplicationSource
-{
-    /// <inheritdoc/>
-    public override string Name => SourceName.Compose;
-
-    /// <inheritdoc/>
-    public override bool CanPin(PatchRoute route) => true;
-}
-
-/// <summary>The images of Podman's units that have its auto-update label: <c>podman:UNIT/CONTAINER</c>. A version is a digest.</summary>
-public sealed class PodmanImages : ApplicationSource
-{
-    /// <inheritdoc/>
-    public override string Name => SourceName.Podman;
-
-    /// <inheritdoc/>
-    public override bool CanPin(PatchRoute route) => true;
-}
-
-/// <summary>Applications that a command or a helper script updates: <c>application:NAME</c>.</summary>
-public sealed class CommandApplications : ApplicationSource
-{
-    /// <inheritdoc/>
-    public override string Name => SourceName.Application;
-
-    /// <inheritdoc/>
-    public override bool CanPin(PatchRoute route) => false;
+    /// <summary>Notes the guest settings that the work depends on, so that their change makes a check due.</summary>
+    public OutboxEntry Prepare(OutboxEntry entry, Target machine) =>
+        entry with { Operation = entry.Operation with { CheckedWith = MachineSources.MarkOf(machine.Access, Name) } };
 }

@@ -2,6 +2,7 @@ using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Targets;
+using NannyOrleans.Domain.UpdateSourceKinds;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
 
@@ -14,7 +15,7 @@ public static class DownloadRequests
     public const string Unsupported = "download-unsupported";
 
     /// <summary>True for the sources whose scripts can download without installing.</summary>
-    public static bool IsFor(string source) => source is SourceName.Packages || SourceName.IsOfImages(source);
+    public static bool IsFor(string source) => UpdateSourceKind.Of(source).CanDownload;
 
     /// <summary>Says what is wrong with a download on any machine; null when nothing is.</summary>
     public static string? Problem(PatchMode? mode, IReadOnlyList<string> sources, bool startsStopped, bool rehearses)
@@ -26,7 +27,8 @@ public static class DownloadRequests
 
         if (sources.FirstOrDefault(source => !IsFor(source)) is { } other)
         {
-            return $"Updates of the source {other} can't be downloaded beforehand. Use packages, compose or podman.";
+            var possible = UpdateSourceList.Names(kind => kind.CanDownload, "or");
+            return $"Updates of the source {other} can't be downloaded beforehand. Use {possible}.";
         }
 
         if (rehearses)

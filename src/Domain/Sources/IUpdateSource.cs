@@ -1,6 +1,8 @@
 using NannyOrleans.Domain.Guests;
+using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Targets;
+using NannyOrleans.Domain.UpdateSourceKinds;
 
 namespace NannyOrleans.Domain.Sources;
 
@@ -13,11 +15,8 @@ public interface IUpdateSource
     /// <summary>Its name in the API. The names of its items begin with it: see <see cref="SourceName.IsPrefixOf"/>.</summary>
     string Name { get; }
 
-    /// <summary>True when the server checks it without being asked.</summary>
-    bool IsCheckedDaily { get; }
-
-    /// <summary>True when its script knows <c>NANNY_STAGE</c>, so that a protected update downloads before its snapshot.</summary>
-    bool HasStages => SourceName.IsOfImages(Name);
+    /// <summary>Its words, and what it can do on any machine.</summary>
+    UpdateSourceKind Kind => UpdateSourceKind.Of(Name);
 
     /// <summary>True when a machine has this source. Schedules and automatic checks leave the others out.</summary>
     bool IsOn(Target machine);
@@ -33,4 +32,7 @@ public interface IUpdateSource
 
     /// <summary>Names what machines must have in common for a version that was tested on one to count for the other.</summary>
     string SystemOf(PatchRoute route);
+
+    /// <summary>Adds to a check or installation what only this source needs. Holds, protection and permissions follow.</summary>
+    OutboxEntry Prepare(OutboxEntry entry, Target machine) => entry;
 }

@@ -1,4 +1,5 @@
 using NannyOrleans.Domain.Guests;
+using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Targets;
 using NannyOrleans.Protocol.Jobs;
 
@@ -9,9 +10,6 @@ public sealed class Packages : IUpdateSource
 {
     /// <inheritdoc/>
     public string Name => SourceName.Packages;
-
-    /// <inheritdoc/>
-    public bool IsCheckedDaily => true;
 
     /// <summary>Names the script of a family; null for an unknown family.</summary>
     public static string? ScriptOf(PlatformFamily family) => family switch
@@ -45,5 +43,17 @@ public sealed class Packages : IUpdateSource
         var numbers = (route.OsVersion?.Split('.') ?? []).TakeWhile(part => part.Length <= 4);
         var significant = route.Family is PlatformFamily.Rhel ? 1 : 2;
         return $"{route.OsId} {string.Join('.', numbers.Take(significant))}";
+    }
+
+    /// <summary>Tells the job which list of installed packages the server has, so that the script sends only another one.</summary>
+    public OutboxEntry Prepare(OutboxEntry entry, Target machine)
+    {
+        var ledger = machine.Guest is null ? machine.Node.Patches : machine.Guest.Patches;
+        if (ledger?.Installed?.KnownId() is not { } list)
+        {
+            return entry;
+        }
+
+        return entry with { Job = (PatchJob)entry.Job with { KnownPackages = list } };
     }
 }

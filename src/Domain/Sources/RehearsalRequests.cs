@@ -1,5 +1,6 @@
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Targets;
+using NannyOrleans.Domain.UpdateSourceKinds;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
 
@@ -19,9 +20,9 @@ public static class RehearsalRequests
             return "A rehearsal installs nothing in the container itself. Use mode dry-run, or remove this option.";
         }
 
-        if (sources is not [SourceName.Packages or SourceName.Release])
+        if (sources is not [var source] || !UpdateSourceKind.Of(source).CanRehearse)
         {
-            return "A rehearsal is for one source: packages or release.";
+            return $"A rehearsal is for one source: {UpdateSourceList.Names(kind => kind.CanRehearse, "or")}.";
         }
 
         return startsStopped ? "A rehearsal is for running containers. Remove start_stopped." : null;

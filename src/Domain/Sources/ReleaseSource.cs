@@ -17,12 +17,6 @@ public sealed class ReleaseSource : IUpdateSource
     /// <inheritdoc/>
     public string Name => SourceName.Release;
 
-    /// <inheritdoc/>
-    public bool IsCheckedDaily => false;
-
-    /// <inheritdoc/>
-    public bool HasStages => true;
-
     /// <summary>Finds the upgrade that a machine can get; null when there is none.</summary>
     public static ReleaseStep? StepOf(Target machine)
     {

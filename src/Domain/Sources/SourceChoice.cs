@@ -1,12 +1,13 @@
 using NannyOrleans.Domain.Operations;
+using NannyOrleans.Domain.UpdateSourceKinds;
 
 namespace NannyOrleans.Domain.Sources;
 
 /// <summary>Finds the sources that a person has chosen.</summary>
 public static class SourceChoice
 {
-    private const string Cure =
-        "The word all means all of them but release, and applications means compose, podman and application.";
+    private static string Cure =>
+        $"The word all means all of them but release, and applications means {UpdateSourceList.Names(IsInApplications, "and")}.";
 
     /// <summary>Reads names as people type them, also several with commas. The result is in the order of a machine's tasks.</summary>
     public static Outcome<IUpdateSource[]> Read(this UpdateSources sources, IEnumerable<string?> typed)
@@ -51,7 +52,9 @@ public static class SourceChoice
 
     private static string[] Meant(UpdateSources sources, string word)
     {
-        if (sources.All.FirstOrDefault(source => source.Name.Equals(word, StringComparison.OrdinalIgnoreCase)) is { } named)
+        var named = sources.All.FirstOrDefault(
+            source => source.Kind.OtherNames.Append(source.Name).Contains(word, StringComparer.OrdinalIgnoreCase));
+        if (named is not null)
         {
             return [named.Name];
         }
@@ -59,12 +62,12 @@ public static class SourceChoice
         return word.ToUpperInvariant() switch
         {
             "ALL" => [.. sources.All.Select(source => source.Name).Except([SourceName.Release])],
-            "APPLICATIONS" or "APPS" => [SourceName.Compose, SourceName.Podman, SourceName.Application],
-            "DOCKER" or "DOCKER-COMPOSE" => [SourceName.Compose],
-            "PACKAGE" => [SourceName.Packages],
+            "APPLICATIONS" or "APPS" => [.. UpdateSourceList.All.Where(IsInApplications).Select(kind => kind.Name)],
             _ => [],
         };
     }
+
+    private static bool IsInApplications(UpdateSourceKind kind) => kind.Facet is UpdateSourceFacet.Applications;
 
     private static string Names(UpdateSources sources) => string.Join(", ", sources.All.Select(source => source.Name));
 }

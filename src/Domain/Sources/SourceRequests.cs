@@ -1,7 +1,7 @@
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Targets;
-using NannyOrleans.Domain.Verdicts;
+using NannyOrleans.Domain.UpdateSourceKinds;
 
 namespace NannyOrleans.Domain.Sources;
 
@@ -19,7 +19,7 @@ public static class SourceRequests
     {
         if (source is ApplicationSource && machine.IsHost)
         {
-            var what = ApplicationWords.OfSource(source.Name);
+            var what = source.Kind.Title;
             return new(NotThere, $"{name} is a Proxmox VE host, where {what} are never checked or updated. Name a guest instead.");
         }
 
@@ -43,7 +43,7 @@ public static class SourceRequests
     /// <param name="settings">The settings of its machine as they are stored: a view's may be old or missing.</param>
     public static Refusal? Refused(OperationRecord operation, GuestSettings settings)
     {
-        if (settings.AskRegistries is not false || !SourceName.IsOfImages(operation.Source))
+        if (settings.AskRegistries is not false || !UpdateSourceKind.Of(operation.Source).AsksRegistries)
         {
             return null;
         }

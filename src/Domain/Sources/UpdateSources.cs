@@ -1,12 +1,12 @@
+using NannyOrleans.Domain.UpdateSourceKinds;
+
 namespace NannyOrleans.Domain.Sources;
 
-/// <summary>All sources of updates that a server knows.</summary>
-/// <param name="added">Sources beside those of this release.</param>
-public sealed class UpdateSources(IEnumerable<IUpdateSource> added)
+/// <summary>The sources of <see cref="UpdateSourceList"/>, with what they answer about one machine.</summary>
+public sealed class UpdateSources
 {
     /// <summary>All of them, packages first.</summary>
-    public IReadOnlyList<IUpdateSource> All { get; } =
-        [new Packages(), new ComposeImages(), new PodmanImages(), new CommandApplications(), .. added, new ReleaseSource()];
+    public IReadOnlyList<IUpdateSource> All { get; } = [.. UpdateSourceList.All.Select(SourceOf)];
 
     /// <summary>Finds a source by its name, or says which there are.</summary>
     public Outcome<IUpdateSource> Find(string name)
@@ -19,4 +19,12 @@ public sealed class UpdateSources(IEnumerable<IUpdateSource> added)
         var names = string.Join(", ", All.Select(source => source.Name));
         return new Refusal("unknown-source", $"There is no such source of updates. This server has: {names}.");
     }
+
+    private static IUpdateSource SourceOf(UpdateSourceKind kind) => kind.Facet switch
+    {
+        UpdateSourceFacet.Packages => new Packages(),
+        UpdateSourceFacet.Applications => new ApplicationSource(kind),
+        UpdateSourceFacet.Release => new ReleaseSource(),
+        _ => throw new InvalidOperationException($"The source {kind.Name} has no facet."),
+    };
 }

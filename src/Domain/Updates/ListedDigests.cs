@@ -1,5 +1,6 @@
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Operations;
+using NannyOrleans.Domain.UpdateSourceKinds;
 using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Domain.Updates;
@@ -12,7 +13,8 @@ public static class ListedDigests
 {
     /// <summary>True for an order that is held to digests.</summary>
     public static bool AreFor(PatchOrder order) =>
-        (order.Download || order is { Mode: PatchMode.Apply, ServicesOnly: false }) && SourceName.IsOfImages(order.Source);
+        (order.Download || order is { Mode: PatchMode.Apply, ServicesOnly: false })
+        && UpdateSourceKind.Of(order.Source).VersionsAreDigests;
 
     /// <summary>The order for the digests of its plan, and for no other image.</summary>
     /// <param name="order">An order with a plan.</param>

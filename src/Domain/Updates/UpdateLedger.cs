@@ -1,5 +1,6 @@
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Operations;
+using NannyOrleans.Domain.UpdateSourceKinds;
 using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Domain.Updates;
@@ -40,7 +41,7 @@ public static partial class UpdateLedger
             var before = isRemoved ? MachineSources.WithoutItems(known.Of(source)!) : known.Of(source);
             if (Summarize(before, ended, source, bootedAt) is { } summary)
             {
-                var wasSeen = MachineSources.IsOfApplications(source) && MachineSources.IsSeen(known, source);
+                var wasSeen = UpdateSourceKind.Of(source).IsFoundByCheck && MachineSources.IsSeen(known, source);
                 updates = updates.With(summary with { Source = source, WasSeen = wasSeen });
             }
         }
@@ -130,7 +131,7 @@ public static partial class UpdateLedger
             summary ??= known ?? Unknown(ended) with { Failure = null };
         }
 
-        var installed = source is SourceName.Packages ? InstalledAfter(known?.Installed, ended, bootedAt) : null;
+        var installed = UpdateSourceKind.Of(source).ListsInstalledPackages ? InstalledAfter(known?.Installed, ended, bootedAt) : null;
         if (summary is null)
         {
             return WithOnlyInstalled(known, installed, ended);
@@ -173,7 +174,7 @@ public static partial class UpdateLedger
                 OldServices = found.ServicesToRestart,
                 NewConfigFiles = found.NewConfigFiles,
                 System = found.System,
-                SourcesSeen = sourcesSeen?.Where(MachineSources.IsOfApplications).Distinct().ToArray(),
+                SourcesSeen = sourcesSeen?.Where(name => UpdateSourceKind.Of(name).IsFoundByCheck).Distinct().ToArray(),
             };
         }
 

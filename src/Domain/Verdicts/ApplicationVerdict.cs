@@ -1,4 +1,5 @@
 using NannyOrleans.Domain.Guests;
+using NannyOrleans.Domain.UpdateSourceKinds;
 
 namespace NannyOrleans.Domain.Verdicts;
 
@@ -136,6 +137,8 @@ public static class ApplicationVerdict
 
     private static ApplicationSeen[] ItemsOf(ApplicationFacts facts) => [.. facts.Sources.SelectMany(source => source.Items)];
 
+    private static bool HasDigests(string source) => UpdateSourceKind.Of(source).VersionsAreDigests;
+
     private static bool IsOpen(ApplicationSeen item) => item is { IsUnknown: true, Accepted: null };
 
     // As for packages, the facet does not say what is held: holds change between checks.
@@ -151,7 +154,7 @@ public static class ApplicationVerdict
 
     private static string PendingWords(ApplicationFacts facts)
     {
-        var images = facts.Sources.Where(source => ApplicationWords.IsOfImages(source.Source)).Sum(source => source.Pending);
+        var images = facts.Sources.Where(source => HasDigests(source.Source)).Sum(source => source.Pending);
         var others = facts.Sources.Sum(source => source.Pending) - images;
         return List([Some(images, "newer image"), Some(others, "application update")]);
     }
@@ -160,11 +163,11 @@ public static class ApplicationVerdict
     {
         var unlisted = facts.Sources.Where(source => source.WhyUnknown is not null).Select(source => source.Source).ToArray();
         var unknown = facts.Sources.SelectMany(source => source.Items.Where(IsOpen), (source, _) => source.Source).ToArray();
-        var images = unknown.Count(ApplicationWords.IsOfImages);
+        var images = unknown.Count(HasDigests);
         string?[] parts =
         [
-            unlisted.Any(ApplicationWords.IsOfImages) ? "images" : Some(images, "image"),
-            unlisted.All(ApplicationWords.IsOfImages) ? Some(unknown.Length - images, "application") : "applications",
+            unlisted.Any(HasDigests) ? "images" : Some(images, "image"),
+            unlisted.All(HasDigests) ? Some(unknown.Length - images, "application") : "applications",
         ];
         return parts is [null, null] ? null : $"{string.Join(" and ", parts.OfType<string>())} not checked";
     }
@@ -175,7 +178,7 @@ public static class ApplicationVerdict
         var current = facts.Sources
             .SelectMany(source => source.Items.Where(item => item.State is ApplicationState.Current), (source, _) => source.Source)
             .ToArray();
-        var images = current.Count(ApplicationWords.IsOfImages);
+        var images = current.Count(HasDigests);
         var others = current.Length - images;
         var parts = new List<string>();
         if (images > 0)
@@ -188,7 +191,7 @@ public static class ApplicationVerdict
             parts.Add(others is 1 ? "1 application has its newest version" : $"{others} applications have their newest versions");
         }
 
-        if (parts is [] && facts.Sources.Any(source => !MachineSources.IsOfApplications(source.Source) && source.Items is []))
+        if (parts is [] && facts.Sources.Any(source => !UpdateSourceKind.Of(source.Source).IsFoundByCheck && source.Items is []))
         {
             parts.Add("no update is pending");
         }

@@ -2,23 +2,9 @@ using NannyOrleans.Domain.Guests;
 
 namespace NannyOrleans.Domain.Verdicts;
 
-/// <summary>The words for sources beside packages, and for their items.</summary>
+/// <summary>The words for the items of sources beside packages.</summary>
 public static class ApplicationWords
 {
-    /// <summary>True for a source whose items are images.</summary>
-    public static bool IsOfImages(string? source) => source is SourceName.Compose or SourceName.Podman;
-
-    /// <summary>Names what a source updates, such as <c>Compose images</c>.</summary>
-    public static string OfSource(string source) => source switch
-    {
-        SourceName.Packages => "packages",
-        SourceName.Compose => "Compose images",
-        SourceName.Podman => "Podman images",
-        SourceName.Application => "applications",
-        SourceName.Release => "release upgrades",
-        _ => $"updates of source {source}",
-    };
-
     /// <summary>Cause and cure for an item, in its script's words where there are any; null where the state says all.</summary>
     public static string? ReasonOf(ApplicationSeen item)
     {

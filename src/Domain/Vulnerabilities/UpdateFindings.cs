@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Updates;
+using NannyOrleans.Domain.UpdateSourceKinds;
 
 namespace NannyOrleans.Domain.Vulnerabilities;
 
@@ -158,7 +159,7 @@ public static partial class UpdateFindings
     private static IEnumerable<Finding> ClosedBy(
         PendingUpdate update, ILookup<(string, string), (Finding Finding, PlatformFamily Family)> open)
     {
-        if (update is not { Source: SourceName.Packages, Available: { } available })
+        if (!UpdateSourceKind.Of(update.Source).ListsInstalledPackages || update.Available is not { } available)
         {
             return [];
         }

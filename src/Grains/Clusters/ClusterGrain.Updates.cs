@@ -3,6 +3,7 @@ using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Targets;
+using NannyOrleans.Domain.UpdateSourceKinds;
 using NannyOrleans.Grains.Operations;
 using NannyOrleans.Grains.Updates;
 using NannyOrleans.Protocol.Ids;
@@ -64,7 +65,7 @@ internal sealed partial class ClusterGrain
 
         // Packages come first. A machine gets one check at a time, and all sources share the places of a host.
         var asked = new HashSet<Vmid>();
-        foreach (var source in settings.Sources.All.Where(source => source.IsCheckedDaily))
+        foreach (var source in settings.Sources.All.Where(source => source.Kind.IsCheckedDaily))
         {
             var known = PausesOf(source.Name);
             var order = UpdateChecks.Order(now, source.Name);
@@ -149,7 +150,7 @@ internal sealed partial class ClusterGrain
 
     // An administrator can end the refusal of an application's check at any time.
     private static TimeSpan PauseAfterRefusal(string source) =>
-        MachineSources.IsOfApplications(source) ? UpdateChecks.AfterBusy : UpdateChecks.AfterRefusal;
+        UpdateSourceKind.Of(source).IsFoundByCheck ? UpdateChecks.AfterBusy : UpdateChecks.AfterRefusal;
 
     // No check comes any more that would close the rows of a source that a machine has lost.
     private async Task ForgetRemovedSources(NodeName name)
@@ -223,7 +224,7 @@ internal sealed partial class ClusterGrain
         /// <summary>Lets what was found decide when the applications of a node are due again, as soon as it is known.</summary>
         public void EndPauseOf(NodeName node, PatchState? known)
         {
-            if (MachineSources.IsOfApplications(known?.Source) && AskedAfter.GetValueOrDefault(node) != known!.Last)
+            if (known is not null && UpdateSourceKind.Of(known.Source).IsFoundByCheck && AskedAfter.GetValueOrDefault(node) != known.Last)
             {
                 Nodes.Remove(node);
             }

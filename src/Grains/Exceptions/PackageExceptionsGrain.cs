@@ -4,6 +4,7 @@ using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Settings;
 using NannyOrleans.Domain.Updates;
+using NannyOrleans.Domain.UpdateSourceKinds;
 using NannyOrleans.Grains.Changes;
 using NannyOrleans.Grains.Updates;
 using NannyOrleans.Protocol.Ids;
@@ -30,7 +31,7 @@ internal sealed class PackageExceptionsGrain([PersistentState("exceptions")] IPe
     public async Task Release(OperationRecord check)
     {
         IReadOnlyList<string> facts = [];
-        if (SourceName.IsOfImages(check.Source) && check.Findings is { Packages.Count: > 0 } found)
+        if (UpdateSourceKind.Of(check.Source).AsksRegistries && check.Findings is { Packages.Count: > 0 } found)
         {
             RunningImage[] images = [.. found.Packages.Select(image => new RunningImage(image.Origin ?? string.Empty, image.From))];
             facts = await GrainFactory.GetGrain<IManifestsGrain>(0).Begin(new ImageJob(check.Id, TakesTurns: false, images)) ?? [];

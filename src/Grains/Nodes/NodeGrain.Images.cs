@@ -1,8 +1,8 @@
 using Microsoft.Extensions.Logging;
-using NannyOrleans.Domain;
 using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Updates;
+using NannyOrleans.Domain.UpdateSourceKinds;
 using NannyOrleans.Grains.Updates;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
@@ -18,7 +18,7 @@ internal sealed partial class NodeGrain
     private async Task<Job?> WithManifests(Job job, OutboxEntry entry)
     {
         var operation = entry.Operation;
-        if (job is not PatchJob patch || !SourceName.IsOfImages(operation.Source) || entry.LastOutcome is not null)
+        if (job is not PatchJob patch || !UpdateSourceKind.Of(operation.Source).AsksRegistries || entry.LastOutcome is not null)
         {
             return job;
         }
@@ -45,7 +45,7 @@ internal sealed partial class NodeGrain
 
     private async Task ShareManifests(OperationRecord ended, JobReport report)
     {
-        if (!SourceName.IsOfImages(ended.Source))
+        if (!UpdateSourceKind.Of(ended.Source).AsksRegistries)
         {
             return;
         }

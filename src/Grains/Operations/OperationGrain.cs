@@ -1,6 +1,6 @@
-using NannyOrleans.Domain;
 using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Operations;
+using NannyOrleans.Domain.UpdateSourceKinds;
 using NannyOrleans.Domain.Vulnerabilities;
 using NannyOrleans.Grains.Advisories;
 using NannyOrleans.Grains.Changes;
@@ -121,7 +121,8 @@ internal sealed class OperationGrain(
             return;
         }
 
-        var isHeldBack = operation is { Kind: OperationKind.Patch, Source: SourceName.Packages } && live.MayBeOfList(piece);
+        var isHeldBack = operation is { Kind: OperationKind.Patch } && UpdateSourceKind.Of(operation.Source).ListsInstalledPackages
+            && live.MayBeOfList(piece);
         if (!isHeldBack && live.Add(piece))
         {
             Tell();

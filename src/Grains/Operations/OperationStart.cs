@@ -9,6 +9,7 @@ using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Sources;
 using NannyOrleans.Domain.Targets;
 using NannyOrleans.Domain.Updates;
+using NannyOrleans.Domain.UpdateSourceKinds;
 using NannyOrleans.Domain.Vulnerabilities;
 using NannyOrleans.Grains.Clusters;
 using NannyOrleans.Grains.Fleet;
@@ -133,22 +134,15 @@ public static class OperationStart
         var asked = order.Protection;
         var mayBeProtected = order.Mode is PatchMode.Apply && (rules.Groups.Protections.Count > 0 || asked is not null);
         var mayHaveSettings = DependsOnGuestSettings(order.Mode, order.Source, rules);
-        if (target.Machine is { Vm: null } && (mayBeProtected || mayHaveSettings || order.Source is SourceName.Application)
+        if (target.Machine is { Vm: null } && (mayBeProtected || mayHaveSettings || source.Value.Kind.NeedsCommands)
             && await grains.Find(target.Id, Sight.All) is [{ Machine.Vm: not null } whole])
         {
             target = whole;
             order = order with { Protection = null };
         }
 
-        var entry = order.At(id, target.Cluster, route.Value, script.Value, now);
-        entry = entry with { Operation = entry.Operation with { CheckedWith = MachineSources.MarkOf(target.Access, order.Source) } };
-        var ledger = target.Guest is null ? target.Node.Patches : target.Guest.Patches;
-        if (order.Source is SourceName.Packages && ledger?.Installed?.KnownId() is { } list)
-        {
-            entry = entry with { Job = (PatchJob)entry.Job with { KnownPackages = list } };
-        }
-
-        if (source.Value.HasStages && entry.Operation.Mode is PatchMode.Apply)
+        var entry = source.Value.Prepare(order.At(id, target.Cluster, route.Value, script.Value, now), target);
+        if (source.Value.Kind.HasStages && entry.Operation.Mode is PatchMode.Apply)
         {
             entry = entry with { Job = (PatchJob)entry.Job with { HasStages = true } };
         }
@@ -180,10 +174,10 @@ public static class OperationStart
 
         var entry = waited.AsAsked();
         var rules = await settings.For(ExceptionTarget.Of(entry.Operation));
-        var isOfApplications = ApplicationRules.IsOfApplications(entry.Operation);
+        var needsCommands = ApplicationRules.NeedsCommands(entry.Operation);
         if (rules.Groups is { Groups: [], Protections.Count: 0 } && entry.Operation is { Protection: null, IsServiceRestart: false }
             && entry.Operation is { Rehearse: false, Source: not SourceName.Release }
-            && !isOfApplications && !DependsOnGuestSettings(entry.Operation.Mode, entry.Operation.Source, rules))
+            && !needsCommands && !DependsOnGuestSettings(entry.Operation.Mode, entry.Operation.Source, rules))
         {
             return PatchEntries.Merge(entry.WithServiceRestart(byGroup: false, never: []), rules.Holds);
         }
@@ -198,7 +192,7 @@ public static class OperationStart
             return null;
         }
 
-        if (isOfApplications || JobNeeds.HasCommands(waited.Job))
+        if (needsCommands || JobNeeds.HasCommands(waited.Job))
         {
             return ApplicationRules.Gone(entry.Operation);
         }
@@ -242,7 +236,7 @@ public static class OperationStart
         grains.GetGrain<INodeGrain>(new NodeKey(operation.Cluster, operation.Node).ToString());
 
     private static bool DependsOnGuestSettings(PatchMode? mode, string source, PatchSettings.Answers rules) =>
-        rules.Groups.GuestSettings is not null && (mode is PatchMode.Apply || SourceName.IsOfImages(source));
+        rules.Groups.GuestSettings is not null && (mode is PatchMode.Apply || UpdateSourceKind.Of(source).AsksRegistries);
 
     // Of the packages that it names, or that its plan has named. Null for none.
     private static async Task<WantedFix[]?> FixesOf(this IGrainFactory grains, PatchOrder order, Target target, PlatformFamily family)
@@ -251,7 +245,8 @@ public static class OperationStart
         var judged = target.Guest is null ? target.Node.MachineStatus : target.Guest.MachineStatus;
 
         // A ring's versions are older on purpose.
-        if (order is not { Source: SourceName.Packages, Versions: null } || names is null || judged?.Holes is null or { Fixable: 0 })
+        var canCloseFindings = UpdateSourceKind.Of(order.Source).ListsInstalledPackages && order.Versions is null;
+        if (!canCloseFindings || names is null || judged?.Holes is null or { Fixable: 0 })
         {
             return null;
         }

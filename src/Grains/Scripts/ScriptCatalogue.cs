@@ -1,6 +1,8 @@
 using System.Collections.Frozen;
 using System.Reflection;
 using System.Security.Cryptography;
+using System.Text;
+using NannyOrleans.Domain.UpdateSourceKinds;
 using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Grains.Scripts;
@@ -41,12 +43,21 @@ public static class ScriptCatalogue
         _ => ["common.sh", "services.sh", "service-kinds.sh", "package-list.sh", "downloads.sh", name],
     };
 
+    // Takes the place of the empty function in common.sh.
+    private static string FindSources()
+    {
+        var tests = UpdateSourceList.FoundByCheck.Select(kind => $"    if {kind.FoundBy}; then printf ',\"{kind.Name}\"'; fi\n");
+        return $"\nfind_sources() {{\n{string.Concat(tests)}}}\n";
+    }
+
     private static FrozenDictionary<string, Script> Load()
     {
         var assembly = Assembly.GetExecutingAssembly();
         return assembly.GetManifestResourceNames().Where(name => name.EndsWith("-update.sh", StringComparison.Ordinal)).Select(name =>
         {
-            byte[] bytes = [.. PartsOf(name).SelectMany(Read)];
+            // The last part runs the script, so all functions stand before it.
+            var parts = PartsOf(name);
+            byte[] bytes = [.. parts[..^1].SelectMany(Read), .. Encoding.UTF8.GetBytes(FindSources()), .. Read(parts[^1])];
             return new Script(new(name, Convert.ToHexStringLower(SHA256.HashData(bytes))), bytes);
         }).ToFrozenDictionary(script => script.Reference.Name, StringComparer.Ordinal);
 

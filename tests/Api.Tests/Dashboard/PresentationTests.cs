@@ -8,6 +8,7 @@ using NannyOrleans.Domain;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Operations;
+using NannyOrleans.Domain.UpdateSourceKinds;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
 
@@ -80,13 +81,13 @@ public sealed class PresentationTests
     {
         var installed = PatchView.Of(OfImages(PatchMode.Apply, NamedPackages.Of("compose:shop/web")), output: null);
         Assert.Equal(["compose:shop/web"], InstallChoice.Of(installed).Packages);
-        Assert.True(InstallChoice.OfCheckAfter(installed) is { IsPlain: true, Source: SourceName.Compose });
+        Assert.True(InstallChoice.OfCheckAfter(installed) is { IsPlain: true, Source: ComposeImages.Name });
     }
 
     private static OperationRecord OfImages(PatchMode mode, params string[] exclusions)
     {
         var route = new PatchRoute(NodeName.Parse("pve1"), Some.Vmid(), "shop", PlatformFamily.Debian);
-        var order = new PatchOrder(mode, exclusions, "admin") { Source = SourceName.Compose };
+        var order = new PatchOrder(mode, exclusions, "admin") { Source = ComposeImages.Name };
         return order.At(PatchStart.NewId(Some.Noon), Some.Cluster(), route, null!, Some.Noon).Operation;
     }
 }

@@ -148,6 +148,6 @@ public sealed class ScheduledCallTests
     {
         var fields = JsonSerializer.Deserialize<Dictionary<string, JsonElement>>(options)!;
         var empty = new Schedule { Name = "s", Action = action, Patch = new(PatchMode.DryRun, [], "admin") };
-        return ScheduledCall.Read(errors, fields, new UpdateSources([]), empty);
+        return ScheduledCall.Read(errors, fields, new UpdateSources(), empty);
     }
 }

@@ -4,6 +4,7 @@ using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Targets;
+using NannyOrleans.Domain.UpdateSourceKinds;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Protocol.Protections;
@@ -169,7 +170,7 @@ public sealed class ApplicationRulesTests
     private static ApplicationSeen[] Wiki(string address = Address) =>
         [new("application:wiki", ApplicationState.Unknown) { Origin = address }];
 
-    private static PatchOrder Order(PatchMode mode = PatchMode.Apply) => new(mode, [], "admin") { Source = SourceName.Application };
+    private static PatchOrder Order(PatchMode mode = PatchMode.Apply) => new(mode, [], "admin") { Source = CommandApplications.Name };
 
     private static OutboxEntry Entry(PatchOrder? order = null) =>
         (order ?? Order()).At(Some.Id(1), Some.Cluster, new(Some.Pve1, new(100), "web-01", PlatformFamily.Debian), Some.Script, Some.Noon);
@@ -179,7 +180,7 @@ public sealed class ApplicationRulesTests
         var seen = Some.Container() with { Unprivileged = isUnprivileged };
         var guest = new GuestView($"{Some.Cluster}-lxc-100", seen, seen.Status, PlatformFamily.Debian, GuestManagement.Agentless, null)
         {
-            OtherSources = [new(Some.Id(9), Some.Noon, 0, false, null) { Source = SourceName.Application, Applications = shown }],
+            OtherSources = [new(Some.Id(9), Some.Noon, 0, false, null) { Source = CommandApplications.Name, Applications = shown }],
         };
         return new(Some.Cluster, "lab", Host, guest);
     }

@@ -47,11 +47,11 @@ public sealed class ReleaseRulesTests
     [Fact]
     public void It_is_never_meant_unless_a_person_or_their_schedule_names_it_alone()
     {
-        var sources = new UpdateSources([]);
+        var sources = new UpdateSources();
         var release = Assert.Single(sources.Read(["release"]).Value!);
         Assert.DoesNotContain(release, sources.Read(["all"]).Value!);
         Assert.True(sources.Read(["packages,release"]).IsRefused);
-        Assert.False(release.IsCheckedDaily);
+        Assert.False(release.Kind.IsCheckedDaily);
         var allowed = Enum.GetValues<OperationOrigin>().Where(origin => SourceRequests.Refused(release, Machine(), "web", origin) is null);
         Assert.Equal([OperationOrigin.Person, OperationOrigin.Schedule], allowed);
     }

@@ -2,6 +2,7 @@ using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Batches;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Schedules;
+using NannyOrleans.Domain.UpdateSourceKinds;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
 using static NannyOrleans.Domain.Tests.Schedules.Scheduled;
@@ -98,9 +99,9 @@ public sealed class DownloadTimeTests
     [Theory]
     [InlineData(PatchMode.Apply, SourceName.Packages, 361, false)]
     [InlineData(PatchMode.Apply, SourceName.Packages, 360, true)]
-    [InlineData(PatchMode.Apply, SourceName.Compose, 15, true)]
+    [InlineData(PatchMode.Apply, ComposeImages.Name, 15, true)]
     [InlineData(PatchMode.Apply, SourceName.Packages, 14, false)]
-    [InlineData(PatchMode.Apply, SourceName.Application, 60, false)]
+    [InlineData(PatchMode.Apply, CommandApplications.Name, 60, false)]
     [InlineData(PatchMode.DryRun, SourceName.Packages, 60, false)]
     public void A_later_installation_downloads_once_from_six_hours_before(PatchMode mode, string source, int minutesBefore, bool begins)
     {

@@ -8,6 +8,7 @@ using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Domain.Updates;
+using NannyOrleans.Domain.UpdateSourceKinds;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
 
@@ -16,7 +17,7 @@ namespace NannyOrleans.Domain.Tests.Schedules;
 /// <summary>Batches, runs, rings and holds with several sources.</summary>
 public sealed class SourceTests
 {
-    private static readonly PatchOrder Both = new(PatchMode.Apply, [], "admin") { Sources = [SourceName.Packages, SourceName.Compose] };
+    private static readonly PatchOrder Both = new(PatchMode.Apply, [], "admin") { Sources = [SourceName.Packages, ComposeImages.Name] };
 
     [Theory]
     [InlineData(OperationStatus.Running, false, "waits")]
@@ -31,7 +32,7 @@ public sealed class SourceTests
     {
         var packages = new BatchTarget(Some.Id(1), "a", Some.Cluster, new(100), null, BatchStep.Started, null) { Groups = ["db"] };
         var compose = packages with { Operation = Some.Id(2), Step = BatchStep.Waiting };
-        var batch = new BatchState { Order = Both, Targets = [packages.For(SourceName.Packages), compose.For(SourceName.Compose)] };
+        var batch = new BatchState { Order = Both, Targets = [packages.For(SourceName.Packages), compose.For(ComposeImages.Name)] };
         var statuses = new Dictionary<string, OperationStatus>();
         var outcomes = new Dictionary<JobId, UpdateOutcome>();
         if (first is { } status)
@@ -60,10 +61,10 @@ public sealed class SourceTests
     {
         var order = Both with { Exclusions = ["nginx*", "compose:shop/*"], SecurityOnly = true, Autoremove = true, RestartServices = true };
         Assert.True(order.For(SourceName.Packages) is { Exclusions: ["nginx*"], SecurityOnly: true, Autoremove: true, Sources: null });
-        Assert.True(order.For(SourceName.Compose)
+        Assert.True(order.For(ComposeImages.Name)
             is { Exclusions: ["compose:shop/*"], SecurityOnly: false, Autoremove: false, RestartServices: false });
-        Assert.Empty((Both with { Source = SourceName.Compose, Sources = null }).Guarded().For(SourceName.Compose).Exclusions);
-        Assert.Null(Entry(SourceName.Compose).WithServiceRestart(byGroup: true, never: []).Operation.ServiceOrder);
+        Assert.Empty((Both with { Source = ComposeImages.Name, Sources = null }).Guarded().For(ComposeImages.Name).Exclusions);
+        Assert.Null(Entry(ComposeImages.Name).WithServiceRestart(byGroup: true, never: []).Operation.ServiceOrder);
     }
 
     [Theory]
@@ -78,7 +79,7 @@ public sealed class SourceTests
     public void A_hold_reaches_the_jobs_of_its_source_alone(string typed, string held, string reached)
     {
         Assert.Equal(held, SourcePatterns.Read(typed));
-        foreach (var source in new[] { SourceName.Packages, SourceName.Compose, SourceName.Podman, SourceName.Application })
+        foreach (var source in new[] { SourceName.Packages, ComposeImages.Name, PodmanImages.Name, CommandApplications.Name })
         {
             var job = (PatchJob)PatchEntries.Merge(Entry(source), [], new PackageExceptionApplied("group:a", [held], null)).Value!.Job;
             Assert.Equal(reached.Contains(source) ? [held] : [], job.Exclusions);
@@ -128,7 +129,7 @@ public sealed class SourceTests
     [Fact]
     public void An_application_without_a_known_version_is_planned_but_never_counts_as_tested()
     {
-        var check = Listing("application:kuma", null, "1", "2") with { Source = SourceName.Application };
+        var check = Listing("application:kuma", null, "1", "2") with { Source = CommandApplications.Name };
         check = check with
         {
             Findings = check.Findings! with { Packages = [], Applications = [new("application:kuma", ApplicationState.Unknown)] },
@@ -143,8 +144,8 @@ public sealed class SourceTests
     public void A_preview_counts_a_machine_once_adds_up_its_times_and_names_a_source_that_is_left_out()
     {
         var packages = new RunTarget("a", "a", Some.Key) { Source = SourceName.Packages, Takes = new(120, 120) };
-        var application = (packages with { Source = SourceName.Application }).Skip(new(JobCode.CommandsNotAllowed, "Not allowed."));
-        RunTarget[] targets = [packages, packages with { Source = SourceName.Compose }, application];
+        var application = (packages with { Source = CommandApplications.Name }).Skip(new(JobCode.CommandsNotAllowed, "Not allowed."));
+        RunTarget[] targets = [packages, packages with { Source = ComposeImages.Name }, application];
         var context = new ScheduleContext(new(), Scheduled.Daily, new([new(Role.Administrator)]), Some.Noon);
         var coming = new Preview(context, targets, new GroupRules([]), perHost: 4).NextRuns(1).Single();
         Assert.Equal((1, 0, 4), (coming.Targets, coming.Skipped, coming.Minutes));
@@ -154,7 +155,7 @@ public sealed class SourceTests
     private static OutboxEntry Entry(string source) => new PatchOrder(PatchMode.Apply, [], "admin") { Source = source }
         .At(Some.Id(1), Some.Cluster, new(Some.Pve1, new(100), "a", PlatformFamily.Debian), Some.Script, Some.Noon);
 
-    private static OperationRecord Listing(string name, string? image, string from, string to) => Entry(SourceName.Compose).Operation with
+    private static OperationRecord Listing(string name, string? image, string from, string to) => Entry(ComposeImages.Name).Operation with
     {
         Status = OperationStatus.Succeeded,
         Findings = new(PatchMode.DryRun, [new(name, $"sha256:{from}", $"sha256:{to}", false, image)], [], [], [], [], false, [], null),

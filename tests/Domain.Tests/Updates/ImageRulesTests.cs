@@ -4,6 +4,7 @@ using System.Text.Json;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Updates;
+using NannyOrleans.Domain.UpdateSourceKinds;
 using NannyOrleans.Protocol.Applications;
 using NannyOrleans.Protocol.Jobs;
 using static NannyOrleans.Domain.Tests.Some;
@@ -12,7 +13,7 @@ namespace NannyOrleans.Domain.Tests.Updates;
 
 public sealed class ImageRulesTests
 {
-    private static readonly PatchOrder Install = new(PatchMode.Apply, [], "admin") { Source = SourceName.Compose };
+    private static readonly PatchOrder Install = new(PatchMode.Apply, [], "admin") { Source = ComposeImages.Name };
     private static readonly PatchState Checked = new(Id(1), Noon, 0, false, null) { Applications = [] };
     private static readonly RunningImage[] Web = [new("nginx:1", "sha256:a")];
 

@@ -3,6 +3,7 @@ using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Domain.Updates;
+using NannyOrleans.Domain.UpdateSourceKinds;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Protocol.Protections;
 using static NannyOrleans.Domain.Tests.Some;
@@ -205,7 +206,7 @@ public sealed class OpenFailureTests
     public void The_rollback_of_a_VM_makes_all_its_sources_unknown_and_keeps_the_update_that_ends_after_it()
     {
         Take(Check());
-        Take(Check() with { Source = SourceName.Compose, Findings = Found(PatchMode.DryRun, []) with { Applications = [] } });
+        Take(Check() with { Source = ComposeImages.Name, Findings = Found(PatchMode.DryRun, []) with { Applications = [] } });
         var undone = Undone("shop=2");
         ledger = UpdateLedger.TakeRollbackOfVm(ledger, Next() with { Kind = OperationKind.Rollback, Mode = null });
         Assert.All(ledger.All, summary => Assert.Equal((null, null, true), (summary.Pending, summary.ListedAt, summary.Applied)));

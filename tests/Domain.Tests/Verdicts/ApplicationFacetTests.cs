@@ -5,6 +5,7 @@ using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Updates;
+using NannyOrleans.Domain.UpdateSourceKinds;
 using NannyOrleans.Domain.Verdicts;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
@@ -94,7 +95,7 @@ public sealed class ApplicationFacetTests
     [Fact]
     public void The_hold_of_an_applications_rollback_says_who_releases_it()
     {
-        var undone = Check(Web with { Name = "application:wiki" }) with { Source = SourceName.Application };
+        var undone = Check(Web with { Name = "application:wiki" }) with { Source = CommandApplications.Name };
         Assert.Contains("only you can release", RollbackHolds.Of(undone, [undone], [], Noon)!.Reason, StringComparison.Ordinal);
     }
 

@@ -18,7 +18,10 @@ public sealed class OtherSourceTests(ProtectionLab lab) : IClassFixture<Protecti
         var script = await File.ReadAllTextAsync($"{BuiltProgram.Repository}/tests/AppSource/app-update.sh");
         await lab.Send(HttpMethod.Post, "scripts", JsonSerializer.Serialize(new { name = "app-update.sh", os_id = "app", content = script }));
         await lab.Send(HttpMethod.Post, "groups", """{"name":"apps","tags":["app"],"max_unavailable":1}""");
+
+        // These checks of packages find the source.
         await lab.Server.PatchToEnd($"{good}", "dry-run");
+        await lab.Server.PatchToEnd($"{bad}", "dry-run");
         var packages = await Pending(good);
 
         await Check(good);
@@ -55,6 +58,7 @@ public sealed class OtherSourceTests(ProtectionLab lab) : IClassFixture<Protecti
     {
         var vmid = await lab.Guest(breaks: null);
         await lab.Lab.Inside(vmid, "sh", "-ec", "echo 1 >/app-installed; echo $1 >/app-offered", "sh", offered);
+        await lab.Lab.Inside(vmid, "sh", "-ec", "echo >/usr/bin/nanny-test-shop; chmod +x /usr/bin/nanny-test-shop");
         await lab.Server.Until(() => lab.Server.Get($"/api/agents/{vmid}"), row => $"{row["status"]}" is "running", "the guest to run");
         await lab.Server.PatchAgent($"{vmid}", """{"tags":["app"]}""");
         return vmid;

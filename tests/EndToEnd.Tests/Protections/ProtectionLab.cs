@@ -247,8 +247,7 @@ public sealed class ProtectionLab : IAsyncLifetime
             directory.PathOf("data"),
             ("NANNY_Silo__GuestJobsAtOnce", "16"),
             ("NANNY_Silo__AlertSeconds", "5"),
-            ("DOTNET_STARTUP_HOOKS", $"{BuiltProgram.Repository}/tests/AppSource/{BuiltProgram.Output}NannyOrleans.AppSource.dll"),
-            ("ASPNETCORE_HOSTINGSTARTUPASSEMBLIES", "NannyOrleans.AppSource"));
+            ("DOTNET_STARTUP_HOOKS", $"{BuiltProgram.Repository}/tests/AppSource/{BuiltProgram.Output}NannyOrleans.AppSource.dll"));
     }
 
     public async ValueTask DisposeAsync()

@@ -50,6 +50,7 @@ internal sealed class InProcessFleet : PlayedFleet, IAsyncDisposable
     private readonly ConcurrentQueue<Exception> failures = [];
     private Activity activity = new();
     private string postgres = "";
+    private string updateChecks = "";
     private IHost silo = null!;
     private Task ticking = Task.CompletedTask;
     private DateTimeOffset renewedAt = Noon;
@@ -76,9 +77,9 @@ internal sealed class InProcessFleet : PlayedFleet, IAsyncDisposable
     public bool Watches { get; set; }
 
     /// <summary>Starts it on SQLite, or on this PostgreSQL database.</summary>
-    public static async Task<InProcessFleet> Start(string postgres = "")
+    public static async Task<InProcessFleet> Start(string postgres = "", string updateChecks = "off")
     {
-        var fleet = new InProcessFleet { postgres = postgres };
+        var fleet = new InProcessFleet { postgres = postgres, updateChecks = updateChecks };
         await fleet.StartSilo();
         return fleet;
     }
@@ -249,7 +250,8 @@ internal sealed class InProcessFleet : PlayedFleet, IAsyncDisposable
             builder.Configuration[$"Advisories:{feed}Url"] = ""; // whoever switches downloads on reaches no publisher
         }
 
-        builder.AddSilo(new() { DataDirectory = data.Path, Postgres = postgres, Port = 0, UpdateChecks = "off" }, withGateway: false);
+        builder.AddSilo(
+            new() { DataDirectory = data.Path, Postgres = postgres, Port = 0, UpdateChecks = updateChecks }, withGateway: false);
         builder.Services.AddSingleton(services =>
             serializer ??= ActivatorUtilities.CreateInstance<SystemTextJsonGrainStorageSerializer>(services));
         builder.Services.AddSingleton<IMessageSender>(Inbox);

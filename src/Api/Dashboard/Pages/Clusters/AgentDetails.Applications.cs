@@ -5,6 +5,7 @@ using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Agents;
 using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Guests;
+using NannyOrleans.Domain.UpdateSourceKinds;
 using NannyOrleans.Domain.Verdicts;
 
 namespace NannyOrleans.Api.Dashboard.Pages.Clusters;
@@ -28,12 +29,18 @@ public partial class AgentDetails
 
     private static string LineOf(ApplicationRow item)
     {
-        if (ApplicationWords.IsOfImages(item.Source))
+        var kind = UpdateSourceKind.Of(item.Source);
+        if (kind.VersionsAreDigests)
         {
             return $"{item.Name} gets the image {Show.Version(item.Newest)} of {item.Origin}.";
         }
 
-        return $"{item.Name}: {item.Origin ?? "its update command"} runs as root, after a snapshot or backup.";
+        if (kind.NeedsCommands)
+        {
+            return $"{item.Name}: {item.Origin ?? "its update command"} runs as root, after a snapshot or backup.";
+        }
+
+        return $"{item.Name} gets the version {Show.Version(item.Newest)}.";
     }
 
     private static string[] SourcesOf(IEnumerable<ApplicationRow> items) => [.. items.Select(item => item.Source).Distinct()];

@@ -1,6 +1,6 @@
 using NannyOrleans.Api.Patches;
-using NannyOrleans.Domain;
 using NannyOrleans.Domain.Operations;
+using NannyOrleans.Domain.UpdateSourceKinds;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Protocol.Protections;
 
@@ -50,7 +50,7 @@ public sealed record InstallChoice(IReadOnlyList<string> Exclusions, bool Securi
     public static InstallChoice OfCheckAfter(PatchView patch)
     {
         var choice = Of(patch);
-        return patch.Mode is PatchMode.Apply && SourceName.IsOfImages(patch.Source)
+        return patch.Mode is PatchMode.Apply && UpdateSourceKind.Of(patch.Source).VersionsAreDigests
             ? choice with { Packages = null, Exclusions = [] }
             : choice;
     }

@@ -4,6 +4,7 @@ using NannyOrleans.Api.Dashboard.Shell;
 using NannyOrleans.Api.Schedules;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Schedules;
+using NannyOrleans.Domain.UpdateSourceKinds;
 
 namespace NannyOrleans.Api.Dashboard.Pages.Schedules;
 
@@ -17,10 +18,7 @@ internal static class ScheduleWords
     ];
 
     public static readonly (string Source, string Label)[] Sources =
-    [
-        (SourceName.Packages, "Packages"), (SourceName.Compose, "Docker Compose images"), (SourceName.Podman, "Podman images"),
-        (SourceName.Application, "Applications with an update command"),
-    ];
+        [.. UpdateSourceList.All.Where(kind => kind.Label is not null).Select(kind => (kind.Name, kind.Label!))];
 
     /// <summary>A time in a list, such as "Sun 20 Dec, 03:00".</summary>
     public const string Short = "ddd d MMM, HH:mm";

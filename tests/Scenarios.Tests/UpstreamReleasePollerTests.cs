@@ -3,6 +3,7 @@ using System.Text.Json;
 using Microsoft.Extensions.DependencyInjection;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Operations;
+using NannyOrleans.Domain.UpdateSourceKinds;
 using NannyOrleans.Grains.Forges;
 using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.Operations;
@@ -15,7 +16,7 @@ using NannyOrleans.Tests.Registry;
 namespace NannyOrleans.Scenarios.Tests;
 
 /// <summary>The server asks a forge on loopback for the versions of helper scripts' applications.</summary>
-public sealed class ForgeVisitTests
+public sealed class UpstreamReleasePollerTests
 {
     private static readonly TimeSpan NextPass = TimeSpan.FromSeconds(122);
 
@@ -71,7 +72,8 @@ public sealed class ForgeVisitTests
 
         async Task CheckAll()
         {
-            var order = new PatchOrder(PatchMode.DryRun, [], "admin") { Source = SourceName.Application, Origin = OperationOrigin.Person };
+            var order =
+                new PatchOrder(PatchMode.DryRun, [], "admin") { Source = CommandApplications.Name, Origin = OperationOrigin.Person };
             var settings = fleet.Services.GetRequiredService<PatchSettings>();
             foreach (var name in (string[])["one", "two", "other"])
             {

@@ -1,7 +1,7 @@
-using NannyOrleans.Domain;
 using NannyOrleans.Domain.Forges;
 using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Protections;
+using NannyOrleans.Domain.UpdateSourceKinds;
 using NannyOrleans.Grains.Clusters;
 using NannyOrleans.Grains.Forges;
 using NannyOrleans.Grains.Groups;
@@ -13,7 +13,8 @@ namespace NannyOrleans.Silo.Forges;
 /// Asks forges about the applications of the machines for which an administrator has switched that on. A machine is checked again when
 /// there is news for it. A forge that does not answer is its application's problem, and no failure of the pass.
 /// </summary>
-internal sealed class ForgeVisits(IGrainFactory grains, ForgeOptions options, Passes passes) : RecurringService("forges", passes)
+internal sealed class UpstreamReleasePoller(IGrainFactory grains, ForgeOptions options, Passes passes)
+    : RecurringService("forges", passes)
 {
     // Without a token GitHub answers 60 requests an hour for one address. The guests' helper scripts need some of them.
     private const int MostOfGitHub = 30;
@@ -45,9 +46,10 @@ internal sealed class ForgeVisits(IGrainFactory grains, ForgeOptions options, Pa
 
         await Ask([.. interests.Select(pair => pair.Interest)], stopping);
         var book = await Forges.All();
+        var source = UpdateSourceList.OfGuestSettings.Name;
         foreach (var (member, _) in interests.Where(pair => pair.Interest.HasNews(book)))
         {
-            await grains.GetGrain<IClusterGrain>(member.Target.Cluster.Value).CheckSoon(member.Target.Id, SourceName.Application);
+            await grains.GetGrain<IClusterGrain>(member.Target.Cluster.Value).CheckSoon(member.Target.Id, source);
         }
     }
 
