@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
 using Microsoft.Extensions.DependencyInjection;
-using NannyOrleans.Domain;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.UpdateSourceKinds;
 using NannyOrleans.Grains.Forges;
