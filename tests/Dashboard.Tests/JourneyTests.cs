@@ -147,7 +147,7 @@ public sealed class JourneyTests(Installation installation)
         await tab.Page.GetByLabel("Tag", new() { Exact = true }).SelectOptionAsync("four-clicks");
         await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Install updates on 1 machine…" }).ClickAsync();
         await tab.Page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = "Install" }).ClickAsync();
-        await Expect(tab.Page.GetByRole(AriaRole.Region, new() { Name = "Update of 1 machine" }).Locator(".chip").First)
+        await Expect(tab.Page.GetByRole(AriaRole.Region, new() { Name = "Installation of 1 machine" }).Locator(".chip").First)
             .ToContainTextAsync("done");
         Assert.Equal(LabCluster.New, await installation.Lab.Versions(vmid));
     });

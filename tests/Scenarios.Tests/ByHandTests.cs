@@ -24,7 +24,7 @@ public sealed class ByHandTests
 
         var (id, first) = (fleet.NewId(), (await fleet.Machine("pve1")).Node.Name);
         var order = new CampaignOrder(PatchMode.Apply, "admin") { ByHand = true, Nodes = [first], Limits = new() { SettleSeconds = 0 } };
-        Assert.Null((await Orchestrator().Start(id, ByHandOrders.Stored(order))).Refusal);
+        Assert.Null((await Orchestrator().Start(id, order)).Refusal);
         await Says("You may upgrade and restart pve1 now.");
         Assert.Contains("pve1 is emptied and waits for you", (await fleet.OpenAlerts("approval"))[0].Text, StringComparison.Ordinal);
 

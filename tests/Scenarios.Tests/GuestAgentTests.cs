@@ -32,7 +32,7 @@ public sealed class GuestAgentTests
 
         Assert.Null(await Refusal(new(PatchMode.DryRun, [], "admin")));
         Assert.Equal("checks-only", await Refusal(new(PatchMode.Apply, [], "admin")));
-        Assert.Equal("checks-only", await Refusal(new(PatchMode.Apply, [], "admin") { ServicesOnly = true }));
+        Assert.Equal("checks-only", await Refusal(new(WorkKind.ServiceRestart, "admin")));
 
         IGroupsGrain Groups() => fleet.Grains.GetGrain<IGroupsGrain>(0);
 

@@ -55,7 +55,7 @@ public sealed class LedgerTests : IAsyncLifetime
         Assert.Equal("2 checked", RunSummary.Of(run).Text); // the host too
         Assert.Equal("no-space", (await Row()).UpdateFailure?.Code);
         var check = run.Targets[^1].Work!.Value;
-        Assert.True((await fleet.End(check)).IsCheck);
+        Assert.True((await fleet.End(check)).IsRoutine);
         var entries = await fleet.Grains.GetGrain<IHistoryGrain>(0).FindAudit(new(100));
         Assert.DoesNotContain(entries, record => $"{record.Entry.Detail}".Contains(check.Value, StringComparison.Ordinal));
     }

@@ -38,7 +38,7 @@ public sealed class ReleaseUpgradeScenarioTests : IAsyncLifetime
         // A plan leaves no trace on its machine.
         await fleet.Batch(PatchMode.DryRun);
         var checkedBefore = (await fleet.Machine("mail")).Guest!.Patches!.Operation;
-        Assert.Equal("13", (await Do(Plan with { Rehearse = true })).Findings!.Release!.To);
+        Assert.Equal("13", (await Do(Plan with { Work = WorkKind.ReleaseRehearsal })).Findings!.Release!.To);
         var guest = (await fleet.Machine("mail")).Guest!;
         Assert.Equal((checkedBefore, null), (guest.Patches!.Operation, guest.OtherSources));
         Assert.Empty((await fleet.Grains.GetGrain<IUpdatesGrain>(0).List(new(0, 10))).Items);
@@ -47,7 +47,7 @@ public sealed class ReleaseUpgradeScenarioTests : IAsyncLifetime
         var (own, other) = (fleet.Agents[0], fleet.Agents[1]);
         own.IsSilent = true;
         await fleet.SetClockTo(fleet.Now.AddMinutes(2));
-        var rehearsal = (await Ask(Plan with { Rehearse = true })).Value!;
+        var rehearsal = (await Ask(Plan with { Work = WorkKind.ReleaseRehearsal })).Value!;
         Assert.Contains($"{rehearsal.Id}", (await fleet.Grains.ConflictOnGuest(WorkType.Rollback, guest.Id, guest.Id))?.Message);
         var waiting = (await Ask(Upgrade)).Value!;
         Assert.Equal("update-under-way", (await Ask(Upgrade)).Refusal?.Code);
@@ -75,7 +75,7 @@ public sealed class ReleaseUpgradeScenarioTests : IAsyncLifetime
 
         await holds.Remove(hold.Id);
         fleet.Probes = (_, _) => null;
-        var schedule = await fleet.Add(fleet.Nightly() with { Patch = Upgrade.Guarded(), ApprovalLead = TimeSpan.FromHours(1) });
+        var schedule = await fleet.Add(fleet.Nightly() with { Patch = Upgrade, ApprovalLead = TimeSpan.FromHours(1) });
         var asked = await fleet.RunNow(schedule, RunStatus.AwaitingApproval);
         Assert.Null((await fleet.Grains.RunsOf(schedule).Answer(asked.Id, true, "admin")).Refusal);
         Assert.Equal(["mail"], (await fleet.Run(schedule, asked.Window.Start)).Ends());

@@ -59,7 +59,7 @@ public sealed class ServiceRestartTests : IAsyncLifetime
         var ofHost = await Done("pve1", Restarting);
         Assert.Null(Assert.IsType<PatchHost>(fleet.Done.Last().Job).RestartServices);
         Assert.Contains("Proxmox VE host", ServiceRestarts.NotDone(ofHost));
-        Assert.Equal("services-on-host", (await Ask("pve1", PatchOrder.OfServiceRestart("admin"))).Refusal?.Code);
+        Assert.Equal("services-on-host", (await Ask("pve1", new PatchOrder(WorkKind.ServiceRestart, "admin"))).Refusal?.Code);
     }
 
     [Fact]
@@ -120,7 +120,7 @@ public sealed class ServiceRestartTests : IAsyncLifetime
         Assert.Equal((OperationStatus.Succeeded, 1), (update.Status, update.Findings!.Packages.Count));
         Assert.Contains("were not restarted", ServiceRestarts.NotDone(update));
         Assert.Null(fleet.Done.Last().Job.Protection);
-        Assert.Contains("too old", (await Ask("a", PatchOrder.OfServiceRestart("admin"))).Refusal?.Message);
+        Assert.Contains("too old", (await Ask("a", new PatchOrder(WorkKind.ServiceRestart, "admin"))).Refusal?.Message);
     }
 
     [Fact]
@@ -136,13 +136,13 @@ public sealed class ServiceRestartTests : IAsyncLifetime
         var release = new TaskCompletionSource<bool>();
         fleet.AtWork = _ => release.Task;
 
-        var first = (await Ask("a", PatchOrder.OfServiceRestart("admin"))).Value!.Id;
+        var first = (await Ask("a", new PatchOrder(WorkKind.ServiceRestart, "admin"))).Value!.Id;
         await fleet.Until(() => Get(first), operation => operation?.Status is OperationStatus.Running, "the first to begin");
-        var second = (await Ask("b", PatchOrder.OfServiceRestart("admin"))).Value!.Id;
+        var second = (await Ask("b", new PatchOrder(WorkKind.ServiceRestart, "admin"))).Value!.Id;
         await fleet.Until(() => Get(second), operation => operation?.WaitingFor?.Contains("db") is true, "the second to wait");
         release.SetResult(true);
 
-        Assert.True(await fleet.End(second) is { IsServiceRestart: true, Mode: null, Status: OperationStatus.Succeeded });
+        Assert.True(await fleet.End(second) is { Work: WorkKind.ServiceRestart, Mode: null, Status: OperationStatus.Succeeded });
         var job = Assert.IsType<PatchGuest>(fleet.Done.Last().Job);
         Assert.Equal((true, false), (job.RestartServices!.Alone, job.Protection!.Policy.Saves()));
         Assert.Equal(["*"], job.Exclusions);
@@ -155,11 +155,11 @@ public sealed class ServiceRestartTests : IAsyncLifetime
     {
         fleet.Watches = true;
         fleet.OldCode.Running["a"] = [PlayedServices.Broken];
-        Assert.Equal("service-failed", (await Done("a", PatchOrder.OfServiceRestart("admin"))).Failure?.Code);
+        Assert.Equal("service-failed", (await Done("a", new PatchOrder(WorkKind.ServiceRestart, "admin"))).Failure?.Code);
         Assert.Contains("broken did not start", Assert.Single(await fleet.OpenAlerts("task-failed")).Text);
 
         fleet.Probes = (_, _) => new() { Before = [], Failed = Dead };
-        Assert.Equal("worse-after-restart", (await Done("b", PatchOrder.OfServiceRestart("admin"))).Failure?.Code);
+        Assert.Equal("worse-after-restart", (await Done("b", new PatchOrder(WorkKind.ServiceRestart, "admin"))).Failure?.Code);
         Assert.Contains("shop.service", Assert.Single(await fleet.OpenAlerts("patch-failed")).Text);
         Assert.Empty(await fleet.Grains.GetGrain<IPackageExceptionsGrain>(0).All());
     }

@@ -118,7 +118,7 @@ public sealed class SourceTests : IAsyncLifetime
     private Schedule With(string name, params string[] sources)
     {
         var order = new PatchOrder(PatchMode.Apply, [], "admin") { Source = sources[0], Sources = sources is [_] ? null : sources };
-        return fleet.Nightly(name) with { When = LeapDay, Patch = order.Guarded() };
+        return fleet.Nightly(name) with { When = LeapDay, Patch = order };
     }
 
     [Fact]

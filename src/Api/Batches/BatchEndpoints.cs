@@ -115,6 +115,9 @@ internal sealed record BatchView(
     IReadOnlyDictionary<string, int> Counts,
     IReadOnlyList<BatchTargetView> Targets)
 {
+    /// <summary>What is done to its machines.</summary>
+    public WorkKind Work { get; init; }
+
     /// <summary>The number of its machines, where each has a target for each of its sources; absent otherwise.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public int? Machines { get; init; }
@@ -124,7 +127,7 @@ internal sealed record BatchView(
 
     /// <summary>True when it restarts services and installs nothing; absent otherwise.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
-    public bool ServicesOnly { get; init; }
+    public bool ServicesOnly => StoredWork.FieldsOf(Work).ServicesOnly;
 
     /// <summary>The source of its updates; absent for packages, and where it has several.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
@@ -132,11 +135,11 @@ internal sealed record BatchView(
 
     /// <summary>True when its updates are tried on copies; absent otherwise.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
-    public bool Rehearse { get; init; }
+    public bool Rehearse => StoredWork.FieldsOf(Work).Rehearse;
 
     /// <summary>True when it downloads updates and installs nothing; absent otherwise.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
-    public bool Download { get; init; }
+    public bool Download => StoredWork.FieldsOf(Work).Download;
 
     /// <summary>How far the download before its <c>start_at</c> is; absent when there is none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
@@ -155,17 +158,18 @@ internal sealed record BatchView(
             .. batch.Targets.Zip(progress.Statuses, (target, status) =>
                 BatchTargetView.Of(target, status) with { WaitingFor = progress.Waits?.GetValueOrDefault(target.Operation) }),
         ];
+
+        // Released programs know a restart of services as an installation that excludes all.
+        var exclusions = batch.Work is WorkKind.ServiceRestart ? ["*"] : batch.Order!.Exclusions;
         return new(
-            batch.Id!.Value.Value, batch.Order!.Mode, batch.Order.AskedExclusions(), batch.Order.RequestedBy, batch.CreatedAt,
+            batch.Id!.Value.Value, batch.Order!.Mode, exclusions, batch.Order.RequestedBy, batch.CreatedAt,
             progress.IsDone, batch.Cancelled, targets.Length,
             targets.CountBy(target => target.Status).OrderBy(count => count.Key, StringComparer.Ordinal).ToDictionary(), targets)
         {
             Machines = batch.NamesSources ? BatchSources.ByMachine(batch).Count() : null,
             StartAt = batch.Order.StartAt,
-            ServicesOnly = batch.Order.ServicesOnly,
+            Work = batch.Work!.Value,
             Source = batch.OtherSource(),
-            Rehearse = batch.Order.Rehearse,
-            Download = batch.Order.Download,
         };
     }
 }

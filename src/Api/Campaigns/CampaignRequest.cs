@@ -139,7 +139,7 @@ internal record CampaignRequest(string? Mode) : IAudited
             RefuseBesideByHand(errors, order);
         }
 
-        return errors.Count > 0 ? (null, errors) : (ByHandOrders.Stored(order), errors);
+        return errors.Count > 0 ? (null, errors) : (order, errors);
     }
 
     /// <summary>Says how its times were read.</summary>

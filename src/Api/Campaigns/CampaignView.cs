@@ -38,7 +38,7 @@ public sealed record CampaignView(
     /// <summary>The view of a campaign that was started.</summary>
     public static CampaignView Of(ClusterId cluster, CampaignState campaign) => new(
         campaign.Id!.Value, cluster, campaign.Status, campaign.Reason, campaign.IsOver ? null : campaign.Current?.Node, campaign.StartedAt, campaign.EndedAt,
-        campaign.Nodes, campaign.CephFlags, ByHandOrders.Shown(campaign.Order!))
+        campaign.Nodes, campaign.CephFlags, campaign.Order!)
     {
         HeldHost = HeldHost.Of(campaign),
         HaltedAt = GuestSkips.HaltedAt(campaign),

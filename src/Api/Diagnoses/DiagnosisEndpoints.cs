@@ -102,6 +102,9 @@ internal sealed record DiagnosisView(
     /// <summary>The target's cluster, or the machine outside Proxmox VE that is the target.</summary>
     public string? Cluster { get; init; }
 
+    /// <summary>What it does.</summary>
+    public WorkKind Work { get; init; }
+
     /// <summary>The view of an operation.</summary>
     public static DiagnosisView Of(OperationRecord operation) => new(
         operation.Id.Value,
@@ -115,6 +118,7 @@ internal sealed record DiagnosisView(
         operation.CreatedAt,
         operation.CompletedAt)
     {
+        Work = operation.Work,
         Cluster = operation.Cluster.Value,
     };
 }

@@ -124,7 +124,7 @@ internal static class UpgradeCheckEndpoints
             Target = chosen.Hosts is [var only] ? only.Id : null,
         };
         var page = await grains.GetGrain<IOperationsGrain>(0).List(query);
-        return page.Operations.Where(check => check.UpgradeCheck is not null)
+        return page.Operations.Where(check => check.Work is WorkKind.UpgradeCheck)
             .DistinctBy(check => check.Target).ToDictionary(check => check.Target);
     }
 

@@ -3,7 +3,9 @@ using Microsoft.AspNetCore.OpenApi;
 using Microsoft.OpenApi;
 using NannyOrleans.Api.Agents;
 using NannyOrleans.Api.Http;
+using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Domain.Guests;
+using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Verdicts;
 using NannyOrleans.Domain.Vulnerabilities;
 
@@ -17,6 +19,8 @@ internal static class ApiDocument
     // Generated clients name their classes after the schemas, so a schema keeps its name when its type is renamed.
     private static readonly Dictionary<string, string> ReleasedNames = new()
     {
+        [nameof(NodeWork)] = "WorkKind",
+        [nameof(WorkKind)] = "TaskWork",
         [nameof(Finding)] = "Hole",
         [nameof(FindingCounts)] = "HoleCounts",
         [nameof(FindingState)] = "HoleState",

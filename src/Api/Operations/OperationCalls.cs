@@ -14,7 +14,8 @@ internal static class OperationCalls
     internal static async Task<(OperationRecord? Operation, ProblemHttpResult? Problem)> FindOperation(this IGrainFactory grains, string id, OperationKind? kind, Requester who)
     {
         if (!JobId.TryParse(id, null, out var job) || await grains.GetGrain<IOperationGrain>(job.Value).Get() is not { } operation
-            || (kind is not null && (operation.Kind != kind || operation.UpgradeCheck is not null)) || !who.Sight.Sees(operation.Cluster))
+            || (kind is not null && (operation.Kind != kind || operation.Work is WorkKind.UpgradeCheck))
+            || !who.Sight.Sees(operation.Cluster))
         {
             var what = kind switch
             {

@@ -24,6 +24,9 @@ internal sealed record OperationView(
     /// <summary>Where it is shown whole.</summary>
     public required string Self { get; init; }
 
+    /// <summary>What it does.</summary>
+    public WorkKind Work { get; init; }
+
     /// <summary>The way in which it was asked for.</summary>
     public OperationOrigin Origin { get; init; }
 
@@ -71,6 +74,7 @@ internal sealed record OperationView(
         operation.CompletedAt)
     {
         Self = $"/api/{ResourceOf(operation)}/{operation.Id}",
+        Work = operation.Work,
         Origin = operation.Origin,
         Campaign = operation.Campaign?.Value,
         WaitingFor = operation.WaitingFor,
@@ -87,10 +91,10 @@ internal sealed record OperationView(
     {
         OperationKind.Patch => "patches",
         OperationKind.Reboot => "reboots",
-        OperationKind.Diagnosis when operation.UpgradeCheck is null => "diagnoses",
+        OperationKind.Diagnosis when operation.Work is WorkKind.Diagnosis => "diagnoses",
         _ => "operations",
     };
 
     private static string? StdoutOf(OperationRecord operation, string? printed) =>
-        operation.UpgradeCheck is null || printed is null ? printed : UpgradeCheckText.WithoutColours(printed);
+        operation.Work is not WorkKind.UpgradeCheck || printed is null ? printed : UpgradeCheckText.WithoutColours(printed);
 }

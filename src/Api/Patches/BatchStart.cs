@@ -79,7 +79,7 @@ internal static class BatchStart
             targets = await tasks.OfSources(targets, order);
         }
 
-        if (order.Source is SourceName.Release)
+        if (order.Work.IsOfRelease())
         {
             targets = await tasks.OfRelease(targets, order);
         }
@@ -100,7 +100,15 @@ internal static class BatchStart
             }
         }
 
-        var batch = new BatchState { Id = id, Order = order.Guarded(), CreatedAt = now, Targets = targets };
+        foreach (var source in targets.Select(target => target.Source ?? order.Source).Distinct())
+        {
+            if (await grains.RefusedByOlderRelease(order.For(source)) is { } tooNew)
+            {
+                return (null, TypedResults.Problem(tooNew.ToProblem()));
+            }
+        }
+
+        var batch = new BatchState { Id = id, Order = order, CreatedAt = now, Targets = targets };
         batch = batch with { TakesTurns = batch.NamesSources };
         try
         {

@@ -138,7 +138,7 @@ internal sealed record PatchRequest(string? AgentId = null, [property: Required]
         }
 
         string[] names = [.. Chosen(sources).Value!.Select(source => source.Name)];
-        if (names.Length is 1 && (Sources is null || !IsBatch || names[0] is SourceName.Release))
+        if (names.Length is 1 && (Sources is null || !IsBatch || Chosen(sources).Value is [ReleaseSource]))
         {
             return this with { Source = names[0], Sources = null };
         }
@@ -157,21 +157,21 @@ internal sealed record PatchRequest(string? AgentId = null, [property: Required]
             return FixedOrder;
         }
 
-        var mode = ModeOf(Mode)!.Value;
         var source = Source ?? run?.Source ?? SourceName.Packages;
-        var order = new PatchOrder(mode, ExclusionsWith(run?.Exclusions ?? []), requestedBy)
+        var work = StoredWork.KindOf(ModeOf(Mode), source, Rehearse, Download, servicesOnly: false);
+        var order = new PatchOrder(work, requestedBy)
         {
             Source = source,
+            Only = run?.Only,
+            Exclusions = exclusionsGiven ? [.. Exclusions!.OfType<string>().Select(SourcePatterns.Read)] : run?.Exclusions ?? [],
             Sources = Sources is { Count: > 1 } ? [.. Sources.OfType<string>()] : null,
             SecurityOnly = SecurityOnly ?? run?.SecurityOnly ?? false,
             Autoremove = Autoremove ?? run?.Autoremove ?? false,
             StartStopped = StartStopped,
-            Rehearse = Rehearse,
-            Download = Download,
             RestartServices = RestartServices ?? run?.RestartServices ?? false,
             RestartsNoService = !RestartServices ?? run?.RestartsNoService ?? false,
             Protection = Protection ?? run?.Protection,
-            TimeoutSeconds = TimeoutSeconds ?? PatchOrder.UsualTimeoutOf(source, mode, Rehearse),
+            TimeoutSeconds = TimeoutSeconds ?? work.UsualTimeoutSeconds(),
             WaitSeconds = WaitSeconds ?? PatchOrder.UsualWaitSeconds,
             Plan = plan,
             Versions = run?.Versions,
@@ -344,10 +344,6 @@ internal sealed record PatchRequest(string? AgentId = null, [property: Required]
         bool IsItem(string? name) =>
             chosen.Any(source => source.IsItem(name) && (chosen is [_] || SourcePatterns.IsFor(name!, source.Name)));
     }
-
-    // Exclusions of the request replace those of its plan, but not the packages that the plan is limited to.
-    private IReadOnlyList<string> ExclusionsWith(IReadOnlyList<string> ofPlan) =>
-        exclusionsGiven ? [.. Exclusions!.OfType<string>().Select(SourcePatterns.Read).Union(ofPlan.Where(NamedPackages.IsNamed))] : ofPlan;
 
     private static PatchMode? ModeOf(string? mode) => mode switch { "dry-run" => PatchMode.DryRun, "apply" => PatchMode.Apply, _ => null };
 

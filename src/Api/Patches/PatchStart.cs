@@ -2,6 +2,7 @@ using NannyOrleans.Api.Operations;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Targets;
+using NannyOrleans.Grains.FeatureLevels;
 using NannyOrleans.Grains.Operations;
 using NannyOrleans.Grains.Requests;
 using NannyOrleans.Protocol.Ids;
@@ -28,9 +29,14 @@ internal static class PatchStart
         }
 
         var order = request.Order(requestedBy, run, plan?.Value);
-        if (run is not null && (order.Source is SourceName.Release) != (run.Source is SourceName.Release))
+        if (run is not null && order.Work.IsOfRelease() != run.Work.IsOfRelease())
         {
             return PinnedPlan.OfAnotherSource(run.Id);
+        }
+
+        if (await grains.RefusedByOlderRelease(order) is { } tooNew)
+        {
+            return tooNew;
         }
 
         var entry = await grains.PreparePatch(settings, id, target, order, now);
@@ -41,6 +47,10 @@ internal static class PatchStart
 
         return await log.Start(entry.Value.Operation, () => grains.QueueInTurn(entry.Value, order, target));
     }
+
+    /// <summary>Refuses an order while a silo that could get it wrong has not been upgraded; null otherwise.</summary>
+    internal static async Task<Refusal?> RefusedByOlderRelease(this IGrainFactory grains, PatchOrder order) =>
+        StoredWork.NewerThanOlderSilo(order) is { } what ? await grains.RefusedByOlderRelease(what) : null;
 
     /// <summary>An operation's id, made now.</summary>
     internal static JobId NewId(DateTimeOffset now) => JobId.Parse(Ulid.NewUlid(now).ToString());

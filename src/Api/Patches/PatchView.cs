@@ -41,6 +41,9 @@ public sealed record PatchView : PatchOptions
     /// <summary>The node whose agent carries it out.</summary>
     public required string Node { get; init; }
 
+    /// <summary>What it does.</summary>
+    public WorkKind Work { get; init; }
+
     /// <summary>List or install; null when only services are restarted.</summary>
     public required PatchMode? Mode { get; init; }
 
@@ -205,9 +208,9 @@ public sealed record PatchView : PatchOptions
     /// <summary>The view of an operation and of what it printed; lists that are not known are null, which is not "none".</summary>
     public static PatchView Of(OperationRecord operation, OperationOutput? output)
     {
-        var found = operation is { Findings: { Error: null } whole, IsServiceRestart: false } ? whole : null;
+        var found = operation is { Findings: { Error: null } whole, Work: not WorkKind.ServiceRestart } ? whole : null;
         var (dryRun, isUndone) = (operation.Mode is PatchMode.DryRun, operation.Evidence is { RolledBack: true });
-        var changed = dryRun || operation.IsServiceRestart ? null : operation.Findings?.Packages.OfType<PackageChange>().ToArray();
+        var changed = operation.Mode is PatchMode.Apply ? operation.Findings?.Packages.OfType<PackageChange>().ToArray() : null;
         string?[] said = [operation.Warning, Unprotected(operation), ServiceRestarts.NotDone(operation), ApplicationRun.Warning(operation)];
         string[] more = [.. said.OfType<string>()];
         var lasting = isUndone ? null : operation.Findings; // a rollback restarts the guest, and takes the new files away
@@ -224,8 +227,9 @@ public sealed record PatchView : PatchOptions
             Name = operation.Name,
             Node = operation.Node.Value,
             Mode = operation.Mode,
-            Exclusions = [.. operation.Exclusions.Where(exclusion => !NamedPackages.IsNamed(exclusion) && !operation.IsServiceRestart)],
-            OnlyPackages = NamedPackages.In(operation.Exclusions),
+            Work = operation.Work,
+            Exclusions = operation.Exclusions,
+            OnlyPackages = operation.Only,
             Status = operation.Status,
             Failure = operation.Failure,
             RequestedBy = operation.RequestedBy,
@@ -283,7 +287,7 @@ public sealed record PatchView : PatchOptions
     private static ReleaseFindings? ReleaseOf(OperationRecord operation)
     {
         var release = operation.Findings?.Release;
-        if (operation is { Source: SourceName.Release, Obstacles: not null, CompletedAt: not null })
+        if (operation.Work.IsOfRelease() && operation is { Obstacles: not null, CompletedAt: not null })
         {
             release ??= new(string.Empty, ReleaseStep.PinnedIn(operation)?.To ?? string.Empty);
         }

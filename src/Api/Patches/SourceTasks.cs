@@ -98,7 +98,7 @@ internal sealed class SourceTasks(IGrainFactory grains, UpdateSources sources, D
                 task = task with { Step = BatchStep.Refused, Refusal = other };
             }
 
-            if (check is { Source: SourceName.Release } && plans.Count > 1)
+            if (check?.Work.IsOfRelease() is true && plans.Count > 1)
             {
                 var combined = new Refusal("plan-of-another-source", $"Check {plan} is of a release upgrade, which needs its own request.");
                 task = task with { Step = BatchStep.Refused, Refusal = combined };
@@ -111,7 +111,7 @@ internal sealed class SourceTasks(IGrainFactory grains, UpdateSources sources, D
         return tasks.OrderBy(task => order.IndexOf(task.Source!));
     }
 
-    private BatchTarget TaskOf(BatchTarget machine, string source) => machine.For(source) with { Operation = PatchStart.NewId(now) };
+    private BatchTarget TaskOf(BatchTarget machine, string source) => machine with { Source = source, Operation = PatchStart.NewId(now) };
 
     // By each id that a target can have: a VM stands for the agent inside it.
     private async Task<Dictionary<string, Target>> Machines(IReadOnlyList<BatchTarget> targets)

@@ -32,6 +32,9 @@ internal sealed record RebootView(
     /// <summary>What its agent could not do or check, though it may have succeeded; null when there is nothing.</summary>
     public string? Warning { get; init; }
 
+    /// <summary>What it does.</summary>
+    public WorkKind Work { get; init; }
+
     /// <summary>The view of an operation.</summary>
     public static RebootView Of(OperationRecord operation) => new(
         operation.Id.Value,
@@ -54,6 +57,7 @@ internal sealed record RebootView(
         operation.CompletedAt,
         operation.LateAnswer)
     {
+        Work = operation.Work,
         Cluster = operation.Cluster.Value,
         Campaign = operation.Campaign?.Value,
         Forced = operation.Forced,

@@ -75,7 +75,7 @@ internal sealed record ServiceRestartRequest : IAudited
         Filter = Filter,
         TimeoutSeconds = TimeoutSeconds,
         WaitSeconds = WaitSeconds,
-        FixedOrder = PatchOrder.OfServiceRestart(requestedBy) with
+        FixedOrder = new PatchOrder(WorkKind.ServiceRestart, requestedBy) with
         {
             Reason = Reason,
             TimeoutSeconds = TimeoutSeconds ?? OperationTarget.UsualRebootSeconds,

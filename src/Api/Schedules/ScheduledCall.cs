@@ -82,7 +82,7 @@ internal static class ScheduledCall
         }
 
         var order = request.Resolved(sources).Order(schedule.Patch.RequestedBy, null, null);
-        return (schedule with { Patch = order.Guarded(), Options = WithSources(schedule.Options, request, order) }, errors);
+        return (schedule with { Patch = order, Options = WithSources(schedule.Options, request, order) }, errors);
     }
 
     // A word such as "all" is not kept: saved again on a later release, it would add that release's sources.
@@ -103,6 +103,7 @@ internal static class ScheduledCall
     {
         var limits = schedule.Patch with
         {
+            Work = WorkKind.Restart,
             TimeoutSeconds = request.TimeoutSeconds ?? OperationTarget.UsualRebootSeconds,
             WaitSeconds = request.WaitSeconds ?? PatchOrder.UsualWaitSeconds,
         };

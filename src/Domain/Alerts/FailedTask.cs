@@ -22,15 +22,14 @@ public sealed record FailedTask(
     public static FailedTask? Of(OperationRecord ended, DateTimeOffset now)
     {
         var isInstallation = ended.Mode is PatchMode.Apply;
-        var changesMachine = isInstallation || ended.IsServiceRestart
-            || ended.Kind is OperationKind.Reboot or OperationKind.Rollback or OperationKind.AgentUpgrade;
-        if (!changesMachine || ended is not { Failure: { } failure, Status: not OperationStatus.Cancelled })
+        if (!ended.Work.ChangesMachine() || ended is not { Failure: { } failure, Status: not OperationStatus.Cancelled })
         {
             return null;
         }
 
         // Such a machine is marked as worse, which has its own alert.
-        var isWorse = failure.Code is JobCode.WorseAfterRestart || ended is { IsServiceRestart: true, Evidence.Failed: [_, ..] };
+        var isWorse = failure.Code is JobCode.WorseAfterRestart
+            || ended is { Work: WorkKind.ServiceRestart, Evidence.Failed: [_, ..] };
         if (isWorse && ended.Evidence is { InDoubt: false })
         {
             return null;

@@ -33,7 +33,7 @@ public static class BatchDownloads
             return false;
         }
 
-        var installs = order is { Mode: PatchMode.Apply, ServicesOnly: false, Origin: OperationOrigin.Person };
+        var installs = order is { Work: WorkKind.Install, Origin: OperationOrigin.Person };
         return installs && IsTime(start, UsualHours, now) && batch.Targets.Any(target => CanDownload(order, target));
     }
 
@@ -60,11 +60,10 @@ public static class BatchDownloads
     public static BatchState Of(
         JobId id, PatchOrder installation, IEnumerable<BatchTarget> targets, DateTimeOffset start, DateTimeOffset end, DateTimeOffset now)
     {
-        // To an older silo these are a schedule's checks. Like those they are not audited, and are kept for three days.
+        // Like a schedule's checks they are not audited, and are kept for three days.
         var order = installation with
         {
-            Mode = PatchMode.DryRun,
-            Download = true,
+            Work = WorkKind.Download,
             IsScheduledCheck = true,
             StartStopped = false,
             StartAt = null,

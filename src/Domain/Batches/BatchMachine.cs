@@ -81,8 +81,8 @@ public static class BatchMachine
         {
             Id = operation.Id,
             Alone = operation,
-            Order = order.Guarded(),
-            Restart = operation.Kind is OperationKind.Reboot ? operation.Reason ?? string.Empty : null,
+            Order = order,
+            Restart = operation.Work is WorkKind.Restart ? operation.Reason ?? string.Empty : null,
             CreatedAt = operation.CreatedAt,
             TakesTurns = true,
             Targets = [new(operation.Id, operation.Target, operation.Cluster, operation.Vmid, node, BatchStep.Waiting, null) { Groups = groups }],
@@ -103,8 +103,8 @@ public static class BatchMachine
         };
     }
 
-    /// <summary>The order of a restart, for a batch: to the release before it looks like a dry run.</summary>
-    public static PatchOrder OrderOfRestart(OutboxEntry restart) => new(PatchMode.DryRun, [], restart.Operation.RequestedBy)
+    /// <summary>The order that a restart was asked for with.</summary>
+    public static PatchOrder OrderOf(OutboxEntry restart) => new(WorkKind.Restart, restart.Operation.RequestedBy)
     {
         TimeoutSeconds = restart.Job.TimeoutSeconds,
         WaitSeconds = (restart.Job as RebootGuest)?.WaitSeconds ?? PatchOrder.UsualWaitSeconds,

@@ -17,18 +17,6 @@ public static class BatchSources
     /// <summary>The refusal of a machine that has none of the sources.</summary>
     public const string NotThere = "source-not-there";
 
-    /// <summary>Makes a target the task of one source. To an older silo that is an update of no packages.</summary>
-    public static BatchTarget For(this BatchTarget target, string? source)
-    {
-        if (source is null or SourceName.Packages)
-        {
-            return target with { Source = source };
-        }
-
-        var pins = target.Pins ?? new([], []);
-        return target with { Source = source, Pins = pins with { Excluded = [.. pins.Excluded, OrderSources.NoPackages] } };
-    }
-
     /// <summary>The refusal of a source after another one.</summary>
     public static Refusal After(string? failed, string? source) =>
         new(Stopped, $"The task for {failed} has not succeeded, so the source {source} was not started on this machine.");

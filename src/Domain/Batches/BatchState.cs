@@ -28,7 +28,7 @@ public sealed record BatchState
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool TakesTurns { get; init; }
 
-    /// <summary>The reason of a batch that restarts its targets. Its order is a dry run, which is all an older release sees.</summary>
+    /// <summary>The reason of a batch that restarts its targets; null for other work.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Restart { get; init; }
 
@@ -45,7 +45,11 @@ public sealed record BatchState
 
     /// <summary>True when the batch installs or restarts.</summary>
     [JsonIgnore]
-    public bool Disturbs => Order?.Mode is PatchMode.Apply || Restart is not null;
+    public bool Disturbs => Work?.TakesTurns() is true;
+
+    /// <summary>What is done to each target; null before it was started. Data format 3 tells a restart by its reason alone.</summary>
+    [JsonIgnore]
+    public WorkKind? Work => Restart is null ? Order?.Work : WorkKind.Restart;
 
     /// <summary>True when its machines may have several targets, one for each source: see <see cref="BatchSources"/>.</summary>
     [JsonIgnore]
@@ -82,14 +86,17 @@ public sealed record PlannedBatch(JobId Id, PatchMode Mode, DateTimeOffset Start
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Download { get; init; }
 
+    /// <summary>What is done to its machines.</summary>
+    public WorkKind Work => StoredWork.KindOf(Mode, Source ?? SourceName.Packages, Rehearse, Download, servicesOnly: false);
+
     /// <summary>Sums up a batch that has a start time.</summary>
     public static PlannedBatch Of(BatchState batch) => new(
         batch.Id!.Value, batch.Order!.Mode, batch.Order.StartAt!.Value, BatchSources.ByMachine(batch).Count(),
         [.. batch.Targets.Select(target => target.Cluster).OfType<ClusterId>().Distinct()])
     {
         Source = batch.OtherSource(),
-        Rehearse = batch.Order.Rehearse,
-        Download = batch.Order.Download,
+        Rehearse = batch.Order.Work.IsRehearsal(),
+        Download = batch.Order.Work is WorkKind.Download,
     };
 }
 

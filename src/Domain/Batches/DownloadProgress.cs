@@ -43,7 +43,7 @@ public sealed record DownloadProgress(JobId Batch, DateTimeOffset Start, DateTim
 
     /// <summary>True when a later task has downloaded or installed what a download has failed to get.</summary>
     public static bool MakesUpFor(OperationRecord later, OperationRecord failed) =>
-        later.Status is OperationStatus.Succeeded && (later.Download || later.Mode is PatchMode.Apply)
+        later.Status is OperationStatus.Succeeded && later.Work is WorkKind.Download or WorkKind.Install
         && later.Target == failed.Target && later.Source == failed.Source && later.ReportedAt >= failed.ReportedAt;
 
     /// <summary>Sums up a batch of <see cref="BatchDownloads.Of"/>.</summary>

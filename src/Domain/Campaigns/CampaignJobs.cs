@@ -24,15 +24,15 @@ public static class CampaignJobs
         var (order, node) = (campaign.Order!, campaign.Current!);
         var guest = work.Vmid is { } vmid ? picture.Nodes.SelectMany(one => one.Guests ?? []).FirstOrDefault(one => one.Vmid == vmid) : null;
         var move = node.Guests?.FirstOrDefault(one => one.Vmid == work.Vmid);
-        var seconds = (int)CampaignMachine.Limit(order, work.Kind is WorkKind.StopGuest ? NodeStep.Drain : node.Step).TotalSeconds;
+        var seconds = (int)CampaignMachine.Limit(order, work.Kind is NodeWork.StopGuest ? NodeStep.Drain : node.Step).TotalSeconds;
         var startBy = StartBy(campaign);
         var (job, says) = Job(work, node.Node, seconds, throughHa: move?.ThroughHa is true);
         return new(
-            job with { StartBy = work.Kind is WorkKind.Reboot && now + RebootWithin < startBy ? now + RebootWithin : startBy },
+            job with { StartBy = work.Kind is NodeWork.Reboot && now + RebootWithin < startBy ? now + RebootWithin : startBy },
             new()
             {
                 Id = work.Job,
-                Kind = work.Kind is WorkKind.Reboot ? OperationKind.Reboot : OperationKind.CampaignStep,
+                Work = work.Kind is NodeWork.Reboot ? WorkKind.Restart : WorkKind.CampaignStep,
                 Cluster = cluster,
                 Vmid = job.Target,
                 Type = job.Target is null ? null : guest?.Type ?? move?.Type ?? GuestType.Lxc,
@@ -125,7 +125,7 @@ public static class CampaignJobs
 
     // An agent looks before it acts. It reports no start when all was as asked already, or when it could not look.
     private static bool HasRunNoCommand(OperationRecord operation) =>
-        operation is { Kind: OperationKind.CampaignStep, StartedAt: null }
+        operation is { Work: WorkKind.CampaignStep, StartedAt: null }
         && (operation.Status is OperationStatus.Succeeded or OperationStatus.Cancelled || operation.Failure?.Code is JobCode.StateUnknown);
 
     private static string What(OperationRecord operation) => operation.Kind switch
@@ -137,22 +137,22 @@ public static class CampaignJobs
 
     // The node is up, and its guests are away for nothing. Of one that was given up nobody knows.
     private static bool IsUnbegunReboot(OperationRecord operation) =>
-        operation is { Kind: OperationKind.Reboot, Status: OperationStatus.Failed, StartedAt: null, Failure.Code: not JobCode.Timeout }
+        operation is { Work: WorkKind.Restart, Status: OperationStatus.Failed, StartedAt: null, Failure.Code: not JobCode.Timeout }
         && operation.Failure.Code is not JobCode.WrongKernel;
 
     private static (Job Job, string Says) Job(CampaignWork work, NodeName node, int seconds, bool throughHa) => work.Kind switch
     {
-        WorkKind.CephFlagsOn or WorkKind.CephFlagsOff => (
-            new SetCephFlag(work.Job, seconds, SetCephFlag.Allowed, work.Kind is WorkKind.CephFlagsOn),
-            $"Ceph's flag {SetCephFlag.Allowed} {(work.Kind is WorkKind.CephFlagsOn ? "on" : "off")}"),
-        WorkKind.MaintenanceOn or WorkKind.MaintenanceOff => (
-            new SetMaintenance(work.Job, seconds, node, work.Kind is WorkKind.MaintenanceOn),
-            $"Maintenance mode of {node} {(work.Kind is WorkKind.MaintenanceOn ? "on" : "off")}"),
-        WorkKind.MoveGuest => (new MigrateGuest(work.Job, seconds, work.Vmid!.Value, work.Target!.Value), $"Migration to {work.Target}"),
-        WorkKind.StopGuest or WorkKind.StartGuest => (
-            new PowerGuest(work.Job, seconds, work.Vmid!.Value, work.Kind is WorkKind.StartGuest) { ThroughHa = throughHa },
-            work.Kind is WorkKind.StartGuest ? "Start" : "Shutdown"),
-        WorkKind.Reboot => (new RebootHost(work.Job, seconds), "Restart"),
+        NodeWork.CephFlagsOn or NodeWork.CephFlagsOff => (
+            new SetCephFlag(work.Job, seconds, SetCephFlag.Allowed, work.Kind is NodeWork.CephFlagsOn),
+            $"Ceph's flag {SetCephFlag.Allowed} {(work.Kind is NodeWork.CephFlagsOn ? "on" : "off")}"),
+        NodeWork.MaintenanceOn or NodeWork.MaintenanceOff => (
+            new SetMaintenance(work.Job, seconds, node, work.Kind is NodeWork.MaintenanceOn),
+            $"Maintenance mode of {node} {(work.Kind is NodeWork.MaintenanceOn ? "on" : "off")}"),
+        NodeWork.MoveGuest => (new MigrateGuest(work.Job, seconds, work.Vmid!.Value, work.Target!.Value), $"Migration to {work.Target}"),
+        NodeWork.StopGuest or NodeWork.StartGuest => (
+            new PowerGuest(work.Job, seconds, work.Vmid!.Value, work.Kind is NodeWork.StartGuest) { ThroughHa = throughHa },
+            work.Kind is NodeWork.StartGuest ? "Start" : "Shutdown"),
+        NodeWork.Reboot => (new RebootHost(work.Job, seconds), "Restart"),
         _ => throw new ArgumentOutOfRangeException(nameof(work), work.Kind, "A patch has a script."),
     };
 }

@@ -36,7 +36,7 @@ public static class CampaignMachine
         var begun = new CampaignState
         {
             Id = id,
-            Order = ByHandOrders.Stored(plan.Order),
+            Order = plan.Order,
             StartedAt = now,
             Nodes = [.. plan.Nodes.Select(node => new NodeProgress(node.Node, NodeStep.Pending) { Since = now, Deadline = now })],
         };
@@ -205,7 +205,7 @@ public static class CampaignMachine
     {
         NodeStep.PatchGuests or NodeStep.Patch => order.Limits.PatchSeconds,
         NodeStep.Drain or NodeStep.GuestsHome => order.Limits.DrainSeconds,
-        NodeStep.Back when order.ByHand => order.Limits.GateSeconds, // the stored time of a restart is for an older silo
+        NodeStep.Back when order.ByHand => order.Limits.GateSeconds, // the person has restarted it already
         NodeStep.Reboot or NodeStep.Back => order.Limits.RebootSeconds,
         NodeStep.CephFlagsOn or NodeStep.CephFlagsOff or NodeStep.MaintenanceOn or NodeStep.MaintenanceOff => order.Limits.SwitchSeconds,
         _ => order.Limits.GateSeconds,

@@ -58,10 +58,18 @@ public sealed record CampaignOrder(PatchMode Mode, string RequestedBy) : PatchOp
     public bool AcceptRepositoryProblems { get; init; }
 
     /// <summary>When no further node may be begun, by the server's clock; null for no end.</summary>
-    public DateTimeOffset? WindowEnd { get; init; }
+    public DateTimeOffset? WindowEnd { get; init => field = StoredWork.WindowEnd(value); }
 
     /// <summary>Packages left alone, as in a patch.</summary>
-    public IReadOnlyList<string> Exclusions { get; init; } = [];
+    public IReadOnlyList<string> Exclusions
+    {
+        get;
+        init
+        {
+            field = StoredWork.Asked(value);
+            ExploitedOnly = ExploitedOnly || StoredWork.SaysNoPackages(value);
+        }
+    } = [];
 
     /// <summary>The dry run of each node that this was approved from: a node where something else would be installed now fails. Null without.</summary>
     public IReadOnlyDictionary<NodeName, JobId>? Plans { get; init; }
@@ -70,7 +78,7 @@ public sealed record CampaignOrder(PatchMode Mode, string RequestedBy) : PatchOp
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<ScheduledNode>? Scheduled { get; init; }
 
-    /// <summary>The fixes that each node is limited to; null for none. The exclusions then have <c>**</c>, for an older silo.</summary>
+    /// <summary>The fixes that each node is limited to; null for none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyDictionary<NodeName, IReadOnlyList<WantedFix>>? Fixes { get; init; }
 
@@ -79,7 +87,15 @@ public sealed record CampaignOrder(PatchMode Mode, string RequestedBy) : PatchOp
 
     /// <summary>Whether each node is only emptied, and then left to a person. It installs nothing and restarts nothing.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
-    public bool ByHand { get; init; }
+    public bool ByHand
+    {
+        get;
+        init
+        {
+            field = value;
+            ExploitedOnly = ExploitedOnly && !value; // data format 3 has it after the same exclusion
+        }
+    }
 
     /// <summary>True when nodes may be emptied, for a restart by the campaign or by a person.</summary>
     public bool TakesDown() => Mode is PatchMode.Apply && (ByHand || Reboot is not RebootPolicy.Never);
@@ -94,6 +110,8 @@ public sealed record ScheduledNode(NodeName Node, DateTimeOffset StartBy, bool I
 /// <summary>How long steps may take, in seconds.</summary>
 public sealed record StepLimits
 {
+    private const int UsualRebootSeconds = 1800;
+
     /// <summary>How long conditions are waited for before the campaign halts, 1 to 86400.</summary>
     public int GateSeconds { get; init; } = 1800;
 
@@ -104,7 +122,7 @@ public sealed record StepLimits
     public int DrainSeconds { get; init; } = 1800;
 
     /// <summary>How long a node may take to be back after its reboot, 1 to 86400. Servers check their memory for minutes.</summary>
-    public int RebootSeconds { get; init; } = 1800;
+    public int RebootSeconds { get; init => field = StoredWork.RebootSeconds(value, UsualRebootSeconds); } = UsualRebootSeconds;
 
     /// <summary>How long maintenance mode and Ceph's flags may take to be on or off, 1 to 86400. HA's manager works in rounds of 10 s.</summary>
     public int SwitchSeconds { get; init; } = 300;

@@ -28,7 +28,11 @@ public sealed record CampaignPlan(CampaignOrder Order, IReadOnlyList<NodePlan> N
     /// <param name="now">The server's clock.</param>
     public static CampaignPlan Of(CampaignOrder order, ClusterPicture picture, NodeName? serverOn, DateTimeOffset now)
     {
-        order = ByHandOrders.Shown(order);
+        if (order.ByHand)
+        {
+            order = order with { Reboot = RebootPolicy.Never, Guests = GuestsFirst.None };
+        }
+
         var count = QuorumCount.Of(picture, now);
         var known = picture.Nodes.Select(node => node.Node).ToHashSet();
         if (order.Nodes is { } asked && (asked.Distinct().Count() != asked.Count || asked.Count is 0))

@@ -137,7 +137,7 @@ public sealed record NodeProgress(NodeName Node, NodeStep Step)
 /// <param name="Job">The job, batch or operation.</param>
 /// <param name="Kind">What it does.</param>
 /// <param name="Via">The node whose agent does it.</param>
-public sealed record CampaignWork(JobId Job, WorkKind Kind, NodeName Via)
+public sealed record CampaignWork(JobId Job, NodeWork Kind, NodeName Via)
 {
     /// <summary>The guest it is for; null when it is for the node.</summary>
     public Vmid? Vmid { get; init; }
@@ -180,8 +180,8 @@ public sealed record WorkEnd(bool Succeeded, string? Detail)
 }
 
 /// <summary>What is asked for.</summary>
-[JsonConverter(typeof(JsonStringEnumConverter<WorkKind>))]
-public enum WorkKind
+[JsonConverter(typeof(JsonStringEnumConverter<NodeWork>))]
+public enum NodeWork
 {
     /// <summary>Patch a node's guests, as a batch.</summary>
     [JsonStringEnumMemberName("patch-guests")]

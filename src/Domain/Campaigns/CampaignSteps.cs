@@ -65,7 +65,7 @@ internal static partial class CampaignSteps
 
     /// <summary>Begins to put back what was changed for a node; each part is passed over when there is nothing to it.</summary>
     public static CampaignState PutBack(CampaignState campaign, NodeProgress node, ClusterPicture picture, string text, DateTimeOffset now, Func<JobId> next) => node.Maintenance
-        ? Ask(campaign, node, NodeStep.MaintenanceOff, [new(next(), WorkKind.MaintenanceOff, Via(node, picture, now))], text, now)
+        ? Ask(campaign, node, NodeStep.MaintenanceOff, [new(next(), NodeWork.MaintenanceOff, Via(node, picture, now))], text, now)
         : FlagsOff(campaign, node, picture, now, next);
 
     /// <summary>Why a step's work is not done; null when it is.</summary>
@@ -82,7 +82,7 @@ internal static partial class CampaignSteps
     public static CampaignWork[] Unmoved(NodeProgress node)
     {
         var failed = node.Work.Where(work => work.End is { Succeeded: false, NeverRan: false }).ToArray();
-        return IsBusy(node) || failed.Any(work => work.Kind is not WorkKind.MoveGuest) ? [] : failed;
+        return IsBusy(node) || failed.Any(work => work.Kind is not NodeWork.MoveGuest) ? [] : failed;
     }
 
     // Nothing is installed, so the conditions for taking it down are the first. Those of other machines are read for the next look.
@@ -196,7 +196,7 @@ internal static partial class CampaignSteps
 
     private static CampaignState AfterPreflight(CampaignState campaign, NodeProgress node, DateTimeOffset now, Func<JobId> next) => campaign.Order!.Guests is GuestsFirst.None
         ? Patch(campaign, node, now, next)
-        : Ask(campaign, node, NodeStep.PatchGuests, [new(next(), WorkKind.PatchGuests, node.Node)], $"Updating the guests of {node.Node}.", now);
+        : Ask(campaign, node, NodeStep.PatchGuests, [new(next(), NodeWork.PatchGuests, node.Node)], $"Updating the guests of {node.Node}.", now);
 
     private static CampaignState TellLeftOut(CampaignState campaign, NodeProgress node, DateTimeOffset now) =>
         node.Work.Select(work => work.End?.Detail).OfType<string>().FirstOrDefault() is { } leftOut
@@ -205,7 +205,7 @@ internal static partial class CampaignSteps
 
     // A node whose packages are known to be installed is not patched a second time, whatever was tried again.
     private static CampaignState Patch(CampaignState campaign, NodeProgress node, DateTimeOffset now, Func<JobId> next) => node.PatchedAt is null
-        ? Ask(campaign, node, NodeStep.Patch, [new(next(), WorkKind.PatchNode, node.Node)], $"Updating {node.Node}.", now)
+        ? Ask(campaign, node, NodeStep.Patch, [new(next(), NodeWork.PatchNode, node.Node)], $"Updating {node.Node}.", now)
         : campaign.Go(node, NodeStep.Assess, $"{node.Node} is up to date already.", now);
 
     private static CampaignState Patched(CampaignState campaign, NodeProgress node, DateTimeOffset now) => campaign.Order!.Mode is PatchMode.DryRun
@@ -255,13 +255,13 @@ internal static partial class CampaignSteps
     private static CampaignState Reboot(CampaignState campaign, NodeProgress node, NodePicture seen, DateTimeOffset now, Func<JobId> next) =>
         Ask(
             campaign, node with { BootId = node.BootId ?? seen.BootId, Kernel = node.Kernel ?? seen.KernelNewest }, NodeStep.Reboot,
-            [new(next(), WorkKind.Reboot, node.Node)], $"Restarting {node.Node}.", now);
+            [new(next(), NodeWork.Reboot, node.Node)], $"Restarting {node.Node}.", now);
 
     private static CampaignState Return(CampaignState campaign, NodeProgress node, DateTimeOffset now) =>
         campaign.Go(node with { Rebooted = true }, NodeStep.Back, $"{node.Node} has restarted.", now);
 
     private static CampaignState FlagsOff(CampaignState campaign, NodeProgress node, ClusterPicture picture, DateTimeOffset now, Func<JobId> next) => campaign.CephFlags.Count > 0
-        ? Ask(campaign, node, NodeStep.CephFlagsOff, [new(next(), WorkKind.CephFlagsOff, Via(node, picture, now))], "Removing Ceph's flags.", now)
+        ? Ask(campaign, node, NodeStep.CephFlagsOff, [new(next(), NodeWork.CephFlagsOff, Via(node, picture, now))], "Removing Ceph's flags.", now)
         : Homecoming.Begin(campaign, node, now);
 
     /// <summary>

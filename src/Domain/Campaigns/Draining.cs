@@ -20,7 +20,7 @@ internal static class Draining
             return Maintain(campaign, node, picture, now, next);
         }
 
-        var setting = new CampaignWork(next(), WorkKind.CephFlagsOn, node.Node) { IsFirstTry = campaign.CephFlags.Count is 0 };
+        var setting = new CampaignWork(next(), NodeWork.CephFlagsOn, node.Node) { IsFirstTry = campaign.CephFlags.Count is 0 };
         return Ask(
             campaign with { CephFlags = ["noout"] }, node, NodeStep.CephFlagsOn, [setting],
             "Setting Ceph's noout flag: no data moves while a host is away.", now);
@@ -28,7 +28,7 @@ internal static class Draining
 
     /// <summary>True when this work was to set Ceph's flag and certainly did not. A flag that is set is then the owner's.</summary>
     public static bool HasSetNoFlag(CampaignWork work) =>
-        work is { Kind: WorkKind.CephFlagsOn, IsFirstTry: true, End: { ChangedNothing: true } or { NeverRan: true } };
+        work is { Kind: NodeWork.CephFlagsOn, IsFirstTry: true, End: { ChangedNothing: true } or { NeverRan: true } };
 
     /// <summary>Goes on once Ceph's flag is set.</summary>
     public static CampaignState AfterFlags(
@@ -58,7 +58,7 @@ internal static class Draining
             return SwitchOn(campaign, node, now, next);
         }
 
-        CampaignWork[] stops = [.. pinned.Select(move => new CampaignWork(next(), WorkKind.StopGuest, node.Node) { Vmid = move.Vmid })];
+        CampaignWork[] stops = [.. pinned.Select(move => new CampaignWork(next(), NodeWork.StopGuest, node.Node) { Vmid = move.Vmid })];
         var asked = Ask(campaign, node, NodeStep.MaintenanceOn, stops, $"HA is asked to stop {Named(pinned)}, which cannot move.", now);
         return asked.With(asked.Current! with { Deadline = now + CampaignMachine.Limit(campaign.Order!, NodeStep.Drain) });
     }
@@ -67,7 +67,7 @@ internal static class Draining
     public static CampaignState AfterMaintenance(
         CampaignState campaign, NodeProgress node, NodePicture? seen, ClusterPicture picture, DateTimeOffset now, Func<JobId> next)
     {
-        if (node.Work.Any(work => work.Kind is WorkKind.MaintenanceOn))
+        if (node.Work.Any(work => work.Kind is NodeWork.MaintenanceOn))
         {
             return IsInMaintenance(node, picture, now) ? Drain(campaign, node, picture, now, next)
                 : AfterDeadline(campaign, node, $"HA has not put {node.Node} into maintenance mode.", now);
@@ -100,7 +100,7 @@ internal static class Draining
 
     private static CampaignState SwitchOn(CampaignState campaign, NodeProgress node, DateTimeOffset now, Func<JobId> next) =>
         Ask(
-            campaign, node with { Maintenance = true }, NodeStep.MaintenanceOn, [new(next(), WorkKind.MaintenanceOn, node.Node)],
+            campaign, node with { Maintenance = true }, NodeStep.MaintenanceOn, [new(next(), NodeWork.MaintenanceOn, node.Node)],
             $"Putting {node.Node} into maintenance mode.", now);
 
     private static CampaignState Drain(
@@ -158,7 +158,7 @@ internal static class Draining
 
     private static bool IsToLeave(GuestMove move) => move.Way is GuestWay.Migrate or GuestWay.ShutDown;
 
-    private static WorkKind Kind(GuestMove move) => move.Way is GuestWay.Migrate ? WorkKind.MoveGuest : WorkKind.StopGuest;
+    private static NodeWork Kind(GuestMove move) => move.Way is GuestWay.Migrate ? NodeWork.MoveGuest : NodeWork.StopGuest;
 
     // Looked at from the beginning: who is still there, only a report made since says.
     private static CampaignState Redirect(

@@ -346,7 +346,6 @@ public static class Gates
     // restarted for as long as the window is open.
     private static GateResult Window(CampaignState campaign, DateTimeOffset now, bool takesDown) => campaign switch
     {
-        { Order.ByHand: true } => Pass("window", "The window has no end."), // the stored one is for an older silo
         { Order.Scheduled: not null, Current.Work: not [] } => Pass("window", "Each task has its last moment to begin."),
         { Order.Scheduled: not null, Current.Guests: not null } => Window(campaign.Order, now, takesDown: false),
         _ => Window(campaign.Order!, now, takesDown),

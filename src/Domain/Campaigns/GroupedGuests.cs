@@ -41,7 +41,7 @@ public sealed record GroupedGuests(IReadOnlyDictionary<Vmid, IReadOnlyList<Group
             .Intersect(Restarted(work)).Any();
 
         IEnumerable<string> Restarted(CampaignWork one) => (node.Guests ?? [])
-            .Where(move => one.Kind is WorkKind.MoveGuest && move.Vmid == one.Vmid && move.Type is GuestType.Lxc)
+            .Where(move => one.Kind is NodeWork.MoveGuest && move.Vmid == one.Vmid && move.Type is GuestType.Lxc)
             .SelectMany(GroupsOf).Select(group => group.Name);
     }
 

@@ -5,8 +5,8 @@ using NannyOrleans.Protocol.Jobs;
 namespace NannyOrleans.Domain.Campaigns;
 
 /// <summary>
-/// The time in which an emptied node belongs to a person, who upgrades and restarts it. It is stored as <see cref="NodeStep.Approval"/>,
-/// because older readers refuse a new step, and the person's "go on" is <see cref="NodeProgress.Approved"/>.
+/// The time in which an emptied node belongs to a person, who upgrades and restarts it. The node waits at
+/// <see cref="NodeStep.Approval"/>, as for any word of a person, and their "go on" is <see cref="NodeProgress.Approved"/>.
 /// </summary>
 public static class HandOver
 {
@@ -23,7 +23,7 @@ public static class HandOver
     /// <summary>True for the kinds of work that <see cref="Refused"/> may refuse. Others need no look at the campaign.</summary>
     public static bool MayDisturb(OperationRecord work)
     {
-        var isCheckOfGuest = work.Vmid is not null && (work.IsCheck || work.Download);
+        var isCheckOfGuest = work.Vmid is not null && (work.IsRoutine || work.Work is WorkKind.Download);
         return work is { Kind: OperationKind.Patch or OperationKind.Reboot, Campaign: null, Cluster.IsMachine: false } && !isCheckOfGuest;
     }
 
@@ -53,7 +53,7 @@ public static class HandOver
             return new("other-work", GateVerdict.Pass, "No update or restart is in the way.");
         }
 
-        var what = other.Kind is OperationKind.Reboot ? "restart" : "update";
+        var what = other.Work is WorkKind.Restart ? "restart" : "update";
         return new("other-work", GateVerdict.Wait, $"The {what} of {other.Name} has not ended (task {other.Id}).");
     }
 

@@ -175,8 +175,8 @@ internal static class Homecoming
     {
         { IsHas: true } or { At: null } => null,
         { At: { } elsewhere } when elsewhere != node.Node && guest.Move.Barred?.Contains(node.Node) is not true =>
-            new(next(), WorkKind.MoveGuest, elsewhere) { Vmid = guest.Move.Vmid, Target = node.Node },
-        { At: { } there, Seen.Status: GuestStatus.Stopped } => new(next(), WorkKind.StartGuest, there) { Vmid = guest.Move.Vmid },
+            new(next(), NodeWork.MoveGuest, elsewhere) { Vmid = guest.Move.Vmid, Target = node.Node },
+        { At: { } there, Seen.Status: GuestStatus.Stopped } => new(next(), NodeWork.StartGuest, there) { Vmid = guest.Move.Vmid },
         _ => null,
     };
 

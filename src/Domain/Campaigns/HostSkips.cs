@@ -75,7 +75,7 @@ public static class HostSkips
     /// <summary>True when work may have left its node with a part of its updates.</summary>
     internal static bool MayLeavePart(CampaignOrder order, CampaignWork work) =>
         order.Mode is PatchMode.Apply
-        && work is { Kind: WorkKind.PatchNode, End: { Succeeded: false, NeverRan: false, ChangedNothing: false } };
+        && work is { Kind: NodeWork.PatchNode, End: { Succeeded: false, NeverRan: false, ChangedNothing: false } };
 
     private static string? Harm(CampaignState campaign, NodeProgress node)
     {
@@ -136,7 +136,7 @@ public static class HostSkips
             return null;
         }
 
-        if (now >= ByHandOrders.Shown(campaign.Order).WindowEnd)
+        if (now >= campaign.Order.WindowEnd)
         {
             return new(Unsafe, $"{host} can't be skipped. The window has ended, so no other host may begin. Resume with a later end.");
         }

@@ -51,7 +51,7 @@ public static class ReleaseMoves
 
     /// <summary>True unless work would move a guest to a release that may be older.</summary>
     internal static bool Allows(ClusterPicture picture, CampaignWork work) =>
-        work is not { Kind: WorkKind.MoveGuest, Target: { } target } || Against(picture, work.Via, target) is null;
+        work is not { Kind: NodeWork.MoveGuest, Target: { } target } || Against(picture, work.Via, target) is null;
 
     /// <summary>Says how HA could move a guest of a node down, away or on its way back; null when it can't.</summary>
     /// <param name="guest">A guest that HA manages.</param>
@@ -158,7 +158,7 @@ public static class ReleaseMoves
     // The report may be older than the request, until that can't take effect any more.
     private static bool MayBeInMaintenance(CampaignState campaign, NodeProgress node, NodePicture seen)
     {
-        var request = node.Work.FirstOrDefault(work => work.Kind is WorkKind.MaintenanceOn);
+        var request = node.Work.FirstOrDefault(work => work.Kind is NodeWork.MaintenanceOn);
         var lastEffect = node.Deadline + CampaignMachine.Limit(campaign.Order!, NodeStep.MaintenanceOn);
         if (request is { End.Succeeded: true } || (request is { End: null } && seen.At <= lastEffect))
         {

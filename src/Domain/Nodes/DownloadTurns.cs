@@ -18,13 +18,13 @@ public static class DownloadTurns
     /// </summary>
     public static IReadOnlyList<OutboxEntry> Add(IReadOnlyList<OutboxEntry> outbox, OutboxEntry added)
     {
-        if (added.Operation.Download || !outbox.Any(entry => entry.Operation.Download))
+        if (added.Operation.Work is WorkKind.Download || !outbox.Any(entry => entry.Operation.Work is WorkKind.Download))
         {
             return [.. outbox, added];
         }
 
         OutboxEntry[] ordered = [.. outbox.Where(entry => !IsUnsentDownload(entry)), added, .. outbox.Where(IsUnsentDownload)];
-        if (added.Operation.IsCheck || NodeMachine.RunsBesideOthers(added.Job))
+        if (added.Operation.IsRoutine || NodeMachine.RunsBesideOthers(added.Job))
         {
             return ordered;
         }
@@ -35,7 +35,7 @@ public static class DownloadTurns
 
         OutboxEntry GiveWay(OutboxEntry entry)
         {
-            var isRunning = entry is { Operation.Download: true, Agent: not null, CancelRequested: false };
+            var isRunning = entry is { Operation.Work: WorkKind.Download, Agent: not null, CancelRequested: false };
             if (isRunning && waiting.Any(work => WaitsFor(work.Job, entry.Job)))
             {
                 return entry with { CancelRequested = true };
@@ -56,8 +56,8 @@ public static class DownloadTurns
         return work.Target is null && work is not PatchHost { Mode: PatchMode.DryRun };
     }
 
-    private static bool IsUnsentDownload(OutboxEntry entry) => entry is { Operation.Download: true, Agent: null };
+    private static bool IsUnsentDownload(OutboxEntry entry) => entry is { Operation.Work: WorkKind.Download, Agent: null };
 
     private static bool IsOtherWork(OutboxEntry entry) =>
-        WorkConflicts.TypeOf(entry.Operation) is not WorkType.Download && !NodeMachine.RunsBesideOthers(entry.Job);
+        entry.Operation.Work is not WorkKind.Download && !NodeMachine.RunsBesideOthers(entry.Job);
 }

@@ -1,3 +1,4 @@
+using NannyOrleans.Domain.Operations;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
 
@@ -19,7 +20,7 @@ public static class HeldRestarts
 
         var before = node.Outbox.TakeWhile(entry => entry.Job.Id != restart.Job.Id)
             .Where(entry => entry.Job is not Diagnose { UpgradeCheck: false } && !NodeMachine.IsCancelledUnsent(entry))
-            .Where(entry => !entry.Operation.Download || DownloadTurns.WaitsFor(restart.Job, entry.Job));
+            .Where(entry => entry.Operation.Work is not WorkKind.Download || DownloadTurns.WaitsFor(restart.Job, entry.Job));
         return !before.Any(entry => restart.Job.Target is null || entry.Job.Target is null || entry.Job.Target == restart.Job.Target);
     }
 

@@ -66,14 +66,14 @@ public static class NodeMachine
         _ when EarlierUpgrade(node, entry) is { } earlier =>
             new Refusal("update-under-way", $"Release upgrade {earlier.Job.Id} has not ended. Wait for it, or cancel it."),
         { Outbox.Count: >= OutboxLimit } => new Refusal("outbox-full", $"{OutboxLimit} tasks wait for this host already."),
-        { Outbox.Count: >= DownloadTurns.OutboxLimit } when entry.Operation.Download =>
+        { Outbox.Count: >= DownloadTurns.OutboxLimit } when entry.Operation.Work is WorkKind.Download =>
             new Refusal("outbox-full", $"{DownloadTurns.OutboxLimit} tasks wait for this host already."),
         _ => node with { Outbox = DownloadTurns.Add(node.Outbox, entry) },
     };
 
     // The second one would go out before the host has reported the release that the first one has left.
-    private static OutboxEntry? EarlierUpgrade(NodeState node, OutboxEntry added) => added.Operation.IsReleaseUpgrade
-        ? node.Outbox.FirstOrDefault(entry => entry.Operation.IsReleaseUpgrade && entry.Job.Target == added.Job.Target)
+    private static OutboxEntry? EarlierUpgrade(NodeState node, OutboxEntry added) => added.Operation.Work is WorkKind.ReleaseUpgrade
+        ? node.Outbox.FirstOrDefault(entry => entry.Operation.Work is WorkKind.ReleaseUpgrade && entry.Job.Target == added.Job.Target)
         : null;
 
     // Only a few run at once, so that a person's work finds a free place.
@@ -82,8 +82,8 @@ public static class NodeMachine
         var inTheWay = WorkConflicts.Of(WorkType.Check, ConflictScope.Machine).Select(conflict => conflict.Present).ToHashSet();
         var onItsMachine = node.Outbox.Where(
             entry => entry.Job.Target is null || check.Job.Target is null || entry.Job.Target == check.Job.Target)
-            .Where(entry => !entry.Operation.Download || entry.Job.Target == check.Job.Target);
-        return node.Outbox.Count(entry => entry.Operation is { IsCheck: true, Download: false }) < ChecksAtOnce
+            .Where(entry => entry.Operation.Work is not WorkKind.Download || entry.Job.Target == check.Job.Target);
+        return node.Outbox.Count(entry => entry.Operation is { IsRoutine: true, Work: not WorkKind.Download }) < ChecksAtOnce
             && !onItsMachine.Any(entry => inTheWay.Contains(WorkConflicts.TypeOf(entry.Operation)));
     }
 
@@ -197,7 +197,7 @@ public static class NodeMachine
                 continue;
             }
 
-            if (entry.Operation.Download)
+            if (entry.Operation.Work is WorkKind.Download)
             {
                 freeDownloads--;
                 downloads.Add(entry.Job);
@@ -206,7 +206,7 @@ public static class NodeMachine
 
             isChecking |= entry.Job is Diagnose { UpgradeCheck: true };
             isRollingBack |= IsRollbackOfContainer(entry);
-            freeRehearsals -= entry.Operation.Rehearse ? 1 : 0;
+            freeRehearsals -= entry.Operation.Work.IsRehearsal() ? 1 : 0;
             diagnoses += entry.Job is SideJob ? 1 : 0;
             guests += entry.Job is not SideJob && entry.Job.Target is not null ? 1 : 0;
             waiting += entry.Waits && entry.Job is not SideJob && entry.Job.Target is not null ? 1 : 0;
@@ -223,7 +223,7 @@ public static class NodeMachine
                 continue;
             }
 
-            if (entry.Operation.Download)
+            if (entry.Operation.Work is WorkKind.Download)
             {
                 if (IsWithAgent(node, entry))
                 {
@@ -276,7 +276,7 @@ public static class NodeMachine
             else if ((entry.Job is RollBackGuest || (!hostHeld && free > 0)) && !busy.Contains(vmid) && !entry.IsHeld)
             {
                 var waitsForCheck = isChecking && IsRollbackOfContainer(entry);
-                if (!waitsForCheck && (!entry.Operation.Rehearse || freeRehearsals-- > 0))
+                if (!waitsForCheck && (!entry.Operation.Work.IsRehearsal() || freeRehearsals-- > 0))
                 {
                     due.Add(entry);
                     free--;

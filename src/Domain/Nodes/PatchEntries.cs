@@ -26,9 +26,10 @@ public static class PatchEntries
                 Name = route.Name,
                 Node = route.Node,
                 Family = route.Family,
-                Mode = order.ServicesOnly ? null : order.Mode,
+                Mode = StoredWork.FieldsOf(order.Work).Mode,
                 Reason = order.Reason,
                 Exclusions = order.Exclusions,
+                Only = order.Only,
                 Fixes = order.Fixes,
                 Script = script,
                 Plan = order.Plan?.Operation,
@@ -55,7 +56,7 @@ public static class PatchEntries
     public static OutboxEntry WithServiceRestart(this OutboxEntry entry, bool byGroup, IReadOnlyList<string> never)
     {
         var operation = entry.Operation;
-        if (entry.Job is not PatchJob job || operation.IsOfHost || operation.IsCheck)
+        if (entry.Job is not PatchJob job || operation.IsOfHost || operation.IsRoutine)
         {
             return entry;
         }
@@ -66,7 +67,7 @@ public static class PatchEntries
         ServiceRestart? wanted = null;
         if (UpdateSourceKind.Of(operation.Source).RestartsServices && (operation.RestartServices || byGroup))
         {
-            wanted = new(spared) { Alone = operation.ServicesOnly };
+            wanted = new(spared) { Alone = operation.Work is WorkKind.ServiceRestart };
         }
 
         var restart = job.Mode is PatchMode.Apply ? wanted : null;
@@ -98,12 +99,12 @@ public static class PatchEntries
             }), .. ofGroups];
         var source = entry.Operation.Source;
         holding.RemoveAll(hold => !hold.PackageNames.Any(name => SourcePatterns.Reaches(name, source)));
-        if (holding.Count is 0 || entry.Operation.IsServiceRestart || entry.Job is not PatchJob job)
+        if (holding.Count is 0 || entry.Operation.Work is WorkKind.ServiceRestart || entry.Job is not PatchJob job)
         {
             return entry;
         }
 
-        var looksPastVersions = entry.Operation is { IsCheck: true, Download: false };
+        var looksPastVersions = entry.Operation is { IsRoutine: true, Work: not WorkKind.Download };
         var excluded = holding.Where(hold => hold.Versions is null || !looksPastVersions).SelectMany(hold => hold.PackageNames)
             .Where(name => SourcePatterns.Reaches(name, source));
         string[] exclusions = [.. job.Exclusions.Concat(excluded).Distinct(StringComparer.Ordinal)];
@@ -114,7 +115,7 @@ public static class PatchEntries
                 Job = job with { Exclusions = exclusions },
                 Operation = entry.Operation with
                 {
-                    Exclusions = exclusions,
+                    Exclusions = [.. entry.Operation.Exclusions.Union(excluded, StringComparer.Ordinal)],
                     Exceptions = holding,
                 },
             };

@@ -21,7 +21,8 @@ public static class HeldVersions
 
     /// <summary>True for an automatic check that looks past a hold of versions.</summary>
     public static bool Watches(OperationRecord check) =>
-        check is { IsCheck: true, Download: false } && check.Exceptions?.Any(hold => hold.Versions is not null) is true;
+        check is { IsRoutine: true, Work: not WorkKind.Download }
+        && check.Exceptions?.Any(hold => hold.Versions is not null) is true;
 
     private static HeldPackage AsHeld(PackageChange package) => new(package.Name, "excluded")
     {

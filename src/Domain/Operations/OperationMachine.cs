@@ -80,12 +80,13 @@ public static class OperationMachine
         var diagnosis = operation.Kind is OperationKind.Diagnosis && report.Outcome is JobOutcome.Succeeded ? DiagnosisText.Read(report.StandardOutput) : null;
 
         // Evidence is about the machine itself, and leads to holds and aftercare. A rehearsal has none.
-        var evidence = !operation.Rehearse && report.Evidence?.IsSound() is true ? report.Evidence : null;
-        var rehearsal = operation.Rehearse ? ReleaseReports.Sound(report.Rehearsal) : null;
+        var isRehearsal = operation.Work.IsRehearsal();
+        var evidence = !isRehearsal && report.Evidence?.IsSound() is true ? report.Evidence : null;
+        var rehearsal = isRehearsal ? ReleaseReports.Sound(report.Rehearsal) : null;
         var (status, failure) = VerdictOfProbes(operation, evidence) is { } worse
             ? (OperationStatus.Failed, worse)
             : Judge(operation, report, findings, diagnosis);
-        if (operation.Rehearse && failure is null && VerdictOfCopy(rehearsal, findings!) is { } notPassed)
+        if (isRehearsal && failure is null && VerdictOfCopy(rehearsal, findings!) is { } notPassed)
         {
             (status, failure) = (OperationStatus.Failed, notPassed);
         }
@@ -129,7 +130,7 @@ public static class OperationMachine
 
     private static Refusal? VerdictOfProbes(OperationRecord operation, Evidence? evidence)
     {
-        if (operation.IsServiceRestart)
+        if (operation.Work is WorkKind.ServiceRestart)
         {
             return ServiceRestarts.Worse(evidence);
         }
@@ -216,15 +217,15 @@ public static class OperationMachine
         _ when operation.Kind is not (OperationKind.Patch or OperationKind.Diagnosis) =>
             (OperationStatus.Succeeded, null),
         _ when operation.UpgradeCheck?.Result is { Problem: { } problem } => (OperationStatus.Failed, new("unreadable-result", problem)),
-        _ when operation.UpgradeCheck is not null => (OperationStatus.Succeeded, null),
-        _ when operation.Kind is OperationKind.Diagnosis => diagnosis is not null
+        _ when operation.Work is WorkKind.UpgradeCheck => (OperationStatus.Succeeded, null),
+        _ when operation.Work is WorkKind.Diagnosis => diagnosis is not null
             ? (OperationStatus.Succeeded, null)
             : (OperationStatus.Failed, new("unreadable-result", "The diagnosis ended, but its result could not be read.")),
         _ when findings is null => (OperationStatus.Failed, new("unreadable-result", "The script ended without an error, but its result could not be read.")),
         _ when findings.Error is { } error => (OperationStatus.Failed, error),
         _ when findings.ServicesFailed is [_, ..] services =>
             (OperationStatus.Failed, new(ServiceRestarts.ServiceFailed, $"These services did not start again: {Some(services)}.")),
-        _ when operation.IsServiceRestart => findings.ServicesRestarted is not null
+        _ when operation.Work is WorkKind.ServiceRestart => findings.ServicesRestarted is not null
             ? (OperationStatus.Succeeded, null)
             : (OperationStatus.Failed, new("unreadable-result",
                 "The script ended without an error, but does not say which services it restarted.")),

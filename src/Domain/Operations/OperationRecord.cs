@@ -30,7 +30,23 @@ public sealed record OperationRecord : PatchOptions
     /// <summary>The operation, and its job.</summary>
     public required JobId Id { get; init; }
 
-    /// <summary>What is done to the target.</summary>
+    /// <summary>What is done to the target. It is read last, since it gives the released fields their values.</summary>
+    [JsonPropertyOrder(1)]
+    public WorkKind Work
+    {
+        get => StoredWork.KindOf(this);
+        init
+        {
+            if (value != Work)
+            {
+                FlagsOf = value;
+                (Kind, Mode) = StoredWork.FieldsOf(value);
+                Accepts = value is WorkKind.Acceptance;
+            }
+        }
+    }
+
+    /// <summary>The list of the API in which it is.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public OperationKind Kind { get; init; }
 
@@ -69,16 +85,6 @@ public sealed record OperationRecord : PatchOptions
     /// <summary>List or install; null when it does neither, as a restart of services.</summary>
     public PatchMode? Mode { get; init; }
 
-    /// <summary>
-    /// True when it only restarts services. Its <see cref="Mode"/> is null, and its findings say nothing about packages.
-    /// </summary>
-    [JsonIgnore]
-    public bool IsServiceRestart => Kind is OperationKind.Patch && ServicesOnly;
-
-    /// <summary>True when it installs the next release; false for the plan and the rehearsal of that.</summary>
-    [JsonIgnore]
-    public bool IsReleaseUpgrade => this is { Source: SourceName.Release, Mode: PatchMode.Apply };
-
     /// <summary>All that server, host and script see in the way of a release upgrade.</summary>
     [JsonIgnore]
     public IReadOnlyList<Obstacle> AllObstacles => [.. Obstacles ?? [], .. Findings?.Release?.Obstacles ?? []];
@@ -99,7 +105,19 @@ public sealed record OperationRecord : PatchOptions
     public bool HasOnlyLeftOpen => Failure?.Code is OperationMachine.SecurityLeftOpen;
 
     /// <summary>Packages to leave alone: those asked for, and those of the <see cref="Exceptions"/>.</summary>
-    public IReadOnlyList<string> Exclusions { get; init; } = [];
+    public IReadOnlyList<string> Exclusions
+    {
+        get => StoredWork.Asked(this, field);
+        init
+        {
+            field = StoredWork.Asked(value);
+            Only = JobExclusions.NamedIn(value) ?? Only;
+        }
+    } = [];
+
+    /// <summary>The items that it is limited to; null for all.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? Only { get; init; }
 
     /// <summary>The versions that its named packages must reach to close holes; null when none is known.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
@@ -154,9 +172,9 @@ public sealed record OperationRecord : PatchOptions
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsScheduledCheck { get; init; }
 
-    /// <summary>True for a routine check for updates, automatic or scheduled. It is not audited, and is kept for three days.</summary>
+    /// <summary>True for a check or download that nobody has just asked for. It is not audited, and is kept for three days.</summary>
     [JsonIgnore]
-    public bool IsCheck => Mode is PatchMode.DryRun && (Origin is OperationOrigin.Automatic || IsScheduledCheck);
+    public bool IsRoutine => Mode is PatchMode.DryRun && (Origin is OperationOrigin.Automatic || IsScheduledCheck);
 
     /// <summary>When it was asked for, by the server's clock.</summary>
     public required DateTimeOffset CreatedAt { get; init; }
@@ -223,14 +241,6 @@ public sealed record OperationRecord : PatchOptions
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<UndoneUpdate>? Undoes { get; init; }
 
-    /// <summary>True when a person accepts the state that <see cref="Follows"/> has left.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
-    public bool Accepts { get; init; }
-
-    /// <summary>True for the probes some time after an update.</summary>
-    [JsonIgnore]
-    public bool IsFollowUpProbe => this is { Kind: OperationKind.ProtectionStep, Follows: not null, Accepts: false };
-
     /// <summary>What a diagnosis found; null when it is none, or has not ended.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public Diagnosis? Diagnosis { get; init; }
@@ -245,7 +255,13 @@ public sealed record OperationRecord : PatchOptions
 
     /// <summary>Whether this is a restart that was not over in its time.</summary>
     [JsonIgnore]
-    public bool IsTimedOutReboot => this is { Kind: OperationKind.Reboot, Status: OperationStatus.Failed, Failure.Code: OperationMachine.Timeout };
+    public bool IsTimedOutReboot =>
+        this is { Work: WorkKind.Restart, Status: OperationStatus.Failed, Failure.Code: OperationMachine.Timeout };
+
+    // A released flag: see those of the options.
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    internal bool Accepts { get; init; }
 
     // Data formats 1 and 2 have no origin. There, this name is the only mark of an automatic check.
     private OperationOrigin OriginOfOlderRecord()
@@ -265,7 +281,7 @@ public sealed record OperationRecord : PatchOptions
 /// <param name="At">When it was heard, by the server's clock.</param>
 public sealed record LateAnswer(JobOutcome Outcome, string? Detail, DateTimeOffset At);
 
-/// <summary>What an operation does to its target.</summary>
+/// <summary>The lists of operations in the API. <see cref="WorkKind"/> says more exactly what one does.</summary>
 [JsonConverter(typeof(JsonStringEnumConverter<OperationKind>))]
 public enum OperationKind
 {

@@ -141,7 +141,7 @@ public sealed record PatchFindings(
     public static PatchFindings? Read(string standardOutput, string source)
     {
         var found = Read(standardOutput);
-        if (source is SourceName.Release)
+        if (StoredWork.IsOfRelease(source))
         {
             return found is not null && IsOfRelease(found) ? found : null;
         }

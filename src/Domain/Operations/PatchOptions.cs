@@ -38,17 +38,13 @@ public record PatchOptions
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool RestartsNoService { get; init; }
 
-    /// <summary>Whether the services that run old code are restarted, and nothing is installed.</summary>
+    /// <summary>Whether only the fixes of exploited vulnerabilities are installed. A machine without chosen fixes gets nothing.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
-    public bool ServicesOnly { get; init; }
-
-    /// <summary>Whether a dry run also tries the update on a copy of its container.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
-    public bool Rehearse { get; init; }
-
-    /// <summary>Whether a dry run also downloads its updates, for a later installation.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
-    public bool Download { get; init; }
+    public bool ExploitedOnly
+    {
+        get => field && Source is SourceName.Packages;
+        init;
+    }
 
     /// <summary>Versions to install instead of the newest, as <c>name=version</c>; null for none. Rings set them.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
@@ -62,14 +58,38 @@ public record PatchOptions
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? ApprovedBy { get; init; }
 
+    // The released flags. They follow from the kind of work, and only StoredWork reads them.
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    internal bool ServicesOnly { get; init; }
+
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    internal bool Rehearse { get; init; }
+
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    internal bool Download { get; init; }
+
+    /// <summary>Gives the source and the released flags the values of a kind of work.</summary>
+    private protected WorkKind FlagsOf
+    {
+        init
+        {
+            var fields = StoredWork.FieldsOf(value);
+            (ServicesOnly, Rehearse, Download) = (fields.ServicesOnly, fields.Rehearse, fields.Download);
+            Source = StoredWork.SourceOf(value, Source);
+        }
+    }
+
     /// <summary>Takes off what only a package manager can do.</summary>
     internal PatchOptions WithoutOptionsOfPackages() => this with { SecurityOnly = false, Autoremove = false, RestartServices = false };
 
     /// <summary>Adds the options with which a plan was made: with others, the plan would not be the same.</summary>
-    protected PatchOptions WithOptionsOfPlan(PatchOptions plan) => this with
+    protected PatchOptions WithOptionsOfPlan(PatchOptions plan, WorkKind work) => this with
     {
         Source = plan.Source,
-        Versions = Source is SourceName.Release ? Versions : plan.Versions, // the pin of its step, which no plan has
+        Versions = work.IsOfRelease() ? Versions : plan.Versions, // the pin of its step, which no plan has
         SecurityOnly = SecurityOnly || plan.SecurityOnly,
         Autoremove = Autoremove || plan.Autoremove,
         RestartServices = RestartServices || (plan.RestartServices && !RestartsNoService),
@@ -78,11 +98,11 @@ public record PatchOptions
     };
 
     /// <summary>The job with these options.</summary>
-    protected PatchJob For(PatchJob job)
+    protected PatchJob For(PatchJob job, WorkKind work)
     {
         if (job is PatchGuest guest)
         {
-            job = guest with { StartStopped = StartStopped, Rehearse = Rehearse };
+            job = guest with { StartStopped = StartStopped, Rehearse = work.IsRehearsal() };
         }
 
         return job with { SecurityOnly = SecurityOnly, Autoremove = Autoremove, Versions = Versions };

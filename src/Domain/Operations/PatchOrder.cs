@@ -29,6 +29,14 @@ public sealed record PatchOrder : PatchOptions
     {
     }
 
+    /// <summary>An order for a kind of work, with the usual options.</summary>
+    public PatchOrder(WorkKind work, string requestedBy)
+        : this(PatchMode.DryRun, [], requestedBy)
+    {
+        Work = work;
+        RestartServices = work is WorkKind.ServiceRestart;
+    }
+
     /// <summary>An order with the options of another request, such as a campaign's.</summary>
     public PatchOrder(PatchOptions options, PatchMode mode, IReadOnlyList<string> exclusions, string requestedBy)
         : base(options)
@@ -38,11 +46,40 @@ public sealed record PatchOrder : PatchOptions
         RequestedBy = requestedBy;
     }
 
-    /// <summary>List or install.</summary>
+    /// <summary>What is asked for. It is read last, since it gives the released fields their values.</summary>
+    [JsonPropertyOrder(1)]
+    public WorkKind Work
+    {
+        get => field is WorkKind.Restart ? field : StoredWork.KindOf(this, Mode);
+        init
+        {
+            if (value != Work)
+            {
+                field = value is WorkKind.Restart ? value : default;
+                FlagsOf = value;
+                Mode = value is WorkKind.ServiceRestart ? PatchMode.Apply : StoredWork.FieldsOf(value).Mode ?? PatchMode.DryRun;
+            }
+        }
+    }
+
+    /// <summary>The mode in which its script runs.</summary>
     public PatchMode Mode { get; init; }
 
     /// <summary>Valid <see cref="PackagePattern"/>s.</summary>
-    public IReadOnlyList<string> Exclusions { get; init; }
+    public IReadOnlyList<string> Exclusions
+    {
+        get => StoredWork.Asked(this, field);
+        init
+        {
+            field = StoredWork.Asked(value);
+            Only = JobExclusions.NamedIn(value) ?? Only;
+            ExploitedOnly = ExploitedOnly || StoredWork.SaysNoPackages(value);
+        }
+    }
+
+    /// <summary>The items that its one machine is limited to: of <see cref="Packages"/>, or of its plan. Null for all.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? Only { get; init; }
 
     /// <summary>Who asks.</summary>
     public string RequestedBy { get; init; }
@@ -81,7 +118,7 @@ public sealed record PatchOrder : PatchOptions
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DateTimeOffset? KeepDownloadUntil { get; init; }
 
-    /// <summary>The packages that are wanted; null for all. Agents know exclusions alone: see <c>WantedUpdates</c>.</summary>
+    /// <summary>The packages that are wanted on any of its machines; null for all.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? Packages { get; init; }
 
@@ -99,17 +136,6 @@ public sealed record PatchOrder : PatchOptions
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Reason { get; init; }
 
-    /// <summary>
-    /// The order to restart services and install nothing. It excludes every package, so that a server or agent that does not know
-    /// <see cref="PatchOptions.ServicesOnly"/> installs nothing either.
-    /// </summary>
-    public static PatchOrder OfServiceRestart(string requestedBy) =>
-        new(PatchMode.Apply, ["*"], requestedBy) { RestartServices = true, ServicesOnly = true };
-
-    /// <summary>The timeout of work for which nobody has named one, in seconds.</summary>
-    public static int UsualTimeoutOf(string source, PatchMode mode, bool rehearses) =>
-        rehearses || (source is SourceName.Release && mode is PatchMode.Apply) ? LongTimeoutSeconds : UsualTimeoutSeconds;
-
     /// <summary>The order for exactly what a dry run of the target listed, or why that run is no plan.</summary>
     public Outcome<PatchOrder> HeldTo(JobId id, OperationRecord? run, string target)
     {
@@ -119,32 +145,33 @@ public sealed record PatchOrder : PatchOptions
             return plan.Refusal;
         }
 
-        if ((Source is SourceName.Release) != (run!.Source is SourceName.Release))
+        if (Work.IsOfRelease() != run!.Work.IsOfRelease())
         {
             return PinnedPlan.OfAnotherSource(id);
         }
 
-        var order = (PatchOrder)WithOptionsOfPlan(run);
-        return order with { Plan = plan.Value, Exclusions = [.. Exclusions.Union(run.Exclusions)] };
+        var order = (PatchOrder)WithOptionsOfPlan(run, Work);
+        return order with { Plan = plan.Value, Exclusions = [.. Exclusions.Union(run.Exclusions)], Only = run.Only ?? Only };
     }
 
     internal PatchJob JobOf(JobId id, PatchRoute route, ScriptReference script, DateTimeOffset now)
     {
+        var exclusions = JobExclusions.Of(this);
         PatchJob job = route switch
         {
-            { Vmid: null } => new PatchHost(id, TimeoutSeconds, Mode, Exclusions, script),
+            { Vmid: null } => new PatchHost(id, TimeoutSeconds, Mode, exclusions, script),
             { Vmid: { } vmid, Type: GuestType.Lxc } =>
-                new PatchGuest(id, TimeoutSeconds, vmid, Mode, Exclusions, script) { WaitSeconds = WaitSeconds },
-            { Vmid: { } vmid } => new PatchVm(id, TimeoutSeconds, vmid, Mode, Exclusions, script) { WaitSeconds = WaitSeconds },
+                new PatchGuest(id, TimeoutSeconds, vmid, Mode, exclusions, script) { WaitSeconds = WaitSeconds },
+            { Vmid: { } vmid } => new PatchVm(id, TimeoutSeconds, vmid, Mode, exclusions, script) { WaitSeconds = WaitSeconds },
         };
-        job = job with { Source = Source is SourceName.Packages ? null : Source };
-        if (Download)
+        job = For(job with { Source = Source is SourceName.Packages ? null : Source }, Work) with { StartBy = StartBy };
+        if (Work is WorkKind.Download)
         {
             // It has the options of its plan. The fingerprint is for the installation, which alone has something to refuse.
-            return For(job) with { StartBy = StartBy, Gentle = true, KeepDownloadUntil = KeepDownloadUntil ?? now + UsualDownloadLife };
+            return job with { Gentle = true, KeepDownloadUntil = KeepDownloadUntil ?? now + UsualDownloadLife };
         }
 
-        return For(job) with { Plan = Plan?.Fingerprint, StartBy = StartBy, Gentle = Origin is OperationOrigin.Automatic || IsScheduledCheck };
+        return job with { Plan = Plan?.Fingerprint, Gentle = Origin is OperationOrigin.Automatic || IsScheduledCheck };
     }
 }
 
@@ -168,13 +195,13 @@ public sealed record PinnedPlan(JobId Operation, string Fingerprint)
     public static Outcome<PinnedPlan> Of(JobId id, OperationRecord? run, string target) => run switch
     {
         null => new Refusal("plan-not-found", $"There is no task {id} to use as the plan. It may be too old for the history."),
-        { Kind: not OperationKind.Patch } or { Mode: not PatchMode.DryRun } =>
+        { Mode: not PatchMode.DryRun } =>
             new Refusal("plan-not-a-dry-run", $"Task {id} is not a check for updates, so it can't be the plan."),
         _ when run.Target != target => new Refusal("plan-of-another-target", $"Task {id} is a check of {run.Target}, not of {target}."),
         _ when !run.Status.IsFinal() => new Refusal("plan-not-ended", $"Check {id} has not ended yet."),
         _ when run.AllObstacles.FirstOrDefault(obstacle => obstacle.Blocks) is { } blocking =>
             new Refusal(JobCode.UpgradeBlocked, $"{blocking.Message} {blocking.Cure} Then make a new plan."),
-        { Rehearse: true, Status: not OperationStatus.Succeeded } => new Refusal(
+        { Status: not OperationStatus.Succeeded } when run.Work.IsRehearsal() => new Refusal(
             "plan-failed",
             $"Rehearsal {id} did not succeed, so it can't be the plan. To install regardless, use a check without rehearse."),
         { Status: not OperationStatus.Succeeded } or { Findings: null } =>

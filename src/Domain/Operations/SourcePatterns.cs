@@ -25,7 +25,7 @@ public static class SourcePatterns
 
     /// <summary>True when a hold reaches a job of a source. A release upgrade also leaves held packages as they are.</summary>
     public static bool Reaches(string pattern, string source) =>
-        IsFor(pattern, source) || (source is SourceName.Release && IsFor(pattern, SourceName.Packages));
+        IsFor(pattern, source) || (StoredWork.IsOfRelease(source) && IsFor(pattern, SourceName.Packages));
 
     /// <summary>The source that a name begins with; else packages.</summary>
     public static string SourceOf(string name)

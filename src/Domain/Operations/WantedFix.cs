@@ -25,7 +25,7 @@ public sealed record WantedFix(string Source, IReadOnlyList<string> Packages, st
     public override string ToString() => $"{Source} {Fixed} ({string.Join(", ", Cves)})";
 }
 
-/// <summary>Limits a stored order to fixes. Until then it has <see cref="OrderSources.NoPackages"/>, and so installs nothing.</summary>
+/// <summary>Limits a stored order to fixes. Until then <see cref="PatchOptions.ExploitedOnly"/> lets it install nothing.</summary>
 public static class WantedFixes
 {
     /// <summary>The order of one machine, for some fixes alone. Without any it stays as it is.</summary>
@@ -36,12 +36,7 @@ public static class WantedFixes
             return order;
         }
 
-        return order with
-        {
-            Exclusions = [.. order.Exclusions.Except([OrderSources.NoPackages])],
-            Packages = PackagesOf(fixes),
-            Fixes = fixes,
-        };
+        return order with { Packages = PackagesOf(fixes), Fixes = fixes };
     }
 
     /// <summary>The packages of some fixes.</summary>

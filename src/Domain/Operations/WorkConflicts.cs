@@ -90,16 +90,9 @@ public static class WorkConflicts
         All.Where(conflict => conflict.Asked == asked && conflict.Scope == scope);
 
     /// <summary>Says which kind of work an operation is. Diagnoses and the other small jobs count as updates.</summary>
-    public static WorkType TypeOf(OperationRecord operation) => operation switch
+    public static WorkType TypeOf(OperationRecord operation)
     {
-        { Download: true } => WorkType.Download,
-        { IsCheck: true, IsScheduledCheck: false } => WorkType.Check,
-        { IsFollowUpProbe: true, Origin: OperationOrigin.Automatic } => WorkType.Check,
-        { Rehearse: true } => WorkType.Rehearsal,
-        { Kind: OperationKind.Reboot } => WorkType.Restart,
-        { Kind: OperationKind.Rollback } => WorkType.Rollback,
-        { Kind: OperationKind.AgentUpgrade } => WorkType.AgentUpgrade,
-        { Kind: OperationKind.CampaignStep } => WorkType.Campaign,
-        _ => WorkType.Update,
-    };
+        var isAutomaticLook = operation is { Origin: OperationOrigin.Automatic, Work: WorkKind.Check or WorkKind.Probe };
+        return isAutomaticLook ? WorkType.Check : operation.Work.ConflictType();
+    }
 }

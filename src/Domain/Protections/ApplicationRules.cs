@@ -227,7 +227,7 @@ public static class ApplicationRules
     // A check runs version commands at most.
     private static ApplicationRun? RunOf(OperationRecord operation, Target target, ApplicationOrder[] orders)
     {
-        if (operation.IsCheck)
+        if (operation.IsRoutine)
         {
             return null;
         }

@@ -135,7 +135,11 @@ public static class FollowUpProbes
             return look;
         }
 
-        var operation = look.Value.Operation with { Accepts = true, Reason = $"The state after update {update} is accepted" };
+        var operation = look.Value.Operation with
+        {
+            Work = WorkKind.Acceptance,
+            Reason = $"The state after update {update} is accepted",
+        };
         return look.Value with { Operation = operation, Around = null };
     }
 }

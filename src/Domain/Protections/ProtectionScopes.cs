@@ -69,7 +69,7 @@ public static class ProtectionScopes
         OutboxEntry entry, Target target, IReadOnlyDictionary<string, Protection> scopes, IEnumerable<string> groups)
     {
         var operation = entry.Operation;
-        if (operation.IsServiceRestart)
+        if (operation.Work is WorkKind.ServiceRestart)
         {
             var probes = ProbesAlone(operation, target, scopes, groups);
             return entry with { Job = entry.Job with { Protection = probes }, Operation = operation with { Protection = probes.Policy } };
@@ -89,7 +89,7 @@ public static class ProtectionScopes
         }
 
         // Only its job gets this. An installation takes the protection of its plan's operation, and must not get the method none.
-        if (operation.Rehearse)
+        if (operation.Work.IsRehearsal())
         {
             var ofCopy = (policy ?? new()) with { Method = ProtectionMethod.None, Rollback = RollbackRule.Never };
             return entry with { Job = entry.Job with { Protection = new(ofCopy, operation.RequestedBy) } };
@@ -100,7 +100,7 @@ public static class ProtectionScopes
             return entry;
         }
 
-        if (operation.IsReleaseUpgrade)
+        if (operation.Work is WorkKind.ReleaseUpgrade)
         {
             policy = OfReleaseUpgrade(operation.Protection, Of(scopes, guest!, groups));
         }

@@ -90,7 +90,7 @@ public static class RememberedRollbacks
         var own = rollback.Vmid is null ? agent : (AgentId?)null;
         var target = new OperationTarget(node.Cluster, node.Node, name, rollback.Vmid, rollback.Undone?.Type ?? guest?.Type, own, default);
         var job = new Diagnose(rollback.Job, OperationTarget.DiagnosisSeconds, rollback.Vmid) { Protection = new(new(), $"agent {agent}") };
-        return target.Protect(job, now).Operation with { Kind = OperationKind.Rollback };
+        return target.Protect(job, now).Operation with { Work = WorkKind.Rollback };
     }
 
     /// <summary>The hold that a remembered rollback has left; null when it names no package.</summary>

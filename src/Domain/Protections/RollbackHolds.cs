@@ -34,7 +34,7 @@ public static class RollbackHolds
             return null;
         }
 
-        var isUndone = by.Kind is OperationKind.Rollback || by.Evidence is { RolledBack: true };
+        var isUndone = by.Work is WorkKind.Rollback || by.Evidence is { RolledBack: true };
         var reason = isUndone ? $"Update {undone[^1].Id} {HoldWords.RolledBack}" : $"Update {undone[^1].Id} has made the machine worse";
         if (undone.Any(update => UpdateSourceKind.Of(update.Source).NeedsCommands))
         {
@@ -115,7 +115,7 @@ public static class RollbackHolds
         var versions = new Dictionary<string, string>();
 
         // The document of an upgrade that has failed on its way may name no item, and its packages are not the cause one by one.
-        foreach (var upgrade in undone.Where(update => update.IsReleaseUpgrade))
+        foreach (var upgrade in undone.Where(update => update.Work is WorkKind.ReleaseUpgrade))
         {
             var hasBegun = upgrade.Findings is { Packages: [_, ..] } || upgrade.Evidence is { RolledBack: true } or { Failed: [_, ..] }
                 || upgrade is { Status: not OperationStatus.Succeeded, Evidence: { Snapshot: not null } or { Backup: not null } };
@@ -125,7 +125,8 @@ public static class RollbackHolds
             }
         }
 
-        foreach (var found in undone.Where(update => !update.IsReleaseUpgrade).Select(update => update.Findings).OfType<PatchFindings>())
+        var installations = undone.Where(update => update.Work is not WorkKind.ReleaseUpgrade);
+        foreach (var found in installations.Select(update => update.Findings).OfType<PatchFindings>())
         {
             var installed = found.Packages.OfType<PackageChange>().Select(package => (package.Name, Version: package.To));
             var failed = found.Failed.Select(name => (Name: name, Version: offered[name].FirstOrDefault() ?? string.Empty));

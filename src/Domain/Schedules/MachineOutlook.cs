@@ -48,7 +48,7 @@ public sealed record MachineOutlook(string Id, string Name, OutlookKind Kind, st
                 return $"Installs {WantedFixes.Named(fixes)}";
             }
 
-            if (task.Source is SourceName.Release)
+            if (StoredWork.IsOfRelease(task.Source))
             {
                 return "Upgrade to the next release";
             }
@@ -103,7 +103,7 @@ public sealed record MachineOutlook(string Id, string Name, OutlookKind Kind, st
             return Says(OutlookKind.Warning, $"Updated without protection: {gap.Cause}");
         }
 
-        if (row.Facets?.Release is { Code: FacetCode.ReleaseEnded } && target.Source is not SourceName.Release)
+        if (row.Facets?.Release is { Code: FacetCode.ReleaseEnded } && !StoredWork.IsOfRelease(target.Source))
         {
             return Says(OutlookKind.Urgent, $"{row.Release} gets no updates any more");
         }

@@ -1,4 +1,5 @@
 using NannyOrleans.Domain.Groups;
+using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Protocol.Protections;
@@ -11,7 +12,7 @@ internal static class ReleaseSchedules
     /// <summary>The protection that a schedule asks for on one machine. Of a release upgrade, the one that is forced.</summary>
     public static Protection? ProtectionOf(Schedule schedule, FleetMember member, IReadOnlyDictionary<string, Protection> scopes)
     {
-        if (schedule.Patch.Source is not SourceName.Release || member.Guest is not { } guest)
+        if (!schedule.Patch.Work.IsOfRelease() || member.Guest is not { } guest)
         {
             return schedule.Patch.Protection;
         }
@@ -22,12 +23,12 @@ internal static class ReleaseSchedules
     /// <summary>Lists the fields that a schedule may not have for that reason, each with its cure.</summary>
     public static IEnumerable<(string Field, string Cure)> Faults(Schedule schedule)
     {
-        if (schedule.Patch.Rehearse)
+        if (schedule.Patch.Work.IsRehearsal())
         {
             yield return ("options.rehearse", "A schedule does not rehearse. For a rehearsal at a later time, use start_at.");
         }
 
-        if (schedule.Patch.Source is not SourceName.Release)
+        if (!schedule.Patch.Work.IsOfRelease())
         {
             yield break;
         }

@@ -148,11 +148,10 @@ public static class RunPlans
         }
 
         var listed = found.Packages.Select(package => package.Name).Concat(found.Held.Select(held => held.Name)).ToHashSet();
-        var only = NamedPackages.In(check.Exclusions);
         return
         [
             .. items.Where(item => item is { State: ApplicationState.Unknown, LeftAlone: null } && !listed.Contains(item.Name))
-                .Where(item => !HoldChecks.Covers(check.Exclusions, item.Name) && only?.Contains(item.Name) is not false),
+                .Where(item => !HoldChecks.Covers(check.Exclusions, item.Name) && check.Only?.Contains(item.Name) is not false),
         ];
     }
 

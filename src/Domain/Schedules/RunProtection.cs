@@ -1,5 +1,6 @@
 using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Domain.Groups;
+using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.UpdateSourceKinds;
 using NannyOrleans.Protocol.Jobs;
@@ -48,7 +49,7 @@ public sealed class RunProtection(Schedule schedule, IReadOnlyList<FleetMember> 
         if (schedule.Action is ScheduleAction.PatchGuests or ScheduleAction.PatchMachines)
         {
             var members = fleet.Where(member => !member.Target.IsHost && ids.Contains(member.Target.Id));
-            if (schedule.Patch.Source is SourceName.Release)
+            if (schedule.Patch.Work.IsOfRelease())
             {
                 var gaps = members.Select(member => member.Gap(scopes, AskedFor(member))).OfType<ProtectionGap>();
                 return [.. gaps.Select(gap => gap with { Choices = [.. gap.Choices.Where(way => way.Code != ProtectionChoice.Without)] })];

@@ -16,7 +16,7 @@ public static class RunWork
         Id = run.Batch,
         Order = run.Schedule.Patch with
         {
-            Mode = run.Status is RunStatus.Planning ? PatchMode.DryRun : run.Schedule.Patch.Mode,
+            Work = WorkOf(run),
             StartAt = run.StartedAt,
             StartBy = run.Window.End,
             ApprovedBy = run.AnsweredBy,
@@ -122,6 +122,17 @@ public static class RunWork
         };
     }
 
+    private static WorkKind WorkOf(ScheduleRun run)
+    {
+        var work = run.Schedule.Patch.Work;
+        if (run.Status is RunStatus.Planning)
+        {
+            return work.IsOfRelease() ? WorkKind.ReleasePlan : WorkKind.Check;
+        }
+
+        return run.Schedule.Action is ScheduleAction.Reboot ? WorkKind.Restart : work;
+    }
+
     private static RunTarget EndedBy(RunTarget target, OperationRecord operation)
     {
         if (operation.Status is OperationStatus.Succeeded)
@@ -150,7 +161,7 @@ public static class RunWork
     {
         NodeName? node = target.Vmid is null ? target.Via.Node : null;
         var step = target.Reason is null ? BatchStep.Waiting : BatchStep.Refused;
-        var inBatch = new BatchTarget(target.Work!.Value, target.Id, target.Via.Cluster, target.Vmid, node, step, target.Reason)
+        return new BatchTarget(target.Work!.Value, target.Id, target.Via.Cluster, target.Vmid, node, step, target.Reason)
         {
             Groups = target.Groups,
             Via = target.Via,
@@ -158,8 +169,8 @@ public static class RunWork
             Plan = target.Plan,
             Pins = target.Pins,
             Fixes = target.Fixes,
+            Source = target.Source,
         };
-        return inBatch.For(target.Source);
     }
 
     // Earlier releases have stored "restart_services": false only among the options as they were sent.

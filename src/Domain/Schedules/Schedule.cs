@@ -88,10 +88,7 @@ public sealed record Schedule
     [JsonIgnore]
     public bool NeedsPlan => Patch.Mode is PatchMode.Apply && (ApprovalLead is not null || Follows is not null);
 
-    /// <summary>
-    /// True when it installs only the fixes of exploited holes. This is read from <see cref="Options"/>, which an older silo keeps when it
-    /// stores the schedule. Its orders exclude every package, so that silo installs nothing.
-    /// </summary>
+    /// <summary>True when it installs only the fixes of exploited vulnerabilities. All data formats have that in its options.</summary>
     [JsonIgnore]
     public bool IsExploitedOnly
     {
@@ -129,12 +126,11 @@ public sealed record Schedule
     {
         var options = JsonNode.Parse(Options)!.AsObject();
         options[ExploitedFixes.Option] = true;
-        string[] exclusions = [.. Patch.Exclusions.Union([OrderSources.NoPackages])];
         return this with
         {
             Options = options.ToJsonString(),
-            Patch = Patch with { Exclusions = exclusions },
-            Campaign = Campaign is null ? null : Campaign with { Exclusions = exclusions },
+            Patch = Patch with { ExploitedOnly = true },
+            Campaign = Campaign is null ? null : Campaign with { ExploitedOnly = true },
         };
     }
 

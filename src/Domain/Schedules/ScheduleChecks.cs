@@ -50,7 +50,7 @@ public static class ScheduleChecks
                 "An application is only updated after a snapshot or backup, and a machine outside Proxmox VE has none. Use patch-guests.");
         }
 
-        if (!schedule.IsExploitedOnly && patch.Packages?.All(package => HoldChecks.Covers(patch.AskedExclusions(), package)) is true)
+        if (!schedule.IsExploitedOnly && patch.Packages?.All(package => HoldChecks.Covers(patch.Exclusions, package)) is true)
         {
             yield return ("options.packages", "All of them are skipped (exclusions), so nothing would be installed.");
         }

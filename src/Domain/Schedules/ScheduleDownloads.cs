@@ -184,6 +184,6 @@ public static class ScheduleDownloads
             Pins = target.Pins,
             Fixes = target.Fixes,
         };
-        return inBatch.For(target.Source);
+        return inBatch with { Source = target.Source };
     }
 }

@@ -46,12 +46,12 @@ public static class DownloadRequests
     /// <param name="script">The script that would run.</param>
     public static Refusal? Refused(PatchOrder order, Target machine, PatchRoute route, ScriptReference script)
     {
-        if (!order.Download)
+        if (order.Work is not WorkKind.Download)
         {
             return null;
         }
 
-        if (Problem(order.Mode, order.SourceNames(), order.StartStopped, order.Rehearse) is { } problem)
+        if (Problem(order.Mode, order.SourceNames(), order.StartStopped, rehearses: false) is { } problem)
         {
             return new(Unsupported, problem);
         }

@@ -35,7 +35,7 @@ public static class RehearsalRequests
     /// <param name="script">The script that would run.</param>
     public static Refusal? Refused(PatchOrder order, Target machine, string name, ScriptReference script)
     {
-        if (!order.Rehearse)
+        if (!order.Work.IsRehearsal())
         {
             return null;
         }

@@ -31,7 +31,7 @@ public static class ReleaseUpgrades
         }
 
         var obstacles = OfHosts(step, hosts);
-        if (operation.Mode is not PatchMode.Apply)
+        if (operation.Work is not WorkKind.ReleaseUpgrade)
         {
             return entry with { Operation = operation with { Obstacles = obstacles is [] ? null : obstacles } };
         }

@@ -39,26 +39,26 @@ public sealed partial record OperationTarget(
     /// <summary>The operation and job of a restart, ready to be queued.</summary>
     public OutboxEntry Reboot(JobId id, string? reason, int timeoutSeconds, int waitSeconds, string requestedBy, DateTimeOffset now) => new(
         Vmid is { } vmid ? new RebootGuest(id, timeoutSeconds, vmid) { WaitSeconds = waitSeconds } : new RebootHost(id, timeoutSeconds),
-        Record(id, OperationKind.Reboot, requestedBy, now) with { Reason = reason },
+        Record(id, WorkKind.Restart, requestedBy, now) with { Reason = reason },
         LastOutcome: null,
         Agent: null);
 
     /// <summary>The operation and job of an upgrade of the agent.</summary>
     public OutboxEntry Upgrade(UpgradeAgent job, string requestedBy, DateTimeOffset now) => new(
         job,
-        Record(job.Id, OperationKind.AgentUpgrade, requestedBy, now) with { Reason = $"Upgrade to {job.Version} for the agent" },
+        Record(job.Id, WorkKind.AgentUpgrade, requestedBy, now) with { Reason = $"Upgrade to {job.Version} for the agent" },
         LastOutcome: null,
         Agent: null);
 
     /// <summary>The operation of a notification through Proxmox VE.</summary>
     public OutboxEntry Mail(MailRoot job, DateTimeOffset now) =>
-        new OutboxEntry(job, Record(job.Id, OperationKind.Notification, "(notifications)", now), LastOutcome: null, Agent: null)
+        new OutboxEntry(job, Record(job.Id, WorkKind.Notification, "(notifications)", now), LastOutcome: null, Agent: null)
             .From(OperationOrigin.Automatic);
 
     /// <summary>The operation of a rollback, or of another job around a protected update.</summary>
     public OutboxEntry Protect(Job job, DateTimeOffset now) => new(
         job,
-        Record(job.Id, job is RollBackGuest ? OperationKind.Rollback : OperationKind.ProtectionStep, job.Protection!.Owner, now) with
+        Record(job.Id, job is RollBackGuest ? WorkKind.Rollback : WorkKind.ProtectionStep, job.Protection!.Owner, now) with
         {
             Reason = job switch
             {
@@ -84,7 +84,7 @@ public sealed partial record OperationTarget(
             ExpectedFamily = Family is PlatformFamily.Unknown ? null : PlatformFamilies.Spell(Family),
             Repository = repository,
         },
-        Record(id, OperationKind.Diagnosis, requestedBy, now),
+        Record(id, WorkKind.Diagnosis, requestedBy, now),
         LastOutcome: null,
         Agent: null);
 
@@ -107,8 +107,7 @@ public sealed partial record OperationTarget(
 
     /// <summary>The id of these checks.</summary>
     public static JobId? ChecksAfter(OperationRecord failed) =>
-        failed is { Kind: OperationKind.Patch, IsCheck: false, CompletedAt: not null, Failure: { } why }
-            && failed is { Rehearse: false } and not { Source: SourceName.Release, Mode: PatchMode.DryRun }
+        failed is { IsRoutine: false, CompletedAt: not null, Failure: { } why } && failed.Work.IsDiagnosed()
             && FailureAdvice.All.TryGetValue(why.Code, out var advice) && advice.Help is FailureHelp.RunChecks
             ? IdOfChecksAfter(failed.Id)
             : null;
@@ -116,10 +115,10 @@ public sealed partial record OperationTarget(
     /// <summary>The id that such checks of an update would have.</summary>
     public static JobId IdOfChecksAfter(JobId update) => JobId.Parse(update.Value[..^1] + (update.Value[^1] is '0' ? '1' : '0'));
 
-    private OperationRecord Record(JobId id, OperationKind kind, string requestedBy, DateTimeOffset now) => new()
+    private OperationRecord Record(JobId id, WorkKind work, string requestedBy, DateTimeOffset now) => new()
     {
         Id = id,
-        Kind = kind,
+        Work = work,
         Cluster = Cluster,
         Vmid = Vmid,
         Type = Type,

@@ -13,8 +13,7 @@ public static class ListedDigests
 {
     /// <summary>True for an order that is held to digests.</summary>
     public static bool AreFor(PatchOrder order) =>
-        (order.Download || order is { Mode: PatchMode.Apply, ServicesOnly: false })
-        && UpdateSourceKind.Of(order.Source).VersionsAreDigests;
+        order.Work is WorkKind.Download or WorkKind.Install && UpdateSourceKind.Of(order.Source).VersionsAreDigests;
 
     /// <summary>The order for the digests of its plan, and for no other image.</summary>
     /// <param name="order">An order with a plan.</param>
@@ -73,26 +72,24 @@ public static class ListedDigests
     }
 
     private static bool CanPin(string name, string digest) =>
-        PackagePattern.IsPin($"{name}={digest}") && PackagePattern.IsItem(NamedPackages.Of(name));
+        PackagePattern.IsPin($"{name}={digest}") && JobExclusions.CanName(name);
 
     private static Outcome<PatchOrder> Pin(PatchOrder order, IEnumerable<(string Name, string Digest)> listed)
     {
-        var named = NamedPackages.In(order.Exclusions);
-        var wanted = listed.Where(image => named is null || named.Contains(image.Name)).DistinctBy(image => image.Name).ToArray();
-        var skipped = order.Exclusions.Where(exclusion => !NamedPackages.IsNamed(exclusion));
+        var wanted = listed.Where(image => order.Only?.Contains(image.Name) is not false).DistinctBy(image => image.Name).ToArray();
         if (wanted is [])
         {
-            return order with { Versions = null, Exclusions = [.. skipped.Union([$"{order.Source}:*"])] };
+            return order with { Versions = null, Only = null, Exclusions = [.. order.Exclusions.Union([$"{order.Source}:*"])] };
         }
 
-        string[] exclusions = [.. skipped, .. wanted.Select(image => NamedPackages.Of(image.Name))];
-        if (exclusions.Length > PackagePattern.MaxCount)
+        if (order.Exclusions.Count + wanted.Length > PackagePattern.MaxCount)
         {
             return new Refusal(
                 "too-many-exclusions",
                 $"One task can install and skip {PackagePattern.MaxCount} images together. Name some, and install the others next.");
         }
 
-        return order with { Versions = [.. wanted.Select(image => $"{image.Name}={image.Digest}")], Exclusions = exclusions };
+        string[] versions = [.. wanted.Select(image => $"{image.Name}={image.Digest}")];
+        return order with { Versions = versions, Only = [.. wanted.Select(image => image.Name)] };
     }
 }

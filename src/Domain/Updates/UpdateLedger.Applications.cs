@@ -15,19 +15,18 @@ public static partial class UpdateLedger
 
     private static PatchState WithApplications(PatchState summary, PatchState? known, OperationRecord ended)
     {
-        var isOwn = ended is { Kind: OperationKind.Patch, IsServiceRestart: false };
         var kept = summary with
         {
             Applications = known?.Applications,
             ListedAt = known?.ListedAt,
-            CheckedWith = isOwn && ended.Mode is PatchMode.DryRun ? ended.CheckedWith : known?.CheckedWith,
+            CheckedWith = ended.Mode is PatchMode.DryRun ? ended.CheckedWith : known?.CheckedWith,
         };
-        if (ended is { Kind: OperationKind.Rollback, Status: OperationStatus.Succeeded })
+        if (ended is { Work: WorkKind.Rollback, Status: OperationStatus.Succeeded })
         {
             return kept with { ListedAt = null };
         }
 
-        if (isOwn && ended is { Mode: PatchMode.DryRun, Failure: null, Findings.Applications: { } listed })
+        if (ended is { Mode: PatchMode.DryRun, Failure: null, Findings.Applications: { } listed })
         {
             var before = ByName(known?.Applications);
             var items = listed.DistinctBy(item => item.Name).Select(item => WithEarlierNews(item, before.GetValueOrDefault(item.Name)))
@@ -35,12 +34,12 @@ public static partial class UpdateLedger
             return kept with { Applications = Bounded(items.Select(item => WithHolds(item, ended))), ListedAt = ended.CompletedAt };
         }
 
-        if (isOwn && ended is { Mode: PatchMode.DryRun, Failure: null })
+        if (ended is { Mode: PatchMode.DryRun, Failure: null })
         {
             return kept with { Applications = null, ListedAt = null }; // a script that only counts
         }
 
-        if (!isOwn || ended is not { Mode: PatchMode.Apply, StartedAt: not null } || ended.Evidence is { RolledBack: true })
+        if (ended is not { Mode: PatchMode.Apply, StartedAt: not null } || ended.Evidence is { RolledBack: true })
         {
             return kept;
         }

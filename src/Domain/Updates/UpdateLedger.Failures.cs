@@ -23,29 +23,28 @@ public static partial class UpdateLedger
         {
             foreach (var update in mark.Updates)
             {
-                Record(outcomes, update, ended.Accepts ? UpdateOutcome.Accepted : UpdateOutcome.Good);
+                Record(outcomes, update, ended.Work is WorkKind.Acceptance ? UpdateOutcome.Accepted : UpdateOutcome.Good);
             }
         }
 
-        if (ended is { Kind: OperationKind.Rollback, Status: OperationStatus.Succeeded })
+        if (ended is { Work: WorkKind.Rollback, Status: OperationStatus.Succeeded })
         {
             RecordRollback(outcomes, ended, source);
         }
 
-        var isOwnPatch = ended is { Kind: OperationKind.Patch, IsServiceRestart: false };
-        if (isOwnPatch)
+        if (ended.Mode is not null)
         {
             var lacksNothing = ended.Failure is null && LacksNothing(summary);
             outcomes = [.. outcomes.Select(recorded => AfterPatch(WithFailedVersions(recorded, ended), ended, lacksNothing))];
         }
 
-        if (isOwnPatch && ended.Mode is PatchMode.Apply && FailureOf(ended) is { } failed)
+        if (ended.Mode is PatchMode.Apply && FailureOf(ended) is { } failed)
         {
             outcomes.RemoveAll(earlier => IsRepeatedBy(earlier, failed));
             outcomes.Add(failed);
         }
 
-        if (ended.Accepts)
+        if (ended.Work is WorkKind.Acceptance)
         {
             outcomes = [.. outcomes.Select(recorded => recorded with { Failure = null })];
         }
@@ -108,7 +107,7 @@ public static partial class UpdateLedger
         return new(installation.Id, outcome)
         {
             // A machine lacks no release. That failure stays in sight until a person has looked.
-            Failure = installation.IsReleaseUpgrade ? null : installation.Failure,
+            Failure = installation.Work is WorkKind.ReleaseUpgrade ? null : installation.Failure,
             Missing = missing,
             SecurityOnly = installation.SecurityOnly,
         };
@@ -130,7 +129,7 @@ public static partial class UpdateLedger
         if (InstalledBy(installation) is not { } found)
         {
             var failed = Some((installation.Findings?.Failed ?? []).Select(name => new MissingItem(name)));
-            return failed ?? Some((NamedPackages.In(installation.Exclusions) ?? []).Select(name => new MissingItem(name)));
+            return failed ?? Some((installation.Only ?? []).Select(name => new MissingItem(name)));
         }
 
         var offered = NamesLeftBy(found);
@@ -250,7 +249,7 @@ public static partial class UpdateLedger
 
     private static bool HasInstalledAll(OperationRecord ended, bool isSecurityEnough)
     {
-        var isLimited = NamedPackages.In(ended.Exclusions) is not null || (ended.SecurityOnly && !isSecurityEnough);
+        var isLimited = ended.Only is not null || (ended.SecurityOnly && !isSecurityEnough);
         var hasOnlyHeld = ended.Findings is { Packages: [], Held: [_, ..] };
         return ended.Mode is PatchMode.Apply && OutcomeAtEnd(ended).IsInstalled() && !isLimited && !hasOnlyHeld;
     }
@@ -272,8 +271,8 @@ public static partial class UpdateLedger
     // True when a run would have listed the item if the machine lacked it. A person may have installed or removed it.
     private static bool WouldList(OperationRecord ended, PatchFindings found, string name)
     {
-        var isLeftOut = HoldChecks.Covers(ended.Exclusions, name) || NamedPackages.In(ended.Exclusions)?.Contains(name) is false;
-        if (isLeftOut || ended.SecurityOnly || ended.IsReleaseUpgrade || name is ReleaseStep.Item || found.Gaps is not null)
+        var isLeftOut = HoldChecks.Covers(ended.Exclusions, name) || ended.Only?.Contains(name) is false;
+        if (isLeftOut || ended.SecurityOnly || ended.Work is WorkKind.ReleaseUpgrade || name is ReleaseStep.Item || found.Gaps is not null)
         {
             return false;
         }
@@ -311,7 +310,7 @@ public static partial class UpdateLedger
     // A failure whose items are known stays on the machine's page for as long as it is open, and no longer.
     private static PatchState WithOpenFailure(PatchState summary, PatchState? known, OperationRecord ended)
     {
-        if (ended.Accepts)
+        if (ended.Work is WorkKind.Acceptance)
         {
             return summary with { FailedInstall = null, Failure = summary.Applied ? null : summary.Failure };
         }

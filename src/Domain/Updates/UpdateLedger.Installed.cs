@@ -56,24 +56,24 @@ public static partial class UpdateLedger
     private static string? ListFoundBy(OperationRecord ended)
     {
         var hasLasted = ended.Status is not OperationStatus.Interrupted && ended.Evidence is not { RolledBack: true };
-        return hasLasted && ended is { Kind: OperationKind.Patch, IsServiceRestart: false } ? ended.Findings?.InstalledList : null;
+        return hasLasted && ended.Mode is not null ? ended.Findings?.InstalledList : null;
     }
 
     private static bool MayHaveOtherPackages(OperationRecord ended) => ended switch
     {
-        { Kind: OperationKind.Rollback, Status: OperationStatus.Succeeded } or { Evidence.RolledBack: true } => true,
-        { IsServiceRestart: true } => false,
+        { Work: WorkKind.Rollback, Status: OperationStatus.Succeeded } or { Evidence.RolledBack: true } => true,
+        { Work: WorkKind.ServiceRestart } => false,
         { Findings.IsListLost: true } => true,
 
         // Of an end that was lost, not even the start may be known.
-        { Kind: OperationKind.Rollback } or { Mode: PatchMode.Apply } =>
+        { Work: WorkKind.Rollback } or { Mode: PatchMode.Apply } =>
             ended.StartedAt is not null || ended.Status is OperationStatus.Interrupted or OperationStatus.Succeeded,
         _ => false,
     };
 
     private static bool RunsNoOldCode(OperationRecord ended)
     {
-        if (ended.Kind is OperationKind.Reboot)
+        if (ended.Work is WorkKind.Restart)
         {
             return ended.Status is OperationStatus.Succeeded;
         }

@@ -10,23 +10,18 @@ public static partial class UpdateLedger
 {
     /// <summary>Names the source in whose ledger an operation's end is noted.</summary>
     public static string SourceOf(OperationRecord operation) =>
-        operation.Source is SourceName.Release ? SourceName.Packages : operation.Source;
+        operation.Work.IsOfRelease() ? SourceName.Packages : operation.Source;
 
     // Null for what says nothing of the machine's updates. What fails on a copy has not happened to the original.
     private static OperationRecord? AboutMachine(OperationRecord ended)
     {
-        if (ended is { Source: SourceName.Release, Mode: not PatchMode.Apply })
+        // A download is limited to what one installation takes, and a mirror that fails is no fault of the machine.
+        if (!ended.Work.IsInLedger())
         {
             return null;
         }
 
-        // It is limited to what one installation takes, and a mirror that fails is no fault of the machine.
-        if (ended.Download)
-        {
-            return null;
-        }
-
-        if (!ended.Rehearse)
+        if (ended.Work is not WorkKind.Rehearsal)
         {
             return ended;
         }
@@ -50,7 +45,7 @@ public static partial class UpdateLedger
 
     private static string? UnfinishedAfter(string? known, OperationRecord ended)
     {
-        if (ended is { Kind: OperationKind.Rollback, Status: OperationStatus.Succeeded })
+        if (ended is { Work: WorkKind.Rollback, Status: OperationStatus.Succeeded })
         {
             return null;
         }
@@ -64,7 +59,7 @@ public static partial class UpdateLedger
 
         var hasLeftNothing = ended.Evidence is { RolledBack: true } || ended.Findings is { Held: [_, ..] }
             || ended.Failure?.Code is JobCode.UpgradeBlocked or JobCode.NoProtection or OperationMachine.PlanChanged;
-        if (!ended.IsReleaseUpgrade || !MayHaveBegun(ended) || hasLeftNothing)
+        if (ended.Work is not WorkKind.ReleaseUpgrade || !MayHaveBegun(ended) || hasLeftNothing)
         {
             return known;
         }
@@ -78,7 +73,7 @@ public static partial class UpdateLedger
 
     // Old packages must not be matched against the advisories of the new release.
     private static bool HasReplacedPackages(OperationRecord ended) =>
-        ended.IsReleaseUpgrade && InstalledBy(ended) is { Packages: [_, ..] };
+        ended.Work is WorkKind.ReleaseUpgrade && InstalledBy(ended) is { Packages: [_, ..] };
 
     // A container that was rolled back lacks no package, so the next check would hide the failure before a person has seen it.
     private static FailedPatch? FailedUpgrade(PatchState? known) =>

@@ -42,7 +42,7 @@ public static partial class UpdateLedger
     /// <summary>Says what an ended operation changes, unless something newer is known.</summary>
     public static RowChange ChangeOf(OperationRecord ended) => AboutMachine(ended) switch
     {
-        { IsReleaseUpgrade: true } => HasReplacedPackages(ended) ? RowChange.Installs : RowChange.None,
+        { Work: WorkKind.ReleaseUpgrade } => HasReplacedPackages(ended) ? RowChange.Installs : RowChange.None,
         { Mode: PatchMode.Apply } when InstalledBy(ended) is not null => RowChange.Installs,
         { Mode: PatchMode.DryRun, Status: OperationStatus.Succeeded, SecurityOnly: false, Findings: not null } => RowChange.Lists,
         _ => RowChange.None,

@@ -116,17 +116,17 @@ public static partial class UpdateLedger
         var summary = ended switch
         {
             { Status: OperationStatus.Cancelled, StartedAt: null } => null,
-            { IsServiceRestart: true } => known,
-            { IsReleaseUpgrade: true } => AfterUpgrade(known, ended),
-            { Kind: OperationKind.Patch, Mode: PatchMode.Apply } => AfterInstallation(known, ended),
-            { Kind: OperationKind.Patch } => AfterCheck(known, ended),
-            { Kind: OperationKind.Rollback, Status: OperationStatus.Succeeded } => Unknown(ended) with { Applied = true },
-            { Kind: OperationKind.Reboot } => AfterRestart(known, ended),
+            { Work: WorkKind.ServiceRestart } => known,
+            { Work: WorkKind.ReleaseUpgrade } => AfterUpgrade(known, ended),
+            { Work: WorkKind.Install } => AfterInstallation(known, ended),
+            { Work: WorkKind.Check or WorkKind.Rehearsal } => AfterCheck(known, ended),
+            { Work: WorkKind.Rollback, Status: OperationStatus.Succeeded } => Unknown(ended) with { Applied = true },
+            { Work: WorkKind.Restart } => AfterRestart(known, ended),
             _ => null,
         };
         var knownWatch = known?.Watch;
         var care = WatchLedger.Take(knownWatch, ended, source);
-        if (!ReferenceEquals(care, knownWatch) || (ended.Accepts && known is not null))
+        if (!ReferenceEquals(care, knownWatch) || (ended.Work is WorkKind.Acceptance && known is not null))
         {
             summary ??= known ?? Unknown(ended) with { Failure = null };
         }
@@ -165,9 +165,9 @@ public static partial class UpdateLedger
     private static PatchState WithFindings(PatchState summary, PatchState? known, OperationRecord ended)
     {
         // A restart of services asks no repository.
-        if (ended is { Findings: { Error: null } found, IsServiceRestart: false } && ended.Evidence is not { RolledBack: true })
+        if (ended is { Findings: { Error: null } found, Work: not WorkKind.ServiceRestart } && ended.Evidence is not { RolledBack: true })
         {
-            var sourcesSeen = ended.IsReleaseUpgrade ? known?.SourcesSeen : found.SourcesSeen;
+            var sourcesSeen = ended.Work is WorkKind.ReleaseUpgrade ? known?.SourcesSeen : found.SourcesSeen;
             return summary with
             {
                 Gaps = found.Gaps,
@@ -268,7 +268,7 @@ public static partial class UpdateLedger
     private static PatchState? AfterCheck(PatchState? known, OperationRecord check)
     {
         // A list of security updates says nothing of the others. A routine check that found its guest busy has seen nothing.
-        if (check.SecurityOnly || check is { IsCheck: true, StartedAt: null })
+        if (check.SecurityOnly || check is { IsRoutine: true, StartedAt: null })
         {
             return null;
         }

@@ -25,7 +25,7 @@ public static class WantedUpdates
 
         if (script.Signer is ScriptSigner.Catalogue)
         {
-            return NamedPackages.Narrow(order, isWanted[true].Select(one => one.Package).Union(fixes));
+            return JobExclusions.Narrow(order, isWanted[true].Select(one => one.Package).Union(fixes));
         }
 
         // A package that is not installed comes only with an update that needs it.

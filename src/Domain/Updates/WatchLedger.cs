@@ -33,14 +33,14 @@ public static class WatchLedger
             return AfterProbes(known, ended, failed, now);
         }
 
-        if (ended is { IsServiceRestart: true, Evidence: { } afterServices })
+        if (ended is { Work: WorkKind.ServiceRestart, Evidence: { } afterServices })
         {
             var failed = afterServices is { Failed: [_, ..], InDoubt: false } ? afterServices.Failed : null;
             return AfterProbes(known, ended, failed, now);
         }
 
         // A version that its package did not start runs for the first time after a restart.
-        if (ended is { Kind: OperationKind.Reboot, Evidence: { } probed } && source is SourceName.Packages)
+        if (ended is { Work: WorkKind.Restart, Evidence: { } probed } && source is SourceName.Packages)
         {
             var failed = probed is { StillFailing: [_, ..], InDoubt: false } ? probed.StillFailing : null;
             return AfterProbes(known, ended, failed, now);
@@ -51,19 +51,19 @@ public static class WatchLedger
             return null;
         }
 
-        if (ended.Kind is OperationKind.Rollback && ended.Status is OperationStatus.Succeeded)
+        if (ended.Work is WorkKind.Rollback && ended.Status is OperationStatus.Succeeded)
         {
             var isBeforeIt = ended.Follows is { } undone && string.CompareOrdinal(undone.Value, known.Update.Value) <= 0;
             var isWell = isBeforeIt && ended.Evidence?.StillFailing is null or [];
             return isWell ? null : Soon(known, now);
         }
 
-        if (ended.Follows == known.Update && ended.Accepts)
+        if (ended.Follows == known.Update && ended.Work is WorkKind.Acceptance)
         {
             return null;
         }
 
-        if (ended.Follows == known.Update && ended.IsFollowUpProbe)
+        if (ended.Follows == known.Update && ended.Work is WorkKind.Probe)
         {
             return AfterLook(known, ended, now);
         }

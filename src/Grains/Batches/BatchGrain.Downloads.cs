@@ -35,7 +35,7 @@ internal sealed partial class BatchGrain
     public async Task<DownloadProgress?> Downloaded()
     {
         var batch = stored.State;
-        if (batch is not { Id: { } id, Order: { Download: true, KeepDownloadUntil: not null } })
+        if (batch is not { Id: { } id, Order: { Work: WorkKind.Download, KeepDownloadUntil: not null } })
         {
             return null;
         }

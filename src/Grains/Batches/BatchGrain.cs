@@ -245,7 +245,7 @@ internal sealed partial class BatchGrain(
             }
 
             var entry = await Prepare(stored.State, target, found);
-            if (!entry.IsRefused && entry.Value.Operation.Kind is OperationKind.Reboot)
+            if (!entry.IsRefused && entry.Value.Operation.Work is WorkKind.Restart)
             {
                 var (isKnown, refusal) = await TryRestart(entry.Value);
                 return (target.Operation, isKnown, refusal);

@@ -36,7 +36,7 @@ internal sealed class CampaignWorkers(ClusterId cluster, IGrainFactory grains, P
             return refusal;
         }
 
-        if (work.Kind is WorkKind.PatchGuests)
+        if (work.Kind is NodeWork.PatchGuests)
         {
             return await grains.GetGrain<IBatchGrain>(work.Job.Value).Get() is { IsDone: true } batch ? await Of(batch) : null;
         }
@@ -56,7 +56,7 @@ internal sealed class CampaignWorkers(ClusterId cluster, IGrainFactory grains, P
     }
 
     /// <summary>Whether work is known to have been asked for.</summary>
-    public async Task<bool> IsAsked(CampaignWork work) => work.Kind is WorkKind.PatchGuests
+    public async Task<bool> IsAsked(CampaignWork work) => work.Kind is NodeWork.PatchGuests
         ? await grains.GetGrain<IBatchGrain>(work.Job.Value).Get() is not null
         : await Operation(work).Get() is not null;
 
@@ -71,13 +71,13 @@ internal sealed class CampaignWorkers(ClusterId cluster, IGrainFactory grains, P
 
         switch (work.Kind)
         {
-            case WorkKind.PatchGuests:
+            case NodeWork.PatchGuests:
                 await PatchGuests(campaign, work, now);
                 break;
-            case WorkKind.PatchNode:
+            case NodeWork.PatchNode:
                 await PatchNode(campaign, work, picture, now);
                 break;
-            case WorkKind.Reboot when await HasConflict(WorkType.Restart, work):
+            case NodeWork.Reboot when await HasConflict(WorkType.Restart, work):
                 break; // a person restarts another host, which for some seconds still seems to be well
             default:
                 Take(work, (await grains.Queue(CampaignJobs.Of(cluster, campaign, work, picture, now))).Refusal);
@@ -86,7 +86,7 @@ internal sealed class CampaignWorkers(ClusterId cluster, IGrainFactory grains, P
     }
 
     /// <summary>Ends work that was asked for, where it can be ended.</summary>
-    public Task Cancel(CampaignWork work) => work.Kind is WorkKind.PatchGuests
+    public Task Cancel(CampaignWork work) => work.Kind is NodeWork.PatchGuests
         ? grains.GetGrain<IBatchGrain>(work.Job.Value).Cancel()
         : grains.GetGrain<INodeGrain>(new NodeKey(cluster, work.Via).ToString()).Cancel(work.Job);
 

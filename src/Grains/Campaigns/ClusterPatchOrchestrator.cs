@@ -5,6 +5,7 @@ using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Domain.Updates;
 using NannyOrleans.Grains.Changes;
 using NannyOrleans.Grains.Clusters;
+using NannyOrleans.Grains.FeatureLevels;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Nodes;
 using NannyOrleans.Grains.Operations;
@@ -73,6 +74,11 @@ internal sealed partial class ClusterPatchOrchestrator(
 
     public async Task<Outcome<CampaignState>> Start(JobId id, CampaignOrder order)
     {
+        if (order.ByHand && await GrainFactory.RefusedByOlderRelease("A rolling update that empties hosts for you") is { } tooNew)
+        {
+            return tooNew;
+        }
+
         // While one is under way it is refused whatever its plan, and the turns of that one wait for no agent.
         var plan = stored.State.IsOver ? await Plan(order) : new(order, [], null, null);
         if (stored.State.IsOver)

@@ -60,7 +60,7 @@ public static class Conflicts
     /// <summary>Says why an upgrade check is refused during a campaign; null when it is not, and for other work.</summary>
     public static async Task<Refusal?> RefusedUpgradeCheck(this IGrainFactory grains, OperationRecord work)
     {
-        if (work.UpgradeCheck is null)
+        if (work.Work is not WorkKind.UpgradeCheck)
         {
             return null;
         }
@@ -84,7 +84,8 @@ public static class Conflicts
         if ((await grains.ReadView(host.Cluster)).Nodes.FirstOrDefault(node => node.Name == host.Node)?.Agent is { } agent)
         {
             string[] targets = [agent.Value];
-            unended.AddRange((await operations.List(updates with { Targets = targets })).Operations.Where(task => task.Download));
+            var onTargets = await operations.List(updates with { Targets = targets });
+        unended.AddRange(onTargets.Operations.Where(task => task.Work is WorkKind.Download));
         }
 
         return HandOver.OtherWork(host.Node, unended);
@@ -114,7 +115,7 @@ public static class Conflicts
             var unended = await grains.GetGrain<IOperationsGrain>(0).List(query);
 
             // An update that hangs is cancelled first, and the rollback then waits in the outbox for its end.
-            var other = unended.Operations.FirstOrDefault(operation => conflict.Present is not WorkType.Rehearsal || operation.Rehearse);
+            var other = unended.Operations.FirstOrDefault(task => conflict.Present is not WorkType.Rehearsal || task.Work.IsRehearsal());
             if (other is not null && !(other.CancelRequested && conflict.Present is WorkType.Update or WorkType.Rehearsal))
             {
                 return new(conflict.Refusal!, $"{conflict.Present} {other.Id} has not ended. Wait for it, or cancel it.");

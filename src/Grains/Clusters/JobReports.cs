@@ -49,7 +49,7 @@ public static class JobReports
             await cluster.RecordUpdates(taken);
             await grains.PassToMachineInside(ended);
         }
-        else if (ended is { Mode: not null } or { Follows: not null } or { Evidence: not null }
+        else if (ended.Work.IsInLedger()
             && await grains.NodeOf(ended).Inventory() is { Report: not null } inventory)
         {
             await cluster.RecordInventory(ended.Node, inventory);
@@ -78,7 +78,7 @@ public static class JobReports
     private static async Task PassToMachineInside(this IGrainFactory grains, OperationRecord ended)
     {
         var neverBegan = ended is { StartedAt: null, Status: OperationStatus.Failed or OperationStatus.Cancelled };
-        if (ended is not { Kind: OperationKind.Rollback, Type: GuestType.Qemu } || neverBegan
+        if (ended is not { Work: WorkKind.Rollback, Type: GuestType.Qemu } || neverBegan
             || await grains.Find(ended.Target, Sight.All) is not [var vm]
             || await grains.Inside(vm) is not { Machine: not null } machine)
         {

@@ -26,7 +26,7 @@ internal sealed partial class NodeGrain
         try
         {
             var updates = operation.Vmid is { } vmid ? (await Guest(vmid).Get()).Updates : Latest.Updates;
-            var takesTurns = patch.Mode is PatchMode.DryRun && !entry.CancelRequested && !operation.Download;
+            var takesTurns = operation.Work is WorkKind.Check && !entry.CancelRequested;
             var facts = await Manifests.Begin(new(job.Id, takesTurns, RunningImage.Of(updates.Of(operation.Source))));
             if (facts is null)
             {

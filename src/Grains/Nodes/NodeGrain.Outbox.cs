@@ -39,7 +39,7 @@ internal sealed partial class NodeGrain
         var opening = Operation(entry.Job.Id).Open(entry.Operation);
         await SendDue(opened: entry.Job.Id, justCleared: cleared?.Job);
         await opening;
-        if (NodeMachine.ToCancel(stored.State).Any(cancelled => cancelled.Operation.Download))
+        if (NodeMachine.ToCancel(stored.State).Any(cancelled => cancelled.Operation.Work is WorkKind.Download))
         {
             await TellCancelled(); // the downloads that give way to it
         }

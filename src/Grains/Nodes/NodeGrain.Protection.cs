@@ -168,7 +168,7 @@ internal sealed partial class NodeGrain
         {
             await Discover(new(guest));
         }
-        else if (ended.IsServiceRestart)
+        else if (ended.Work is WorkKind.ServiceRestart)
         {
             await Discover(new(null) { HostOnly = true });
         }
@@ -190,7 +190,7 @@ internal sealed partial class NodeGrain
             hold = RollbackHolds.Of(ended, [ended], pending.Items, clock.GetUtcNow());
         }
 
-        if (restoredAs is { } vmid && ended is { Kind: OperationKind.Rollback, Vmid: not null })
+        if (restoredAs is { } vmid && ended is { Work: WorkKind.Rollback, Vmid: not null })
         {
             var move = SettingsMove.OfRestore(ended, vmid);
             if (await GrainFactory.MoveSettings(move) is { } notMoved)

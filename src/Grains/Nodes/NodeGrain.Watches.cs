@@ -77,7 +77,7 @@ internal sealed partial class NodeGrain
     // Before the ledger takes the look: after a crash in between all of this is repeated.
     private async Task AfterFollowUpProbe(OutboxEntry entry, OperationRecord look)
     {
-        if (!look.IsFollowUpProbe)
+        if (look.Work is not WorkKind.Probe)
         {
             return;
         }

@@ -42,7 +42,7 @@ public static class OperationStart
         var route = PatchRoutes.Of(target);
 
         // For a VM, what keeps its packages from being updated is not the reason.
-        var isOfRelease = order.Source is SourceName.Release;
+        var isOfRelease = order.Work.IsOfRelease();
         if (isOfRelease && !(route.IsRefused && target.Guest?.Type is GuestType.Lxc) && ReleaseSource.Refused(target, now) is { } noUpgrade)
         {
             return noUpgrade;
@@ -53,7 +53,7 @@ public static class OperationStart
             return route.Refusal;
         }
 
-        if (order.ServicesOnly && ServiceRestarts.Refused(target.IsHost, route.Value.Name) is { } onHost)
+        if (order.Work is WorkKind.ServiceRestart && ServiceRestarts.Refused(target.IsHost, route.Value.Name) is { } onHost)
         {
             return onHost;
         }
@@ -85,7 +85,7 @@ public static class OperationStart
         var rules = await settings.For(ExceptionTarget.Of(target.Cluster, route.Value.Vmid, route.Value.Node));
 
         // An administrator's script may not know that nothing is to be installed. None takes the place of a release upgrade.
-        var customScripts = order.ServicesOnly || isOfRelease ? [] : rules.Scripts;
+        var customScripts = order.Work is WorkKind.ServiceRestart || isOfRelease ? [] : rules.Scripts;
         var script = customScripts.SelectScript(settings.Keys, source.Value, route.Value);
         if (script.IsRefused)
         {
@@ -147,7 +147,7 @@ public static class OperationStart
             entry = entry with { Job = (PatchJob)entry.Job with { HasStages = true } };
         }
 
-        var ready = await grains.AddRules(entry with { Asked = new(order.Exclusions, order.Protection) }, target, rules);
+        var ready = await grains.AddRules(entry with { Asked = new(JobExclusions.Of(order), order.Protection) }, target, rules);
 
         if (isScheduledFix && !ready.IsRefused && FixInstalls.RefusedByHolds(ready.Value.Operation) is { } held)
         {
@@ -175,8 +175,8 @@ public static class OperationStart
         var entry = waited.AsAsked();
         var rules = await settings.For(ExceptionTarget.Of(entry.Operation));
         var needsCommands = ApplicationRules.NeedsCommands(entry.Operation);
-        if (rules.Groups is { Groups: [], Protections.Count: 0 } && entry.Operation is { Protection: null, IsServiceRestart: false }
-            && entry.Operation is { Rehearse: false, Source: not SourceName.Release }
+        if (rules.Groups is { Groups: [], Protections.Count: 0 } && entry.Operation.Protection is null
+            && entry.Operation.Work is WorkKind.Check or WorkKind.Download or WorkKind.Install
             && !needsCommands && !DependsOnGuestSettings(entry.Operation.Mode, entry.Operation.Source, rules))
         {
             return PatchEntries.Merge(entry.WithServiceRestart(byGroup: false, never: []), rules.Holds);
@@ -197,7 +197,7 @@ public static class OperationStart
             return ApplicationRules.Gone(entry.Operation);
         }
 
-        if (entry.Operation.IsReleaseUpgrade)
+        if (entry.Operation.Work is WorkKind.ReleaseUpgrade)
         {
             return new Refusal(JobCode.UpgradeBlocked, $"{entry.Operation.Name} is not known any more, so it is not upgraded.");
         }
@@ -241,7 +241,7 @@ public static class OperationStart
     // Of the packages that it names, or that its plan has named. Null for none.
     private static async Task<WantedFix[]?> FixesOf(this IGrainFactory grains, PatchOrder order, Target target, PlatformFamily family)
     {
-        var names = order.Packages ?? NamedPackages.In(order.Exclusions);
+        var names = order.Packages ?? order.Only;
         var judged = target.Guest is null ? target.Node.MachineStatus : target.Guest.MachineStatus;
 
         // A ring's versions are older on purpose.
@@ -286,7 +286,8 @@ public static class OperationStart
         if (entry.Job is PatchVm job && target.Guest is { } vm)
         {
             var current = GuestScopes.Lowered(vm, rules.Groups.GuestSettings, guestSettings);
-            if (GuestAgents.Refused(current, changes: job.Mode is PatchMode.Apply || entry.Operation.Download) is { } notAllowed)
+            var changes = entry.Operation.Work.ChangesMachine() || entry.Operation.Work is WorkKind.Download;
+            if (GuestAgents.Refused(current, changes) is { } notAllowed)
             {
                 return notAllowed;
             }
@@ -294,7 +295,7 @@ public static class OperationStart
             entry = entry with { Job = job with { AsksSystem = GuestAgents.AsksSystem(vm) } };
         }
 
-        if (entry.Operation.Source is SourceName.Release)
+        if (entry.Operation.Work.IsOfRelease())
         {
             var withObstacles = ReleaseUpgrades.Apply(entry, target, (await grains.ReadView(target.Cluster)).Nodes);
             if (withObstacles.IsRefused)

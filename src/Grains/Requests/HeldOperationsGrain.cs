@@ -122,7 +122,7 @@ internal sealed class HeldOperationsGrain([PersistentState("held")] IPersistentS
     {
         if (entry.Job is not PatchJob job)
         {
-            return BatchMachine.OrderOfRestart(entry);
+            return BatchMachine.OrderOf(entry);
         }
 
         var operation = entry.Operation;

@@ -39,6 +39,6 @@ public static class RestartRequests
         return (await Queue(hasConditions ? RestartGates.Forced(entry, clock.GetUtcNow()) : entry), []);
 
         Task<Outcome<OperationRecord>> Queue(OutboxEntry restart) =>
-            grains.QueueInTurn(restart, BatchMachine.OrderOfRestart(entry), target);
+            grains.QueueInTurn(restart, BatchMachine.OrderOf(entry), target);
     }
 }

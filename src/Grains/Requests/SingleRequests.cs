@@ -28,7 +28,7 @@ public static class SingleRequests
     public static async Task<Outcome<OperationRecord>> QueueInTurn(
         this IGrainFactory grains, OutboxEntry entry, PatchOrder order, Target target)
     {
-        if (entry.Operation.Mode is PatchMode.DryRun || target.IsHost)
+        if (!entry.Operation.Work.TakesTurns() || target.IsHost)
         {
             return await grains.Queue(entry);
         }
@@ -52,7 +52,7 @@ public static class SingleRequests
         }
 
         var asked = order with { Protection = entry.Asked?.Protection };
-        if (entry.Operation.IsReleaseUpgrade)
+        if (entry.Operation.Work is WorkKind.ReleaseUpgrade)
         {
             asked = asked with { Versions = entry.Operation.Versions }; // the step of today, whenever its turn comes
         }

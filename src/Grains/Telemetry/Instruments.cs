@@ -110,7 +110,7 @@ public sealed class Instruments
         where T : struct, Enum => Words<T>.All[value];
 
     // A mirror that is away fails checks by the hundred, so they are a kind of their own.
-    private static TagList Of(OperationRecord operation) => Of(operation.IsCheck ? Check : Word(operation.Kind), operation.Mode);
+    private static TagList Of(OperationRecord operation) => Of(operation.IsRoutine ? Check : Word(operation.Kind), operation.Mode);
 
     private static TagList Of(string kind, PatchMode? mode)
     {

@@ -55,12 +55,22 @@ internal static class HistoryEntries
     private static AuditEntry Of(OperationRecord operation, DateTimeOffset at, string actor, string action, string result, string detail) =>
         new(at, actor, action, operation.Target, result, detail) { Cluster = operation.Cluster };
 
+    // People search the log for these words, so they stay as earlier entries have them.
+    private static string WorkOf(OperationRecord operation) => operation.Work switch
+    {
+        WorkKind.Check => "patch dry-run",
+        WorkKind.Download => "patch dry-run with a download",
+        WorkKind.Rehearsal => "patch dry-run with a rehearsal on a copy",
+        WorkKind.Install => "patch apply",
+        WorkKind.ReleasePlan => "patch dry-run of the next release",
+        WorkKind.ReleaseRehearsal => "patch dry-run of the next release with a rehearsal on a copy",
+        WorkKind.ReleaseUpgrade => "patch apply of the next release",
+        WorkKind.ServiceRestart => "restart of services",
+        _ => Word(operation.Kind),
+    };
+
     private static string WhatOf(OperationRecord operation) => string.Concat(
-        $"operation {operation.Id}, {(operation.IsServiceRestart ? "restart of services" : Word(operation.Kind))}",
-        operation.Mode is { } mode ? $" {Word(mode)}" : string.Empty,
-        operation.Source is SourceName.Release ? " of the next release" : string.Empty,
-        operation.Rehearse ? " with a rehearsal on a copy" : string.Empty,
-        operation.Download ? " with a download" : string.Empty,
+        $"operation {operation.Id}, {WorkOf(operation)}",
         operation is { Mode: PatchMode.Apply, ServiceOrder: not null } ? " with a restart of services" : string.Empty,
         operation.Batch is { } batch ? $", batch {batch}" : string.Empty,
         operation.Campaign is { } campaign ? $", campaign {campaign}" : string.Empty,

@@ -55,7 +55,7 @@ internal static class LedgerWrites
             FormattableStringFactory.Create(closing, installation.Target, installed, now.ToUnixTimeMilliseconds(), installation.Id.Value));
 
         // What is left is of the old release. The next check lists what is still held.
-        if (installation.IsReleaseUpgrade)
+        if (installation.Work is WorkKind.ReleaseUpgrade)
         {
             var target = installation.Target;
             await database.PendingUpdates.Where(row => row.Target == target && row.Source == SourceName.Packages).ExecuteDeleteAsync();

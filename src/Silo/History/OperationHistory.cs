@@ -20,7 +20,7 @@ internal sealed class OperationHistory(IDbContextFactory<HistoryDb> databases, H
         await writes.Write(async (database, audit) =>
         {
             isNew = await Insert(database, operation, overAlive: false) > 0;
-            if (isNew && !operation.IsCheck)
+            if (isNew && !operation.IsRoutine)
             {
                 audit.Add(HistoryEntries.Queued(operation));
             }
@@ -38,7 +38,7 @@ internal sealed class OperationHistory(IDbContextFactory<HistoryDb> databases, H
         {
             if (await Insert(database, operation, overAlive: true) > 0)
             {
-                if (!operation.IsCheck)
+                if (!operation.IsRoutine)
                 {
                     audit.Add(HistoryEntries.Ended(operation, reporter, clock.GetUtcNow()));
                 }
@@ -195,8 +195,8 @@ internal sealed class OperationHistory(IDbContextFactory<HistoryDb> databases, H
 
     private static string KindOf(OperationRecord operation) => operation switch
     {
-        { IsCheck: true } => Check,
-        { UpgradeCheck: not null } => UpgradeCheckKind,
+        { IsRoutine: true } => Check,
+        { Work: WorkKind.UpgradeCheck } => UpgradeCheckKind,
         _ => $"{operation.Kind}",
     };
 

@@ -16,7 +16,7 @@ internal sealed class OperationTimes(IDbContextFactory<HistoryDb> databases) : I
     /// rehearsal or download has none, since it would be counted among the checks.
     /// </summary>
     public static int? SecondsOf(OperationRecord operation) =>
-        operation is { Status: OperationStatus.Succeeded, Rehearse: false, Download: false }
+        operation is { Status: OperationStatus.Succeeded, Work: not WorkKind.Download } && !operation.Work.IsRehearsal()
             && operation.CompletedAt - operation.StartedAt is { TotalDays: >= 0 and <= 1 } took
             ? (int)Math.Ceiling(took.TotalSeconds)
             : null;

@@ -16,7 +16,7 @@ public sealed class NodeStagesTests
     [Fact]
     public void A_step_lasts_until_the_next_and_one_that_is_tried_again_is_there_twice()
     {
-        var patch = new CampaignWork(JobId.Parse("01M83HW1FS84TGPXTCYJ45S8GH"), WorkKind.PatchNode, Pve1);
+        var patch = new CampaignWork(JobId.Parse("01M83HW1FS84TGPXTCYJ45S8GH"), NodeWork.PatchNode, Pve1);
         var stages = NodeStages.Of(Pve1,
         [
             At(0, null, null, "admin started it."), At(1, "pve1", NodeStep.Preflight, "Begun."), At(2, "pve1", NodeStep.Preflight, "Waits: …"), At(3, "pve1", NodeStep.Patch, "It is being patched.", patch),

@@ -79,7 +79,7 @@ public sealed class PresentationTests
     [Fact]
     public void The_check_after_an_installation_of_images_is_of_all_images()
     {
-        var installed = PatchView.Of(OfImages(PatchMode.Apply, NamedPackages.Of("compose:shop/web")), output: null);
+        var installed = PatchView.Of(OfImages(PatchMode.Apply) with { Only = ["compose:shop/web"] }, output: null);
         Assert.Equal(["compose:shop/web"], InstallChoice.Of(installed).Packages);
         Assert.True(InstallChoice.OfCheckAfter(installed) is { IsPlain: true, Source: ComposeImages.Name });
     }

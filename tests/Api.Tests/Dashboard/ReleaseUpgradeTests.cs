@@ -161,23 +161,33 @@ public sealed class ReleaseUpgradeTests
             "packages_removed":["libssl1.1"]}
             """,
             Json)!;
-        var plan = read with { Release = release };
+        var plan = read with { Work = WorkKind.ReleasePlan, Release = release };
         var failed = plan with { Status = OperationStatus.Failed };
         Obstacle[] obstacles = [PlayedUpgrades.Postgres, new("old", "<script> is old.", "Update it.", Blocks: true)];
         return kind switch
         {
             "plan" => plan,
-            "check" => plan with { Source = "packages", Release = null },
+            "check" => plan with { Work = WorkKind.Check, Source = "packages", Release = null },
             "other-step" => plan with { Release = release with { From = "12", To = "13" } },
             "removes-more" => plan with { PackagesRemoved = ["libssl1.1", "mariadb-server"] },
             "held" => plan with { Packages = [], PackagesHeld = ["release:debian"], Release = null },
             "blocked" => plan with { Release = release with { Obstacles = obstacles } },
-            "worked" => plan with { Rehearse = true, Rehearsal = PlayedUpgrades.Worked },
-            "partial" => plan with { Rehearse = true, Rehearsal = PlayedUpgrades.Partial },
-            "broke" => failed with { Rehearse = true, Rehearsal = PlayedUpgrades.Broke, Failure = new("rehearsal-failed", "It broke.") },
-            "cancelled" => plan with { Rehearse = true, Status = OperationStatus.Cancelled, Release = null },
-            "upgraded" => plan with { Mode = PatchMode.Apply },
-            "undone" => failed with { Mode = PatchMode.Apply, Failure = new(JobCode.RolledBack, "It broke.") },
+            "worked" => plan with { Work = WorkKind.ReleaseRehearsal, Rehearsal = PlayedUpgrades.Worked },
+            "partial" => plan with { Work = WorkKind.ReleaseRehearsal, Rehearsal = PlayedUpgrades.Partial },
+            "broke" => failed with
+            {
+                Work = WorkKind.ReleaseRehearsal,
+                Rehearsal = PlayedUpgrades.Broke,
+                Failure = new("rehearsal-failed", "It broke."),
+            },
+            "cancelled" => plan with { Work = WorkKind.ReleaseRehearsal, Status = OperationStatus.Cancelled, Release = null },
+            "upgraded" => plan with { Work = WorkKind.ReleaseUpgrade, Mode = PatchMode.Apply },
+            "undone" => failed with
+            {
+                Work = WorkKind.ReleaseUpgrade,
+                Mode = PatchMode.Apply,
+                Failure = new(JobCode.RolledBack, "It broke."),
+            },
             _ => throw new ArgumentException(kind),
         };
     }

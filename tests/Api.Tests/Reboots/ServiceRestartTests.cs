@@ -161,7 +161,7 @@ public sealed class ServiceRestartTests(SharedServer shared)
     // The heading and the result: the rest of the page needs a browser.
     private static async Task<string> Page(Answer task)
     {
-        var heading = OperationWords.HeadingOf(SimulatedFleet.Read<OperationEntry>(task), "patch");
+        var heading = OperationWords.HeadingOf(SimulatedFleet.Read<OperationEntry>(task));
         return heading + await Draw<PackageResult>(_ => new(404, []), "Of", SimulatedFleet.Read<PatchView>(task));
     }
 

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using NannyOrleans.Api.Schedules;
 using NannyOrleans.Domain.Campaigns;
+using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Domain.Sources;
 using NannyOrleans.Domain.Targets;
@@ -48,9 +49,7 @@ public sealed class ScheduledCallTests
         var schedule = Read(ScheduleAction.PatchGuests, typed);
         Assert.Equal(kept, schedule.Options);
         Assert.Equal(JsonSerializer.Serialize(schedule.Patch), JsonSerializer.Serialize(Read(ScheduleAction.PatchGuests, kept).Patch));
-
-        // An older silo knows no source, and must not install packages for it.
-        Assert.Equal(typed is not "{}" && !kept.Contains("packages"), schedule.Patch.Exclusions.Contains("**"));
+        Assert.Empty(schedule.Patch.Exclusions);
     }
 
     [Theory]
@@ -80,7 +79,7 @@ public sealed class ScheduledCallTests
     public void A_schedule_of_exploited_fixes_installs_nothing_on_an_older_silo(ScheduleAction action, string options, bool isOn)
     {
         var schedule = Read(action, Read(action, options).Options);
-        Assert.Equal((isOn, isOn), (schedule.IsExploitedOnly, schedule.Patch.Exclusions.Contains("**")));
+        Assert.Equal((isOn, isOn), (schedule.IsExploitedOnly, schedule.Patch.ExploitedOnly));
         Assert.Equal(schedule.Patch.Exclusions, schedule.Campaign?.Exclusions ?? schedule.Patch.Exclusions);
         Assert.Empty(ScheduleChecks.Faults(schedule, new(), []));
     }
@@ -120,7 +119,7 @@ public sealed class ScheduledCallTests
         // An export has the options, and release 990dc8d must install no package for it.
         Assert.Equal("""{"sources":["release"]}""", schedule.Options);
         var applied = Read(ScheduleAction.PatchGuests, schedule.Options).Patch;
-        Assert.Equal(("release", 4 * 3600, "**"), (applied.Source, applied.TimeoutSeconds, Assert.Single(applied.Exclusions)));
+        Assert.Equal((WorkKind.ReleaseUpgrade, 4 * 3600, 0), (applied.Work, applied.TimeoutSeconds, applied.Exclusions.Count));
     }
 
     [Fact]

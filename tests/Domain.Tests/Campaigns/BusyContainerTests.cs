@@ -49,7 +49,7 @@ public sealed class BusyContainerTests
         Assert.Equal((NodeStep.Ready, DutyGates.BackupServer), (campaign.Current!.Step, campaign.Current.WaitsFor!.Single().Name));
 
         Look(tasks: null);
-        Assert.Equal(WorkKind.MoveGuest, campaign.Current!.Work.Single().Kind);
+        Assert.Equal(NodeWork.MoveGuest, campaign.Current!.Work.Single().Kind);
     }
 
     [Fact]

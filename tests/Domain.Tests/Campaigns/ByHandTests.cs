@@ -213,33 +213,6 @@ public sealed class ByHandTests
         Assert.Equal("would-lose-quorum", CampaignPlan.Of(Order with { Nodes = null }, Seen.Cluster(1, 1), null, Some.Noon).Refusal?.Code);
     }
 
-    /// <summary>Without the member this core decides as the last release does. A person approves and resumes it.</summary>
-    [Fact]
-    public void A_silo_that_drops_the_option_at_any_step_installs_nothing_and_restarts_nothing()
-    {
-        var steps = new HashSet<NodeStep>();
-        for (var world = World.Begin(Eight); world.Campaign.Current!.Step <= NodeStep.LastLook; world = Approved(Round(world)))
-        {
-            if (!steps.Add(world.Campaign.Current.Step))
-            {
-                continue;
-            }
-
-            var order = world.Campaign.Order! with { ByHand = false };
-            var old = world with { Campaign = world.Campaign with { Order = order }, Model = world.Model with { Order = order } };
-            old = Calm(Approved(Calm(old)));
-            old = old.Campaign.Status is CampaignStatus.Halted ? old : Calm(Do(old, "time passes"));
-            Assert.Equal(CampaignStatus.Halted, old.Campaign.Status);
-            Assert.DoesNotContain(old.Jobs.Values, job => job.Work.Kind is WorkKind.Reboot or WorkKind.PatchNode);
-
-            old = Calm(old with { Campaign = CampaignMachine.Resume(old.Campaign, "admin", old.Now.AddYears(1), old.Now).Value! });
-            Assert.DoesNotContain(old.Jobs.Values, job => job.Work.Kind is WorkKind.Reboot);
-            Assert.Equal(["**"], old.Campaign.Order!.Exclusions);
-        }
-
-        Assert.Superset(new HashSet<NodeStep> { NodeStep.Pending, NodeStep.Drain, NodeStep.LastLook, NodeStep.Approval }, steps);
-    }
-
     private static World Approved(World world) =>
         world.Campaign.Current is { Step: NodeStep.Approval, Approved: false } ? Do(world, "a person approves") : world;
 

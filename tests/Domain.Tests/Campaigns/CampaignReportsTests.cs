@@ -18,7 +18,7 @@ public sealed class CampaignReportsTests
     [InlineData(NodeStep.Approval, false, -1, null, false)] // a person is awaited
     public void A_node_is_asked_when_its_word_is_from_before_the_step_or_before_its_work_was_done(NodeStep step, bool isBusy, int said, int? ended, bool isWanted)
     {
-        var node = new NodeProgress(Some.Pve1, step) { Since = Some.Noon, Work = [new(Some.Id(2), WorkKind.Reboot, Some.Pve1) { End = isBusy ? null : new(true, null) }] };
+        var node = new NodeProgress(Some.Pve1, step) { Since = Some.Noon, Work = [new(Some.Id(2), NodeWork.Reboot, Some.Pve1) { End = isBusy ? null : new(true, null) }] };
         var campaign = new CampaignState { Id = Some.Id(1), Order = Order, Nodes = [node] };
         var picture = new ClusterPicture([Seen.Cluster(1).Nodes[0] with { At = Some.Noon.AddSeconds(said) }]);
         DateTimeOffset? end = ended is { } seconds ? Some.Noon.AddSeconds(seconds) : null;

@@ -109,7 +109,7 @@ public sealed class CampaignWalkTests
                 {
                     Since = Some.Noon.AddSeconds(-9),
                     Deadline = Some.Noon.AddMinutes(30),
-                    Work = [new(Some.Id(2), WorkKind.PatchNode, Some.Pve1) { End = new(true, null) { ChangedNothing = nothing } }],
+                    Work = [new(Some.Id(2), NodeWork.PatchNode, Some.Pve1) { End = new(true, null) { ChangedNothing = nothing } }],
                 },
                 new(Some.Pve2, NodeStep.Pending),
             ],
@@ -201,7 +201,7 @@ public sealed class CampaignWalkTests
     {
         var campaign = new CampaignState { Id = Some.Id(1), Order = Order, Votes = new(3, 2, 3), Nodes = [new(Some.Pve1, NodeStep.Preflight) { Since = Some.Noon, Deadline = Some.Noon.AddMinutes(30) }] };
         var told = Assert.Single(CampaignMachine.Look(campaign, Seen.Cluster(1, 1, 1), Some.Noon, () => Some.Id(2)).News);
-        Assert.Equal((Some.Id(2), WorkKind.PatchNode), (told.Work!.Single().Job, told.Work![0].Kind));
+        Assert.Equal((Some.Id(2), NodeWork.PatchNode), (told.Work!.Single().Job, told.Work![0].Kind));
         Assert.NotEmpty(told.Gates!);
     }
 
@@ -252,12 +252,12 @@ public sealed class CampaignWalkTests
     }
 
     [Theory]
-    [InlineData(NodeStep.Patch, WorkKind.PatchNode, NodeStep.Preflight)]
-    [InlineData(NodeStep.MaintenanceOn, WorkKind.MaintenanceOn, NodeStep.Ready)]
-    [InlineData(NodeStep.Drain, WorkKind.StopGuest, NodeStep.Ready)]
-    [InlineData(NodeStep.Reboot, WorkKind.Reboot, NodeStep.Ready)]
-    [InlineData(NodeStep.MaintenanceOff, WorkKind.MaintenanceOff, NodeStep.Back)]
-    public void What_certainly_never_ran_is_asked_for_anew_after_another_look_and_not_for_ever(NodeStep step, WorkKind kind, NodeStep then)
+    [InlineData(NodeStep.Patch, NodeWork.PatchNode, NodeStep.Preflight)]
+    [InlineData(NodeStep.MaintenanceOn, NodeWork.MaintenanceOn, NodeStep.Ready)]
+    [InlineData(NodeStep.Drain, NodeWork.StopGuest, NodeStep.Ready)]
+    [InlineData(NodeStep.Reboot, NodeWork.Reboot, NodeStep.Ready)]
+    [InlineData(NodeStep.MaintenanceOff, NodeWork.MaintenanceOff, NodeStep.Back)]
+    public void What_certainly_never_ran_is_asked_for_anew_after_another_look_and_not_for_ever(NodeStep step, NodeWork kind, NodeStep then)
     {
         var node = new NodeProgress(Some.Pve1, step)
         {

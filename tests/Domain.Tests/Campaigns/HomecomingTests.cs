@@ -41,7 +41,7 @@ public sealed class HomecomingTests
         var picture = Seen.Cluster(1, 1, 1).With("pve2", one => one with { Guests = [Seen.Guest(101)] });
         var campaign = Looked(Coming(GuestWay.Migrate), picture, minutes: 0);
         var move = Assert.Single(campaign.Current!.Work);
-        Assert.Equal((WorkKind.MoveGuest, Some.Pve2, Some.Pve1), (move.Kind, move.Via, move.Target!.Value));
+        Assert.Equal((NodeWork.MoveGuest, Some.Pve2, Some.Pve1), (move.Kind, move.Via, move.Target!.Value));
         campaign = Looked(CampaignMachine.Ended(campaign, move.Job, new(false, "storage tank is not there")), picture, minutes: 1);
         campaign = Looked(campaign, picture, minutes: 2);
         Assert.Equal(NodeStep.Settle, campaign.Current!.Step);
@@ -64,7 +64,7 @@ public sealed class HomecomingTests
         if (arrives is GuestStatus.Stopped)
         {
             var start = Assert.Single(campaign.Current!.Work);
-            Assert.Equal((WorkKind.StartGuest, Some.Pve1), (start.Kind, start.Via));
+            Assert.Equal((NodeWork.StartGuest, Some.Pve1), (start.Kind, start.Via));
             campaign = CampaignMachine.Ended(campaign, start.Job, new(true, null));
             campaign = Looked(campaign, Seen.Cluster(1, 1, 1).Answering("pve1", Seen.Guest(101)), minutes: 3);
         }

@@ -8,7 +8,7 @@ namespace NannyOrleans.Domain.Tests.Campaigns;
 public sealed class HostSkipsTests
 {
     private static readonly ClusterPicture Healthy = Seen.Cluster(1, 1, 1);
-    private static readonly CampaignWork Patch = new(Some.Id(2), WorkKind.PatchNode, Some.Pve1);
+    private static readonly CampaignWork Patch = new(Some.Id(2), NodeWork.PatchNode, Some.Pve1);
 
     [Fact]
     public void A_host_at_which_nothing_was_changed_is_skipped_once_and_the_next_begins()

@@ -53,7 +53,7 @@ public sealed class OwnersFlagTests
     private static CampaignState AfterSetting(CampaignState ready, OperationStatus status, string? code, bool ran)
     {
         var campaign = Look(ready);
-        var work = Assert.Single(campaign.Current!.Work, work => work.Kind is WorkKind.CephFlagsOn);
+        var work = Assert.Single(campaign.Current!.Work, work => work.Kind is NodeWork.CephFlagsOn);
         var operation = CampaignJobs.Of(ClusterId.Parse("c0123456789abcdef"), campaign, work, Healthy, Some.Noon).Operation with
         {
             Status = status,
@@ -66,7 +66,7 @@ public sealed class OwnersFlagTests
     private static bool RemovesFlagAtItsEnd(CampaignState campaign)
     {
         var ending = Look(CampaignMachine.Abort(campaign, "admin", Some.Noon).Value!);
-        return CampaignMachine.Due(ending, Healthy, Some.Noon).Any(work => work.Kind is WorkKind.CephFlagsOff);
+        return CampaignMachine.Due(ending, Healthy, Some.Noon).Any(work => work.Kind is NodeWork.CephFlagsOff);
     }
 
     private static CampaignState Look(CampaignState campaign) => CampaignMachine.Look(campaign, Healthy, Some.Noon, () => Some.Id(2));

@@ -58,7 +58,7 @@ public sealed class OwnersGuestTests
 
         var node = Look(Order, home, Vm with { Status = GuestStatus.Stopped, OnBoot = false }, hosts: 3);
 
-        Assert.Equal(WorkKind.StartGuest, Assert.Single(node.Work).Kind);
+        Assert.Equal(NodeWork.StartGuest, Assert.Single(node.Work).Kind);
     }
 
     private static NodeProgress Look(CampaignOrder order, NodeProgress node, GuestPicture guest, int hosts)

@@ -79,7 +79,7 @@ public sealed class ReleaseMovesTests
     [InlineData("8?9", 0)]
     public void A_move_that_was_decided_earlier_is_not_asked_for_once_it_may_lead_down(string releases, int asked)
     {
-        var move = new CampaignWork(Some.Id(2), WorkKind.MoveGuest, Some.Pve1) { Vmid = new(100), Target = Seen.Name(1) };
+        var move = new CampaignWork(Some.Id(2), NodeWork.MoveGuest, Some.Pve1) { Vmid = new(100), Target = Seen.Name(1) };
         var node = new NodeProgress(Some.Pve1, NodeStep.Drain) { Guests = [], Work = [move] };
         var campaign = new CampaignState { Id = Some.Id(1), Order = Order, Nodes = [node] };
         Assert.Equal(asked, CampaignMachine.Due(campaign, Cluster(releases, Seen.Guest(100)), Some.Noon).Count);

@@ -44,7 +44,7 @@ public sealed class RestartReasonTests
     public void It_is_restarted_once_whether_the_reason_is_older_than_the_update_or_outlasts_the_restart(bool isOlder, bool outlasts)
     {
         var jobs = 1;
-        var done = new List<WorkKind>();
+        var done = new List<NodeWork>();
         var plan = CampaignPlan.Of(Order, Picture(Some.Noon), null, Some.Noon);
         var campaign = CampaignMachine.Start(new(), Some.Id(jobs), plan, Some.Noon).Value!;
         for (var minute = 1; minute < 30 && campaign.Status is CampaignStatus.Running; minute++)
@@ -59,13 +59,13 @@ public sealed class RestartReasonTests
         }
 
         Assert.Equal(CampaignStatus.Completed, campaign.Status);
-        Assert.Equal([WorkKind.PatchNode, WorkKind.Reboot], done);
+        Assert.Equal([NodeWork.PatchNode, NodeWork.Reboot], done);
         Assert.Equal(outlasts ? $"pve1 was restarted, and still needs a restart: {Reason}." : null, campaign.Nodes[0].Note);
 
         ClusterPicture Picture(DateTimeOffset now)
         {
-            var isRestarted = done.Contains(WorkKind.Reboot);
-            var isOld = isRestarted ? outlasts : isOlder || done.Contains(WorkKind.PatchNode);
+            var isRestarted = done.Contains(NodeWork.Reboot);
+            var isOld = isRestarted ? outlasts : isOlder || done.Contains(NodeWork.PatchNode);
             return new ClusterPicture([.. Seen.Cluster(1, 1, 1).Nodes.Select(node => node with { At = now })]).With(
                 "pve1", node => node with { BootId = $"{isRestarted}", RebootRequired = isOld, RebootReason = isOld ? Reason : null });
         }

@@ -32,8 +32,8 @@ public sealed class FixInstallsTests
     [Fact]
     public void A_fix_that_the_last_check_does_not_list_is_left_to_our_script_and_never_to_a_custom_one()
     {
-        var order = new PatchOrder(PatchMode.Apply, [OrderSources.NoPackages, "mc"], "admin").LimitedTo([Tls]);
-        Assert.Equal(["mc", "only::libtls", "only::tls-tools"], order.Narrow("web", [], Script).Value!.Exclusions);
+        var order = new PatchOrder(PatchMode.Apply, ["mc"], "admin") { ExploitedOnly = true }.LimitedTo([Tls]);
+        Assert.Equal(["mc", "only::libtls", "only::tls-tools"], JobExclusions.Of(order.Narrow("web", [], Script).Value!));
         Assert.Equal("not-pending", order.Narrow("web", [], Script with { Signer = ScriptSigner.Custom }).Refusal?.Code);
         Assert.Equal("not-pending", (order with { Fixes = null }).Narrow("web", [], Script).Refusal?.Code);
     }

@@ -12,10 +12,10 @@ public sealed class NamedPackagesTests
     [Fact]
     public void Our_script_gets_the_names_as_exclusions_that_every_agent_accepts_however_many_other_updates_there_are()
     {
-        var exclusions = Order.Narrow("web", Pending(["tls", .. Names(300)]), Script).Value!.Exclusions;
+        var exclusions = JobExclusions.Of(Order.Narrow("web", Pending(["tls", .. Names(300)]), Script).Value!);
         Assert.Equal(["mc", "only::tls", "only::late"], exclusions);
         Assert.All(exclusions, exclusion => Assert.True(PackagePattern.IsValid(exclusion)));
-        Assert.Equal(["tls", "late"], NamedPackages.In(exclusions));
+        Assert.Equal(["tls", "late"], JobExclusions.NamedIn(exclusions));
     }
 
     [Fact]
@@ -27,7 +27,7 @@ public sealed class NamedPackagesTests
 
     [Fact]
     public void A_long_list_is_cut_to_what_the_machine_lacks() =>
-        Assert.Equal(["mc", "only::lib7"], (Order with { Packages = Names(256) }).Narrow("web", Pending("lib7"), Script).Value!.Exclusions);
+        Assert.Equal(["lib7"], (Order with { Packages = Names(256) }).Narrow("web", Pending("lib7"), Script).Value!.Only);
 
     [Fact]
     public void A_name_that_cannot_be_sent_never_becomes_all_updates()

@@ -173,11 +173,11 @@ public sealed class ReleaseRulesTests
     }
 
     [Fact]
-    public void A_stored_upgrade_excludes_all_packages_for_a_release_that_knows_no_sources()
+    public void An_upgrade_that_waits_for_its_group_is_stored_as_an_upgrade()
     {
         var order = new PatchOrder(PatchMode.Apply, ["mc"], "admin") { Source = SourceName.Release };
         var batch = BatchMachine.OfOne(Entry(PatchMode.Apply).Operation, order, []);
-        Assert.Equal(["mc", "**"], batch.Order!.Exclusions);
+        Assert.Equal(WorkKind.ReleaseUpgrade, batch.Work);
         Assert.Equal(["mc"], BatchMachine.OrderFor(batch, batch.Targets[0], Machine()).Exclusions);
     }
 

@@ -63,7 +63,7 @@ public sealed class GroupTests
             PatchMode.Apply, "admin")
         { WindowEnd = Some.Noon, Scheduled = [new(Some.Pve1, Some.Noon.AddHours(-1), false)] };
         var (campaign, picture) = Ready(order, NodeStep.Patch);
-        campaign = campaign with { Nodes = [campaign.Current! with { Work = [new(Some.Id(9), WorkKind.PatchNode, Some.Pve1)] }] };
+        campaign = campaign with { Nodes = [campaign.Current! with { Work = [new(Some.Id(9), NodeWork.PatchNode, Some.Pve1)] }] };
         Assert.Single(CampaignMachine.Due(campaign, picture, Some.Noon));
         Assert.Equal(Some.Noon.AddMinutes(-5), CampaignJobs.Patch(campaign).StartBy);
         campaign = CampaignMachine.Ended(campaign, Some.Id(9), new(false, "late") { NeverRan = true, TooLate = true });

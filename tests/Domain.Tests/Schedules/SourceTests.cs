@@ -30,9 +30,13 @@ public sealed class SourceTests
     public void A_further_source_starts_on_the_ticket_of_the_first_when_that_has_ended_well(
         OperationStatus? first, bool isHarmless, string next)
     {
-        var packages = new BatchTarget(Some.Id(1), "a", Some.Cluster, new(100), null, BatchStep.Started, null) { Groups = ["db"] };
-        var compose = packages with { Operation = Some.Id(2), Step = BatchStep.Waiting };
-        var batch = new BatchState { Order = Both, Targets = [packages.For(SourceName.Packages), compose.For(ComposeImages.Name)] };
+        var packages = new BatchTarget(Some.Id(1), "a", Some.Cluster, new(100), null, BatchStep.Started, null)
+        {
+            Groups = ["db"],
+            Source = SourceName.Packages,
+        };
+        var compose = packages with { Source = ComposeImages.Name, Operation = Some.Id(2), Step = BatchStep.Waiting };
+        var batch = new BatchState { Order = Both, Targets = [packages, compose] };
         var statuses = new Dictionary<string, OperationStatus>();
         var outcomes = new Dictionary<JobId, UpdateOutcome>();
         if (first is { } status)
@@ -51,9 +55,6 @@ public sealed class SourceTests
         Assert.Equal(next is "starts", BatchTurns.Next(batch, statuses, waits, 4).Any());
         Assert.Equal(next is "stopped" ? BatchSources.Stopped : null, batch.Targets[1].Refusal?.Code);
         Assert.Equal(next is "stopped" ? [] : [Some.Id(1)], BatchTurns.Tickets(batch, statuses).Select(ticket => ticket.Id));
-
-        // An older silo takes it for an update of packages.
-        Assert.True(HoldChecks.Covers(batch.Targets[1].Pins!.Excluded, "openssl"));
     }
 
     [Fact]
@@ -63,7 +64,7 @@ public sealed class SourceTests
         Assert.True(order.For(SourceName.Packages) is { Exclusions: ["nginx*"], SecurityOnly: true, Autoremove: true, Sources: null });
         Assert.True(order.For(ComposeImages.Name)
             is { Exclusions: ["compose:shop/*"], SecurityOnly: false, Autoremove: false, RestartServices: false });
-        Assert.Empty((Both with { Source = ComposeImages.Name, Sources = null }).Guarded().For(ComposeImages.Name).Exclusions);
+        Assert.Empty((Both with { Source = ComposeImages.Name, Sources = null }).For(ComposeImages.Name).Exclusions);
         Assert.Null(Entry(ComposeImages.Name).WithServiceRestart(byGroup: true, never: []).Operation.ServiceOrder);
     }
 

@@ -35,7 +35,7 @@ public sealed class ImageRulesTests
         var order = ListedDigests.OfLastCheck(narrowed, Checked, pending).Value!;
 
         Assert.Equal(["compose:shop/web=sha256:b"], order.Versions);
-        Assert.Equal(["only::compose:shop/web"], order.Exclusions);
+        Assert.Equal(["compose:shop/web"], order.Only);
     }
 
     [Fact]

@@ -115,7 +115,7 @@ public sealed class OpenFailureTests
         Assert.False(HasEnded(leftOpen));
         Assert.Equal(OperationMachine.SecurityLeftOpen, ledger.Trouble?.Failure.Code);
 
-        Take(Install("openssl=2") with { Exclusions = [NamedPackages.Of("openssl")] });
+        Take(Install("openssl=2") with { Only = ["openssl"] });
         Assert.True(HasEnded(leftOpen));
     }
 
@@ -124,7 +124,7 @@ public sealed class OpenFailureTests
     {
         var full = Take(Failed("no-space"));
         Take(Install("mc=2") with { SecurityOnly = true });
-        Take(Install("vim=2") with { Exclusions = [NamedPackages.Of("vim")], Findings = Found(PatchMode.Apply, ["vim=2"], "shop") });
+        Take(Install("vim=2") with { Only = ["vim"], Findings = Found(PatchMode.Apply, ["vim=2"], "shop") });
         Assert.False(HasEnded(full));
         Take(Install("shop=2"));
         Assert.True(HasEnded(full));
@@ -134,7 +134,7 @@ public sealed class OpenFailureTests
     public void A_person_ends_a_failure_and_the_update_stays_rolled_back()
     {
         var undone = Take(Undone("shop=2"));
-        Take(Next() with { Kind = OperationKind.ProtectionStep, Mode = null, Follows = undone.Id, Accepts = true });
+        Take(Next() with { Work = WorkKind.Acceptance, Follows = undone.Id });
         Assert.True(HasEnded(undone));
         Assert.Null(ledger.Trouble);
         Assert.Single(RingRejection.In(ledger));
@@ -208,7 +208,7 @@ public sealed class OpenFailureTests
         Take(Check());
         Take(Check() with { Source = ComposeImages.Name, Findings = Found(PatchMode.DryRun, []) with { Applications = [] } });
         var undone = Undone("shop=2");
-        ledger = UpdateLedger.TakeRollbackOfVm(ledger, Next() with { Kind = OperationKind.Rollback, Mode = null });
+        ledger = UpdateLedger.TakeRollbackOfVm(ledger, Next() with { Work = WorkKind.Rollback });
         Assert.All(ledger.All, summary => Assert.Equal((null, null, true), (summary.Pending, summary.ListedAt, summary.Applied)));
 
         Take(undone);

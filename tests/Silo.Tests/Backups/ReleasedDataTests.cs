@@ -108,6 +108,11 @@ public sealed partial class ReleasedDataTests(SharedPostgres postgres, LastRelea
     [GeneratedRegex(@"^schedules\S* \S+\.text$")]
     private static partial Regex RunInWords();
 
+    /// <summary>Earlier releases counted a machine as updated also when it had nothing to install.</summary>
+    private static string AllAsUpdated(string text) => Regex.Replace(
+        text, @"(\d+) updated, (\d+) had nothing",
+        both => $"{Convert.ToInt32(both.Groups[1].Value, 10) + Convert.ToInt32(both.Groups[2].Value, 10)} updated");
+
     /// <summary>A schedule's filter includes its tags, pools and names, as in 990dc8d. 83b182da showed it without them.</summary>
     private static bool IsWholeFilter(JsonNode? then, JsonNode? now, string path) =>
         path.StartsWith("schedules ", StringComparison.Ordinal) && path.EndsWith(".spec.filter", StringComparison.Ordinal)
@@ -119,7 +124,8 @@ public sealed partial class ReleasedDataTests(SharedPostgres postgres, LastRelea
         _ when OfThisMoment().IsMatch(path) => [],
         _ when IsWholeFilter(then, now, path) => [],
         (JsonValue, JsonValue) when Advice().IsMatch(path) => [],
-        (JsonValue, JsonValue) when RunInWords().IsMatch(path) && $"{then}".Replace(" patched", " updated") == $"{now}" => [],
+        (JsonValue, JsonValue) when RunInWords().IsMatch(path)
+            && $"{then}".Replace(" patched", " updated") == AllAsUpdated($"{now}") => [],
         (JsonObject fields, JsonObject others) => fields.Where(field => !Withdrawn().IsMatch($"{path}.{field.Key}"))
             .SelectMany(field => others.ContainsKey(field.Key)
                 ? Lost(field.Value, others[field.Key], $"{path}.{field.Key}")

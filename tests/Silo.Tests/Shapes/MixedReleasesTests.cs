@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Microsoft.Extensions.DependencyInjection;
+using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Verdicts;
 using NannyOrleans.Domain.Vulnerabilities;
@@ -22,6 +23,7 @@ public sealed class MixedReleasesTests(SharedSilo shared)
     // What the golden files call the types that were renamed since. Only those inside a record may be: the contracts hold the others.
     private static readonly Dictionary<Type, string> ReleasedNames = new()
     {
+        [typeof(NodeWork)] = "Domain.Campaigns.WorkKind",
         [typeof(Finding)] = "Domain.Vulnerabilities.Hole",
         [typeof(FindingCounts)] = "Domain.Vulnerabilities.HoleCounts",
         [typeof(FindingGroup)] = "Domain.Vulnerabilities.HoleGroup",

@@ -392,6 +392,8 @@ internal static partial class Stored
             Steps = new(["Download", "Install"], 1, 50, "Installing all other packages"),
             Follows = Whole.Id,
             Accepts = true,
+            Only = ["nginx"],
+            ExploitedOnly = true,
             Undoes = [new(Whole.Id, "packages", [new("shop", "2")])],
         },
         ["batch-state"] = new BatchState
@@ -460,7 +462,7 @@ internal static partial class Stored
                     Deadline = Noon.AddHours(1),
                     WaitsFor = [new("votes", GateVerdict.Wait, "Only 1 vote.")],
                     Work = [
-                        new(JobId.Parse("01M83HW1FS84TGPXTCYJ45S8GJ"), WorkKind.MoveGuest, Node)
+                        new(JobId.Parse("01M83HW1FS84TGPXTCYJ45S8GJ"), NodeWork.MoveGuest, Node)
                         {
                             Vmid = new(100),
                             Target = NodeName.Parse("pve2"),
@@ -495,7 +497,7 @@ internal static partial class Stored
             [
                 new(1, Noon, Node, NodeStep.Drain, "It is drained.", [new("votes", GateVerdict.Pass, "2 votes.")])
                 {
-                    Work = [new(JobId.Parse("01M83HW1FS84TGPXTCYJ45S8GK"), WorkKind.StopGuest, Node) { Vmid = new(100) }],
+                    Work = [new(JobId.Parse("01M83HW1FS84TGPXTCYJ45S8GK"), NodeWork.StopGuest, Node) { Vmid = new(100) }],
                 },
                 new(2, Noon, null, null, "2 of 3 votes are online; 2 are needed.", null) { Votes = new(3, 2, 2) },
             ],

@@ -16,7 +16,7 @@ internal static class Laws
     public static void MayAsk(World world, CampaignWork work)
     {
         MayDisturb(world, work);
-        if (world.Model.Order.ByHand && work.Kind is WorkKind.PatchGuests or WorkKind.PatchNode or WorkKind.Reboot)
+        if (world.Model.Order.ByHand && work.Kind is NodeWork.PatchGuests or NodeWork.PatchNode or NodeWork.Reboot)
         {
             throw new BrokenLaw($"{work.Kind} is asked for, which a person was to do.");
         }
@@ -31,7 +31,7 @@ internal static class Laws
             throw new BrokenLaw($"{work.Kind} is asked for on {work.Via} before the restart that ends a person's upgrade.");
         }
 
-        if (work.Kind is WorkKind.MaintenanceOff or WorkKind.CephFlagsOff or WorkKind.StartGuest
+        if (work.Kind is NodeWork.MaintenanceOff or NodeWork.CephFlagsOff or NodeWork.StartGuest
             || world.Campaign.Current!.Step is NodeStep.GuestsHome)
         {
             return;
@@ -53,7 +53,7 @@ internal static class Laws
             votes += own || !good || missed ? 0 : world.Model.Votes[node];
         }
 
-        if (work.Kind is not (WorkKind.PatchNode or WorkKind.PatchGuests) && world.Nodes.Length > 1 && votes < world.Model.Needed)
+        if (work.Kind is not (NodeWork.PatchNode or NodeWork.PatchGuests) && world.Nodes.Length > 1 && votes < world.Model.Needed)
         {
             throw new BrokenLaw($"{work.Kind} is asked for on {work.Via} though only {votes} of {world.Model.Needed} votes would stay.");
         }
@@ -101,7 +101,7 @@ internal static class Laws
             throw new BrokenLaw($"{node} may be skipped, and something may still happen to it.");
         }
 
-        var hasFailed = jobs.Any(job => job is { Work.Kind: WorkKind.PatchNode, End: { Succeeded: false, NeverRan: false } });
+        var hasFailed = jobs.Any(job => job is { Work.Kind: NodeWork.PatchNode, End: { Succeeded: false, NeverRan: false } });
         if (hasFailed && world.Nodes[World.Index(node)].Patched is 0)
         {
             throw new BrokenLaw($"{node} may be skipped, and its patch has failed half way.");
@@ -146,12 +146,12 @@ internal static class Laws
             throw new BrokenLaw($"{work.Kind} is asked for, of a guest that HA manages.");
         }
 
-        if (work.Kind is WorkKind.PatchGuests or WorkKind.PatchNode && world.HaMoves)
+        if (work.Kind is NodeWork.PatchGuests or NodeWork.PatchNode && world.HaMoves)
         {
             throw new BrokenLaw($"{work.Kind} is asked for on {work.Via} while HA moves a guest.");
         }
 
-        if (work.Kind is WorkKind.MaintenanceOn
+        if (work.Kind is NodeWork.MaintenanceOn
             && world.IsHas
             && world.Model.HaGuest is HaGuest.Cannot
             && world.GuestRuns
@@ -172,7 +172,7 @@ internal static class Laws
             node =>
                 node != world.GuestAt && (world.Model.Barred & (1 << node)) is 0 && move?.Barred?.Contains(Model.Name(node)) is not true);
         others = others.Where(node => !(world.Nodes[node].Release < world.Nodes[world.GuestAt].Release));
-        if (work.Kind is WorkKind.StopGuest && !world.IsHas && world.Model.Order.Drain is DrainPolicy.Migrate && others.Any())
+        if (work.Kind is NodeWork.StopGuest && !world.IsHas && world.Model.Order.Drain is DrainPolicy.Migrate && others.Any())
         {
             throw new BrokenLaw($"The guest is to be shut down, and {Model.Name(others.First())} could have it.");
         }
@@ -191,13 +191,13 @@ internal static class Laws
             throw new BrokenLaw("A node was patched twice.");
         }
 
-        if (world.Jobs.Values.Any(job => job is { Started: false, End: null, Work.Kind: WorkKind.PatchNode } && world.Now < job.Expires
+        if (world.Jobs.Values.Any(job => job is { Started: false, End: null, Work.Kind: NodeWork.PatchNode } && world.Now < job.Expires
             && world.Campaign.Nodes.Any(node => node.Node == job.Work.Via && node.Step.IsEnd())))
         {
             throw new BrokenLaw("A node has ended, and it may still be patched.");
         }
 
-        if (world.Jobs.Values.Count(job => job is { Started: true, End: null, Work.Kind: WorkKind.Reboot }) > 1)
+        if (world.Jobs.Values.Count(job => job is { Started: true, End: null, Work.Kind: NodeWork.Reboot }) > 1)
         {
             throw new BrokenLaw("Two nodes are down for the campaign at the same time.");
         }
@@ -208,7 +208,7 @@ internal static class Laws
         }
 
         var mayStart = world.Jobs.Values.Where(job => job.End is null && !job.Started && world.Now < job.Expires);
-        if (world.Campaign.IsOver && mayStart.Any(job => job.Work.Kind is not (WorkKind.MaintenanceOff or WorkKind.CephFlagsOff)))
+        if (world.Campaign.IsOver && mayStart.Any(job => job.Work.Kind is not (NodeWork.MaintenanceOff or NodeWork.CephFlagsOff)))
         {
             throw new BrokenLaw("It is over, and something it asked for may still be started.");
         }

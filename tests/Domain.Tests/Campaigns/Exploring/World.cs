@@ -225,12 +225,12 @@ internal sealed partial record World(
     {
         var node = Index(job.Work.Via);
         var name = $"{job.Work.Kind} on n{node}";
-        if (job.Work.Kind is WorkKind.Reboot)
+        if (job.Work.Kind is NodeWork.Reboot)
         {
             // It ends when the node is back; what then reports is another boot.
             yield return (name, false, () => Down(node).With(job with { Started = true }));
         }
-        else if (job.Work is { Kind: WorkKind.MoveGuest, Target: { } target }
+        else if (job.Work is { Kind: NodeWork.MoveGuest, Target: { } target }
             && ((Model.Refused | Model.Barred) & (1 << Index(target))) is not 0)
         {
             yield return ($"{name} is refused", false, () => With(job with { Started = true, End = new(false, "Proxmox VE refuses it.") }));
@@ -249,15 +249,15 @@ internal sealed partial record World(
 
     private World Effect(CampaignWork work, int node) => work.Kind switch
     {
-        WorkKind.PatchNode => With(node, Nodes[node] with { Patched = Nodes[node].Patched + 1, NeedsReboot = true }),
+        NodeWork.PatchNode => With(node, Nodes[node] with { Patched = Nodes[node].Patched + 1, NeedsReboot = true }),
         // Without quorum /etc/pve can't be written; then the command fails, which the failing branch shows.
-        WorkKind.MaintenanceOn => this with { Maintenance = Maintenance | (1 << Index(Campaign.Current!.Node)) },
-        WorkKind.MaintenanceOff => AfterMaintenance(Index(Campaign.Current!.Node)),
-        WorkKind.CephFlagsOn => this with { CephFlag = true },
-        WorkKind.CephFlagsOff => this with { CephFlag = false },
-        WorkKind.StopGuest when GuestAt == node => this with { GuestRuns = false, HaIsToStop = IsHas, Answered = false },
-        WorkKind.StartGuest when GuestAt == node => this with { GuestRuns = true, HaIsToStop = false, Answered = false },
-        WorkKind.MoveGuest when GuestAt == node => MoveGuest(Index(work.Target!.Value)) with { Answered = false },
+        NodeWork.MaintenanceOn => this with { Maintenance = Maintenance | (1 << Index(Campaign.Current!.Node)) },
+        NodeWork.MaintenanceOff => AfterMaintenance(Index(Campaign.Current!.Node)),
+        NodeWork.CephFlagsOn => this with { CephFlag = true },
+        NodeWork.CephFlagsOff => this with { CephFlag = false },
+        NodeWork.StopGuest when GuestAt == node => this with { GuestRuns = false, HaIsToStop = IsHas, Answered = false },
+        NodeWork.StartGuest when GuestAt == node => this with { GuestRuns = true, HaIsToStop = false, Answered = false },
+        NodeWork.MoveGuest when GuestAt == node => MoveGuest(Index(work.Target!.Value)) with { Answered = false },
         _ => this,
     };
 
@@ -274,7 +274,7 @@ internal sealed partial record World(
     {
         var world = With(node, Nodes[node] with { Up = true, Boot = Nodes[node].Boot + 1, NeedsReboot = false });
         world = IsHas && GuestAt == node && !HaIsToStop ? world with { GuestRuns = true } : world;
-        return Jobs.Values.FirstOrDefault(job => job is { Started: true, End: null, Work.Kind: WorkKind.Reboot } && job.Work.Via == Model.Name(node)) is { } reboot
+        return Jobs.Values.FirstOrDefault(job => job is { Started: true, End: null, Work.Kind: NodeWork.Reboot } && job.Work.Via == Model.Name(node)) is { } reboot
             ? world.With(reboot with { End = new(true, null) })
             : world;
     }

@@ -138,7 +138,7 @@ public partial class CampaignDetail
     }
 
     private JobId? BatchIdOf(NodeProgress node) => events.Where(happened => happened.Node == node.Node)
-        .SelectMany(happened => happened.Work ?? []).LastOrDefault(work => work.Kind is WorkKind.PatchGuests)?.Job;
+        .SelectMany(happened => happened.Work ?? []).LastOrDefault(work => work.Kind is NodeWork.PatchGuests)?.Job;
 
     private BatchView? BatchOf(NodeProgress node) => BatchIdOf(node) is { } id ? batches.GetValueOrDefault(id) : null;
 
@@ -168,7 +168,7 @@ public partial class CampaignDetail
             return (guest.Task!, guest.Planned?.Name ?? guest.Id);
         }
 
-        var host = events.SelectMany(happened => happened.Work ?? []).LastOrDefault(work => work.Kind is WorkKind.PatchNode);
+        var host = events.SelectMany(happened => happened.Work ?? []).LastOrDefault(work => work.Kind is NodeWork.PatchNode);
         return host is null ? null : (host.Job.Value, host.Via.Value);
     }
 

@@ -227,7 +227,7 @@ public partial class AgentDetails
         // What is held by now is no part of what is installed, and a list from before that would not fit.
         var check = answer.Read<PatchView>();
         var heldNow = selection.Holds.SelectMany(hold => hold.PackageNames).ToHashSet();
-        return check is { Mode: PatchMode.DryRun, Status: OperationStatus.Succeeded, SecurityOnly: false, Source: not SourceName.Release }
+        return check is { Mode: PatchMode.DryRun, Status: OperationStatus.Succeeded, SecurityOnly: false } && !check.Work.IsOfRelease()
             && heldNow.SetEquals(check.Exceptions.SelectMany(hold => hold.PackageNames));
     }
 

@@ -14,28 +14,21 @@ internal static class TaskWords
     public const string Undone = "Update undone: ";
 
     /// <summary>What it does, while it has not ended.</summary>
-    public static string Now(PatchView task) => task switch
-    {
-        _ when UpgradeTask.Of(task) is { } upgrade => $"{upgrade.Doing}…",
-        { ServicesOnly: true } => "Restarting services…",
-        { Download: true } => "Downloading updates…",
-        { Mode: PatchMode.DryRun } => "Checking for updates…",
-        { Status: OperationStatus.Pending } => "Waiting to install updates…",
-        _ => "Installing updates…",
-    };
+    public static string Now(PatchView task) =>
+        task is { Work: WorkKind.Install, Status: OperationStatus.Pending } ? "Waiting to install updates…" : $"{task.Work.Words().Doing}…";
 
     /// <summary>What came of it.</summary>
     public static string Title(PatchView task) => task switch
     {
         { CompletedAt: null } => Now(task),
-        { Failure.Code: JobCode.RolledBack, Source: SourceName.Release } => $"{Kind(task)} undone",
+        { Failure.Code: JobCode.RolledBack, Work: WorkKind.ReleaseUpgrade } => $"{Kind(task)} undone",
         { Failure.Code: JobCode.RolledBack } => "Update undone",
         { Status: OperationStatus.Cancelled } => $"{Kind(task)} cancelled",
         { Status: not OperationStatus.Succeeded } => $"{Kind(task)} failed",
         _ when UpgradeTask.Of(task) is { } upgrade => upgrade.Name,
-        { ServicesOnly: true, ServicesRestarted: { } services } => $"{Show.Count(services.Count, "service")} restarted",
-        { Download: true } => "Downloaded updates",
-        { Mode: PatchMode.DryRun } => "Checked for updates",
+        { Work: WorkKind.ServiceRestart, ServicesRestarted: { } services } => $"{Show.Count(services.Count, "service")} restarted",
+        { Work: WorkKind.Download } => "Downloaded updates",
+        { Work: WorkKind.Check } => "Checked for updates",
         { PackagesUpgraded: [_, ..] packages } => $"{Show.Count(packages.Count, "update")} installed",
         { PackagesUpgraded: [] } => "Nothing to install",
         _ => $"{Kind(task)} ended",
@@ -66,12 +59,5 @@ internal static class TaskWords
         _ => Mood.Bad,
     };
 
-    private static string Kind(PatchView task) => task switch
-    {
-        _ when UpgradeTask.Of(task) is { } upgrade => upgrade.Name,
-        { ServicesOnly: true } => "Restart of services",
-        { Download: true } => "Download",
-        { Mode: PatchMode.DryRun } => "Check for updates",
-        _ => "Installation",
-    };
+    private static string Kind(PatchView task) => UpgradeTask.Of(task)?.Name ?? task.Work.Words().Name;
 }

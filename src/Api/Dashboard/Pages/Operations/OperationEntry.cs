@@ -38,11 +38,8 @@ public sealed record OperationEntry
     /// <summary>The source of a patch's updates.</summary>
     public string? Source { get; init; }
 
-    /// <summary>Whether it is tried on a copy.</summary>
-    public bool Rehearse { get; init; }
-
-    /// <summary>Whether a check also downloads its updates.</summary>
-    public bool Download { get; init; }
+    /// <summary>What it does.</summary>
+    public WorkKind Work { get; init; }
 
     /// <summary>The bytes that the machine keeps of that download; null when not known.</summary>
     public long? DownloadBytes { get; init; }
@@ -118,9 +115,6 @@ public sealed record OperationEntry
 
     /// <summary>Packages that were, or would be, upgraded or newly installed; null when not known.</summary>
     public IReadOnlyList<PackageChange>? Packages { get; init; }
-
-    /// <summary>Whether it restarts services and installs nothing.</summary>
-    public bool ServicesOnly { get; init; }
 
     /// <summary>Services that were restarted; null when that was not done.</summary>
     public IReadOnlyList<string>? ServicesRestarted { get; init; }

@@ -25,29 +25,22 @@ internal static class OperationWords
         IsBlockedPlan(operation) || IsPartlyTried(operation) ? Mood.Warning : MoodOf(operation.Status);
 
     /// <summary>What a task does, in words.</summary>
-    public static string WhatOf(OperationEntry operation, string? kind) => (kind, operation.Mode) switch
+    public static string WhatOf(OperationEntry operation)
     {
-        ("patch", _) when UpgradeTask.Of(operation) is { } upgrade => upgrade.Name,
-        ("patch", _) when operation.ServicesOnly => "Restart services",
-        ("patch", _) when operation.Download => "Download",
-        ("patch", "dry-run") => "Check for updates",
-        ("patch", _) => "Install updates",
-        ("reboot", _) => "Restart",
-        ("diagnosis", _) => "Diagnose",
-        ("campaign-step", _) => Show.Line(operation.Reason ?? "Step of a rolling update", 200),
-        _ => Show.Unknown,
-    };
+        var words = operation.Work.Words();
+        return UpgradeTask.Of(operation)?.Name ?? (words.IsStep ? Show.Line(operation.Reason ?? words.Name, 200) : words.Name);
+    }
 
     /// <summary>The title of a task's page.</summary>
-    public static string TitleOf(OperationEntry operation, string? kind)
+    public static string TitleOf(OperationEntry operation)
     {
         if (operation.Failure?.Code is "rolled-back")
         {
-            var what = operation.Source is SourceName.Release ? "release upgrade" : "update";
+            var what = operation.Work.IsOfRelease() ? "release upgrade" : "update";
             return $"The {what} of {operation.Called} failed and was undone";
         }
 
-        return $"{HeadingOf(operation, kind)} {operation.Called}";
+        return $"{HeadingOf(operation)} {operation.Called}";
     }
 
     /// <summary>The word of a task's chip. "Failed" beside an undone update would read as if the rollback had failed.</summary>
@@ -70,23 +63,16 @@ internal static class OperationWords
     };
 
     /// <summary>What is or was done to a machine, as the beginning of a heading that ends with its name.</summary>
-    public static string HeadingOf(OperationEntry operation, string? kind)
+    public static string HeadingOf(OperationEntry operation)
     {
-        var (now, done, failed) = (kind, operation.Mode) switch
+        var words = operation.Work.Words();
+        if (words.IsStep)
         {
-            ("patch", _) when UpgradeTask.Of(operation) is { } upgrade => upgrade.Headings,
-            ("patch", _) when operation.ServicesOnly =>
-                ("Restarting services of", "Restarted services of", "Could not restart services of"),
-            ("patch", _) when operation.Download =>
-                ("Downloading updates for", "Downloaded updates for", "Could not download updates for"),
-            ("patch", "dry-run") => ("Checking", "Checked", "Could not check"),
-            ("patch", _) => ("Updating", "Updated", "Could not update"),
-            ("reboot", _) => ("Restarting", "Restarted", "Could not restart"),
-            ("diagnosis", _) => ("Diagnosing", "Diagnosed", "Could not diagnose"),
-            _ when operation.Kind is "rollback" => ("Rolling back", "Rolled back", "Could not roll back"),
-            _ => (Step(operation), Step(operation), Step(operation)),
-        };
-        return !operation.IsOver ? now : operation switch
+            words = WorkWords.OfStep(WhatOf(operation));
+        }
+
+        var done = UpgradeTask.Of(operation) is { } upgrade ? $"{upgrade.Name} on" : words.Done;
+        return !operation.IsOver ? words.Running : operation switch
         {
             { Status: "succeeded" or "completed" } => done,
             { Failure.Code: "packages-failed" } => "Updated a part of",
@@ -94,17 +80,15 @@ internal static class OperationWords
             { Failure.Code: ServiceRestarts.ServiceFailed } => "A service did not start again on",
             { Failure.Code: "probe-failed" } => "Probes failed on",
             { Status: "cancelled" } => "Cancelled:",
-            _ => failed,
+            _ => words.Failed,
         };
     }
 
     private static bool IsBlockedPlan(OperationEntry operation) =>
-        operation.Status is "succeeded" && UpgradeTask.Of(operation) is { IsDryRun: true, Blockers: > 0 };
+        operation.Status is "succeeded" && UpgradeTask.Of(operation) is { Work: not WorkKind.ReleaseUpgrade, Blockers: > 0 };
 
     private static bool IsPartlyTried(OperationEntry operation) =>
         operation.Status is "succeeded" && operation.Rehearsal?.IsPartial() is true;
-
-    private static string Step(OperationEntry operation) => $"{Show.Line(operation.Reason ?? "Step of a rolling update", 200)} of";
 
     /// <summary>What came of it, in a few words; null while nothing is known.</summary>
     public static string? ResultOf(OperationEntry operation) => operation switch
@@ -118,12 +102,12 @@ internal static class OperationWords
         { Warning: { } warning } => $"Warning: {warning}",
         { Status: "succeeded" } when UpgradeTask.Of(operation) is { } upgrade => upgrade.Result,
         { Packages: null or [], ServicesRestarted: [_, ..] restarted } => $"{Show.Count(restarted.Count, "service")} restarted",
-        { ServicesOnly: true, ServicesRestarted: [] } => "no service restarted",
+        { Work: WorkKind.ServiceRestart, ServicesRestarted: [] } => "no service restarted",
         { Packages: null } => null,
         { Packages: [], SecurityLeftOpen: [_, ..] } => "security updates left open",
         { Packages: [], Gaps: [_, ..] } => "fixes can't arrive",
         { Packages: [], NotChecked: [_, ..] } => "not all checked",
-        { Download: true, Packages: [] } => "nothing to download",
+        { Work: WorkKind.Download, Packages: [] } => "nothing to download",
         { Packages: { } kept, DownloadBytes: > 0 } => $"{Show.Count(kept.Count, "package")}, {Show.Bytes(operation.DownloadBytes)}",
         { Packages.Count: 0 } => operation.Mode is "dry-run" ? "up to date" : "nothing to install",
         { Packages: { } packages } => $"{Show.Count(packages.Count, "package")}{(packages.Count(package => package.Security) is > 0 and var security ? $", {Show.Number(security)} for security" : string.Empty)}",

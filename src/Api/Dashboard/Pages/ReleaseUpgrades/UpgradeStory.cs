@@ -64,7 +64,7 @@ public sealed record UpgradeStory(AgentRow Row)
     {
         { IsUnread: true } => ("Not known", Mood.Unknown),
         { Running.Status: OperationStatus.Pending } => ("Waiting", Mood.Waiting),
-        { Running.Rehearse: true } => ("Trying on a copy", Mood.Busy),
+        { Running.Work: WorkKind.ReleaseRehearsal } => ("Trying on a copy", Mood.Busy),
         { Running.Mode: PatchMode.DryRun } => ("Planning", Mood.Busy),
         { Running: not null } => ("Upgrading", Mood.Busy),
         { Latest.Failure.Code: JobCode.RolledBack } => ("Undone", Mood.Bad),
@@ -76,7 +76,7 @@ public sealed record UpgradeStory(AgentRow Row)
         { Plan: { } plan } when IsBlocked(plan) => ("Blocked", Mood.Bad),
         { HasFailedOnCopy: true } => ("Failed on a copy", Mood.Bad),
         { Latest.Failure.Code: JobCode.NoCopy } => ("No copy possible", Mood.Warning),
-        { Latest: { Rehearse: true, Failure: not null } } => ("Rehearsal failed", Mood.Bad),
+        { Latest: { Work: WorkKind.ReleaseRehearsal, Failure: not null } } => ("Rehearsal failed", Mood.Bad),
         { Latest.Failure: not null } => ("Plan failed", Mood.Bad),
         { IsPartlyTried: true, Plan: not null } => ("Partly tried", Mood.Warning),
         { IsRehearsed: true, Plan: not null } => ("Worked on a copy", Mood.Good),
@@ -87,7 +87,7 @@ public sealed record UpgradeStory(AgentRow Row)
     /// <summary>Reads it from the container's tasks, of any source and in any order.</summary>
     public static UpgradeStory Of(AgentRow row, IEnumerable<PatchView> tasks)
     {
-        var own = tasks.Where(task => task.Source is SourceName.Release)
+        var own = tasks.Where(task => task.Work.IsOfRelease())
             .OrderByDescending(task => task.CreatedAt).ThenByDescending(task => task.OperationId, StringComparer.Ordinal).ToArray();
         var ended = own.Where(task => task.CompletedAt is not null).ToArray();
         var next = (row as GuestRow)?.UpgradeTo;
@@ -96,7 +96,7 @@ public sealed record UpgradeStory(AgentRow Row)
         var plans = ended.TakeWhile(task => task.Mode is PatchMode.DryRun).Where(task => task.Release is not null && Fits(task)).ToArray();
         var sinceUpgraded = ended.TakeWhile(task => task is not { Mode: PatchMode.Apply, Status: OperationStatus.Succeeded });
         var sinceUndone = ended.TakeWhile(task => !HasMadeItWorse(task)).ToHashSet();
-        var rehearsals = sinceUpgraded.Where(task => task.Rehearse && Fits(task))
+        var rehearsals = sinceUpgraded.Where(task => task.Work.IsRehearsal() && Fits(task))
             .Where(task => task.Status is not OperationStatus.Succeeded || sinceUndone.Contains(task)).ToArray();
         return new(row)
         {

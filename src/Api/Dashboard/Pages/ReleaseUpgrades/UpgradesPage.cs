@@ -8,6 +8,7 @@ using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Agents;
 using NannyOrleans.Domain.Batches;
+using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Targets;
 using NannyOrleans.Protocol.Jobs;
 
@@ -135,7 +136,7 @@ public abstract class UpgradesPage : LivePage
         await Read(all, $"{BatchEndpoints.Path}/planned");
         UnreadTasks ??= all.Problem;
         var found = new List<BatchView>();
-        var upgrades = (all.Value ?? []).Where(later => later is { Source: SourceName.Release, Mode: PatchMode.Apply });
+        var upgrades = (all.Value ?? []).Where(later => later.Work is WorkKind.ReleaseUpgrade);
         foreach (var later in upgrades.Take(MostPlanned))
         {
             var whole = new Reading<BatchView>();

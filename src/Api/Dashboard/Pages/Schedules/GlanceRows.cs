@@ -155,17 +155,13 @@ internal sealed class GlanceRows(TimeZoneInfo zone)
 
     private GlanceRow OfPlanned(PlannedBatch batch)
     {
-        var what = batch.Mode is PatchMode.DryRun ? "Check" : "Install updates on";
-        if (batch.Download)
+        var what = batch.Work switch
         {
-            what = "Download updates for";
-        }
-
-        if (UpgradeTask.Of(batch.Source, batch.Mode, batch.Rehearse) is { } upgrade)
-        {
-            what = $"{upgrade.Name} on";
-        }
-
+            WorkKind.Check => "Check",
+            WorkKind.Install => "Install updates on",
+            WorkKind.Download => "Download updates for",
+            _ => $"{batch.Work.Words().Name} on",
+        };
         return Coming(batch.StartAt, $"{what} {Show.Count(batch.Total, "machine")}", $"/operations?batch={batch.Id}");
     }
 
@@ -190,14 +186,7 @@ internal sealed class GlanceRows(TimeZoneInfo zone)
     private static GlanceRow Busy(string title, string detail, string page) =>
         new(title, detail, Now, page) { Mood = Mood.Busy, IsAhead = true };
 
-    private static string Doing(PatchView task) => task.Mode switch
-    {
-        _ when UpgradeTask.Of(task) is { } upgrade => $"{upgrade.Headings.Now} {task.Name}",
-        _ when task.Download => $"Downloading updates for {task.Name}",
-        PatchMode.DryRun => $"Checking {task.Name}",
-        null => $"Restarting services of {task.Name}",
-        _ => $"Updating {task.Name}",
-    };
+    private static string Doing(PatchView task) => $"{task.Work.Words().Running} {task.Name}";
 
     private static string Where(PatchView task) => task switch
     {

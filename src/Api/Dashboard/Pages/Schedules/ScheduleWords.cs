@@ -3,6 +3,7 @@ using System.Text.Json;
 using NannyOrleans.Api.Dashboard.Shell;
 using NannyOrleans.Api.Schedules;
 using NannyOrleans.Domain;
+using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Domain.UpdateSourceKinds;
 
@@ -82,7 +83,7 @@ internal static class ScheduleWords
         }
         else if (spec.Options?.GetValueOrDefault("source") is { ValueKind: JsonValueKind.String } source)
         {
-            yield return source.GetString() is SourceName.Release ? "release upgrade" : Show.Line(source.GetString(), 100);
+            yield return StoredWork.IsOfRelease(source.GetString()) ? "release upgrade" : Show.Line(source.GetString(), 100);
         }
 
         if (IsOn("security_only"))
