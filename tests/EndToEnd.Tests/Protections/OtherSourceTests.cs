@@ -30,7 +30,7 @@ public sealed class OtherSourceTests(ProtectionLab lab) : IClassFixture<Protecti
         Assert.Matches($"{Item}.*bad", await lab.Ctl("updates", $"{bad}"));
         Assert.Matches($"(?s)web-{bad}.*1 application update", await lab.Server.Page("/updates?security=true&tag=app"));
         Assert.Contains(Item, await lab.Server.Page("/updates?by=package"));
-        Assert.Equal(1, await OpenInCompliance(bad));
+        Assert.Equal(packages.Length + 1, await OpenInCompliance(bad));
 
         await RunSchedule();
         var installed = await lab.Ends(LastInstallation(good), null);
