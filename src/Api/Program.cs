@@ -42,6 +42,7 @@ using NannyOrleans.Api.Topologies;
 using NannyOrleans.Api.Updates;
 using NannyOrleans.Api.Upgrades;
 using NannyOrleans.Api.Vulnerabilities;
+using NannyOrleans.Contracts.Schedules;
 using NannyOrleans.Protocol;
 using NannyOrleans.Silo;
 using NannyOrleans.Silo.Audit;
@@ -214,7 +215,7 @@ static WebApplication Build(string[] args)
     audited.MapLeaving();
     var packages = PackageRepository.Read(builder.Configuration);
     packages.Map(app);
-    var server = ServerView.Of(app.Services.GetRequiredService<TimeProvider>().GetUtcNow(), silo, limits, access, oidc, telemetry);
+    var server = ServerViews.Of(app.Services.GetRequiredService<TimeProvider>().GetUtcNow(), silo, limits, access, oidc, telemetry);
     audited.MapServer(server with { ReleaseKey = packages.Fingerprint });
     app.MapHub<NannyOrleans.Api.Agents.AgentHub>(NannyOrleans.Protocol.AgentHub.Path, ServerLimits.Bound);
     app.MapDashboard();

@@ -11,9 +11,10 @@ public sealed class ProjectTests
         ["Domain"] = ["Protocol", "Readers"],
         ["Grains"] = ["Domain"],
         ["Silo"] = ["Grains"],
-        ["Api"] = ["Silo"],
+        ["Contracts"] = ["Domain"],
+        ["Api"] = ["Contracts", "Silo"],
         ["Agent"] = ["Protocol", "Readers"],
-        ["Ctl"] = ["Readers"], // of the server it knows the REST API alone, as anybody's program does
+        ["Ctl"] = ["Contracts"], // it reaches the server through the REST API alone, as anybody's program does
         ["Lab"] = [],
     };
 
@@ -27,8 +28,8 @@ public sealed class ProjectTests
             .Select(file => Path.GetRelativePath(sources, file));
         string[] five =
         [
-            "Agent/Jobs/PatchChecks.cs", "Api/Patches/PatchRequest.cs", "Ctl/Tasks/PatchOptions.cs", "Domain/Operations/PatchOptions.cs",
-            "Protocol/Jobs/Job.cs",
+            "Agent/Jobs/PatchChecks.cs", "Contracts/Patches/PatchRequest.cs", "Ctl/Tasks/PatchOptions.cs",
+            "Domain/Operations/PatchOptions.cs", "Protocol/Jobs/Job.cs",
         ];
         Assert.Equal(five, naming.Order(StringComparer.Ordinal));
     }
@@ -66,7 +67,7 @@ public sealed class ProjectTests
     [Fact]
     public void Decisions_cannot_see_Orleans_nor_a_web_server()
     {
-        foreach (var project in ProjectFile.In("src").Where(p => p.Name is "Domain" or "Protocol"))
+        foreach (var project in ProjectFile.In("src").Where(p => p.Name is "Contracts" or "Domain" or "Protocol"))
         {
             Assert.DoesNotContain(project.Packages, package =>
                 package.Contains("Orleans", StringComparison.OrdinalIgnoreCase)

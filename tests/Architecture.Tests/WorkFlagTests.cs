@@ -5,12 +5,12 @@ namespace NannyOrleans.Architecture.Tests;
 /// <summary>Code asks a task for its <c>WorkKind</c>. The released flags, and the values that stood for work, have one reader.</summary>
 public sealed partial class WorkFlagTests
 {
-    private static readonly string[] Server = ["Domain", "Grains", "Silo", "Api"];
+    private static readonly string[] Server = ["Domain", "Grains", "Silo", "Contracts", "Api"];
 
     // Each of these declares the released fields, or turns a request into a kind of work.
     private static readonly string[] WithFlags =
     [
-        "Api/Batches/BatchEndpoints.cs", "Api/Patches/PatchRequest.cs", "Domain/Batches/BatchState.cs",
+        "Contracts/Batches/BatchView.cs", "Contracts/Patches/PatchRequest.cs", "Domain/Batches/BatchState.cs",
         "Domain/Operations/OperationRecord.cs", "Domain/Operations/PatchOptions.cs", "Domain/Operations/StoredWork.cs",
     ];
 

@@ -3,6 +3,8 @@ using Microsoft.AspNetCore.Http.HttpResults;
 using Microsoft.AspNetCore.Identity;
 using Microsoft.EntityFrameworkCore;
 using NannyOrleans.Api.Http;
+using NannyOrleans.Contracts.Accounts;
+using NannyOrleans.Contracts.People;
 using NannyOrleans.Domain;
 using OpenIddict.Abstractions;
 using static OpenIddict.Abstractions.OpenIddictConstants;
@@ -46,9 +48,9 @@ internal static class OwnAccountEndpoints
             return TypedResults.Problem(Problems.NotLetIn(answer.Code, answer.Words));
         }
 
-        if (ask.NewPassword is not { Length: >= TokenSetup.LeastPassword and <= TokenSetup.MostPassword })
+        if (ask.NewPassword is not { Length: >= PasswordLength.Least and <= PasswordLength.Most })
         {
-            return Problems.Invalid(new Dictionary<string, string[]> { ["new_password"] = [$"It must be a text of {TokenSetup.LeastPassword} to {TokenSetup.MostPassword} characters."] });
+            return Problems.Invalid(new Dictionary<string, string[]> { ["new_password"] = [$"It must be a text of {PasswordLength.Least} to {PasswordLength.Most} characters."] });
         }
 
         var changed = await people.ChangePasswordAsync(person, ask.Password!, ask.NewPassword);
@@ -134,29 +136,3 @@ internal static class OwnAccountEndpoints
         }
     }
 }
-
-/// <summary>What <c>POST /api/account/password</c> takes; the others but the first three fields.</summary>
-/// <param name="Password">The password as it is.</param>
-/// <param name="Code">The second factor's code, where there is one.</param>
-/// <param name="RecoveryCode">Or a recovery code.</param>
-/// <param name="NewPassword">The password as it is to be.</param>
-/// <param name="RevokeTokens">Whether one's personal access tokens end too.</param>
-internal sealed record PasswordRequest(string? Password = null, string? Code = null, string? RecoveryCode = null, string? NewPassword = null, bool RevokeTokens = false);
-
-/// <summary>What confirms a second factor.</summary>
-/// <param name="Code">A code of the new secret.</param>
-internal sealed record ConfirmRequest(string? Code = null);
-
-/// <summary>Whether there is a second factor.</summary>
-/// <param name="Enabled">Whether it is asked for.</param>
-/// <param name="RecoveryCodesLeft">How many recovery codes were not used.</param>
-internal sealed record SecondFactorView(bool Enabled, int RecoveryCodesLeft);
-
-/// <summary>What an authenticator program needs.</summary>
-/// <param name="Secret">The secret, in Base32.</param>
-/// <param name="OtpauthUri">The same as an address, of which a QR code can be made.</param>
-internal sealed record NewSecondFactorView(string Secret, string OtpauthUri);
-
-/// <summary>The recovery codes.</summary>
-/// <param name="RecoveryCodes">Each is good once, in place of a code.</param>
-internal sealed record RecoveryCodesView(IReadOnlyList<string> RecoveryCodes);

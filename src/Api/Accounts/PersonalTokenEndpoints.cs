@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Http.HttpResults;
 using Microsoft.AspNetCore.Identity;
 using Microsoft.EntityFrameworkCore;
 using NannyOrleans.Api.Http;
+using NannyOrleans.Contracts.Accounts;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
 using OpenIddict.Abstractions;
@@ -51,7 +52,7 @@ internal static class PersonalTokenEndpoints
         accounts.PersonalTokens.Add(row);
         await accounts.SaveChangesAsync();
         notice.SayTime("expires_at", body.Value.ExpiresAt, row.CreatedAt);
-        return TypedResults.Created($"{Path}/{row.Id}", PersonalTokenView.Of(row) with { Token = token });
+        return TypedResults.Created($"{Path}/{row.Id}", PersonalTokenViews.Of(row) with { Token = token });
     }
 
     /// <param name="person">Another person's, by user name: for administrators.</param>
@@ -69,7 +70,7 @@ internal static class PersonalTokenEndpoints
         }
 
         var rows = await accounts.PersonalTokens.AsNoTracking().Where(one => one.PersonId == owner).OrderByDescending(one => one.Id).ToListAsync();
-        return TypedResults.Ok<IReadOnlyList<PersonalTokenView>>([.. rows.Select(PersonalTokenView.Of)]);
+        return TypedResults.Ok<IReadOnlyList<PersonalTokenView>>([.. rows.Select(PersonalTokenViews.Of)]);
     }
 
     /// <param name="id">The token's id, as the list shows it.</param>
@@ -114,20 +115,4 @@ internal static class PersonalTokenEndpoints
 
         return await people.FindByNameAsync(named) is { } other ? (other.Id, null) : (null, TypedResults.Problem(Problems.NotFound("person", named)));
     }
-}
-
-/// <summary>A personal access token as shown.</summary>
-/// <param name="Id">Its id, by which it is revoked.</param>
-/// <param name="Name">What it is called.</param>
-/// <param name="Scopes">What may be done with it.</param>
-/// <param name="CreatedAt">When it was made.</param>
-/// <param name="ExpiresAt">From when on it opens nothing.</param>
-/// <param name="LastUsedAt">When it was last used, give or take a minute; null when never.</param>
-/// <param name="Token">The token itself, in the answer that made it alone.</param>
-public sealed record PersonalTokenView(
-    string Id, string Name, IReadOnlyList<string> Scopes, DateTimeOffset CreatedAt, DateTimeOffset ExpiresAt, DateTimeOffset? LastUsedAt,
-    [property: System.Text.Json.Serialization.JsonIgnore(Condition = System.Text.Json.Serialization.JsonIgnoreCondition.WhenWritingNull)] string? Token = null)
-{
-    /// <summary>The view of one.</summary>
-    internal static PersonalTokenView Of(PersonalToken one) => new(one.Id, one.Name, one.Scopes.Split(' '), one.CreatedAt, one.ExpiresAt, one.LastUsedAt);
 }

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.IdentityModel.Tokens;
 using NannyOrleans.Api.Audit;
+using NannyOrleans.Contracts.People;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Protocol;
 using NannyOrleans.Silo;
@@ -24,12 +25,6 @@ internal static class TokenSetup
 
     /// <summary>The scope of the REST API.</summary>
     public const string ApiScope = "api";
-
-    /// <summary>The least length of a password.</summary>
-    public const int LeastPassword = 12;
-
-    /// <summary>The greatest length of a password: hashing a longer one takes time.</summary>
-    public const int MostPassword = 256;
 
     /// <summary>Scopes of tokens that are good for a part of <see cref="ApiScope"/>.</summary>
     public static readonly IReadOnlyDictionary<string, Powers> Scopes = new Dictionary<string, Powers>(StringComparer.Ordinal)
@@ -71,7 +66,7 @@ internal static class TokenSetup
 
         services.AddIdentityCore<Person>(identity =>
             {
-                identity.Password.RequiredLength = LeastPassword;
+                identity.Password.RequiredLength = PasswordLength.Least;
                 identity.Password.RequireNonAlphanumeric = false;
                 identity.Password.RequireDigit = false;
                 identity.Password.RequireLowercase = false;

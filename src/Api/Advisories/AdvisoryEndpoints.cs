@@ -6,6 +6,8 @@ using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 using NannyOrleans.Api.Accounts;
 using NannyOrleans.Api.Audit;
 using NannyOrleans.Api.Http;
+using NannyOrleans.Contracts;
+using NannyOrleans.Contracts.Advisories;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Vulnerabilities;
@@ -192,7 +194,3 @@ internal static class AdvisoryEndpoints
         }
     }
 }
-
-/// <summary>Whether advisories are downloaded.</summary>
-/// <param name="Download">True to download all feeds now and then daily. Ubuntu's file is large.</param>
-internal sealed record AdvisoryRequest(bool? Download) : IAudited;

@@ -4,6 +4,7 @@ using NannyOrleans.Api.Accounts;
 using NannyOrleans.Api.Audit;
 using NannyOrleans.Api.Http;
 using NannyOrleans.Api.Protections;
+using NannyOrleans.Contracts.Agents;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Agents;
@@ -184,8 +185,3 @@ internal static class AgentEndpoints
     // As an object: it is written with the fields of its own kind.
     private static Ok<object> Row(Target target) => TypedResults.Ok<object>(AgentRow.Of(target));
 }
-
-/// <summary>What <c>POST /api/agents/{id}/discover</c> answers.</summary>
-/// <param name="Id">Who was asked about.</param>
-/// <param name="RequestedAt">When, by the server's clock. It is done once <c>last_seen</c> is later.</param>
-internal sealed record DiscoverAnswer(string Id, DateTimeOffset RequestedAt);

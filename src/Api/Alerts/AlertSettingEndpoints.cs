@@ -6,6 +6,8 @@ using NannyOrleans.Api.Audit;
 using NannyOrleans.Api.Http;
 using NannyOrleans.Api.Schedules;
 using NannyOrleans.Api.Settings;
+using NannyOrleans.Contracts;
+using NannyOrleans.Contracts.Alerts;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Alerts;
@@ -208,18 +210,3 @@ internal static class AlertSettingEndpoints
         return TypedResults.NoContent();
     }
 }
-
-/// <summary>A mute as shown.</summary>
-/// <param name="Name">Its name.</param>
-/// <param name="Spec">Its fields, as <c>PUT</c> takes them.</param>
-internal sealed record MuteView(string Name, Mute Spec) : IAudited
-{
-    /// <summary>In the list of mutes: which alerts it is for, in words.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    public string? About { get; init; }
-}
-
-/// <summary>A scope's limits as shown.</summary>
-/// <param name="Name"><c>default</c> or <c>group:NAME</c>.</param>
-/// <param name="Spec">Its fields, as <c>PUT</c> takes them.</param>
-internal sealed record LimitsView(string Name, AlertLimits Spec) : IAudited;

@@ -1,5 +1,7 @@
 using System.Text;
 using NannyOrleans.Api.Http;
+using NannyOrleans.Contracts;
+using NannyOrleans.Contracts.Audit;
 using NannyOrleans.Grains.History;
 
 namespace NannyOrleans.Api.Audit;
@@ -37,7 +39,7 @@ internal static class AuditEndpoints
             http.Response.Headers.Link = AuditListRequest.LinkFor(http.Request, found[^1].Sequence);
         }
 
-        return TypedResults.Ok(found.Select(AuditView.Of));
+        return TypedResults.Ok(found.Select(AuditViews.Of));
     }
 
     /// <param name="from">Written then or later, such as 2026-01-31T12:00:00Z; without it from the first entry on.</param>
@@ -79,24 +81,4 @@ internal static class AuditEndpoints
             type,
             $"audit.{format ?? "ndjson"}");
     }
-}
-
-/// <summary>An entry as shown.</summary>
-internal sealed record AuditView(
-    long Sequence,
-    DateTimeOffset At,
-    string Actor,
-    string? Address,
-    string Action,
-    string Target,
-    string? Cluster,
-    string Result,
-    string? Detail,
-    string PreviousHash,
-    string Hash)
-{
-    /// <summary>The view of an entry.</summary>
-    public static AuditView Of(AuditRecord record) => new(
-        record.Sequence, record.Entry.At, record.Entry.Actor, record.Entry.Address, record.Entry.Action, record.Entry.Target, record.Entry.Cluster?.Value, record.Entry.Result, record.Entry.Detail,
-        record.PreviousHash, record.Hash);
 }

@@ -48,7 +48,7 @@ internal static class AuditExport
     }
 
     /// <summary>An entry as a line of JSON. What it says is exactly what was hashed.</summary>
-    public static void AsNdJson(AuditRecord record, StringBuilder text) => text.Append(JsonSerializer.Serialize(AuditView.Of(record), Json)).Append('\n');
+    public static void AsNdJson(AuditRecord record, StringBuilder text) => text.Append(JsonSerializer.Serialize(AuditViews.Of(record), Json)).Append('\n');
 
     /// <summary>An entry as a line of CSV (RFC 4180).</summary>
     public static void AsCsv(AuditRecord record, StringBuilder text)

@@ -2,6 +2,7 @@ using System.ComponentModel;
 using System.Globalization;
 using Microsoft.AspNetCore.Mvc;
 using NannyOrleans.Api.Http;
+using NannyOrleans.Contracts;
 using NannyOrleans.Grains.History;
 using NannyOrleans.Protocol.Ids;
 

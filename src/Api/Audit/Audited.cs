@@ -11,32 +11,6 @@ using OpenIddict.Abstractions;
 
 namespace NannyOrleans.Api.Audit;
 
-/// <summary>A body that may be written down: nothing in it is secret. Members are implemented explicitly, or they would be fields of the body.</summary>
-internal interface IAudited
-{
-    /// <summary>What it is about, where the address does not say; null where it does.</summary>
-    string? AuditTarget => null;
-
-    /// <summary>What is asked for; of a body that is written down as it is, what was given of it, as JSON.</summary>
-    string AuditDetail
-    {
-        get
-        {
-            try
-            {
-                var json = JsonSerializer.Serialize(this, GetType(), Json);
-                return json.Contains("\"protection\"", StringComparison.OrdinalIgnoreCase) ? Audited.WithDigests(json) : json;
-            }
-            catch (JsonException)
-            {
-                return "not text: half of a surrogate pair"; // which can be sent as JSON and not be written; the handler refuses it by its field
-            }
-        }
-    }
-
-    private static readonly JsonSerializerOptions Json = new() { PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingDefault };
-}
-
 /// <summary>Marks endpoints that <see cref="AuditedCalls"/> sees.</summary>
 internal sealed class AuditedMark;
 
@@ -77,9 +51,6 @@ internal static partial class Audited
     /// <summary>Whether calls of an endpoint may change something.</summary>
     public static bool Changes(Endpoint endpoint, string method) =>
         !HttpMethods.IsGet(method) && !HttpMethods.IsHead(method) && endpoint.Metadata.GetMetadata<ChangesNothing>() is null;
-
-    /// <summary>A body's JSON with digests for the commands and addresses of its probes.</summary>
-    public static string WithDigests(string json) => AuditTexts.WithDigests(JsonNode.Parse(json))!.ToJsonString();
 
     /// <summary>Who calls, as an actor.</summary>
     public static string Actor(ClaimsPrincipal? caller) => caller switch

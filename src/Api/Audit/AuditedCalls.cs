@@ -1,6 +1,7 @@
 using Microsoft.AspNetCore.Http.HttpResults;
 using Microsoft.AspNetCore.Mvc;
 using NannyOrleans.Api.Http;
+using NannyOrleans.Contracts;
 using NannyOrleans.Grains.History;
 
 namespace NannyOrleans.Api.Audit;

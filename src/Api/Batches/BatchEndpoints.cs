@@ -2,6 +2,7 @@ using System.Text.Json.Serialization;
 using Microsoft.AspNetCore.Http.HttpResults;
 using NannyOrleans.Api.Accounts;
 using NannyOrleans.Api.Http;
+using NannyOrleans.Contracts.Batches;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Batches;
@@ -48,7 +49,7 @@ internal static class BatchEndpoints
             return problem!;
         }
 
-        var view = BatchView.Of(progress);
+        var view = BatchViews.Of(progress);
         if (progress.Batch.DownloadBatch is not null)
         {
             view = view with { DownloadBefore = await grains.GetGrain<IBatchGrain>(view.Id).DownloadBefore() };
@@ -85,7 +86,7 @@ internal static class BatchEndpoints
             notice.NothingChanged("The batch is being cancelled already.");
         }
 
-        return TypedResults.Accepted($"{Path}/{batch}", BatchView.Of(progress) with { Notice = notice.Text });
+        return TypedResults.Accepted($"{Path}/{batch}", BatchViews.Of(progress) with { Notice = notice.Text });
     }
 
     // It is one thing: who does not see all of it does not see it, and who may not touch all of it may not touch it.
@@ -100,106 +101,4 @@ internal static class BatchEndpoints
         var refused = progress.Batch.Targets.Select(target => target.Cluster).OfType<ClusterId>().Distinct().Select(who.Refused).FirstOrDefault(refusal => refusal is not null);
         return refused is null ? (progress, null) : (null, refused);
     }
-}
-
-/// <summary>A batch as shown.</summary>
-internal sealed record BatchView(
-    string Id,
-    PatchMode Mode,
-    IReadOnlyList<string> Exclusions,
-    string RequestedBy,
-    DateTimeOffset CreatedAt,
-    bool Done,
-    bool Cancelled,
-    int Total,
-    IReadOnlyDictionary<string, int> Counts,
-    IReadOnlyList<BatchTargetView> Targets)
-{
-    /// <summary>What is done to its machines.</summary>
-    public WorkKind Work { get; init; }
-
-    /// <summary>The number of its machines, where each has a target for each of its sources; absent otherwise.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    public int? Machines { get; init; }
-
-    /// <summary>When the batch starts; null for at once.</summary>
-    public DateTimeOffset? StartAt { get; init; }
-
-    /// <summary>True when it restarts services and installs nothing; absent otherwise.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
-    public bool ServicesOnly => StoredWork.FieldsOf(Work).ServicesOnly;
-
-    /// <summary>The source of its updates; absent for packages, and where it has several.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    public string? Source { get; init; }
-
-    /// <summary>True when its updates are tried on copies; absent otherwise.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
-    public bool Rehearse => StoredWork.FieldsOf(Work).Rehearse;
-
-    /// <summary>True when it downloads updates and installs nothing; absent otherwise.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
-    public bool Download => StoredWork.FieldsOf(Work).Download;
-
-    /// <summary>How far the download before its <c>start_at</c> is; absent when there is none.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    public DownloadProgress? DownloadBefore { get; init; }
-
-    /// <summary>What the request that this answers has not done, such as that it changed nothing; absent otherwise.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    public string? Notice { get; init; }
-
-    /// <summary>The view of a batch and its operations.</summary>
-    public static BatchView Of(BatchProgress progress)
-    {
-        var batch = progress.Batch;
-        BatchTargetView[] targets =
-        [
-            .. batch.Targets.Zip(progress.Statuses, (target, status) =>
-                BatchTargetView.Of(target, status) with { WaitingFor = progress.Waits?.GetValueOrDefault(target.Operation) }),
-        ];
-
-        // Released programs know a restart of services as an installation that excludes all.
-        var exclusions = batch.Work is WorkKind.ServiceRestart ? ["*"] : batch.Order!.Exclusions;
-        return new(
-            batch.Id!.Value.Value, batch.Order!.Mode, exclusions, batch.Order.RequestedBy, batch.CreatedAt,
-            progress.IsDone, batch.Cancelled, targets.Length,
-            targets.CountBy(target => target.Status).OrderBy(count => count.Key, StringComparer.Ordinal).ToDictionary(), targets)
-        {
-            Machines = batch.NamesSources ? BatchSources.ByMachine(batch).Count() : null,
-            StartAt = batch.Order.StartAt,
-            Work = batch.Work!.Value,
-            Source = batch.OtherSource(),
-        };
-    }
-}
-
-/// <summary>One target of a batch as shown.</summary>
-/// <param name="AgentId">The target's id; what was typed where that means nothing.</param>
-/// <param name="OperationId">Its operation; null while or where there is none.</param>
-/// <param name="Status">The operation's status, <c>waiting</c> before there is one, <c>refused</c>, or <c>dropped</c> once it is too old to be kept.</param>
-/// <param name="Refusal">Why there is no operation; null otherwise.</param>
-internal sealed record BatchTargetView(string AgentId, string? OperationId, string Status, Refusal? Refusal)
-{
-    /// <summary>The group or earlier source that the target waits for; null when none.</summary>
-    public string? WaitingFor { get; init; }
-
-    /// <summary>The source that this task is for; absent where the request has one <c>source</c>.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    public string? Source { get; init; }
-
-    /// <summary>The view of a target and its operation's status.</summary>
-    public static BatchTargetView Of(BatchTarget target, OperationStatus? status) => new(
-        target.AgentId,
-        target.Step is BatchStep.Started ? target.Operation.Value : null,
-        target.Step switch
-        {
-            BatchStep.Refused => "refused",
-            BatchStep.Waiting => "waiting",
-            _ => status?.ToString().ToLowerInvariant() ?? "dropped",
-        },
-        target.Refusal)
-    {
-        Source = target.Source,
-    };
 }

@@ -4,6 +4,7 @@ using NannyOrleans.Api.Audit;
 using NannyOrleans.Api.Clusters;
 using NannyOrleans.Api.Http;
 using NannyOrleans.Api.Patches;
+using NannyOrleans.Contracts.Campaigns;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Campaigns;
@@ -85,7 +86,7 @@ internal static class CampaignEndpoints
             return Problems.Invalid(errors);
         }
 
-        body.Value.SayTimes(notice, now);
+        notice.Say(body.Value.UnderstoodTimes(now));
         var (found, problem) = await ClusterEndpoints.Find(cluster, who, grains);
         return found is null ? problem! : await StartOn(found.Id, order, grains, now);
     }
@@ -100,7 +101,7 @@ internal static class CampaignEndpoints
     {
         var now = clock.GetUtcNow();
         var (order, errors) = body.Value.Read(who.Name, now);
-        body.Value.SayTimes(notice, now);
+        notice.Say(body.Value.UnderstoodTimes(now));
         var clusters = (body.Value.Clusters ?? []).OfType<string>().Select(name => name.Trim()).Where(name => name.Length > 0)
             .Distinct(StringComparer.Ordinal).ToArray();
         if (clusters.Length is 0 or > CampaignsRequest.MostClusters)
@@ -186,7 +187,7 @@ internal static class CampaignEndpoints
             return Problems.Invalid(errors);
         }
 
-        body.Value.SayTimes(notice, clock.GetUtcNow());
+        notice.Say(body.Value.UnderstoodTimes(clock.GetUtcNow()));
         var (found, problem) = await ClusterEndpoints.Find(cluster, who, grains);
         if (found is null)
         {

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using NannyOrleans.Api.Http;
+using NannyOrleans.Contracts.Campaigns;
 using NannyOrleans.Grains.Campaigns;
 using NannyOrleans.Protocol.Ids;
 

@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Http.HttpResults;
 using NannyOrleans.Api.Accounts;
 using NannyOrleans.Api.Audit;
 using NannyOrleans.Api.Http;
+using NannyOrleans.Contracts.Campaigns;
 using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Grains.Campaigns;
 using NannyOrleans.Grains.Fleet;
@@ -92,11 +93,3 @@ internal static class SkipEndpoint
         return text;
     }
 }
-
-/// <summary>The body of a campaign's <c>skip</c>.</summary>
-/// <param name="Guest">A guest at which the campaign has halted: its name, number or id.</param>
-internal sealed record SkipRequest([property: Required] string? Guest = null) : IAudited;
-
-/// <summary>The body of a campaign's <c>skip-host</c>.</summary>
-/// <param name="Node">The host at which the campaign has halted.</param>
-internal sealed record SkipHostRequest([property: Required] string? Node = null) : IAudited;

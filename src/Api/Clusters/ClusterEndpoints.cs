@@ -2,6 +2,7 @@ using System.Globalization;
 using Microsoft.AspNetCore.Http.HttpResults;
 using NannyOrleans.Api.Accounts;
 using NannyOrleans.Api.Http;
+using NannyOrleans.Contracts.Clusters;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Verdicts;
@@ -119,8 +120,3 @@ internal static class ClusterEndpoints
             : (view, null);
     }
 }
-
-/// <summary>A guest and where it is.</summary>
-/// <param name="Node">The node it is on.</param>
-/// <param name="Guest">The guest.</param>
-internal sealed record PlacedGuestView(NodeName Node, GuestView Guest);

@@ -1,4 +1,5 @@
 using NannyOrleans.Api.Vulnerabilities;
+using NannyOrleans.Contracts.Vulnerabilities;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Targets;
 using NannyOrleans.Domain.Vulnerabilities;
@@ -126,7 +127,7 @@ internal sealed class AcceptedRiskSection(Draft draft) : Section(draft)
 
         if (machines.TryGetValue(entry, out var machine))
         {
-            return AcceptedRiskRequest.On(risk, machine);
+            return AcceptedRiskReading.On(risk, machine);
         }
 
         var stored = Risks.GetValueOrDefault(entry.Key!);

@@ -1,3 +1,4 @@
+using NannyOrleans.Contracts.Config;
 using NannyOrleans.Domain.Guests;
 
 namespace NannyOrleans.Api.Config;

@@ -6,6 +6,7 @@ using Microsoft.AspNetCore.Mvc;
 using NannyOrleans.Api.Accounts;
 using NannyOrleans.Api.Audit;
 using NannyOrleans.Api.Http;
+using NannyOrleans.Contracts.Config;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Grains.History;

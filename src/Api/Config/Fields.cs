@@ -5,6 +5,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
 using System.Text.RegularExpressions;
+using NannyOrleans.Contracts.Config;
 
 namespace NannyOrleans.Api.Config;
 

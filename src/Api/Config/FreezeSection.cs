@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json.Nodes;
 using NannyOrleans.Api.Freezes;
 using NannyOrleans.Api.Schedules;
+using NannyOrleans.Contracts.Freezes;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Schedules;

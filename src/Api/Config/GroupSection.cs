@@ -1,6 +1,7 @@
 using NannyOrleans.Api.Groups;
 using NannyOrleans.Api.PackageHolds;
 using NannyOrleans.Api.Protections;
+using NannyOrleans.Contracts.Groups;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Groups;

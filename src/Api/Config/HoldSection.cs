@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using NannyOrleans.Api.PackageHolds;
+using NannyOrleans.Contracts.PackageHolds;
 using NannyOrleans.Domain.Exceptions;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Targets;

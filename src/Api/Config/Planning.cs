@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using NannyOrleans.Api.Protections;
 using NannyOrleans.Api.Settings;
+using NannyOrleans.Contracts.Config;
 using NannyOrleans.Domain.Settings;
 using NannyOrleans.Protocol.Ids;
 

@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using NannyOrleans.Api.Notifications;
+using NannyOrleans.Contracts.Notifications;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Alerts;
 using NannyOrleans.Domain.Clusters;

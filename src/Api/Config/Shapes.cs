@@ -2,6 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
 using NannyOrleans.Api.Http;
+using NannyOrleans.Contracts.Config;
 using NannyOrleans.Readers;
 
 namespace NannyOrleans.Api.Config;

@@ -4,6 +4,7 @@ using NannyOrleans.Api.Http;
 using NannyOrleans.Api.Operations;
 using NannyOrleans.Api.Patches;
 using NannyOrleans.Api.Protections;
+using NannyOrleans.Contracts.Diagnoses;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Clusters;
@@ -74,51 +75,4 @@ internal static class DiagnosisEndpoints
         var (operation, problem) = await grains.FindOperation(id, OperationKind.Diagnosis, who);
         return operation is null ? problem! : TypedResults.Ok(DiagnosisView.Of(operation));
     }
-}
-
-/// <summary>A diagnosis as shown.</summary>
-/// <param name="Id">Its id.</param>
-/// <param name="AgentId">What was looked at.</param>
-/// <param name="Name">Its name.</param>
-/// <param name="Node">The node whose agent looked.</param>
-/// <param name="Status">How far it is.</param>
-/// <param name="Failure">Why it did not come to its end; null otherwise.</param>
-/// <param name="Checks">What was found; null until it has ended, and when that can't be told.</param>
-/// <param name="RequestedBy">Who asked.</param>
-/// <param name="CreatedAt">When it was asked for.</param>
-/// <param name="CompletedAt">When it ended; null while it has not.</param>
-internal sealed record DiagnosisView(
-    string Id,
-    string AgentId,
-    string Name,
-    string Node,
-    OperationStatus Status,
-    Refusal? Failure,
-    IReadOnlyList<Check>? Checks,
-    string RequestedBy,
-    DateTimeOffset CreatedAt,
-    DateTimeOffset? CompletedAt)
-{
-    /// <summary>The target's cluster, or the machine outside Proxmox VE that is the target.</summary>
-    public string? Cluster { get; init; }
-
-    /// <summary>What it does.</summary>
-    public WorkKind Work { get; init; }
-
-    /// <summary>The view of an operation.</summary>
-    public static DiagnosisView Of(OperationRecord operation) => new(
-        operation.Id.Value,
-        operation.Target,
-        operation.Name,
-        operation.Node.Value,
-        operation.Status,
-        operation.Failure,
-        operation.Status is OperationStatus.Succeeded ? operation.Diagnosis?.Checks : null,
-        operation.RequestedBy,
-        operation.CreatedAt,
-        operation.CompletedAt)
-    {
-        Work = operation.Work,
-        Cluster = operation.Cluster.Value,
-    };
 }

@@ -4,6 +4,7 @@ using NannyOrleans.Api.Accounts;
 using NannyOrleans.Api.Http;
 using NannyOrleans.Api.Schedules;
 using NannyOrleans.Api.Settings;
+using NannyOrleans.Contracts.Freezes;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Schedules;
@@ -38,7 +39,7 @@ internal static class FreezeEndpoints
         var book = await grains.Book().Get();
         var schedules = await previews.NamesFor(who.Rights, book);
         var visible = book.Freezes.Where(freeze => Sees(who, freeze));
-        return TypedResults.Ok(visible.Select(freeze => FreezeView.Of(AsSeen(freeze, who, schedules), clock)));
+        return TypedResults.Ok(visible.Select(freeze => FreezeViews.Of(AsSeen(freeze, who, schedules), clock)));
     }
 
     internal static async Task<Results<Ok<FreezeView>, ValidationProblem, ProblemHttpResult>> Add(
@@ -93,7 +94,7 @@ internal static class FreezeEndpoints
             notice.Say(await count.InWords($"Freeze {name}", MachineSelection.Of(before, rules), MachineSelection.Of(freeze, rules)));
         }
 
-        var view = FreezeView.Of(freeze, clock);
+        var view = FreezeViews.Of(freeze, clock);
         if (view.Periods is [])
         {
             notice.Say("It has no coming date, so it freezes nothing.");
@@ -151,62 +152,4 @@ internal static class FreezeEndpoints
     }
 
     private static bool Sees(Requester who, Freeze freeze) => freeze.Clusters is [] || freeze.Clusters.Any(who.Sight.Sees);
-}
-
-/// <summary>A freeze as shown.</summary>
-/// <param name="Name">Its name.</param>
-/// <param name="Periods">Its next 100 periods.</param>
-/// <param name="Schedules">Only for these schedules; empty for all.</param>
-/// <param name="Groups">Only for members of these groups; empty for all.</param>
-/// <param name="Clusters">Only in these clusters; empty for all.</param>
-/// <param name="Host">The host of its calendar's address. The whole address may be a secret.</param>
-/// <param name="ReadAt">The time at which that address was last read.</param>
-/// <param name="Problem">The reason why the last read failed.</param>
-internal sealed record FreezeView(
-    string Name, IReadOnlyList<Period> Periods, IReadOnlyList<string> Schedules, IReadOnlyList<string> Groups,
-    IReadOnlyList<ClusterId> Clusters, string? Host, DateTimeOffset? ReadAt, string? Problem)
-{
-    /// <summary>Its settings, as <c>PUT</c> takes them. A calendar and its address are not given back; without them they stay.</summary>
-    public FreezeSpec Spec { get; init; } = new();
-
-    /// <summary>Where its periods come from: <c>range</c>, <c>file</c> or <c>address</c>.</summary>
-    public string Source { get; init; } = "range";
-
-    /// <summary>Its next three periods for a person, such as "20 Dec to 2 Jan", or "until 2 Jan" for one that has begun.</summary>
-    public IReadOnlyList<string> Dates { get; init; } = [];
-
-    /// <summary>The coming events of its calendar that do not repeat; null for a range, and for a calendar of an earlier release.</summary>
-    public int? Events { get; init; }
-
-    /// <summary>The series of its calendar that are not over; null where <c>events</c> is.</summary>
-    public int? Series { get; init; }
-
-    /// <summary>What its calendar has, such as "3 events and 1 series"; null where <c>events</c> is.</summary>
-    public string? Understood { get; init; }
-
-    /// <summary>The server's own time zone. A request without <c>time_zone</c> is read in it.</summary>
-    public string? ServerTimeZone { get; init; }
-
-    public static FreezeView Of(Freeze freeze, TimeProvider clock)
-    {
-        var now = clock.GetUtcNow();
-        var coming = freeze.Coming(now).Take(100).ToArray();
-        var events = freeze.Events?.From(now);
-        return new(
-            freeze.Name, coming, freeze.Schedules, freeze.Groups, freeze.Clusters, freeze.Url?.Host, freeze.ReadAt, freeze.Problem)
-        {
-            Spec = FreezeSpec.Of(freeze),
-            Source = freeze switch
-            {
-                { Url: not null } => "address",
-                { KnownUntil: not null } => "file",
-                _ => "range",
-            },
-            Dates = [.. coming.Take(3).Select(period => freeze.InWords(period, now))],
-            Events = events?.Once.Count,
-            Series = events?.Series.Count,
-            Understood = events is null ? null : FreezeWords.Of(events),
-            ServerTimeZone = clock.LocalTimeZone.Id,
-        };
-    }
 }

@@ -40,7 +40,7 @@ internal static class DeviceEndpoints
         var asked = Asked(ticket);
         if (asked is not null && IsCommandLine(http))
         {
-            return TypedResults.Ok(DeviceView.Of(asked));
+            return TypedResults.Ok(DeviceViews.Of(asked));
         }
 
         return asked is null && http.Request.Query.TryGetValue("user_code", out var typed) && !string.IsNullOrWhiteSpace(typed)
@@ -271,17 +271,4 @@ internal static class DeviceEndpoints
             {Compare}
             """;
     }
-}
-
-/// <summary>Who asks with a code, for a command line that is to approve it: what the page shows.</summary>
-/// <param name="Hostname">What it says it is called.</param>
-/// <param name="Node">The node of a host, or the machine; null for a command line that asks to sign in.</param>
-/// <param name="Cluster">The host's cluster by name; null for a machine outside Proxmox VE, and for a command line.</param>
-internal sealed record DeviceView(string Hostname, string? Node, string? Cluster)
-{
-    /// <summary>The view of what was asked for.</summary>
-    public static DeviceView Of(ClaimsPrincipal asked) => asked.HasClaim(AgentClaims.Node)
-        ? new(asked.GetClaim(Registration.Hostname)!, asked.NodeKey().Node.Value,
-            asked.NodeKey().Cluster.IsMachine ? null : asked.GetClaim(Registration.ClusterName))
-        : new(asked.GetClaim(Registration.Hostname)!, null, null);
 }

@@ -2,6 +2,7 @@ using System.Security.Claims;
 using NannyOrleans.Api.Accounts;
 using NannyOrleans.Api.Audit;
 using NannyOrleans.Api.Http;
+using NannyOrleans.Contracts.HostRegistration;
 using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Grains.Clusters;
 using NannyOrleans.Grains.Fleet;

@@ -5,6 +5,7 @@ using Microsoft.EntityFrameworkCore;
 using NannyOrleans.Api.Accounts;
 using NannyOrleans.Api.Audit;
 using NannyOrleans.Api.Live;
+using NannyOrleans.Contracts.HostRegistration;
 using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Grains.Changes;
 using NannyOrleans.Protocol;
@@ -17,19 +18,6 @@ using static OpenIddict.Abstractions.OpenIddictConstants;
 using static OpenIddict.Server.OpenIddictServerEvents;
 
 namespace NannyOrleans.Api.HostRegistration;
-
-/// <summary>A host that waits for approval. All but code, address and time is what the host says of itself.</summary>
-/// <param name="Code">The code that the host shows.</param>
-/// <param name="Hostname">The host's name.</param>
-/// <param name="Node">Its node's name.</param>
-/// <param name="Cluster">Its cluster, or the machine that it is.</param>
-/// <param name="ClusterName">The cluster's name.</param>
-/// <param name="Address">Where the request came from.</param>
-/// <param name="AskedAt">When; a code is good for 15 minutes.</param>
-/// <param name="AsMember">Whether the approval of another member of its cluster is enough.</param>
-internal sealed record WaitingHost(
-    string Code, string Hostname, NodeName Node, ClusterId Cluster, string ClusterName, string? Address, DateTimeOffset AskedAt,
-    bool AsMember);
 
 /// <summary>The hosts that wait for approval. Each is noted in the row of its device code, so it leaves the list with that code.</summary>
 internal static class Registrations

@@ -7,6 +7,7 @@ using NannyOrleans.Api.Clusters;
 using NannyOrleans.Api.Http;
 using NannyOrleans.Api.Operations;
 using NannyOrleans.Api.Patches;
+using NannyOrleans.Contracts.HostUpgrades;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Clusters;
@@ -147,29 +148,3 @@ internal static class UpgradeCheckEndpoints
 
     private sealed record Chosen(IReadOnlyList<ClusterView> Clusters, IReadOnlyList<Target> Hosts);
 }
-
-/// <summary>The hosts of an upgrade check. Without any field, all hosts.</summary>
-/// <param name="Cluster">Only this cluster, by its id or name.</param>
-/// <param name="AgentId">Only this host, by its id or name.</param>
-internal sealed record UpgradeCheckRequest(string? Cluster = null, string? AgentId = null) : IAudited
-{
-    /// <summary>What is wrong with each field.</summary>
-    public Dictionary<string, string[]> Errors()
-    {
-        var errors = new Dictionary<string, string[]>();
-        if (Cluster is not null && AgentId is not null)
-        {
-            errors["cluster"] = ["Name a cluster or a host, not both."];
-        }
-
-        return errors;
-    }
-}
-
-/// <summary>The start of one host's upgrade check.</summary>
-/// <param name="AgentId">Its agent; null when it has none.</param>
-/// <param name="Name">Its name in the cluster.</param>
-/// <param name="ClusterName">Its cluster's name.</param>
-/// <param name="OperationId">The task, which can be one that was under way already; null when it was refused.</param>
-/// <param name="Refusal">Why it was refused; null otherwise.</param>
-internal sealed record StartedCheck(string? AgentId, string Name, string ClusterName, string? OperationId, Refusal? Refusal);

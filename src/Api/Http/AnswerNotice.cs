@@ -1,4 +1,5 @@
 using System.Text;
+using NannyOrleans.Contracts;
 
 namespace NannyOrleans.Api.Http;
 
@@ -37,6 +38,10 @@ internal sealed class AnswerNotice(HttpResponse response)
         Text = Text is null ? sentences : $"{Text} {sentences}";
         response.Headers[Header] = string.Concat(Text.EnumerateRunes().Take(Longest).Select(Encoded));
     }
+
+    /// <summary>Says how a time of the request was read, where that can be in doubt.</summary>
+    public void SayTime(string field, string? text, DateTimeOffset now, TimeZoneInfo? zone = null) =>
+        Say(TimeFields.Understood(field, text, now, zone));
 
     private static string Encoded(Rune rune) =>
         rune.Value is >= ' ' and <= '~' and not '%' ? rune.ToString() : Uri.EscapeDataString(rune.ToString());

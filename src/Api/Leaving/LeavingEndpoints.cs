@@ -4,6 +4,7 @@ using NannyOrleans.Api.Accounts;
 using NannyOrleans.Api.Audit;
 using NannyOrleans.Api.Clusters;
 using NannyOrleans.Api.Http;
+using NannyOrleans.Contracts.Leaving;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Agents;
@@ -100,7 +101,3 @@ internal static class LeavingEndpoints
     private static Results<NoContent, ProblemHttpResult> Answer(Refusal? refusal) =>
         refusal is null ? TypedResults.NoContent() : TypedResults.Problem(refusal.ToProblem());
 }
-
-/// <summary>What <c>POST /api/agents/{id}/replace</c> takes.</summary>
-/// <param name="Successor">The new host, by its id or name.</param>
-internal sealed record ReplaceRequest([property: Required] string? Successor = null) : IAudited;

@@ -1,5 +1,7 @@
 using NannyOrleans.Api.Accounts;
 using NannyOrleans.Api.Http;
+using NannyOrleans.Contracts;
+using NannyOrleans.Contracts.Metrics;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Metrics;
 using NannyOrleans.Domain.Nodes;
@@ -148,51 +150,4 @@ internal static class MetricsEndpoints
 
         return time;
     }
-}
-
-/// <summary>What <c>GET /api/agents/{id}/metrics</c> answers.</summary>
-/// <param name="Id">Whose they are.</param>
-/// <param name="Resolution"><c>raw</c> or <c>5m</c>.</param>
-/// <param name="Points">The oldest first; there is none for a time in which nothing was reported.</param>
-internal sealed record MetricsAnswer(string Id, string Resolution, IReadOnlyList<MetricsPoint> Points);
-
-/// <summary>One sample, or the means over five minutes from <paramref name="At"/>. What is not known is null.</summary>
-/// <param name="At">When.</param>
-internal sealed record MetricsPoint(DateTimeOffset At)
-{
-    public string? Node { get; init; }
-
-    public double? CpuPercent { get; init; }
-
-    public double? CpuPercentMax { get; init; }
-
-    public double? CpuCores { get; init; }
-
-    public double? Load1 { get; init; }
-
-    public double? MemoryUsedBytes { get; init; }
-
-    public double? MemoryBytes { get; init; }
-
-    public double? SwapUsedBytes { get; init; }
-
-    public double? DiskUsedBytes { get; init; }
-
-    public double? DiskBytes { get; init; }
-
-    public double? DiskReadPerSecond { get; init; }
-
-    public double? DiskWritePerSecond { get; init; }
-
-    public double? NetworkInPerSecond { get; init; }
-
-    public double? NetworkOutPerSecond { get; init; }
-
-    public double? GuestsCpuCores { get; init; }
-
-    public double? GuestsMemoryUsedBytes { get; init; }
-
-    public int? RunningContainers { get; init; }
-
-    public int? RunningVms { get; init; }
 }

@@ -5,6 +5,7 @@ using NannyOrleans.Api.Alerts;
 using NannyOrleans.Api.Audit;
 using NannyOrleans.Api.Http;
 using NannyOrleans.Api.Schedules;
+using NannyOrleans.Contracts.Notifications;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Notifications;
 using NannyOrleans.Grains.Alerts;
@@ -187,10 +188,3 @@ internal static class NotificationEndpoints
     private static async Task<TargetView> View(string name, StoredTarget target, IGrainFactory grains) =>
         new(name, target.Shown, target.Host, await grains.GetGrain<IDeliveryGrain>(target.Id).Status());
 }
-
-/// <summary>A target as shown.</summary>
-/// <param name="Name">Its name.</param>
-/// <param name="Spec">Its fields, as <c>PUT</c> takes them, without <c>url</c> and <c>secret</c>.</param>
-/// <param name="Host">The host of its address.</param>
-/// <param name="Status">How sending goes.</param>
-internal sealed record TargetView(string Name, NotificationTarget Spec, string? Host, DeliveryStatus Status);

@@ -1,5 +1,6 @@
 using Microsoft.AspNetCore.Http.HttpResults;
 using NannyOrleans.Api.Accounts;
+using NannyOrleans.Contracts.Operations;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Grains.Operations;
 

@@ -52,7 +52,7 @@ internal sealed partial class PackageRepository(string directory)
         var address = Address().Match($"{request.Scheme}://{request.Host.Value}").Value;
         return TypedResults.Text(File.ReadAllText(Path.Combine(directory, "install.sh"))
             .Replace("\nserver=''", $"\nserver='{address}'", StringComparison.Ordinal)
-            .Replace("\nversion=''", $"\nversion='{ServerView.PackageVersion}'", StringComparison.Ordinal));
+            .Replace("\nversion=''", $"\nversion='{ServerViews.PackageVersion}'", StringComparison.Ordinal));
     }
 
     [GeneratedRegex(@"^(InRelease|Packages|key\.gpg|nanny[a-z]+_[0-9a-z.~-]+_[a-z0-9]+\.deb)\z")]

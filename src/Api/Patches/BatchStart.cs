@@ -1,6 +1,8 @@
 using NannyOrleans.Api.Accounts;
 using NannyOrleans.Api.Batches;
 using NannyOrleans.Api.Http;
+using NannyOrleans.Contracts.Batches;
+using NannyOrleans.Contracts.Patches;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Agents;
@@ -120,7 +122,7 @@ internal static class BatchStart
             return (null, TypedResults.Problem(Problems.UnknownOutcome(id, BatchEndpoints.Path)));
         }
 
-        return (BatchView.Of(new(batch, new OperationStatus?[targets.Count])), null);
+        return (BatchViews.Of(new(batch, new OperationStatus?[targets.Count])), null);
     }
 
     private static async Task<BatchTarget> Resolve(string text, Requester who, IGrainFactory grains, DateTimeOffset now) => await grains.Find(text, who.Sight) switch

@@ -3,6 +3,7 @@ using System.Globalization;
 using Microsoft.AspNetCore.Mvc;
 using NannyOrleans.Api.Accounts;
 using NannyOrleans.Api.Http;
+using NannyOrleans.Contracts;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Operations;

@@ -60,7 +60,7 @@ internal static class OutputStream
         }
 
         return await grain.ReadOutput(from, seen: null, TimeSpan.Zero) is { } page
-            ? TypedResults.Json(OutputView.Of(page, from), Json)
+            ? TypedResults.Json(OutputViews.Of(page, from), Json)
             : TypedResults.Problem(Problems.NotFound("update task", id));
     }
 
@@ -125,30 +125,4 @@ internal static class OutputStream
     private sealed record StatusEvent(OperationStatus Status, string? WaitingFor);
 
     private sealed record EndEvent(OperationStatus Status, int? ExitCode, Refusal? Failure);
-}
-
-/// <summary>What an operation has printed so far.</summary>
-/// <param name="OperationId">The operation.</param>
-/// <param name="Status">How far it is.</param>
-/// <param name="Stdout">Standard output, as far as it is still here.</param>
-/// <param name="Stderr">Standard error, as far as it is still here.</param>
-/// <param name="StdoutOffset">Bytes of standard output before what is shown.</param>
-/// <param name="StderrOffset">Bytes of standard error before what is shown.</param>
-/// <param name="Next">The offset to go on from.</param>
-internal sealed record OutputView(
-    string OperationId, OperationStatus Status, string Stdout, string Stderr, long StdoutOffset, long StderrOffset, string Next)
-{
-    /// <summary>The view of a page that was read from a position on.</summary>
-    public static OutputView Of(OutputPage page, OutputPosition from)
-    {
-        var next = page.Pieces.Aggregate(from, (position, piece) => position.After(piece));
-        var (output, error) = (Of(OutputChannel.StandardOutput), Of(OutputChannel.StandardError));
-        return new(page.Operation.Id.Value, page.Operation.Status, output.Text, error.Text, output.Offset, error.Offset, next.ToString());
-
-        (string Text, long Offset) Of(OutputChannel channel)
-        {
-            var pieces = page.Pieces.Where(piece => piece.Channel == channel).ToArray();
-            return (string.Concat(pieces.Select(piece => piece.Text)), pieces is [var first, ..] ? first.Offset : from.Of(channel));
-        }
-    }
 }

@@ -3,6 +3,8 @@ using NannyOrleans.Api.Accounts;
 using NannyOrleans.Api.Batches;
 using NannyOrleans.Api.Http;
 using NannyOrleans.Api.Operations;
+using NannyOrleans.Contracts.Batches;
+using NannyOrleans.Contracts.Patches;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Grains.Operations;

@@ -1,4 +1,5 @@
 using NannyOrleans.Api.Operations;
+using NannyOrleans.Contracts.Patches;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Targets;

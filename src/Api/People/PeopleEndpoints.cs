@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Identity;
 using Microsoft.EntityFrameworkCore;
 using NannyOrleans.Api.Accounts;
 using NannyOrleans.Api.Http;
+using NannyOrleans.Contracts.People;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Protocol.Ids;
@@ -35,13 +36,13 @@ internal static class PeopleEndpoints
     {
         var grants = (await database.UserClaims.AsNoTracking().Where(claim => claim.ClaimType == PersonAccess.GrantClaim).ToListAsync()).ToLookup(claim => claim.UserId, claim => claim.ClaimValue);
         var all = await people.Users.AsNoTracking().OrderBy(person => person.NormalizedUserName).ToListAsync();
-        return TypedResults.Ok(all.Select(person => PersonView.Of(person, [.. grants[person.Id].Select(text => Grant.TryParse(text, out var grant) ? grant : null).OfType<Grant>()])));
+        return TypedResults.Ok(all.Select(person => PersonViews.Of(person, [.. grants[person.Id].Select(text => Grant.TryParse(text, out var grant) ? grant : null).OfType<Grant>()])));
     }
 
     /// <param name="person">The account's id or user name.</param>
     /// <param name="people">The accounts.</param>
     internal static async Task<Results<Ok<PersonView>, ProblemHttpResult>> Get(string person, UserManager<Person> people) =>
-        await Find(person, people) is { } found ? TypedResults.Ok(PersonView.Of(found, await PersonAccess.GrantsOf(people, found))) : None(person);
+        await Find(person, people) is { } found ? TypedResults.Ok(PersonViews.Of(found, await PersonAccess.GrantsOf(people, found))) : None(person);
 
     internal static async Task<Results<Created<PersonView>, ValidationProblem, ProblemHttpResult>> Add(
         JsonBody<PersonRequest> body, Requester who, UserManager<Person> people, IGrainFactory grains)
@@ -69,7 +70,7 @@ internal static class PeopleEndpoints
 
         // After a crash in between there is an account without a role, which may do nothing.
         Must(await people.AddClaimsAsync(person, granted.Select(Claim)));
-        return TypedResults.Created($"{Path}/{person.Id}", PersonView.Of(person, granted, made));
+        return TypedResults.Created($"{Path}/{person.Id}", PersonViews.Of(person, granted, made));
     }
 
     /// <param name="person">The account's id or user name.</param>
@@ -150,7 +151,7 @@ internal static class PeopleEndpoints
             }
 
             access.Forget(found.Id);
-            return TypedResults.Ok(PersonView.Of(found, granted ?? before, made));
+            return TypedResults.Ok(PersonViews.Of(found, granted ?? before, made));
         }
     }
 

@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Http.HttpResults;
 using NannyOrleans.Api.Accounts;
 using NannyOrleans.Api.Audit;
 using NannyOrleans.Api.Http;
+using NannyOrleans.Contracts.People;
 using OpenIddict.Abstractions;
 using static OpenIddict.Abstractions.OpenIddictConstants;
 
@@ -43,10 +44,10 @@ internal static class SessionEndpoints
 
         var principal = await signIns.Begin(person, [TokenSetup.ApiScope]);
         await http.SignInAsync(SessionCookie.SchemeName, principal, SessionCookie.Begin(clock.GetUtcNow()));
-        return TypedResults.Ok(await SessionView.Of(principal, access));
+        return TypedResults.Ok(await SessionViews.Of(principal, access));
     }
 
-    internal static async Task<Ok<SessionView>> Get(ClaimsPrincipal caller, PersonAccess access) => TypedResults.Ok(await SessionView.Of(caller, access));
+    internal static async Task<Ok<SessionView>> Get(ClaimsPrincipal caller, PersonAccess access) => TypedResults.Ok(await SessionViews.Of(caller, access));
 
     internal static async Task<NoContent> End(HttpContext http, SignIns signIns)
     {
@@ -54,24 +55,4 @@ internal static class SessionEndpoints
         await http.SignOutAsync(SessionCookie.SchemeName);
         return TypedResults.NoContent();
     }
-}
-
-/// <summary>What <c>POST /api/session</c> takes.</summary>
-/// <param name="UserName">The account's name.</param>
-/// <param name="Password">Its password.</param>
-/// <param name="Code">Its second factor's code, where it has one.</param>
-/// <param name="RecoveryCode">Or a recovery code.</param>
-internal sealed record SessionRequest(string? UserName = null, string? Password = null, string? Code = null, string? RecoveryCode = null);
-
-/// <summary>Who somebody is.</summary>
-/// <param name="UserName">The account's name.</param>
-/// <param name="Scopes">What the token or cookie is good for: <c>api</c> is all that the person may do.</param>
-/// <param name="Roles">What was granted to the person.</param>
-internal sealed record SessionView(string UserName, IReadOnlyList<string> Scopes, IReadOnlyList<RoleView> Roles)
-{
-    /// <summary>The view of who calls.</summary>
-    public static async Task<SessionView> Of(ClaimsPrincipal caller, PersonAccess access) => new(
-        caller.GetClaim(Claims.Name)!,
-        [.. caller.GetScopes().Where(scope => scope is not OpenIddictConstants.Scopes.OfflineAccess)],
-        [.. (await access.Of(caller.GetClaim(Claims.Subject)!))?.Grants.Select(RoleView.Of) ?? []]);
 }

@@ -1,4 +1,5 @@
 using NannyOrleans.Api.Accounts;
+using NannyOrleans.Contracts.Protections;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Protections;
@@ -70,6 +71,3 @@ internal static class GapReading
         return ProtectionGaps.CheckOf(await grains.ProtectionOf(guest), await grains.Inside(guest), guest);
     }
 }
-
-/// <summary>The gap of a guest, with the guest's groups.</summary>
-internal sealed record MemberGap(ProtectionGap Gap, IReadOnlyList<string> Groups);

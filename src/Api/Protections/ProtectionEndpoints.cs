@@ -5,6 +5,8 @@ using Microsoft.AspNetCore.Http.HttpResults;
 using NannyOrleans.Api.Accounts;
 using NannyOrleans.Api.Audit;
 using NannyOrleans.Api.Http;
+using NannyOrleans.Contracts;
+using NannyOrleans.Contracts.Protections;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Clusters;
@@ -90,7 +92,7 @@ internal static class ProtectionEndpoints
     {
         var (before, _) = await Find(scope, who, grains);
         body.KeepUnnamed(before?.Spec, notice);
-        note.Detail = Audited.WithDigests(JsonSerializer.Serialize(body.Value, ProtocolJson.Default.Protection));
+        note.Detail = IAudited.WithDigests(JsonSerializer.Serialize(body.Value, ProtocolJson.Default.Protection));
         if (body.Value.Problem() is var (field, cure))
         {
             return Problems.Invalid(new Dictionary<string, string[]> { [field] = [cure] });
@@ -268,23 +270,4 @@ internal static class ProtectionEndpoints
         errors[name] = [$"It must be {choices}."];
         return null;
     }
-}
-
-/// <summary>A scope's protection as shown.</summary>
-/// <param name="Scope"><c>default</c>, <c>group:NAME</c>, or a guest's id.</param>
-/// <param name="Name">The guest's name, else the scope.</param>
-/// <param name="Spec">Its own fields, as <c>PUT</c> takes them.</param>
-/// <param name="Effective">Of one guest: the fields of all its scopes.</param>
-/// <param name="NoSnapshot">Of one guest: why it can't be snapshotted; null when nothing is known against that.</param>
-public sealed record ProtectionView(string Scope, string Name, Protection Spec, Protection? Effective = null, string? NoSnapshot = null)
-{
-    /// <summary>Of one guest: why it can't be backed up before an update; null when nothing is known against that.</summary>
-    public string? NoBackup { get; init; }
-
-    /// <summary>Of one guest: what a person should know before it is snapshotted; null when there is nothing.</summary>
-    public string? SnapshotWarning { get; init; }
-
-    /// <summary>Its guests that can't have their protection, with cause and choices. Absent in the list.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    public IReadOnlyList<ProtectionGap>? Unprotected { get; init; }
 }

@@ -6,6 +6,8 @@ using NannyOrleans.Api.Audit;
 using NannyOrleans.Api.Http;
 using NannyOrleans.Api.Operations;
 using NannyOrleans.Api.Patches;
+using NannyOrleans.Contracts.Operations;
+using NannyOrleans.Contracts.Protections;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Grains.Requests;
@@ -37,7 +39,7 @@ internal static class RollbackEndpoints
         }
 
         var options = await grains.RollbackOptions(target);
-        return TypedResults.Ok(options.Select(option => RestorePointView.Of(option, target.Guest!, clock.GetUtcNow())).ToArray());
+        return TypedResults.Ok(options.Select(option => RestorePointViews.Of(option, target.Guest!, clock.GetUtcNow())).ToArray());
     }
 
     internal static async Task<Results<Accepted<OperationView>, ValidationProblem, ProblemHttpResult>> Start(
@@ -90,12 +92,4 @@ internal static class RollbackEndpoints
 
         return TypedResults.Ok(page.Operations.Select(operation => OperationView.Of(operation, null)));
     }
-}
-
-/// <summary>What <c>POST /api/rollbacks</c> takes.</summary>
-/// <param name="AgentId">The guest, by its id or any short form of it.</param>
-/// <param name="To">The name of one of its restore points.</param>
-internal sealed record RollbackRequest([property: Required] string? AgentId = null, [property: Required] string? To = null) : IAudited
-{
-    string? IAudited.AuditTarget => AgentId;
 }

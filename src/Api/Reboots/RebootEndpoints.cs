@@ -4,6 +4,7 @@ using NannyOrleans.Api.Audit;
 using NannyOrleans.Api.Http;
 using NannyOrleans.Api.Operations;
 using NannyOrleans.Api.Patches;
+using NannyOrleans.Contracts.Reboots;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Targets;

@@ -6,6 +6,7 @@ using Microsoft.AspNetCore.Http.HttpResults;
 using Microsoft.EntityFrameworkCore;
 using NannyOrleans.Api.Accounts;
 using NannyOrleans.Api.Http;
+using NannyOrleans.Contracts.Schedules;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Grains.Schedules;
@@ -121,7 +122,3 @@ internal static class CalendarEndpoints
 
     private static string Hash(string key) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(key)));
 }
-
-/// <summary>The address of a calendar feed.</summary>
-/// <param name="Path">The address on this server. It is shown this once.</param>
-internal sealed record SubscriptionView(string Path);

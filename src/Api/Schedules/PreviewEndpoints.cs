@@ -2,6 +2,7 @@ using Microsoft.AspNetCore.Http.HttpResults;
 using NannyOrleans.Api.Accounts;
 using NannyOrleans.Api.Audit;
 using NannyOrleans.Api.Http;
+using NannyOrleans.Contracts.Schedules;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Agents;
 using NannyOrleans.Domain.Schedules;
@@ -82,19 +83,4 @@ internal static class PreviewEndpoints
             .OrderByDescending(count => count.Value).ThenBy(count => count.Key, StringComparer.Ordinal)
             .Take(MostChoices).Select(count => count.Key),
     ];
-}
-
-/// <summary>What machines can be chosen by.</summary>
-/// <param name="Tags">Their tags.</param>
-/// <param name="Pools">Their pools.</param>
-/// <param name="Names">Their names.</param>
-internal sealed record MachineChoices(IReadOnlyList<string> Tags, IReadOnlyList<string> Pools, IReadOnlyList<string> Names);
-
-/// <summary>What a schedule would do.</summary>
-/// <param name="Matching">Its machines, as they are now.</param>
-/// <param name="Runs">Its next three runs, and the first window of each freeze between them.</param>
-public sealed record SchedulePreview(MatchingMachines Matching, IReadOnlyList<ComingRun> Runs)
-{
-    /// <summary>What the server has understood of its <c>when</c>.</summary>
-    public UnderstoodTimes? Understood { get; init; }
 }

@@ -1,3 +1,4 @@
+using NannyOrleans.Contracts.Schedules;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Protections;

@@ -3,6 +3,7 @@ using System.Text.Json.Serialization;
 using Microsoft.AspNetCore.Http.HttpResults;
 using NannyOrleans.Api.Accounts;
 using NannyOrleans.Api.Http;
+using NannyOrleans.Contracts.Schedules;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Schedules;
@@ -282,13 +283,4 @@ internal static class RunEndpoints
 
         return TypedResults.Accepted($"{ScheduleEndpoints.Path}/{Uri.EscapeDataString(name)}/runs/{run.Value.Id}", run.Value);
     }
-}
-
-/// <summary>The switch for all schedules.</summary>
-/// <param name="PausedBy">The person who has paused them; null while they run.</param>
-internal sealed record PauseView(string? PausedBy)
-{
-    /// <summary>Says that they are paused since the server was restored from a backup; missing otherwise.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    public string? Notice { get; init; }
 }

@@ -5,6 +5,7 @@ using NannyOrleans.Api.Accounts;
 using NannyOrleans.Api.Audit;
 using NannyOrleans.Api.Http;
 using NannyOrleans.Api.Settings;
+using NannyOrleans.Contracts.Schedules;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Schedules;
@@ -53,7 +54,7 @@ internal static class ScheduleEndpoints
     internal static async Task<Ok<ScheduleView[]>> List(Requester who, IGrainFactory grains, Previews previews)
     {
         var visible = await previews.For(who.Rights, await grains.Book().Get());
-        var views = await Task.WhenAll(visible.Select(preview => ScheduleView.Of(preview, who.Sight, grains)));
+        var views = await Task.WhenAll(visible.Select(preview => ScheduleViews.Of(preview, who.Sight, grains)));
         return TypedResults.Ok(views);
     }
 
@@ -265,7 +266,7 @@ internal static class ScheduleEndpoints
             return null;
         }
 
-        return await ScheduleView.Of(preview, who.Sight, grains);
+        return await ScheduleViews.Of(preview, who.Sight, grains);
     }
 
     private static async Task<string?> Doubts(Schedule schedule, ScheduleView? view, IGrainFactory grains)
@@ -289,7 +290,3 @@ internal static class ScheduleEndpoints
 
     internal const string Named = "The schedule's name.";
 }
-
-/// <summary>The body of a preset.</summary>
-/// <param name="TimeZone">An IANA time zone; the server's without it.</param>
-internal sealed record PresetRequest(string? TimeZone = null) : IAudited;

@@ -5,6 +5,7 @@ using Microsoft.AspNetCore.Http.HttpResults;
 using NannyOrleans.Api.Accounts;
 using NannyOrleans.Api.Audit;
 using NannyOrleans.Api.Http;
+using NannyOrleans.Contracts.Scripts;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Scripts;
@@ -47,8 +48,8 @@ internal static class ScriptEndpoints
 
     internal static async Task<Ok<IReadOnlyList<ScriptView>>> List(IGrainFactory grains, ScriptKeys keys) => TypedResults.Ok<IReadOnlyList<ScriptView>>(
     [
-        .. ScriptCatalogue.All.Select(script => ScriptView.Of(keys.Sign(script.Reference, ScriptSigner.Catalogue), script.Content.Length, keys)),
-        .. (await grains.GetGrain<ICustomScriptsGrain>(0).All()).Select(ScriptView.Of),
+        .. ScriptCatalogue.All.Select(script => ScriptViews.Of(keys.Sign(script.Reference, ScriptSigner.Catalogue), script.Content.Length, keys)),
+        .. (await grains.GetGrain<ICustomScriptsGrain>(0).All()).Select(ScriptViews.Of),
     ]);
 
     /// <param name="id">The script's file name, such as apt-update.sh.</param>
@@ -113,7 +114,7 @@ internal static class ScriptEndpoints
             return TypedResults.Problem(added.Refusal.ToProblem());
         }
 
-        return TypedResults.Created($"/api/scripts/{asked.Name}", ScriptView.Of(added.Value));
+        return TypedResults.Created($"/api/scripts/{asked.Name}", ScriptViews.Of(added.Value));
     }
 
     /// <param name="id">The custom script's file name.</param>
@@ -140,12 +141,12 @@ internal static class ScriptEndpoints
         if (ScriptCatalogue.Find(name) is { } script)
         {
             var signed = keys.Sign(script.Reference, ScriptSigner.Catalogue);
-            return new(signed, script.Content.ToArray(), ScriptView.Of(signed, script.Content.Length, keys));
+            return new(signed, script.Content.ToArray(), ScriptViews.Of(signed, script.Content.Length, keys));
         }
 
         return (await grains.GetGrain<ICustomScriptsGrain>(0).All()).FirstOrDefault(one => one.Script.Name == name) is { } custom
             && await grains.GetGrain<IScriptContentGrain>(custom.Script.Sha256).Get() is { } content
-                ? new(custom.Script, Encoding.UTF8.GetBytes(content), ScriptView.Of(custom))
+                ? new(custom.Script, Encoding.UTF8.GetBytes(content), ScriptViews.Of(custom))
                 : null;
     }
 
@@ -153,44 +154,3 @@ internal static class ScriptEndpoints
 
     private sealed record FoundScript(ScriptReference Script, byte[] Content, ScriptView View);
 }
-
-/// <summary>A script as shown. Its text is left out of lists.</summary>
-internal sealed record ScriptView(
-    string Id,
-    bool Custom,
-    string? PlatformFamily,
-    string? OsVersion,
-    string Sha256,
-    int Size,
-    string Signature,
-    string SignedBy,
-    string? CreatedBy,
-    DateTimeOffset? CreatedAt)
-{
-    /// <summary>The distribution it is for that belongs to no family; null where it is for a family.</summary>
-    public string? OsId { get; init; }
-
-    /// <summary>Its text; null in lists.</summary>
-    public string? Content { get; init; }
-
-    /// <summary>A script of the catalogue.</summary>
-    public static ScriptView Of(ScriptReference script, int size, ScriptKeys keys) => new(
-        script.Name, false, Family(script.Name), null, script.Sha256, size, script.Signature!, keys.SignedBy, null, null);
-
-    /// <summary>A script that an administrator added.</summary>
-    public static ScriptView Of(CustomScript one) => new(
-        one.Script.Name, true, one.OsId is null ? PlatformFamilies.Spell(one.Family) : null, one.OsVersion, one.Script.Sha256, one.Size, one.Script.Signature!, "server", one.CreatedBy, one.CreatedAt)
-    {
-        OsId = one.OsId,
-    };
-
-    private static string? Family(string name) =>
-        Enum.GetValues<PlatformFamily>().Where(family => Domain.Sources.Packages.ScriptOf(family) == name)
-            .Select(PlatformFamilies.Spell).FirstOrDefault();
-}
-
-/// <summary>What <c>POST /api/scripts/{id}/validate</c> answers.</summary>
-/// <param name="Id">The script.</param>
-/// <param name="Valid">Whether every check is ok; what could not be looked at is not.</param>
-/// <param name="Checks">Each check.</param>
-internal sealed record ScriptValidation(string Id, bool Valid, IReadOnlyList<Check> Checks);

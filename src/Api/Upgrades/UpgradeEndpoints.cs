@@ -6,6 +6,8 @@ using NannyOrleans.Api.Http;
 using NannyOrleans.Api.Operations;
 using NannyOrleans.Api.Patches;
 using NannyOrleans.Api.Settings;
+using NannyOrleans.Contracts.Operations;
+using NannyOrleans.Contracts.Upgrades;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Agents;
@@ -77,7 +79,7 @@ internal static class UpgradeEndpoints
         var fleet = await grains.ReadTopology(who.Reach);
         var outdated = fleet.Clusters.SelectMany(cluster => cluster.Nodes.Select(node => new Target(cluster.Id, cluster.Name, node, null)))
             .Concat(fleet.Standalone.Select(machine => new Target(machine.Id, machine.Node.Name.Value, machine.Node, null, machine)))
-            .Where(host => selected.Contains(host.Id) && AgentUpgrades.IsOlder(host.Node.AgentVersion, ServerView.PackageVersion))
+            .Where(host => selected.Contains(host.Id) && AgentUpgrades.IsOlder(host.Node.AgentVersion, ServerViews.PackageVersion))
             .ToArray();
         if (outdated.Length > Most)
         {
@@ -103,19 +105,8 @@ internal static class UpgradeEndpoints
 
     private static async Task<Outcome<OperationRecord>> Start(Target target, Requester who, IGrainFactory grains, DateTimeOffset now)
     {
-        var upgrade = AgentUpgrades.Prepare(PatchStart.NewId(now), target, ServerView.PackageVersion, who.Name, now);
+        var upgrade = AgentUpgrades.Prepare(PatchStart.NewId(now), target, ServerViews.PackageVersion, who.Name, now);
         var cluster = target.Machine?.Vm?.Cluster ?? target.Cluster; // whose campaign could shut the machine down
         return upgrade.IsRefused ? upgrade.Refusal : await grains.GetGrain<IAgentUpgradesGrain>(cluster.Value).Add(upgrade.Value);
     }
 }
-
-/// <summary>What <c>POST /api/agents/upgrade</c> takes.</summary>
-/// <param name="Filter">The hosts and machines, in the filter language of <c>GET /api/agents</c>.</param>
-internal sealed record UpgradeRequest([property: Required] string? Filter = null) : IAudited;
-
-/// <summary>The upgrade of one agent among many.</summary>
-/// <param name="AgentId">The agent.</param>
-/// <param name="Name">Its node.</param>
-/// <param name="OperationId">The operation, at <c>/api/operations</c>; null when there is none.</param>
-/// <param name="Refusal">Why there is none; null otherwise.</param>
-internal sealed record StartedUpgrade(string AgentId, string Name, string? OperationId, Refusal? Refusal);

@@ -2,6 +2,7 @@ using Microsoft.AspNetCore.Http.HttpResults;
 using NannyOrleans.Api.Accounts;
 using NannyOrleans.Api.Audit;
 using NannyOrleans.Api.Http;
+using NannyOrleans.Contracts.Vulnerabilities;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Vulnerabilities;
 using NannyOrleans.Grains.Advisories;
@@ -61,7 +62,7 @@ internal static class AcceptedRiskEndpoints
                 return problem!;
             }
 
-            risk = AcceptedRiskRequest.On(risk, await grains.Inside(target));
+            risk = AcceptedRiskReading.On(risk, await grains.Inside(target));
         }
 
         if (who.Refused(risk) is { } refused)

@@ -1,5 +1,6 @@
 using NannyOrleans.Api.Campaigns;
 using NannyOrleans.Api.Dashboard.Pages.Campaigns;
+using NannyOrleans.Contracts.Campaigns;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Protocol.Ids;

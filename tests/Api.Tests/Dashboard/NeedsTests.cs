@@ -5,6 +5,8 @@ using NannyOrleans.Api.Dashboard.Pages.Schedules;
 using NannyOrleans.Api.Dashboard.Shell;
 using NannyOrleans.Api.PackageHolds;
 using NannyOrleans.Api.Schedules;
+using NannyOrleans.Contracts.PackageHolds;
+using NannyOrleans.Contracts.Schedules;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Agents;
 using NannyOrleans.Domain.Alerts;

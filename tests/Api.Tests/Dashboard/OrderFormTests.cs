@@ -1,6 +1,7 @@
 using System.Text.Json;
 using NannyOrleans.Api.Campaigns;
 using NannyOrleans.Api.Dashboard.Pages.Campaigns;
+using NannyOrleans.Contracts.Campaigns;
 using NannyOrleans.Domain.Campaigns;
 
 namespace NannyOrleans.Api.Tests.Dashboard;

@@ -1,5 +1,6 @@
 using NannyOrleans.Api.Dashboard.Pages.Operations;
 using NannyOrleans.Api.Patches;
+using NannyOrleans.Contracts.Patches;
 using NannyOrleans.Domain.Operations;
 
 namespace NannyOrleans.Api.Tests.Dashboard;

@@ -2,6 +2,7 @@ using NannyOrleans.Api.Campaigns;
 using NannyOrleans.Api.Dashboard.Calls;
 using NannyOrleans.Api.Dashboard.Pages.Clusters;
 using NannyOrleans.Api.Dashboard.Shell;
+using NannyOrleans.Contracts.Campaigns;
 using NannyOrleans.Protocol.Ids;
 
 namespace NannyOrleans.Api.Tests.Dashboard;

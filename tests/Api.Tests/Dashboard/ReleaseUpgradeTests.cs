@@ -6,6 +6,7 @@ using NannyOrleans.Api.Dashboard.Pages.ReleaseUpgrades;
 using NannyOrleans.Api.Dashboard.Shell;
 using NannyOrleans.Api.Patches;
 using NannyOrleans.Api.Tests.Support;
+using NannyOrleans.Contracts.Patches;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Agents;
 using NannyOrleans.Domain.Alerts;

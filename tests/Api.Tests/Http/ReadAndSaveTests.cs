@@ -8,6 +8,7 @@ using NannyOrleans.Api.Dashboard.Calls;
 using NannyOrleans.Api.Http;
 using NannyOrleans.Api.Schedules;
 using NannyOrleans.Api.Tests.Support;
+using NannyOrleans.Contracts.Schedules;
 
 namespace NannyOrleans.Api.Tests.Http;
 

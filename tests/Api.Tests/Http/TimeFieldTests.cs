@@ -3,6 +3,8 @@ using System.Text.Json.Nodes;
 using NannyOrleans.Api.Alerts;
 using NannyOrleans.Api.Http;
 using NannyOrleans.Api.Tests.Support;
+using NannyOrleans.Contracts;
+using NannyOrleans.Contracts.Alerts;
 
 namespace NannyOrleans.Api.Tests.Http;
 

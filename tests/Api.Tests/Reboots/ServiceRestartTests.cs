@@ -9,6 +9,7 @@ using NannyOrleans.Api.Patches;
 using NannyOrleans.Api.Tests.Dashboard;
 using NannyOrleans.Api.Tests.Schedules;
 using NannyOrleans.Api.Tests.Support;
+using NannyOrleans.Contracts.Patches;
 using NannyOrleans.Ctl.Tasks;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;

@@ -7,6 +7,7 @@ using System.Text;
 using Microsoft.Extensions.Time.Testing;
 using NannyOrleans.Api.Freezes;
 using NannyOrleans.Api.Tests.Support;
+using NannyOrleans.Contracts.Freezes;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Silo.Audit;

@@ -1,6 +1,7 @@
 using System.Text;
 using NannyOrleans.Api.Schedules;
 using NannyOrleans.Api.Tests.Support;
+using NannyOrleans.Contracts.Schedules;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;

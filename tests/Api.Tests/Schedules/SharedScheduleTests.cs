@@ -1,6 +1,7 @@
 using System.Text;
 using NannyOrleans.Api.Schedules;
 using NannyOrleans.Api.Tests.Support;
+using NannyOrleans.Contracts.Schedules;
 using static NannyOrleans.Api.Tests.Schedules.SimulatedFleet;
 
 namespace NannyOrleans.Api.Tests.Schedules;

@@ -4,6 +4,7 @@ using System.Text.Json;
 using NannyOrleans.Api.Dashboard.Calls;
 using NannyOrleans.Api.Schedules;
 using NannyOrleans.Api.Tests.Support;
+using NannyOrleans.Contracts.Schedules;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;

@@ -2,6 +2,7 @@ using System.Text.Json.Nodes;
 using Microsoft.Data.Sqlite;
 using NannyOrleans.Api.Schedules;
 using NannyOrleans.Api.Tests.Support;
+using NannyOrleans.Contracts.Schedules;
 using static NannyOrleans.Api.Tests.Schedules.SimulatedFleet;
 
 namespace NannyOrleans.Api.Tests.Schedules;

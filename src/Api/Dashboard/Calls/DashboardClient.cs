@@ -5,6 +5,7 @@ using Microsoft.AspNetCore.Components.Web;
 using NannyOrleans.Api.Accounts;
 using NannyOrleans.Api.Live;
 using NannyOrleans.Api.People;
+using NannyOrleans.Contracts.People;
 using NannyOrleans.Domain.Access;
 
 namespace NannyOrleans.Api.Dashboard.Calls;

@@ -1,6 +1,7 @@
 using NannyOrleans.Api.Dashboard.Pages.Alerts;
 using NannyOrleans.Api.Dashboard.Shell;
 using NannyOrleans.Api.HostRegistration;
+using NannyOrleans.Contracts.HostRegistration;
 using NannyOrleans.Domain.Agents;
 
 namespace NannyOrleans.Api.Dashboard.Pages.Agents;

@@ -5,6 +5,8 @@ using NannyOrleans.Api.Campaigns;
 using NannyOrleans.Api.Dashboard.Calls;
 using NannyOrleans.Api.Dashboard.Shell;
 using NannyOrleans.Api.Http;
+using NannyOrleans.Contracts.Batches;
+using NannyOrleans.Contracts.Campaigns;
 using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Protocol.Ids;

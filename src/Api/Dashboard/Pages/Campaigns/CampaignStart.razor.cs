@@ -5,6 +5,7 @@ using NannyOrleans.Api.Dashboard.Calls;
 using NannyOrleans.Api.Dashboard.Pages.Clusters;
 using NannyOrleans.Api.Dashboard.Shell;
 using NannyOrleans.Api.Http;
+using NannyOrleans.Contracts.Campaigns;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Agents;
 using NannyOrleans.Domain.Campaigns;

@@ -3,6 +3,7 @@ using System.Text.Json;
 using System.Text.RegularExpressions;
 using NannyOrleans.Api.Campaigns;
 using NannyOrleans.Api.Dashboard.Shell;
+using NannyOrleans.Contracts.Campaigns;
 using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;

@@ -1,4 +1,5 @@
 using NannyOrleans.Api.Campaigns;
+using NannyOrleans.Contracts.Campaigns;
 using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Domain.Nodes;
 

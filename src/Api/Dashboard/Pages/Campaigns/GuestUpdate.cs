@@ -1,5 +1,6 @@
 using NannyOrleans.Api.Batches;
 using NannyOrleans.Api.Dashboard.Shell;
+using NannyOrleans.Contracts.Batches;
 using NannyOrleans.Domain.Campaigns;
 
 namespace NannyOrleans.Api.Dashboard.Pages.Campaigns;

@@ -1,6 +1,8 @@
 using NannyOrleans.Api.Batches;
 using NannyOrleans.Api.Campaigns;
 using NannyOrleans.Api.Dashboard.Shell;
+using NannyOrleans.Contracts.Batches;
+using NannyOrleans.Contracts.Campaigns;
 using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Protocol.Jobs;
 

@@ -1,5 +1,7 @@
 using NannyOrleans.Api.Notifications;
 using NannyOrleans.Api.Schedules;
+using NannyOrleans.Contracts.Notifications;
+using NannyOrleans.Contracts.Schedules;
 using NannyOrleans.Domain.Notifications;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Vulnerabilities;

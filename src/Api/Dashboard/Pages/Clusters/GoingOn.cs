@@ -1,5 +1,6 @@
 using NannyOrleans.Api.Campaigns;
 using NannyOrleans.Api.Dashboard.Calls;
+using NannyOrleans.Contracts.Campaigns;
 using NannyOrleans.Protocol.Ids;
 
 namespace NannyOrleans.Api.Dashboard.Pages.Clusters;

@@ -1,5 +1,6 @@
 using NannyOrleans.Api.Http;
 using NannyOrleans.Api.PackageHolds;
+using NannyOrleans.Contracts.PackageHolds;
 
 namespace NannyOrleans.Api.Dashboard.Pages.Exceptions;
 

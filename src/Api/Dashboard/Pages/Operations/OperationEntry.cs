@@ -7,7 +7,7 @@ using NannyOrleans.Protocol.Protections;
 namespace NannyOrleans.Api.Dashboard.Pages.Operations;
 
 /// <summary>
-/// The heading of any task, read from the view of its kind. A patch has the rest in its <see cref="Patches.PatchView"/>.
+/// The heading of any task, read from the view of its kind. A patch has the rest in its <c>PatchView</c>.
 /// </summary>
 public sealed record OperationEntry
 {

@@ -1,4 +1,5 @@
 using NannyOrleans.Api.Patches;
+using NannyOrleans.Contracts.Patches;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.UpdateSourceKinds;
 using NannyOrleans.Protocol.Jobs;

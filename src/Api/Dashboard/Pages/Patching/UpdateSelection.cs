@@ -1,8 +1,10 @@
 using NannyOrleans.Api.Groups;
 using NannyOrleans.Api.PackageHolds;
+using NannyOrleans.Contracts.Groups;
+using NannyOrleans.Contracts.PackageHolds;
+using NannyOrleans.Domain;
 using NannyOrleans.Domain.Exceptions;
 using NannyOrleans.Domain.Updates;
-using NannyOrleans.Domain;
 
 namespace NannyOrleans.Api.Dashboard.Pages.Patching;
 

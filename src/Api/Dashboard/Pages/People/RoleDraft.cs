@@ -1,4 +1,5 @@
 using NannyOrleans.Api.People;
+using NannyOrleans.Contracts.People;
 using NannyOrleans.Domain.Access;
 
 namespace NannyOrleans.Api.Dashboard.Pages.People;

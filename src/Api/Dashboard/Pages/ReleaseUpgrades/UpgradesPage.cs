@@ -4,6 +4,8 @@ using NannyOrleans.Api.Batches;
 using NannyOrleans.Api.Dashboard.Calls;
 using NannyOrleans.Api.Dashboard.Shell;
 using NannyOrleans.Api.Patches;
+using NannyOrleans.Contracts.Batches;
+using NannyOrleans.Contracts.Patches;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Agents;

@@ -1,4 +1,5 @@
 using NannyOrleans.Api.Protections;
+using NannyOrleans.Contracts.Protections;
 using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Protections;

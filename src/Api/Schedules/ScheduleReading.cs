@@ -1,0 +1,132 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
+using NannyOrleans.Api.Accounts;
+using NannyOrleans.Api.Audit;
+using NannyOrleans.Api.Campaigns;
+using NannyOrleans.Api.Patches;
+using NannyOrleans.Contracts.Campaigns;
+using NannyOrleans.Contracts.Schedules;
+using NannyOrleans.Domain.Access;
+using NannyOrleans.Domain.Agents;
+using NannyOrleans.Domain.Batches;
+using NannyOrleans.Domain.Campaigns;
+using NannyOrleans.Domain.Groups;
+using NannyOrleans.Domain.Schedules;
+using NannyOrleans.Domain.Sources;
+using NannyOrleans.Grains.Groups;
+using NannyOrleans.Grains.Schedules;
+using NannyOrleans.Protocol.Jobs;
+
+namespace NannyOrleans.Api.Schedules;
+
+/// <summary>Makes a schedule from its request.</summary>
+internal static class ScheduleReading
+{
+    /// <summary>The schedule that this is, owned by the caller. It is of no use if there are errors.</summary>
+    public static async Task<Schedule> Read(
+        this ScheduleSpec spec, Dictionary<string, string[]> errors, Schedule? before, Requester who, IGrainFactory grains,
+        UpdateSources sources, TimeProvider clock)
+    {
+        var now = clock.GetUtcNow();
+        var zone = errors.ReadZone(spec.TimeZone, clock, before?.TimeZone);
+        var rules = await grains.ReadGroups();
+        var clusters = await errors.ReadClusters(spec.Clusters, before?.Clusters, who.Sight, grains);
+        if (clusters is [] && who.Reach.Clusters is { } reach)
+        {
+            clusters = [.. reach];
+        }
+
+        var chosen = errors.ReadChoice(spec.Tags, spec.Pools, spec.Names);
+        var withoutOptions = new Schedule
+        {
+            Id = before?.Id ?? PatchStart.NewId(now),
+            Name = errors.ReadName(spec.Name, before?.Name),
+            Action = CampaignRequest.Choice<ScheduleAction>(errors, "action", spec.Action, null),
+            Patch = new(PatchMode.DryRun, [], who.Name),
+            Filter = MachineChoice.Join(chosen, MachineChoice.And, errors.ReadFilter(spec.Filter)),
+            Chosen = chosen,
+            Groups = errors.ReadKnown("groups", spec.Groups, name => rules.Find(name) is not null),
+            Clusters = clusters,
+            When = spec.When?.Trim() ?? string.Empty,
+            TimeZone = zone.Id,
+            Length = TimeSpan.FromMinutes(errors.ReadNumber("window_minutes", spec.WindowMinutes, 1, 10080) ?? 240),
+            CancelsAtEnd = spec.AtEnd is "cancel",
+            ApprovalLead = spec.ReadApprovalLead(errors),
+            DownloadHours = spec.ReadDownloadHours(errors),
+            Follows = spec.Follows,
+            Enabled = spec.Enabled ?? true,
+            OwnerId = who.Id,
+            ChangedAt = now,
+        };
+        var schedule = ScheduledCall.Read(errors, spec.Options ?? [], sources, withoutOptions);
+        errors.ReadNumber("follows.days", spec.Follows?.Days, 0, 90);
+        errors.ReadNumber("follows.max_failures", spec.Follows?.MaxFailures, 0, BatchState.MaxTargets);
+        if (chosen is not null && schedule.Filter!.Length > AgentFilter.MaxLength)
+        {
+            errors["tags"] = ["These are too many tags, pools and names. Give the machines one tag, and choose that."];
+        }
+
+        var canFollow = await spec.CanFollow(who, grains);
+        if (OneTime.Parse(schedule.When) is { } only)
+        {
+            var isSwitchedOff = !schedule.Enabled && schedule.When == before?.When;
+            errors.Check("when", only > now || isSwitchedOff, "This time has passed. Choose a later one.");
+        }
+        else
+        {
+            var isZoneGiven = !string.IsNullOrWhiteSpace(spec.TimeZone);
+            schedule = schedule with { TimeZone = errors.ReadRecurrence("when", schedule.When, before?.When, zone, isZoneGiven, now).Id };
+        }
+
+        errors.Check("at_end", spec.AtEnd is null or "finish" or "cancel", "It must be finish or cancel.");
+        errors.Check("follows.schedule", canFollow, "It must be the name of another schedule.");
+        errors.Check(
+            "follows", spec.Follows is null || schedule.Action is not (ScheduleAction.Check or ScheduleAction.Reboot),
+            "Only a schedule that installs updates can follow another.");
+        errors.Check(
+            "options.guests", schedule is not { NeedsPlan: true, Campaign.Guests: not GuestsFirst.None },
+            "The plan of a rolling update covers its hosts alone. Give the guests a schedule of their own.");
+
+        // One that was saved before can always be switched off.
+        if (errors.Count is 0 && (before is null || schedule.Enabled))
+        {
+            var book = await grains.Book().Get();
+            foreach (var (field, cure) in ScheduleChecks.Faults(schedule, book, await grains.NodesOf(schedule)))
+            {
+                errors[field] = [cure];
+            }
+        }
+
+        return schedule;
+    }
+
+    private static TimeSpan? ReadApprovalLead(this ScheduleSpec spec, Dictionary<string, string[]> errors)
+    {
+        if (errors.ReadNumber("approval_hours", spec.ApprovalHours, 1, 336) is not { } hours)
+        {
+            return null;
+        }
+
+        return TimeSpan.FromHours(hours);
+    }
+
+    // The usual time is stored as none, so that a file which names it is no change.
+    private static int? ReadDownloadHours(this ScheduleSpec spec, Dictionary<string, string[]> errors)
+    {
+        var hours = errors.ReadNumber("download_hours", spec.DownloadHours, 0, ScheduleDownloads.MostHours);
+        return hours is BatchDownloads.UsualHours ? null : hours;
+    }
+
+    private static async Task<bool> CanFollow(this ScheduleSpec spec, Requester who, IGrainFactory grains)
+    {
+        if (spec.Follows is null)
+        {
+            return true;
+        }
+
+        var book = await grains.Book().Get();
+        var earlier = book.Find(spec.Follows.Schedule);
+        return earlier is not null && who.Rights.OnAll(earlier.Clusters).HasFlag(Powers.View);
+    }
+}

@@ -1,0 +1,12 @@
+using System.ComponentModel;
+using System.Globalization;
+using NannyOrleans.Domain;
+using NannyOrleans.Domain.Access;
+using NannyOrleans.Domain.Vulnerabilities;
+using NannyOrleans.Readers;
+
+namespace NannyOrleans.Contracts.Advisories;
+
+/// <summary>Whether advisories are downloaded.</summary>
+/// <param name="Download">True to download all feeds now and then daily. Ubuntu's file is large.</param>
+public sealed record AdvisoryRequest(bool? Download) : IAudited;

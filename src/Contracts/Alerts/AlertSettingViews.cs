@@ -1,0 +1,25 @@
+using System.ComponentModel;
+using System.Text.Json.Serialization;
+using NannyOrleans.Domain;
+using NannyOrleans.Domain.Access;
+using NannyOrleans.Domain.Alerts;
+using NannyOrleans.Domain.Protections;
+using NannyOrleans.Domain.Settings;
+using NannyOrleans.Readers;
+
+namespace NannyOrleans.Contracts.Alerts;
+
+/// <summary>A mute as shown.</summary>
+/// <param name="Name">Its name.</param>
+/// <param name="Spec">Its fields, as <c>PUT</c> takes them.</param>
+public sealed record MuteView(string Name, Mute Spec) : IAudited
+{
+    /// <summary>In the list of mutes: which alerts it is for, in words.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? About { get; init; }
+}
+
+/// <summary>A scope's limits as shown.</summary>
+/// <param name="Name"><c>default</c> or <c>group:NAME</c>.</param>
+/// <param name="Spec">Its fields, as <c>PUT</c> takes them.</param>
+public sealed record LimitsView(string Name, AlertLimits Spec) : IAudited;

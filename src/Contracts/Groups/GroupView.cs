@@ -1,0 +1,23 @@
+using System.ComponentModel;
+using NannyOrleans.Domain;
+using NannyOrleans.Domain.Access;
+using NannyOrleans.Domain.Agents;
+using NannyOrleans.Domain.Groups;
+using NannyOrleans.Domain.Guests;
+using NannyOrleans.Domain.Protections;
+using NannyOrleans.Domain.Schedules;
+using NannyOrleans.Domain.Settings;
+
+namespace NannyOrleans.Contracts.Groups;
+
+/// <summary>A group as shown.</summary>
+/// <param name="Name">Its name.</param>
+/// <param name="Spec">Its settings, as <c>PUT</c> takes them.</param>
+/// <param name="Filter">All its members as one filter, for <c>GET /api/agents</c> and <c>POST /api/patches</c>.</param>
+/// <param name="Members">The number of members that the caller sees.</param>
+/// <param name="Names">The first ten of them.</param>
+public sealed record GroupView(string Name, GroupSpec Spec, string Filter, int Members, IReadOnlyList<string> Names)
+{
+    /// <summary>Its members that can't have their protection, each with the cause and the choices.</summary>
+    public IReadOnlyList<ProtectionGap> Unprotected { get; init; } = [];
+}

@@ -1,0 +1,28 @@
+using NannyOrleans.Domain.Clusters;
+using NannyOrleans.Domain.Protections;
+using NannyOrleans.Protocol.Protections;
+
+namespace NannyOrleans.Contracts.Protections;
+
+/// <summary>A snapshot or backup that a guest can go back to.</summary>
+/// <param name="Name">What <c>POST /api/rollbacks</c> takes as <c>to</c>.</param>
+/// <param name="Kind"><c>snapshot</c> or <c>backup</c>.</param>
+/// <param name="At">When it was made.</param>
+/// <param name="Until">When a snapshot is removed at the latest.</param>
+/// <param name="Owner">Who asked for the update that a snapshot is for.</param>
+/// <param name="Obstacle">Why the guest can't go back to it; null when nothing is known against that.</param>
+/// <param name="Undoes">The packages that were updated since.</param>
+/// <param name="Warning">What going back costs, for the person who decides.</param>
+public sealed record RestorePointView(
+    string Name, string Kind, DateTimeOffset At, DateTimeOffset? Until, string? Owner, string? Obstacle, IReadOnlyList<string> Undoes,
+    string Warning)
+{
+    /// <summary>True for a snapshot that stays beyond its end, since the guest is worse than it was then.</summary>
+    public bool Kept { get; init; }
+
+    /// <summary>True for the snapshot to take when none is named: the newest, or of a guest that is worse the last good one.</summary>
+    public bool Default { get; init; }
+
+    /// <summary>Of a guest that is worse: how it was at that point. Null when nothing is to say.</summary>
+    public string? Note { get; init; }
+}

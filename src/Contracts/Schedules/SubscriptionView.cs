@@ -1,0 +1,12 @@
+using System.ComponentModel;
+using System.Security.Claims;
+using System.Security.Cryptography;
+using System.Text;
+using NannyOrleans.Domain.Access;
+using NannyOrleans.Domain.Schedules;
+
+namespace NannyOrleans.Contracts.Schedules;
+
+/// <summary>The address of a calendar feed.</summary>
+/// <param name="Path">The address on this server. It is shown this once.</param>
+public sealed record SubscriptionView(string Path);
