@@ -3,6 +3,7 @@ using System.Reflection;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using NannyOrleans.Domain.Agents;
+using NannyOrleans.Domain.Operations;
 using Orleans.Serialization;
 using Orleans.Serialization.Cloning;
 
@@ -22,7 +23,7 @@ internal static class Wire
     public static JsonSerializerOptions Configure(JsonSerializerOptions json)
     {
         json.PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower;
-        json.TypeInfoResolver = new DefaultJsonTypeInfoResolver { Modifiers = { AgentRow.MarkKinds } };
+        json.TypeInfoResolver = new DefaultJsonTypeInfoResolver { Modifiers = { AgentRow.MarkKinds, StoredWork.WriteLimit } };
         return json;
     }
 

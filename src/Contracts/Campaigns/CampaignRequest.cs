@@ -2,6 +2,7 @@ using System.Text.Json;
 using NannyOrleans.Contracts.Patches;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Campaigns;
+using NannyOrleans.Domain.Operations;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Readers;
@@ -214,7 +215,7 @@ public record CampaignRequest(string? Mode) : IAudited
             }
         }
 
-        return [.. exclusions.OfType<string>().Distinct()];
+        return [.. exclusions.OfType<string>().Select(SourcePatterns.Read).Distinct()];
     }
 
     // The words are those of the record itself, as its JSON spells them.

@@ -66,7 +66,7 @@ public sealed record CampaignOrder(PatchMode Mode, string RequestedBy) : PatchOp
         get;
         init
         {
-            field = StoredWork.Asked(value);
+            field = StoredWork.AskedOfCampaign(value);
             ExploitedOnly = ExploitedOnly || StoredWork.SaysNoPackages(value);
         }
     } = [];

@@ -20,7 +20,7 @@ public static class JobExclusions
             return [.. order.Exclusions.Union(["*"])];
         }
 
-        return order.Only is null ? order.Exclusions : [.. order.Exclusions, .. order.Only.Select(name => Mark + name)];
+        return With(order.Exclusions, order.Only);
     }
 
     /// <summary>The items that a job's exclusions limit it to; null when they do not.</summary>
@@ -29,6 +29,10 @@ public static class JobExclusions
         string[] names = [.. exclusions.Where(IsNamed).Select(exclusion => exclusion[Mark.Length..])];
         return names is [] ? null : names;
     }
+
+    /// <summary>Exclusions with the items that some work is limited to.</summary>
+    internal static IReadOnlyList<string> With(IReadOnlyList<string> exclusions, IReadOnlyList<string>? only) =>
+        only is null ? exclusions : [.. exclusions, .. only.Select(name => Mark + name)];
 
     /// <summary>True for an item that a job can be limited to.</summary>
     internal static bool CanName(string item) => PackagePattern.IsItem(Mark + item);

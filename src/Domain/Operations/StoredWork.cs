@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization.Metadata;
 using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Domain.Operations;
@@ -59,6 +60,24 @@ public static class StoredWork
         _ => throw new ArgumentOutOfRangeException(nameof(work)),
     };
 
+    /// <summary>
+    /// Writes the limit of an order or task into its released field <c>exclusions</c> too, for processes and for storage. A process of the
+    /// release before does not know <c>only</c>, and would install all updates when it tries the task again.
+    /// </summary>
+    public static void WriteLimit(JsonTypeInfo type)
+    {
+        if (type.Type != typeof(PatchOrder) && type.Type != typeof(OperationRecord))
+        {
+            return;
+        }
+
+        type.Properties.Single(member => member.Name is "exclusions").Get = work => work switch
+        {
+            PatchOrder order => JobExclusions.With(order.Exclusions, order.Only),
+            _ => JobExclusions.With(((OperationRecord)work).Exclusions, ((OperationRecord)work).Only),
+        };
+    }
+
     /// <summary>Names an order that a silo of the release before could get wrong; null for any other.</summary>
     public static string? NewerThanOlderSilo(PatchOrder order)
     {
@@ -103,6 +122,10 @@ public static class StoredWork
     /// <summary>The exclusions that were asked for.</summary>
     internal static IReadOnlyList<string> Asked(IReadOnlyList<string> exclusions) =>
         exclusions.Any(IsDisguise) ? [.. exclusions.Where(exclusion => !IsDisguise(exclusion))] : exclusions;
+
+    /// <summary>A rolling update has no limit of its own. It passes <c>only::NAME</c> on to the order of each machine.</summary>
+    internal static IReadOnlyList<string> AskedOfCampaign(IReadOnlyList<string> exclusions) =>
+        SaysNoPackages(exclusions) ? [.. exclusions.Where(exclusion => exclusion is not NoPackages)] : exclusions;
 
     /// <summary>A restart of services was an installation that excludes all.</summary>
     internal static IReadOnlyList<string> Asked(PatchOptions options, IReadOnlyList<string> exclusions) =>

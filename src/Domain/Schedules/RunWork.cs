@@ -22,6 +22,7 @@ public static class RunWork
             ApprovedBy = run.AnsweredBy,
             Origin = OperationOrigin.Schedule,
             IsScheduledCheck = run.Schedule.Action is ScheduleAction.Check,
+            ExploitedOnly = run.Schedule.Patch.ExploitedOnly || run.Schedule.IsExploitedOnly, // an older silo drops the first
             RestartsNoService = run.Schedule.Patch.RestartsNoService || RestartsNoService(run.Schedule),
         },
         Restart = run.Schedule.RestartReason,
@@ -48,6 +49,7 @@ public static class RunWork
             WindowEnd = hosts.Min(host => host.StartBy!.Value.AddSeconds(host.Takes.LongSeconds)), // earlier where a freeze begins
             Scheduled = [.. hosts.Select(host => new ScheduledNode(host.Via.Node, host.StartBy!.Value, host.IsFirst))],
             Plans = plans,
+            ExploitedOnly = order.ExploitedOnly || run.Schedule.IsExploitedOnly,
             RestartsNoService = order.RestartsNoService || RestartsNoService(run.Schedule),
         };
         return ExploitedFixes.Limit(scheduled, hosts);

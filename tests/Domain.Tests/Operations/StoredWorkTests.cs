@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using System.Text.Json.Serialization.Metadata;
 using NannyOrleans.Domain.Batches;
 using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Domain.Guests;
@@ -86,5 +87,38 @@ public sealed class StoredWorkTests
             """;
         var order = JsonSerializer.Deserialize<CampaignOrder>(Stored, Json)!;
         Assert.True(order is { ByHand: true, WindowEnd: null, Exclusions: [], ExploitedOnly: false, Limits.RebootSeconds: 1800 });
+    }
+
+    [Fact]
+    public void A_rolling_update_that_names_a_package_installs_only_that()
+    {
+        const string Stored = """{"mode":"apply","reboot":"never","requested_by":"admin","exclusions":["mc","only::openssl"]}""";
+        var campaign = JsonSerializer.Deserialize<CampaignOrder>(Stored, Json)!;
+
+        var ofNode = new PatchOrder(campaign, campaign.Mode, campaign.Exclusions, campaign.RequestedBy);
+
+        Assert.Equal(["mc", "only::openssl"], JobExclusions.Of(ofNode));
+    }
+
+    [Fact]
+    public void A_limit_is_kept_by_a_process_that_knows_only_the_released_fields()
+    {
+        var wire = new JsonSerializerOptions(Json)
+        {
+            TypeInfoResolver = new DefaultJsonTypeInfoResolver { Modifiers = { StoredWork.WriteLimit } },
+        };
+        var order = new PatchOrder(PatchMode.Apply, ["mc"], "admin") { Only = ["nginx"] };
+        var route = new PatchRoute(Some.Pve1, new(100), "web", PlatformFamily.Debian);
+        var task = order.At(Some.Id(1), Some.Cluster, route, Some.Script, Some.Noon).Operation;
+
+        Assert.True(ThroughOlder(order) is { Exclusions: ["mc"], Only: ["nginx"] });
+        Assert.True(ThroughOlder(task) is { Exclusions: ["mc"], Only: ["nginx"] });
+
+        T ThroughOlder<T>(T work)
+        {
+            var sent = JsonSerializer.SerializeToNode(work, wire)!.AsObject();
+            Assert.True(sent.Remove("only"));
+            return sent.Deserialize<T>(wire)!;
+        }
     }
 }
