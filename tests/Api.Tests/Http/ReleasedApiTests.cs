@@ -28,6 +28,18 @@ public sealed class ReleasedApiTests(SharedServer shared)
         Assert.DoesNotContain(more, line => routes.Contains(string.Join(' ', line.Split(' ').Take(2))));
     }
 
+    [Fact]
+    public async Task Answers_have_no_more_of_the_ledger_than_was_released()
+    {
+        string[] ledger = ["PatchState", "FailedPatch", "LedgerMark", "Aftercare", "InstalledLists", "ListSeen"];
+        var file = Path.Combine(AppContext.BaseDirectory, "Golden", "api", "0.1.0-83b182da.txt");
+        var released = await File.ReadAllLinesAsync(file, TestContext.Current.CancellationToken);
+        var now = Shape(shared.Document.Json).Where(line => ledger.Contains(line.Split('.')[0])).ToArray();
+
+        Assert.NotEmpty(now);
+        Assert.Empty(now.Except(released.Select(WithNumbers)));
+    }
+
     [Fact] // ReleasedDataTests compares the headers
     public void Each_route_that_answers_with_csv_has_a_golden_header()
     {
