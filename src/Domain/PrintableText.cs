@@ -26,4 +26,7 @@ public static class PrintableText
 
         return clean.ToString();
     }
+
+    /// <summary>The same on one line, cut after some characters.</summary>
+    public static string Line(string? text, int most) => Of(text?.Length > most ? text[..most] + "…" : text);
 }

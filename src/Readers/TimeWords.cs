@@ -27,9 +27,7 @@ public static class TimeWords
     public static string Length(TimeSpan length)
     {
         (int Count, string Unit)[] parts = [(length.Days, "day"), (length.Hours, "hour"), (length.Minutes, "minute"), (length.Seconds, "second")];
-        string[] words = [.. parts.Where(part => part.Count is not 0).Select(part => Counted(part.Count, part.Unit))];
+        string[] words = [.. parts.Where(part => part.Count is not 0).Select(part => Wording.Count(part.Count, part.Unit))];
         return words is [] ? "0 seconds" : string.Join(' ', words);
     }
-
-    private static string Counted(int count, string unit) => count is 1 ? $"1 {unit}" : $"{count} {unit}s";
 }

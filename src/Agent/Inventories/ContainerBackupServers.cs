@@ -3,6 +3,7 @@ using NannyOrleans.Agent.Configuration;
 using NannyOrleans.Agent.Linux;
 using NannyOrleans.Agent.Proxmox;
 using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Readers;
 
 namespace NannyOrleans.Agent.Inventories;
 
@@ -65,8 +66,7 @@ internal sealed class ContainerBackupServers(Host host, ContainerProbe how, Time
             return null;
         }
 
-        var more = tasks.Count > MostNamed ? $" and {tasks.Count - MostNamed} more" : string.Empty;
-        return $"the Backup Server in container {vmid} is busy: {string.Join(", ", tasks.Take(MostNamed))}{more}";
+        return $"the Backup Server in container {vmid} is busy: {Wording.FirstOf(tasks, MostNamed)}";
 
         bool NoteDaemon(ProcessStat daemon)
         {

@@ -1,5 +1,6 @@
 using System.Globalization;
 using NannyOrleans.Protocol.Inventories;
+using NannyOrleans.Readers;
 
 namespace NannyOrleans.Agent.Inventories;
 
@@ -32,8 +33,7 @@ internal static class RestartReasons
         {
             if (names.Length > 0)
             {
-                var more = names.Length > MostNamed ? $" and {names.Length - MostNamed} more" : string.Empty;
-                reasons.Add($"{what} runs old code ({string.Join(", ", names.Take(MostNamed))}{more})");
+                reasons.Add($"{what} runs old code ({Wording.FirstOf(names, MostNamed)})");
             }
         }
     }

@@ -2,6 +2,7 @@ using NannyOrleans.Agent.Journal;
 using NannyOrleans.Agent.Protections;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Protocol.Protections;
+using NannyOrleans.Readers;
 
 namespace NannyOrleans.Agent.Rehearsals;
 
@@ -66,8 +67,7 @@ internal static class RehearsalVerdict
             return null;
         }
 
-        var more = names.Length > MostNamed ? $" and {names.Length - MostNamed} more" : null;
-        return $"partly tried: {string.Join(", ", names.Take(MostNamed))}{more} did not work on the copy before the update";
+        return $"partly tried: {Wording.FirstOf(names, MostNamed)} did not work on the copy before the update";
     }
 
     /// <summary>The probes of the original that its copy should pass once it has booted.</summary>

@@ -1,4 +1,5 @@
 using NannyOrleans.Domain.Schedules;
+using NannyOrleans.Readers;
 
 namespace NannyOrleans.Api.Freezes;
 
@@ -6,7 +7,7 @@ namespace NannyOrleans.Api.Freezes;
 internal static class FreezeWords
 {
     /// <summary>Counts events and series, such as "3 events and 1 series".</summary>
-    public static string Of(FreezeEvents events) => $"{Events(events.Once.Count)} and {events.Series.Count} series";
+    public static string Of(FreezeEvents events) => $"{Wording.Count(events.Once.Count, "event")} and {events.Series.Count} series";
 
     /// <summary>Tells of events that freeze no time; null when there is none.</summary>
     public static string? Warning(Freeze freeze, DateTimeOffset now)
@@ -19,6 +20,4 @@ internal static class FreezeWords
 
         return $"The event of {freeze.InWords(empty, now)} has no length, so it freezes only that moment. Give it an end.";
     }
-
-    private static string Events(int count) => count is 1 ? "1 event" : $"{count} events";
 }

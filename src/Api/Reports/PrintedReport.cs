@@ -2,6 +2,7 @@ using NannyOrleans.Api.Http;
 using NannyOrleans.Domain.Compliance;
 using NannyOrleans.Domain.Updates;
 using NannyOrleans.Domain.Verdicts;
+using NannyOrleans.Readers;
 using static NannyOrleans.Api.Reports.ReportWords;
 
 namespace NannyOrleans.Api.Reports;
@@ -63,8 +64,7 @@ internal sealed class PrintedReport(ComplianceReport report, ComplianceQuery que
     private static string Listed(IEnumerable<string> things, int most)
     {
         string[] sorted = [.. things.Order(StringComparer.Ordinal)];
-        var first = string.Join(", ", sorted.Take(most));
-        return sorted.Length > most ? $"{first} and {Number(sorted.Length - most)} more" : first;
+        return Wording.FirstOf(sorted, most);
     }
 
     private void WriteFirstPage()

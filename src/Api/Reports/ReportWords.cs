@@ -6,6 +6,7 @@ using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Updates;
 using NannyOrleans.Domain.Vulnerabilities;
 using NannyOrleans.Protocol.Jobs;
+using NannyOrleans.Readers;
 
 namespace NannyOrleans.Api.Reports;
 
@@ -184,7 +185,7 @@ internal static class ReportWords
 
     public static string HoldEnd(RosterHold hold) => hold.Summary ?? (hold.Until is { } until ? Time(until) : "no end date");
 
-    public static string Count(int number, string thing) => number is 1 ? $"1 {thing}" : $"{Number(number)} {thing}s";
+    public static string Count(int number, string thing) => Wording.Count(number, thing);
 
     public static string Number(double number) => number.ToString("#,0.#", CultureInfo.InvariantCulture);
 

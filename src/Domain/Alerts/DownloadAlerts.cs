@@ -2,6 +2,7 @@ using NannyOrleans.Domain.Batches;
 using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Readers;
 
 namespace NannyOrleans.Domain.Alerts;
 
@@ -43,12 +44,8 @@ public static class DownloadAlerts
             return null;
         }
 
-        var names = string.Join(", ", download.Failures.Select(failed => failed.Name));
-        if (download.Failed > download.Failures.Count)
-        {
-            names += $" and {download.Failed - download.Failures.Count} more";
-        }
-
+        var listed = string.Join(", ", download.Failures.Select(failed => failed.Name));
+        var names = Wording.AndMore(listed, download.Failed - download.Failures.Count);
         var cause = download.Failed is 1 ? first.Failure.Message : $"{first.Name}: {first.Failure.Message}";
         var text = $"The download for {what} at {download.Start:u} has failed on {names}. {cause}".TrimEnd('.', ' ');
         return new(Kind, AlertLevel.Warning, $"{Kind}/{owner}", text, $"/operations?batch={download.Batch}")

@@ -3,6 +3,7 @@ using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Compliance;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Protections;
+using NannyOrleans.Readers;
 
 namespace NannyOrleans.Domain.Alerts;
 
@@ -87,12 +88,7 @@ public sealed record MemberChange(RosterMachine Machine, string Group, bool HasJ
     private static Alert AlertOf(MemberChange[] alike, Roster roster, string key)
     {
         var first = alike[0];
-        var names = string.Join(", ", alike.Take(MostNames).Select(change => change.Machine.Name));
-        if (alike.Length > MostNames)
-        {
-            names += $" and {alike.Length - MostNames} more";
-        }
-
+        var names = Wording.FirstOf([.. alike.Select(change => change.Machine.Name)], MostNames);
         var isOne = alike.Length is 1;
         var text = isOne ? first.Text : $"{names} have {first.Deed}";
         var page = isOne ? $"/agents/{first.Machine.Id}" : $"/clusters/{roster.Cluster}";

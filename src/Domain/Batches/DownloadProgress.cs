@@ -2,6 +2,7 @@ using System.Text.Json.Serialization;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
+using NannyOrleans.Readers;
 
 namespace NannyOrleans.Domain.Batches;
 
@@ -108,7 +109,7 @@ public sealed record DownloadProgress(JobId Batch, DateTimeOffset Start, DateTim
 
     private static string InWords(DownloadProgress progress)
     {
-        var text = $"Downloaded for {progress.Downloaded} of {progress.Total} {(progress.Total is 1 ? "machine" : "machines")}";
+        var text = $"Downloaded for {progress.Downloaded} of {Wording.Count(progress.Total, "machine")}";
         var skipped = progress.Total - progress.Downloaded - progress.Failed - progress.Waiting;
         (int Count, string Word)[] others = [(progress.Failed, "failed"), (progress.Waiting, "under way"), (skipped, "skipped")];
         return text + string.Concat(others.Where(other => other.Count > 0).Select(other => $"; {other.Count} {other.Word}"));

@@ -1,5 +1,6 @@
 using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Readers;
 
 namespace NannyOrleans.Domain.Campaigns;
 
@@ -40,7 +41,7 @@ public static class CampaignMachine
             StartedAt = now,
             Nodes = [.. plan.Nodes.Select(node => new NodeProgress(node.Node, NodeStep.Pending) { Since = now, Deadline = now })],
         };
-        return begun.Tell(null, $"{plan.Order.RequestedBy} started the rolling update of {Listing.Counted(plan.Nodes.Count, "host")}.",
+        return begun.Tell(null, $"{plan.Order.RequestedBy} started the rolling update of {Wording.Count(plan.Nodes.Count, "host")}.",
             now);
     }
 

@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
+using NannyOrleans.Readers;
 
 namespace NannyOrleans.Domain.Campaigns;
 
@@ -107,6 +108,6 @@ public sealed record GuestDowntime(Vmid Vmid, GuestType Type, string Name, Downt
         (DowntimeKind.MovedOnce, _) => $"{count} containers go down once.",
         (DowntimeKind.None, 1) => "1 VM keeps running.",
         (DowntimeKind.None, _) => $"{count} VMs keep running.",
-        _ => $"The downtime of {Listing.Counted(count, "guest")} is not known.",
+        _ => $"The downtime of {Wording.Count(count, "guest")} is not known.",
     };
 }

@@ -6,7 +6,4 @@ internal static class Listing
     /// <summary>The items as <c>a, b and c</c>.</summary>
     public static string Listed<T>(this IReadOnlyList<T> items) =>
         items.Count < 2 ? string.Concat(items) : $"{string.Join(", ", items.SkipLast(1))} and {items[^1]}";
-
-    /// <summary>A number and what it counts, as <c>1 host</c> or <c>3 hosts</c>.</summary>
-    public static string Counted(int count, string thing) => count is 1 ? $"1 {thing}" : $"{count} {thing}s";
 }

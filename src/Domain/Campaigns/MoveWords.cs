@@ -1,5 +1,6 @@
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
+using NannyOrleans.Readers;
 
 namespace NannyOrleans.Domain.Campaigns;
 
@@ -18,12 +19,12 @@ internal static class MoveWords
         var sentences = new List<string>();
         if (moves.Count(IsMoved) is > 0 and var moved)
         {
-            sentences.Add($"Moving {Listing.Counted(moved, "guest")} away from {node}.");
+            sentences.Add($"Moving {Wording.Count(moved, "guest")} away from {node}.");
         }
 
         if (moves.Count(move => move.Way is GuestWay.ShutDown) is > 0 and var stopped)
         {
-            sentences.Add($"Shutting down {Listing.Counted(stopped, "guest")} on {node}.");
+            sentences.Add($"Shutting down {Wording.Count(stopped, "guest")} on {node}.");
         }
 
         sentences.AddRange(Staying(node, moves));

@@ -1,6 +1,7 @@
 using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
+using NannyOrleans.Readers;
 
 namespace NannyOrleans.Domain.Clusters;
 
@@ -51,8 +52,7 @@ public sealed record NumberClaims(IReadOnlyList<DisputedNumber> Disputed, IReadO
             return $"{hosts} each have a guest {only}";
         }
 
-        var more = numbers.Count > MostNamed ? $" and {numbers.Count - MostNamed} more" : string.Empty;
-        return $"{hosts} each have guests {string.Join(", ", numbers.Take(MostNamed))}{more}";
+        return $"{hosts} each have guests {Wording.FirstOf(numbers, MostNamed)}";
     }
 
     /// <summary>True when two nodes are apart and were there at the same time. A host that was renamed or replaced has no rival.</summary>

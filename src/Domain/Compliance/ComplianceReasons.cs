@@ -2,6 +2,7 @@ using System.Globalization;
 using NannyOrleans.Domain.Updates;
 using NannyOrleans.Domain.Verdicts;
 using NannyOrleans.Domain.Vulnerabilities;
+using NannyOrleans.Readers;
 
 namespace NannyOrleans.Domain.Compliance;
 
@@ -22,7 +23,7 @@ internal static class ComplianceReasons
         foreach (var late in holes.Where(hole => hole.Overdue).GroupBy(hole => hole.State))
         {
             string[] numbers = [.. late.Select(hole => hole.Cve).Distinct()];
-            var what = numbers.Length is 1 ? "1 exploited vulnerability" : $"{numbers.Length} exploited vulnerabilities";
+            var what = Wording.Count(numbers.Length, "exploited vulnerability", "exploited vulnerabilities");
             var days = late.Max(hole => hole.DaysCounted ?? 0).ToString("0.#", CultureInfo.InvariantCulture);
             var names = Names(late.Select(hole => $"{hole.Cve} in {hole.Source}"));
             var isSeen = machine is { Facets.Vulnerabilities.State: FacetState.Urgent };
@@ -32,7 +33,7 @@ internal static class ComplianceReasons
 
         foreach (var late in open.Where(update => update.Overdue).GroupBy(update => (update.Security, update.NotInEffect)))
         {
-            var updates = Count(late.Count(), late.Key.Security ? "security update" : "update");
+            var updates = Wording.Count(late.Count(), late.Key.Security ? "security update" : "update");
             var state = late.Key.NotInEffect ? "installed but not in effect without a restart, open" : "pending";
             var days = late.Max(update => update.Days).ToString("0.#", CultureInfo.InvariantCulture);
             var allowed = late.Key.Security ? machine.SecurityDays : machine.OtherDays;
@@ -88,14 +89,15 @@ internal static class ComplianceReasons
 
         if (uncertain[false].Any())
         {
-            yield return $"Its repository does not mark security updates, and these are older than {Count(machine.SecurityDays, "day")}: "
+            yield return "Its repository does not mark security updates, "
+                + $"and these are older than {Wording.Count(machine.SecurityDays, "day")}: "
                 + $"{Names(uncertain[false])}.";
         }
 
         // What waits for the restart may be a fix that no repository has marked, or that a person has installed before any check.
         if (machine.NotRestartedSince is { } since && machine.IsOverdue(security: true, at - since))
         {
-            var days = Count(machine.SecurityDays, "day");
+            var days = Wording.Count(machine.SecurityDays, "day");
             yield return $"It has needed a restart for more than {days}. A security fix may not be in effect.";
         }
     }
@@ -120,8 +122,6 @@ internal static class ComplianceReasons
         return sentences is [] ? null : string.Join(' ', sentences);
     }
 
-    private static string Count(int number, string thing) => number is 1 ? $"1 {thing}" : $"{number} {thing}s";
-
     private static string WaitOf(FindingState state) => state switch
     {
         FindingState.Held => "The fix is held.",
@@ -134,7 +134,6 @@ internal static class ComplianceReasons
     private static string Names(IEnumerable<string> things)
     {
         string[] names = [.. things.Distinct().Order(StringComparer.Ordinal)];
-        var first = string.Join(", ", names.Take(MostNames));
-        return names.Length > MostNames ? $"{first} and {names.Length - MostNames} more" : first;
+        return Wording.FirstOf(names, MostNames);
     }
 }

@@ -1,6 +1,7 @@
 using System.IO.Enumeration;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Protocol.Jobs;
+using NannyOrleans.Readers;
 
 namespace NannyOrleans.Domain.Exceptions;
 
@@ -43,18 +44,16 @@ public static class HoldChecks
         var sentences = new List<string>();
         if (names.Intersect(held).ToArray() is [_, ..] twice)
         {
-            sentences.Add($"{machine} holds {Some(twice)} already.");
+            sentences.Add($"{machine} holds {Wording.FirstOf(twice, 3)} already.");
         }
 
         var unmatched = names.Except(held).Where(name => pending?.Any(package => Covers([name], package)) is false).ToArray();
         if (unmatched.Length > 0)
         {
-            sentences.Add($"No pending update of {machine} matches {Some(unmatched)}. Check the spelling; later updates are held.");
+            var named = Wording.FirstOf(unmatched, 3);
+            sentences.Add($"No pending update of {machine} matches {named}. Check the spelling; later updates are held.");
         }
 
         return sentences is [] ? null : string.Join(' ', sentences);
     }
-
-    private static string Some(string[] names) =>
-        names.Length > 3 ? $"{string.Join(", ", names.Take(3))} and {names.Length - 3} more" : string.Join(", ", names);
 }

@@ -1,6 +1,7 @@
 using NannyOrleans.Domain.Agents;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Targets;
+using NannyOrleans.Readers;
 
 namespace NannyOrleans.Domain.Groups;
 
@@ -44,7 +45,6 @@ public static class GuestSettingsWarnings
             return [];
         }
 
-        var more = names.Length > MostNames ? $" and {names.Length - MostNames} more" : string.Empty;
-        return [$"This group has privileged containers: {string.Join(", ", names.Take(MostNames))}{more}. {Privileged}"];
+        return [$"This group has privileged containers: {Wording.FirstOf(names, MostNames)}. {Privileged}"];
     }
 }

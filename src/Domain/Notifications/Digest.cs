@@ -3,6 +3,7 @@ using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Compliance;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Verdicts;
+using NannyOrleans.Readers;
 
 namespace NannyOrleans.Domain.Notifications;
 
@@ -45,16 +46,7 @@ public static class Digest
         return new(id, severity, $"Digest: {title}", [.. lines.Select(line => Message.Line(line, 1000))], "/compliance", []);
     }
 
-    internal static string Some(string[] names, string between = ", ")
-    {
-        var shown = string.Join(between, names.Take(5));
-        if (names.Length <= 5)
-        {
-            return shown;
-        }
-
-        return $"{shown} and {names.Length - 5} more";
-    }
+    internal static string Some(string[] names, string between = ", ") => Wording.FirstOf(names, 5, between);
 
     private static string TitleOf(InstallRecord[] installs)
     {

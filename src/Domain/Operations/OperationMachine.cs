@@ -2,6 +2,7 @@ using NannyOrleans.Domain.Guests;
 using NannyOrleans.Protocol.Applications;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Protocol.Protections;
+using NannyOrleans.Readers;
 
 namespace NannyOrleans.Domain.Operations;
 
@@ -236,12 +237,6 @@ public static class OperationMachine
         _ => (OperationStatus.Succeeded, null),
     };
 
-    private static string Some(IReadOnlyList<string> names)
-    {
-        var first = string.Join(", ", names.Take(MostNamed));
-        return names.Count > MostNamed ? $"{first} and {names.Count - MostNamed} more" : first;
-    }
-
     // The agent knows the cause. A code is a word and no text: another agent's may be anything.
     private static string CodeOf(JobReport report) =>
         report.Code is { Length: > 0 and <= MaxCode } code && code.All(letter => char.IsAsciiLetterLower(letter) || char.IsAsciiDigit(letter) || letter is '-') ? code : CodeByWords(report);
@@ -265,4 +260,6 @@ public static class OperationMachine
         { Length: > MaxWaitingFor } => detail[..MaxWaitingFor],
         _ => detail,
     };
+
+    private static string Some(IReadOnlyList<string> names) => Wording.FirstOf(names, MostNamed);
 }

@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using NannyOrleans.Readers;
 
 namespace NannyOrleans.Domain.Operations;
 
@@ -46,7 +47,6 @@ public static class WantedFixes
     public static string Named(IReadOnlyCollection<WantedFix> fixes)
     {
         const int MostNamed = 3;
-        var first = string.Join(", ", fixes.Take(MostNamed));
-        return fixes.Count > MostNamed ? $"{first} and {fixes.Count - MostNamed} more" : first;
+        return Wording.FirstOf(fixes, MostNamed);
     }
 }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using NannyOrleans.Domain.Operations;
+using NannyOrleans.Readers;
 
 namespace NannyOrleans.Domain.Schedules;
 
@@ -26,10 +27,10 @@ public static class ApprovalWords
         var waiting = run.Total - run.Succeeded - run.Failed - run.Skipped;
         if (run.AskedFor is not { Count: > 0 } names)
         {
-            return waiting is 1 ? "1 machine" : $"{waiting} machines";
+            return Wording.Count(waiting, "machine");
         }
 
         var named = string.Join(", ", names.Select(name => PrintableText.Of(string.Concat(name.Take(MostOfName)))));
-        return waiting > names.Count ? $"{named} and {waiting - names.Count} more" : named;
+        return Wording.AndMore(named, waiting - names.Count);
     }
 }

@@ -3,6 +3,7 @@ using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.UpdateSourceKinds;
 using NannyOrleans.Protocol.Jobs;
+using NannyOrleans.Readers;
 
 namespace NannyOrleans.Domain.Schedules;
 
@@ -298,11 +299,6 @@ public sealed class Preview(ScheduleContext context, IReadOnlyList<RunTarget> ta
     private static string Named(RunTarget[] tasks)
     {
         var some = RunMachines.Of(tasks);
-        if (some.Length is 1)
-        {
-            return some[0].Name;
-        }
-
-        return $"{some[0].Name} and {some.Length - 1} more";
+        return Wording.AndMore(some[0].Name, some.Length - 1);
     }
 }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using NannyOrleans.Readers;
 
 namespace NannyOrleans.Domain.Schedules;
 
@@ -49,7 +50,7 @@ internal static class RecurrenceWords
         var years = rule.Years is [] ? string.Empty : $" in {Years(rule.Years)}";
         var weekdays = rule.Weekdays is [] or { Length: 7 } ? "day" : Listed(rule.Weekdays, CalendarNames.Weekday);
         var weeks = Joined(rule.Weeks.Select(CalendarNames.Week));
-        var plus = rule.PlusDays is 0 ? string.Empty : $" plus {Counted(rule.PlusDays, "day")}";
+        var plus = rule.PlusDays is 0 ? string.Empty : $" plus {Wording.Count(rule.PlusDays, "day")}";
         if (rule is { Days: [], Weeks: [] })
         {
             return months is null ? $"every {weekdays}{years}{plus}" : $"every {weekdays} in {months}{years}{plus}";
@@ -146,8 +147,6 @@ internal static class RecurrenceWords
         int[] steps = [.. numbers.Zip(numbers.Skip(1), (earlier, later) => later - earlier).Distinct()];
         return steps is [var only] ? only : null;
     }
-
-    private static string Counted(int count, string unit) => count is 1 ? $"1 {unit}" : $"{count} {unit}s";
 
     private static string Listed(int[] numbers, Func<int, string> nameOf) => Joined(Ranges(numbers, nameOf, " to "));
 

@@ -6,6 +6,7 @@ using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Readers;
 
 namespace NannyOrleans.Domain.Settings;
 
@@ -138,12 +139,12 @@ public enum Breadth
 public sealed record Widening(int Before, int After, int Added, Breadth Breadth)
 {
     /// <summary>Such as "1 machine".</summary>
-    public string BeforeInWords() => Listing.Counted(Before, "machine");
+    public string BeforeInWords() => Wording.Count(Before, "machine");
 
     /// <summary>Such as "5 machines (all)".</summary>
     public string AfterInWords()
     {
-        var count = Listing.Counted(After, "machine");
+        var count = Wording.Count(After, "machine");
         return Breadth switch
         {
             Breadth.All => $"{count} (all)",

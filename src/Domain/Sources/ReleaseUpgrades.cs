@@ -4,6 +4,7 @@ using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Targets;
 using NannyOrleans.Protocol;
 using NannyOrleans.Protocol.Jobs;
+using NannyOrleans.Readers;
 
 namespace NannyOrleans.Domain.Sources;
 
@@ -96,9 +97,5 @@ public static class ReleaseUpgrades
         return DebianVersion.Order.Compare(installed, "6") < 0 ? "5.3.1" : "6.0.10";
     }
 
-    private static string Some(List<string> hosts)
-    {
-        var first = string.Join(", ", hosts.Take(MostNamed));
-        return hosts.Count > MostNamed ? $"{first} and {hosts.Count - MostNamed} more" : first;
-    }
+    private static string Some(List<string> names) => Wording.FirstOf(names, MostNamed);
 }

@@ -1,5 +1,6 @@
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.UpdateSourceKinds;
+using NannyOrleans.Readers;
 
 namespace NannyOrleans.Domain.Verdicts;
 
@@ -212,19 +213,9 @@ public static class ApplicationVerdict
 
     private static string? Naming(string what, IEnumerable<ApplicationSeen> items) => items.Any() ? $"{what}: {Names(items)}." : null;
 
-    private static string Names(IEnumerable<ApplicationSeen> items)
-    {
-        var shown = string.Join(", ", items.Take(MostNames).Select(item => item.Name));
-        var more = items.Count() - MostNames;
-        return more > 0 ? $"{shown} and {more} more" : shown;
-    }
+    private static string Names(IEnumerable<ApplicationSeen> items) => Wording.FirstOf([.. items.Select(item => item.Name)], MostNames);
 
-    private static string? Some(int number, string noun) => number switch
-    {
-        0 => null,
-        1 => $"1 {noun}",
-        _ => $"{number} {noun}s",
-    };
+    private static string? Some(int number, string noun) => number is 0 ? null : Wording.Count(number, noun);
 
     private static string Cut(string reason) => reason.Length > LongestCause ? $"{PrintableText.Of(reason[..LongestCause])}…" : reason;
 

@@ -1,6 +1,7 @@
 using System.Globalization;
 using NannyOrleans.Domain.Releases;
 using NannyOrleans.Protocol.Inventories;
+using NannyOrleans.Readers;
 
 namespace NannyOrleans.Domain.Verdicts;
 
@@ -82,7 +83,7 @@ public static class MachineVerdict
 
     private static string PendingWords(PackageFacts facts)
     {
-        var words = Count(facts.Pending ?? 0, "update");
+        var words = Wording.Count(facts.Pending ?? 0, "update");
         return facts.Security > 0 ? $"{words}, {facts.Security} for security" : words;
     }
 
@@ -144,7 +145,7 @@ public static class MachineVerdict
             sentences.Add($"These programs run old code and belong to no service: {Some(old.Others)}. End them, or restart the machine.");
         }
 
-        var what = old.Services is [] ? Count(old.Others.Count, "program") : Count(old.Services.Count, "service");
+        var what = old.Services is [] ? Wording.Count(old.Others.Count, "program") : Wording.Count(old.Services.Count, "service");
         return new(FacetState.NeedsWork, FacetCode.OldCode, $"old code in {what}", string.Join(' ', sentences));
     }
 
@@ -190,11 +191,5 @@ public static class MachineVerdict
         return new(FacetState.Fine, FacetCode.Supported, $"{release.Name}, {(isPaid ? "paid support" : "updates")} until {day}");
     }
 
-    private static string Count(int number, string noun) => number is 1 ? $"1 {noun}" : $"{number} {noun}s";
-
-    private static string Some(IReadOnlyList<string> names)
-    {
-        var shown = string.Join(", ", names.Take(MostNames));
-        return names.Count <= MostNames ? shown : $"{shown} and {names.Count - MostNames} more";
-    }
+    private static string Some(IReadOnlyList<string> names) => Wording.FirstOf(names, MostNames);
 }

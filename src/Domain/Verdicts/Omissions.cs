@@ -1,3 +1,5 @@
+using NannyOrleans.Readers;
+
 namespace NannyOrleans.Domain.Verdicts;
 
 /// <summary>
@@ -34,7 +36,7 @@ public sealed record Omissions(int Vulnerabilities, int Packages, int Applicatio
     public IReadOnlyList<string> OnMachine() => Sentences(_ => string.Empty);
 
     /// <summary>A sentence for each, with its number of machines.</summary>
-    public IReadOnlyList<string> InFleet() => Sentences(machines => machines is 1 ? " on 1 machine" : $" on {machines} machines");
+    public IReadOnlyList<string> InFleet() => Sentences(machines => $" on {Wording.Count(machines, "machine")}");
 
     private string[] Sentences(Func<int, string> where)
     {

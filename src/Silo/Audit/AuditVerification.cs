@@ -1,5 +1,6 @@
 using System.Globalization;
 using Microsoft.EntityFrameworkCore;
+using NannyOrleans.Readers;
 using NannyOrleans.Silo.History;
 
 namespace NannyOrleans.Silo.Audit;
@@ -99,5 +100,5 @@ internal sealed record AuditVerdict(long Whole, string? Problem, AuditHead? Head
         ? $"The audit log is whole: {Counted(Whole)}. It ends at {Head}; note that elsewhere, and give it to --expect next time."
         : $"The audit log is broken at entry {(Whole + 1).ToString(CultureInfo.InvariantCulture)}: {Problem}. {Counted(Whole)} before it {(Whole is 1 ? "is" : "are")} whole.";
 
-    private static string Counted(long entries) => entries is 1 ? "1 entry" : string.Create(CultureInfo.InvariantCulture, $"{entries:N0} entries");
+    private static string Counted(long entries) => Wording.Count(entries, "entry", "entries");
 }

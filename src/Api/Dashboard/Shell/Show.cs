@@ -1,5 +1,6 @@
 using System.Globalization;
 using NannyOrleans.Domain;
+using NannyOrleans.Readers;
 
 namespace NannyOrleans.Api.Dashboard.Shell;
 
@@ -10,27 +11,13 @@ internal static class Show
     public const string Unknown = "unknown";
 
     /// <summary>A number; unknown where there is none.</summary>
-    public static string Number(long? number) => number?.ToString("N0", CultureInfo.InvariantCulture) ?? Unknown;
+    public static string Number(long? number) => number is { } known ? Wording.Number(known) : Unknown;
 
     /// <summary>A number and what it counts.</summary>
-    public static string Count(long number, string one, string? many = null) => $"{Number(number)} {(number is 1 ? one : many ?? one + "s")}";
+    public static string Count(long number, string one, string? many = null) => Wording.Count(number, one, many);
 
     /// <summary>Bytes in binary units.</summary>
-    public static string Bytes(double? bytes)
-    {
-        if (bytes is not { } rest)
-        {
-            return Unknown;
-        }
-
-        var unit = 0;
-        for (; rest >= 1024 && unit < Units.Length - 1; unit++)
-        {
-            rest /= 1024;
-        }
-
-        return string.Create(CultureInfo.InvariantCulture, $"{rest.ToString(unit is 0 || rest >= 100 ? "0" : "0.0", CultureInfo.InvariantCulture)} {Units[unit]}");
-    }
+    public static string Bytes(double? bytes) => bytes is { } known ? Wording.Bytes(known) : Unknown;
 
     /// <summary>A version, with a digest cut to its first digits.</summary>
     public static string Version(string? version) => version is null ? "–" : Line(Domain.Digests.Shorten(version), 120);
@@ -42,15 +29,7 @@ internal static class Show
     public static string Percent(double? percent) => percent is { } known ? $"{known.ToString("0", CultureInfo.InvariantCulture)} %" : Unknown;
 
     /// <summary>A span of time in its two largest units.</summary>
-    public static string Span(TimeSpan? span) => span switch
-    {
-        null => Unknown,
-        { TotalSeconds: < 0 } => "0 s",
-        { TotalMinutes: < 1 } short_ => $"{(int)short_.TotalSeconds} s",
-        { TotalHours: < 1 } minutes => $"{minutes.Minutes} min {minutes.Seconds} s",
-        { TotalDays: < 1 } hours => $"{hours.Hours} h {hours.Minutes} min",
-        { } days => $"{(int)days.TotalDays} d {days.Hours} h",
-    };
+    public static string Span(TimeSpan? span) => span is { } known ? Wording.Span(known) : Unknown;
 
     /// <summary>How long ago a moment was, or how soon it comes; its day where that is a week or more.</summary>
     /// <param name="at">The moment.</param>
@@ -76,7 +55,5 @@ internal static class Show
     }
 
     /// <summary>A text on one line, harmless whatever is in it, and no longer than people read.</summary>
-    public static string Line(string? text, int most = 500) => PrintableText.Of(text is { } all && all.Length > most ? all[..most] + "…" : text);
-
-    private static readonly string[] Units = ["B", "KiB", "MiB", "GiB", "TiB", "PiB"];
+    public static string Line(string? text, int most = 500) => PrintableText.Line(text, most);
 }
