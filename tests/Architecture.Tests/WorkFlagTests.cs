@@ -7,11 +7,12 @@ public sealed partial class WorkFlagTests
 {
     private static readonly string[] Server = ["Domain", "Grains", "Silo", "Contracts", "Api"];
 
-    // Each of these declares the released fields, or turns a request into a kind of work.
+    // Each of these declares the released fields, or makes a request, or turns one into a kind of work.
     private static readonly string[] WithFlags =
     [
-        "Contracts/Batches/BatchView.cs", "Contracts/Patches/PatchRequest.cs", "Domain/Batches/BatchState.cs",
-        "Domain/Operations/OperationRecord.cs", "Domain/Operations/PatchOptions.cs", "Domain/Operations/StoredWork.cs",
+        "Api/Dashboard/Pages/ReleaseUpgrades/UpgradesPage.cs", "Contracts/Batches/BatchView.cs", "Contracts/Patches/PatchRequest.cs",
+        "Domain/Batches/BatchState.cs", "Domain/Operations/OperationRecord.cs", "Domain/Operations/PatchOptions.cs",
+        "Domain/Operations/StoredWork.cs",
     ];
 
     [Fact]

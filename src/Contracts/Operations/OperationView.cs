@@ -27,6 +27,15 @@ public sealed record OperationView(
     /// <summary>What it does.</summary>
     public WorkKind Work { get; init; }
 
+    /// <summary>What it does, for people, such as "Installation". Programs use <c>work</c>.</summary>
+    public string? Title { get; init; }
+
+    /// <summary>Its status for people, such as "undone" for an update that was rolled back. Programs use <c>status</c>.</summary>
+    public string? StatusText { get; init; }
+
+    /// <summary>What came of it or what it waits for, in a few words; null while nothing is known.</summary>
+    public string? Summary { get; init; }
+
     /// <summary>The way in which it was asked for.</summary>
     public OperationOrigin Origin { get; init; }
 
@@ -75,6 +84,9 @@ public sealed record OperationView(
     {
         Self = $"/api/{ResourceOf(operation)}/{operation.Id}",
         Work = operation.Work,
+        Title = TaskTexts.Title(operation),
+        StatusText = TaskTexts.Status(operation),
+        Summary = TaskTexts.Summary(operation),
         Origin = operation.Origin,
         Campaign = operation.Campaign?.Value,
         WaitingFor = operation.WaitingFor,

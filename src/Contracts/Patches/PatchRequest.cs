@@ -48,7 +48,7 @@ public sealed record PatchRequest(string? AgentId = null, [property: Required] s
             field = value;
             exclusionsGiven = true;
         }
-    } = [];
+    }
 
     /// <summary>Only these packages, by name, and what they need. Absent: as the plan, or all.</summary>
     public IReadOnlyList<string?>? Packages { get; init; }
@@ -262,7 +262,7 @@ public sealed record PatchRequest(string? AgentId = null, [property: Required] s
         CheckSeconds(errors, "timeout_seconds", TimeoutSeconds, 1);
         CheckSeconds(errors, "wait_seconds", WaitSeconds, 0);
         var exclusions = Exclusions ?? [];
-        if (Exclusions is null)
+        if (exclusionsGiven && Exclusions is null)
         {
             errors["exclusions"] = ["It must be a list. Omit it to skip no package."];
         }

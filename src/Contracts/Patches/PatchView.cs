@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using NannyOrleans.Contracts.Operations;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Operations;
@@ -43,6 +44,15 @@ public sealed record PatchView : PatchOptions
 
     /// <summary>What it does.</summary>
     public WorkKind Work { get; init; }
+
+    /// <summary>What it does, for people, such as "Installation". Programs use <c>work</c>.</summary>
+    public string? Title { get; init; }
+
+    /// <summary>Its status for people, such as "undone" for an update that was rolled back. Programs use <c>status</c>.</summary>
+    public string? StatusText { get; init; }
+
+    /// <summary>What came of it or what it waits for, in a few words; null while nothing is known.</summary>
+    public string? Summary { get; init; }
 
     /// <summary>List or install; null when only services are restarted.</summary>
     public required PatchMode? Mode { get; init; }
@@ -228,6 +238,9 @@ public sealed record PatchView : PatchOptions
             Node = operation.Node.Value,
             Mode = operation.Mode,
             Work = operation.Work,
+            Title = TaskTexts.Title(operation),
+            StatusText = TaskTexts.Status(operation),
+            Summary = TaskTexts.Summary(operation),
             Exclusions = operation.Exclusions,
             OnlyPackages = operation.Only,
             Status = operation.Status,
@@ -245,7 +258,7 @@ public sealed record PatchView : PatchOptions
             Packages = isUndone ? changed : found?.Packages,
             Evidence = operation.Evidence,
             Commands = operation.Commands,
-            Release = ReleaseOf(operation),
+            Release = UpgradeTask.ReleaseOf(operation),
             Rehearsal = operation.Rehearsal,
             Steps = operation.Steps,
             PreviousVersions = operation.Vmid is null ? changed?.Select(one => $"{one.Name}={one.From}").Where(PackagePattern.IsPin)
@@ -281,18 +294,6 @@ public sealed record PatchView : PatchOptions
             Reason = operation.Reason,
             Diagnosis = OperationTarget.ChecksAfter(operation)?.Value,
         };
-    }
-
-    // The host may refuse before the script has named any release.
-    private static ReleaseFindings? ReleaseOf(OperationRecord operation)
-    {
-        var release = operation.Findings?.Release;
-        if (operation.Work.IsOfRelease() && operation is { Obstacles: not null, CompletedAt: not null })
-        {
-            release ??= new(string.Empty, ReleaseStep.PinnedIn(operation)?.To ?? string.Empty);
-        }
-
-        return release is null ? null : release with { Obstacles = operation.AllObstacles };
     }
 
     private static string? Unprotected(OperationRecord operation) => operation switch

@@ -1,3 +1,4 @@
+using NannyOrleans.Contracts.Operations;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Operations;
 
@@ -35,6 +36,15 @@ public sealed record RebootView(
     /// <summary>What it does.</summary>
     public WorkKind Work { get; init; }
 
+    /// <summary>What it does, for people, such as "Installation". Programs use <c>work</c>.</summary>
+    public string? Title { get; init; }
+
+    /// <summary>Its status for people, such as "undone" for an update that was rolled back. Programs use <c>status</c>.</summary>
+    public string? StatusText { get; init; }
+
+    /// <summary>What came of it or what it waits for, in a few words; null while nothing is known.</summary>
+    public string? Summary { get; init; }
+
     /// <summary>The view of an operation.</summary>
     internal static RebootView Of(OperationRecord operation) => new(
         operation.Id.Value,
@@ -58,6 +68,9 @@ public sealed record RebootView(
         operation.LateAnswer)
     {
         Work = operation.Work,
+        Title = TaskTexts.Title(operation),
+        StatusText = TaskTexts.Status(operation),
+        Summary = TaskTexts.Summary(operation),
         Cluster = operation.Cluster.Value,
         Campaign = operation.Campaign?.Value,
         Forced = operation.Forced,

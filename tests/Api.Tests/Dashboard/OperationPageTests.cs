@@ -13,6 +13,7 @@ public sealed class OperationPageTests
         {
             "/api/operations/01X" => new(200, Encoding.UTF8.GetBytes("""
                 {"id":"01X","kind":"campaign-step","agent_id":"c1-qemu-201","name":"db","node":"pve2","cluster":"c1","reason":"Migration to pve1","status":"failed",
+                "work":"campaign-step","title":"Migration to pve1",
                 "failure":{"code":"command-failed","message":"qm migrate: exit code 255"},"stdout":"ERROR: can't migrate\u001b[2J\n","stderr":"migration aborted\n","created_at":"2026-11-23T12:00:00Z"}
                 """)),
             _ => new(404, []),

@@ -4,7 +4,10 @@ using NannyOrleans.Api.Dashboard.Shell;
 using NannyOrleans.Api.Http;
 using NannyOrleans.Api.Patches;
 using NannyOrleans.Api.Tests.Support;
+using NannyOrleans.Contracts.Diagnoses;
+using NannyOrleans.Contracts.Operations;
 using NannyOrleans.Contracts.Patches;
+using NannyOrleans.Contracts.Reboots;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Nodes;
@@ -42,16 +45,38 @@ public sealed class PresentationTests
     [Fact]
     public void What_came_of_an_operation_is_unknown_until_it_is_known()
     {
-        Assert.Null(OperationWords.ResultOf(new() { Status = "succeeded" }));
-        Assert.Equal("nothing to install", OperationWords.ResultOf(new() { Status = "succeeded", Packages = [] }));
-        Assert.Equal("2 packages, 1 for security", OperationWords.ResultOf(new() { Status = "succeeded", Packages = [new("a", "1", "2", true, null), new("b", null, "2", false, null)] }));
-        Assert.Equal("It is locked.", OperationWords.ResultOf(new() { Status = "pending", WaitingFor = "It is locked." }));
-        Assert.Equal("Is stopped", OperationWords.ResultOf(new()
-        {
-            Status = "failed",
-            Failure = new Refusal("container-not-running", "CT 100 is stopped."),
-        }));
-        Assert.Equal("No.", OperationWords.ResultOf(new() { Status = "failed", Failure = new Refusal("no", "No."), Packages = [] }));
+        var done = OfImages(PatchMode.Apply) with { Status = OperationStatus.Succeeded };
+        var nothing = new PatchFindings(PatchMode.Apply, [], [], [], [], [], false, [], null);
+        var two = nothing with { Packages = [new("a", "1", "2", true, null), new("b", null, "2", false, null)] };
+        var failed = done with { Status = OperationStatus.Failed, Findings = nothing };
+
+        Assert.Null(TaskTexts.Summary(done));
+        Assert.Equal("nothing to install", TaskTexts.Summary(done with { Findings = nothing }));
+        Assert.Equal("2 packages, 1 for security", TaskTexts.Summary(done with { Findings = two }));
+        Assert.Equal("It is locked.", TaskTexts.Summary(done with { Status = OperationStatus.Pending, WaitingFor = "It is locked." }));
+        Assert.Equal("Is stopped", TaskTexts.Summary(failed with { Failure = new("container-not-running", "CT 100 is stopped.") }));
+        Assert.Equal("No.", TaskTexts.Summary(failed with { Failure = new("no", "No.") }));
+    }
+
+    [Fact]
+    public void Each_answer_about_a_task_has_the_same_words()
+    {
+        var undone = OfImages(PatchMode.Apply) with { Status = OperationStatus.Failed, Failure = new(JobCode.RolledBack, "Undone.") };
+        var asPatch = PatchView.Of(undone, output: null);
+        var asAny = OperationView.Of(undone, output: null);
+
+        Assert.Equal(("Installation", "undone"), (asPatch.Title, asPatch.StatusText));
+        Assert.Equal((asPatch.Title, asPatch.StatusText, asPatch.Summary), (asAny.Title, asAny.StatusText, asAny.Summary));
+    }
+
+    [Fact] // Clients read any of the four as a TaskView, and the compiler does not compare them.
+    public void Each_field_that_is_read_of_any_task_is_sent_for_some_kind()
+    {
+        Type[] answers = [typeof(PatchView), typeof(RebootView), typeof(DiagnosisView), typeof(OperationView)];
+        var sent = answers.SelectMany(answer => answer.GetProperties()).Select(field => field.Name);
+        var read = typeof(TaskView).GetProperties().Where(field => field.CanWrite).Select(field => field.Name);
+
+        Assert.Empty(read.Except(sent));
     }
 
     [Fact]
@@ -73,8 +98,7 @@ public sealed class PresentationTests
         var view = PatchView.Of(OfImages(PatchMode.DryRun) with { Status = OperationStatus.Succeeded, Findings = findings }, output: null);
 
         Assert.Equal(["compose:shop/web"], view.NotChecked);
-        var entry = new OperationEntry { Status = "succeeded", Mode = "dry-run", Packages = view.Packages, NotChecked = view.NotChecked };
-        Assert.Equal("not all checked", OperationWords.ResultOf(entry));
+        Assert.Equal("not all checked", view.Summary);
     }
 
     [Fact]

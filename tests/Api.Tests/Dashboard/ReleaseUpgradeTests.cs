@@ -6,6 +6,7 @@ using NannyOrleans.Api.Dashboard.Pages.ReleaseUpgrades;
 using NannyOrleans.Api.Dashboard.Shell;
 using NannyOrleans.Api.Patches;
 using NannyOrleans.Api.Tests.Support;
+using NannyOrleans.Contracts.Operations;
 using NannyOrleans.Contracts.Patches;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Agents;
@@ -75,7 +76,9 @@ public sealed class ReleaseUpgradeTests
     [InlineData("undone", "Release upgrade to Debian 12 undone", "It broke.")]
     public void A_task_is_no_check_and_no_update(string kind, string title, string detail)
     {
-        var task = Tasks(kind)[0];
+        var stored = Tasks(kind)[0];
+        var words = new UpgradeTask(stored.Work, stored.Release, stored.Rehearsal);
+        var task = stored with { Title = words.Name, Summary = words.Result };
 
         Assert.Equal(title, TaskWords.Title(task));
         Assert.StartsWith(detail, TaskWords.Detail(task));

@@ -9,6 +9,7 @@ using NannyOrleans.Api.Patches;
 using NannyOrleans.Api.Tests.Dashboard;
 using NannyOrleans.Api.Tests.Schedules;
 using NannyOrleans.Api.Tests.Support;
+using NannyOrleans.Contracts.Operations;
 using NannyOrleans.Contracts.Patches;
 using NannyOrleans.Ctl.Tasks;
 using NannyOrleans.Protocol.Inventories;
@@ -162,7 +163,7 @@ public sealed class ServiceRestartTests(SharedServer shared)
     // The heading and the result: the rest of the page needs a browser.
     private static async Task<string> Page(Answer task)
     {
-        var heading = OperationWords.HeadingOf(SimulatedFleet.Read<OperationEntry>(task));
+        var heading = OperationWords.HeadingOf(SimulatedFleet.Read<TaskView>(task));
         return heading + await Draw<PackageResult>(_ => new(404, []), "Of", SimulatedFleet.Read<PatchView>(task));
     }
 

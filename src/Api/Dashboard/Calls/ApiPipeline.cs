@@ -1,6 +1,7 @@
 using System.Net;
 using System.Security.Claims;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Net.Http.Headers;
 using NannyOrleans.Api.Accounts;
@@ -15,7 +16,11 @@ namespace NannyOrleans.Api.Dashboard.Calls;
 /// </summary>
 internal sealed class ApiPipeline(IHttpContextFactory contexts, IServiceScopeFactory scopes)
 {
-    private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web) { PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower };
+    private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web)
+    {
+        PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower,
+        DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull, // a request has only what its page has set
+    };
 
     private RequestDelegate? pipeline;
 

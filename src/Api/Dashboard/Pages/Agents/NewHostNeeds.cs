@@ -2,6 +2,7 @@ using NannyOrleans.Api.Dashboard.Pages.Alerts;
 using NannyOrleans.Api.Dashboard.Shell;
 using NannyOrleans.Api.HostRegistration;
 using NannyOrleans.Contracts.HostRegistration;
+using NannyOrleans.Contracts.Leaving;
 using NannyOrleans.Domain.Agents;
 
 namespace NannyOrleans.Api.Dashboard.Pages.Agents;
@@ -42,7 +43,7 @@ internal static class NewHostNeeds
         var fresh = Names([.. pairs.Select(pair => pair.Successor)]);
         var calls = pairs.Select(pair => new NeedCall(
             $"/api/agents/{pair.Predecessor.Id}/replace",
-            new { successor = pair.Successor.Id },
+            new ReplaceRequest(pair.Successor.Id),
             $"{Show.Line(pair.Predecessor.Name)} is replaced."));
         NeedHelp help = new("Replace", null) { Calls = [.. calls] };
         return new(NeedRank.NewHost, pairs[0].Successor.Name, $"Replace the silent {silent} with the new {fresh}?", help)

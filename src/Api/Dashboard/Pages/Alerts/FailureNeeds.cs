@@ -1,4 +1,5 @@
 using NannyOrleans.Api.Dashboard.Shell;
+using NannyOrleans.Contracts.Patches;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Agents;
@@ -64,7 +65,7 @@ internal static class FailureNeeds
         }
 
         var done = $"Checking {Show.Line(row.Who, 80)} for updates.";
-        NeedCall check = new("/api/patches", new { agent_id = machine.Id, mode = "dry-run" }, done);
+        NeedCall check = new("/api/patches", new PatchRequest(machine.Id, "dry-run"), done);
         return row with { Help = new("Check again", null) { Calls = [check] }, Detail = row.Cure, Cure = null };
     }
 

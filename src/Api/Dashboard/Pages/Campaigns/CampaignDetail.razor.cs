@@ -190,7 +190,7 @@ public partial class CampaignDetail
         var effect = one.Status is CampaignStatus.Halted ? "What failed is tried again." : "It goes on where it was paused.";
         if (await Dialogs.Confirm("Resume the rolling update?", $"{effect}\nAll conditions are checked again first.", "Resume"))
         {
-            await Ask("resume", end is null ? null : new { window_end = end }, "Resumed.");
+            await Ask("resume", end is null ? null : new ResumeRequest(end), "Resumed.");
         }
     }
 
@@ -201,7 +201,7 @@ public partial class CampaignDetail
         var text = $"This rolling update does not update {name}. The guest still moves or stops when its host restarts.\n{next}";
         if (await Dialogs.Confirm($"Skip {name}?", text, "Skip this guest"))
         {
-            await Ask("skip", new { guest = guest.Id }, $"{name} is skipped.");
+            await Ask("skip", new SkipRequest(guest.Id), $"{name} is skipped.");
         }
     }
 
@@ -212,7 +212,7 @@ public partial class CampaignDetail
         var text = $"{host.Node} {left}. Its guests stay where they are.\nThe next host begins at once, if the cluster is healthy.";
         if (await Dialogs.Confirm($"Skip {host.Node}?", text, "Skip this host"))
         {
-            await Ask("skip-host", new { node = host.Node.Value }, $"{host.Node} is skipped.");
+            await Ask("skip-host", new SkipHostRequest(host.Node.Value), $"{host.Node} is skipped.");
         }
     }
 
@@ -236,7 +236,7 @@ public partial class CampaignDetail
             + $"{one.Order.RequestedBy} started the rolling update.";
         if (await Dialogs.Confirm($"Approve the restart of {node.Node}?", text, "Approve the restart", dangerous: true))
         {
-            await Ask("approve", new { node = node.Node.Value }, $"The restart of {node.Node} is approved.");
+            await Ask("approve", new ApproveRequest(node.Node.Value), $"The restart of {node.Node} is approved.");
         }
     }
 
@@ -246,7 +246,7 @@ public partial class CampaignDetail
             + "Then the guests move back, and the next host is emptied.";
         if (await Dialogs.Confirm($"Is your work on {host.Node} done?", Effects, "Go on"))
         {
-            await Ask("approve", new { node = host.Node.Value }, $"It goes on when {host.Node} is well.");
+            await Ask("approve", new ApproveRequest(host.Node.Value), $"It goes on when {host.Node} is well.");
         }
     }
 
@@ -256,7 +256,7 @@ public partial class CampaignDetail
             + "This page then lists the commands that remove them.";
         if (await Dialogs.Confirm($"Stop waiting for {host.Node}?", Effects, "Stop waiting", dangerous: true))
         {
-            await Ask("skip-host", new { node = host.Node.Value }, "Ended.");
+            await Ask("skip-host", new SkipHostRequest(host.Node.Value), "Ended.");
         }
     }
 

@@ -5,7 +5,9 @@ using NannyOrleans.Api.Dashboard.Calls;
 using NannyOrleans.Api.Dashboard.Pages.Clusters;
 using NannyOrleans.Api.Dashboard.Shell;
 using NannyOrleans.Api.Http;
+using NannyOrleans.Contracts.Batches;
 using NannyOrleans.Contracts.Campaigns;
+using NannyOrleans.Contracts.Patches;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Agents;
 using NannyOrleans.Domain.Campaigns;
@@ -273,12 +275,15 @@ public partial class CampaignStart
         var batches = new List<string?>();
         foreach (var filter in filters)
         {
-            var body =
-                new { mode = "apply", filter = $"proxmox_type=='lxc'&&status=='running'&&template!=true{filter}", start_at = AskedStart };
+            var body = new PatchRequest(Mode: "apply")
+            {
+                Filter = $"proxmox_type=='lxc'&&status=='running'&&template!=true{filter}",
+                StartAt = AskedStart,
+            };
             var batch = await Do(HttpMethod.Post, "/api/patches", body);
             if (batch.IsOk)
             {
-                batches.Add(batch.Read().GetProperty("id").GetString());
+                batches.Add(batch.Read<BatchView>().Id);
             }
         }
 

@@ -1,6 +1,7 @@
 using NannyOrleans.Api.Dashboard.Calls;
 using NannyOrleans.Api.Dashboard.Pages.Patching;
 using NannyOrleans.Api.Dashboard.Shell;
+using NannyOrleans.Contracts.Patches;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Agents;
 using NannyOrleans.Domain.Clusters;
@@ -55,7 +56,7 @@ public partial class AgentDetails
 
     private async Task CheckApplications()
     {
-        var check = new { agent_id = row!.Id, mode = "dry-run", sources = SourcesOf(applications.Value ?? []) };
+        var check = new PatchRequest(row!.Id, "dry-run") { Sources = SourcesOf(applications.Value ?? []) };
         await Do(HttpMethod.Post, "/api/patches", check, "Checking applications.");
     }
 
@@ -70,7 +71,7 @@ public partial class AgentDetails
         lines.Add("They are restarted, and are down for a moment.");
         if (await Dialogs.Confirm($"Update the applications of {AgentRow.NameOf(row!)}?", string.Join('\n', lines), "Update"))
         {
-            var order = new { agent_id = row!.Id, mode = "apply", sources = SourcesOf(items) };
+            var order = new PatchRequest(row!.Id, "apply") { Sources = SourcesOf(items) };
             await Follow(await Client.Send(HttpMethod.Post, "/api/patches", order), InstallDialog.PageOf);
         }
     }

@@ -11,6 +11,7 @@ using NannyOrleans.Api.Patches;
 using NannyOrleans.Contracts.Groups;
 using NannyOrleans.Contracts.PackageHolds;
 using NannyOrleans.Contracts.Patches;
+using NannyOrleans.Contracts.Reboots;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Agents;
@@ -141,7 +142,7 @@ public partial class AgentDetails
     }
 
     private async Task Check() =>
-        await Do(HttpMethod.Post, "/api/patches", new { agent_id = row!.Id, mode = "dry-run" }, "Checking for updates.");
+        await Do(HttpMethod.Post, "/api/patches", new PatchRequest(row!.Id, "dry-run"), "Checking for updates.");
 
     private async Task Hold(string package)
     {
@@ -259,7 +260,7 @@ public partial class AgentDetails
     }
 
     private Task<ApiAnswer> SendRestart(bool force) =>
-        Client.Send(HttpMethod.Post, "/api/reboots", new { agent_id = row!.Id, reason = "asked for on the dashboard", force });
+        Client.Send(HttpMethod.Post, "/api/reboots", new RebootRequest(row!.Id, "asked for on the dashboard") { Force = force });
 
     private async Task Diagnose() => await Follow(await Client.Send(HttpMethod.Post, $"{Api}/diagnose", new { }), PageOfTask);
 

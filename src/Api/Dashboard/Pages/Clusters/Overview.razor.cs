@@ -218,7 +218,7 @@ public partial class Overview
 
     private async Task CheckAll()
     {
-        var request = new { filter = "update_status!=null&&(status=='running'||status=='online')", mode = "dry-run" };
+        var request = new PatchRequest(Mode: "dry-run") { Filter = "update_status!=null&&(status=='running'||status=='online')" };
         await Do(HttpMethod.Post, "/api/patches", request, "All running machines are being checked for updates.");
     }
 

@@ -26,7 +26,7 @@ internal static class TaskWords
         { Failure.Code: JobCode.RolledBack } => "Update undone",
         { Status: OperationStatus.Cancelled } => $"{Kind(task)} cancelled",
         { Status: not OperationStatus.Succeeded } => $"{Kind(task)} failed",
-        _ when UpgradeTask.Of(task) is { } upgrade => upgrade.Name,
+        _ when HasOwnWords(task) => Kind(task),
         { Work: WorkKind.ServiceRestart, ServicesRestarted: { } services } => $"{Show.Count(services.Count, "service")} restarted",
         { Work: WorkKind.Download } => "Downloaded updates",
         { Work: WorkKind.Check } => "Checked for updates",
@@ -41,7 +41,7 @@ internal static class TaskWords
         { Failure.Message: var message } when message.StartsWith(Undone, StringComparison.Ordinal) =>
             MachineWords.Capital(message[Undone.Length..]),
         { Failure: { } failure } => failure.Message,
-        { CompletedAt: not null } when UpgradeTask.Of(task) is { } upgrade => $"{upgrade.Result} · by {task.RequestedBy}",
+        { CompletedAt: not null, Summary: { } summary } when HasOwnWords(task) => $"{summary} · by {task.RequestedBy}",
         { Mode: PatchMode.DryRun, TotalCount: 0, Gaps: [_, ..] } => $"Fixes can't arrive · by {task.RequestedBy}",
         { Mode: PatchMode.DryRun, TotalCount: 0 } => $"Found nothing to install · by {task.RequestedBy}",
         { Mode: PatchMode.DryRun, TotalCount: { } count } => $"Found {Show.Count(count, "update")} · by {task.RequestedBy}",
@@ -60,5 +60,7 @@ internal static class TaskWords
         _ => Mood.Bad,
     };
 
-    private static string Kind(PatchView task) => UpgradeTask.Of(task)?.Name ?? task.Work.Words().Name;
+    private static bool HasOwnWords(PatchView task) => task.Work.IsOfRelease() || task.Work.IsRehearsal();
+
+    private static string Kind(PatchView task) => task.Title ?? task.Work.Words().Name;
 }

@@ -93,7 +93,7 @@ public abstract class UpgradesPage : LivePage
         try
         {
             string[] ids = [.. stories.Select(story => story.Row.Id)];
-            var order = new { agent_ids = ids, mode = "dry-run", source = SourceName.Release, rehearse };
+            var order = new PatchRequest(Mode: "dry-run") { AgentIds = [.. ids], Source = SourceName.Release, Rehearse = rehearse };
             if (await Do(HttpMethod.Post, "/api/patches", order) is { IsOk: true } answer)
             {
                 Follow(answer.Read<BatchView>().Id);
@@ -109,15 +109,10 @@ public abstract class UpgradesPage : LivePage
     /// <returns>Their batch; null when none was started.</returns>
     protected async Task<string?> StartUpgrades(IReadOnlyList<UpgradeStory> stories)
     {
-        var plans = stories.ToDictionary(story => story.Row.Id, story => story.HeldTo);
-        var answer = await UpgradeDialog.Ask(Dialogs, stories, Zone, start => Client.Send(HttpMethod.Post, "/api/patches", new
-        {
-            agent_ids = plans.Keys,
-            mode = "apply",
-            source = SourceName.Release,
-            plans,
-            start_at = start,
-        }));
+        var plans = stories.ToDictionary(story => story.Row.Id, string? (story) => story.HeldTo);
+        var order = new PatchRequest(Mode: "apply") { AgentIds = [.. plans.Keys], Source = SourceName.Release, Plans = plans };
+        var answer = await UpgradeDialog.Ask(
+            Dialogs, stories, Zone, start => Client.Send(HttpMethod.Post, "/api/patches", order with { StartAt = start }));
         return answer?.Read<BatchView>().Id;
     }
 

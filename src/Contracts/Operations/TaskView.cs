@@ -4,13 +4,19 @@ using NannyOrleans.Protocol.Applications;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Protocol.Protections;
 
-namespace NannyOrleans.Api.Dashboard.Pages.Operations;
+namespace NannyOrleans.Contracts.Operations;
 
 /// <summary>
-/// The heading of any task, read from the view of its kind. A patch has the rest in its <c>PatchView</c>.
+/// What a client reads of a task whose kind it does not know. The answer of each kind has those of these fields that apply to it.
 /// </summary>
-public sealed record OperationEntry
+public sealed record TaskView
 {
+    /// <summary>The <see cref="StatusText"/> of a plan that has succeeded, and has found that the upgrade can't run.</summary>
+    public const string Blocked = "blocked";
+
+    /// <summary>That of a rehearsal that has succeeded on a copy on which a service of the container did not run.</summary>
+    public const string PartlyTried = "partly tried";
+
     /// <summary>A patch's id.</summary>
     public string? OperationId { get; init; }
 
@@ -35,20 +41,17 @@ public sealed record OperationEntry
     /// <summary>dry-run or apply.</summary>
     public string? Mode { get; init; }
 
-    /// <summary>The source of a patch's updates.</summary>
-    public string? Source { get; init; }
-
     /// <summary>What it does.</summary>
     public WorkKind Work { get; init; }
 
-    /// <summary>The bytes that the machine keeps of that download; null when not known.</summary>
-    public long? DownloadBytes { get; init; }
+    /// <summary>What it does, for people, such as "Installation". Programs use <c>work</c>.</summary>
+    public string? Title { get; init; }
 
-    /// <summary>The details of a release upgrade; null for other work.</summary>
-    public ReleaseFindings? Release { get; init; }
+    /// <summary>Its status for people, such as "undone" for an update that was rolled back. Programs use <c>status</c>.</summary>
+    public string? StatusText { get; init; }
 
-    /// <summary>What the update did to a copy; null when none was tried.</summary>
-    public RehearsalReport? Rehearsal { get; init; }
+    /// <summary>What came of it or what it waits for, in a few words; null while nothing is known.</summary>
+    public string? Summary { get; init; }
 
     /// <summary>Its steps; null when it has none.</summary>
     public StepProgress? Steps { get; init; }
@@ -104,46 +107,17 @@ public sealed record OperationEntry
     /// <summary>How the commands before and after it have ended; null when none was due.</summary>
     public IReadOnlyList<CommandRun>? Commands { get; init; }
 
-    /// <summary>Of a check: the images and applications that it could not compare; null for none.</summary>
-    public IReadOnlyList<string>? NotChecked { get; init; }
-
     /// <summary>Its kind, where its view says one.</summary>
     public string? Kind { get; init; }
 
     /// <summary>Its exit code.</summary>
     public int? ExitCode { get; init; }
 
-    /// <summary>Packages that were, or would be, upgraded or newly installed; null when not known.</summary>
-    public IReadOnlyList<PackageChange>? Packages { get; init; }
-
-    /// <summary>Services that were restarted; null when that was not done.</summary>
-    public IReadOnlyList<string>? ServicesRestarted { get; init; }
-
-    /// <summary>Why fixes can't arrive; null for no such reason.</summary>
-    public IReadOnlyList<Refusal>? Gaps { get; init; }
-
-    /// <summary>Security updates that can't be installed; null for none.</summary>
-    public IReadOnlyList<string>? SecurityLeftOpen { get; init; }
-
     /// <summary>What its agent could not do or check. A patch has that among its warnings.</summary>
     public string? Warning { get; init; }
 
     /// <summary>Its machine's name, else its id.</summary>
     public string Called => string.IsNullOrEmpty(Name) ? AgentId : Name;
-
-    /// <summary>The address of its machine's page; null where that is not known.</summary>
-    public string? MachinePage
-    {
-        get
-        {
-            if (AgentId.Contains("-lxc-", StringComparison.Ordinal) || AgentId.Contains("-qemu-", StringComparison.Ordinal))
-            {
-                return $"/guests/{Uri.EscapeDataString(AgentId)}";
-            }
-
-            return Cluster is null || Node is null ? null : $"/nodes/{Uri.EscapeDataString(Cluster)}/{Uri.EscapeDataString(Node)}";
-        }
-    }
 
     /// <summary>Whether nothing more comes of it.</summary>
     public bool IsOver => Status is not ("pending" or "running");

@@ -1,12 +1,9 @@
-using NannyOrleans.Api.Dashboard.Pages.Operations;
-using NannyOrleans.Api.Dashboard.Shell;
-using NannyOrleans.Api.Patches;
-using NannyOrleans.Contracts.Patches;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Protocol.Jobs;
+using NannyOrleans.Readers;
 
-namespace NannyOrleans.Api.Dashboard.Pages.ReleaseUpgrades;
+namespace NannyOrleans.Contracts.Operations;
 
 /// <summary>The words for what a plan, a rehearsal or a release upgrade has found.</summary>
 /// <param name="Work">Which of them it is.</param>
@@ -32,26 +29,36 @@ internal sealed record UpgradeTask(WorkKind Work, ReleaseFindings? Release, Rehe
     /// <summary>What came of one that has succeeded.</summary>
     public string Result => this switch
     {
-        { Work: not WorkKind.ReleaseUpgrade, Blockers: > 0 } => $"Blocked by {Show.Count(Blockers, "obstacle")}",
-        { Rehearsal: { NotTried: [_, ..] untried } tried } => $"{Worked(tried)}, {Show.Count(untried.Count, "probe")} not tried",
+        { Work: not WorkKind.ReleaseUpgrade, Blockers: > 0 } => $"Blocked by {Wording.Count(Blockers, "obstacle")}",
+        { Rehearsal: { NotTried: [_, ..] untried } tried } => $"{Worked(tried)}, {Wording.Count(untried.Count, "probe")} not tried",
         { Rehearsal: { } tried } => Worked(tried),
         { Release: null or { Packages: [] } } when Work.IsOfRelease() => "No upgrade found, or it is held",
         _ when Work.IsRehearsal() => "Nothing was tried on a copy",
-        { Work: WorkKind.ReleasePlan, Release.Obstacles: [_, ..] warnings } => $"{Packages}, {Show.Count(warnings.Count, "warning")}",
+        { Work: WorkKind.ReleasePlan, Release.Obstacles: [_, ..] warnings } => $"{Packages}, {Wording.Count(warnings.Count, "warning")}",
         { Work: WorkKind.ReleasePlan } => $"{Packages}, no obstacles",
         _ => $"{Packages} installed",
     };
 
-    private string Packages => Show.Count(Release!.Packages.Count, "package");
+    private string Packages => Wording.Count(Release!.Packages.Count, "package");
 
-    /// <summary>The words for a task; null for an ordinary check or installation.</summary>
-    public static UpgradeTask? Of(PatchView task) => Of(task.Work, task.Release, task.Rehearsal);
+    /// <summary>The words for a task; null for other work.</summary>
+    public static UpgradeTask? Of(OperationRecord task) =>
+        task.Work.IsOfRelease() || task.Work.IsRehearsal() ? new(task.Work, ReleaseOf(task), task.Rehearsal) : null;
 
-    /// <summary>The words for a task of any kind; null for other work.</summary>
-    public static UpgradeTask? Of(OperationEntry task) => Of(task.Work, task.Release, task.Rehearsal);
+    /// <summary>Its findings with all obstacles. The host may refuse before the script has named any release.</summary>
+    public static ReleaseFindings? ReleaseOf(OperationRecord operation)
+    {
+        var release = operation.Findings?.Release;
+        if (operation.Work.IsOfRelease() && operation is { Obstacles: not null, CompletedAt: not null })
+        {
+            release ??= new(string.Empty, ReleaseStep.PinnedIn(operation)?.To ?? string.Empty);
+        }
+
+        return release is null ? null : release with { Obstacles = operation.AllObstacles };
+    }
 
     /// <summary>Names the release that findings lead to.</summary>
-    public static string TargetOf(ReleaseFindings release) => $"Debian {Show.Line(release.To, 20)}";
+    public static string TargetOf(ReleaseFindings release) => $"Debian {PrintableText.Line(release.To, 20)}";
 
     /// <summary>The step that runs, in a line; null for a task without steps.</summary>
     public static string? StepOf(StepProgress? steps)
@@ -61,13 +68,10 @@ internal sealed record UpgradeTask(WorkKind Work, ReleaseFindings? Release, Rehe
             return null;
         }
 
-        var percent = steps.Percent is { } done ? $", {Show.Percent(done)}" : null;
-        return $"Step {steps.Current + 1} of {steps.Titles.Count}: {Show.Line(title, 100)}{percent}";
+        var percent = steps.Percent is { } done ? $", {done:0} %" : null;
+        return $"Step {steps.Current + 1} of {steps.Titles.Count}: {PrintableText.Line(title, 100)}{percent}";
     }
 
-    private static UpgradeTask? Of(WorkKind work, ReleaseFindings? release, RehearsalReport? rehearsal) =>
-        work.IsOfRelease() || work.IsRehearsal() ? new(work, release, rehearsal) : null;
-
     private static string Worked(RehearsalReport tried) =>
-        $"{(tried.IsPartial() ? "Partly tried" : "Worked")} on a copy in {Show.Span(TimeSpan.FromSeconds(tried.Seconds))}";
+        $"{(tried.IsPartial() ? "Partly tried" : "Worked")} on a copy in {Wording.Span(TimeSpan.FromSeconds(tried.Seconds))}";
 }
