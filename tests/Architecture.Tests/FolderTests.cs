@@ -53,6 +53,10 @@ public sealed partial class FolderTests
         Assert.Equal(["Announcer", "RecurringService"], deriving.Select(source => Path.GetFileNameWithoutExtension(source.Path)).Order());
     }
 
+    [Fact] // A check is given the settings that it judges, and not a grain that only looks like theirs.
+    public void No_grain_is_faked() =>
+        Assert.DoesNotContain(Sources(string.Empty), source => source.Text.Contains("DispatchProxy", StringComparison.Ordinal));
+
     private static IEnumerable<(string Path, string Text)> Sources(string project)
     {
         var root = Path.Combine(ProjectFile.Repository(), "src", project);

@@ -11,6 +11,7 @@ using NannyOrleans.Contracts.Alerts;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Alerts;
+using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Settings;
 using NannyOrleans.Grains.Alerts;
@@ -71,14 +72,15 @@ internal static class AlertSettingEndpoints
     {
         var errors = new Dictionary<string, string[]>();
         var now = clock.GetUtcNow();
-        var mute = await errors.ReadSelector(name, body.Value.Read(errors, now), grains) with { By = who.Name };
+        var groups = await grains.ReadGroups();
+        var mute = await errors.ReadSelector(name, body.Value.Read(errors, now), groups, grains) with { By = who.Name };
         notice.SayTime("until", body.Value.Until, now, Zones.Local());
         errors.Check("reason", mute.Reason?.Trim() is { Length: > 0 and <= 500 }, "Say why, in up to 500 characters.");
         errors.Check("key", mute.Key is not { Length: > 20_000 }, "It must be the key of an alert.");
         var settings = await grains.Alerting().Get();
         if (errors.Count is 0)
         {
-            notice.Say(await grains.ReachInWords($"Mute {name}", settings.Mutes.GetValueOrDefault(name), mute));
+            notice.Say(await grains.ReachInWords($"Mute {name}", settings.Mutes.GetValueOrDefault(name), mute, groups));
         }
 
         return await errors.Save(new MuteView(name, mute), note, () => grains.Alerting().PutMute(name, mute));
@@ -114,15 +116,14 @@ internal static class AlertSettingEndpoints
         body.KeepUnnamed(settings.Limits.GetValueOrDefault(scope), notice);
         var errors = new Dictionary<string, string[]>();
         var limits = body.Value;
-        await errors.CheckLimits(scope, limits, grains);
+        errors.CheckLimits(scope, limits, await grains.ReadGroups());
         return await errors.Save(new LimitsView(scope, limits), note, () => grains.Alerting().PutLimits(scope, limits));
     }
 
     /// <summary>Notes what is wrong with a scope and its limits.</summary>
-    internal static async Task CheckLimits(this Dictionary<string, string[]> errors, string scope, AlertLimits limits, IGrainFactory grains)
+    internal static void CheckLimits(this Dictionary<string, string[]> errors, string scope, AlertLimits limits, GroupRules groups)
     {
         var isDefault = scope is ProtectionScopes.Default;
-        var groups = await grains.ReadGroups();
         var isGroup = groups.All.Any(group => ProtectionScopes.Group + group.Name == scope);
         errors.Check("scope", isDefault || isGroup, "It must be default, or group: and the name of a group.");
         errors.ReadNumber("load_percent", limits.LoadPercent, 1, 10_000);
@@ -144,10 +145,10 @@ internal static class AlertSettingEndpoints
     }
 
     /// <summary>Checks the name and the fields that rules and mutes share, and gives their clusters by id.</summary>
-    internal static async Task<T> ReadSelector<T>(this Dictionary<string, string[]> errors, string name, T selector, IGrainFactory grains)
+    internal static async Task<T> ReadSelector<T>(
+        this Dictionary<string, string[]> errors, string name, T selector, GroupRules groups, IGrainFactory grains)
         where T : AlertSelector
     {
-        var groups = await grains.ReadGroups();
         var kinds = errors.ReadTexts("kinds", selector.Kinds);
         errors.ReadName(null, name);
         errors.Check("kinds", kinds.All(AlertKind.All.ContainsKey), $"Each must be one of {string.Join(", ", AlertKind.All.Keys)}.");
@@ -162,14 +163,14 @@ internal static class AlertSettingEndpoints
     }
 
     /// <summary>Says that a changed rule or mute is for more machines; null when it is not, or is new.</summary>
-    internal static async Task<string?> ReachInWords(this IGrainFactory grains, string setting, AlertSelector? before, AlertSelector after)
+    internal static async Task<string?> ReachInWords(
+        this IGrainFactory grains, string setting, AlertSelector? before, AlertSelector after, GroupRules rules)
     {
         if (before is null)
         {
             return null;
         }
 
-        var rules = await grains.ReadGroups();
         return await new ReachCount(grains, []).InWords(setting, MachineSelection.Of(before, rules), MachineSelection.Of(after, rules));
     }
 

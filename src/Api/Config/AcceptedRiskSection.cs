@@ -57,7 +57,7 @@ internal sealed class AcceptedRiskSection(Draft draft) : Section(draft)
             }
             else if (Draft.Names.Find(entry) is { } target)
             {
-                machines[entry] = await Draft.Real.Inside(target);
+                machines[entry] = await Draft.Grains.Inside(target);
                 entry.Key = KeyOf(number.Value, machines[entry].Id);
             }
         }
@@ -91,13 +91,12 @@ internal sealed class AcceptedRiskSection(Draft draft) : Section(draft)
         }
 
         var step = Change(before, ThingOf(risk), "accept-risk", async () => (await Grain().Accept(risk)).Refusal);
-        var next = AcceptedRisks.Put(Draft.Planned.Advisories.Accepted, risk, Now);
-        if (step is null || entry.IsRefused(Who.Refused(risk)) || entry.IsRefused(next.Refusal))
+        if (step is null || !entry.Passes(risk.Judge(Draft.Planned.Advisories, Who, Now), out var next))
         {
             return null;
         }
 
-        Draft.Planned = Draft.Planned with { Advisories = Draft.Planned.Advisories with { Accepted = next.Value! } };
+        Draft.Planned = Draft.Planned with { Advisories = Draft.Planned.Advisories with { Accepted = next } };
         return step with { AuditTarget = risk.AgentId ?? risk.Cve, AuditDetail = ThingOf(risk).Fields.ToJsonString(Fields.Json) };
     }
 
@@ -134,7 +133,7 @@ internal sealed class AcceptedRiskSection(Draft draft) : Section(draft)
         return risk with { AgentId = stored?.AgentId, Cluster = stored?.Cluster, Name = stored?.Name };
     }
 
-    private IAdvisoriesGrain Grain() => Draft.Real.GetGrain<IAdvisoriesGrain>(0);
+    private IAdvisoriesGrain Grain() => Draft.Grains.GetGrain<IAdvisoriesGrain>(0);
 
     private Thing ThingOf(AcceptedRisk risk)
     {

@@ -44,7 +44,7 @@ internal sealed class AdvisorySection(Draft draft) : Section(draft)
 
     private async Task<Refusal?> Write(bool isOn)
     {
-        await Draft.Real.GetGrain<IAdvisoriesGrain>(0).SetDownload(isOn);
+        await Draft.Grains.GetGrain<IAdvisoriesGrain>(0).SetDownload(isOn);
         return null;
     }
 }

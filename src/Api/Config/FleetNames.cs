@@ -29,13 +29,10 @@ internal sealed class FleetNames(Topology fleet, bool hasUnreadHost)
 
     private ILookup<string, Target> ById => field ??= All.ToLookup(target => target.Id);
 
-    private ILookup<ExceptionTarget, Target> ByKey => field ??= All.ToLookup(KeyOf);
+    private ILookup<ExceptionTarget, Target> ByKey => field ??= All.ToLookup(HoldReading.KeyOf);
 
     public static async Task<FleetNames> Read(IGrainFactory grains, Sight sight) =>
         new(await grains.ReadTopology(sight), await grains.HasUnreadNode(sight));
-
-    /// <summary>What the holds of a machine are stored under.</summary>
-    public static ExceptionTarget KeyOf(Target target) => ExceptionTarget.Of(target.Cluster, target.Guest?.Vmid, target.Node.Name);
 
     /// <summary>The machine of an id; null when it is gone.</summary>
     public Target? WithId(string id) => ById[id].FirstOrDefault();

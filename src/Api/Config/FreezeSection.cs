@@ -57,9 +57,7 @@ internal sealed class FreezeSection(Draft draft) : Section(draft)
 
         var address = Fields.SecretDifference("url", stored?.Url?.AbsoluteUri, freeze.Opened(Box).Url?.AbsoluteUri);
         var step = Change(before, ThingOf(freeze), "put-freeze", () => Write(freeze), address);
-        var next = Draft.Planned.Book.With(freeze);
-        if (step is null || entry.IsRefused(Who.Refused((stored ?? freeze).Clusters) ?? Who.Refused(freeze.Clusters))
-            || entry.IsRefused(next.Refusal))
+        if (step is null || !entry.Passes(freeze.Judge(stored, Draft.Planned.Book, Who), out var next))
         {
             return null;
         }
@@ -79,7 +77,7 @@ internal sealed class FreezeSection(Draft draft) : Section(draft)
             entry.Warnings.Add($"{Reading.Quote(moving)} counts from now, so a later apply moves the freeze. Write a date with its year.");
         }
 
-        Draft.Planned = Draft.Planned with { Book = next.Value! };
+        Draft.Planned = Draft.Planned with { Book = next };
         return step;
     }
 
@@ -100,7 +98,7 @@ internal sealed class FreezeSection(Draft draft) : Section(draft)
         Draft.Planned = Draft.Planned with { Book = book with { Freezes = [.. book.Freezes.Where(freeze => freeze.Name != thing.Key)] } };
         return Removal(thing, "delete-freeze", async () =>
         {
-            await Draft.Real.Book().RemoveFreeze(thing.Key);
+            await Draft.Grains.Book().RemoveFreeze(thing.Key);
             return null;
         });
     }
@@ -142,7 +140,7 @@ internal sealed class FreezeSection(Draft draft) : Section(draft)
         if (stored?.Url is not null && hasOnlyAddress && spec.AddressFor(stored)?.AbsoluteUri == stored.Url.AbsoluteUri)
         {
             var withoutAddress = spec with { Url = null, Until = "2999-01-01" };
-            var unread = await withoutAddress.Read(entry.Errors, entry.Key!, Who, Draft.Grains, Seen(), Draft.Clock);
+            var unread = await FreezeOf(withoutAddress, entry.Errors, entry.Key!, Draft.Clock);
             unread = AsStored(unread with { Url = stored.Url }, stored, spec);
             if (entry.IsWrong || JsonNode.DeepEquals(ThingOf(unread).Fields, ThingOf(stored).Fields))
             {
@@ -150,7 +148,7 @@ internal sealed class FreezeSection(Draft draft) : Section(draft)
             }
         }
 
-        var freeze = await spec.Read(entry.Errors, entry.Key!, Who, Draft.Grains, Seen(), Draft.Clock);
+        var freeze = await FreezeOf(spec, entry.Errors, entry.Key!, Draft.Clock);
         if (entry.Errors.Keys.SequenceEqual(["until"]) && await HasEnded(entry, spec, stored))
         {
             entry.Errors.Clear();
@@ -170,7 +168,7 @@ internal sealed class FreezeSection(Draft draft) : Section(draft)
     private async Task<bool> HasEnded(Entry entry, FreezeSpec spec, Freeze? stored)
     {
         var errors = new Dictionary<string, string[]>();
-        await spec.Read(errors, entry.Key!, Who, Draft.Grains, Seen(), new LongAgo(Draft.Clock));
+        await FreezeOf(spec, errors, entry.Key!, new LongAgo(Draft.Clock));
         if (errors.Count > 0 || CountsFromNow(spec.From) || CountsFromNow(spec.Until))
         {
             return false;
@@ -182,8 +180,12 @@ internal sealed class FreezeSection(Draft draft) : Section(draft)
     private bool CountsFromNow(string? time) => Moments.Understand(time, TimeZoneInfo.Utc, Now, MomentRole.Start)
         is { Problem: null, Value.Form: MomentForm.FromNow or MomentForm.FromToday };
 
-    private HashSet<string> Seen() =>
-        [.. Draft.SeenSchedules, .. Draft.Planned.Book.Schedules.Where(Who.Sees).Select(schedule => schedule.Name)];
+    private Task<Freeze> FreezeOf(FreezeSpec spec, Dictionary<string, string[]> errors, string name, TimeProvider clock)
+    {
+        var book = Draft.Planned.Book;
+        HashSet<string> seen = [.. Draft.SeenSchedules, .. book.Schedules.Where(Who.Sees).Select(schedule => schedule.Name)];
+        return spec.Read(errors, name, book, Draft.Planned.Groups.Rules, Who, Draft.Grains, seen, clock);
+    }
 
     /// <summary>Takes from the stored freeze what differs only because it was saved at another time, or in other words.</summary>
     private Freeze AsStored(Freeze freeze, Freeze? stored, FreezeSpec spec)
@@ -233,7 +235,7 @@ internal sealed class FreezeSection(Draft draft) : Section(draft)
 
     private async Task<Refusal?> Write(Freeze freeze)
     {
-        var refusal = await Draft.Real.Book().PutFreeze(freeze.Sealed(Box));
+        var refusal = await Draft.Grains.Book().PutFreeze(freeze.Sealed(Box));
         await Draft.Services.GetRequiredService<ScheduleTicks>().Now();
         return refusal;
     }

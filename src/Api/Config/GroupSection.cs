@@ -26,38 +26,38 @@ internal sealed class GroupSection(Draft draft) : Section(draft)
 
     protected override Dictionary<string, Type> Shape { get; } = ShapeOf<GroupSpec>();
 
-    private GroupsState Planned => Draft.Planned.Groups;
+    private GroupsState Planned
+    {
+        get => Draft.Planned.Groups;
+        set => Draft.Planned = Draft.Planned with { Groups = value };
+    }
 
     public override Task<List<Thing>> Stored() => Task.FromResult(Draft.Stored.Groups.Groups.Select(ThingOf).ToList());
 
     public override async Task<Step?> Put(Entry entry, Thing? before)
     {
         var group = entry.As<GroupSpec>().Read(entry.Errors, entry.Key!);
-        var step = Change(before, ThingOf(group), "put-group", () => Draft.Real.GetGrain<IGroupsGrain>(0).Put(group));
-        if (step is null && !entry.IsWrong)
+        var step = Change(before, ThingOf(group), "put-group", () => Draft.Grains.GetGrain<IGroupsGrain>(0).Put(group));
+        if (entry.IsWrong)
+        {
+            // A file is told of all its errors at once.
+            entry.IsRefused(Planned.Rules.With(group).Refusal);
+            entry.IsRefused(Who.Refused([]));
+            return null;
+        }
+
+        var now = Draft.Clock.GetUtcNow();
+        if (step is null || !entry.Passes(await group.Judge(Planned, Draft.Planned.Holds, Who, Draft.Grains, now), out var next))
         {
             return null;
         }
 
-        var next = Planned.Rules.With(group);
-        entry.IsRefused(next.Refusal);
-        entry.IsRefused(Who.Refused([]) ?? await Draft.Real.RefusedMembers(Who, group.Name, group));
-        if (!entry.IsWrong && HasGuestSettings(group.Name))
-        {
-            entry.IsRefused(GuestSettingsChecks.Refused(group));
-        }
-
-        if (entry.IsWrong || entry.IsRefused(await Draft.Grains.TooManyWith(group, Draft.Clock.GetUtcNow())))
-        {
-            return null;
-        }
-
-        if (await Draft.Real.List(new(group.Members, Sort: null, Take: 0, Deleted: false), Who.Sight) is { Total: 0 })
+        if (await group.HasNoMember(Who, Draft.Grains))
         {
             entry.Warnings.Add("It has no member now. Check the spelling of its tags, pools, names and filter.");
         }
 
-        Plan(next.Value!);
+        Planned = next;
         return step;
     }
 
@@ -67,7 +67,7 @@ internal sealed class GroupSection(Draft draft) : Section(draft)
     {
         if (Planned.Rules.Find(key) is null)
         {
-            Plan([.. Planned.Groups, new(key) { Tags = ["stand-in"] }]);
+            Planned = GroupsState.Of([.. Planned.Groups, new(key) { Tags = ["stand-in"] }], Planned.Protections, Planned.GuestSettings);
         }
     }
 
@@ -85,8 +85,8 @@ internal sealed class GroupSection(Draft draft) : Section(draft)
             return null;
         }
 
-        Plan([.. Planned.Groups.Where(group => group.Name != name)]);
-        return Removal(thing, "delete-group", () => Draft.Real.GetGrain<IGroupsGrain>(0).Remove(name));
+        Planned = Planned.Without(name).Value!;
+        return Removal(thing, "delete-group", () => Draft.Grains.GetGrain<IGroupsGrain>(0).Remove(name));
     }
 
     private static Thing ThingOf(Group group) =>
@@ -96,18 +96,8 @@ internal sealed class GroupSection(Draft draft) : Section(draft)
     private IEnumerable<string> UsersOf(string name) =>
     [
         .. Planned.Groups.Where(group => group.After.Contains(name)).Select(group => $"Group {group.Name}"),
-        .. Draft.Planned.Book.Schedules.Where(schedule => schedule.Groups.Contains(name)).Select(schedule => $"Schedule {schedule.Name}"),
-        .. Draft.Planned.Book.Freezes.Where(freeze => freeze.Groups.Contains(name)).Select(freeze => $"Freeze {freeze.Name}"),
+        .. Draft.Planned.Book.UsersOf(name, Draft.Planned.Alerts),
         .. Planned.Protections.Keys.Where(scope => scope == ProtectionScopes.Group + name).Select(_ => "A protection"),
-        .. HasGuestSettings(name) ? ["A guest setting"] : Array.Empty<string>(),
-        .. Draft.Planned.Alerts.UsersOf(name),
+        .. (Planned.GuestSettings?.Keys ?? []).Where(scope => scope == ProtectionScopes.Group + name).Select(_ => "A guest setting"),
     ];
-
-    private bool HasGuestSettings(string name) => Planned.GuestSettings?.ContainsKey(ProtectionScopes.Group + name) is true;
-
-    // A new state, since a copy would keep the rules that were made of the old groups.
-    private void Plan(IReadOnlyList<Group> groups) => Draft.Planned = Draft.Planned with
-    {
-        Groups = new() { Groups = groups, Protections = Planned.Protections, GuestSettings = Planned.GuestSettings },
-    };
 }

@@ -31,9 +31,8 @@ internal sealed class GuestSettingsSection(Draft draft) : ScopeSection(draft)
             return null;
         }
 
-        var next = With(scope, settings);
-        await Draft.Grains.CheckGuestSettings(scope, Draft.Names.WithId(scope), settings, entry.Errors);
-        if (entry.IsWrong || (!settings.IsEmpty && entry.IsRefused(GuestSettingsChecks.Refused(next, scope, Draft.Planned.Groups.Rules))))
+        var judged = await Planned.JudgeGuestSettings(scope, Draft.Names.WithId(scope), settings, Draft.Grains, entry.Errors);
+        if (entry.IsWrong || !entry.Passes(judged, out var next))
         {
             return null;
         }
@@ -48,13 +47,13 @@ internal sealed class GuestSettingsSection(Draft draft) : ScopeSection(draft)
             entry.Warnings.Add("Without ask_registries: false, registries are asked again there, unless a wider scope says no.");
         }
 
-        Plan(next);
+        Planned = next;
         return step with { AuditDetail = Changes(scope, settings) };
     }
 
     public override Step? Remove(Thing thing, Entry errors)
     {
-        Plan(With(thing.Key, new()));
+        Planned = Planned.WithGuestSettings(thing.Key, null).Value!;
         var step = Removal(thing, "delete-guest-settings", () => Grain().SetGuestSettings(thing.Key, new()));
         return step with { AuditDetail = Changes(thing.Key, new()) };
     }
@@ -83,26 +82,4 @@ internal sealed class GuestSettingsSection(Draft draft) : ScopeSection(draft)
 
     private string Changes(string scope, GuestSettings settings) =>
         string.Join("; ", GuestSettingsChanges.Of(Kept.GetValueOrDefault(scope) ?? new(), settings));
-
-    private Dictionary<string, GuestSettings> With(string scope, GuestSettings settings)
-    {
-        var next = Draft.Planned.Groups.GuestSettings?.ToDictionary() ?? [];
-        next.Remove(scope);
-        if (!settings.IsEmpty)
-        {
-            next[scope] = settings;
-        }
-
-        return next;
-    }
-
-    // A new state, since a copy would keep the rules that were made of the old settings.
-    private void Plan(Dictionary<string, GuestSettings> next)
-    {
-        var planned = Draft.Planned.Groups;
-        Draft.Planned = Draft.Planned with
-        {
-            Groups = new() { Groups = planned.Groups, Protections = planned.Protections, GuestSettings = next },
-        };
-    }
 }

@@ -2,6 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using NannyOrleans.Api.PackageHolds;
 using NannyOrleans.Contracts.PackageHolds;
+using NannyOrleans.Domain;
 using NannyOrleans.Domain.Exceptions;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Targets;
@@ -61,8 +62,8 @@ internal sealed class HoldSection(Draft draft) : Section(draft)
             }
             else if (Draft.Names.Find(entry) is { } machine)
             {
-                machines[entry] = await Draft.Real.Inside(machine);
-                open.Add((entry, wanted, [.. byMachine[FleetNames.KeyOf(machines[entry])]]));
+                machines[entry] = await Draft.Grains.Inside(machine);
+                open.Add((entry, wanted, [.. byMachine[HoldReading.KeyOf(machines[entry])]]));
             }
         }
 
@@ -86,7 +87,7 @@ internal sealed class HoldSection(Draft draft) : Section(draft)
         {
             if (!machines.ContainsKey(entry) && Draft.Names.Find(entry) is { } machine)
             {
-                machines[entry] = await Draft.Real.Inside(machine);
+                machines[entry] = await Draft.Grains.Inside(machine);
             }
 
             entry.Key = entry.IsWrong ? null : Ulid.NewUlid(Now).ToString();
@@ -134,7 +135,8 @@ internal sealed class HoldSection(Draft draft) : Section(draft)
 
         var step = Removal(thing, "delete-package-exception", async () =>
         {
-            await Grain().Remove(hold.Id);
+            await Draft.Grains.Holds().Remove(hold.Id);
+            Draft.Grains.CheckSourcesSoon(hold, hold.PackageNames);
             return null;
         });
         return step with { AuditTarget = hold.AgentId };
@@ -143,33 +145,16 @@ internal sealed class HoldSection(Draft draft) : Section(draft)
     private async Task<Step?> Add(Entry entry, PackageExceptionChange asked)
     {
         var machine = machines[entry];
-        var hold = new ExceptionRecord
-        {
-            Id = ExceptionId.Parse(entry.Key!),
-            Target = FleetNames.KeyOf(machine),
-            AgentId = machine.Id,
-            PackageNames = asked.PackageNames!,
-            Reason = asked.Reason?.To,
-            ExpiresAt = asked.ExpiresAt?.To,
-            CreatedBy = Who.Name,
-            CreatedAt = Now,
-        };
-        var name = HoldReading.NameOf(machine);
-        var held = await Draft.Grains.HeldOn(machine, Now);
-        var next = PackageExceptions.Add(Draft.Planned.Holds, hold, Now);
-        if (entry.IsRefused(Who.Refused(machine.Cluster))
-            || entry.IsRefused(HoldChecks.TooMany(name, held, held.Union(hold.PackageNames)) ?? next.Refusal))
+        var hold = asked.HoldOn(machine, entry.Key!, Who, Now);
+        var planned = Draft.Planned;
+        var judged = await hold.JudgeNew(machine, planned.Holds, planned.Groups.Rules, Who, Draft.Grains, warns: doubted++ < MostDoubted);
+        if (!entry.Passes(judged, out var next))
         {
             return null;
         }
 
-        if (doubted++ < MostDoubted && HoldChecks.Doubt(name, hold.PackageNames, held, await Draft.Real.PendingOn(machine)) is { } doubt)
-        {
-            entry.Warnings.Add(doubt);
-        }
-
-        Draft.Planned = Draft.Planned with { Holds = next.Value! };
-        var step = Change(null, ThingOf(hold), "add-package-exception", async () => (await Grain().Add(hold)).Refusal);
+        Draft.Planned = planned with { Holds = next };
+        var step = Change(null, ThingOf(hold), "add-package-exception", () => Write(hold, Draft.Grains.Holds().Add(hold)));
         return step! with { AuditTarget = hold.AgentId };
     }
 
@@ -178,23 +163,29 @@ internal sealed class HoldSection(Draft draft) : Section(draft)
         var hold = HoldOf(before);
         var after = hold with { PackageNames = asked.PackageNames!, Reason = asked.Reason?.To, ExpiresAt = asked.ExpiresAt?.To };
         var change = new PackageExceptionChange(after.PackageNames, new(after.Reason), new(after.ExpiresAt));
-        var step = Change(before, ThingOf(after), "change-package-exception", async () => (await Grain().Change(hold.Id, change)).Refusal);
-        if (step is null || entry.IsRefused(Who.Refused(hold.Target.Cluster)))
+        var grains = Draft.Grains;
+        var step = Change(before, ThingOf(after), "change-package-exception", () => Write(hold, grains.Holds().Change(hold.Id, change)));
+        var planned = Draft.Planned;
+        if (step is null
+            || !entry.Passes(await hold.JudgeChange(change, planned.Holds, planned.Groups.Rules, Who, grains, Now), out var next))
         {
             return null;
         }
 
-        var next = PackageExceptions.Change(Draft.Planned.Holds, hold.Id, change, Now);
-        if (entry.IsRefused(await Draft.Grains.TooManyWith(hold, change, Now) ?? next.Refusal))
-        {
-            return null;
-        }
-
-        Draft.Planned = Draft.Planned with { Holds = next.Value! };
+        Draft.Planned = planned with { Holds = next };
         return step with { AuditTarget = hold.AgentId };
     }
 
-    private IPackageExceptionsGrain Grain() => Draft.Real.GetGrain<IPackageExceptionsGrain>(0);
+    private async Task<Refusal?> Write(ExceptionRecord before, Task<Outcome<ExceptionRecord>> writing)
+    {
+        var written = await writing;
+        if (!written.IsRefused)
+        {
+            Draft.Grains.CheckSourcesSoon(written.Value, [.. before.PackageNames, .. written.Value.PackageNames]);
+        }
+
+        return written.Refusal;
+    }
 
     private ExceptionRecord HoldOf(Thing thing) => Holds.First(hold => hold.Id.Value == thing.Key);
 

@@ -34,20 +34,20 @@ internal sealed class LimitSection(Draft draft) : Section(draft)
         return Task.CompletedTask;
     }
 
-    public override async Task<Step?> Put(Entry entry, Thing? before)
+    public override Task<Step?> Put(Entry entry, Thing? before)
     {
         var scope = entry.Key!;
         var limits = entry.As<AlertLimits>();
-        await entry.Errors.CheckLimits(scope, limits, Draft.Grains);
+        entry.Errors.CheckLimits(scope, limits, Draft.Planned.Groups.Rules);
         var after = ThingOf(scope, limits);
-        var step = Change(before, after, "put-limits", () => Draft.Real.Alerting().PutLimits(scope, limits));
+        var step = Change(before, after, "put-limits", () => Draft.Grains.Alerting().PutLimits(scope, limits));
         if (entry.IsWrong || step is null || (before is null && IsUsual(after)) || entry.IsRefused(Who.Refused([])))
         {
-            return null;
+            return Task.FromResult<Step?>(null);
         }
 
         Plan(new(Draft.Planned.Alerts.Limits) { [scope] = limits });
-        return step;
+        return Task.FromResult<Step?>(step);
     }
 
     public override Step? Remove(Thing thing, Entry errors)
@@ -58,7 +58,7 @@ internal sealed class LimitSection(Draft draft) : Section(draft)
         }
 
         Plan(Draft.Planned.Alerts.Limits.Where(limits => limits.Key != thing.Key).ToDictionary());
-        return Removal(thing, "delete-limits", () => Draft.Real.Alerting().PutLimits(thing.Key, null));
+        return Removal(thing, "delete-limits", () => Draft.Grains.Alerting().PutLimits(thing.Key, null));
     }
 
     /// <summary>True for the limits that a server has by itself.</summary>

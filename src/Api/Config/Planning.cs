@@ -297,7 +297,7 @@ internal sealed class Planning
     // The count is a line of the difference, so that every nannyctl shows it and the audit log has it.
     private async Task CountReach(Section[] sections)
     {
-        var count = new ReachCount(draft.Real, [.. draft.Who.Sight.Clusters ?? Enumerable.Empty<ClusterId>()]);
+        var count = new ReachCount(draft.Grains, [.. draft.Who.Sight.Clusters ?? Enumerable.Empty<ClusterId>()]);
         foreach (var (index, step) in puts.ToArray().Index())
         {
             var change = step.Change;
@@ -348,7 +348,7 @@ internal sealed class Planning
             return;
         }
 
-        var gaps = await draft.Grains.ReadGaps(draft.Who);
+        var gaps = await draft.Grains.ReadGaps(draft.Planned.Groups, draft.Who);
         foreach (var gap in gaps.Take(MostGaps).Select(found => found.Gap))
         {
             var outcome = gap.StopsUpdates ? "will not be updated" : "will be updated without its protection";

@@ -18,12 +18,6 @@ internal sealed class ProtectionSection(Draft draft) : ScopeSection(draft)
 
     protected override Dictionary<string, Type> Shape { get; } = ShapeOf<Protection>("scope", "machine", "cluster");
 
-    private IReadOnlyDictionary<string, Protection> Planned
-    {
-        get => Draft.Planned.Groups.Protections;
-        set => Draft.Planned = Draft.Planned with { Groups = Draft.Planned.Groups with { Protections = value } };
-    }
-
     public override Task<List<Thing>> Stored()
     {
         var seen = Draft.Stored.Groups.Protections.Where(scope => IsSeen(scope.Key));
@@ -37,20 +31,7 @@ internal sealed class ProtectionSection(Draft draft) : ScopeSection(draft)
         NoteProblems(entry);
         var after = ThingOf(scope, protection);
         var step = Change(before, after, "put-protection", () => Grain().Protect(scope, protection));
-        if (entry.IsWrong || step is null)
-        {
-            return Task.FromResult<Step?>(null);
-        }
-
-        if (ProtectionSums.Problem(Planned, scope, protection) is var (list, limit))
-        {
-            entry.Errors[list] = [limit];
-        }
-
-        var next = new Dictionary<string, Protection>(Planned) { [scope] = protection };
-        entry.IsRefused(ProtectionScopes.TooMany(next.Count));
-        entry.IsRefused(Who.RefusedProtection(scope, Planned.GetValueOrDefault(scope), protection));
-        if (entry.IsWrong)
+        if (entry.IsWrong || step is null || !entry.Passes(Planned.JudgeProtection(scope, protection, Who, entry.Errors), out var next))
         {
             return Task.FromResult<Step?>(null);
         }
@@ -61,12 +42,12 @@ internal sealed class ProtectionSection(Draft draft) : ScopeSection(draft)
 
     public override Step? Remove(Thing thing, Entry errors)
     {
-        if (errors.IsRefused(Who.RefusedProtection(thing.Key, Planned[thing.Key], null)))
+        if (!errors.Passes(Planned.JudgeProtection(thing.Key, null, Who, errors.Errors), out var next))
         {
             return null;
         }
 
-        Planned = Planned.Where(scope => scope.Key != thing.Key).ToDictionary();
+        Planned = next;
         return Removal(thing, "delete-protection", () => Grain().Protect(thing.Key, null)).WithDigests(thing, after: null);
     }
 
@@ -94,7 +75,7 @@ internal sealed class ProtectionSection(Draft draft) : ScopeSection(draft)
             return target?.Id;
         }
 
-        var (guest, problem) = await Draft.Real.ResolveGuest(target.Id, Who with { Needed = Powers.View });
+        var (guest, problem) = await Draft.Grains.ResolveGuest(target.Id, Who with { Needed = Powers.View });
         if (guest is null)
         {
             entry.Errors["machine"] = [problem!.ProblemDetails.Detail!.Replace(target.Id, machine, StringComparison.Ordinal)];

@@ -43,7 +43,8 @@ internal sealed class RuleSection(Draft draft) : Section(draft)
     public override async Task<Step?> Put(Entry entry, Thing? before)
     {
         var name = entry.Key!;
-        var rule = await entry.Errors.ReadRule(name, entry.As<NotificationRule>(), Draft.Grains, Draft.Clock);
+        var groups = Draft.Planned.Groups.Rules;
+        var rule = await entry.Errors.ReadRule(name, entry.As<NotificationRule>(), Planned, groups, Draft.Grains, Draft.Clock);
         if (entry.IsWrong)
         {
             return null;
@@ -60,7 +61,7 @@ internal sealed class RuleSection(Draft draft) : Section(draft)
             rule = InWordsOf(stored, rule);
         }
 
-        var step = Change(before, ThingOf(name, rule), "put-rule", () => Draft.Real.Alerting().PutRule(name, rule));
+        var step = Change(before, ThingOf(name, rule), "put-rule", () => Draft.Grains.Alerting().PutRule(name, rule));
         var next = Planned with { Rules = new Dictionary<string, NotificationRule>(Planned.Rules) { [name] = rule } };
         if (step is null || entry.IsRefused(next.TooMany()))
         {
@@ -78,7 +79,7 @@ internal sealed class RuleSection(Draft draft) : Section(draft)
     public override Step? Remove(Thing thing, Entry errors)
     {
         Planned = Planned with { Rules = Planned.Rules.Where(rule => rule.Key != thing.Key).ToDictionary() };
-        return Removal(thing, "delete-rule", () => Draft.Real.Alerting().PutRule(thing.Key, null));
+        return Removal(thing, "delete-rule", () => Draft.Grains.Alerting().PutRule(thing.Key, null));
     }
 
     private NotificationRule InWordsOf(NotificationRule stored, NotificationRule rule)

@@ -47,7 +47,7 @@ internal sealed class ScheduleSection(Draft draft) : Section(draft)
 
     public override async Task<List<Thing>> Stored()
     {
-        var empty = await new ScheduleSpec().Read([], before: null, Who, Draft.Grains, Sources, Draft.Clock);
+        var empty = await ScheduleOf(new(), [], before: null);
         Usual = Fields.Of([], ScheduleSpec.Of(empty) with { Action = null, TimeZone = null, Clusters = null });
 
         // What runs once, as a rolling update that starts later, is work and not a setting: it is neither exported nor removed.
@@ -81,7 +81,7 @@ internal sealed class ScheduleSection(Draft draft) : Section(draft)
     public override async Task<Step?> Put(Entry entry, Thing? before)
     {
         var stored = before is null ? null : Draft.Stored.Book.Find(entry.Key!);
-        var schedule = await entry.As<ScheduleSpec>().Read(entry.Errors, stored, Who, Draft.Grains, Sources, Draft.Clock);
+        var schedule = await ScheduleOf(entry.As<ScheduleSpec>(), entry.Errors, stored);
         if (OneTime.Parse(schedule.When) is not null)
         {
             entry.Errors["when"] = ["A schedule that runs only once does not belong in the file. Make it with nannyctl schedule set."];
@@ -109,21 +109,15 @@ internal sealed class ScheduleSection(Draft draft) : Section(draft)
         }
 
         var step = Change(before, ThingOf(schedule), stored is null ? "add-schedule" : "replace-schedule", () => Write(schedule));
-        if (step is null || entry.IsRefused(Who.Refused(stored?.Clusters ?? schedule.Clusters) ?? Who.Refused(schedule.Clusters)))
-        {
-            return null;
-        }
-
         var standIn = Draft.Stored.Book.Find(schedule.Name) is null ? Planned.Find(schedule.Name) : null;
-        var next = Planned.With(schedule with { Id = standIn?.Id ?? schedule.Id });
-        if (entry.IsRefused(next.Refusal))
+        var planned = schedule with { Id = standIn?.Id ?? schedule.Id };
+        if (step is null || !entry.Passes(await planned.Judge(stored, Planned, Who, Draft.Grains), out var next))
         {
             return null;
         }
 
-        entry.Warnings.AddRange(ScheduleChecks.Doubts(schedule, await Draft.Real.NodesOf(schedule)));
         if (schedule.Filter is not null
-            && await Draft.Real.List(new(schedule.Filter, Sort: null, Take: 0, Deleted: false), Who.Sight) is { Total: 0 })
+            && await Draft.Grains.List(new(schedule.Filter, Sort: null, Take: 0, Deleted: false), Who.Sight) is { Total: 0 })
         {
             entry.Warnings.Add("It selects no machine now. Check the spelling of its tags, pools, names and filter.");
         }
@@ -138,7 +132,7 @@ internal sealed class ScheduleSection(Draft draft) : Section(draft)
             entry.Warnings.Add("This change drops a plan that waits for its window, with its approval.");
         }
 
-        Planned = next.Value!;
+        Planned = next;
         if (stored?.When == schedule.When && stored.TimeZone == schedule.TimeZone)
         {
             return step;
@@ -186,12 +180,15 @@ internal sealed class ScheduleSection(Draft draft) : Section(draft)
         }
 
         Planned = next.Value!;
-        return Removal(thing, "delete-schedule", () => Draft.Real.RunsOf(schedule).Delete());
+        return Removal(thing, "delete-schedule", () => Draft.Grains.RunsOf(schedule).Delete());
     }
+
+    private Task<Schedule> ScheduleOf(ScheduleSpec spec, Dictionary<string, string[]> errors, Schedule? before) =>
+        spec.Read(errors, before, Planned, Draft.Planned.Groups.Rules, Who, Draft.Grains, Sources, Draft.Clock);
 
     private async Task<Refusal?> Write(Schedule schedule)
     {
-        var refusal = await Draft.Real.Book().Put(schedule);
+        var refusal = await Draft.Grains.Book().Put(schedule);
         if (refusal is null)
         {
             await Draft.Services.GetRequiredService<ScheduleTicks>().Tick(schedule);

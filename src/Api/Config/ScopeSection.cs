@@ -7,6 +7,12 @@ namespace NannyOrleans.Api.Config;
 /// <summary>Settings that are known by <c>scope</c> for all guests or a group, and by <c>machine</c> for one guest.</summary>
 internal abstract class ScopeSection(Draft draft) : Section(draft)
 {
+    protected GroupsState Planned
+    {
+        get => Draft.Planned.Groups;
+        set => Draft.Planned = Draft.Planned with { Groups = value };
+    }
+
     public override async Task Identify(IReadOnlyList<Entry> entries)
     {
         foreach (var entry in entries)
@@ -36,7 +42,7 @@ internal abstract class ScopeSection(Draft draft) : Section(draft)
     /// <summary>The scope of an entry's machine; null when an error says why it has none.</summary>
     protected abstract Task<string?> ScopeOf(Entry entry, string machine);
 
-    protected IGroupsGrain Grain() => Draft.Real.GetGrain<IGroupsGrain>(0);
+    protected IGroupsGrain Grain() => Draft.Grains.GetGrain<IGroupsGrain>(0);
 
     protected Thing ThingOf<T>(string scope, T settings)
     {
@@ -51,5 +57,5 @@ internal abstract class ScopeSection(Draft draft) : Section(draft)
         return new(scope, Thing.MachineOf(machine), Fields.Of(machine, settings));
     }
 
-    private bool IsOfGroup(string? scope) => Draft.Planned.Groups.Groups.Any(group => ProtectionScopes.Group + group.Name == scope);
+    private bool IsOfGroup(string? scope) => Planned.Groups.Any(group => ProtectionScopes.Group + group.Name == scope);
 }

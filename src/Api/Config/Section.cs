@@ -1,7 +1,10 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Microsoft.AspNetCore.Http.HttpResults;
 using NannyOrleans.Api.Accounts;
+using NannyOrleans.Api.Http;
+using NannyOrleans.Api.Settings;
 using NannyOrleans.Contracts.Config;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
@@ -180,23 +183,32 @@ internal sealed class Entry(string path, JsonObject fields)
     /// <summary>Its fields as a request. Those that the type does not have are passed over.</summary>
     public T As<T>() => fields.Deserialize<T>(Config.Fields.Json)!;
 
-    /// <summary>Notes a refusal, at the field that its message begins with if there is one. True when there is a refusal.</summary>
-    public bool IsRefused(Refusal? refusal)
+    /// <summary>Notes what was said of its change, and gives the next settings. False when the entry is wrong.</summary>
+    public bool Passes<T>(Judged<T> judged, [NotNullWhen(true)] out T? next)
+        where T : class
     {
-        IsOneTooMany |= refusal?.Code.StartsWith("too-many", StringComparison.Ordinal) is true;
-        return IsRefused(refusal?.Message);
-    }
-
-    /// <inheritdoc cref="IsRefused(Refusal?)"/>
-    public bool IsRefused(ProblemHttpResult? problem) => IsRefused(problem?.ProblemDetails.Detail);
-
-    private bool IsRefused(string? message)
-    {
-        if (message is null)
+        next = judged.Next;
+        if (IsRefused(judged.Problem) || IsWrong || next is null)
         {
             return false;
         }
 
+        Warnings.AddRange(judged.Warnings);
+        return true;
+    }
+
+    /// <inheritdoc cref="IsRefused(ProblemHttpResult?)"/>
+    public bool IsRefused(Refusal? refusal) => IsRefused(refusal.ToResult());
+
+    /// <summary>Notes a refusal, at the field that its message begins with if there is one. True when there is a refusal.</summary>
+    public bool IsRefused(ProblemHttpResult? problem)
+    {
+        if (problem?.ProblemDetails.Detail is not { } message)
+        {
+            return false;
+        }
+
+        IsOneTooMany |= $"{problem.ProblemDetails.Extensions["code"]}".StartsWith("too-many", StringComparison.Ordinal);
         if (message.Split(": ", 2) is [var field, [var first, .. var rest]] && fields.ContainsKey(field))
         {
             Errors[field] = [char.ToUpperInvariant(first) + rest];

@@ -35,7 +35,7 @@ internal sealed class TargetSection(Draft draft) : Section(draft)
         var things = new List<Thing>();
         foreach (var (name, target) in Draft.Stored.Alerts.Targets)
         {
-            storedMarks[name] = await Draft.Real.Alerting().MarkSecrets(target);
+            storedMarks[name] = await Draft.Grains.Alerting().MarkSecrets(target);
             things.Add(ThingOf(name, target, storedMarks[name]));
         }
 
@@ -61,7 +61,7 @@ internal sealed class TargetSection(Draft draft) : Section(draft)
         // The links in messages must not change because the file is applied through another address.
         var dashboard = Draft.Stored.Alerts.Targets.GetValueOrDefault(name)?.Shown.Dashboard ?? Draft.Dashboard;
         var target = await entry.Errors.ReadTarget(name, sent, dashboard, Draft.Grains);
-        var made = await Draft.Real.Alerting().DraftTarget(name, target);
+        var made = await Draft.Grains.Alerting().DraftTarget(name, target);
         var known = storedMarks.GetValueOrDefault(name) ?? [];
         if (made.IsRefused)
         {
@@ -70,12 +70,12 @@ internal sealed class TargetSection(Draft draft) : Section(draft)
             return null;
         }
 
-        var marks = await Draft.Real.Alerting().MarkSecrets(made.Value);
+        var marks = await Draft.Grains.Alerting().MarkSecrets(made.Value);
         NoteUnset(entry, unset.Where(field => !marks.ContainsKey(field)), known);
         var secrets = Fields.Secrets
             .Select(field => Fields.SecretDifference(field, known.GetValueOrDefault(field), marks.GetValueOrDefault(field)));
         var after = ThingOf(name, made.Value, marks);
-        var step = Change(before, after, "put-target", () => Draft.Real.Alerting().PutTarget(name, target), [.. secrets]);
+        var step = Change(before, after, "put-target", () => Draft.Grains.Alerting().PutTarget(name, target), [.. secrets]);
         var next = With(name, made.Value);
         if (entry.IsWrong || step is null || entry.IsRefused(next.TooMany()))
         {
@@ -101,7 +101,7 @@ internal sealed class TargetSection(Draft draft) : Section(draft)
             return null;
         }
 
-        return Removal(thing, "delete-target", () => Draft.Real.Alerting().PutTarget(thing.Key, null)).WithDigests(thing, after: null);
+        return Removal(thing, "delete-target", () => Draft.Grains.Alerting().PutTarget(thing.Key, null)).WithDigests(thing, after: null);
     }
 
     private static void NoteUnset(Entry entry, IEnumerable<string> lacking, Dictionary<string, string> known)
@@ -122,7 +122,7 @@ internal sealed class TargetSection(Draft draft) : Section(draft)
         while (wrong is not null && entry.Errors.TryAdd(wrong.Code, [wrong.Message]) && wrong.Code is not ("url" or "server" or "secret"))
         {
             rest.Remove(wrong.Code);
-            wrong = (await Draft.Real.Alerting().DraftTarget(entry.Key!, rest.Deserialize<NotificationTarget>(Fields.Json)!)).Refusal;
+            wrong = (await Draft.Grains.Alerting().DraftTarget(entry.Key!, rest.Deserialize<NotificationTarget>(Fields.Json)!)).Refusal;
         }
     }
 

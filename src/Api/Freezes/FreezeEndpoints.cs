@@ -66,22 +66,19 @@ internal static class FreezeEndpoints
         }
 
         var errors = new Dictionary<string, string[]>();
-        var seen = await previews.NamesFor(who.Rights, await grains.Book().Get());
-        var freeze = await body.Value.Read(errors, name, who, grains, seen, clock);
+        var book = await grains.Book().Get();
+        var rules = await grains.ReadGroups();
+        var freeze = await body.Value.Read(errors, name, book, rules, who, grains, await previews.NamesFor(who.Rights, book), clock);
         if (errors.Count > 0)
         {
             return Problems.Invalid(errors);
         }
 
-        var before = await Find(name, grains);
-        var forbidden = who.Refused((before ?? freeze).Clusters) ?? who.Refused(freeze.Clusters);
-        if (forbidden is not null)
-        {
-            return forbidden;
-        }
-
-        var refusal = await grains.Book().PutFreeze(freeze.Sealed(secrets));
-        if (refusal.ToResult() is { } problem)
+        // Reading an address takes time, in which the freeze may have been changed.
+        book = await grains.Book().Get();
+        var before = book.Freezes.FirstOrDefault(known => known.Name == name);
+        var problem = freeze.Judge(before, book, who).Problem ?? (await grains.Book().PutFreeze(freeze.Sealed(secrets))).ToResult();
+        if (problem is not null)
         {
             return problem;
         }
@@ -89,7 +86,6 @@ internal static class FreezeEndpoints
         await ticks.Now();
         if (before is not null)
         {
-            var rules = await grains.ReadGroups();
             var count = ReachCount.In(grains, before.Clusters, freeze.Clusters);
             notice.Say(await count.InWords($"Freeze {name}", MachineSelection.Of(before, rules), MachineSelection.Of(freeze, rules)));
         }

@@ -4,8 +4,10 @@ using System.Text.RegularExpressions;
 using NannyOrleans.Api.Accounts;
 using NannyOrleans.Api.Audit;
 using NannyOrleans.Api.Schedules;
+using NannyOrleans.Api.Settings;
 using NannyOrleans.Contracts.Freezes;
 using NannyOrleans.Domain;
+using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Groups;
@@ -14,17 +16,15 @@ using NannyOrleans.Readers;
 
 namespace NannyOrleans.Api.Freezes;
 
-/// <summary>Makes a freeze from its request.</summary>
+/// <summary>Makes a freeze from its request, and judges the change.</summary>
 internal static partial class FreezeReading
 {
     /// <summary>The freeze that this is. It is of no use if there are errors.</summary>
     public static async Task<Freeze> Read(
-        this FreezeSpec spec, Dictionary<string, string[]> errors, string name, Requester who, IGrainFactory grains,
-        IReadOnlySet<string> seen, TimeProvider clock)
+        this FreezeSpec spec, Dictionary<string, string[]> errors, string name, ScheduleBook book, GroupRules rules, Requester who,
+        IGrainFactory grains, IReadOnlySet<string> seen, TimeProvider clock)
     {
-        var book = await grains.Book().Get();
         var before = book.Freezes.FirstOrDefault(kept => kept.Name == name);
-        var rules = await grains.ReadGroups();
         var zone = errors.ReadZone(spec.TimeZone, clock, before?.TimeZone);
         var clusters = await errors.ReadClusters(spec.Clusters, before?.Clusters, who.Sight, grains);
         if (clusters is [] && who.Reach.Clusters is { } reach)
@@ -62,6 +62,17 @@ internal static partial class FreezeReading
         }
 
         return read.Value ?? freeze;
+    }
+
+    /// <summary>Judges a new or changed freeze whose fields are right.</summary>
+    public static Judged<ScheduleBook> Judge(this Freeze freeze, Freeze? before, ScheduleBook book, Requester who)
+    {
+        if ((who.Refused((before ?? freeze).Clusters) ?? who.Refused(freeze.Clusters)) is { } forbidden)
+        {
+            return forbidden;
+        }
+
+        return book.With(freeze);
     }
 
     // Saving what was read must change nothing: also where the range has ended, begins "now", or comes from a calendar.

@@ -93,25 +93,24 @@ internal static class GroupEndpoints
             return Problems.Invalid(errors);
         }
 
-        if (await grains.RefusedMembers(who, group.Name, group) is { } guarded)
-        {
-            return guarded;
-        }
-
-        var refusal = await grains.TooManyWith(group, clock.GetUtcNow()) ?? await grains.GetGrain<IGroupsGrain>(0).Put(group);
-        if (refusal is null && await grains.List(new(group.Members, Sort: null, Take: 0, Deleted: false), who.Sight) is { Total: 0 })
-        {
-            notice.Say($"Group {name} has no member now. Check the spelling of its tags, pools, names and filter.");
-        }
-
-        if (refusal.ToResult() is { } problem)
+        var (next, problem) = await group.Judge(stored, await grains.Holds().All(), who, grains, clock.GetUtcNow());
+        problem ??= (await grains.GetGrain<IGroupsGrain>(0).Put(group)).ToResult();
+        if (problem is not null)
         {
             return problem;
         }
 
+        if (await group.HasNoMember(who, grains))
+        {
+            notice.Say($"Group {name} has no member now. Check the spelling of its tags, pools, names and filter.");
+        }
+
         if (before is not null && before.Members != group.Members)
         {
-            await SayReach(stored, group, grains, notice);
+            var count = new ReachCount(grains, []);
+            var book = await grains.Book().Get();
+            notice.Say(await count.InWords($"Group {group.Name}", MachineSelection.Of(before), MachineSelection.Of(group)));
+            notice.Say(await count.ConsequencesInWords(stored, next!, book.Schedules));
         }
 
         return TypedResults.Ok(await View(group, await grains.ReadGaps(who), who, grains));
@@ -135,22 +134,23 @@ internal static class GroupEndpoints
     internal static async Task<Results<NoContent, ProblemHttpResult>> Remove(
         [Description(Named)] string name, Requester who, IGrainFactory grains, AuditNote note, AnswerNotice notice)
     {
-        if ((await grains.ReadGroups()).Find(name) is null)
+        var stored = await grains.GetGrain<IGroupsGrain>(0).All();
+        if (stored.Rules.Find(name) is null)
         {
             return None(name);
         }
 
-        if (await FirstUserOf(name, grains) is { } user)
+        var book = await grains.Book().Get();
+        if (book.UsersOf(name, await grains.Alerting().Get()).FirstOrDefault() is { } user)
         {
             return TypedResults.Problem(new Refusal("in-use", $"{user} uses group {name}. Change that first.").ToProblem());
         }
 
-        if (await grains.RefusedMembers(who, name, next: null) is { } guarded)
+        if (who.RefusedMembers(stored, name, next: null) is { } guarded)
         {
             return guarded;
         }
 
-        var stored = await grains.GetGrain<IGroupsGrain>(0).All();
         var settings = stored.GuestSettings?.GetValueOrDefault(ProtectionScopes.Group + name);
         if (settings is not null)
         {
@@ -164,28 +164,12 @@ internal static class GroupEndpoints
         }
 
         // Its settings may have denied what a wider scope allows.
-        if (settings is not null)
+        if (settings is not null && stored.Without(name).Value is { } after)
         {
-            var others = stored.Groups.Where(group => group.Name != name);
-            var after = new GroupsState { Groups = [.. others], GuestSettings = stored.GuestSettings };
             notice.Say(await new ReachCount(grains, []).ConsequencesInWords(stored, after, schedules: []));
         }
 
         return TypedResults.NoContent();
-    }
-
-    private static async Task SayReach(GroupsState stored, Group group, IGrainFactory grains, AnswerNotice notice)
-    {
-        var count = new ReachCount(grains, []);
-        var before = MachineSelection.Of(stored.Rules.Find(group.Name));
-        notice.Say(await count.InWords($"Group {group.Name}", before, MachineSelection.Of(group)));
-        var after = new GroupsState
-        {
-            Groups = [.. stored.Groups.Select(other => other.Name == group.Name ? group : other)],
-            GuestSettings = stored.GuestSettings,
-        };
-        var book = await grains.Book().Get();
-        notice.Say(await count.ConsequencesInWords(stored, after, book.Schedules));
     }
 
     private static async Task<GroupRules> ReadSeen(Requester who, IGrainFactory grains)
@@ -198,15 +182,6 @@ internal static class GroupEndpoints
 
         var seen = await grains.List(new(Filter: null, Sort: null, Take: null, Deleted: false), who.Sight);
         return new([.. rules.All.Select(group => GroupSight.Of(group, seen.Rows))]);
-    }
-
-    private static async Task<string?> FirstUserOf(string group, IGrainFactory grains)
-    {
-        var book = await grains.Book().Get();
-        var alerting = await grains.Alerting().Get();
-        var schedules = book.Schedules.Where(schedule => schedule.Groups.Contains(group)).Select(schedule => $"Schedule {schedule.Name}");
-        var freezes = book.Freezes.Where(freeze => freeze.Groups.Contains(group)).Select(freeze => $"Freeze {freeze.Name}");
-        return schedules.Concat(freezes).Concat(alerting.UsersOf(group)).FirstOrDefault();
     }
 
     private static async Task<GroupView> View(Group group, MemberGap[] gaps, Requester who, IGrainFactory grains)

@@ -7,9 +7,12 @@ using NannyOrleans.Api.Http;
 using NannyOrleans.Api.Schedules;
 using NannyOrleans.Contracts.Notifications;
 using NannyOrleans.Domain.Access;
+using NannyOrleans.Domain.Alerts;
+using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Notifications;
 using NannyOrleans.Grains.Alerts;
 using NannyOrleans.Grains.Fleet;
+using NannyOrleans.Grains.Groups;
 
 namespace NannyOrleans.Api.Notifications;
 
@@ -106,7 +109,8 @@ internal static class NotificationEndpoints
     {
         var errors = new Dictionary<string, string[]>();
         var settings = await grains.Alerting().Get();
-        var rule = await errors.ReadRule(name, body.Value, grains, clock);
+        var groups = await grains.ReadGroups();
+        var rule = await errors.ReadRule(name, body.Value, settings, groups, grains, clock);
         if (errors.Count is 0 && settings.Targets.Count is 0)
         {
             notice.Say("There is no target yet, so nothing is sent.");
@@ -119,7 +123,7 @@ internal static class NotificationEndpoints
         }
 
         var view = RuleView.Of(name, rule, clock);
-        notice.Say(await grains.ReachInWords($"Rule {name}", settings.Rules.GetValueOrDefault(name), rule));
+        notice.Say(await grains.ReachInWords($"Rule {name}", settings.Rules.GetValueOrDefault(name), rule, groups));
         notice.Say(view.Understood?.Notice);
         return TypedResults.Ok(view);
     }
@@ -157,10 +161,10 @@ internal static class NotificationEndpoints
 
     /// <summary>The rule as it is stored. It is of no use if there are errors.</summary>
     internal static async Task<NotificationRule> ReadRule(
-        this Dictionary<string, string[]> errors, string name, NotificationRule sent, IGrainFactory grains, TimeProvider clock)
+        this Dictionary<string, string[]> errors, string name, NotificationRule sent, AlertSettings settings, GroupRules groups,
+        IGrainFactory grains, TimeProvider clock)
     {
-        var settings = await grains.Alerting().Get();
-        var rule = await errors.ReadSelector(name, sent, grains);
+        var rule = await errors.ReadSelector(name, sent, groups, grains);
         rule = rule with { Targets = errors.ReadKnown("targets", sent.Targets, settings.Targets.ContainsKey) };
         var zone = errors.ReadZone(rule.TimeZone, clock, settings.Rules.GetValueOrDefault(name)?.TimeZone);
         rule = rule with { TimeZone = rule.TimeZone is null ? null : zone.Id };

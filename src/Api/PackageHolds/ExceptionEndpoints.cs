@@ -8,6 +8,7 @@ using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Exceptions;
 using NannyOrleans.Domain.Targets;
 using NannyOrleans.Grains.Exceptions;
+using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.Operations;
 using NannyOrleans.Protocol.Ids;
 
@@ -52,30 +53,21 @@ internal static class ExceptionEndpoints
         }
 
         target = await grains.Inside(target); // what an update of a VM goes to
-        var name = HoldReading.NameOf(target);
-        var held = await grains.HeldOn(target, now);
-        if (HoldChecks.TooMany(name, held, held.Union(asked.PackageNames!)).ToResult() is { } tooMany)
+        var hold = asked.HoldOn(target, Ulid.NewUlid(now).ToString(), who, now);
+        var judged = await hold.JudgeNew(target, await grains.Holds().All(), await grains.ReadGroups(), who, grains);
+        if (judged.Problem is { } refused)
         {
-            return tooMany;
+            return refused;
         }
 
-        var doubt = HoldChecks.Doubt(name, asked.PackageNames!, held, await grains.PendingOn(target));
+        var doubt = judged.Warnings.SingleOrDefault();
         if (body.Value.Understood() is { } understood)
         {
             doubt = $"{understood} {doubt}".TrimEnd();
         }
 
-        var added = await Exceptions(grains).Add(new()
-        {
-            Id = ExceptionId.Parse(Ulid.NewUlid(now).ToString()),
-            Target = Of(target),
-            AgentId = target.Id,
-            PackageNames = asked.PackageNames!,
-            Reason = asked.Reason?.To,
-            ExpiresAt = asked.ExpiresAt?.To,
-            CreatedBy = who.Name,
-            CreatedAt = now,
-        });
+        var name = HoldReading.NameOf(target);
+        var added = await grains.Holds().Add(hold);
         if (added.IsRefused)
         {
             return TypedResults.Problem(added.Refusal.ToProblem());
@@ -110,11 +102,11 @@ internal static class ExceptionEndpoints
             }
 
             var inside = await grains.Inside(target);
-            only = new() { [Of(target)] = HoldReading.NameOf(target), [Of(inside)] = HoldReading.NameOf(inside) };
+            only = new[] { inside, target }.DistinctBy(HoldReading.KeyOf).ToDictionary(HoldReading.KeyOf, HoldReading.NameOf);
         }
 
         var now = clock.GetUtcNow();
-        var all = await Exceptions(grains).All();
+        var all = await grains.Holds().All();
         var holds = all.Where(hold => who.Sight.Sees(hold.Target.Cluster) && (only is null || only.ContainsKey(hold.Target))).ToArray();
         var names = only ?? await grains.NamesOf(holds);
         return TypedResults.Ok(holds.Select(hold => ExceptionView.Of(hold, names.GetValueOrDefault(hold.Target), now)));
@@ -126,7 +118,7 @@ internal static class ExceptionEndpoints
     /// <param name="clock">The server's clock.</param>
     internal static async Task<Results<Ok<ExceptionView>, ProblemHttpResult>> Get(string id, Requester who, IGrainFactory grains, TimeProvider clock)
     {
-        var (found, problem) = await Find(id, who, grains);
+        var (found, problem) = Find(id, await grains.Holds().All(), who);
         return found is null ? problem! : TypedResults.Ok(await ViewOf(found, grains, clock.GetUtcNow()));
     }
 
@@ -146,18 +138,19 @@ internal static class ExceptionEndpoints
             return Problems.Invalid(errors);
         }
 
-        var (found, problem) = await Find(id, who, grains);
+        var stored = await grains.Holds().All();
+        var (found, problem) = Find(id, stored, who);
         if (found is null)
         {
             return problem!;
         }
 
-        if ((await grains.TooManyWith(found, change, now)).ToResult() is { } tooMany)
+        if ((await found.JudgeChange(change, stored, await grains.ReadGroups(), who, grains, now)).Problem is { } refused)
         {
-            return tooMany;
+            return refused;
         }
 
-        var changed = await Exceptions(grains).Change(found.Id, change);
+        var changed = await grains.Holds().Change(found.Id, change);
         if (changed.IsRefused)
         {
             return changed.Refusal.Code is PackageExceptions.Unknown ? None(id) : TypedResults.Problem(changed.Refusal.ToProblem());
@@ -174,13 +167,13 @@ internal static class ExceptionEndpoints
     /// <param name="note">Is told what it was.</param>
     internal static async Task<Results<NoContent, ProblemHttpResult>> Remove(string id, Requester who, IGrainFactory grains, AuditNote note)
     {
-        var (found, problem) = await Find(id, who, grains);
+        var (found, problem) = Find(id, await grains.Holds().All(), who);
         if (found is null)
         {
             return problem!;
         }
 
-        if (await Exceptions(grains).Remove(found.Id) is not { } gone)
+        if (await grains.Holds().Remove(found.Id) is not { } gone)
         {
             return None(id);
         }
@@ -190,18 +183,19 @@ internal static class ExceptionEndpoints
         return TypedResults.NoContent();
     }
 
-    private static async Task<(ExceptionRecord? Found, ProblemHttpResult? Problem)> Find(string id, Requester who, IGrainFactory grains) =>
-        !ExceptionId.TryParse(id, null, out var wanted) || (await Exceptions(grains).All()).FirstOrDefault(one => one.Id == wanted) is not { } found || !who.Sight.Sees(found.Target.Cluster)
-            ? (null, None(id))
-            : who.Refused(found.Target.Cluster) is { } refused ? (null, refused) : (found, null);
+    private static (ExceptionRecord? Found, ProblemHttpResult? Problem) Find(string id, IReadOnlyList<ExceptionRecord> all, Requester who)
+    {
+        var found = ExceptionId.TryParse(id, null, out var wanted) ? all.FirstOrDefault(hold => hold.Id == wanted) : null;
+        if (found is null || !who.Sight.Sees(found.Target.Cluster))
+        {
+            return (null, None(id));
+        }
+
+        return who.Refused(found.Target.Cluster) is { } refused ? (null, refused) : (found, null);
+    }
 
     private static async Task<ExceptionView> ViewOf(ExceptionRecord hold, IGrainFactory grains, DateTimeOffset now) =>
         ExceptionView.Of(hold, (await grains.NamesOf([hold])).GetValueOrDefault(hold.Target), now);
 
-    private static IPackageExceptionsGrain Exceptions(IGrainFactory grains) => grains.GetGrain<IPackageExceptionsGrain>(0);
-
-    private static ExceptionTarget Of(Target target) => ExceptionTarget.Of(target.Cluster, target.Guest?.Vmid, target.Node.Name);
-
     private static ProblemHttpResult None(string id) => TypedResults.Problem(Problems.NotFound("hold", id));
-
 }

@@ -1,3 +1,6 @@
+using NannyOrleans.Api.Accounts;
+using NannyOrleans.Api.Http;
+using NannyOrleans.Api.Settings;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Exceptions;
@@ -10,58 +13,78 @@ using NannyOrleans.Grains.Exceptions;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.Updates;
+using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Api.PackageHolds;
 
-/// <summary>Reads what <see cref="HoldChecks"/> decides from.</summary>
+/// <summary>Judges changes of holds, and reads what <see cref="HoldChecks"/> decides from.</summary>
 internal static class HoldReading
 {
     private const int MostPending = 1000;
 
-    /// <summary>All that a machine and its groups hold, without one of its holds.</summary>
-    public static async Task<string[]> HeldOn(this IGrainFactory grains, Target target, DateTimeOffset now, ExceptionRecord? without = null)
-    {
-        var rules = await grains.ReadGroups();
-        var ofGroups = rules.Holds(await grains.GroupsOf(rules, target)).SelectMany(hold => hold.PackageNames);
-        var own = PackageExceptions.For(await grains.GetGrain<IPackageExceptionsGrain>(0).All(), KeyOf(target), now);
-        return [.. own.Where(hold => hold.Id != without?.Id).SelectMany(hold => hold.PackageNames).Union(ofGroups)];
-    }
+    /// <summary>The grain of all holds.</summary>
+    public static IPackageExceptionsGrain Holds(this IGrainFactory grains) => grains.GetGrain<IPackageExceptionsGrain>(0);
 
-    /// <summary>The names of a machine's pending updates; null when they are not all known.</summary>
-    public static async Task<string[]?> PendingOn(this IGrainFactory grains, Target target)
-    {
-        var page = await grains.GetGrain<IUpdatesGrain>(0).List(new(0, MostPending) { AgentId = target.Id });
-        var counted = (target.Guest is null ? target.Node.Patches : target.Guest.Patches)?.Pending;
-        if (counted is null || page.Total < counted || page.Total > MostPending)
+    /// <summary>Makes a new hold. For a VM with an agent inside, the machine is that agent's.</summary>
+    public static ExceptionRecord HoldOn(this PackageExceptionChange asked, Target machine, string id, Requester who, DateTimeOffset now) =>
+        new()
         {
-            return null;
+            Id = ExceptionId.Parse(id),
+            Target = KeyOf(machine),
+            AgentId = machine.Id,
+            PackageNames = asked.PackageNames!,
+            Reason = asked.Reason?.To,
+            ExpiresAt = asked.ExpiresAt?.To,
+            CreatedBy = who.Name,
+            CreatedAt = now,
+        };
+
+    /// <summary>Judges a new hold. Only its warning needs a read of the machine's pending updates.</summary>
+    public static async Task<Judged<IReadOnlyList<ExceptionRecord>>> JudgeNew(
+        this ExceptionRecord hold, Target machine, IReadOnlyList<ExceptionRecord> stored, GroupRules rules, Requester who,
+        IGrainFactory grains, bool warns = true)
+    {
+        var name = NameOf(machine);
+        var held = await grains.HeldOn(machine, stored, rules, hold.CreatedAt);
+        if ((who.Refused(machine.Cluster) ?? HoldChecks.TooMany(name, held, held.Union(hold.PackageNames)).ToResult()) is { } problem)
+        {
+            return problem;
         }
 
-        return [.. page.Items.Select(update => update.Package)];
+        Judged<IReadOnlyList<ExceptionRecord>> judged = PackageExceptions.Add(stored, hold, hold.CreatedAt);
+        var doubt = warns ? HoldChecks.Doubt(name, hold.PackageNames, held, await grains.PendingOn(machine)) : null;
+        return doubt is null ? judged : judged with { Warnings = [doubt] };
     }
 
-    /// <summary>Refuses a change of a hold after which its machine holds too much.</summary>
-    public static async Task<Refusal?> TooManyWith(
-        this IGrainFactory grains, ExceptionRecord hold, PackageExceptionChange change, DateTimeOffset now)
+    /// <summary>Judges a change of a hold.</summary>
+    public static async Task<Judged<IReadOnlyList<ExceptionRecord>>> JudgeChange(
+        this ExceptionRecord hold, PackageExceptionChange change, IReadOnlyList<ExceptionRecord> stored, GroupRules rules, Requester who,
+        IGrainFactory grains, DateTimeOffset now)
     {
+        var problem = who.Refused(hold.Target.Cluster);
         var isOver = hold.IsExpired(now) && change.ExpiresAt is null;
-        if (isOver || await grains.Find(hold.AgentId, Sight.All) is not [var target])
+        if (problem is null && !isOver && await grains.Find(hold.AgentId, Sight.All) is [var target])
         {
-            return null;
+            var others = await grains.HeldOn(target, [.. stored.Where(other => other.Id != hold.Id)], rules, now);
+            var before = hold.IsExpired(now) ? others : others.Union(hold.PackageNames);
+            problem = HoldChecks.TooMany(NameOf(target), before, others.Union(change.PackageNames ?? hold.PackageNames)).ToResult();
         }
 
-        var others = await grains.HeldOn(target, now, without: hold);
-        var before = hold.IsExpired(now) ? others : others.Union(hold.PackageNames);
-        return HoldChecks.TooMany(NameOf(target), before, others.Union(change.PackageNames ?? hold.PackageNames));
+        if (problem is not null)
+        {
+            return problem;
+        }
+
+        return PackageExceptions.Change(stored, hold.Id, change, now);
     }
 
     /// <summary>Refuses a group with which one of its members holds too much.</summary>
-    public static async Task<Refusal?> TooManyWith(this IGrainFactory grains, Group group, DateTimeOffset now)
+    public static async Task<Refusal?> TooManyWith(
+        this IGrainFactory grains, Group group, GroupRules before, IReadOnlyList<ExceptionRecord> stored, DateTimeOffset now)
     {
-        var before = await grains.ReadGroups();
         var after = new GroupRules([.. before.All.Where(other => other.Name != group.Name), group]);
-        var holds = (await grains.GetGrain<IPackageExceptionsGrain>(0).All()).Where(hold => !hold.IsExpired(now))
+        var holds = stored.Where(hold => !hold.IsExpired(now))
             .SelectMany(hold => hold.PackageNames, (hold, name) => (hold.Target, Name: name))
             .ToLookup(held => held.Target, held => held.Name);
 
@@ -118,5 +141,27 @@ internal static class HoldReading
     /// <summary>What a machine is called.</summary>
     public static string NameOf(Target target) => target.Guest?.Name ?? target.Node.Hostname ?? target.Node.Name.Value;
 
-    private static ExceptionTarget KeyOf(Target target) => ExceptionTarget.Of(target.Cluster, target.Guest?.Vmid, target.Node.Name);
+    /// <summary>What the holds of a machine are stored under.</summary>
+    public static ExceptionTarget KeyOf(Target target) => ExceptionTarget.Of(target.Cluster, target.Guest?.Vmid, target.Node.Name);
+
+    // All that a machine and its groups hold.
+    private static async Task<string[]> HeldOn(
+        this IGrainFactory grains, Target target, IReadOnlyList<ExceptionRecord> holds, GroupRules rules, DateTimeOffset now)
+    {
+        var ofGroups = rules.Holds(await grains.GroupsOf(rules, target)).SelectMany(hold => hold.PackageNames);
+        return [.. PackageExceptions.For(holds, KeyOf(target), now).SelectMany(hold => hold.PackageNames).Union(ofGroups)];
+    }
+
+    // The names of a machine's pending updates; null when they are not all known.
+    private static async Task<string[]?> PendingOn(this IGrainFactory grains, Target target)
+    {
+        var page = await grains.GetGrain<IUpdatesGrain>(0).List(new(0, MostPending) { AgentId = target.Id });
+        var counted = (target.Guest is null ? target.Node.Patches : target.Guest.Patches)?.Pending;
+        if (counted is null || page.Total < counted || page.Total > MostPending)
+        {
+            return null;
+        }
+
+        return [.. page.Items.Select(update => update.Package)];
+    }
 }

@@ -16,18 +16,13 @@ namespace NannyOrleans.Api.Protections;
 internal static class GapReading
 {
     /// <summary>Lists the guests that a person sees and that can't have their protection, by name, each with its groups.</summary>
-    /// <param name="grains">The grains.</param>
-    /// <param name="who">The person.</param>
-    /// <param name="tried">A protection that takes the place of its scope's stored one; null for none.</param>
-    public static async Task<MemberGap[]> ReadGaps(this IGrainFactory grains, Requester who, ProtectionView? tried = null)
-    {
-        var all = await grains.GetGrain<IGroupsGrain>(0).All();
-        var scopes = all.Protections;
-        if (tried is not null)
-        {
-            scopes = new Dictionary<string, Protection>(scopes) { [tried.Scope] = tried.Spec };
-        }
+    public static async Task<MemberGap[]> ReadGaps(this IGrainFactory grains, Requester who) =>
+        await grains.ReadGaps(await grains.GetGrain<IGroupsGrain>(0).All(), who);
 
+    /// <summary>The same for settings that need not be the stored ones.</summary>
+    public static async Task<MemberGap[]> ReadGaps(this IGrainFactory grains, GroupsState all, Requester who)
+    {
+        var scopes = all.Protections;
         if (scopes.Count is 0 && all.GuestSettings is null)
         {
             return [];

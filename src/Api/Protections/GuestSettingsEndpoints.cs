@@ -72,7 +72,7 @@ internal static class GuestSettingsEndpoints
         var settings = GuestSettingsChecks.Read(body.Value, found.Scope, errors);
         if (errors.Count is 0)
         {
-            await grains.CheckGuestSettings(found.Scope, found.Target, settings, errors);
+            problem = (await found.All.JudgeGuestSettings(found.Scope, found.Target, settings, grains, errors)).Problem;
         }
 
         if (errors.Count > 0)
@@ -80,7 +80,7 @@ internal static class GuestSettingsEndpoints
             return Problems.Invalid(errors);
         }
 
-        if (await Store(found, settings, grains, note, notice) is { } refused)
+        if ((problem ?? await Store(found, settings, grains, note, notice)) is { } refused)
         {
             return refused;
         }
@@ -106,28 +106,28 @@ internal static class GuestSettingsEndpoints
         return TypedResults.NoContent();
     }
 
-    /// <summary>Checks settings that are right in themselves against their machine and the other scopes.</summary>
-    internal static async Task CheckGuestSettings(
-        this IGrainFactory grains, string scope, Target? target, GuestSettings settings, Dictionary<string, string[]> errors)
+    /// <summary>Judges a scope's guest settings whose own fields are right. Of no use if there are errors.</summary>
+    internal static async Task<Judged<GroupsState>> JudgeGuestSettings(
+        this GroupsState stored, string scope, Target? target, GuestSettings settings, IGrainFactory grains,
+        Dictionary<string, string[]> errors)
     {
         if (target is not null && GuestSettingsChecks.NeedsNoGuestAgent(target, settings) is { } needless)
         {
             errors["guest_agent"] = [needless];
         }
 
-        if (settings.Applications is null)
+        var scopes = stored.GuestSettings?.ToDictionary() ?? [];
+        scopes[scope] = settings;
+        if (settings.Applications is not null && GuestSettingsChecks.MayBeTooMany(scopes))
         {
-            return;
+            var members = await grains.ReadMembers(stored.Rules, []);
+            if (GuestSettingsChecks.TooManyApplications(stored.GuestSettings, scopes, members) is { } tooMany)
+            {
+                errors["applications"] = [tooMany];
+            }
         }
 
-        var all = await grains.GetGrain<IGroupsGrain>(0).All();
-        var next = all.GuestSettings?.ToDictionary() ?? [];
-        next[scope] = settings;
-        if (GuestSettingsChecks.MayBeTooMany(next)
-            && GuestSettingsChecks.TooManyApplications(all.GuestSettings, next, await grains.ReadMembers(all.Rules, [])) is { } tooMany)
-        {
-            errors["applications"] = [tooMany];
-        }
+        return stored.WithGuestSettings(scope, settings);
     }
 
     private static async Task<ProblemHttpResult?> Store(
@@ -156,15 +156,10 @@ internal static class GuestSettingsEndpoints
     // The settings of one machine reach no other.
     private static async Task SayReach(FoundScope found, GuestSettings settings, IGrainFactory grains, AnswerNotice notice)
     {
-        if (!ProtectionScopes.IsWide(found.Scope))
+        if (ProtectionScopes.IsWide(found.Scope) && found.All.WithGuestSettings(found.Scope, settings).Value is { } after)
         {
-            return;
+            notice.Say(await new ReachCount(grains, []).ConsequencesInWords(found.All, after, schedules: []));
         }
-
-        var next = found.All.GuestSettings?.ToDictionary() ?? [];
-        next[found.Scope] = settings;
-        var after = new GroupsState { Groups = found.All.Groups, GuestSettings = next };
-        notice.Say(await new ReachCount(grains, []).ConsequencesInWords(found.All, after, schedules: []));
     }
 
     private static async Task<(FoundScope? Found, ProblemHttpResult? Problem)> Find(string scope, Requester who, IGrainFactory grains)

@@ -13,22 +13,27 @@ namespace NannyOrleans.Api.Protections;
 internal static class MemberGuard
 {
     /// <summary>The 403 for a change of a group, or with null for its removal; null when the person may make it.</summary>
-    public static Task<ProblemHttpResult?> RefusedMembers(this IGrainFactory grains, Requester who, string name, Group? next) =>
-        Refused(grains, who, rules => MemberChanges.OfGroup(rules, name, next));
+    public static ProblemHttpResult? RefusedMembers(this Requester who, GroupsState stored, string name, Group? next) =>
+        IsAdministrator(who) ? null : Forbidden(MemberChanges.OfGroup(stored.GuestRules, name, next));
 
     /// <summary>The 403 for a change of a machine; null when the person may make it.</summary>
-    public static Task<ProblemHttpResult?> RefusedMember(
-        this IGrainFactory grains, Requester who, Target target, AnnotationChange change) =>
-        Refused(grains, who, rules => MemberChanges.OfMachine(rules, target, change));
-
-    private static async Task<ProblemHttpResult?> Refused(IGrainFactory grains, Requester who, Func<GuestRules?, string?> cause)
+    public static async Task<ProblemHttpResult?> RefusedMember(
+        this IGrainFactory grains, Requester who, Target target, AnnotationChange change)
     {
-        if (who.Rights.Everywhere.HasFlag(Powers.Administer))
+        if (IsAdministrator(who))
         {
             return null;
         }
 
-        if (cause((await grains.GetGrain<IGroupsGrain>(0).All()).GuestRules) is not { } why)
+        var stored = await grains.GetGrain<IGroupsGrain>(0).All();
+        return Forbidden(MemberChanges.OfMachine(stored.GuestRules, target, change));
+    }
+
+    private static bool IsAdministrator(Requester who) => who.Rights.Everywhere.HasFlag(Powers.Administer);
+
+    private static ProblemHttpResult? Forbidden(string? why)
+    {
+        if (why is null)
         {
             return null;
         }

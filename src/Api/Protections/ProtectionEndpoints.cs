@@ -5,6 +5,7 @@ using Microsoft.AspNetCore.Http.HttpResults;
 using NannyOrleans.Api.Accounts;
 using NannyOrleans.Api.Audit;
 using NannyOrleans.Api.Http;
+using NannyOrleans.Api.Settings;
 using NannyOrleans.Contracts;
 using NannyOrleans.Contracts.Protections;
 using NannyOrleans.Domain;
@@ -53,7 +54,7 @@ internal static class ProtectionEndpoints
     internal static async Task<Results<Ok<ProtectionView>, ProblemHttpResult>> Get(
         [Description(Scoped)] string scope, Requester who, IGrainFactory grains)
     {
-        var (view, problem) = await Find(scope, who, grains);
+        var (view, problem) = await Find(scope, await Stored(grains), who, grains);
         if (problem is not null)
         {
             return problem;
@@ -76,21 +77,24 @@ internal static class ProtectionEndpoints
             return Problems.Invalid(errors);
         }
 
-        var (view, problem) = await Find(scope, who, grains);
+        var all = await Stored(grains);
+        var (view, problem) = await Find(scope, all, who, grains);
         if (view is null)
         {
             return problem!;
         }
 
         var tried = new ProtectionView(view.Scope, view.Name, view.Spec with { Method = triedMethod, Need = triedNeed });
-        return TypedResults.Ok(tried with { Unprotected = OfScope(await grains.ReadGaps(who, tried), tried.Scope) });
+        all = all with { Protections = new Dictionary<string, Protection>(all.Protections) { [tried.Scope] = tried.Spec } };
+        return TypedResults.Ok(tried with { Unprotected = OfScope(await grains.ReadGaps(all, who), tried.Scope) });
     }
 
     internal static async Task<Results<Ok<ProtectionView>, ValidationProblem, ProblemHttpResult>> Put(
         [Description(Scoped)] string scope, JsonBody<Protection> body, Requester who, IGrainFactory grains, AuditNote note,
         AnswerNotice notice)
     {
-        var (before, _) = await Find(scope, who, grains);
+        var stored = await Stored(grains);
+        var (before, problem) = await Find(scope, stored, who, grains);
         body.KeepUnnamed(before?.Spec, notice);
         note.Detail = IAudited.WithDigests(JsonSerializer.Serialize(body.Value, ProtocolJson.Default.Protection));
         if (body.Value.Problem() is var (field, cure))
@@ -98,34 +102,36 @@ internal static class ProtectionEndpoints
             return Problems.Invalid(new Dictionary<string, string[]> { [field] = [cure] });
         }
 
-        var scopes = (await grains.GetGrain<IGroupsGrain>(0).All()).Protections;
-        if (before is not null && ProtectionSums.Problem(scopes, before.Scope, body.Value) is var (list, limit))
+        var errors = new Dictionary<string, string[]>();
+        problem ??= stored.JudgeProtection(before!.Scope, body.Value, who, errors).Problem;
+        if (errors.Count > 0)
         {
-            return Problems.Invalid(new Dictionary<string, string[]> { [list] = [limit] });
+            return Problems.Invalid(errors);
         }
 
-        var problem = await Store(scope, body.Value, who, grains);
+        problem ??= (await grains.GetGrain<IGroupsGrain>(0).Protect(before!.Scope, body.Value)).ToResult();
         if (problem is not null)
         {
             return problem;
         }
 
-        var (view, _) = await Find(scope, who, grains);
+        var (view, _) = await Find(scope, await Stored(grains), who, grains);
         return TypedResults.Ok(view is null ? null : await WithGaps(view, who, grains));
     }
 
     internal static async Task<Results<NoContent, ProblemHttpResult>> Remove(
         [Description(Scoped)] string scope, Requester who, IGrainFactory grains, AnswerNotice notice)
     {
-        var (known, _) = await Find(scope, who, grains);
-        var scopes = (await grains.GetGrain<IGroupsGrain>(0).All()).Protections;
-        var problem = await Store(scope, null, who, grains);
+        var stored = await Stored(grains);
+        var (known, problem) = await Find(scope, stored, who, grains);
+        problem ??= stored.JudgeProtection(known!.Scope, null, who, errors: []).Problem
+            ?? (await grains.GetGrain<IGroupsGrain>(0).Protect(known.Scope, null)).ToResult();
         if (problem is not null)
         {
             return problem;
         }
 
-        if (known is not null && !scopes.ContainsKey(known.Scope))
+        if (known is not null && !stored.Protections.ContainsKey(known.Scope))
         {
             notice.NothingChanged($"{known.Name} has no protection of its own.");
         }
@@ -162,45 +168,35 @@ internal static class ProtectionEndpoints
         return merged with { NeverRestart = never is [] ? null : never };
     }
 
-    /// <summary>The 403 for a person who may not make this change of a scope's protection; null when nothing is missing.</summary>
-    internal static ProblemHttpResult? RefusedProtection(this Requester who, string scope, Protection? before, Protection? protection)
+    /// <summary>Judges a scope's protection whose own fields are right, or with null its removal. Of no use if there are errors.</summary>
+    internal static Judged<GroupsState> JudgeProtection(
+        this GroupsState stored, string scope, Protection? protection, Requester who, Dictionary<string, string[]> errors)
     {
-        var requester = who;
-        var addedProbes = protection?.Probes?.Except(before?.Probes ?? []);
+        if (protection is not null && ProtectionSums.Problem(stored.Protections, scope, protection) is var (list, limit))
+        {
+            errors[list] = [limit];
+        }
+
+        var addedProbes = protection?.Probes?.Except(stored.Protections.GetValueOrDefault(scope)?.Probes ?? []);
         if (addedProbes is not null && addedProbes.Any(probe => probe.Command is not null))
         {
-            requester = who with { Needed = Powers.Administer };
+            who = who with { Needed = Powers.Administer };
         }
 
-        var clusters = new List<ClusterId>();
-        if (Targets.ClusterOf(scope) is { } cluster)
-        {
-            clusters.Add(cluster);
-        }
-
-        return requester.Refused(clusters);
-    }
-
-    private static async Task<ProblemHttpResult?> Store(string scope, Protection? protection, Requester who, IGrainFactory grains)
-    {
-        var (known, problem) = await Find(scope, who, grains);
-        if (known is null)
-        {
-            return problem;
-        }
-
-        if (who.RefusedProtection(known.Scope, known.Spec, protection) is { } forbidden)
+        var forbidden = Targets.ClusterOf(scope) is { } cluster ? who.Refused(cluster) : who.Refused([]);
+        if (forbidden is not null)
         {
             return forbidden;
         }
 
-        var refusal = await grains.GetGrain<IGroupsGrain>(0).Protect(known.Scope, protection);
-        return refusal.ToResult();
+        return stored.WithProtection(scope, protection);
     }
 
-    private static async Task<(ProtectionView? View, ProblemHttpResult? Problem)> Find(string scope, Requester who, IGrainFactory grains)
+    private static Task<GroupsState> Stored(IGrainFactory grains) => grains.GetGrain<IGroupsGrain>(0).All();
+
+    private static async Task<(ProtectionView? View, ProblemHttpResult? Problem)> Find(
+        string scope, GroupsState all, Requester who, IGrainFactory grains)
     {
-        var all = await grains.GetGrain<IGroupsGrain>(0).All();
         var own = new ProtectionView(scope, scope, all.Protections.GetValueOrDefault(scope) ?? new());
         if (all.Rules.NoSuchGroup(scope) is { } missing)
         {

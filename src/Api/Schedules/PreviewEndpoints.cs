@@ -7,6 +7,7 @@ using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Agents;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Domain.Sources;
+using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.Schedules;
 
 namespace NannyOrleans.Api.Schedules;
@@ -61,7 +62,8 @@ internal static class PreviewEndpoints
         }
 
         var errors = new Dictionary<string, string[]>();
-        var schedule = await (spec with { Name = before?.Name ?? "new" }).Read(errors, before, who, grains, sources, clock);
+        var rules = await grains.ReadGroups();
+        var schedule = await (spec with { Name = before?.Name ?? "new" }).Read(errors, before, book, rules, who, grains, sources, clock);
         if (errors.Count > 0)
         {
             return Problems.Invalid(errors);

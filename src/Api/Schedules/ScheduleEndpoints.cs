@@ -63,19 +63,21 @@ internal static class ScheduleEndpoints
         TimeProvider clock, AnswerNotice notice)
     {
         var errors = new Dictionary<string, string[]>();
-        var schedule = await body.Value.Read(errors, before: null, who, grains, sources, clock);
+        var book = await grains.Book().Get();
+        var schedule = await body.Value.Read(errors, before: null, book, await grains.ReadGroups(), who, grains, sources, clock);
         if (errors.Count > 0)
         {
             return Problems.Invalid(errors);
         }
 
-        if (await Save(schedule, who, grains) is { } problem)
+        var saved = await Save(schedule, before: null, book, who, grains);
+        if (saved.Problem is { } problem)
         {
             return problem;
         }
 
         var view = await View(schedule.Name, who, grains, previews);
-        notice.Say(await Doubts(schedule, view, grains));
+        notice.Say(Doubts(schedule, view, saved.Warnings));
         return TypedResults.Created($"{Path}/{Uri.EscapeDataString(schedule.Name)}", view);
     }
 
@@ -102,23 +104,26 @@ internal static class ScheduleEndpoints
         }
 
         var errors = new Dictionary<string, string[]>();
-        var schedule = await Replacing(ScheduleSpec.Of(before), body, notice).Read(errors, before, who, grains, sources, clock);
+        var book = await grains.Book().Get();
+        var rules = await grains.ReadGroups();
+        var spec = Replacing(ScheduleSpec.Of(before), body, notice);
+        var schedule = await spec.Read(errors, before, book, rules, who, grains, sources, clock);
         if (errors.Count > 0)
         {
             return Problems.Invalid(errors);
         }
 
-        if (await Save(schedule, who, grains) is { } refused)
+        var saved = await Save(schedule, before, book, who, grains);
+        if (saved.Problem is { } refused)
         {
             return refused;
         }
 
         await ticks.Tick(schedule);
         var view = await View(name, who, grains, previews);
-        var rules = await grains.ReadGroups();
         var count = ReachCount.In(grains, before.Clusters, schedule.Clusters);
         notice.Say(await count.InWords($"Schedule {name}", MachineSelection.Of(before, rules), MachineSelection.Of(schedule, rules)));
-        notice.Say(await Doubts(schedule, view, grains));
+        notice.Say(Doubts(schedule, view, saved.Warnings));
         return TypedResults.Ok(view);
     }
 
@@ -195,16 +200,19 @@ internal static class ScheduleEndpoints
         foreach (var spec in homelab.Where(spec => book.Find(spec.Name!) is null))
         {
             var zoned = spec with { TimeZone = body.Value.TimeZone };
-            var schedule = await zoned.Read(errors, before: null, who, grains, sources, clock);
+            var schedule = await zoned.Read(errors, before: null, book, await grains.ReadGroups(), who, grains, sources, clock);
             if (errors.Count > 0)
             {
                 return Problems.Invalid(errors);
             }
 
-            if (await Save(schedule, who, grains) is { } problem)
+            var (next, problem) = await Save(schedule, before: null, book, who, grains);
+            if (next is null)
             {
-                return problem;
+                return problem!;
             }
+
+            book = next;
         }
 
         return await List(who, grains, previews);
@@ -242,15 +250,12 @@ internal static class ScheduleEndpoints
         return body.Value;
     }
 
-    private static async Task<ProblemHttpResult?> Save(Schedule schedule, Requester who, IGrainFactory grains)
+    private static async Task<Judged<ScheduleBook>> Save(
+        Schedule schedule, Schedule? before, ScheduleBook book, Requester who, IGrainFactory grains)
     {
-        if (who.Refused(schedule.Clusters) is { } refused)
-        {
-            return refused;
-        }
-
-        var refusal = await grains.Book().Put(schedule);
-        return refusal.ToResult();
+        var judged = await schedule.Judge(before, book, who, grains);
+        var problem = judged.Problem ?? (await grains.Book().Put(schedule)).ToResult();
+        return problem is null ? judged : new(null, problem);
     }
 
     internal static async Task<Preview?> PreviewOf(string name, Requester who, IGrainFactory grains, Previews previews)
@@ -269,9 +274,9 @@ internal static class ScheduleEndpoints
         return await ScheduleViews.Of(preview, who.Sight, grains);
     }
 
-    private static async Task<string?> Doubts(Schedule schedule, ScheduleView? view, IGrainFactory grains)
+    private static string? Doubts(Schedule schedule, ScheduleView? view, IEnumerable<string> warnings)
     {
-        var doubts = ScheduleChecks.Doubts(schedule, await grains.NodesOf(schedule)).ToList();
+        var doubts = warnings.ToList();
         if (view is { Notice: null, Next: { } next } && schedule.Action is not ScheduleAction.Reboot
             && ScheduleChecks.Idle(next, "As the machines are now, its next window") is { } idle)
         {

@@ -5,6 +5,7 @@ using NannyOrleans.Api.Accounts;
 using NannyOrleans.Api.Audit;
 using NannyOrleans.Api.Campaigns;
 using NannyOrleans.Api.Patches;
+using NannyOrleans.Api.Settings;
 using NannyOrleans.Contracts.Campaigns;
 using NannyOrleans.Contracts.Schedules;
 using NannyOrleans.Domain.Access;
@@ -20,17 +21,16 @@ using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Api.Schedules;
 
-/// <summary>Makes a schedule from its request.</summary>
+/// <summary>Makes a schedule from its request, and judges the change.</summary>
 internal static class ScheduleReading
 {
     /// <summary>The schedule that this is, owned by the caller. It is of no use if there are errors.</summary>
     public static async Task<Schedule> Read(
-        this ScheduleSpec spec, Dictionary<string, string[]> errors, Schedule? before, Requester who, IGrainFactory grains,
-        UpdateSources sources, TimeProvider clock)
+        this ScheduleSpec spec, Dictionary<string, string[]> errors, Schedule? before, ScheduleBook book, GroupRules rules, Requester who,
+        IGrainFactory grains, UpdateSources sources, TimeProvider clock)
     {
         var now = clock.GetUtcNow();
         var zone = errors.ReadZone(spec.TimeZone, clock, before?.TimeZone);
-        var rules = await grains.ReadGroups();
         var clusters = await errors.ReadClusters(spec.Clusters, before?.Clusters, who.Sight, grains);
         if (clusters is [] && who.Reach.Clusters is { } reach)
         {
@@ -67,7 +67,7 @@ internal static class ScheduleReading
             errors["tags"] = ["These are too many tags, pools and names. Give the machines one tag, and choose that."];
         }
 
-        var canFollow = await spec.CanFollow(who, grains);
+        var canFollow = spec.Follows is null || who.Sees(book.Find(spec.Follows.Schedule));
         if (OneTime.Parse(schedule.When) is { } only)
         {
             var isSwitchedOff = !schedule.Enabled && schedule.When == before?.When;
@@ -91,7 +91,6 @@ internal static class ScheduleReading
         // One that was saved before can always be switched off.
         if (errors.Count is 0 && (before is null || schedule.Enabled))
         {
-            var book = await grains.Book().Get();
             foreach (var (field, cure) in ScheduleChecks.Faults(schedule, book, await grains.NodesOf(schedule)))
             {
                 errors[field] = [cure];
@@ -99,6 +98,19 @@ internal static class ScheduleReading
         }
 
         return schedule;
+    }
+
+    /// <summary>Judges a new or changed schedule whose fields are right.</summary>
+    public static async Task<Judged<ScheduleBook>> Judge(
+        this Schedule schedule, Schedule? before, ScheduleBook book, Requester who, IGrainFactory grains)
+    {
+        if ((who.Refused((before ?? schedule).Clusters) ?? who.Refused(schedule.Clusters)) is { } forbidden)
+        {
+            return forbidden;
+        }
+
+        Judged<ScheduleBook> judged = book.With(schedule);
+        return judged with { Warnings = [.. ScheduleChecks.Doubts(schedule, await grains.NodesOf(schedule))] };
     }
 
     private static TimeSpan? ReadApprovalLead(this ScheduleSpec spec, Dictionary<string, string[]> errors)
@@ -116,17 +128,5 @@ internal static class ScheduleReading
     {
         var hours = errors.ReadNumber("download_hours", spec.DownloadHours, 0, ScheduleDownloads.MostHours);
         return hours is BatchDownloads.UsualHours ? null : hours;
-    }
-
-    private static async Task<bool> CanFollow(this ScheduleSpec spec, Requester who, IGrainFactory grains)
-    {
-        if (spec.Follows is null)
-        {
-            return true;
-        }
-
-        var book = await grains.Book().Get();
-        var earlier = book.Find(spec.Follows.Schedule);
-        return earlier is not null && who.Rights.OnAll(earlier.Clusters).HasFlag(Powers.View);
     }
 }

@@ -65,13 +65,13 @@ internal static class AcceptedRiskEndpoints
             risk = AcceptedRiskReading.On(risk, await grains.Inside(target));
         }
 
-        if (who.Refused(risk) is { } refused)
+        var advisories = Advisories(grains);
+        var book = await advisories.Book();
+        if (risk.Judge(book, who, now).Problem is { } refused)
         {
             return refused;
         }
 
-        var advisories = Advisories(grains);
-        var book = await advisories.Book();
         var isUnknown = book.Feeds.Count > 0 && await advisories.Describe(risk.Cve) is [];
         var stored = await advisories.Accept(risk);
         if (stored.IsRefused)

@@ -1,7 +1,9 @@
 using System.ComponentModel;
+using NannyOrleans.Api.Accounts;
 using NannyOrleans.Api.Audit;
 using NannyOrleans.Api.Http;
 using NannyOrleans.Api.PackageHolds;
+using NannyOrleans.Api.Settings;
 using NannyOrleans.Contracts;
 using NannyOrleans.Contracts.Vulnerabilities;
 using NannyOrleans.Domain.Targets;
@@ -10,7 +12,7 @@ using NannyOrleans.Readers;
 
 namespace NannyOrleans.Api.Vulnerabilities;
 
-/// <summary>Makes an accepted risk from its request.</summary>
+/// <summary>Makes an accepted risk from its request, and judges the change.</summary>
 internal static class AcceptedRiskReading
 {
     /// <summary>The risk for all machines; null when a field is wrong.</summary>
@@ -50,6 +52,17 @@ internal static class AcceptedRiskReading
     /// <summary>A risk for one machine alone.</summary>
     public static AcceptedRisk On(AcceptedRisk risk, Target machine) =>
         risk with { AgentId = machine.Id, Cluster = machine.Cluster, Name = HoldReading.NameOf(machine) };
+
+    /// <summary>Judges a new or changed risk whose fields are right.</summary>
+    public static Judged<IReadOnlyList<AcceptedRisk>> Judge(this AcceptedRisk risk, AdvisoryBook book, Requester who, DateTimeOffset now)
+    {
+        if (who.Refused(risk) is { } forbidden)
+        {
+            return forbidden;
+        }
+
+        return AcceptedRisks.Put(book.Accepted, risk, now);
+    }
 
     private static DateTimeOffset? ReadEnd(this AcceptedRiskRequest request, Dictionary<string, string[]> errors, DateTimeOffset now)
     {

@@ -87,6 +87,72 @@ public sealed record GroupsState
     /// <summary>The same for the guest settings; null when nothing is set.</summary>
     [JsonIgnore]
     public GuestRules? GuestRules => GuestSettings is null ? null : field ??= new(GuestSettings, Groups);
+
+    /// <summary>Makes a state. A copy of another one would keep the rules that were made of its groups.</summary>
+    public static GroupsState Of(
+        IReadOnlyList<Group> groups, IReadOnlyDictionary<string, Protection> protections,
+        IReadOnlyDictionary<string, GuestSettings>? guestSettings) =>
+        new() { Groups = groups, Protections = protections, GuestSettings = guestSettings is { Count: > 0 } ? guestSettings : null };
+
+    /// <inheritdoc cref="GroupRules.With"/>
+    public Outcome<GroupsState> With(Group group)
+    {
+        var hasSettings = GuestSettings?.ContainsKey(ProtectionScopes.Group + group.Name) is true;
+        if (hasSettings && GuestSettingsChecks.Refused(group) is { } unsteady)
+        {
+            return unsteady;
+        }
+
+        var next = Rules.With(group);
+        return next.IsRefused ? next.Refusal : Of(next.Value, Protections, GuestSettings);
+    }
+
+    /// <summary>Deletes a group with its protection and guest settings, unless another one comes after it.</summary>
+    public Outcome<GroupsState> Without(string name)
+    {
+        if (Groups.FirstOrDefault(group => group.After.Contains(name)) is { } later)
+        {
+            return new Refusal("in-use", $"Group {later.Name} comes after {name}. Change that group first.");
+        }
+
+        var scope = ProtectionScopes.Group + name;
+        return Of([.. Groups.Where(group => group.Name != name)], Others(Protections, scope), Others(GuestSettings, scope));
+    }
+
+    /// <summary>Sets a scope's protection, or with null removes it.</summary>
+    public Outcome<GroupsState> WithProtection(string scope, Protection? protection)
+    {
+        var next = Others(Protections, scope);
+        if (protection is not null)
+        {
+            next[scope] = protection;
+            if (ProtectionScopes.TooMany(next.Count) is { } tooMany)
+            {
+                return tooMany;
+            }
+        }
+
+        return Of(Groups, next, GuestSettings);
+    }
+
+    /// <summary>Sets a scope's guest settings, or with null or empty ones removes them.</summary>
+    public Outcome<GroupsState> WithGuestSettings(string scope, GuestSettings? settings)
+    {
+        var next = Others(GuestSettings, scope);
+        if (settings is { IsEmpty: false })
+        {
+            next[scope] = settings;
+            if (GuestSettingsChecks.Refused(next, scope, Rules) is { } refusal)
+            {
+                return refusal;
+            }
+        }
+
+        return Of(Groups, Protections, next);
+    }
+
+    private static Dictionary<string, T> Others<T>(IReadOnlyDictionary<string, T>? scopes, string scope) =>
+        scopes?.Where(entry => entry.Key != scope).ToDictionary() ?? [];
 }
 
 [GrainType("groups")]
@@ -103,85 +169,37 @@ internal sealed partial class GroupsGrain(
 
     public Task<GroupsState> All() => Task.FromResult(stored.State);
 
-    public async Task<Refusal?> Put(Group group)
-    {
-        var hasSettings = stored.State.GuestSettings?.ContainsKey(ProtectionScopes.Group + group.Name) is true;
-        if (hasSettings && GuestSettingsChecks.Refused(group) is { } unsteady)
-        {
-            return unsteady;
-        }
+    public Task<Refusal?> Put(Group group) => Store(stored.State.With(group));
 
-        var next = stored.State.Rules.With(group);
-        if (!next.IsRefused)
-        {
-            await Store(next.Value, stored.State.Protections, stored.State.GuestSettings);
-        }
+    public Task<Refusal?> Remove(string name) => Store(stored.State.Without(name));
 
-        return next.Refusal;
-    }
-
-    public async Task<Refusal?> Remove(string name)
-    {
-        if (stored.State.Groups.FirstOrDefault(group => group.After.Contains(name)) is { } later)
-        {
-            return new("in-use", $"Group {later.Name} comes after {name}. Change that group first.");
-        }
-
-        var scope = ProtectionScopes.Group + name;
-        Group[] staying = [.. stored.State.Groups.Where(group => group.Name != name)];
-        await Store(staying, Without(stored.State.Protections, scope), Without(stored.State.GuestSettings, scope));
-        return null;
-    }
-
-    public async Task<Refusal?> Protect(string scope, Protection? protection)
-    {
-        var next = Without(stored.State.Protections, scope);
-        if (protection is not null)
-        {
-            next[scope] = protection;
-            if (ProtectionScopes.TooMany(next.Count) is { } tooMany)
-            {
-                return tooMany;
-            }
-        }
-
-        await Store(stored.State.Groups, next, stored.State.GuestSettings);
-        return null;
-    }
+    public Task<Refusal?> Protect(string scope, Protection? protection) => Store(stored.State.WithProtection(scope, protection));
 
     public async Task<Refusal?> SetGuestSettings(string scope, GuestSettings? settings)
     {
-        var next = Without(stored.State.GuestSettings, scope);
-        if (settings is { IsEmpty: false })
+        var next = stored.State.WithGuestSettings(scope, settings);
+        if (settings is null && !next.IsRefused)
         {
-            next[scope] = settings;
-            if (GuestSettingsChecks.Refused(next, scope, stored.State.Rules) is { } refusal)
-            {
-                return refusal;
-            }
+            await Audit(next.Value.GuestSettings?.ToDictionary() ?? [], "its guest was deleted");
         }
 
-        if (settings is null)
-        {
-            await Audit(next, "its guest was deleted");
-        }
-
-        await Store(stored.State.Groups, stored.State.Protections, next);
-        return null;
+        return await Store(next);
     }
 
     public async Task MoveSettings(SettingsMove move)
     {
         var next = stored.State.GuestSettings is { } settings ? MachineSettings.Move(settings, move) : [];
         await Audit(next, "it takes the place of another machine");
-        await Store(MachineSettings.Move(stored.State.Groups, move), MachineSettings.Move(stored.State.Protections, move), next);
+        var groups = MachineSettings.Move(stored.State.Groups, move);
+        await Store(GroupsState.Of(groups, MachineSettings.Move(stored.State.Protections, move), next));
     }
 
     public async Task DropSettings(SettingsDrop drop)
     {
         var next = stored.State.GuestSettings is { } settings ? MachineSettings.Drop(settings, drop) : [];
         await Audit(next, "its machine was forgotten or replaced");
-        await Store(MachineSettings.Drop(stored.State.Groups, drop), MachineSettings.Drop(stored.State.Protections, drop), next);
+        var groups = MachineSettings.Drop(stored.State.Groups, drop);
+        await Store(GroupsState.Of(groups, MachineSettings.Drop(stored.State.Protections, drop), next));
     }
 
     public async Task<Dictionary<JobId, string>> Admit(string owner, Ticket[] tickets, DownMember[]? down)
@@ -193,9 +211,6 @@ internal sealed partial class GroupsGrain(
 
     public async Task<Dictionary<JobId, string>> Ask(string owner, Ticket[] tickets) =>
         await Admit(owner, tickets, await GrainFactory.ReadDown(stored.State.Rules, tickets));
-
-    private static Dictionary<string, T> Without<T>(IReadOnlyDictionary<string, T>? scopes, string scope) =>
-        scopes?.Where(entry => entry.Key != scope).ToDictionary() ?? [];
 
     // Before the change: what can't be written down is not done. The entry has what a person needs to set a permission again.
     private Task Audit(Dictionary<string, GuestSettings> next, string reason)
@@ -217,20 +232,19 @@ internal sealed partial class GroupsGrain(
         return Task.WhenAll(entries.Select(audit.Add));
     }
 
-    private async Task Store(
-        IReadOnlyList<Group> groups, IReadOnlyDictionary<string, Protection> protections,
-        IReadOnlyDictionary<string, GuestSettings>? guestSettings)
+    private async Task<Refusal?> Store(Outcome<GroupsState> outcome)
     {
-        var before = stored.State;
-        var next = new GroupsState
+        if (outcome.IsRefused)
         {
-            Groups = groups,
-            Protections = protections,
-            GuestSettings = guestSettings is { Count: > 0 } ? guestSettings : null,
-        };
+            return outcome.Refusal;
+        }
+
+        var before = stored.State;
+        var next = outcome.Value;
         try
         {
             await stored.Replace(next, this, changes, new(ChangeKind.Schedules));
+            return null;
         }
         finally
         {

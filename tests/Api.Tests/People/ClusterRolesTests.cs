@@ -1,4 +1,5 @@
 using System.Text.Json;
+using NannyOrleans.Api.Tests.Config;
 using NannyOrleans.Api.Tests.Support;
 
 namespace NannyOrleans.Api.Tests.People;
@@ -106,6 +107,12 @@ public sealed class ClusterRolesTests(SharedServer shared)
         var batch = (await world.Operator.PostLikeCurl("/api/patches", $$"""{"agent_ids":["{{Some.GuestId(world.Own, vm)}}"],"mode":"dry-run"}""")).Is(202);
         Assert.Equal("forbidden", batch.Json.GetProperty("targets")[0].GetProperty("refusal").GetProperty("code").GetString());
         Assert.True(world.Machine.HasNoJob());
+
+        // So are its holds, by a request as in a file.
+        var hold = $$"""{"agent_id":"{{Some.GuestId(world.Own, vm)}}","package_names":["*"]}""";
+        var plan = await OwnCluster.PlanOf(world.Operator, $$"""holds: [{machine: {{Some.GuestId(world.Own, vm)}}, packages: ["*"]}]""");
+        var refused = (await world.Operator.PostLikeCurl("/api/packages/exceptions", hold)).IsProblem(403, "forbidden");
+        Assert.Equal(refused.GetProperty("detail").GetString(), Assert.Single(plan.Problems).Message);
     }
 
     /// <summary>Two clusters with a container each, a machine, and what was done on the other cluster.</summary>
