@@ -40,8 +40,10 @@ public static class ReleaseGate
         }
     }
 
-    /// <summary>True when a call has failed because the silo that got it lacks the method. Then nothing of it was done.</summary>
+    /// <summary>True when a call has failed because the silo that got it lacks the method or grain. Then nothing of it was done.</summary>
     // Orleans has no exception of its own for it: the silo says which name it could not read.
     public static bool IsUnknownCall(Exception failure) =>
-        failure is TypeLoadException && failure.Message.StartsWith("Unable to resolve type alias", StringComparison.Ordinal);
+        failure is TypeLoadException
+        && (failure.Message.StartsWith("Unable to resolve type alias", StringComparison.Ordinal)
+            || failure.Message.StartsWith("Unable to parse or load type \"NannyOrleans.Grains.", StringComparison.Ordinal));
 }
