@@ -29,7 +29,7 @@ internal sealed class CalendarFile
     /// <summary>Gives a freeze with all that is still to come in a calendar.</summary>
     /// <param name="freeze">The freeze.</param>
     /// <param name="text">The calendar.</param>
-    /// <param name="years">The years for which periods are also stored in the form of earlier releases.</param>
+    /// <param name="years">The years for which periods are stored beside the events.</param>
     /// <param name="clock">The server's clock.</param>
     public static Outcome<Freeze> Read(Freeze freeze, string text, int years, TimeProvider clock)
     {

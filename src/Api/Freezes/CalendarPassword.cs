@@ -3,7 +3,7 @@ using NannyOrleans.Silo.Audit;
 
 namespace NannyOrleans.Api.Freezes;
 
-/// <summary>Encrypts the user and password in a calendar's address. Earlier releases go on reading the address without them.</summary>
+/// <summary>Encrypts the user and password in a calendar's address.</summary>
 internal static class CalendarPassword
 {
     /// <summary>Gives the freeze as it is stored: its <see cref="Freeze.Url"/> has no user and no password.</summary>

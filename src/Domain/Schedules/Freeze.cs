@@ -10,7 +10,7 @@ namespace NannyOrleans.Domain.Schedules;
 /// <param name="Periods">The frozen times, by start. With <see cref="Events"/>, only the first of them: ask <see cref="Coming"/>.</param>
 public sealed record Freeze(string Name, IReadOnlyList<Period> Periods)
 {
-    private const int PeriodsForOlderReleases = 100;
+    private const int PeriodsKeptWithEvents = 100;
     private const int YearsShown = 10;
 
     /// <summary>Only for these schedules; empty for all.</summary>
@@ -57,16 +57,16 @@ public sealed record Freeze(string Name, IReadOnlyList<Period> Periods)
     public static readonly TimeSpan StandsFor = TimeSpan.FromDays(3);
 
     /// <summary>
-    /// Gives the freeze with a calendar. An earlier release skips <see cref="Events"/>, or drops them. So the first periods are stored
-    /// as it reads them, and it counts the time after them as frozen.
+    /// Gives the freeze with a calendar. Its first periods are stored too, for the day when the system no longer knows a time zone of
+    /// <see cref="Events"/>. The time after them then counts as frozen.
     /// </summary>
     /// <param name="events">The calendar.</param>
-    /// <param name="span">The time from now for which an earlier release gets periods.</param>
+    /// <param name="span">The time from now for which periods are stored.</param>
     public Freeze With(FreezeEvents events, Period span)
     {
-        var first = events.In(span).Take(PeriodsForOlderReleases + 1).ToArray();
-        var knownUntil = first.Length > PeriodsForOlderReleases ? first[^1].Start : span.End;
-        return this with { Events = events, Periods = [.. first.Take(PeriodsForOlderReleases)], KnownUntil = knownUntil };
+        var first = events.In(span).Take(PeriodsKeptWithEvents + 1).ToArray();
+        var knownUntil = first.Length > PeriodsKeptWithEvents ? first[^1].Start : span.End;
+        return this with { Events = events, Periods = [.. first.Take(PeriodsKeptWithEvents)], KnownUntil = knownUntil };
     }
 
     /// <summary>The time from which its calendar is not known, so that all counts as frozen; null when it does not run out.</summary>

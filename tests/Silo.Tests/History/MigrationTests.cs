@@ -4,7 +4,6 @@ using Microsoft.EntityFrameworkCore.Migrations;
 using Microsoft.Extensions.DependencyInjection;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Grains.History;
-using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Silo.History;
 using NannyOrleans.Silo.Tests.Storage;
@@ -64,26 +63,11 @@ public sealed class MigrationTests(SharedPostgres postgres)
     }
 
     [Fact]
-    public async Task The_way_back_keeps_what_the_release_before_can_read()
-    {
-        await using var file = await new HistoryFile().Made();
-        var history = new OperationHistory(file, file.Writes(), TimeProvider.System);
-        await history.Add(Stored.Ended, new("out", "err"), AuditEntry.System);
-        await history.Keep(Stored.Running with { Id = JobId.Parse("01M83HW1FS84TGPXTCYJ45S8GD") });
-        await using var database = file.CreateDbContext();
-        await database.GetService<IMigrator>().MigrateAsync("MetricsAndAudit");
-        Assert.Equal((1L, 1L), (await file.Count("operations"), await file.Count("operation_outputs")));
-        Assert.Equal(100, file.Data.Ask<long>("history.db", "SELECT Vmid FROM operations"));
-    }
-
-    [Fact]
-    public async Task On_PostgreSQL_the_model_is_what_the_migrations_make_and_the_way_back_leaves_nothing()
+    public async Task On_PostgreSQL_the_model_is_what_the_migrations_make()
     {
         await using var tables = await new HistoryOnPostgres(postgres).Made();
         await using var database = tables.CreateDbContext();
         Assert.False(database.Database.HasPendingModelChanges());
-        await database.GetService<IMigrator>().MigrateAsync(Migration.InitialDatabase);
-        Assert.Equal("__EFMigrationsHistory", await tables.Ask<string>("SELECT string_agg(tablename, ' ') FROM pg_tables WHERE schemaname = 'public'"));
     }
 
     [Fact]

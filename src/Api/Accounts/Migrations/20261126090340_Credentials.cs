@@ -82,18 +82,5 @@ namespace NannyOrleans.Api.Accounts.Migrations
                 table: "PersonalTokens",
                 column: "PersonId");
         }
-
-        /// <inheritdoc />
-        protected override void Down(MigrationBuilder migrationBuilder)
-        {
-            migrationBuilder.DropTable(
-                name: "PersonalTokens");
-
-            migrationBuilder.DropTable(
-                name: "RecoveryCodes");
-
-            migrationBuilder.DropTable(
-                name: "SecondFactors");
-        }
     }
 }

@@ -45,15 +45,5 @@ namespace NannyOrleans.Silo.History.Migrations
                 table: "operations",
                 columns: new[] { "Cluster", "Vmid" });
         }
-
-        /// <inheritdoc />
-        protected override void Down(MigrationBuilder migrationBuilder)
-        {
-            migrationBuilder.DropTable(
-                name: "operation_outputs");
-
-            migrationBuilder.DropTable(
-                name: "operations");
-        }
     }
 }

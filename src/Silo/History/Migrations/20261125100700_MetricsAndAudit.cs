@@ -50,15 +50,5 @@ namespace NannyOrleans.Silo.History.Migrations
                 table: "metrics",
                 column: "At");
         }
-
-        /// <inheritdoc />
-        protected override void Down(MigrationBuilder migrationBuilder)
-        {
-            migrationBuilder.DropTable(
-                name: "audit");
-
-            migrationBuilder.DropTable(
-                name: "metrics");
-        }
     }
 }

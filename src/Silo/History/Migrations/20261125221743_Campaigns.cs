@@ -43,15 +43,5 @@ namespace NannyOrleans.Silo.History.Migrations
                 table: "campaigns",
                 columns: new[] { "Cluster", "Id" });
         }
-
-        /// <inheritdoc />
-        protected override void Down(MigrationBuilder migrationBuilder)
-        {
-            migrationBuilder.DropTable(
-                name: "campaign_events");
-
-            migrationBuilder.DropTable(
-                name: "campaigns");
-        }
     }
 }

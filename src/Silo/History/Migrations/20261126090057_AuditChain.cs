@@ -78,15 +78,5 @@ namespace NannyOrleans.Silo.History.Migrations
                 BEGIN SELECT RAISE(ABORT, 'The audit log is append-only.'); END
                 """);
         }
-
-        /// <inheritdoc />
-        protected override void Down(MigrationBuilder migrationBuilder)
-        {
-            migrationBuilder.DropTable(
-                name: "audit_log");
-
-            migrationBuilder.DropTable(
-                name: "audit_head");
-        }
     }
 }

@@ -41,12 +41,5 @@ namespace NannyOrleans.Silo.History.Migrations
                 table: "pending_updates",
                 column: "Package");
         }
-
-        /// <inheritdoc />
-        protected override void Down(MigrationBuilder migrationBuilder)
-        {
-            migrationBuilder.DropTable(
-                name: "pending_updates");
-        }
     }
 }

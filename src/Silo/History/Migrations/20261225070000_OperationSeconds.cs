@@ -9,6 +9,4 @@ internal sealed class OperationSeconds : Migration
 {
     protected override void Up(MigrationBuilder migrationBuilder) =>
         migrationBuilder.AddColumn<int>("Seconds", "operations", "INTEGER", nullable: true);
-
-    protected override void Down(MigrationBuilder migrationBuilder) => migrationBuilder.DropColumn("Seconds", "operations");
 }

@@ -13,10 +13,4 @@ internal sealed class UpdateSources : Migration
         migrationBuilder.AddColumn<string>("Source", "pending_updates", "TEXT", nullable: false, defaultValue: "packages");
         migrationBuilder.AddColumn<string>("Source", "exposures", "TEXT", nullable: false, defaultValue: "packages");
     }
-
-    protected override void Down(MigrationBuilder migrationBuilder)
-    {
-        migrationBuilder.Sql("ALTER TABLE pending_updates DROP COLUMN Source");
-        migrationBuilder.Sql("ALTER TABLE exposures DROP COLUMN Source");
-    }
 }

@@ -17,12 +17,4 @@ internal sealed class UnmarkedUpdates : Migration
             migrationBuilder.AddColumn<bool>("SecurityUnknown", table, "INTEGER", nullable: false, defaultValue: false);
         }
     }
-
-    protected override void Down(MigrationBuilder migrationBuilder)
-    {
-        foreach (var table in Tables)
-        {
-            migrationBuilder.Sql($"ALTER TABLE {table} DROP COLUMN SecurityUnknown");
-        }
-    }
 }

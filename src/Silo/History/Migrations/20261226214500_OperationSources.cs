@@ -10,6 +10,4 @@ internal sealed class OperationSources : Migration
 {
     protected override void Up(MigrationBuilder migrationBuilder) =>
         migrationBuilder.AddColumn<string>("Source", "operations", "TEXT", nullable: true);
-
-    protected override void Down(MigrationBuilder migrationBuilder) => migrationBuilder.Sql("ALTER TABLE operations DROP COLUMN Source");
 }

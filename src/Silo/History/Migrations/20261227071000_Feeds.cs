@@ -27,10 +27,4 @@ internal sealed class Feeds : Migration
                 PRIMARY KEY ("Generation", "Release", "Key", "Part"))
             """);
     }
-
-    protected override void Down(MigrationBuilder migrationBuilder)
-    {
-        migrationBuilder.Sql("DROP TABLE feed_rows");
-        migrationBuilder.Sql("DROP TABLE feed_generations");
-    }
 }

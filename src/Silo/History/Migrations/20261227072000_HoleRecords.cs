@@ -30,10 +30,4 @@ internal sealed class HoleRecords : Migration
             "Mark" TEXT NOT NULL,
             PRIMARY KEY ("Cluster", "Target")) WITHOUT ROWID;
         """);
-
-    protected override void Down(MigrationBuilder migrationBuilder)
-    {
-        migrationBuilder.DropTable("holes");
-        migrationBuilder.DropTable("hole_marks");
-    }
 }

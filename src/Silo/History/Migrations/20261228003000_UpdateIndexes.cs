@@ -14,10 +14,4 @@ internal sealed class UpdateIndexes : Migration
             "IX_pending_updates_Security_Since", "pending_updates", ["Security", "Since"], descending: [true, false]);
         migrationBuilder.CreateIndex("IX_exposures_Cluster", "exposures", "Cluster", filter: "\"Until\" IS NULL");
     }
-
-    protected override void Down(MigrationBuilder migrationBuilder)
-    {
-        migrationBuilder.DropIndex("IX_pending_updates_Security_Since", "pending_updates");
-        migrationBuilder.DropIndex("IX_exposures_Cluster", "exposures");
-    }
 }

@@ -140,27 +140,5 @@ namespace NannyOrleans.Silo.History.PostgresMigrations
                 table: "operations",
                 columns: new[] { "Target", "Created" });
         }
-
-        /// <inheritdoc />
-        protected override void Down(MigrationBuilder migrationBuilder)
-        {
-            migrationBuilder.DropTable(
-                name: "audit");
-
-            migrationBuilder.DropTable(
-                name: "campaign_events");
-
-            migrationBuilder.DropTable(
-                name: "campaigns");
-
-            migrationBuilder.DropTable(
-                name: "metrics");
-
-            migrationBuilder.DropTable(
-                name: "operation_outputs");
-
-            migrationBuilder.DropTable(
-                name: "operations");
-        }
     }
 }

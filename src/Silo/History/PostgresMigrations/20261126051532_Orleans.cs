@@ -17,11 +17,5 @@ namespace NannyOrleans.Silo.History.PostgresMigrations
             using var reader = new StreamReader(stream);
             migrationBuilder.Sql(reader.ReadToEnd());
         }
-
-        /// <inheritdoc />
-        protected override void Down(MigrationBuilder migrationBuilder)
-        {
-            migrationBuilder.Sql("DROP TABLE installation_keys, OrleansReminders, OrleansMembership, OrleansMembershipVersion, OrleansStorage, OrleansQuery");
-        }
     }
 }

@@ -70,17 +70,5 @@ namespace NannyOrleans.Silo.History.PostgresMigrations
                 CREATE TRIGGER audit_head_goes_on BEFORE UPDATE ON audit_head FOR EACH ROW WHEN (NEW."Sequence" <= OLD."Sequence") EXECUTE FUNCTION audit_is_append_only();
                 """);
         }
-
-        /// <inheritdoc />
-        protected override void Down(MigrationBuilder migrationBuilder)
-        {
-            migrationBuilder.DropTable(
-                name: "audit_log");
-
-            migrationBuilder.DropTable(
-                name: "audit_head");
-
-            migrationBuilder.Sql("DROP FUNCTION audit_is_append_only");
-        }
     }
 }

@@ -103,21 +103,5 @@ namespace NannyOrleans.Silo.History.PostgresMigrations
                 SELECT "Target", "Package", "Since", "Cluster", "Security", "Installed", "Available" FROM pending_updates;
                 """);
         }
-
-        /// <inheritdoc />
-        protected override void Down(MigrationBuilder migrationBuilder)
-        {
-            migrationBuilder.DropTable(
-                name: "alerts");
-
-            migrationBuilder.DropTable(
-                name: "exposures");
-
-            migrationBuilder.DropTable(
-                name: "notices");
-
-            migrationBuilder.DropTable(
-                name: "rosters");
-        }
     }
 }

@@ -13,10 +13,4 @@ internal sealed class UpdateSources : Migration
         migrationBuilder.AddColumn<string>("Source", "pending_updates", "text", nullable: false, defaultValue: "packages", collation: "C");
         migrationBuilder.AddColumn<string>("Source", "exposures", "text", nullable: false, defaultValue: "packages", collation: "C");
     }
-
-    protected override void Down(MigrationBuilder migrationBuilder)
-    {
-        migrationBuilder.DropColumn("Source", "pending_updates");
-        migrationBuilder.DropColumn("Source", "exposures");
-    }
 }

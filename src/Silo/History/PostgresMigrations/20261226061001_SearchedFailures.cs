@@ -19,10 +19,4 @@ internal sealed class SearchedFailures : Migration
             "IX_operations_Created", "operations", "Created",
             filter: "\"Searched\" IS NULL AND \"Status\" IN ('Failed', 'Interrupted', 'Timeout')");
     }
-
-    protected override void Down(MigrationBuilder migrationBuilder)
-    {
-        migrationBuilder.DropIndex("IX_operations_Created", "operations");
-        migrationBuilder.DropColumn("Searched", "operations");
-    }
 }

@@ -17,12 +17,4 @@ internal sealed class UnmarkedUpdates : Migration
             migrationBuilder.AddColumn<bool>("SecurityUnknown", table, "boolean", nullable: false, defaultValue: false);
         }
     }
-
-    protected override void Down(MigrationBuilder migrationBuilder)
-    {
-        foreach (var table in Tables)
-        {
-            migrationBuilder.DropColumn("SecurityUnknown", table);
-        }
-    }
 }

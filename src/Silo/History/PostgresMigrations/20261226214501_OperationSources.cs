@@ -10,6 +10,4 @@ internal sealed class OperationSources : Migration
 {
     protected override void Up(MigrationBuilder migrationBuilder) =>
         migrationBuilder.AddColumn<string>("Source", "operations", "text", nullable: true, collation: "C");
-
-    protected override void Down(MigrationBuilder migrationBuilder) => migrationBuilder.DropColumn("Source", "operations");
 }

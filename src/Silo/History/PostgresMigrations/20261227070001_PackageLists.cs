@@ -10,6 +10,4 @@ internal sealed class PackageLists : Migration
 {
     protected override void Up(MigrationBuilder migrationBuilder) => migrationBuilder.Sql(
         """CREATE TABLE "package_lists" ("Id" text COLLATE "C" NOT NULL PRIMARY KEY, "Used" bigint NOT NULL, "Packed" bytea NOT NULL)""");
-
-    protected override void Down(MigrationBuilder migrationBuilder) => migrationBuilder.DropTable("package_lists");
 }

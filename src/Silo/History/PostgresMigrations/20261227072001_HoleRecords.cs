@@ -30,10 +30,4 @@ internal sealed class HoleRecords : Migration
             "Mark" text COLLATE "C" NOT NULL,
             PRIMARY KEY ("Cluster", "Target"));
         """);
-
-    protected override void Down(MigrationBuilder migrationBuilder)
-    {
-        migrationBuilder.DropTable("holes");
-        migrationBuilder.DropTable("hole_marks");
-    }
 }

@@ -31,10 +31,4 @@ internal sealed class FeatureLevelTables : Migration
         CREATE TRIGGER refuse_older_release BEFORE INSERT ON OrleansMembershipVersion FOR EACH ROW EXECUTE FUNCTION refuse_older_release();
         CREATE TRIGGER refuse_older_release BEFORE INSERT ON OrleansMembership FOR EACH ROW EXECUTE FUNCTION refuse_older_release();
         """);
-
-    protected override void Down(MigrationBuilder migrationBuilder) => migrationBuilder.Sql("""
-        DROP FUNCTION refuse_older_release, connection_level CASCADE;
-        DROP TABLE data_level;
-        ALTER TABLE OrleansMembership DROP COLUMN FeatureLevel;
-        """);
 }
