@@ -4,6 +4,7 @@ using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Targets;
 using NannyOrleans.Protocol.Protections;
+using NannyOrleans.Silo.FeatureLevels;
 
 namespace NannyOrleans.Api.Config;
 
@@ -24,7 +25,7 @@ internal sealed class ProtectionSection(Draft draft) : ScopeSection(draft)
         return Task.FromResult(seen.Select(scope => ThingOf(scope.Key, scope.Value)).ToList());
     }
 
-    public override Task<Step?> Put(Entry entry, Thing? before)
+    public override async Task<Step?> Put(Entry entry, Thing? before)
     {
         var scope = entry.Key!;
         var protection = entry.As<Protection>();
@@ -33,11 +34,16 @@ internal sealed class ProtectionSection(Draft draft) : ScopeSection(draft)
         var step = Change(before, after, "put-protection", () => Grain().Protect(scope, protection));
         if (entry.IsWrong || step is null || !entry.Passes(Planned.JudgeProtection(scope, protection, Who, entry.Errors), out var next))
         {
-            return Task.FromResult<Step?>(null);
+            return null;
+        }
+
+        if (entry.IsRefused(await Draft.Grains.RefusedByOlderRelease(protection)))
+        {
+            return null;
         }
 
         Planned = next;
-        return Task.FromResult<Step?>(step.WithDigests(before, after));
+        return step.WithDigests(before, after);
     }
 
     public override Step? Remove(Thing thing, Entry errors)

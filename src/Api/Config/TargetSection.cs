@@ -6,6 +6,7 @@ using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Alerts;
 using NannyOrleans.Domain.Notifications;
 using NannyOrleans.Grains.Alerts;
+using NannyOrleans.Silo.FeatureLevels;
 
 namespace NannyOrleans.Api.Config;
 
@@ -61,6 +62,11 @@ internal sealed class TargetSection(Draft draft) : Section(draft)
         // The links in messages must not change because the file is applied through another address.
         var dashboard = Draft.Stored.Alerts.Targets.GetValueOrDefault(name)?.Shown.Dashboard ?? Draft.Dashboard;
         var target = await entry.Errors.ReadTarget(name, sent, dashboard, Draft.Grains);
+        if (entry.IsRefused(await Draft.Grains.RefusedByOlderRelease(target)))
+        {
+            return null;
+        }
+
         var made = await Draft.Grains.Alerting().DraftTarget(name, target);
         var known = storedMarks.GetValueOrDefault(name) ?? [];
         if (made.IsRefused)

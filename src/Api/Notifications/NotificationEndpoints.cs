@@ -13,6 +13,7 @@ using NannyOrleans.Domain.Notifications;
 using NannyOrleans.Grains.Alerts;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Groups;
+using NannyOrleans.Silo.FeatureLevels;
 
 namespace NannyOrleans.Api.Notifications;
 
@@ -54,6 +55,11 @@ internal static class NotificationEndpoints
         if (errors.Count > 0)
         {
             return Problems.Invalid(errors);
+        }
+
+        if ((await grains.RefusedByOlderRelease(target)).ToResult() is { } tooEarly)
+        {
+            return tooEarly;
         }
 
         if (await grains.Alerting().PutTarget(name, target) is { } wrong)

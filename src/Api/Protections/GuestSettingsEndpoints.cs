@@ -16,6 +16,7 @@ using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.Nodes;
 using NannyOrleans.Grains.Operations;
+using NannyOrleans.Silo.FeatureLevels;
 
 namespace NannyOrleans.Api.Protections;
 
@@ -125,6 +126,11 @@ internal static class GuestSettingsEndpoints
             {
                 errors["applications"] = [tooMany];
             }
+        }
+
+        if ((await grains.RefusedByOlderRelease(settings)).ToResult() is { } tooEarly)
+        {
+            return tooEarly;
         }
 
         return stored.WithGuestSettings(scope, settings);

@@ -18,6 +18,7 @@ using NannyOrleans.Grains.Operations;
 using NannyOrleans.Protocol;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Protections;
+using NannyOrleans.Silo.FeatureLevels;
 
 namespace NannyOrleans.Api.Protections;
 
@@ -109,6 +110,7 @@ internal static class ProtectionEndpoints
             return Problems.Invalid(errors);
         }
 
+        problem ??= (await grains.RefusedByOlderRelease(body.Value)).ToResult();
         problem ??= (await grains.GetGrain<IGroupsGrain>(0).Protect(before!.Scope, body.Value)).ToResult();
         if (problem is not null)
         {

@@ -4,6 +4,7 @@ using System.Text.Json.Serialization.Metadata;
 using NannyOrleans.Api.Accounts;
 using NannyOrleans.Api.Audit;
 using NannyOrleans.Api.Campaigns;
+using NannyOrleans.Api.Http;
 using NannyOrleans.Api.Patches;
 using NannyOrleans.Api.Settings;
 using NannyOrleans.Contracts.Campaigns;
@@ -18,6 +19,7 @@ using NannyOrleans.Domain.Sources;
 using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.Schedules;
 using NannyOrleans.Protocol.Jobs;
+using NannyOrleans.Silo.FeatureLevels;
 
 namespace NannyOrleans.Api.Schedules;
 
@@ -107,6 +109,11 @@ internal static class ScheduleReading
         if ((who.Refused((before ?? schedule).Clusters) ?? who.Refused(schedule.Clusters)) is { } forbidden)
         {
             return forbidden;
+        }
+
+        if ((await grains.RefusedByOlderRelease(schedule.Patch.Protection)).ToResult() is { } tooEarly)
+        {
+            return tooEarly;
         }
 
         Judged<ScheduleBook> judged = book.With(schedule);

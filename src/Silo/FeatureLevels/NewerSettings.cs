@@ -1,0 +1,27 @@
+using NannyOrleans.Domain;
+using NannyOrleans.Domain.Guests;
+using NannyOrleans.Domain.Notifications;
+using NannyOrleans.Grains.FeatureLevels;
+using NannyOrleans.Protocol.Protections;
+using NannyOrleans.Silo.Notifications;
+
+namespace NannyOrleans.Silo.FeatureLevels;
+
+/// <summary>
+/// The settings that a silo of the release before would drop or misread. The API process asks before it stores one: the grain that
+/// stores it may be on such a silo.
+/// </summary>
+public static class NewerSettings
+{
+    /// <summary>Asks the gate for a protection with <c>keep_backups</c>.</summary>
+    public static async Task<Refusal?> RefusedByOlderRelease(this IGrainFactory grains, Protection? protection) =>
+        protection?.KeepBackups is null ? null : await grains.RefusedByOlderRelease("Setting keep_backups");
+
+    /// <summary>Asks the gate for guest settings with <c>ask_registries</c>.</summary>
+    public static async Task<Refusal?> RefusedByOlderRelease(this IGrainFactory grains, GuestSettings settings) =>
+        settings.AskRegistries is null ? null : await grains.RefusedByOlderRelease("Setting ask_registries");
+
+    /// <summary>Asks the gate for a target whose template has <c>{{secret}}</c>.</summary>
+    public static async Task<Refusal?> RefusedByOlderRelease(this IGrainFactory grains, NotificationTarget target) =>
+        WebRequests.SendsSecret(target) ? await grains.RefusedByOlderRelease("A template with {{secret}}") : null;
+}
