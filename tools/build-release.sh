@@ -5,6 +5,11 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 commit=${1:?usage: build-release.sh COMMIT}
 built=$PWD/artifacts/releases/$commit
 
+# Several tests may ask at once.
+mkdir -p "${built%/*}"
+exec 9>"$built.lock"
+flock 9
+
 if [[ ! -d $built/Ctl ]]; then
     if ! git cat-file -e "$commit^{commit}" 2>/dev/null; then
         echo "This clone does not have commit $commit. Run: git fetch --unshallow" >&2
@@ -22,7 +27,6 @@ if [[ ! -d $built/Ctl ]]; then
     done
 
     rm "$work"/built/Api/*.staticwebassets.runtime.json # it names the sources, which are about to go; no test needs these styles
-    mkdir -p "${built%/*}"
     rm -rf "$built" "$built.new"
     mv "$work/built" "$built.new"
     mv "$built.new" "$built"

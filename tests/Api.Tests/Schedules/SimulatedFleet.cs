@@ -19,6 +19,7 @@ internal sealed class SimulatedFleet : PlayedFleet, IAsyncDisposable
 {
     private readonly DataDirectory data = new();
     private readonly List<(string, string)> settings = [];
+    private string program = BuiltProgram.Of("Api");
     private SetClock? clock;
     private ServerProcess server = null!;
     private ServerProcess? second;
@@ -55,6 +56,26 @@ internal sealed class SimulatedFleet : PlayedFleet, IAsyncDisposable
         fleet.second = postgres is null ? null : await fleet.StartServer();
         await fleet.Connect();
         return fleet;
+    }
+
+    /// <summary>Starts another program as the server, such as that of an earlier release.</summary>
+    public static async Task<SimulatedFleet> StartProgram(string program, params (string, string)[] more)
+    {
+        var fleet = new SimulatedFleet { program = program };
+        fleet.settings.AddRange(more);
+        fleet.server = await fleet.StartServer();
+        await fleet.Connect();
+        return fleet;
+    }
+
+    /// <summary>Stops the server as a service manager does, and starts a program in its place.</summary>
+    public async Task Replace(string next)
+    {
+        Assert.Equal(0, await server.Program.Terminate());
+        await server.DisposeAsync();
+        program = next;
+        server = await StartServer();
+        await Connect();
     }
 
     /// <summary>Adds a cluster, with its guests dealt out to its hosts.</summary>
@@ -159,7 +180,8 @@ internal sealed class SimulatedFleet : PlayedFleet, IAsyncDisposable
         data.Dispose();
     }
 
-    private Task<ServerProcess> StartServer() => ServerProcess.Start(Data, SharedServer.Password, more: [.. settings]);
+    private Task<ServerProcess> StartServer() =>
+        ServerProcess.StartCommand([program], Data, SharedServer.Password, ServerProcess.AnyPort, [.. settings]);
 
     private Task Set(DateTimeOffset time) =>
         clock!.Set($"+{secondsAhead = Math.Max(secondsAhead, (long)(time - DateTimeOffset.UtcNow).TotalSeconds + 1)}");

@@ -10,11 +10,25 @@ namespace NannyOrleans.Api.Tests.Schedules;
 internal sealed class SimulatedHost(SimulatedFleet fleet, HostPeer peer, PlayedHost host) : IAsyncDisposable
 {
     private HubConnection? connection;
+    private bool isAway;
     private string refreshToken = peer.RefreshToken;
 
     public PlayedHost Played => host;
 
-    public Task Connect() => fleet.Until(TryToConnect, failure => failure is null, $"{peer.Node} to connect");
+    public Task Connect() => isAway ? Task.CompletedTask : fleet.Until(TryToConnect, failure => failure is null, $"{peer.Node} to connect");
+
+    /// <summary>Ends its connection, and makes none until <see cref="Return"/>.</summary>
+    public ValueTask Leave()
+    {
+        isAway = true;
+        return DisposeAsync();
+    }
+
+    public Task Return()
+    {
+        isAway = false;
+        return Connect();
+    }
 
     public void RollBack() => host.RollBack();
 

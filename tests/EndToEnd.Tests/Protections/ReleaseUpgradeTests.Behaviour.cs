@@ -105,7 +105,7 @@ public sealed partial class ReleaseUpgradeTests
     {
         var lab = new ProtectionLab
         {
-            Release = await Build(commit),
+            Release = await BuiltRelease.Of(commit),
             Plan =
             [
                 .. hosts.Select((host, at) => $"host {at + 1} {host} 10.97.0.1{at + 1}"),

@@ -1,6 +1,3 @@
-using CliWrap;
-using CliWrap.Buffered;
-
 namespace NannyOrleans.EndToEnd.Tests.Protections;
 
 /// <summary>
@@ -15,7 +12,7 @@ public sealed partial class ReleaseUpgradeTests
     public async Task A_protected_update_and_one_that_waits_for_its_group_end_under_the_new_server(string commit)
     {
         Cluster.NeedContainers();
-        await using var lab = new ProtectionLab { Release = await Build(commit) };
+        await using var lab = new ProtectionLab { Release = await BuiltRelease.Of(commit) };
         await lab.InitializeAsync();
         var broken = await lab.Guest();
         var next = await lab.Guest(breaks: null);
@@ -46,13 +43,5 @@ public sealed partial class ReleaseUpgradeTests
         Assert.Equal("succeeded", $"{(await lab.Server.PatchToEnd($"{next}", "dry-run"))["status"]}");
         await lab.Ctl("rollback", $"{next}", "--yes");
         Assert.Equal(LabCluster.Old, await lab.Lab.Versions(next));
-    }
-
-    private static async Task<string> Build(string commit)
-    {
-        var built = await Cli.Wrap($"{BuiltProgram.Repository}/tools/build-release.sh").WithArguments([commit])
-            .WithValidation(CommandResultValidation.None).ExecuteBufferedAsync();
-        Assert.True(built.IsSuccess, built.StandardError);
-        return built.StandardOutput.Trim();
     }
 }

@@ -1,0 +1,192 @@
+using System.Collections.Concurrent;
+using System.Text.Json;
+using NannyOrleans.Api.Tests.Schedules;
+using NannyOrleans.Protocol.Inventories;
+using NannyOrleans.Protocol.Jobs;
+
+namespace NannyOrleans.Api.Tests.Upgrades;
+
+/// <summary>
+/// Keeps updates under way on a played fleet, and judges by the jobs that its agents get. Each guest is asked for one thing, once. Its
+/// name is <c>WAVE.KIND</c>, and the installations of a wave stand still until it is let go.
+/// </summary>
+internal sealed class WorkUnderWay
+{
+    private const string ComposeScript = "compose-update.sh";
+
+    private readonly SimulatedFleet fleet;
+    private readonly ConcurrentQueue<(string Guest, PatchJob Job)> asked = [];
+    private readonly ConcurrentDictionary<string, TaskCompletionSource<bool>> waves = [];
+    private readonly Dictionary<string, SimulatedHost> absent = [];
+    private readonly List<string> guests = [];
+    private readonly List<(string Wave, string Path)> requests = [];
+
+    public WorkUnderWay(SimulatedFleet fleet)
+    {
+        this.fleet = fleet;
+        fleet.Capabilities = [Capability.Protection, Capability.ServiceRestarts, Capability.Applications];
+        fleet.Publish("openssl");
+        fleet.Publish("nginx");
+        fleet.AtWork = work => waves[WaveOf(work.Name)].Task;
+        fleet.OtherSources = Play;
+    }
+
+    /// <summary>Takes a step while a single update, a batch on a group and a scheduled run are in the middle of installing.</summary>
+    public async Task During(string wave, Func<Task> step)
+    {
+        await AddWave(wave, "single", "db1", "db2", "db3", "night1", "night2");
+        await fleet.Add("groups", $$"""{"name":"{{wave}}","tags":["{{wave}}-db"],"max_unavailable":1}""");
+        await fleet.Add("schedules", $$"""{"name":"{{wave}}","action":"patch-guests","when":"0 0 29 2 *","tags":["{{wave}}-night"]}""");
+        await Ask(wave, "patches", $$"""{"agent_id":"{{wave}}.single","mode":"apply"}""");
+        await Ask(wave, "patches", $$"""{"agent_ids":["{{wave}}.db1","{{wave}}.db2","{{wave}}.db3"],"mode":"apply"}""");
+        var run = await fleet.Add($"schedules/{wave}/runs", string.Empty);
+        requests.Add((wave, $"/api/schedules/{wave}/runs/{run.Text("id")}"));
+        await UntilAsked(wave, 4);
+
+        await step();
+
+        // Two members of the group still wait for the first.
+        Assert.Equal([$"{wave}.db1", $"{wave}.night1", $"{wave}.night2", $"{wave}.single"], ChangesOf(wave).Order());
+        waves[wave].SetResult(true);
+    }
+
+    /// <summary>Has a restart of services, an update of one package and one of images wait: for their group, and for their agent.</summary>
+    public async Task StoreWaiting(string wave)
+    {
+        var away = $"{wave}-away";
+        await AddWave(wave, "first", "services", "named", "images");
+        await fleet.Add("groups", $$"""{"name":"{{wave}}","tags":["{{wave}}"],"max_unavailable":1}""");
+        await Ask(wave, "patches", $$"""{"agent_id":"{{wave}}.first","mode":"apply"}""");
+        await UntilAsked(wave, 1);
+        await AskNarrowWork(wave);
+
+        var host = await AddWave(away, "services", "named", "images");
+        await host.Leave();
+        await AskNarrowWork(away);
+        absent[wave] = host;
+    }
+
+    /// <summary>Lets the work of <see cref="StoreWaiting"/> go on, and waits for its end.</summary>
+    public async Task Finish(string wave)
+    {
+        var away = $"{wave}-away";
+        Assert.Single(ChangesOf(wave));
+        Assert.Empty(ChangesOf(away));
+        waves[wave].SetResult(true);
+        waves[away].SetResult(true);
+        await absent[wave].Return();
+        await UntilEnded(requests.Where(request => request.Wave == wave || request.Wave == away));
+    }
+
+    public async Task AssertEachWasDoneOnceAndAsAsked()
+    {
+        await UntilEnded(requests);
+        Assert.Equal(guests.Order(), Changes().Select(change => change.Guest).Order());
+        foreach (var (guest, job) in Changes())
+        {
+            var done = fleet.Done.SingleOrDefault(work => work.Job.Id == job.Id);
+            var kind = guest.Split('.')[1];
+            Assert.Equal((guest, kind is "images"), (guest, job.Script.Name is ComposeScript));
+            Assert.Equal((guest, kind is "services"), (guest, job.RestartServices is { Alone: true }));
+            string[] exclusions = kind switch { "services" => ["*"], "named" => ["only::nginx"], _ => [] };
+            Assert.Equal(exclusions, job.Exclusions);
+            if (kind is "services")
+            {
+                Assert.Empty(done!.Installed);
+                Assert.Empty(fleet.OldCode.Running[guest]);
+            }
+            else if (kind is not ("images" or "named"))
+            {
+                Assert.Equal(["nginx", "openssl"], done!.Installed.Keys.Order());
+            }
+        }
+
+        var members = fleet.Done.Where(work => work.Name.Contains(".db", StringComparison.Ordinal) && work.Installed.Count > 0);
+        foreach (var group in members.OrderBy(work => work.Began).GroupBy(work => WaveOf(work.Name)))
+        {
+            Assert.All(group.Zip(group.Skip(1)), pair => Assert.True(pair.First.Ended <= pair.Second.Began, $"{pair} overlap"));
+        }
+    }
+
+    private static string WaveOf(string guest) => guest.Split('.')[0];
+
+    private async Task<SimulatedHost> AddWave(string wave, params string[] kinds)
+    {
+        waves[wave] = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        string[] names = [.. kinds.Select(kind => $"{wave}.{kind}")];
+        guests.AddRange(names);
+        fleet.OldCode.Findings[$"{wave}.images"] = """{"sources_seen":["compose"]}""";
+        fleet.OldCode.Running[$"{wave}.services"] = ["nginx"];
+        await fleet.AddCluster(1, [.. kinds.Select(kind => Guest($"{wave}.{kind}", wave, $"{wave}-{kind.TrimEnd('1', '2', '3')}"))]);
+        if (kinds.Contains("images"))
+        {
+            await Ask(wave, "patches", $$"""{"agent_ids":{{JsonSerializer.Serialize(names)}},"mode":"dry-run"}""");
+            await UntilEnded([requests[^1]]);
+            await Ask(wave, "patches", $$"""{"agent_id":"{{wave}}.images","mode":"dry-run","source":"compose"}""");
+            await UntilEnded([requests[^1]]);
+        }
+
+        return fleet.Hosts[^1];
+    }
+
+    private async Task AskNarrowWork(string wave)
+    {
+        await Ask(wave, "service-restarts", $$"""{"agent_id":"{{wave}}.services"}""");
+        await Ask(wave, "patches", $$"""{"agent_id":"{{wave}}.named","mode":"apply","packages":["nginx"]}""");
+        await Ask(wave, "patches", $$"""{"agent_id":"{{wave}}.images","mode":"apply","source":"compose"}""");
+    }
+
+    private async Task Ask(string wave, string route, string body) =>
+        requests.Add((wave, (await fleet.Add(route, body)).Header("Location")!));
+
+    private (string Guest, PatchJob Job)[] Changes() => [.. asked.Where(one => one.Job.Mode is PatchMode.Apply)];
+
+    private string[] ChangesOf(string wave) => [.. Changes().Select(change => change.Guest).Where(guest => WaveOf(guest) == wave)];
+
+    private Task<string> UntilAsked(string wave, int count) => fleet.Until(
+        () => Task.FromResult(string.Join(' ', ChangesOf(wave))), _ => ChangesOf(wave).Length >= count, $"{count} updates of {wave}");
+
+    private async Task UntilEnded(IEnumerable<(string Wave, string Path)> these)
+    {
+        foreach (var (wave, path) in these)
+        {
+            var end = await fleet.Until(() => fleet.Admin.Get(path), answer => answer.Status is 200 && HasEnded(answer.Json), wave);
+            var tasks = end.Json.TryGetProperty("targets", out var targets) ? targets.EnumerateArray().ToArray() : [end.Json];
+            Assert.True(tasks.All(task => task.GetProperty("status").GetString() is "succeeded"), end.Body);
+        }
+    }
+
+    private static bool HasEnded(JsonElement answer)
+    {
+        if (answer.TryGetProperty("done", out var done))
+        {
+            return done.GetBoolean();
+        }
+
+        var end = answer.TryGetProperty("run", out var run) ? run.GetProperty("ended_at") : answer.GetProperty("completed_at");
+        return end.ValueKind is not JsonValueKind.Null;
+    }
+
+    // An agent does a job once, however often it is sent. So a second entry for a guest is a second job.
+    private Task<JobReport>? Play(string guest, Job job)
+    {
+        if (job is not PatchJob patch)
+        {
+            return null;
+        }
+
+        asked.Enqueue((guest, patch));
+        if (patch.Script.Name is not ComposeScript)
+        {
+            return null;
+        }
+
+        string[] empty = [];
+        object[] packages = [new { name = "compose:shop/web", from = Digest('1'), to = Digest('2'), origin = "nginx:1" }];
+        var document = new { mode = patch.Mode, packages, kept_back = empty, held = empty, removed = empty, failed = empty };
+        var output = JsonSerializer.Serialize(document);
+        return Task.FromResult(new JobReport(job.Id, JobOutcome.Succeeded, null) { StartedAt = fleet.Now, StandardOutput = output });
+
+        static string Digest(char digit) => $"sha256:{new string(digit, 64)}";
+    }
+}
