@@ -7,6 +7,7 @@ using NannyOrleans.Grains.FeatureLevels;
 using NannyOrleans.Grains.Operations;
 using NannyOrleans.Grains.Requests;
 using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Silo.FeatureLevels;
 
 namespace NannyOrleans.Api.Patches;
 
@@ -51,7 +52,9 @@ internal static class PatchStart
 
     /// <summary>Refuses an order while a silo that could get it wrong has not been upgraded; null otherwise.</summary>
     internal static async Task<Refusal?> RefusedByOlderRelease(this IGrainFactory grains, PatchOrder order) =>
-        StoredWork.NewerThanOlderSilo(order) is { } what ? await grains.RefusedByOlderRelease(what) : null;
+        StoredWork.NewerThanOlderSilo(order) is { } what
+            ? await grains.RefusedByOlderRelease(what)
+            : await grains.RefusedByOlderRelease(order.Protection);
 
     /// <summary>An operation's id, made now.</summary>
     internal static JobId NewId(DateTimeOffset now) => JobId.Parse(Ulid.NewUlid(now).ToString());

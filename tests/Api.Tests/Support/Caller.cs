@@ -15,6 +15,9 @@ internal sealed class Caller(Uri url, string? token = null, params (string Name,
 
     public string? Token => token;
 
+    /// <summary>True while an older silo runs: then 503 <c>older-release</c> is no server error.</summary>
+    public bool IsDuringUpgrade { get; init; }
+
     public Caller With(string? otherToken) => new(url, otherToken, headers);
 
     /// <summary>Says more with each request.</summary>
@@ -104,7 +107,8 @@ internal sealed class Caller(Uri url, string? token = null, params (string Name,
             using var response = await Http.SendAsync(request);
             var body = await response.Content.ReadAsStringAsync();
             var answer = new Answer((int)response.StatusCode, response.Content.Headers.ContentType?.MediaType, body, response.Headers.ToString());
-            Assert.True(answer.Status < 500, $"{request.Method} {request.RequestUri} answered {answer}");
+            var waitsForUpgrade = IsDuringUpgrade && answer.Status is 503 && answer.Text("code") is "older-release";
+            Assert.True(answer.Status < 500 || waitsForUpgrade, $"{request.Method} {request.RequestUri} answered {answer}");
             Assert.True(answer.Status is not 401 || answer.Header("WWW-Authenticate") is not null, $"{request.Method} {request.RequestUri} answered 401 and does not say what it wants instead");
             Assert.DoesNotContain("   at ", answer.Headers + body, StringComparison.Ordinal);
             Assert.DoesNotContain("NannyOrleans.Api.", answer.Headers + body, StringComparison.Ordinal);

@@ -19,11 +19,11 @@ public sealed class SideBySideTests(SharedPostgres postgres) : IAsyncDisposable
     [
         ("PUT", "protections/spare", """{"keep_backups":5}""", 200),
         ("PUT", "guest-settings/spare", """{"ask_registries":false}""", 200),
-        ("PUT", "schedules/spare", """
-            {"action":"patch-guests","when":"0 0 29 2 *","names":["spare"],"options":{"protection":{"keep_backups":5}}}
-            """, 200),
+        ("POST", "schedules", """
+            {"name":"spare","action":"patch-guests","when":"0 0 29 2 *","names":["spare"],"options":{"protection":{"keep_backups":5}}}
+            """, 201),
         ("PUT", "notifications/targets/hook", """
-            {"kind":"webhook","url":"http://127.0.0.1:9/hook","secret":"0123456789abcdef","template":"{\"key\":\"{{secret}}\"}"}
+            {"kind":"webhook","url":"https://hook.invalid/","secret":"0123456789abcdef","template":"{\"key\":\"{{secret}}\"}"}
             """, 200),
     ];
 
@@ -55,29 +55,38 @@ public sealed class SideBySideTests(SharedPostgres postgres) : IAsyncDisposable
         await fleet.AddCluster(1, Guest("spare"));
         await work.StoreWaiting("early");
         await work.StoreWaiting("late");
+        await work.StartNarrowBatches();
+        await work.PrepareNarrowWork("after");
 
         await work.During("migrate", () => Ends(0, "The tables are up to date.", [BuiltProgram.Of("Silo"), "migrate"], first));
         await work.During("silo1", async () => silo1 = await Replace(silo1, first));
 
         // A silo of each release. An API process of this one is there too early.
         await using var early = await ServerProcess.Start(data.PathOf("data"), SharedServer.Password, more: client);
-        var earlyAdmin = await new Caller(early.Url).SignIn("admin", SharedServer.Password);
-        await work.During("mixed", async () =>
-        {
-            await work.Finish("early");
-            await AssertNewerIsRefused(earlyAdmin);
-        });
+        var earlyAdmin = new Caller(early.Url, fleet.Admin.Token) { IsDuringUpgrade = true };
+        await work.During("mixed", () => AssertNewerIsRefused(earlyAdmin));
 
-        // The second's new version does not start, and its old one runs again.
+        // The second's new version does not start. The new silo has all work for a while, and stores it in its own form.
         await work.During("back", async () =>
         {
             Assert.Equal(0, await silo2.Terminate());
             await Ends(1, "OperationDays", [BuiltProgram.Of("Silo")], new(second) { ["NANNY_Silo__OperationDays"] = "many" });
+            await work.NextTurn();
+            await work.StoreAgain("early");
             await AssertNewerIsRefused(earlyAdmin);
             silo2 = await Started($"{old}/nanny-silo", second);
         });
         Assert.Equal(0, await early.Program.Terminate());
         Assert.DoesNotContain(TakenOver, silo1.Log, StringComparison.Ordinal);
+
+        // The new silo is restarted, so the old one goes on with what the new one has stored.
+        await work.During("bounce", async () =>
+        {
+            Assert.Equal(0, await silo1.Terminate());
+            await work.NextTurn();
+            await work.Finish("early");
+            silo1 = await Started(BuiltProgram.Of("Silo"), first);
+        });
 
         await work.During("silo2", async () => silo2 = await Replace(silo2, second));
         await silo2.Line(TakenOver);
@@ -86,7 +95,10 @@ public sealed class SideBySideTests(SharedPostgres postgres) : IAsyncDisposable
         // The old API process works on, and may even start again.
         await work.During("old-api", () => fleet.Replace($"{old}/nanny-api"));
         await work.During("api", () => fleet.Replace(BuiltProgram.Of("Api")));
+        await work.NextTurn();
+        await work.StoreAgain("late");
         await work.Finish("late");
+        await work.AskNarrowWork("after");
         await work.AssertEachWasDoneOnceAndAsAsked();
 
         foreach (var (method, path, body, status) in Newer)
@@ -138,6 +150,7 @@ public sealed class SideBySideTests(SharedPostgres postgres) : IAsyncDisposable
 
     private static async Task AssertNewerIsRefused(Caller admin)
     {
+        await WorkUnderWay.AssertNarrowWorkIsRefused("after", admin);
         foreach (var (method, path, body, _) in Newer)
         {
             (await admin.Send(method, $"/api/{path}", Encoding.UTF8.GetBytes(body))).IsProblem(503, "older-release");
@@ -178,6 +191,5 @@ public sealed class SideBySideTests(SharedPostgres postgres) : IAsyncDisposable
         await using var program = new RunningProgram(command, settings);
         Assert.True(await program.Exit() == code, program.Log);
         Assert.True(program.Log.Contains(saying, StringComparison.Ordinal), program.Log);
-        TestContext.Current.TestOutputHelper?.WriteLine($"{program.Lines.Count} lines, the last: {program.Lines[^1]}");
     }
 }

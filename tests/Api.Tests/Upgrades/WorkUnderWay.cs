@@ -1,6 +1,8 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
 using NannyOrleans.Api.Tests.Schedules;
+using NannyOrleans.Api.Tests.Support;
+using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
 
@@ -13,11 +15,15 @@ namespace NannyOrleans.Api.Tests.Upgrades;
 internal sealed class WorkUnderWay
 {
     private const string ComposeScript = "compose-update.sh";
+    private const string Batches = "batches";
+
+    private static readonly string[] NarrowKinds = ["services", "named", "images"];
 
     private readonly SimulatedFleet fleet;
     private readonly ConcurrentQueue<(string Guest, PatchJob Job)> asked = [];
     private readonly ConcurrentDictionary<string, TaskCompletionSource<bool>> waves = [];
     private readonly Dictionary<string, SimulatedHost> absent = [];
+    private readonly TaskCompletionSource<bool>[] turns = [.. Enumerable.Range(0, 3).Select(_ => NewHold())];
     private readonly List<string> guests = [];
     private readonly List<(string Wave, string Path)> requests = [];
 
@@ -27,16 +33,20 @@ internal sealed class WorkUnderWay
         fleet.Capabilities = [Capability.Protection, Capability.ServiceRestarts, Capability.Applications];
         fleet.Publish("openssl");
         fleet.Publish("nginx");
-        fleet.AtWork = work => waves[WaveOf(work.Name)].Task;
+        fleet.AtWork = work => HoldOf(work.Name);
         fleet.OtherSources = Play;
     }
 
     /// <summary>Takes a step while a single update, a batch on a group and a scheduled run are in the middle of installing.</summary>
     public async Task During(string wave, Func<Task> step)
     {
-        await AddWave(wave, "single", "db1", "db2", "db3", "night1", "night2");
+        var cluster = await AddWave(wave, "single", "db1", "db2", "db3", "night1", "night2");
         await fleet.Add("groups", $$"""{"name":"{{wave}}","tags":["{{wave}}-db"],"max_unavailable":1}""");
-        await fleet.Add("schedules", $$"""{"name":"{{wave}}","action":"patch-guests","when":"0 0 29 2 *","tags":["{{wave}}-night"]}""");
+
+        // For this cluster alone: a run waits for the silent hosts of its clusters.
+        await fleet.Add("schedules", $$"""
+            {"name":"{{wave}}","action":"patch-guests","when":"0 0 29 2 *","tags":["{{wave}}-night"],"clusters":["{{cluster}}"]}
+            """);
         await Ask(wave, "patches", $$"""{"agent_id":"{{wave}}.single","mode":"apply"}""");
         await Ask(wave, "patches", $$"""{"agent_ids":["{{wave}}.db1","{{wave}}.db2","{{wave}}.db3"],"mode":"apply"}""");
         var run = await fleet.Add($"schedules/{wave}/runs", string.Empty);
@@ -54,16 +64,64 @@ internal sealed class WorkUnderWay
     public async Task StoreWaiting(string wave)
     {
         var away = $"{wave}-away";
-        await AddWave(wave, "first", "services", "named", "images");
+        await AddWave(wave, ["first", .. NarrowKinds]);
         await fleet.Add("groups", $$"""{"name":"{{wave}}","tags":["{{wave}}"],"max_unavailable":1}""");
         await Ask(wave, "patches", $$"""{"agent_id":"{{wave}}.first","mode":"apply"}""");
         await UntilAsked(wave, 1);
         await AskNarrowWork(wave);
 
-        var host = await AddWave(away, "services", "named", "images");
-        await host.Leave();
+        await AddWave(away, ["other", .. NarrowKinds]);
+        absent[wave] = fleet.Hosts[^1];
+        await absent[wave].Leave();
         await AskNarrowWork(away);
-        absent[wave] = host;
+    }
+
+    /// <summary>Queues one more update for the absent agent, so that its node stores the waiting jobs again.</summary>
+    public Task StoreAgain(string wave) => Ask($"{wave}-away", "patches", $$"""{"agent_id":"{{wave}}-away.other","mode":"apply"}""");
+
+    /// <summary>Starts a batch of each narrow kind, on a group of three whose members go one by one.</summary>
+    public async Task StartNarrowBatches()
+    {
+        await AddWave(Batches, [.. NarrowKinds.SelectMany(kind => new[] { $"{kind}1", $"{kind}2", $"{kind}3" })]);
+        foreach (var kind in NarrowKinds)
+        {
+            await fleet.Add("groups", $$"""{"name":"{{kind}}","tags":["{{Batches}}-{{kind}}"],"max_unavailable":1}""");
+            var (route, body) = Request(kind, $"\"filter\":\"tags=='{Batches}-{kind}'\"");
+            await Ask(Batches, route, body);
+        }
+
+        await UntilAsked(Batches, NarrowKinds.Length);
+    }
+
+    /// <summary>Lets the members of those batches that are at work end, and waits until the next have begun.</summary>
+    public async Task NextTurn()
+    {
+        var turn = Array.FindIndex(turns, hold => !hold.Task.IsCompleted);
+        turns[turn].SetResult(true);
+        await UntilAsked(Batches, Math.Min(turn + 2, turns.Length) * NarrowKinds.Length);
+    }
+
+    /// <summary>Adds guests for narrow work that is asked for later.</summary>
+    public async Task PrepareNarrowWork(string wave)
+    {
+        await AddWave(wave, NarrowKinds);
+        waves[wave].SetResult(true);
+    }
+
+    public async Task AskNarrowWork(string wave)
+    {
+        foreach (var (route, body) in NarrowRequests(wave))
+        {
+            await Ask(wave, route, body);
+        }
+    }
+
+    public static async Task AssertNarrowWorkIsRefused(string wave, Caller admin)
+    {
+        foreach (var (route, body) in NarrowRequests(wave))
+        {
+            (await admin.PostLikeCurl($"/api/{route}", body)).IsProblem(503, "older-release");
+        }
     }
 
     /// <summary>Lets the work of <see cref="StoreWaiting"/> go on, and waits for its end.</summary>
@@ -85,17 +143,21 @@ internal sealed class WorkUnderWay
         foreach (var (guest, job) in Changes())
         {
             var done = fleet.Done.SingleOrDefault(work => work.Job.Id == job.Id);
-            var kind = guest.Split('.')[1];
+            var kind = KindOf(guest);
             Assert.Equal((guest, kind is "images"), (guest, job.Script.Name is ComposeScript));
             Assert.Equal((guest, kind is "services"), (guest, job.RestartServices is { Alone: true }));
-            string[] exclusions = kind switch { "services" => ["*"], "named" => ["only::nginx"], _ => [] };
-            Assert.Equal(exclusions, job.Exclusions);
             if (kind is "services")
             {
+                // The script ends before it installs. An old silo adds no "*" to an order that a new one has stored.
+                Assert.Empty(job.Exclusions.Except(["*"]));
                 Assert.Empty(done!.Installed);
                 Assert.Empty(fleet.OldCode.Running[guest]);
+                continue;
             }
-            else if (kind is not ("images" or "named"))
+
+            var limit = kind switch { "named" => "only::nginx", "images" => "only::compose:shop/web", _ => string.Empty };
+            Assert.Equal((guest, limit), (guest, string.Join(' ', job.Exclusions)));
+            if (kind is not ("images" or "named"))
             {
                 Assert.Equal(["nginx", "openssl"], done!.Installed.Keys.Order());
             }
@@ -110,30 +172,57 @@ internal sealed class WorkUnderWay
 
     private static string WaveOf(string guest) => guest.Split('.')[0];
 
-    private async Task<SimulatedHost> AddWave(string wave, params string[] kinds)
+    private static string KindOf(string guest) => guest.Split('.')[1].TrimEnd('1', '2', '3');
+
+    private static TaskCompletionSource<bool> NewHold() => new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    private static IEnumerable<(string Route, string Body)> NarrowRequests(string wave) =>
+        NarrowKinds.Select(kind => Request(kind, $"\"agent_id\":\"{wave}.{kind}\""));
+
+    private static (string Route, string Body) Request(string kind, string machines) => kind switch
     {
-        waves[wave] = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        "services" => ("service-restarts", $"{{{machines}}}"),
+        "named" => ("patches", $$"""{{{machines}},"mode":"apply","packages":["nginx"]}"""),
+        _ => ("patches", $$"""{{{machines}},"mode":"apply","source":"compose"}"""),
+    };
+
+    private Task<bool> HoldOf(string guest)
+    {
+        if (WaveOf(guest) is not Batches)
+        {
+            return waves[WaveOf(guest)].Task;
+        }
+
+        var begun = ChangesOf(Batches).Where(other => KindOf(other) == KindOf(guest)).ToList();
+        return turns[begun.IndexOf(guest)].Task;
+    }
+
+    private async Task<ClusterId> AddWave(string wave, params string[] kinds)
+    {
+        waves[wave] = NewHold();
         string[] names = [.. kinds.Select(kind => $"{wave}.{kind}")];
         guests.AddRange(names);
-        fleet.OldCode.Findings[$"{wave}.images"] = """{"sources_seen":["compose"]}""";
-        fleet.OldCode.Running[$"{wave}.services"] = ["nginx"];
-        await fleet.AddCluster(1, [.. kinds.Select(kind => Guest($"{wave}.{kind}", wave, $"{wave}-{kind.TrimEnd('1', '2', '3')}"))]);
-        if (kinds.Contains("images"))
+        var withImages = names.Where(name => KindOf(name) is "images").ToArray();
+        foreach (var name in withImages)
         {
-            await Ask(wave, "patches", $$"""{"agent_ids":{{JsonSerializer.Serialize(names)}},"mode":"dry-run"}""");
+            fleet.OldCode.Findings[name] = """{"sources_seen":["compose"]}""";
+        }
+
+        foreach (var name in names.Where(name => KindOf(name) is "services"))
+        {
+            fleet.OldCode.Running[name] = ["nginx"];
+        }
+
+        var cluster = await fleet.AddCluster(1, [.. names.Select(name => Guest(name, wave, $"{wave}-{KindOf(name)}"))]);
+        if (withImages is not [])
+        {
+            await Ask(wave, "patches", JsonSerializer.Serialize(new { agent_ids = names, mode = "dry-run" }));
             await UntilEnded([requests[^1]]);
-            await Ask(wave, "patches", $$"""{"agent_id":"{{wave}}.images","mode":"dry-run","source":"compose"}""");
+            await Ask(wave, "patches", JsonSerializer.Serialize(new { agent_ids = withImages, mode = "dry-run", source = "compose" }));
             await UntilEnded([requests[^1]]);
         }
 
-        return fleet.Hosts[^1];
-    }
-
-    private async Task AskNarrowWork(string wave)
-    {
-        await Ask(wave, "service-restarts", $$"""{"agent_id":"{{wave}}.services"}""");
-        await Ask(wave, "patches", $$"""{"agent_id":"{{wave}}.named","mode":"apply","packages":["nginx"]}""");
-        await Ask(wave, "patches", $$"""{"agent_id":"{{wave}}.images","mode":"apply","source":"compose"}""");
+        return cluster;
     }
 
     private async Task Ask(string wave, string route, string body) =>
@@ -176,16 +265,21 @@ internal sealed class WorkUnderWay
         }
 
         asked.Enqueue((guest, patch));
-        if (patch.Script.Name is not ComposeScript)
+        return patch.Script.Name is ComposeScript ? PlayImages(guest, patch) : null;
+    }
+
+    private async Task<JobReport> PlayImages(string guest, PatchJob patch)
+    {
+        if (patch.Mode is PatchMode.Apply)
         {
-            return null;
+            await HoldOf(guest);
         }
 
         string[] empty = [];
         object[] packages = [new { name = "compose:shop/web", from = Digest('1'), to = Digest('2'), origin = "nginx:1" }];
         var document = new { mode = patch.Mode, packages, kept_back = empty, held = empty, removed = empty, failed = empty };
         var output = JsonSerializer.Serialize(document);
-        return Task.FromResult(new JobReport(job.Id, JobOutcome.Succeeded, null) { StartedAt = fleet.Now, StandardOutput = output });
+        return new(patch.Id, JobOutcome.Succeeded, null) { StartedAt = fleet.Now, StandardOutput = output };
 
         static string Digest(char digit) => $"sha256:{new string(digit, 64)}";
     }
