@@ -1,10 +1,11 @@
 #!/bin/sh
 # The server runs from hard links to the package's files, so that the version before is still whole when the new one does not start.
-# Migrations only add, each in a transaction: that version works with whatever the new one got done.
+# Migrations only add, each in a transaction: that version works with whatever the new one got done. Once the new one has started, an
+# older release may refuse the data. The way back is then the backup that is made here first.
 set -e
 [ "$1" = configure ] || exit 0
 home=/usr/lib/nannyorleans data=/var/lib/nannyorleans settings=/etc/nannyorleans units=/etc/systemd/system
-by_hand=$settings/by-hand taken='' is_new=''
+by_hand=$settings/by-hand taken='' is_new='' saved=''
 old_reading=00-before-upgrade.conf mark=read-by-settings-sh
 
 # Units that were installed by hand would hide the package's. The settings in them, and beside the old program, stay.
@@ -72,6 +73,43 @@ read_as_before() {
     done
 }
 
+# run_as_before COMMAND...: runs it as the server's user, with the settings as the version before reads them.
+run_as_before() {
+    files=$(systemctl show --property EnvironmentFiles --value nanny-api | sed 's/ (ignore_errors=.*//')
+    if was_read_by_systemd; then
+        files="$settings/nannyorleans.env $settings/api.env $(echo "$files" | sed '\,^/run/nannyorleans/,d')"
+    fi
+    for file in $(echo "$files" | tr ' ' '\n' | tac); do
+        set -- --property "EnvironmentFile=-$file" "$@"
+    done
+    systemd-run --quiet --pipe --wait --collect --uid nannyorleans --working-directory "$data" \
+        --property "$(systemctl show --property Environment nanny-api)" "$@" </dev/null
+}
+
+# The version before makes the backup, because it restores none of a newer release.
+back_up() {
+    program=${before:+$before/nanny-api}
+    if grep -qs '^ExecStart=/opt/nannyorleans/' "$units/nanny-api.service"; then program=/opt/nannyorleans/api/nanny-api; fi
+    if [ -z "$program" ] || [ ! -d /run/systemd/system ] || [ "${NANNY_UPGRADE_WITHOUT_BACKUP:-}" = yes ]; then
+        [ -n "$is_new" ] || echo "No backup was made now. The way back to the previous version is a backup that it has made earlier."
+        return 0
+    fi
+    "$home/settings.sh" /run/nannyorleans/api.env "$settings/nannyorleans.env" "$settings/api.env" 2>/dev/null || true
+    if value_in "$(run_as_before /usr/bin/env)" NANNY_Silo__Embedded | grep -qixE 'false|no|off|n|0|disabled'; then
+        echo "No backup was made, because this server has no silo. The way back is the backup from before the upgrade of the silos."
+        return 0
+    fi
+    echo "Making a backup ..."
+    saved=/var/backups/nannyorleans/before-upgrade-$(date -u +%Y-%m-%dT%H%M%SZ)
+    if ! run_as_before "$program" backup "$saved" >/dev/null; then
+        if was_read_by_systemd; then read_as_before && systemctl daemon-reload; fi
+        echo "The backup has failed, so the server stays at the previous version." >&2
+        echo "Fix the cause above, then run: dpkg --configure nannyorleans" >&2
+        echo "If you have a backup of your own, run: NANNY_UPGRADE_WITHOUT_BACKUP=yes dpkg --configure nannyorleans" >&2
+        exit 1
+    fi
+}
+
 switch_to() {
     ln -sfn "$1" "$home/next"
     mv -T "$home/next" "$home/current"
@@ -91,6 +129,8 @@ go_back() {
     systemctl daemon-reload
     deb-systemd-invoke restart nanny-api.service
     echo "The previous version is running again." >&2
+    # Each further try makes its own.
+    if [ -n "$saved" ] && systemctl --quiet is-active nanny-api.service; then rm -rf "$saved"; fi
 }
 
 getent passwd nannyorleans >/dev/null || useradd --system --user-group --home-dir "$data" --shell /usr/sbin/nologin nannyorleans
@@ -108,6 +148,7 @@ END
 fi
 
 before=$(readlink "$home/good" || true)
+back_up
 release=$(mktemp -d "$home/release-XXXXXX")
 cp -alT "$home/packaged" "$release"
 touch "$release/$mark"
@@ -137,6 +178,7 @@ if [ -d /run/systemd/system ]; then
     journalctl --sync || true
     journalctl --unit nanny-api --since "@$began" --output cat | grep -oE '(First administrator: |Now listening on: ).*' || true
 fi
+[ -z "$saved" ] || echo "The way back to the previous version is this backup, which stays for 30 days: $saved"
 [ -z "$taken" ] || echo "Took over the server that was installed by hand. /opt/nannyorleans/api and $by_hand can be removed."
 ln -sfn "$release" "$home/good"
 # Where policy-rc.d forbids a restart, an older release still runs.

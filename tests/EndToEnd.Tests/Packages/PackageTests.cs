@@ -64,7 +64,8 @@ public sealed partial class PackageTests(Releases releases) : IClassFixture<Rele
         await Approved("nannyagent register && systemctl enable --now nannyagent", Approve);
         var agent = (string)(await Ask("/api/agents"))[0]!["id"]!;
 
-        await machine.Succeed($"{AptGet} install /opt/releases/{Releases.Old}/repo/nannyorleans_*.deb");
+        var said = await machine.Succeed($"{AptGet} install /opt/releases/{Releases.Old}/repo/nannyorleans_*.deb");
+        Assert.Contains("/var/backups/nannyorleans/before-upgrade-", said);
         var server = await Ask("/api/server");
         Assert.Equal((Releases.Old, 77), ((string?)server["version"], (int?)server["operation_days"]));
         await The_line_checks_what_it_installs_and_works_offline_by_wget_and_through_a_proxy();
@@ -89,7 +90,14 @@ public sealed partial class PackageTests(Releases releases) : IClassFixture<Rele
             echo 'export NANNY_Silo__OperationDays=many' >>/etc/nannyorleans/api.env
             """);
 
+        // A backup that fails stops the upgrade before anything has changed.
+        await machine.Succeed("mv /var/lib/nannyorleans/token-signing.pem /root/");
         var said = await machine.Try($"{AptGet} install /opt/releases/{Releases.New}/repo/nannyorleans_*.deb");
+        Assert.Matches("(?s)token-signing.pem is missing.*stays at the previous version", said);
+        await machine.Succeed("mv /root/token-signing.pem /var/lib/nannyorleans/");
+        await machine.Succeed($"grep {Releases.Old} /usr/lib/nannyorleans/current/version");
+
+        said = await machine.Try("dpkg --configure nannyorleans");
         Assert.Matches("(?s)kept in /etc/nannyorleans/kept.env.*OperationDays.*The previous version is running again", said);
         Assert.Equal(Releases.Old, (string?)(await Ask("/api/server"))["version"]);
 
@@ -97,6 +105,7 @@ public sealed partial class PackageTests(Releases releases) : IClassFixture<Rele
         var server = await Ask("/api/server");
         Assert.Equal((Releases.New, 44), ((string?)server["version"], (int?)server["operation_days"]));
         await machine.Succeed("test ! -e /var/lib/nannyorleans/other");
+        Assert.Equal("1\n", await machine.Succeed("ls /var/backups/nannyorleans | grep -c before-upgrade")); // of the last try alone
     }
 
     private async Task The_lines_of_the_readme_lead_to_pending_updates()
@@ -153,11 +162,13 @@ public sealed partial class PackageTests(Releases releases) : IClassFixture<Rele
         await slow.Hold();
         var patch = await Ask("/api/patches", $$"""{"agent_id":"lxc-{{Guest}}","mode":"apply"}""");
         await slow.Reached();
-        await machine.Succeed($"""
+        var said = await machine.Succeed($"""
             echo NANNY_Silo__OperationDays=99 >>/etc/nannyorleans/nannyorleans.env
             echo 'deb [signed-by=/etc/nannyagent/key.gpg] file:/opt/releases/{Releases.New}/repo ./' >/etc/apt/sources.list
             {AptGet} update --error-on=any && {AptGet} install nannyorleans
             """);
+        var backup = Regex.Match(said, @"stays for 30 days: (\S+)").Groups[1].Value;
+        await machine.Succeed($"test -s {backup}/backup.json && test -s {backup}/grains.db");
         await slow.Release();
         await Until(Curl($"/api/patches/{patch["operation_id"]}"), "\"status\":\"succeeded\"");
         Assert.Equal("1.1\n", await machine.Inside(Guest, ["cat", "/usr/share/lab-slow/version"]));
@@ -202,7 +213,8 @@ public sealed partial class PackageTests(Releases releases) : IClassFixture<Rele
         var said = await machine.Try($"{AptGet} install /opt/releases/{Releases.New}/repo/nannyorleans_*.deb");
         Assert.Matches("(?s)not a database.*The previous version is running again", said);
         Assert.Equal(Releases.Old, (string?)(await Ask("/api/server"))["version"]);
-        await machine.Succeed("rm /etc/systemd/system/nanny-api.service.d/broken.conf && dpkg --configure nannyorleans");
+        await machine.Succeed("rm /etc/systemd/system/nanny-api.service.d/broken.conf");
+        Assert.Contains("No backup was made", await machine.Succeed("NANNY_UPGRADE_WITHOUT_BACKUP=yes dpkg --configure nannyorleans"));
         Assert.Equal(Releases.New, (string?)(await Ask("/api/server"))["version"]);
     }
 

@@ -120,13 +120,19 @@ public sealed class BackupTests(SharedPostgres postgres) : IDisposable
         killed.LastWriteTimeUtc = killed.LastWriteTimeUtc.AddDays(-1);
         var running = Directory.CreateDirectory(Fresh.PathOf("2026-01-04T033000Z.43.unfinished")).FullName;
 
+        var recentUpgrade = Directory.CreateDirectory(Fresh.PathOf("before-upgrade-2025-12-04T120000Z"));
+        recentUpgrade.LastWriteTimeUtc = recentUpgrade.LastWriteTimeUtc.AddDays(-29);
+        var pastUpgrade = Directory.CreateDirectory(Fresh.PathOf("before-upgrade-2025-12-02T120000Z"));
+        pastUpgrade.LastWriteTimeUtc = pastUpgrade.LastWriteTimeUtc.AddDays(-31);
+
         var settings = Settings(data, "");
         settings["NANNY_PROGRAM"] = BuiltProgram.Of("Api");
         await using var program = new RunningProgram([script, Fresh.Path, "2"], settings);
         Assert.True(await program.Exit() is 0, program.Log);
-        Assert.False(Path.Exists(oldest) || Path.Exists(killed.FullName));
+        Assert.False(Path.Exists(oldest) || Path.Exists(killed.FullName) || Path.Exists(pastUpgrade.FullName));
+        Assert.True(Path.Exists(recentUpgrade.FullName));
         Assert.True(Path.Exists(newer) && Path.Exists(others) && Path.Exists(running));
-        var newest = Assert.Single(Directory.GetDirectories(Fresh.Path).Except([newer, others, running]));
+        var newest = Assert.Single(Directory.GetDirectories(Fresh.Path).Except([newer, others, running, recentUpgrade.FullName]));
         Assert.True(File.Exists(Path.Combine(newest, "grains.db")));
 
         // What can't save removes nothing, or a server that is broken for a fortnight would have no backup left.
