@@ -31,6 +31,9 @@ public static class Wording
     /// <summary>Adds how many were left out, if any were.</summary>
     public static string AndMore(string named, int leftOut) => leftOut > 0 ? $"{named} and {Number(leftOut)} more" : named;
 
+    /// <summary>The text as the beginning of a sentence.</summary>
+    public static string Capital(string text) => text.Length is 0 ? text : char.ToUpperInvariant(text[0]) + text[1..];
+
     /// <summary>Bytes in binary units, such as <c>1.5 GiB</c>.</summary>
     public static string Bytes(double bytes)
     {

@@ -2,6 +2,7 @@ using System.Text.Json;
 using NannyOrleans.Api.Accounts;
 using NannyOrleans.Api.Http;
 using NannyOrleans.Api.Operations;
+using NannyOrleans.Contracts.Patches;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Grains.Operations;
@@ -119,8 +120,6 @@ internal static class OutputStream
 
         Task Send<T>(string name, T data) => events.Send($"{from}", name, JsonSerializer.Serialize(data, Json));
     }
-
-    private sealed record OutputEvent(OutputChannel Channel, long Offset, string Text);
 
     private sealed record StatusEvent(OperationStatus Status, string? WaitingFor);
 

@@ -15,7 +15,7 @@ internal sealed record UpgradeTask(WorkKind Work, ReleaseFindings? Release, Rehe
     public string? Target => Release is null or { To: "" } ? null : TargetOf(Release);
 
     /// <summary>How many obstacles keep the upgrade from running.</summary>
-    public int Blockers => Release?.Obstacles.Count(obstacle => obstacle.Blocks) ?? 0;
+    public int Blockers => Release?.Blockers() ?? 0;
 
     /// <summary>Its name in a list.</summary>
     public string Name => Work switch

@@ -15,3 +15,9 @@ namespace NannyOrleans.Contracts.Patches;
 /// <param name="Next">The offset to go on from.</param>
 public sealed record OutputView(
     string OperationId, OperationStatus Status, string Stdout, string Stderr, long StdoutOffset, long StderrOffset, string Next);
+
+/// <summary>An event <c>output</c> of the stream that follows an operation.</summary>
+/// <param name="Channel">Where it was printed.</param>
+/// <param name="Offset">Its place in that channel.</param>
+/// <param name="Text">What was printed.</param>
+public sealed record OutputEvent(OutputChannel Channel, long Offset, string Text);

@@ -24,4 +24,7 @@ public sealed record ReleaseFindings(string From, string To)
 
     /// <summary>What stands in the way inside the container.</summary>
     public IReadOnlyList<Obstacle> Obstacles { get; init; } = [];
+
+    /// <summary>Counts the obstacles that keep the upgrade from running. The others are warnings.</summary>
+    public int Blockers() => Obstacles.Count(obstacle => obstacle.Blocks);
 }

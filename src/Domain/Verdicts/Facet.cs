@@ -92,4 +92,16 @@ public static class FacetStates
         FacetState.Urgent => "urgent",
         _ => "unknown",
     };
+
+    /// <summary>Words a verdict or the state of a facet for people; null for a value that is no member.</summary>
+    public static string? Word(this FacetState state) => state switch
+    {
+        FacetState.NotApplicable => "does not apply",
+        FacetState.Off => "switched off",
+        FacetState.Fine => "fine",
+        FacetState.Unknown => "not checked",
+        FacetState.NeedsWork => "needs work",
+        FacetState.Urgent => "urgent",
+        _ => null,
+    };
 }

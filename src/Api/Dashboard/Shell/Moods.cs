@@ -1,6 +1,7 @@
 using NannyOrleans.Domain.Alerts;
 using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Verdicts;
+using NannyOrleans.Readers;
 
 namespace NannyOrleans.Api.Dashboard.Shell;
 
@@ -51,15 +52,7 @@ internal static class Moods
     };
 
     /// <summary>A verdict or the state of a facet, as a person reads it.</summary>
-    public static string WordOf(FacetState? state) => state switch
-    {
-        FacetState.Fine => "Fine",
-        FacetState.NeedsWork => "Needs work",
-        FacetState.Urgent => "Urgent",
-        FacetState.NotApplicable => "Does not apply",
-        FacetState.Off => "Switched off",
-        _ => "Not checked",
-    };
+    public static string WordOf(FacetState? state) => Wording.Capital((state ?? FacetState.Unknown).Word()!);
 
     private static bool IsJudged(Facet facet) => facet.State is not (FacetState.Off or FacetState.NotApplicable);
 }

@@ -8,6 +8,7 @@ using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
+using NannyOrleans.Readers;
 
 namespace NannyOrleans.Api.Dashboard.Pages.Campaigns;
 
@@ -23,10 +24,8 @@ internal static partial class CampaignWords
     {
         CampaignStatus.Running when campaign.Order.ByHand && Awaiting(campaign) is not null => "Waits for you",
         CampaignStatus.Running => Awaiting(campaign) is null ? "Running" : "Needs approval",
-        CampaignStatus.Aborting => "Ending",
-        CampaignStatus.Aborted => "Ended",
         CampaignStatus.Completed when campaign.Nodes.Any(node => node.Step is not NodeStep.Done) => "Completed in part",
-        var status => status.ToString(),
+        var status => Wording.Capital(status.Word()!),
     };
 
     /// <summary>What happens now, or how it has ended.</summary>

@@ -1,6 +1,7 @@
 using NannyOrleans.Api.Dashboard.Shell;
 using NannyOrleans.Domain.Agents;
 using NannyOrleans.Domain.Verdicts;
+using NannyOrleans.Readers;
 
 namespace NannyOrleans.Api.Dashboard.Pages.Clusters;
 
@@ -72,9 +73,6 @@ internal static class MachineWords
         _ => Show.Line(row.Status, 30),
     };
 
-    /// <summary>A text with a capital at its start.</summary>
-    public static string Capital(string text) => text.Length is 0 ? text : char.ToUpperInvariant(text[0]) + text[1..];
-
     private static string Uptime(TimeSpan span) => span switch
     {
         { TotalDays: >= 1 } => Show.Count((int)span.TotalDays, "day"),
@@ -82,5 +80,5 @@ internal static class MachineWords
         _ => $"{span.Minutes} min",
     };
 
-    private static string FirstSentence(string text) => $"{Capital(text.Split(". ")[0].TrimEnd('.'))}.";
+    private static string FirstSentence(string text) => $"{Wording.Capital(text.Split(". ")[0].TrimEnd('.'))}.";
 }

@@ -5,6 +5,7 @@ using NannyOrleans.Contracts.Patches;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Protocol.Jobs;
+using NannyOrleans.Readers;
 
 namespace NannyOrleans.Api.Dashboard.Pages.Clusters;
 
@@ -39,7 +40,7 @@ internal static class TaskWords
     public static string Detail(PatchView task) => task switch
     {
         { Failure.Message: var message } when message.StartsWith(Undone, StringComparison.Ordinal) =>
-            MachineWords.Capital(message[Undone.Length..]),
+            Wording.Capital(message[Undone.Length..]),
         { Failure: { } failure } => failure.Message,
         { CompletedAt: not null, Summary: { } summary } when HasOwnWords(task) => $"{summary} · by {task.RequestedBy}",
         { Mode: PatchMode.DryRun, TotalCount: 0, Gaps: [_, ..] } => $"Fixes can't arrive · by {task.RequestedBy}",

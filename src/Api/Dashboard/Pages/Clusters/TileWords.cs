@@ -2,6 +2,7 @@ using NannyOrleans.Api.Dashboard.Pages.Vulnerabilities;
 using NannyOrleans.Domain.Agents;
 using NannyOrleans.Domain.Verdicts;
 using NannyOrleans.Protocol.Jobs;
+using NannyOrleans.Readers;
 
 namespace NannyOrleans.Api.Dashboard.Pages.Clusters;
 
@@ -33,11 +34,11 @@ internal static class TileWords
         return worst.Code switch
         {
             FacetCode.Exploited => "Exploited vulnerability",
-            _ when name is nameof(Facets.Vulnerabilities) => MachineWords.Capital(FindingWords.CauseOf(worst)),
+            _ when name is nameof(Facets.Vulnerabilities) => Wording.Capital(FindingWords.CauseOf(worst)),
             FacetCode.NotCovered => $"Not covered: {worst.Summary}",
             FacetCode.ReleaseEnded when row.Release is { } release => $"{release} has ended",
             FacetCode.NotChecked => WhyNotChecked(row, name),
-            _ => MachineWords.Capital(worst.Summary.Replace(" for security", " security", StringComparison.Ordinal)),
+            _ => Wording.Capital(worst.Summary.Replace(" for security", " security", StringComparison.Ordinal)),
         };
     }
 

@@ -119,7 +119,7 @@ public sealed record UpgradeStory(AgentRow Row)
     private static bool HasMadeItWorse(PatchView task) =>
         task is { Mode: PatchMode.Apply } and ({ Failure.Code: JobCode.RolledBack } or { Evidence.Failed: [_, ..] });
 
-    private static bool IsBlocked(PatchView plan) => plan.Release!.Obstacles.Any(obstacle => obstacle.Blocks);
+    private static bool IsBlocked(PatchView plan) => plan.Release!.Blockers() > 0;
 
     // The server takes only a task that has succeeded. After a failed rehearsal, an earlier plan serves if it removes the same.
     private static string? BasisOf(PatchView[] plans)
