@@ -5,20 +5,21 @@ using System.Text.Json.Nodes;
 namespace NannyOrleans.Ctl;
 
 /// <summary>Options that each stand for a field of a request. The server judges their values.</summary>
+/// <remarks>A field is named with <c>nameof</c> of its record's member, which loads no type while the commands are built.</remarks>
 internal class BodyOptions
 {
-    private static readonly ConditionalWeakTable<Option, string> Fields = [];
+    private static readonly ConditionalWeakTable<Option, string[]> Fields = [];
 
     private readonly List<(Option Option, string[] Field, Func<ParseResult, JsonNode?> Read)> options = [];
 
     /// <summary>The field that an option stands for; null when it stands for none.</summary>
-    public static string? FieldOf(Option option) => Fields.TryGetValue(option, out var field) ? field : null;
+    public static string? FieldOf(Option option) => Fields.TryGetValue(option, out var field) ? string.Join('.', PathOf(field)) : null;
 
     public Command AddTo(Command command)
     {
         foreach (var (option, field, _) in options)
         {
-            Fields.AddOrUpdate(option, string.Join('.', field));
+            Fields.AddOrUpdate(option, field);
             command.Options.Add(option);
         }
 
@@ -31,19 +32,9 @@ internal class BodyOptions
         body ??= [];
         foreach (var (option, field, read) in options)
         {
-            if (parsed.GetResult(option) is not { Implicit: false })
+            if (parsed.GetResult(option) is { Implicit: false })
             {
-                continue;
-            }
-
-            if (field is [var outer, var inner])
-            {
-                body[outer] ??= new JsonObject();
-                body[outer]![inner] = read(parsed);
-            }
-            else
-            {
-                body[field[0]] = read(parsed);
+                FieldPath.Set(body, PathOf(field), read(parsed));
             }
         }
 
@@ -81,7 +72,9 @@ internal class BodyOptions
     public Option List(string name, string description, string helpName, params string[] field)
     {
         var option = new Option<string[]>(name) { Description = description, HelpName = helpName };
-        options.Add((option, field, parsed => new JsonArray([.. parsed.GetValue(option)!.Select(value => (JsonNode)value)])));
+        options.Add((option, field, parsed => Body.List(parsed.GetValue(option)!)));
         return option;
     }
+
+    private static string[] PathOf(string[] members) => Array.ConvertAll(members, FieldPath.NameOf);
 }

@@ -30,6 +30,9 @@ internal sealed class CtlFailure : Exception
     /// <summary>The fields that the server has refused, each with what is wrong; null for another failure.</summary>
     public IReadOnlyDictionary<string, string[]>? Fields { get; init; }
 
+    /// <summary>Gives what the server finds wrong with a member of the request, from <c>nameof</c>; null for nothing.</summary>
+    public string[]? ProblemsOf(string member) => Fields?.GetValueOrDefault(FieldPath.NameOf(member));
+
     /// <summary>Something was typed that can't be meant, and nothing was done.</summary>
     public static CtlFailure Usage(string message) => new(message) { ExitCode = ExitCodes.Usage };
 }

@@ -14,12 +14,6 @@ namespace NannyOrleans.Ctl;
 /// <summary>The server's REST API. What it refuses, and that it does not answer, is a <see cref="CtlFailure"/> in its own words.</summary>
 internal sealed class NannyServer : IDisposable
 {
-    private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web)
-    {
-        PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower,
-        RespectNullableAnnotations = true,
-    };
-
     private readonly HttpClient http;
 
     /// <param name="url">Where it is.</param>
@@ -48,7 +42,12 @@ internal sealed class NannyServer : IDisposable
     /// <summary>The most rows that a list gives at once.</summary>
     private const int PerPage = 1000;
 
-    public Task<T> Get<T>(string path, CancellationToken cancellation) => Ask<T>(HttpMethod.Get, path, null, cancellation);
+    public Task<Answer<T>> Get<T>(string path, CancellationToken cancellation)
+        where T : class => Ask(HttpMethod.Get, path, null, Answer.Parse<T>, cancellation);
+
+    /// <summary>A list, or its first page.</summary>
+    public Task<Answer<T>[]> List<T>(string path, CancellationToken cancellation)
+        where T : class => Ask(HttpMethod.Get, path, null, Answer.ParseList<T>, cancellation);
 
     /// <summary>A path with those parameters that have a value.</summary>
     public static string Address(string path, params (string Name, string? Value)[] parameters)
@@ -76,35 +75,42 @@ internal sealed class NannyServer : IDisposable
     /// <summary>All pages of a list.</summary>
     /// <param name="path">The list, with its query if it has one.</param>
     /// <param name="cancellation">Gives up.</param>
-    public async Task<IReadOnlyList<T>> GetAll<T>(string path, CancellationToken cancellation)
+    public async Task<Answer<T>[]> ListAll<T>(string path, CancellationToken cancellation)
+        where T : class
     {
-        var all = new List<T>();
+        var all = new List<Answer<T>>();
         for (var page = 1; ; page++)
         {
-            var rows = await Get<IReadOnlyList<T>>(
+            var rows = await List<T>(
                 $"{path}{(path.Contains('?', StringComparison.Ordinal) ? '&' : '?')}page={page}&per_page={PerPage}", cancellation);
             all.AddRange(rows);
-            if (rows.Count < PerPage)
+            if (rows.Length < PerPage)
             {
-                return all;
+                return [.. all];
             }
         }
     }
 
-    public Task<T> Post<T>(string path, JsonNode? body, CancellationToken cancellation) => Ask<T>(HttpMethod.Post, path, body, cancellation);
+    public Task<Answer<T>> Post<T>(string path, JsonObject? body, CancellationToken cancellation)
+        where T : class => Ask(HttpMethod.Post, path, ContentOf(body), Answer.Parse<T>, cancellation);
 
-    public Task<T> Put<T>(string path, JsonNode body, CancellationToken cancellation) => Ask<T>(HttpMethod.Put, path, body, cancellation);
+    /// <summary>Posts a request whose answer is a list.</summary>
+    public Task<Answer<T>[]> PostForList<T>(string path, JsonObject body, CancellationToken cancellation)
+        where T : class => Ask(HttpMethod.Post, path, ContentOf(body), Answer.ParseList<T>, cancellation);
 
-    public Task<T> Patch<T>(string path, JsonNode body, CancellationToken cancellation) =>
-        Ask<T>(HttpMethod.Patch, path, body, cancellation);
+    public Task<Answer<T>> Put<T>(string path, JsonObject body, CancellationToken cancellation)
+        where T : class => Ask(HttpMethod.Put, path, ContentOf(body), Answer.Parse<T>, cancellation);
+
+    public Task<Answer<T>> Patch<T>(string path, JsonObject body, CancellationToken cancellation)
+        where T : class => Ask(HttpMethod.Patch, path, ContentOf(body), Answer.Parse<T>, cancellation);
 
     /// <summary>A request whose answer has nothing to read.</summary>
     public Task Do(HttpMethod method, string path, HttpContent? body, CancellationToken cancellation) =>
         Ask(method, path, body, _ => true, cancellation);
 
     /// <summary>Posts a file of any size. The time for an answer counts from the last bytes that the server has taken.</summary>
-    public Task<T> Upload<T>(string path, Upload file, CancellationToken cancellation) =>
-        Ask(HttpMethod.Post, path, file, Read<T>, cancellation);
+    public Task<Answer<T>> Upload<T>(string path, Upload file, CancellationToken cancellation)
+        where T : class => Ask(HttpMethod.Post, path, file, Answer.Parse<T>, cancellation);
 
     /// <summary>
     /// Follows a stream to its end. The server may be restarted, moved or killed meanwhile: it is taken up again after the last event
@@ -172,9 +178,6 @@ internal sealed class NannyServer : IDisposable
         }
     }
 
-    /// <summary>What a stream's event holds.</summary>
-    public static T Read<T>(string json) => JsonSerializer.Deserialize<T>(json, Json) ?? throw new CtlFailure("The server's answer is empty.");
-
     public void Dispose() => http.Dispose();
 
     // A server that lost its power sends no end of the stream: the kernel asks after half a minute of silence.
@@ -197,8 +200,7 @@ internal sealed class NannyServer : IDisposable
         }
     }
 
-    private Task<T> Ask<T>(HttpMethod method, string path, JsonNode? body, CancellationToken cancellation) =>
-        Ask(method, path, body is null ? null : JsonContent.Create(body), Read<T>, cancellation);
+    private static JsonContent? ContentOf(JsonObject? body) => body is null ? null : JsonContent.Create(body);
 
     private async Task<T> Ask<T>(HttpMethod method, string path, HttpContent? body, Func<string, T> read, CancellationToken cancellation)
     {
@@ -295,7 +297,7 @@ internal sealed class NannyServer : IDisposable
         {
             try
             {
-                return Read<Problem>(body);
+                return ApiJson.Read<Problem>(Answer.Parse<Problem>(body).Document);
             }
             catch (JsonException)
             {

@@ -1,3 +1,5 @@
+using NannyOrleans.Readers;
+
 namespace NannyOrleans.Ctl;
 
 /// <summary>Makes messages of texts that come from elsewhere.</summary>
@@ -18,12 +20,11 @@ internal static class Sentences
         return string.Join(' ', present);
     }
 
-    /// <summary>Such as <c>1 machine</c> or <c>3 machines</c>.</summary>
-    public static string Count(long number, string what) => number is 1 ? $"1 {what}" : $"{number} {what}s";
-
     /// <summary>Names with commas, ten at most.</summary>
-    public static string Some(IReadOnlyList<string> names) =>
-        names.Count <= 10 ? string.Join(", ", names) : $"{string.Join(", ", names.Take(9))} and {names.Count - 9} more";
+    public static string Some(IReadOnlyList<string> names) => Wording.FirstOf(names, names.Count <= 10 ? 10 : 9);
+
+    /// <summary>All names with commas; null when there are none, or they are not known.</summary>
+    public static string? All(IReadOnlyList<string>? names) => names is [_, ..] ? string.Join(", ", names) : null;
 
     /// <summary>Says on standard error that something may not be what the person means. The command goes on.</summary>
     public static void Warn(string text) => Console.Error.WriteLine(Safe.Line($"Warning: {text}"));

@@ -21,11 +21,6 @@ public sealed partial class SourceNameTests
         // The name of a failed probe on the wire, spelled like the source. The agent compares no source's name.
         "Agent/Protections/UpdateVerdict.cs: \"application\"",
 
-        // nannyctl can't see Domain. A test of the API holds its list equal to the server's.
-        "Ctl/Updates/KnownUpdateSources.cs: \"application\"",
-        "Ctl/Updates/KnownUpdateSources.cs: \"compose\"",
-        "Ctl/Updates/KnownUpdateSources.cs: \"podman\"",
-
         // The facet's word for an item that is no image, of whichever source.
         "Domain/Verdicts/ApplicationVerdict.cs: \"application\"",
     ];

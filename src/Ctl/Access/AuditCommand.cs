@@ -1,5 +1,5 @@
 using System.CommandLine;
-using System.Text.Json.Nodes;
+using NannyOrleans.Contracts.Audit;
 using NannyOrleans.Ctl.Completion;
 using NannyOrleans.Ctl.Listings;
 using NannyOrleans.Ctl.Typos;
@@ -10,15 +10,15 @@ namespace NannyOrleans.Ctl.Access;
 /// <summary><c>nannyctl audit</c></summary>
 internal static class AuditCommand
 {
-    private static Column[] Columns(AuditNames? names) =>
+    private static Column<AuditView>[] Columns(AuditNames? names) =>
     [
-        new("time", row => row["at"]) { Time = TimeForm.Minute },
-        new("who", row => row["actor"]) { Words = names is null ? null : names.Who, Least = 14 },
-        new("action", row => row["action"]) { Least = 20 },
-        new("target", row => row["target"]) { Words = names is null ? null : names.Target },
-        new("result", row => row["result"]),
-        new("detail", row => row["detail"]) { Rank = 1, Lines = 3, Least = 30 },
-        new("address", row => row["address"]) { Rank = 2 },
+        new("time", row => row.At) { Time = TimeForm.Minute },
+        new("who", row => row.Actor) { Words = names is null ? null : names.Who, Least = 14 },
+        new("action", row => row.Action) { Least = 20 },
+        new("target", row => row.Target) { Words = names is null ? null : names.Target },
+        new("result", row => row.Result),
+        new("detail", row => row.Detail) { Rank = 1, Lines = 3, Least = 30 },
+        new("address", row => row.Address) { Rank = 2 },
     ];
 
     public static Command Build()
@@ -70,15 +70,15 @@ internal static class AuditCommand
                 return ExitCodes.Done;
             }
 
-            var entries = await server.Get<IReadOnlyList<JsonObject>>(
+            var entries = await server.List<AuditView>(
                 NannyServer.Address("api/audit", [("limit", $"{parsed.GetValue(limit)}"), .. query, .. period]), cancellation);
-            if (entries.Count is 0 && AuditNames.PersonOf(parsed.GetValue(who)) is { } person)
+            if (entries.Length is 0 && AuditNames.PersonOf(parsed.GetValue(who)) is { } person)
             {
                 await KnownNames.WarnOfPerson(server, person, cancellation);
             }
 
             var listing = Listing.For(parsed);
-            var names = listing.IsTable && entries.Count > 0 ? await AuditNames.Read(server, cancellation) : null;
+            var names = listing.IsTable && entries.Length > 0 ? await AuditNames.Read(server, cancellation) : null;
             listing.Write(Columns(names), entries, "There are no such entries.");
             return ExitCodes.Done;
         }));

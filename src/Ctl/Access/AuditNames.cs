@@ -1,5 +1,6 @@
-using System.Text.Json.Nodes;
+using NannyOrleans.Contracts.Audit;
 using NannyOrleans.Ctl.Listings;
+using NannyOrleans.Domain.Agents;
 
 namespace NannyOrleans.Ctl.Access;
 
@@ -10,11 +11,11 @@ internal sealed class AuditNames(IReadOnlyDictionary<string, string?> machines, 
 {
     public static async Task<AuditNames> Read(NannyServer server, CancellationToken cancellation)
     {
-        var rows = await server.Get<IReadOnlyList<JsonObject>>("api/agents?fields=id,name", cancellation);
-        var machines = rows.DistinctBy(IdOf).ToDictionary(IdOf, row => Listing.Plain(row["name"]));
+        var rows = await server.List<GuestRow>("api/agents?fields=id,name", cancellation);
+        var machines = rows.DistinctBy(IdOf).ToDictionary(IdOf, machine => machine.Text(row => row.Name));
         return new(machines, await ClusterNames.Read(server, cancellation));
 
-        static string IdOf(JsonObject row) => Listing.Plain(row["id"])!;
+        static string IdOf(Answer<GuestRow> machine) => machine.Text(row => row.Id)!;
     }
 
     /// <summary>The person that an actor is; null for an agent, the server, and a person whose name alone would mean those.</summary>
@@ -26,10 +27,10 @@ internal sealed class AuditNames(IReadOnlyDictionary<string, string?> machines, 
         _ => null,
     };
 
-    public string? Who(JsonObject entry)
+    public string? Who(Answer<AuditView> entry)
     {
-        var actor = Listing.Plain(entry["actor"]);
-        if (actor?.Split(' ') is ["agent", var id] && machines.GetValueOrDefault(id) is { } host)
+        var actor = entry.Value.Actor;
+        if (actor.Split(' ') is ["agent", var id] && machines.GetValueOrDefault(id) is { } host)
         {
             return $"agent of {host}";
         }
@@ -37,9 +38,9 @@ internal sealed class AuditNames(IReadOnlyDictionary<string, string?> machines, 
         return PersonOf(actor) ?? actor;
     }
 
-    public string Target(JsonObject entry)
+    public string Target(Answer<AuditView> entry)
     {
-        var target = Listing.Plain(entry["target"]) ?? string.Empty;
+        var target = entry.Value.Target;
         if (target.Split('/') is [{ Length: > 0 } cluster, var host])
         {
             return $"{clusters.Of(cluster)}/{host}";

@@ -1,20 +1,32 @@
 using System.CommandLine;
-using System.Text.Json.Nodes;
+using NannyOrleans.Contracts.HostRegistration;
 using NannyOrleans.Ctl.Completion;
 using NannyOrleans.Ctl.Listings;
 using NannyOrleans.Ctl.Machines;
+using NannyOrleans.Domain.Agents;
 
 namespace NannyOrleans.Ctl.Access;
 
 /// <summary><c>nannyctl host</c>: which hosts and machines have an agent, and which are let in.</summary>
 internal static class HostCommands
 {
-    private static readonly Column[] Columns =
+    private static Column<AgentRow>[] Columns =>
     [
-        new("host", row => new Machine(row).Name), new("type", row => new Machine(row).Kind) { Rank = 2 },
-        new("cluster", row => row["proxmox_cluster"]) { Rank = 1 },
-        new("status", row => row["status"]) { IsState = true }, new("last_seen", row => row["last_seen"]) { Time = TimeForm.Minute },
-        new("agent", row => row["agent_version"]) { Rank = 3 },
+        new("host") { Value = row => new Machine(row).Name },
+        new("type") { Value = row => new Machine(row).Kind, Rank = 2 },
+        new("cluster", row => row.ProxmoxCluster) { Rank = 1 },
+        new("status", row => row.Status) { IsState = true },
+        new("last_seen", row => row.LastSeen) { Time = TimeForm.Minute },
+        new("agent", row => ((HostRow)row).AgentVersion) { Rank = 3 },
+    ];
+
+    private static Column<WaitingHost>[] WaitingColumns =>
+    [
+        new("host", row => row.Hostname),
+        new("node", row => row.Node) { Title = "name in cluster", Rank = 2 },
+        new("cluster", row => row.ClusterName),
+        new("address", row => row.Address) { Rank = 1 },
+        new("code", row => row.Code) { IsWhole = true },
     ];
 
     public static Command Build() => CommandLine.Group(
@@ -23,17 +35,11 @@ internal static class HostCommands
 
     private static Command Waiting()
     {
-        Column[] columns =
-        [
-            new("host", row => row["hostname"]), Column.Of("node", 2) with { Title = "name in cluster" },
-            new("cluster", row => row["cluster_name"]), Column.Of("address", 1),
-            Column.Of("code") with { IsWhole = true },
-        ];
         var command = new Command("waiting", "List hosts that wait for approval.") { Listing.Option };
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
-            var waiting = await server.Get<IReadOnlyList<JsonObject>>("api/registrations", cancellation);
-            Listing.For(parsed).Write(columns, waiting, "No host waits for approval.");
+            var waiting = await server.List<WaitingHost>("api/registrations", cancellation);
+            Listing.For(parsed).Write(WaitingColumns, waiting, "No host waits for approval.");
             return ExitCodes.Done;
         }));
         return command;
@@ -45,16 +51,17 @@ internal static class HostCommands
         var command = machines.AddTo(new("list", "List hosts and other machines with an agent.") { Listing.Option });
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
-            var all = (await server.Get<IReadOnlyList<JsonObject>>("api/agents", cancellation)).Where(row => new Machine(row).HasOwnAgent);
+            var all = Machine.All(await server.List<AgentRow>("api/agents", cancellation)).Where(machine => machine.HasOwnAgent);
             var none = "No host is connected yet. Run nannyagent register on one.";
             if (machines.IsGiven(parsed))
             {
                 var ids = (await machines.Read(parsed, server, cancellation)).SelectMany(machine => machine.Ids).ToHashSet();
-                all = all.Where(row => ids.Contains(new Machine(row).Id));
+                all = all.Where(machine => ids.Contains(machine.Id));
                 none = "None of these machines has an agent of its own.";
             }
 
-            Listing.For(parsed).Write(Columns, [.. all.OrderBy(row => new Machine(row).Name, StringComparer.OrdinalIgnoreCase)], none);
+            var byName = all.OrderBy(machine => machine.Name, StringComparer.OrdinalIgnoreCase);
+            Listing.For(parsed).Write(Columns, [.. byName.Select(machine => machine.Answer)], none);
             return ExitCodes.Done;
         }));
         return command;
@@ -66,6 +73,9 @@ internal static class HostCommands
         HelpName = "CODE",
     };
 
+    private static async Task<DeviceView> Asking(NannyServer server, string code, CancellationToken cancellation) =>
+        (await server.Get<DeviceView>($"device?user_code={Uri.EscapeDataString(code)}", cancellation)).Value;
+
     private static Command Deny()
     {
         var code = Code();
@@ -73,9 +83,9 @@ internal static class HostCommands
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
             using var form = new FormUrlEncodedContent([new("user_code", parsed.GetValue(code)), new("decision", "deny")]);
-            var asked = await server.Get<JsonObject>($"device?user_code={Uri.EscapeDataString(parsed.GetValue(code)!)}", cancellation);
+            var asked = await Asking(server, parsed.GetValue(code)!, cancellation);
             await server.Do(HttpMethod.Post, "device", form, cancellation);
-            Console.WriteLine(Safe.Line($"The request of {Listing.Plain(asked["hostname"])} is denied."));
+            Console.WriteLine(Safe.Line($"The request of {asked.Hostname} is denied."));
             return ExitCodes.Done;
         }));
         return command;
@@ -89,16 +99,17 @@ internal static class HostCommands
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
             Consent.MustBePossible(parsed);
-            var asked = await server.Get<JsonObject>($"device?user_code={Uri.EscapeDataString(parsed.GetValue(code)!)}", cancellation);
-            if (Listing.Plain(asked["node"]) is not { } node)
+            var asked = await Asking(server, parsed.GetValue(code)!, cancellation);
+            if (asked.Node is not { } node)
             {
                 // Whoever approves a sign-in gives away all that he may do.
-                throw new CtlFailure($"CODE: it was not shown by nannyagent register, but by nannyctl login on {Listing.Plain(asked["hostname"])}. If that is you, open {server.Url}device in a browser.");
+                throw new CtlFailure(
+                    $"CODE: it was not shown by nannyagent register, but by nannyctl login on {asked.Hostname}. "
+                    + $"If that is you, open {server.Url}device in a browser.");
             }
 
-            var cluster = Listing.Plain(asked["cluster"]) is { } named ? $" of cluster {named}" : string.Empty;
-            if (!Consent.IsGiven(
-                parsed, $"Let {server.Url} manage {node}{cluster} ({Listing.Plain(asked["hostname"])}), with root rights?"))
+            var cluster = asked.Cluster is { } named ? $" of cluster {named}" : string.Empty;
+            if (!Consent.IsGiven(parsed, $"Let {server.Url} manage {node}{cluster} ({asked.Hostname}), with root rights?"))
             {
                 return ExitCodes.Failed;
             }
@@ -123,7 +134,7 @@ internal static class HostCommands
         {
             Consent.MustBePossible(parsed);
             var machine = new Machine(
-                await server.Get<JsonObject>($"api/agents/{Uri.EscapeDataString(parsed.GetValue(host)!)}", cancellation));
+                await server.Get<AgentRow>($"api/agents/{Uri.EscapeDataString(parsed.GetValue(host)!)}", cancellation));
             if (!Consent.IsGiven(parsed, $"Revoke {machine.Name} ({machine.Kind})? Its tasks end as interrupted."))
             {
                 return ExitCodes.Failed;

@@ -1,6 +1,8 @@
 using System.CommandLine;
 using System.Net.Http.Json;
+using NannyOrleans.Contracts.Leaving;
 using NannyOrleans.Ctl.Completion;
+using NannyOrleans.Domain.Agents;
 
 namespace NannyOrleans.Ctl.Access;
 
@@ -48,16 +50,16 @@ internal static class LeavingCommands
         {
             var name = parsed.GetValue(old)!;
             var (from, to) = parsed.GetValue(successor) is { } named
-                ? new(new(name, name), new(named, named))
+                ? new(new(name, name, null), new(named, named, null))
                 : await Suggested(server, name, cancellation);
-            if (!Consent.IsGiven(parsed, $"Replace the old {from} with the new {to}?"))
+            if (!Consent.IsGiven(parsed, $"Replace the old {NameOf(from)} with the new {NameOf(to)}?"))
             {
                 return ExitCodes.Failed;
             }
 
-            using var body = JsonContent.Create(new { successor = to.Id });
+            using var body = JsonContent.Create(Body.Of(new ReplaceRequest(to.Id)).Document);
             await server.Do(HttpMethod.Post, $"api/agents/{Uri.EscapeDataString(from.Id)}/replace", body, cancellation);
-            Console.WriteLine(Safe.Line($"{from} is replaced."));
+            Console.WriteLine(Safe.Line($"{NameOf(from)} is replaced."));
             return ExitCodes.Done;
         }));
         return command;
@@ -65,16 +67,11 @@ internal static class LeavingCommands
 
     private static async Task<Succession> Suggested(NannyServer server, string old, CancellationToken cancellation)
     {
-        var all = await server.Get<Succession[]>("api/successions", cancellation);
+        var all = (await server.List<Succession>("api/successions", cancellation)).Values();
         return all.Where(one => one.Predecessor.Id == old || one.Predecessor.Name == old).ToArray() is [var only]
             ? only
             : throw new CtlFailure($"OLD: the server can't tell which host replaces '{old}'. Name it with --with.");
     }
 
-    private sealed record Succession(Host Predecessor, Host Successor);
-
-    private sealed record Host(string Id, string Name, string? Cluster = null)
-    {
-        public override string ToString() => Cluster is null ? Name : $"{Name} of {Cluster}";
-    }
+    private static string NameOf(NamedHost host) => host.Cluster is null ? host.Name : $"{host.Name} of {host.Cluster}";
 }

@@ -1,5 +1,5 @@
 using System.CommandLine;
-using System.Text.Json.Nodes;
+using NannyOrleans.Contracts.People;
 using NannyOrleans.Ctl.Completion;
 using NannyOrleans.Ctl.Listings;
 
@@ -10,12 +10,12 @@ internal static class PeopleCommands
 {
     private const string Path = "api/people";
 
-    private static readonly Column[] Columns =
+    private static Column<PersonView>[] Columns(ClusterNames clusters) =>
     [
-        new("name", row => row["user_name"]),
-        new("roles", row => new JsonArray([.. row["roles"]!.AsArray().Select(role => JsonValue.Create(Role(role!)))])) { Lines = 4 },
-        new("disabled", row => row["disabled"]) { Words = row => YesOrNo(row["disabled"]) },
-        new("second_factor", row => row["second_factor"]) { Words = row => YesOrNo(row["second_factor"]), Rank = 1 },
+        new("name", row => row.UserName),
+        new("roles") { Value = row => Roles(row.Value, id => id), Words = row => Roles(row.Value, clusters.Of), Lines = 4 },
+        new("disabled", row => row.Disabled) { Words = row => YesOrNo(row.Value.Disabled) },
+        new("second_factor", row => row.SecondFactor) { Words = row => YesOrNo(row.Value.SecondFactor), Rank = 1 },
     ];
 
     public static Command Build() =>
@@ -28,17 +28,7 @@ internal static class PeopleCommands
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
             var names = await ClusterNames.Read(server, cancellation);
-            var people = await server.Get<IReadOnlyList<JsonObject>>(Path, cancellation);
-            var listing = Listing.For(parsed);
-            if (listing.IsTable)
-            {
-                foreach (var role in people.SelectMany(person => person["roles"]!.AsArray()).Where(role => role!["cluster"] is not null))
-                {
-                    role!["cluster"] = names.Of(role["cluster"]);
-                }
-            }
-
-            listing.Write(Columns, people, string.Empty);
+            Listing.For(parsed).Write(Columns(names), await server.List<PersonView>(Path, cancellation), string.Empty);
             return ExitCodes.Done;
         }));
         return command;
@@ -50,10 +40,9 @@ internal static class PeopleCommands
         var command = new Command("add", "Create an account. Its password is generated and shown once.") { name, roles };
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
-            var made = await server.Post<JsonObject>(Path,
-                new JsonObject { ["user_name"] = parsed.GetValue(name), ["roles"] = Read(parsed.GetValue(roles) ?? []) }, cancellation);
-            Console.WriteLine(
-                Safe.Line($"{Listing.Plain(made["user_name"])} can sign in with the password {Listing.Plain(made["password"])}"));
+            var person = new PersonRequest { UserName = parsed.GetValue(name), Roles = Read(parsed.GetValue(roles) ?? []) };
+            var made = (await server.Post<PersonView>(Path, Body.Of(person), cancellation)).Value;
+            Console.WriteLine(Safe.Line($"{made.UserName} can sign in with the password {made.Password}"));
             return ExitCodes.Done;
         }));
         return command;
@@ -83,23 +72,17 @@ internal static class PeopleCommands
         };
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
-            var change = new JsonObject();
-            if (parsed.GetValue(roles) is { Length: > 0 } given)
+            var change = Body.Of(new PersonRequest
             {
-                change["roles"] = Read(given);
-            }
-
-            if (parsed.GetValue(disabled) is { } off)
-            {
-                change["disabled"] = off;
-            }
-
+                Roles = parsed.GetValue(roles) is [_, ..] given ? Read(given) : null,
+                Disabled = parsed.GetValue(disabled),
+            });
             if (parsed.GetValue(password))
             {
-                change["password"] = null;
+                change[person => person.Password] = null;
             }
 
-            if (change.Count is 0 && !parsed.GetValue(noFactor))
+            if (change.Document.Count is 0 && !parsed.GetValue(noFactor))
             {
                 throw CtlFailure.Usage("Name something to change: --role, --disabled, --new-password or --remove-second-factor.");
             }
@@ -110,13 +93,14 @@ internal static class PeopleCommands
                 Console.WriteLine(Safe.Line($"{parsed.GetValue(name)} has no second factor now."));
             }
 
-            if (change.Count is 0)
+            if (change.Document.Count is 0)
             {
                 return ExitCodes.Done;
             }
 
-            var changed = await server.Patch<JsonObject>(PathOf(parsed.GetValue(name)!), change, cancellation);
-            Console.WriteLine(Safe.Line($"{Listing.Plain(changed["user_name"])} is changed.{(Listing.Plain(changed["password"]) is { } made ? $" The new password is {made}" : string.Empty)}"));
+            var changed = (await server.Patch<PersonView>(PathOf(parsed.GetValue(name)!), change, cancellation)).Value;
+            var newPassword = changed.Password is null ? null : $" The new password is {changed.Password}";
+            Console.WriteLine(Safe.Line($"{changed.UserName} is changed.{newPassword}"));
             return ExitCodes.Done;
         }));
         return command;
@@ -157,15 +141,16 @@ internal static class PeopleCommands
         HelpName = "ROLE",
     };
 
-    private static JsonArray Read(IEnumerable<string> roles) =>
-        [.. roles.Select(role => role.Split('@', 2) is [var name, var cluster]
-            ? new JsonObject { ["role"] = name, ["cluster"] = cluster }
-            : new JsonObject { ["role"] = role })];
+    private static RoleRequest[] Read(IEnumerable<string> roles) =>
+    [
+        .. roles.Select(role => role.Split('@', 2))
+            .Select(parts => new RoleRequest { Role = parts[0], Cluster = parts.ElementAtOrDefault(1) }),
+    ];
 
-    private static string Role(JsonNode role) =>
-        $"{Listing.Plain(role["role"])}{(role["cluster"] is { } cluster ? $"@{Listing.Plain(cluster)}" : string.Empty)}";
+    private static string Roles(PersonView person, Func<string, string> clusterName) =>
+        string.Join(", ", person.Roles.Select(role => role.Cluster is null ? role.Role : $"{role.Role}@{clusterName(role.Cluster)}"));
 
     private static string PathOf(string name) => $"{Path}/{Uri.EscapeDataString(name)}";
 
-    private static string YesOrNo(JsonNode? value) => value?.GetValue<bool>() is true ? "yes" : "no";
+    private static string YesOrNo(bool value) => value ? "yes" : "no";
 }

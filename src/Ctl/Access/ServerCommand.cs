@@ -1,5 +1,5 @@
 using System.CommandLine;
-using System.Text.Json.Nodes;
+using NannyOrleans.Contracts.Settings;
 using NannyOrleans.Ctl.Listings;
 using NannyOrleans.Ctl.Schedules;
 
@@ -8,17 +8,18 @@ namespace NannyOrleans.Ctl.Access;
 /// <summary><c>nannyctl server</c></summary>
 internal static class ServerCommand
 {
-    private static readonly Column[] Columns = [Column.Of("setting") with { IsWhole = true }, Column.Of("value") with { Lines = 3 }];
+    private static Column<Setting>[] Columns =>
+        [new("setting", row => row.Name) { IsWhole = true }, new("value", row => row.Value) { Lines = 3 }];
 
     public static Command Build()
     {
         var command = NamedThings.Plain("server", "Show the server's version and settings.", async call =>
         {
-            var server = await call.Get<JsonObject>("api/server");
+            var server = await call.Get<ServerView>("api/server");
             var listing = Listing.For(call.Parsed);
             if (!listing.Write(server))
             {
-                var rows = server.Select(field => new JsonObject { ["setting"] = field.Key, ["value"] = field.Value?.DeepClone() });
+                var rows = server.Document.Select(field => Answer.Of(new Setting(field.Key, Listing.Plain(field.Value))));
                 listing.Write(Columns, [.. rows], null);
             }
 
@@ -26,4 +27,6 @@ internal static class ServerCommand
         });
         return NamedThings.With(command, Listing.Option);
     }
+
+    private sealed record Setting(string Name, string? Value);
 }

@@ -1,5 +1,5 @@
 using System.CommandLine;
-using System.Text.Json.Nodes;
+using NannyOrleans.Contracts.Accounts;
 using NannyOrleans.Ctl.Listings;
 using NannyOrleans.Readers;
 
@@ -10,21 +10,20 @@ internal static class TokenCommands
 {
     private const string Path = "api/tokens";
 
-    private static readonly Column[] Columns =
-    [
-        new("id", row => row["id"]) { IsId = true }, new("name", row => row["name"]), new("scopes", row => row["scopes"]) { Lines = 3 },
-        new("expires", row => row["expires_at"]) { Time = TimeForm.Minute }, new("last_used", row => row["last_used_at"])
-        {
-            Time = TimeForm.Minute,
-            Rank = 1,
-        },
-    ];
-
     private static readonly Option<string?> Person = new("--person")
     {
         Description = "Another person's tokens, by user name. For administrators.",
         HelpName = "NAME",
     };
+
+    private static Column<PersonalTokenView>[] Columns =>
+    [
+        new("id", row => row.Id) { IsId = true },
+        new("name", row => row.Name),
+        new("scopes", row => row.Scopes) { Lines = 3 },
+        new("expires", row => row.ExpiresAt) { Time = TimeForm.Minute },
+        new("last_used", row => row.LastUsedAt) { Time = TimeForm.Minute, Rank = 1 },
+    ];
 
     public static Command Build() =>
         CommandLine.Group("tokens", "List, create or revoke access tokens for scripts and other programs.",
@@ -35,7 +34,7 @@ internal static class TokenCommands
         var command = new Command("list", "List your tokens. Their secrets are not shown.") { Person, Listing.Option };
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
-            Listing.For(parsed).Write(Columns, await server.Get<IReadOnlyList<JsonObject>>($"{Path}{Of(parsed)}", cancellation),
+            Listing.For(parsed).Write(Columns, await server.List<PersonalTokenView>($"{Path}{Of(parsed)}", cancellation),
                 "There are no tokens yet. nannyctl tokens create makes one.");
             return ExitCodes.Done;
         }));
@@ -56,13 +55,14 @@ internal static class TokenCommands
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
             var end = WithinAYear(until.Read(parsed)!, TimeProvider.System.GetUtcNow());
-            var made = await server.Post<JsonObject>(Path, new JsonObject
+            var request = new PersonalTokenRequest
             {
-                ["name"] = parsed.GetValue(name),
-                ["scopes"] = new JsonArray([.. parsed.GetValue(scopes)!.Select(scope => JsonValue.Create(scope))]),
-                ["expires_at"] = Times.ForServer(end.At),
-            }, cancellation);
-            Console.WriteLine(Safe.Line(Listing.Plain(made["token"])));
+                Name = parsed.GetValue(name),
+                Scopes = parsed.GetValue(scopes),
+                ExpiresAt = Times.ForServer(end.At),
+            };
+            var made = await server.Post<PersonalTokenView>(Path, Body.Of(request), cancellation);
+            Console.WriteLine(Safe.Line(made.Value.Token));
 
             // Standard output has the token alone, for scripts.
             await Console.Error.WriteLineAsync($"The token works until {end.InWords()}.");
@@ -77,10 +77,10 @@ internal static class TokenCommands
         var command = new Command("revoke", "Revoke a token. It stops working within 5 seconds.") { id, Person };
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
-            var tokens = await server.Get<IReadOnlyList<JsonObject>>($"{Path}{Of(parsed)}", cancellation);
-            var meant = ShortIds.Find(parsed.GetRequiredValue(id), tokens.Select(token => Listing.Plain(token["id"])!), "token");
+            var tokens = (await server.List<PersonalTokenView>($"{Path}{Of(parsed)}", cancellation)).Values();
+            var meant = ShortIds.Find(parsed.GetRequiredValue(id), tokens.Select(token => token.Id), "token");
             await server.Do(HttpMethod.Delete, $"{Path}/{Uri.EscapeDataString(meant)}{Of(parsed)}", null, cancellation);
-            Console.WriteLine(Safe.Line($"The token {tokens.First(token => Listing.Plain(token["id"]) == meant)["name"]} is revoked."));
+            Console.WriteLine(Safe.Line($"The token {tokens.First(token => token.Id == meant).Name} is revoked."));
             return ExitCodes.Done;
         }));
         return command;

@@ -1,5 +1,6 @@
 using System.CommandLine;
-using System.Text.Json.Nodes;
+using NannyOrleans.Contracts.Operations;
+using NannyOrleans.Contracts.Upgrades;
 using NannyOrleans.Ctl.Listings;
 using NannyOrleans.Ctl.Machines;
 using NannyOrleans.Ctl.Tasks;
@@ -11,7 +12,7 @@ internal static class UpgradeCommand
 {
     private const int InOneFilter = 20;
 
-    private static readonly Column[] Columns = [new("host", row => row["name"]), new("result", row => row["status"]) { IsState = true }];
+    private static Column<TaskView>[] Columns => [new("host", row => row.Name), new("result", row => row.Status) { IsState = true }];
 
     public static Command Build()
     {
@@ -37,24 +38,23 @@ internal static class UpgradeCommand
             var started = new List<TaskSeen>();
             foreach (var some in agents.Chunk(InOneFilter))
             {
-                var order = new JsonObject { ["filter"] = string.Join("||", some.Select(one => $"id=='{one.AgentInside ?? one.Id}'")) };
-                started.AddRange((await server.Post<JsonObject[]>("api/agents/upgrade", order, cancellation)).Select(TaskOf));
+                var order = Body.Of(new UpgradeRequest(string.Join("||", some.Select(one => $"id=='{one.AgentInside ?? one.Id}'"))));
+                started.AddRange((await server.PostForList<StartedUpgrade>("api/agents/upgrade", order, cancellation)).Select(TaskOf));
             }
 
             var ended = await TaskWait.OnStandardError()
                 .ForAll("Upgrading agents", () => TaskSeen.Read(server, "operations", started, cancellation), cancellation);
             var listing = Listing.For(parsed);
-            listing.Write(Columns, [.. ended.Select(task => task.Row)], "These agents have the server's version.");
+            listing.Write(Columns, [.. ended.Select(task => task.Answer)], "These agents have the server's version.");
             TaskSeen.Explain(listing, ended);
             return ended is [] ? ExitCodes.Done : TaskSeen.ExitCode(ended, task => task.IsGood);
         }));
         return command;
     }
 
-    private static TaskSeen TaskOf(JsonObject started)
+    private static TaskSeen TaskOf(Answer<StartedUpgrade> started) => new(new Body<TaskView>(started.Document)
     {
-        started["failure"] = started["refusal"]?.DeepClone();
-        started["status"] = started["refusal"] is null ? "pending" : "refused";
-        return new(started);
-    }
+        [task => task.Failure] = started[upgrade => upgrade.Refusal]?.DeepClone(),
+        [task => task.Status] = started.Value.Refusal is null ? "pending" : "refused",
+    });
 }

@@ -1,7 +1,8 @@
 using System.CommandLine;
-using System.Text.Json.Nodes;
+using NannyOrleans.Contracts.Advisories;
 using NannyOrleans.Ctl.Listings;
 using NannyOrleans.Ctl.Schedules;
+using NannyOrleans.Domain.Vulnerabilities;
 
 namespace NannyOrleans.Ctl.Advisories;
 
@@ -10,15 +11,15 @@ internal static class AdvisoryCommands
 {
     public const string Path = "api/advisories";
 
-    private static readonly Column[] Columns =
+    private static Column<FeedStatus>[] Columns =>
     [
-        Column.Of("name") with { IsWhole = true },
-        new("state", row => State(row)) { IsState = true },
-        Column.Of("data_at") with { Title = "data from", Time = TimeForm.Minute },
-        Column.Of("entries", rank: 1),
-        Column.Of("releases", rank: 3) with { Lines = 3 },
-        Column.Of("next_download_at", rank: 2) with { Title = "next download", Time = TimeForm.Minute },
-        Column.Of("problem") with { IsInTable = false },
+        new("name", row => row.Name) { IsWhole = true },
+        new("state") { Value = row => State(row.Value), IsState = true },
+        new("data_at", row => row.DataAt) { Title = "data from", Time = TimeForm.Minute },
+        new("entries", row => row.Entries) { Rank = 1 },
+        new("releases", row => row.Releases) { Rank = 3, Lines = 3 },
+        new("next_download_at", row => row.NextDownloadAt) { Title = "next download", Time = TimeForm.Minute, Rank = 2 },
+        new("problem", row => row.Problem) { IsInTable = false },
     ];
 
     public static Command Build() => CommandLine.Group(
@@ -30,61 +31,59 @@ internal static class AdvisoryCommands
         Download(),
         Remove());
 
-    private static string State(JsonObject feed)
+    private static string State(FeedStatus feed)
     {
-        if ((bool?)feed["is_downloading"] is true)
+        if (feed.IsDownloading)
         {
             return "downloading";
         }
 
-        if ((bool?)feed["is_old"] is true)
+        if (feed.IsOld)
         {
             return "overdue";
         }
 
-        if (feed["problem"] is not null)
+        if (feed.Problem is not null)
         {
             return "problem";
         }
 
-        return feed["data_at"] is null ? "waiting" : "ok";
+        return feed.DataAt is null ? "waiting" : "ok";
     }
-
-    private static JsonObject[] Feeds(JsonNode status) => [.. status["feeds"]!.AsArray().OfType<JsonObject>()];
 
     private static async Task<string?> List(Invocation call)
     {
-        Show(await call.Get<JsonObject>(Path), Listing.For(call.Parsed));
+        Show(await call.Get<AdvisoryStatus>(Path), Listing.For(call.Parsed));
         return null;
     }
 
-    private static void Show(JsonObject status, Listing listing)
+    private static void Show(Answer<AdvisoryStatus> status, Listing listing)
     {
         if (listing.Write(status))
         {
             return;
         }
 
-        var feeds = Feeds(status);
-        listing.Write(Columns, feeds, "There are no advisories, so vulnerabilities are not known.");
-        foreach (var feed in feeds.Where(feed => feed["problem"] is not null))
+        var feeds = status.Value.Feeds;
+        listing.Write(Columns, status.Each(answer => answer.Feeds), "There are no advisories, so vulnerabilities are not known.");
+        foreach (var feed in feeds.Where(feed => feed.Problem is not null))
         {
-            listing.Say($"{Listing.Plain(feed["name"])}: {Listing.Plain(feed["problem"])}");
+            listing.Say($"{feed.Name}: {feed.Problem}");
         }
 
-        if (feeds.Any(feed => (bool?)feed["is_old"] is true))
+        if (feeds.Any(feed => feed.IsOld))
         {
             listing.Say("Data that is older than a week does not count. The machines that need it count as not checked.");
         }
 
-        listing.Say((bool?)status["download"] is true
+        listing.Say(status.Value.Download
             ? "The server downloads the feeds daily."
             : "Downloads are off. Run nannyctl advisories enable, or nannyctl advisories import FILE.");
     }
 
     private static async Task<string?> Enable(Invocation call)
     {
-        await call.Put(Path, new() { ["download"] = true });
+        await call.Put<AdvisoryStatus>(Path, Body.Of(new AdvisoryRequest(Download: true)));
         return call.Server.HasSaidNotice
             ? null
             : "The server downloads the feeds now, and then daily. Ubuntu's file is large, and takes some minutes. "
@@ -93,13 +92,13 @@ internal static class AdvisoryCommands
 
     private static async Task<string?> Disable(Invocation call)
     {
-        var status = await call.Put(Path, new() { ["download"] = false });
+        var status = await call.Put<AdvisoryStatus>(Path, Body.Of(new AdvisoryRequest(Download: false)));
         if (call.Server.HasSaidNotice)
         {
             return null;
         }
 
-        return (bool?)status["is_on"] is true
+        return status.Value.IsOn
             ? "Downloads are off. The data stays, and is too old after a week. To switch advisories off: nannyctl advisories remove --all"
             : "Downloads are off.";
     }
@@ -110,7 +109,7 @@ internal static class AdvisoryCommands
         var command = new Command("download", "Have the server download all feeds now.") { noWait, Listing.Option };
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
-            var status = await server.Post<JsonObject>($"{Path}/download", null, cancellation);
+            var status = await server.Post<AdvisoryStatus>($"{Path}/download", null, cancellation);
             if (parsed.GetValue(noWait))
             {
                 Console.WriteLine("The downloads begin. For the result: nannyctl advisories");
@@ -119,24 +118,25 @@ internal static class AdvisoryCommands
 
             status = await Downloaded(server, status, cancellation);
             Show(status, Listing.For(parsed));
-            var wanted = Feeds(status).Where(feed => feed["next_download_at"] is not null).ToArray();
+            var wanted = status.Value.Feeds.Where(feed => feed.NextDownloadAt is not null).ToArray();
             if (wanted is [])
             {
                 throw new CtlFailure("Nothing was downloaded. Check that the server has an address for a feed (manual: Advisories).");
             }
 
-            return ExitCodes.Of(wanted.Count(feed => feed["problem"] is null), wanted.Length);
+            return ExitCodes.Of(wanted.Count(feed => feed.Problem is null), wanted.Length);
         }));
         return command;
     }
 
-    private static async Task<JsonObject> Downloaded(NannyServer server, JsonObject first, CancellationToken cancellation)
+    private static async Task<Answer<AdvisoryStatus>> Downloaded(
+        NannyServer server, Answer<AdvisoryStatus> first, CancellationToken cancellation)
     {
         var status = first;
         string? said = null;
-        while ((bool?)status["is_busy"] is true)
+        while (status.Value.IsBusy)
         {
-            var name = Listing.Plain(Feeds(status).FirstOrDefault(feed => (bool?)feed["is_downloading"] is true)?["name"]);
+            var name = status.Value.Feeds.FirstOrDefault(feed => feed.IsDownloading)?.Name;
             if (name is not null && name != said)
             {
                 said = name;
@@ -144,7 +144,7 @@ internal static class AdvisoryCommands
             }
 
             await Task.Delay(TimeSpan.FromSeconds(1), TimeProvider.System, cancellation);
-            status = await server.Get<JsonObject>(Path, cancellation);
+            status = await server.Get<AdvisoryStatus>(Path, cancellation);
         }
 
         return status;

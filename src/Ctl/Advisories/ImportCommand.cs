@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
-using System.Text.Json.Nodes;
 using NannyOrleans.Ctl.Listings;
+using NannyOrleans.Domain.Vulnerabilities;
 using NannyOrleans.Readers;
 
 namespace NannyOrleans.Ctl.Advisories;
@@ -104,11 +104,11 @@ internal static class ImportCommand
             $"{AdvisoryCommands.Path}/import",
             ("date", date), ("modified_at", modifiedAt is { } at ? Times.ForServer(at) : null), ("force", force ? "true" : null));
         using var upload = new Upload(source, Shown(file));
-        var feed = await server.Upload<JsonObject>(path, upload, cancellation);
-        var dataAt = Times.Exact(Times.Read(feed["data_at"])!.Value, TimeForm.Minute);
+        var feed = (await server.Upload<FeedStatus>(path, upload, cancellation)).Value;
+        var dataAt = Times.Exact(feed.DataAt!.Value, TimeForm.Minute);
         return string.Create(
             CultureInfo.InvariantCulture,
-            $"{Shown(file)}: the feed {Listing.Plain(feed["name"])} now has {(int?)feed["entries"]:N0} entries, with data from {dataAt}.");
+            $"{Shown(file)}: the feed {feed.Name} now has {feed.Entries:N0} entries, with data from {dataAt}.");
     }
 
     private static Stream Open(string file)

@@ -1,8 +1,9 @@
 using System.CommandLine;
-using System.Text.Json.Nodes;
+using NannyOrleans.Contracts.Alerts;
 using NannyOrleans.Ctl.Listings;
 using NannyOrleans.Ctl.Machines;
 using NannyOrleans.Ctl.Schedules;
+using NannyOrleans.Domain.Alerts;
 
 namespace NannyOrleans.Ctl.Alerts;
 
@@ -10,17 +11,30 @@ namespace NannyOrleans.Ctl.Alerts;
 internal static class AlertCommands
 {
     /// <summary>The text has the room. That an alert is muted or seen stands beside its severity.</summary>
-    internal static Column[] Columns { get; } =
+    internal static Column<Alert>[] Columns =>
     [
-        Column.Of("severity") with { Words = Severity, IsState = true, Lines = 3, Least = 8 },
-        Column.Of("text") with { Title = "alert", Lines = 8, Least = 34 },
-        Column.Of("began_at", 1) with { Title = "since", Time = TimeForm.Minute },
-        Column.Of("ended_at", 2) with { Title = "ended", Time = TimeForm.Minute },
-        Column.Of("seen_by", 4),
-        Column.Of("muted", 5) with { Title = "why muted", Lines = 3 },
-        Column.Of("kind", 4),
-        Column.Of("cure", 3) with { Title = "what helps", Lines = 8, Least = 34 },
-        Column.Of("id") with { IsId = true },
+        new("severity", row => row.Severity) { Words = Severity, IsState = true, Lines = 3, Least = 8 },
+        new("text", row => row.Text) { Title = "alert", Lines = 8, Least = 34 },
+        new("began_at", row => row.BeganAt) { Title = "since", Time = TimeForm.Minute, Rank = 1 },
+        new("ended_at", row => row.EndedAt) { Title = "ended", Time = TimeForm.Minute, Rank = 2 },
+        new("seen_by", row => row.SeenBy) { Rank = 4 },
+        new("muted", row => row.Muted) { Title = "why muted", Lines = 3, Rank = 5 },
+        new("kind", row => row.Kind) { Rank = 4 },
+        new("cure", row => row.Cure) { Title = "what helps", Lines = 8, Least = 34, Rank = 3 },
+        new("id", row => row.Id) { IsId = true },
+    ];
+
+    private static Column<LimitsView>[] LimitColumns =>
+    [
+        new("name", row => row.Name),
+        new("security_days", row => row.Spec.SecurityDays),
+        new("other_days", row => row.Spec.OtherDays),
+        new("exploited_days", row => row.Spec.ExploitedDays) { Rank = 1 },
+        new("load_percent", row => row.Spec.LoadPercent) { Title = "load %", Rank = 1 },
+        new("memory_percent", row => row.Spec.MemoryPercent) { Title = "memory %", Rank = 1 },
+        new("disk_percent", row => row.Spec.DiskPercent) { Title = "disk %" },
+        new("minutes", row => row.Spec.Minutes) { Rank = 2 },
+        new("backup_days", row => row.Spec.BackupDays) { Rank = 3 },
     ];
 
     public static Command Alerts()
@@ -52,52 +66,44 @@ internal static class AlertCommands
             machines.AddTo(NamedThings.With(list, ended, Listing.Option)), show, seen, MuteCommands.OfOneAlert(id));
     }
 
-    public static Task<IReadOnlyList<JsonObject>> Open(Invocation call) =>
-        call.Server.GetAll<JsonObject>("api/alerts?state=open", call.Cancellation);
+    public static Task<Answer<Alert>[]> Open(Invocation call) => call.Server.ListAll<Alert>("api/alerts?state=open", call.Cancellation);
 
-    public static string IdOf(JsonObject alert) => Listing.Plain(alert["id"])!;
+    public static string IdOf(Answer<Alert> alert) => alert.Value.Id;
 
     /// <summary>The alerts about some machines, and those about their clusters as a whole, such as a lost quorum.</summary>
-    public static IReadOnlyList<JsonObject> About(IReadOnlyList<Machine> machines, IReadOnlyList<JsonObject> alerts, ClusterNames names)
+    public static Answer<Alert>[] About(IReadOnlyList<Machine> machines, IReadOnlyList<Answer<Alert>> alerts, ClusterNames names)
     {
         var ids = machines.SelectMany(machine => machine.Ids).ToHashSet();
-        var clusters = machines.Select(machine => Listing.Plain(machine.Row["proxmox_cluster"])).OfType<string>().ToHashSet();
-        return [.. alerts.Where(IsMeant)];
+        var clusters = machines.Select(machine => machine.Row.ProxmoxCluster).OfType<string>().ToHashSet();
+        return [.. alerts.Where(alert => IsMeant(alert.Value))];
 
-        bool IsMeant(JsonObject alert) =>
-            Listing.Plain(alert["machine"]) is { } id ? ids.Contains(id) : clusters.Contains(names.Of(alert["cluster"]));
+        bool IsMeant(Alert alert) => alert.Machine is { } id ? ids.Contains(id) : clusters.Contains(names.Of(alert.Cluster?.Value));
     }
 
     public static Command Limits()
     {
         var fields = new BodyOptions();
-        fields.Number("--security-days", "Days that a security update may be pending.", "N", "security_days");
-        fields.Number("--other-days", "Days that another update may be pending.", "N", "other_days");
-        fields.Number("--exploited-days", "Days that an exploited vulnerability with a fix may be open.", "N", "exploited_days");
-        fields.Number("--load", "A host's load in percent of its cores.", "PERCENT", "load_percent");
-        fields.Number("--memory", "A host's memory in use.", "PERCENT", "memory_percent");
-        fields.Number("--disk", "The use of a file system or storage.", "PERCENT", "disk_percent");
-        fields.Number("--minutes", "How long load, memory or disk must be above the limit.", "N", "minutes");
-        fields.Number("--backup-days", "Days without a backup of this server; 0 for no alert.", "N", "backup_days");
+        fields.Number("--security-days", "Days that a security update may be pending.", "N", nameof(AlertLimits.SecurityDays));
+        fields.Number("--other-days", "Days that another update may be pending.", "N", nameof(AlertLimits.OtherDays));
+        fields.Number("--exploited-days", "Days that an exploited vulnerability with a fix may be open.",
+            "N", nameof(AlertLimits.ExploitedDays));
+        fields.Number("--load", "A host's load in percent of its cores.", "PERCENT", nameof(AlertLimits.LoadPercent));
+        fields.Number("--memory", "A host's memory in use.", "PERCENT", nameof(AlertLimits.MemoryPercent));
+        fields.Number("--disk", "The use of a file system or storage.", "PERCENT", nameof(AlertLimits.DiskPercent));
+        fields.Number("--minutes", "How long load, memory or disk must be above the limit.", "N", nameof(AlertLimits.Minutes));
+        fields.Number("--backup-days", "Days without a backup of this server; 0 for no alert.", "N", nameof(AlertLimits.BackupDays));
         var limits = new NamedThings("limit", under: "alerts/");
-        var list = limits.List(
-            Column.Of("name"), Column.OfSpec("security_days"), Column.OfSpec("other_days"),
-            Column.OfSpec("exploited_days") with { Rank = 1 },
-            Column.OfSpec("load_percent") with { Title = "load %", Rank = 1 },
-            Column.OfSpec("memory_percent") with { Title = "memory %", Rank = 1 },
-            Column.OfSpec("disk_percent") with { Title = "disk %" },
-            Column.OfSpec("minutes") with { Rank = 2 },
-            Column.OfSpec("backup_days") with { Rank = 3 });
-        var set = limits.Set(fields, async (call, _, path, spec, _) => $"{(await call.Put(path, spec))["name"]} is saved.");
+        var list = limits.List(call => limits.Write(call, LimitColumns));
+        var set = limits.Set(fields, async (call, _, path, spec, _) => $"{(await call.Put<LimitsView>(path, spec)).Value.Name} is saved.");
         set.Arguments[0].Description = "default for all machines, or group:GROUP.";
         return CommandLine.Group("limit", "Limits: when load or a pending update is an alert.", list, set, limits.Delete());
     }
 
-    private static Task<IReadOnlyList<JsonObject>> Ended(Invocation call) => call.Get<IReadOnlyList<JsonObject>>("api/alerts?state=ended");
+    private static Task<Answer<Alert>[]> Ended(Invocation call) => call.List<Alert>("api/alerts?state=ended");
 
-    private static async Task<JsonObject> Find(Invocation call, string typed)
+    private static async Task<Answer<Alert>> Find(Invocation call, string typed)
     {
-        JsonObject[] known = [.. await Open(call), .. await Ended(call)];
+        Answer<Alert>[] known = [.. await Open(call), .. await Ended(call)];
         var id = ShortIds.Find(typed, known.Select(IdOf), "alert");
         return known.First(alert => IdOf(alert) == id);
     }
@@ -111,10 +117,10 @@ internal static class AlertCommands
             rows = About(chosen, rows, await ClusterNames.Read(call.Server, call.Cancellation));
         }
 
-        var doubt = ended ? null : DoubtOf(await call.Get<JsonObject>("api/alerts/search"));
+        var doubt = ended ? null : DoubtOf((await call.Get<AlertSearchStatus>("api/alerts/search")).Value);
         var listing = Listing.For(call.Parsed);
         listing.Write(Columns, rows, doubt is null ? "No alerts." : "No alerts are known.");
-        if (rows.Count > 0 && !ended)
+        if (rows.Length > 0 && !ended)
         {
             listing.Say("To see what helps: nannyctl alert show ID");
         }
@@ -132,17 +138,18 @@ internal static class AlertCommands
         return null;
     }
 
-    private static void Show(Listing listing, JsonObject alert)
+    private static void Show(Listing listing, Answer<Alert> answer)
     {
+        var alert = answer.Value;
         (string Label, string? Text)[] lines =
         [
-            ($"{alert["severity"]}", Listing.Plain(alert["text"])),
-            ("Since", listing.When(alert["began_at"])),
-            ("Ended", listing.When(alert["ended_at"])),
-            ("Seen by", Listing.Plain(alert["seen_by"])),
-            ("Muted", Listing.Plain(alert["muted"])),
-            ("What helps", Listing.Plain(alert["cure"])),
-            ("Its task", alert["operation"] is { } task ? $"nannyctl task {task}" : null),
+            (answer.Text(row => row.Severity) ?? "unknown", alert.Text),
+            ("Since", listing.When(alert.BeganAt)),
+            ("Ended", listing.When(alert.EndedAt)),
+            ("Seen by", alert.SeenBy),
+            ("Muted", alert.Muted),
+            ("What helps", answer.Text(row => row.Cure)),
+            ("Its task", alert.Operation is { } task ? $"nannyctl task {task}" : null),
         ];
         foreach (var (label, text) in lines.Where(line => line.Text is not null))
         {
@@ -150,21 +157,21 @@ internal static class AlertCommands
         }
     }
 
-    private static string Severity(JsonObject alert)
+    private static string Severity(Answer<Alert> alert)
     {
-        var muted = alert["muted"] is null ? null : "muted";
-        var seen = alert["seen_by"] is null ? null : "seen";
-        return string.Join(", ", new[] { Listing.Plain(alert["severity"]), muted, seen }.OfType<string>());
+        var muted = alert.Value.Muted is null ? null : "muted";
+        var seen = alert.Value.SeenBy is null ? null : "seen";
+        return string.Join(", ", new[] { alert.Text(row => row.Severity), muted, seen }.OfType<string>());
     }
 
-    private static string? DoubtOf(JsonObject search)
+    private static string? DoubtOf(AlertSearchStatus search)
     {
-        if (Listing.Plain(search["problem"]) is { } problem)
+        if (search.Problem is { } problem)
         {
             return Sentences.Join(problem, "Alerts may be missing from this list.");
         }
 
-        if (search["succeeded_at"] is null)
+        if (search.SucceededAt is null)
         {
             return "The first search for alerts has not ended yet.";
         }

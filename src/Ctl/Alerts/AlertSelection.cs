@@ -1,6 +1,8 @@
-using System.Text.Json.Nodes;
 using NannyOrleans.Ctl.Completion;
 using NannyOrleans.Ctl.Listings;
+using NannyOrleans.Domain.Alerts;
+using NannyOrleans.Domain.Clusters;
+using NannyOrleans.Domain.Notifications;
 
 namespace NannyOrleans.Ctl.Alerts;
 
@@ -9,36 +11,37 @@ internal static class AlertSelection
 {
     public static void AddOptions(BodyOptions fields)
     {
-        fields.List("--kind", "Only alerts of this kind, such as disk; may be repeated.", "KIND", "kinds");
-        fields.List("--cluster", "Only alerts of this cluster; may be repeated.", "CLUSTER", "clusters")
+        fields.List("--kind", "Only alerts of this kind, such as disk; may be repeated.", "KIND", nameof(AlertSelector.Kinds));
+        fields.List("--cluster", "Only alerts of this cluster; may be repeated.", "CLUSTER", nameof(AlertSelector.Clusters))
             .CompletionSources.Add(ServerNames.Clusters);
-        fields.List("--group", "Only alerts of this group; may be repeated.", "GROUP", "groups")
+        fields.List("--group", "Only alerts of this group; may be repeated.", "GROUP", nameof(AlertSelector.Groups))
             .CompletionSources.Add(context => ServerNames.Named(context, "api/groups"));
     }
 
     /// <summary>Such as <c>warnings and errors of kind disk in cluster lab</c>.</summary>
-    public static string Words(JsonNode spec, ClusterNames clusters)
+    public static string Words(AlertSelector spec, ClusterNames clusters)
     {
         var narrowed = string.Empty;
-        if (spec["kinds"] is JsonArray { Count: > 0 } kinds)
+        if (spec.Kinds is [_, ..] kinds)
         {
-            narrowed += $" of kind {Listing.Plain(kinds)}";
+            narrowed += $" of kind {string.Join(", ", kinds)}";
         }
 
-        if (spec["clusters"] is JsonArray { Count: > 0 } ids)
+        if (spec.Clusters is [_, ..] ids)
         {
-            narrowed += $" in cluster {clusters.Of(ids)}";
+            narrowed += $" in cluster {string.Join(", ", ids.Select(clusters.Of))}";
         }
 
-        if (spec["groups"] is JsonArray { Count: > 0 } groups)
+        if (spec.Groups is [_, ..] groups)
         {
-            narrowed += $" of group {Listing.Plain(groups)}";
+            narrowed += $" of group {string.Join(", ", groups)}";
         }
 
-        return Listing.Plain(spec["severity"]) switch
+        return (spec as NotificationRule)?.Severity switch
         {
-            "warning" => $"warnings and errors{narrowed}",
-            "error" => $"errors{narrowed}",
+            AlertLevel.Warning => $"warnings and errors{narrowed}",
+            AlertLevel.Error => $"errors{narrowed}",
+            not (null or AlertLevel.Info) => $"alerts of an unknown severity{narrowed}",
             _ when narrowed.Length is 0 => "all alerts",
             _ => $"alerts{narrowed}",
         };

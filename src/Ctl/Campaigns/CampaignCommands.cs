@@ -1,7 +1,8 @@
 using System.CommandLine;
-using System.Text.Json.Nodes;
+using NannyOrleans.Contracts.Campaigns;
 using NannyOrleans.Ctl.Completion;
 using NannyOrleans.Ctl.Listings;
+using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Readers;
 using Spectre.Console;
 
@@ -13,7 +14,14 @@ internal static class CampaignCommands
     private static readonly Argument<string> Cluster = new("CLUSTER") { Description = "The cluster: its id, or its name where only one has it." };
 
     /// <summary>What csv has of each node of a plan.</summary>
-    private static readonly string[] PlannedFields = ["node", "pending_updates", "reboot_required", "can_be_rebooted", "votes_without"];
+    private static Column<NodePlan>[] PlanColumns =>
+    [
+        new("node", row => row.Node),
+        new("pending_updates", row => row.PendingUpdates),
+        new("reboot_required", row => row.RebootRequired),
+        new("can_be_rebooted", row => row.CanBeRebooted),
+        new("votes_without", row => row.VotesWithout),
+    ];
 
     public static Command Build()
     {
@@ -48,23 +56,21 @@ internal static class CampaignCommands
         var command = order.AddTo(new("plan", Description) { Cluster, at, TimeOption.Zone(), Listing.Option });
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
-            var body = LaterCommands.With(order.Read(parsed, new() { ["mode"] = "apply" }), at.Read(parsed));
+            var body = LaterCommands.With(order.Read(parsed, Body.Of(new CampaignRequest(Mode: "apply"))), at.Read(parsed));
             await at.SayOnStandardError(parsed);
             await order.WindowEnd.SayOnStandardError(parsed);
-            var answer = await server.Post<JsonObject>($"{Path(parsed)}/plan", body, cancellation);
-            var plan = NannyServer.Read<Plan>(answer.ToJsonString());
+            var plan = await server.Post<CampaignPlan>($"{Path(parsed)}/plan", body, cancellation);
             var listing = Listing.For(parsed);
             if (listing.IsTable)
             {
                 AnsiConsole.Console.Write(PlanView.Of(plan, AnsiConsole.Profile.Width));
             }
-            else if (!listing.Write(answer))
+            else if (!listing.Write(plan))
             {
-                listing.Write([.. PlannedFields.Select(field => Column.Of(field))],
-                    [.. answer["nodes"]!.AsArray().OfType<JsonObject>()], none: null);
+                listing.Write(PlanColumns, plan.Each(answer => answer.Nodes), none: null);
             }
 
-            return plan.Refusal is null ? ExitCodes.Done : ExitCodes.NotAll;
+            return plan.Value.Refusal is null ? ExitCodes.Done : ExitCodes.NotAll;
         }));
         return command;
     }
@@ -81,29 +87,29 @@ internal static class CampaignCommands
             if (at.Read(parsed) is { } start)
             {
                 var body = LaterCommands.With(order.Read(parsed), start);
-                var planned = await server.Post<Planned>($"{Path(parsed)}/planned", body, cancellation);
-                SayPlanned(planned, parsed.GetValue(Cluster)!, start.Zone, onlyId: parsed.GetValue(detach));
+                var planned = await server.Post<PlannedCampaign>($"{Path(parsed)}/planned", body, cancellation);
+                SayPlanned(planned.Value, parsed.GetValue(Cluster)!, start.Zone, onlyId: parsed.GetValue(detach));
                 return ExitCodes.Done;
             }
 
             await order.WindowEnd.SayOnStandardError(parsed);
-            var campaign = await server.Post<Campaign>(Path(parsed), order.Read(parsed), cancellation);
+            var id = (await server.Post<CampaignView>(Path(parsed), order.Read(parsed), cancellation)).Value.Id.Value;
             if (parsed.GetValue(detach))
             {
-                Console.WriteLine(Safe.Line(campaign.Id));
+                Console.WriteLine(Safe.Line(id));
                 return ExitCodes.Done;
             }
 
-            return await new CampaignWatch(server, AnsiConsole.Console, parsed.GetValue(Cluster)!, campaign.Id).Run(cancellation);
+            return await new CampaignWatch(server, AnsiConsole.Console, parsed.GetValue(Cluster)!, id).Run(cancellation);
         }));
         return command;
     }
 
-    private static void SayPlanned(Planned planned, string cluster, TimeZoneInfo zone, bool onlyId)
+    private static void SayPlanned(PlannedCampaign planned, string cluster, TimeZoneInfo zone, bool onlyId)
     {
         if (onlyId)
         {
-            Console.WriteLine(Safe.Line(planned.Id));
+            Console.WriteLine(Safe.Line(planned.Id.Value));
             return;
         }
 
@@ -131,33 +137,21 @@ internal static class CampaignCommands
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
             var named = parsed.GetValue(cluster);
-            var names = named is null ? (await server.Get<IReadOnlyList<Cluster>>("api/clusters", cancellation)).ToDictionary(one => one.Id, one => one.Name) : [];
-            var isTable = Listing.For(parsed).IsTable;
-            Column[] columns =
-            [
-                new("campaign", row => row["id"]) { Title = "id", IsWhole = true },
-                new("status", row => isTable ? Campaign.WordOf(Listing.Plain(row["status"])!) : row["status"]),
-                new("started", row => row["started_at"]) { Time = TimeForm.Minute, Rank = 1 },
-                new("ended", row => row["ended_at"]) { Time = TimeForm.Minute, Rank = 2 },
-                new("nodes", row => $"{row["nodes"]!.AsArray().Count(node => Listing.Plain(node!["step"]) is "done")} of {row["nodes"]!.AsArray().Count} done") { Title = "hosts", Rank = 3 },
-                .. named is null
-                    ? [new("cluster", row => names.GetValueOrDefault(Listing.Plain(row["cluster"])!, Listing.Plain(row["cluster"])!))]
-                    : Array.Empty<Column>(),
-                new("reason", row => row["reason"]) { Title = string.Empty, Rank = 4 },
-            ];
-            var (listing, campaigns) = (Listing.For(parsed),
-                await server.Get<IReadOnlyList<JsonObject>>(named is null ? "api/campaigns" : PathOf(named), cancellation));
-
-            // A person reads names before ids. Programs keep the order of the columns that they know.
-            Column[] forPeople =
-                [.. columns.Where(column => column.Name is "cluster"), .. columns.Skip(1).Where(column => column.Name is not "cluster"), columns[0]];
-            listing.Write(listing.IsTable ? forPeople : columns, campaigns, none: null);
-            foreach (var halted in campaigns.Where(campaign => listing.IsTable && Listing.Plain(campaign["status"]) is "halted"))
+            var names = named is null ? await ClusterNames.Read(server, cancellation) : null;
+            var campaigns = await server.List<CampaignView>(named is null ? "api/campaigns" : PathOf(named), cancellation);
+            var listing = Listing.For(parsed);
+            listing.Write(ListColumns(names, listing.IsTable), campaigns, none: null);
+            if (!listing.IsTable)
             {
-                listing.Say($"{Listing.Plain(halted["id"])}: {Listing.Plain(halted["reason"])}"); // a cell may have cut that off
+                return ExitCodes.Done;
             }
 
-            foreach (var line in isTable ? await LaterCommands.Lines(server, named, cancellation) : [])
+            foreach (var halted in campaigns.Values().Where(campaign => campaign.Status is CampaignStatus.Halted))
+            {
+                listing.Say($"{halted.Id}: {halted.Reason}"); // a cell may have cut that off
+            }
+
+            foreach (var line in await LaterCommands.Lines(server, named, cancellation))
             {
                 listing.Say(line);
             }
@@ -167,6 +161,25 @@ internal static class CampaignCommands
         return command;
     }
 
+    // A person reads names before ids. Programs keep the order of the columns that they know.
+    private static Column<CampaignView>[] ListColumns(ClusterNames? names, bool isTable)
+    {
+        var id = new Column<CampaignView>("campaign", row => row.Id) { Title = "id", IsWhole = true };
+        Column<CampaignView>[] cluster = names is null ? [] : [new("cluster") { Value = row => names.Of(row.Value.Cluster.Value) }];
+        Column<CampaignView>[] progress =
+        [
+            new("status", row => row.Status) { Words = CampaignWords.StatusOf },
+            new("started", row => row.StartedAt) { Time = TimeForm.Minute, Rank = 1 },
+            new("ended", row => row.EndedAt) { Time = TimeForm.Minute, Rank = 2 },
+            new("nodes") { Value = row => HostsDone(row.Value.Nodes), Title = "hosts", Rank = 3 },
+        ];
+        var reason = new Column<CampaignView>("reason", row => row.Reason) { Title = string.Empty, Rank = 4 };
+        return isTable ? [.. cluster, .. progress, reason, id] : [id, .. progress, .. cluster, reason];
+    }
+
+    private static string HostsDone(IReadOnlyList<NodeProgress> hosts) =>
+        $"{hosts.Count(host => host.Step is NodeStep.Done)} of {hosts.Count} done";
+
     private static Command Change(string verb, string description, string? route = null)
     {
         var id = Id();
@@ -174,7 +187,7 @@ internal static class CampaignCommands
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
             var path = $"{Path(parsed)}/{await Which(server, parsed, id, cancellation)}/{route ?? verb}";
-            return Say(await server.Post<Campaign>(path, null, cancellation));
+            return Say(await server.Post<CampaignView>(path, null, cancellation));
         }));
         return command;
     }
@@ -186,8 +199,10 @@ internal static class CampaignCommands
         var node = new Argument<string>("HOST") { Description = "The host that may be restarted, or on which your work is done." };
         var id = Id();
         var command = new Command("approve", Description) { Cluster, node, id };
-        command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server => Say(await server.Post<Campaign>(
-            $"{Path(parsed)}/{await Which(server, parsed, id, cancellation)}/approve", new JsonObject { ["node"] = parsed.GetValue(node) }, cancellation))));
+        command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server => Say(await server.Post<CampaignView>(
+            $"{Path(parsed)}/{await Which(server, parsed, id, cancellation)}/approve",
+            Body.Of(new ApproveRequest(parsed.GetValue(node))),
+            cancellation))));
         return command;
     }
 
@@ -199,9 +214,9 @@ internal static class CampaignCommands
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
             var path = $"{Path(parsed)}/{await Which(server, parsed, id, cancellation)}/skip";
-            var campaign = await server.Post<Campaign>(path, new JsonObject { ["guest"] = parsed.GetValue(guest) }, cancellation);
+            var campaign = await server.Post<CampaignView>(path, Body.Of(new SkipRequest(parsed.GetValue(guest))), cancellation);
             Console.WriteLine(Safe.Line($"{parsed.GetValue(guest)} is skipped."));
-            if (campaign.HaltedAt is [_, ..] others)
+            if (campaign.Value.HaltedAt is [_, ..] others)
             {
                 var names = string.Join(", ", others.Select(other => other.Name));
                 Console.WriteLine(Safe.Line($"It is still halted at {names}. Skip those too, or resume it to try them again."));
@@ -222,17 +237,17 @@ internal static class CampaignCommands
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
             var path = $"{Path(parsed)}/{await Which(server, parsed, id, cancellation)}/skip-host";
-            var campaign = await server.Post<Campaign>(path, new JsonObject { ["node"] = parsed.GetValue(host) }, cancellation);
+            var campaign = await server.Post<CampaignView>(path, Body.Of(new SkipHostRequest(parsed.GetValue(host))), cancellation);
             Console.WriteLine(Safe.Line($"{parsed.GetValue(host)} is skipped."));
             return Say(campaign);
         }));
         return command;
     }
 
-    private static int Say(Campaign campaign)
+    private static int Say(Answer<CampaignView> campaign)
     {
-        Console.WriteLine(Safe.Line($"Rolling update {campaign.Id} is {campaign.Word}. {campaign.Reason}"));
-        if (campaign.HeldHost is { } held)
+        Console.WriteLine(Safe.Line($"Rolling update {campaign.Value.Id} is {CampaignWords.StatusOf(campaign)}. {campaign.Value.Reason}"));
+        if (campaign.Value.HeldHost is { } held)
         {
             Console.WriteLine(Safe.Line(held.Text));
         }
@@ -249,7 +264,7 @@ internal static class CampaignCommands
 
     private static async Task<string> Which(NannyServer server, ParseResult parsed, Argument<string?> id, CancellationToken cancellation) => parsed.GetValue(id) is { } named
         ? Uri.EscapeDataString(named)
-        : await server.Get<IReadOnlyList<Campaign>>($"{Path(parsed)}?limit=1", cancellation) is [var newest, ..]
-            ? newest.Id
+        : await server.List<CampaignView>($"{Path(parsed)}?limit=1", cancellation) is [var newest, ..]
+            ? newest.Value.Id.Value
             : throw new CtlFailure($"Cluster {parsed.GetValue(Cluster)} never had a rolling update.");
 }

@@ -1,3 +1,5 @@
+using NannyOrleans.Contracts.Campaigns;
+using NannyOrleans.Domain.Campaigns;
 using Spectre.Console;
 using Spectre.Console.Rendering;
 
@@ -9,14 +11,14 @@ internal sealed class CampaignDisplay
     private const int BarWidth = 12;
     private const int MostShown = 8;
 
-    private readonly Queue<Happened> last = new();
-    private Campaign? campaign;
+    private readonly Queue<Answer<CampaignEvent>> last = new();
+    private Answer<CampaignView>? campaign;
 
     /// <summary>Takes how the campaign stands.</summary>
-    public void Show(Campaign now) => campaign = now;
+    public void Show(Answer<CampaignView> now) => campaign = now;
 
     /// <summary>Takes something that happened.</summary>
-    public void Tell(Happened happened)
+    public void Tell(Answer<CampaignEvent> happened)
     {
         last.Enqueue(happened);
         if (last.Count > MostShown)
@@ -38,10 +40,10 @@ internal sealed class CampaignDisplay
         }
 
         // Without the server, "you may restart" may not be true any more.
-        if (campaign?.HeldHost is { } held && trouble is null)
+        if (campaign?.Value.HeldHost is { } held && trouble is null)
         {
-            rows.Add(new Text(Safe.Line(held.Text), new Style(held.State is "do-not-restart" ? Color.Red : Color.Yellow)));
-            rows.Add(new Text(Safe.Line(held.NextCommand(campaign.Cluster))));
+            rows.Add(new Text(Safe.Line(held.Text), new Style(held.State is HeldHost.DoNotRestart ? Color.Red : Color.Yellow)));
+            rows.Add(new Text(Safe.Line(held.NextCommand(campaign.Value.Cluster.Value))));
         }
 
         rows.AddRange(last.Select(happened => new Text(Line(happened), new Style(Color.Grey)).Ellipsis()));
@@ -54,35 +56,52 @@ internal sealed class CampaignDisplay
     }
 
     /// <summary>What happened, on one line.</summary>
-    public static string Line(Happened happened) =>
-        $"{happened.At.ToLocalTime():HH:mm:ss}  {(happened.Node is null ? "" : $"{Safe.Line(happened.Node),-8}  {Safe.Line(Node.WordOf(happened.Step)),-13}  ")}{Safe.Line(happened.Text)}";
+    public static string Line(Answer<CampaignEvent> answer)
+    {
+        var happened = answer.Value;
+        var where = happened.Node is { } host ? $"{Safe.Line(host.Value),-8}  {Safe.Line(CampaignWords.StepOf(answer)),-13}  " : null;
+        return $"{happened.At.ToLocalTime():HH:mm:ss}  {where}{Safe.Line(happened.Text)}";
+    }
 
-    private static Markup Headline(Campaign campaign, DateTimeOffset now) => new(
-        $"[bold]Rolling update {Markup.Escape(Safe.Line(campaign.Id))}[/]  {Colored(campaign.Word)}  {Time((campaign.EndedAt ?? now) - campaign.StartedAt)}  {Markup.Escape(Safe.Line(campaign.Reason))}");
+    private static Markup Headline(Answer<CampaignView> answer, DateTimeOffset now)
+    {
+        var campaign = answer.Value;
+        var title = $"[bold]Rolling update {Markup.Escape(Safe.Line(campaign.Id.Value))}[/]";
+        var taken = Time((campaign.EndedAt ?? now) - campaign.StartedAt);
+        return new($"{title}  {Colored(CampaignWords.StatusOf(answer))}  {taken}  {Markup.Escape(Safe.Line(campaign.Reason))}");
+    }
 
-    private static Table Nodes(Campaign campaign, DateTimeOffset now)
+    private static Table Nodes(Answer<CampaignView> campaign, DateTimeOffset now)
     {
         var table = new Table().Border(TableBorder.Rounded).AddColumns("host", "", "step", "for", "");
-        foreach (var node in campaign.Nodes)
+        foreach (var (host, answer) in campaign.Value.Nodes.Zip(campaign.Each(view => view.Nodes)))
         {
+            var isIdle = host.Step is NodeStep.Pending or NodeStep.Done or NodeStep.Failed or NodeStep.Skipped;
             table.AddRow(
-                new Text(Safe.Line(node.Name), new Style(decoration: node.Name == campaign.Current ? Decoration.Bold : null)),
-                Bar(node),
-                new Markup(Colored(Node.WordOf(node.Step)!)),
-                new Text(node.IsOver || node.Step is "pending" ? "" : Time(now - node.Since)),
-                new Text(Safe.Line(Waits(node) ?? node.Note)));
+                new Text(Safe.Line(host.Node.Value), new Style(decoration: host.Node == campaign.Value.Current ? Decoration.Bold : null)),
+                Bar(host.Step),
+                new Markup(Colored(CampaignWords.StepOf(answer)!)),
+                new Text(isIdle ? "" : Time(now - host.Since)),
+                new Text(Safe.Line(Waits(host) ?? host.Note)));
         }
 
         return table;
     }
 
-    private static Markup Bar(Node node)
+    // The steps are declared in their order. One of a newer server counts as nothing done.
+    private static Markup Bar(NodeStep step)
     {
-        var full = (int)(node.Part * BarWidth);
-        return new($"[{(node.Step is "failed" ? "red" : "green")}]{new string('━', full)}[/][grey]{new string('━', BarWidth - full)}[/]");
+        var full = step switch
+        {
+            NodeStep.Failed => BarWidth,
+            <= NodeStep.Done => BarWidth * (int)step / (int)NodeStep.Done,
+            _ => 0,
+        };
+        var color = step is NodeStep.Failed ? "red" : "green";
+        return new($"[{color}]{new string('━', full)}[/][grey]{new string('━', BarWidth - full)}[/]");
     }
 
-    private static string? Waits(Node node) => node.WaitsFor?.FirstOrDefault(gate => gate.Verdict is not "pass")?.Reason;
+    private static string? Waits(NodeProgress host) => host.WaitsFor?.FirstOrDefault(gate => gate.Verdict is not GateVerdict.Pass)?.Reason;
 
     private static string Colored(string word) => word switch
     {

@@ -1,3 +1,5 @@
+using NannyOrleans.Contracts.Campaigns;
+using NannyOrleans.Domain.Campaigns;
 using Spectre.Console;
 
 namespace NannyOrleans.Ctl.Campaigns;
@@ -9,7 +11,7 @@ internal sealed class CampaignWatch(NannyServer server, IAnsiConsole console, st
 
     private readonly CampaignDisplay display = new();
     private readonly Lock gate = new();
-    private Campaign? campaign;
+    private Answer<CampaignView>? campaign;
     private string? trouble;
     private bool writesLines;
 
@@ -26,10 +28,10 @@ internal sealed class CampaignWatch(NannyServer server, IAnsiConsole console, st
             return ExitCodes.Left;
         }
 
-        var ended = campaign!;
-        var hosts = ended.Nodes.Select(node => $"{node.Name} {Node.WordOf(node.Step)}{(node.Note is null ? "" : $" ({node.Note})")}");
-        console.WriteLine(Safe.Line($"Rolling update {ended.Id} {ended.Word}: {string.Join(", ", hosts)}"));
-        if (ended.Status is "halted")
+        var ended = campaign!.Value;
+        var hosts = campaign.Each(view => view.Nodes).Select(EndOf);
+        console.WriteLine(Safe.Line($"Rolling update {ended.Id} {CampaignWords.StatusOf(campaign)}: {string.Join(", ", hosts)}"));
+        if (ended.Status is CampaignStatus.Halted)
         {
             console.WriteLine(Safe.Line(ended.Reason));
             console.WriteLine($"To try again: nannyctl rolling-update resume {cluster}");
@@ -42,12 +44,19 @@ internal sealed class CampaignWatch(NannyServer server, IAnsiConsole console, st
             console.WriteLine(Safe.Line(host.Unskippable?.Message ?? skip));
         }
 
-        foreach (var guest in ended.HaltedAt ?? [])
+        foreach (var guest in ended.HaltedAt)
         {
             console.WriteLine(Safe.Line($"To go on without {guest.Name}: nannyctl rolling-update skip {cluster} {guest.Name}"));
         }
 
-        return ended.IsWhole ? ExitCodes.Done : ExitCodes.NotAll;
+        var isWhole = ended.Status is CampaignStatus.Completed && ended.Nodes.All(node => node.Step is NodeStep.Done);
+        return isWhole ? ExitCodes.Done : ExitCodes.NotAll;
+    }
+
+    private static string EndOf(Answer<NodeProgress> host)
+    {
+        var note = host.Value.Note is null ? null : $" ({host.Value.Note})";
+        return $"{host.Value.Node} {CampaignWords.StepOf(host)}{note}";
     }
 
     private Task InLines(CancellationToken cancellation)
@@ -88,7 +97,7 @@ internal sealed class CampaignWatch(NannyServer server, IAnsiConsole console, st
         }
     });
 
-    private Task Follow(Action<Happened> tell, CancellationToken cancellation) => server.FollowToEnd(
+    private Task Follow(Action<Answer<CampaignEvent>> tell, CancellationToken cancellation) => server.FollowToEnd(
         $"api/clusters/{Uri.EscapeDataString(cluster)}/campaigns/{id}/timeline?follow=true",
         item => Take(item.EventType, item.Data, tell),
         failure =>
@@ -101,7 +110,7 @@ internal sealed class CampaignWatch(NannyServer server, IAnsiConsole console, st
         cancellation);
 
     /// <summary>Takes one event of the stream; true when there is nothing to wait for.</summary>
-    private bool Take(string type, string data, Action<Happened> tell)
+    private bool Take(string type, string data, Action<Answer<CampaignEvent>> tell)
     {
         lock (gate)
         {
@@ -109,20 +118,21 @@ internal sealed class CampaignWatch(NannyServer server, IAnsiConsole console, st
             switch (type)
             {
                 case "event":
-                    var happened = NannyServer.Read<Happened>(data);
+                    var happened = Answer.Parse<CampaignEvent>(data);
                     display.Tell(happened);
                     tell(happened);
                     return false;
                 case "status" or "end":
-                    var before = campaign?.HeldHost?.NextCommand(cluster);
-                    campaign = NannyServer.Read<Campaign>(data);
-                    if (writesLines && campaign.HeldHost?.NextCommand(cluster) is { } command && command != before)
+                    var before = campaign?.Value.HeldHost?.NextCommand(cluster);
+                    campaign = Answer.Parse<CampaignView>(data);
+                    if (writesLines && campaign.Value.HeldHost?.NextCommand(cluster) is { } command && command != before)
                     {
                         console.WriteLine(Safe.Line(command));
                     }
 
                     display.Show(campaign);
-                    return type is "end" || campaign.IsOver || campaign.Status is "halted";
+                    return type is "end"
+                        || campaign.Value.Status is CampaignStatus.Completed or CampaignStatus.Aborted or CampaignStatus.Halted;
                 default:
                     return false;
             }

@@ -1,7 +1,9 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Text.Json.Nodes;
+using NannyOrleans.Contracts.Campaigns;
 using NannyOrleans.Ctl.Listings;
+using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Readers;
 
 namespace NannyOrleans.Ctl.Campaigns;
@@ -19,7 +21,7 @@ internal static class LaterCommands
     {
         if (at is not null)
         {
-            body["start_at"] = Times.ForServer(at.At);
+            new Body<LaterCampaignRequest>(body)[request => request.StartAt] = Times.ForServer(at.At);
         }
 
         return body;
@@ -31,16 +33,16 @@ internal static class LaterCommands
             new Command("planned", "List the rolling updates that start later, and those that could not start.") { Listing.Option };
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
-            var names = await NamesOfClusters(server, cancellation);
-            Column[] columns =
+            var names = await ClusterNames.Read(server, cancellation);
+            Column<PlannedCampaign>[] columns =
             [
-                new("cluster", row => names.GetValueOrDefault(Listing.Plain(row["cluster"])!, Listing.Plain(row["cluster"])!)),
-                new("start", row => row["start_at"]) { Time = TimeForm.Minute },
-                new("status", row => row["status"]),
-                new("id", row => row["id"]) { IsWhole = true, Rank = 1 },
-                new("reason", row => row["reason"]) { Rank = 2 },
+                new("cluster") { Value = row => names.Of(row.Value.Cluster.Value) },
+                new("start", row => row.StartAt) { Time = TimeForm.Minute },
+                new("status", row => row.Status),
+                new("id", row => row.Id) { IsWhole = true, Rank = 1 },
+                new("reason", row => row.Reason) { Rank = 2 },
             ];
-            var all = await server.Get<IReadOnlyList<JsonObject>>(Path, cancellation);
+            var all = await server.List<PlannedCampaign>(Path, cancellation);
             Listing.For(parsed).Write(columns, all, none: "No rolling update is planned.");
             return ExitCodes.Done;
         }));
@@ -53,8 +55,9 @@ internal static class LaterCommands
         var command = new Command("cancel", "Cancel a rolling update that has not started yet.") { cluster, id };
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
-            var found = await server.Get<Cluster>($"api/clusters/{Uri.EscapeDataString(parsed.GetValue(cluster)!)}", cancellation);
-            var all = await server.Get<IReadOnlyList<Planned>>(Path, cancellation);
+            var path = $"api/clusters/{Uri.EscapeDataString(parsed.GetValue(cluster)!)}";
+            var found = (await server.Get<ClusterOverview>(path, cancellation)).Value;
+            var all = (await server.List<PlannedCampaign>(Path, cancellation)).Values();
             var meant = all.Where(planned => planned.Cluster == found.Id && IsMeant(planned, parsed.GetValue(id))).ToArray();
             if (meant is [])
             {
@@ -67,41 +70,46 @@ internal static class LaterCommands
                 throw CtlFailure.Usage($"Several are planned for {found.Name}. Name one by its id:\n{string.Join('\n', lines)}");
             }
 
-            await server.Do(HttpMethod.Post, $"{Path}/{Uri.EscapeDataString(only.Id)}/cancel", null, cancellation);
+            await server.Do(HttpMethod.Post, $"{Path}/{Uri.EscapeDataString(only.Id.Value)}/cancel", null, cancellation);
             Console.WriteLine(Safe.Line($"The rolling update of {found.Name} at {Clock(only.StartAt)} is cancelled."));
             return ExitCodes.Done;
         }));
         return command;
 
-        static bool IsMeant(Planned planned, string? id) => id is null ? planned.Status is "waiting" : planned.Id == id;
+        static bool IsMeant(PlannedCampaign planned, string? id) =>
+            id is null ? planned.Status is PlannedStatus.Waiting : planned.Id.Value == id;
     }
 
     /// <summary>A line for each planned rolling update of a cluster, or of all.</summary>
     public static async Task<IEnumerable<string>> Lines(NannyServer server, string? cluster, CancellationToken cancellation)
     {
-        IReadOnlyList<Planned> all;
+        PlannedCampaign[] all;
         try
         {
-            all = await server.Get<IReadOnlyList<Planned>>(Path, cancellation);
+            all = (await server.List<PlannedCampaign>(Path, cancellation)).Values();
         }
         catch (CtlFailure failure)
         {
             return [$"Planned rolling updates are not known: {failure.Message}"];
         }
 
-        var names = all.Count is 0 ? [] : await NamesOfClusters(server, cancellation);
-        return all.Where(planned => cluster is null || cluster == planned.Cluster || cluster == NameOf(planned)).Select(Line);
+        if (all is [])
+        {
+            return [];
+        }
 
-        string NameOf(Planned planned) => names.GetValueOrDefault(planned.Cluster, planned.Cluster);
+        var names = await ClusterNames.Read(server, cancellation);
+        return all.Where(planned => cluster is null || cluster == planned.Cluster.Value || cluster == NameOf(planned)).Select(Line);
 
-        string Line(Planned planned) =>
-            $"{(planned.Status is "waiting" ? "Planned" : "Not started")}: {NameOf(planned)} at {Clock(planned.StartAt)}. {planned.Reason}"
-                .TrimEnd();
+        string NameOf(PlannedCampaign planned) => names.Of(planned.Cluster.Value);
+
+        string Line(PlannedCampaign planned)
+        {
+            var status = planned.Status is PlannedStatus.Waiting ? "Planned" : "Not started";
+            return $"{status}: {NameOf(planned)} at {Clock(planned.StartAt)}. {planned.Reason}".TrimEnd();
+        }
     }
 
     /// <summary>An instant in local time, to the minute.</summary>
     public static string Clock(DateTimeOffset at) => at.ToLocalTime().ToString("yyyy-MM-dd HH:mm", CultureInfo.InvariantCulture);
-
-    private static async Task<Dictionary<string, string>> NamesOfClusters(NannyServer server, CancellationToken cancellation) =>
-        (await server.Get<IReadOnlyList<Cluster>>("api/clusters", cancellation)).ToDictionary(known => known.Id, known => known.Name);
 }

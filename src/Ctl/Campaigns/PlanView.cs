@@ -1,5 +1,8 @@
 using System.Globalization;
 using NannyOrleans.Ctl.Protections;
+using NannyOrleans.Domain.Campaigns;
+using NannyOrleans.Protocol.Jobs;
+using NannyOrleans.Readers;
 using Spectre.Console;
 using Spectre.Console.Rendering;
 
@@ -15,25 +18,26 @@ internal sealed class PlanView
     private PlanView(int width) => this.width = width;
 
     /// <summary>The plan for a terminal of so many columns.</summary>
-    public static IRenderable Of(Plan plan, int width)
+    public static IRenderable Of(Answer<CampaignPlan> answer, int width)
     {
+        var plan = answer.Value;
         var view = new PlanView(width);
         view.AddHead(plan);
-        foreach (var (index, node) in plan.Nodes.Index())
+        foreach (var (index, node) in answer.Each(whole => whole.Nodes).Index())
         {
             view.rows.Add(new Text(" "));
-            view.AddHost(index + 1, node, plan.Order?.ByHand is true);
+            view.AddHost(index + 1, node, plan.Order.ByHand);
         }
 
         view.AddFoot(plan);
         return new Rows(view.rows);
     }
 
-    private void AddHead(Plan plan)
+    private void AddHead(CampaignPlan plan)
     {
         var votes = plan.Votes is { Online: { } online } known ? $"{online} of {known.Expected} votes, {known.Quorum} needed" : "not known";
-        Add(0, $"{Counted(plan.Nodes.Count, "host")}, one after the other. Quorum: {votes}.");
-        if (plan.Order?.Mode is "dry-run")
+        Add(0, $"{Wording.Count(plan.Nodes.Count, "host")}, one after the other. Quorum: {votes}.");
+        if (plan.Order.Mode is PatchMode.DryRun)
         {
             Add(0, "It only checks for updates. To install them, use --mode apply.");
         }
@@ -43,15 +47,15 @@ internal sealed class PlanView
             Add(0, releases, Color.Yellow);
         }
 
-        if (plan.Order?.ByHand is true)
+        if (plan.Order.ByHand)
         {
             Add(0, "Nothing is installed or restarted. Each host is emptied, and then it waits for you.");
         }
-        else if (plan.Order?.Guests is "none")
+        else if (plan.Order.Guests is GuestsFirst.None)
         {
             Add(0, "Guests are not updated, only hosts. To update them too, add --guests all.", Color.Yellow);
         }
-        else if (plan.Order?.Guests is "tagged")
+        else if (plan.Order.Guests is GuestsFirst.Tagged)
         {
             Add(0, $"Only guests with the tag {plan.Order.GuestTag} are updated. For all, use --guests all.");
         }
@@ -62,13 +66,15 @@ internal sealed class PlanView
         }
     }
 
-    private void AddHost(int place, PlannedNode node, bool isByHand)
+    private void AddHost(int place, Answer<NodePlan> answer, bool isByHand)
     {
+        var node = answer.Value;
         Add(0, $"{place}. {node.Node}: {(isByHand ? "emptied for you" : Updates(node))}", isBold: true);
-        AddGuestUpdates(node.PatchedFirst);
+        AddGuestUpdates(answer);
         if (node.Forecast is { } forecast)
         {
-            var then = forecast.Restart.Outlook is "expected" || forecast.Downtime is null ? string.Empty : "If it restarts: ";
+            var isExpected = forecast.Restart.Outlook is RestartOutlook.Expected;
+            var then = isExpected || forecast.Downtime is null ? string.Empty : "If it restarts: ";
             Add(3, $"{forecast.Restart.Text}. {then}{forecast.Downtime}");
             AddDowntimes(forecast.Guests ?? [], node.Guests ?? []);
         }
@@ -77,21 +83,21 @@ internal sealed class PlanView
             AddOfOlderServer(node);
         }
 
-        foreach (var target in node.Targets ?? [])
+        foreach (var target in node.Targets)
         {
             Add(3, Memory(target), Color.Grey);
         }
 
-        foreach (var gate in node.Gates.Where(gate => gate.Verdict is not "pass").DistinctBy(gate => gate.Reason))
+        foreach (var gate in node.Gates.Where(gate => gate.Verdict is not GateVerdict.Pass).DistinctBy(gate => gate.Reason))
         {
-            var isFinal = gate.Verdict is "never";
+            var isFinal = gate.Verdict is GateVerdict.Never;
             Add(3, $"{(isFinal ? "Blocked" : "Waits")}: {gate.Reason}", isFinal ? Color.Red : Color.Yellow);
         }
     }
 
-    private void AddGuestUpdates(IReadOnlyList<Patched>? guests)
+    private void AddGuestUpdates(Answer<NodePlan> host)
     {
-        if (guests is null)
+        if (host.Value.PatchedFirst is not { } guests)
         {
             Add(3, "It is not known which of its guests are updated first.", Color.Yellow);
             return;
@@ -102,9 +108,9 @@ internal sealed class PlanView
             Add(3, $"Updated first: {string.Join(", ", updated)}");
         }
 
-        foreach (var guest in guests)
+        foreach (var (guest, answer) in guests.Zip(host.Each(node => node.PatchedFirst)))
         {
-            if (guest.Unprotected is { } gap)
+            if (answer.Part(patch => patch.Unprotected) is { } gap)
             {
                 foreach (var line in GapLines.Of(gap))
                 {
@@ -123,22 +129,22 @@ internal sealed class PlanView
         }
     }
 
-    private void AddDowntimes(IReadOnlyList<Downtime> guests, IReadOnlyList<Move> moves)
+    private void AddDowntimes(IReadOnlyList<GuestDowntime> guests, IReadOnlyList<GuestMove> moves)
     {
         foreach (var alike in guests.GroupBy(Words))
         {
-            Add(3, alike.Key, alike.First().Kind is "unknown" ? Color.Yellow : null);
+            Add(3, alike.Key, alike.First().Kind is DowntimeKind.Unknown ? Color.Yellow : null);
             Add(5, string.Join(", ", alike.Select(Named)));
         }
 
-        Move? MoveOf(Downtime guest) => moves.FirstOrDefault(move => move.Vmid == guest.Vmid);
+        GuestMove? MoveOf(GuestDowntime guest) => moves.FirstOrDefault(move => move.Vmid == guest.Vmid);
 
-        string Words(Downtime guest) => guest.Kind is "whole-restart" ? $"{guest.Text} {MoveOf(guest)?.Reason}" : guest.Text;
+        string Words(GuestDowntime guest) => guest.Kind is DowntimeKind.WholeRestart ? $"{guest.Text} {MoveOf(guest)?.Reason}" : guest.Text;
 
-        string Named(Downtime guest) => MoveOf(guest)?.Target is { } target ? $"{guest.Name} (to {target})" : guest.Name;
+        string Named(GuestDowntime guest) => MoveOf(guest)?.Target is { } target ? $"{guest.Name} (to {target})" : guest.Name;
     }
 
-    private void AddOfOlderServer(PlannedNode node)
+    private void AddOfOlderServer(NodePlan node)
     {
         Add(3, node.RebootRequired is true ? $"Restart expected ({node.RebootReason ?? "it needs one already"})." : "Restart not known.");
         foreach (var move in node.Guests ?? [])
@@ -147,7 +153,7 @@ internal sealed class PlanView
         }
     }
 
-    private void AddFoot(Plan plan)
+    private void AddFoot(CampaignPlan plan)
     {
         if (plan.Nodes.Select(node => node.FallbackKernel).OfType<string>().Distinct().ToArray() is [_, ..] kernels)
         {
@@ -185,19 +191,19 @@ internal sealed class PlanView
         rows.Add(new Text(line.TrimEnd(), style));
     }
 
-    private static string Updates(PlannedNode node)
+    private static string Updates(NodePlan node)
     {
         if (node.Forecast?.Packages is [_, ..] packages)
         {
             var more = packages.Count > MostPackages ? ", ..." : string.Empty;
-            return $"{Counted(packages.Count, "update")} ({string.Join(", ", packages.Take(MostPackages))}{more})";
+            return $"{Wording.Count(packages.Count, "update")} ({string.Join(", ", packages.Take(MostPackages))}{more})";
         }
 
         return (node.Forecast?.Packages?.Count ?? node.PendingUpdates) switch
         {
             null => "not checked for updates",
             0 => "no updates",
-            { } count => Counted(count, "update"),
+            { } count => Wording.Count(count, "update"),
         };
     }
 
@@ -210,8 +216,6 @@ internal sealed class PlanView
 
         return $"Free memory on {target.Node}: {Gibibytes(free)} GiB now, {Gibibytes(after)} GiB with these guests.";
     }
-
-    private static string Counted(int count, string thing) => count is 1 ? $"1 {thing}" : $"{count} {thing}s";
 
     private static string Gibibytes(long bytes) => (bytes / (double)(1L << 30)).ToString("F1", CultureInfo.InvariantCulture);
 }

@@ -1,9 +1,13 @@
 using System.CommandLine.Completions;
 using System.Text.Json;
-using System.Text.Json.Nodes;
-using NannyOrleans.Ctl.Listings;
+using NannyOrleans.Contracts.PackageHolds;
+using NannyOrleans.Contracts.Patches;
+using NannyOrleans.Contracts.People;
 using NannyOrleans.Ctl.Logins;
-using NannyOrleans.Ctl.Machines;
+using NannyOrleans.Ctl.Schedules;
+using NannyOrleans.Domain.Agents;
+using NannyOrleans.Domain.Clusters;
+using NannyOrleans.Domain.Updates;
 
 namespace NannyOrleans.Ctl.Completion;
 
@@ -15,34 +19,40 @@ internal static class ServerNames
     private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(3);
 
     public static IEnumerable<CompletionItem> Machines(CompletionContext context) =>
-        Ask(context, "api/agents", row => [new Machine(row).Name]);
+        Ask<GuestRow>(context, "api/agents", machine => [machine.Text(row => row.Name) ?? HostnameOf(machine.As<HostRow>())]);
 
     public static IEnumerable<CompletionItem> Hosts(CompletionContext context) =>
-        Ask(context, "api/agents", row => new Machine(row) is { HasOwnAgent: true } host ? [host.Name] : []);
+        Ask<HostRow>(context, "api/agents", machine => [HostnameOf(machine)]);
 
     public static IEnumerable<CompletionItem> People(CompletionContext context) =>
-        Ask(context, "api/people", row => [Listing.Plain(row["user_name"])]);
+        Ask<PersonView>(context, "api/people", person => [person.Text(row => row.UserName)]);
 
-    public static IEnumerable<CompletionItem> Tags(CompletionContext context) => Ask(context, "api/agents", row => new Machine(row).Tags);
+    public static IEnumerable<CompletionItem> Tags(CompletionContext context) =>
+        Ask<AgentRow>(context, "api/agents", machine => machine.Texts(row => row.Tags));
 
     public static IEnumerable<CompletionItem> Clusters(CompletionContext context) =>
-        Ask(context, "api/clusters", row => [Listing.Plain(row["name"])]);
+        Ask<ClusterOverview>(context, "api/clusters", cluster => [cluster.Text(row => row.Name)]);
 
     public static IEnumerable<CompletionItem> HeldPackages(CompletionContext context) =>
-        Ask(context, "api/packages/exceptions", row => (row["package_names"] as JsonArray ?? []).Select(Listing.Plain));
+        Ask<ExceptionView>(context, "api/packages/exceptions", hold => hold.Texts(row => row.PackageNames));
 
     public static IEnumerable<CompletionItem> Packages(CompletionContext context) =>
-        Ask(context, "api/updates/packages?per_page=1000", row => [Listing.Plain(row["package"])]);
+        Ask<PendingPackage>(context, "api/updates/packages?per_page=1000", update => [update.Text(row => row.Package)]);
 
     public static IEnumerable<CompletionItem> Tasks(CompletionContext context) =>
-        Ask(context, "api/patches", row => [Listing.Plain(row["operation_id"])]);
+        Ask<PatchView>(context, "api/patches", task => [task.Text(row => row.OperationId)]);
 
     public static IEnumerable<CompletionItem> Named(CompletionContext context, string path) =>
-        Ask(context, path, row => [Listing.Plain(row["name"])!]);
+        Ask<object>(context, path, thing => [NamedThings.NameOf(thing.Document)]);
 
     public static IEnumerable<CompletionItem> Contexts(CompletionContext context) => Of(context, Credentials.OfThisPerson.Contexts.Keys);
 
-    private static IEnumerable<CompletionItem> Ask(CompletionContext context, string path, Func<JsonObject, IEnumerable<string?>> names)
+    // A guest has none.
+    private static string? HostnameOf(Answer<HostRow> machine) => machine.Text(row => row.Hostname);
+
+    // Names are taken from their fields: reading whole records would make somebody who types wait longer.
+    private static IEnumerable<CompletionItem> Ask<T>(CompletionContext context, string path, Func<Answer<T>, IEnumerable<string?>> names)
+        where T : class
     {
         if (context is not TextCompletionContext)
         {
@@ -54,7 +64,7 @@ internal static class ServerNames
             using var server = CommandLine.ServerOf(context.ParseResult);
             using var patience = new CancellationTokenSource(AnswerTimeout);
             return Of(context,
-                Task.Run(() => server.Get<IReadOnlyList<JsonObject>>(path, patience.Token)).GetAwaiter().GetResult().SelectMany(names));
+                Task.Run(() => server.List<T>(path, patience.Token)).GetAwaiter().GetResult().SelectMany(names));
         }
         catch (Exception failure) when (failure is CtlFailure or JsonException or OperationCanceledException)
         {

@@ -1,10 +1,10 @@
 using System.CommandLine;
-using System.Text.Json.Nodes;
 using NannyOrleans.Ctl.Alerts;
 using NannyOrleans.Ctl.Completion;
 using NannyOrleans.Ctl.Listings;
 using NannyOrleans.Ctl.Machines;
 using NannyOrleans.Ctl.Schedules;
+using NannyOrleans.Domain.Compliance;
 using NannyOrleans.Readers;
 
 namespace NannyOrleans.Ctl.Compliance;
@@ -21,6 +21,15 @@ internal static class ComplianceCommands
         Description = "The state at the end of this day in UTC, such as 2026-03-31. Default: now.",
     };
 
+    private static Column<TrendDay>[] TrendColumns =>
+    [
+        new("day", row => row.Day),
+        new("open", row => row.Open) { Title = "updates" },
+        new("security", row => row.Security),
+        new("overdue", row => row.Overdue) { Title = "machines overdue" },
+        new("unchecked", row => row.Unchecked) { Title = "not checked" },
+    ];
+
     public static Command Build() => CommandLine.Group(
         "compliance", "Show which machines get their updates in time, or save the report for an auditor.",
         Status(), Report(), Trend(), AlertCommands.Limits());
@@ -35,7 +44,7 @@ internal static class ComplianceCommands
         });
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
-            var report = await server.Get<JsonObject>(NannyServer.Address(Path, ("day", parsed.GetValue(Day))), cancellation);
+            var report = await server.Get<ComplianceReport>(NannyServer.Address(Path, ("day", parsed.GetValue(Day))), cancellation);
             var chosen = machines.IsGiven(parsed) ? await machines.Read(parsed, server, cancellation) : null;
             var status = ComplianceStatus.Of(report, chosen);
             var listing = Listing.For(parsed);
@@ -105,14 +114,9 @@ internal static class ComplianceCommands
 
     private static Command Trend()
     {
-        Column[] columns =
-        [
-            Column.Of("day"), Column.Of("open") with { Title = "updates" }, Column.Of("security"),
-            Column.Of("overdue") with { Title = "machines overdue" }, Column.Of("unchecked") with { Title = "not checked" },
-        ];
         var command = NamedThings.Plain(
             "trend", "List the pending updates of each of the last 90 days.",
-            call => call.List($"{Path}/trend", columns, "No day is recorded yet."));
+            call => call.List($"{Path}/trend", TrendColumns, "No day is recorded yet."));
         return NamedThings.With(command, Listing.Option);
     }
 }

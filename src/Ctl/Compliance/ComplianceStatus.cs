@@ -1,25 +1,30 @@
-using System.Text.Json.Nodes;
 using NannyOrleans.Ctl.Listings;
 using NannyOrleans.Ctl.Machines;
+using NannyOrleans.Domain.Compliance;
+using NannyOrleans.Readers;
 
 namespace NannyOrleans.Ctl.Compliance;
 
 /// <summary>The machines of a compliance report, and what a person and a script are told of them.</summary>
 internal sealed class ComplianceStatus
 {
-    private ComplianceStatus(IReadOnlyList<JsonObject> rows) => Rows = rows;
+    private ComplianceStatus(IReadOnlyList<Answer<MachineCompliance>> rows) => Rows = rows;
 
-    public static Column[] Columns { get; } =
+    public static Column<MachineCompliance>[] Columns =>
     [
-        new("machine", row => row["machine"]!["name"]),
-        Column.Of("status") with { Words = row => StatusOf(row) is "unknown" ? "not checked" : StatusOf(row), IsState = true },
-        new("updates", row => Known(row, "open")) { Words = row => Listing.Plain(Known(row, "open")) ?? "?", Rank = 1 },
-        new("security", row => Known(row, "security")) { Words = row => Listing.Plain(Known(row, "security")) ?? "?", Rank = 2 },
-        new("why", Why) { Lines = 8, Least = 20 },
+        new("machine", row => row.Machine.Name),
+        new("status", row => row.Status)
+        {
+            Words = row => row.Value.Status is "unknown" ? "not checked" : row.Value.Status,
+            IsState = true,
+        },
+        Counted("updates", machine => machine.Open) with { Rank = 1 },
+        Counted("security", machine => machine.Security) with { Rank = 2 },
+        new("why") { Value = row => Why(row.Value), Lines = 8, Least = 20 },
     ];
 
     /// <summary>The machines, as the API has them.</summary>
-    public IReadOnlyList<JsonObject> Rows { get; }
+    public IReadOnlyList<Answer<MachineCompliance>> Rows { get; }
 
     /// <summary>Only machines that are known to be compliant make a success, and none at all do not.</summary>
     public int ExitCode => Rows.Count > 0 && Count("compliant") == Rows.Count ? ExitCodes.Done : ExitCodes.NotAll;
@@ -34,7 +39,7 @@ internal sealed class ComplianceStatus
             }
 
             var notChecked = Rows.Count - Count("compliant") - Count("overdue");
-            return $"{Count("compliant")} of {Sentences.Count(Rows.Count, "machine")} compliant, "
+            return $"{Count("compliant")} of {Wording.Count(Rows.Count, "machine")} compliant, "
                 + $"{Count("overdue")} overdue, {notChecked} not checked.";
         }
     }
@@ -42,12 +47,13 @@ internal sealed class ComplianceStatus
     /// <summary>Takes the machines from a report.</summary>
     /// <param name="report">The server's answer.</param>
     /// <param name="chosen">Only these machines; null for all. One that the report lacks is not checked.</param>
-    public static ComplianceStatus Of(JsonObject report, IReadOnlyList<Machine>? chosen)
+    public static ComplianceStatus Of(Answer<ComplianceReport> report, IReadOnlyList<Machine>? chosen)
     {
-        var rows = report["machines"]!.AsArray().OfType<JsonObject>().ToList();
+        var rows = report.Each(whole => whole.Machines).ToList();
         if (chosen is not null)
         {
-            var wanted = chosen.Where(machine => !machine.IsTemplate).ToLookup(machine => machine.AgentInside ?? machine.Id);
+            var wanted = chosen.Where(machine => machine.Guest is not { Template: true })
+                .ToLookup(machine => machine.AgentInside ?? machine.Id);
             var reported = rows.Select(IdOf).ToHashSet();
             rows.RemoveAll(row => !wanted.Contains(IdOf(row)));
             rows.InsertRange(0, wanted.Where(same => !reported.Contains(same.Key)).Select(same => Missing(same.First())));
@@ -56,27 +62,30 @@ internal sealed class ComplianceStatus
         return new(rows);
     }
 
-    private static JsonObject Missing(Machine machine) => new()
+    private static Answer<MachineCompliance> Missing(Machine machine) => new(new Body<MachineCompliance>([])
     {
-        ["machine"] = new JsonObject { ["id"] = machine.Id, ["name"] = machine.Name, ["unchecked"] = "it is not recorded for this day" },
-        ["status"] = "unknown",
-    };
+        [row => row.Machine.Id] = machine.Id,
+        [row => row.Machine.Name] = machine.Name,
+        [row => row.Machine.Unchecked] = "it is not recorded for this day",
+        [row => row.Status] = "unknown",
+    });
 
-    private static string IdOf(JsonObject row) => Listing.Plain(row["machine"]!["id"])!;
+    private static string IdOf(Answer<MachineCompliance> row) => row.Value.Machine.Id;
 
-    private static string? StatusOf(JsonObject row) => Listing.Plain(row["status"]);
-
-    // Nothing found is not zero where nobody could check, or where no updates are published any more.
-    private static JsonNode? Known(JsonObject row, string field)
+    private static Column<MachineCompliance> Counted(string name, Func<MachineCompliance, int> count)
     {
-        var machine = row["machine"]!;
-        var isBlind = machine["unchecked"] is not null || Listing.Plain(machine["facets"]?["release"]?["code"]) is "release-ended";
-        var isNone = (int?)row[field] is null or 0;
-        return isBlind && isNone ? null : row[field];
+        return new(name) { Value = row => Known(row.Value), Words = row => Known(row.Value) is { } known ? $"{known}" : "?" };
+
+        // Nothing found is not zero where nobody could check, or where no updates are published any more.
+        int? Known(MachineCompliance row)
+        {
+            var isBlind = row.Machine.Unchecked is not null || row.Machine.HasEnded;
+            return isBlind && count(row) is 0 ? null : count(row);
+        }
     }
 
-    private int Count(string status) => Rows.Count(row => StatusOf(row) == status);
+    private int Count(string status) => Rows.Count(row => row.Value.Status == status);
 
     // A server of an earlier release gives no reason.
-    private static JsonNode? Why(JsonObject row) => row["reason"] ?? row["machine"]!["unchecked"] ?? row["remark"];
+    private static string? Why(MachineCompliance row) => row.Reason ?? row.Machine.Unchecked ?? row.Remark;
 }

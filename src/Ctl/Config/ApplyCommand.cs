@@ -1,6 +1,8 @@
 using System.CommandLine;
 using System.CommandLine.Completions;
 using System.Text.Json.Nodes;
+using NannyOrleans.Contracts.Config;
+using NannyOrleans.Readers;
 
 namespace NannyOrleans.Ctl.Config;
 
@@ -54,8 +56,9 @@ internal static class ApplyCommand
 
         var warnings = file.Warnings.Concat(Secrets.Unread(file)).ToList();
         List<Remark> problems = [.. file.Problems, .. Secrets.Fill(file, Environment.GetEnvironmentVariable)];
-        var request = new JsonObject { ["document"] = file.Document.DeepClone(), ["prune"] = parsed.GetValue(Prune) };
-        var plan = await ExportCommand.OfNewServer(server.Post<Plan>("api/config/plan", request, cancellation));
+        var request = Body.Of(new ConfigRequest { Prune = parsed.GetValue(Prune) });
+        request[body => body.Document] = file.Document.DeepClone();
+        var plan = (await ExportCommand.OfNewServer(server.Post<ConfigPlan>("api/config/plan", request, cancellation))).Value;
         var explained = problems.Select(problem => problem.Path).ToHashSet();
         var others = plan.Problems.Where(problem => !explained.Contains(problem.Path));
         problems.AddRange(others.Select(problem => file.At(problem.Path, problem.Message)));
@@ -80,18 +83,18 @@ internal static class ApplyCommand
             return ExitCodes.Done;
         }
 
-        var question = $"Apply this, and remove {plan.Removals.Count} {(plan.Removals.Count is 1 ? "setting" : "settings")}?";
+        var question = $"Apply this, and remove {Wording.Count(plan.Removals.Count, "setting")}?";
         if (plan.Removals.Count > 0 && !Consent.IsGiven(parsed, question))
         {
             return ExitCodes.Failed;
         }
 
-        request["removals"] = new JsonArray([.. plan.Removals.Select(id => JsonValue.Create(id))]);
+        request[body => body.Removals] = Body.List(plan.Removals);
         return await Store(server, request, plan, cancellation);
     }
 
     // The server writes for some seconds at a time. Each call plans again, and so goes on where the last one has ended.
-    private static async Task<int> Store(NannyServer server, JsonObject request, Plan shown, CancellationToken cancellation)
+    private static async Task<int> Store(NannyServer server, JsonObject request, ConfigPlan shown, CancellationToken cancellation)
     {
         var done = 0;
         var left = int.MaxValue;
@@ -99,7 +102,7 @@ internal static class ApplyCommand
         {
             while (true)
             {
-                var applied = await server.Post<Plan>("api/config/apply", request, cancellation);
+                var applied = (await server.Post<ConfigPlan>("api/config/apply", request, cancellation)).Value;
                 done += applied.Done;
                 if (applied.Stopped is not null || applied.Changes.Count >= left)
                 {
@@ -127,7 +130,7 @@ internal static class ApplyCommand
     private static int Refuse(string name, YamlFile file, IReadOnlyList<Remark> problems)
     {
         Say(Console.Error, problems.OrderBy(problem => problem.Line).Select(problem => PlanText.Line(name, file.Document, problem)));
-        Console.Error.WriteLine($"{problems.Count} {(problems.Count is 1 ? "error" : "errors")}. Nothing was changed.");
+        Console.Error.WriteLine($"{Wording.Count(problems.Count, "error")}. Nothing was changed.");
         return ExitCodes.Failed;
     }
 

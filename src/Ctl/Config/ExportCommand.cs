@@ -1,6 +1,6 @@
 using System.CommandLine;
 using System.Text;
-using System.Text.Json.Nodes;
+using NannyOrleans.Contracts.Config;
 
 namespace NannyOrleans.Ctl.Config;
 
@@ -19,19 +19,20 @@ internal static class ExportCommand
             + "file. Stored secrets are left out; commands, probes and templates are not. Example: nannyctl export > nanny.yaml");
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
-            var export = await OfNewServer(server.Get<Export>("api/config?version=2", cancellation));
+            var export = await OfNewServer(server.Get<ConfigExport>("api/config?version=2", cancellation));
+            var settings = export[answer => answer.Document]!.AsObject();
 
             // UTF-8, whatever the terminal's language is.
             await using var output = Console.OpenStandardOutput();
-            await output.WriteAsync(Encoding.UTF8.GetBytes(YamlExport.Of(export.Document)), cancellation);
-            if (FreeTexts.Warning(export.Document) is { } warning)
+            await output.WriteAsync(Encoding.UTF8.GetBytes(YamlExport.Of(settings)), cancellation);
+            if (FreeTexts.Warning(settings) is { } warning)
             {
                 Sentences.Warn(warning);
             }
 
-            if (export.LeftOut.Count > 0)
+            if (export.Value.LeftOut.Count > 0)
             {
-                var sections = Safe.Line(string.Join(", ", export.LeftOut));
+                var sections = Safe.Line(string.Join(", ", export.Value.LeftOut));
                 await Console.Error.WriteLineAsync($"Left out, because your role may not read them: {sections}.");
             }
 
@@ -55,6 +56,4 @@ internal static class ExportCommand
 
     /// <summary>True when the server has no such route.</summary>
     public static bool IsNoRoute(CtlFailure failure) => NoRoute.Contains(failure.Message);
-
-    private sealed record Export(JsonObject Document, IReadOnlyList<string> LeftOut);
 }

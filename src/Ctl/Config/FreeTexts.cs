@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using NannyOrleans.Readers;
 
 namespace NannyOrleans.Ctl.Config;
 
@@ -19,7 +20,7 @@ internal static class FreeTexts
             from entry in (section.Value as JsonArray ?? []).OfType<JsonObject>()
             from field in PathsIn(entry, section.Key)
             group NameOf(entry) by field;
-        string[] fields = [.. found.Select(field => $"{field.Key} ({Some([.. field.Distinct()])})")];
+        string[] fields = [.. found.Select(field => $"{field.Key} ({Wording.FirstOf([.. field.Distinct()], MostNames)})")];
         if (fields is [])
         {
             return null;
@@ -42,10 +43,4 @@ internal static class FreeTexts
     private static bool IsFree(string path) => FieldNames.Contains(path.Split('.')[^1]) && path is not ("targets.url" or "freezes.url");
 
     private static string NameOf(JsonObject entry) => $"{entry["name"] ?? entry["cve"] ?? entry["machine"] ?? entry["scope"]}";
-
-    private static string Some(string[] names)
-    {
-        var first = string.Join(", ", names.Take(MostNames));
-        return names.Length > MostNames ? $"{first} and {names.Length - MostNames} more" : first;
-    }
 }

@@ -1,28 +1,14 @@
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
+using NannyOrleans.Contracts.Config;
 
 namespace NannyOrleans.Ctl.Config;
-
-/// <summary>What the server says that a file does.</summary>
-internal sealed record Plan(
-    IReadOnlyList<PlanRemark> Problems, IReadOnlyList<PlanRemark> Warnings, IReadOnlyList<PlanChange> Changes, int Unchanged,
-    IReadOnlyList<PlanThing> Kept, IReadOnlyList<string> Removals, int Done = 0, PlanStop? Stopped = null);
-
-internal sealed record PlanRemark(string Path, string Message);
-
-internal sealed record PlanThing(string Kind, string Name);
-
-internal sealed record PlanChange(string Action, string Kind, string Name, IReadOnlyList<PlanField> Fields, string? Understood = null);
-
-internal sealed record PlanField(string Field, string? Before, string? After);
-
-internal sealed record PlanStop(string Message);
 
 /// <summary>A plan and the remarks on a file, as lines for a person.</summary>
 internal static partial class PlanText
 {
     /// <summary>Each change with its fields, then what stays.</summary>
-    public static IEnumerable<string> Difference(Plan plan)
+    public static IEnumerable<string> Difference(ConfigPlan plan)
     {
         foreach (var change in plan.Changes)
         {
@@ -55,7 +41,7 @@ internal static partial class PlanText
     }
 
     /// <summary>The numbers of a plan, with a word for each kind of change, such as "2 added, 1 changed, 5 unchanged".</summary>
-    public static string Sum(Plan plan, string added, string changed, string removed)
+    public static string Sum(ConfigPlan plan, string added, string changed, string removed)
     {
         (string Action, string Word)[] kinds = [("add", added), ("change", changed), ("remove", removed)];
         var counts = kinds.Select(kind => (Count: plan.Changes.Count(change => change.Action == kind.Action), kind.Word))

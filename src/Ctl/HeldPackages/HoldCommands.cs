@@ -1,10 +1,11 @@
 using System.CommandLine;
-using System.Text.Json.Nodes;
+using NannyOrleans.Contracts.PackageHolds;
 using NannyOrleans.Ctl.Completion;
 using NannyOrleans.Ctl.Listings;
 using NannyOrleans.Ctl.Machines;
 using NannyOrleans.Ctl.Typos;
-using NannyOrleans.Ctl.Updates;
+using NannyOrleans.Domain.Agents;
+using NannyOrleans.Domain.Operations;
 using NannyOrleans.Readers;
 
 namespace NannyOrleans.Ctl.HeldPackages;
@@ -53,17 +54,18 @@ internal static class HoldCommands
 
             // A package without a pending update can be held too, so this is only a warning.
             var machines = await where.Read(parsed, server, cancellation);
-            await KnownNames.WarnOfPackages(server, [.. names.Select(KnownUpdateSources.ReadHeld)], machines, cancellation);
+            await KnownNames.WarnOfPackages(server, [.. names.Select(SourcePatterns.Read)], machines, cancellation);
             return await Several.Do(machines, machine => machine.Name, async machine =>
             {
-                var hold = await server.Post<JsonObject>(Path, new JsonObject
+                var request = new Body<ExceptionRequest>([])
                 {
-                    ["agent_id"] = machine.Id,
-                    ["package_names"] = new JsonArray([.. names.Select(name => JsonValue.Create(name))]),
-                    ["reason"] = parsed.GetValue(reason),
-                    ["expires_at"] = end is null ? null : Times.ForServer(end.At),
-                }, cancellation);
-                var held = string.Join(", ", hold["package_names"] is null ? names : Names(hold));
+                    [body => body.AgentId] = machine.Id,
+                    [body => body.PackageNames] = Body.List(names),
+                    [body => body.Reason] = parsed.GetValue(reason),
+                    [body => body.ExpiresAt] = end is null ? null : Times.ForServer(end.At),
+                };
+                var hold = await server.Post<ExceptionView>(Path, request, cancellation);
+                var held = string.Join(", ", Names(hold));
                 return $"{held} held on {machine.Name}{(end is null ? string.Empty : $" until {end.InWords()}")}.";
             });
         }));
@@ -89,7 +91,7 @@ internal static class HoldCommands
             var all = await Held(server, parsed, where, cancellation);
             var known = all.SelectMany(hold => Names(hold.Row)).ToHashSet();
             string[] names =
-                [.. parsed.GetValue(packages)!.Select(name => known.Contains(name) ? name : KnownUpdateSources.ReadHeld(name))];
+                [.. parsed.GetValue(packages)!.Select(name => known.Contains(name) ? name : SourcePatterns.Read(name))];
             var held = all.Where(hold => Names(hold.Row).Intersect(names).Any()).ToArray();
             if (names.FirstOrDefault(name => !held.Any(hold => Names(hold.Row).Contains(name))) is { } unknown)
             {
@@ -107,12 +109,11 @@ internal static class HoldCommands
             return await Several.Do(held, hold => hold.Machine, async hold =>
             {
                 var (row, machine) = hold;
-                var (path, rest) = ($"{Path}/{Listing.Plain(row["id"])}", Names(row).Except(names).ToArray());
+                var (path, rest) = ($"{Path}/{row.Value.Id}", Names(row).Except(names).ToArray());
+                var change = new Body<ExceptionRequest>([]) { [body => body.PackageNames] = Body.List(rest) };
                 await (rest.Length is 0
                     ? server.Do(HttpMethod.Delete, path, null, cancellation)
-                    : server.Patch<JsonObject>(
-                        path, new JsonObject { ["package_names"] = new JsonArray([.. rest.Select(name => JsonValue.Create(name))]) },
-                        cancellation));
+                    : server.Patch<ExceptionView>(path, change, cancellation));
                 return $"{string.Join(", ", Names(row).Intersect(names))} released on {machine}.";
             });
         }));
@@ -123,29 +124,25 @@ internal static class HoldCommands
     {
         var held = await Held(server, parsed, where, cancellation);
         var names = held.ToDictionary(hold => hold.Row, hold => hold.Machine);
-        Listing.For(parsed).Write(
-            [
-                new("machine", row => names[row]),
-                new("packages", row => row["package_names"]) { Lines = 4 },
-                new("until", row => row["expires_at"]) { Words = row => Listing.Plain(row["summary"]) ?? EndOf(row), Lines = 6 },
-                new("reason", row => row["reason"]) { Rank = 1, Lines = 4 },
-                new("by", row => row["created_by"])
-                {
-                    Words = row => row["summary"] is null ? Listing.Plain(row["created_by"]) : "the server",
-                    Rank = 2,
-                },
-            ],
-            [.. held.Select(hold => hold.Row)], "No packages are held.");
+        Column<ExceptionView>[] columns =
+        [
+            new("machine") { Value = row => names[row] },
+            new("packages", row => row.PackageNames) { Lines = 4 },
+            new("until", row => row.ExpiresAt) { Words = row => row.Value.Summary ?? EndOf(row.Value), Lines = 6 },
+            new("reason", row => row.Reason) { Rank = 1, Lines = 4 },
+            new("by", row => row.CreatedBy) { Words = row => row.Value.Summary is null ? row.Value.CreatedBy : "the server", Rank = 2 },
+        ];
+        Listing.For(parsed).Write(columns, [.. held.Select(hold => hold.Row)], "No packages are held.");
         return ExitCodes.Done;
     }
 
     /// <summary>What holds now, with the machines' names.</summary>
-    private static async Task<IReadOnlyList<(JsonObject Row, string Machine)>> Held(
+    private static async Task<IReadOnlyList<(Answer<ExceptionView> Row, string Machine)>> Held(
         NannyServer server, ParseResult parsed, MachineOptions where, CancellationToken cancellation)
     {
         var machines = where.IsGiven(parsed)
             ? await where.Read(parsed, server, cancellation)
-            : [.. (await server.Get<IReadOnlyList<JsonObject>>("api/agents", cancellation)).Select(row => new Machine(row))];
+            : Machine.All(await server.List<AgentRow>("api/agents", cancellation));
         var names = machines.ToDictionary(machine => machine.Id, machine => machine.Name);
         foreach (var vm in machines.Where(machine => machine.AgentInside is not null))
         {
@@ -154,14 +151,14 @@ internal static class HoldCommands
 
         return
         [
-            .. (await server.Get<IReadOnlyList<JsonObject>>(Path, cancellation)).Where(row => row["expired"]?.GetValue<bool>() is not true)
-                .Select(row => (Row: row, Id: Listing.Plain(row["agent_id"])!))
+            .. (await server.List<ExceptionView>(Path, cancellation)).Where(row => !row.Value.Expired)
+                .Select(row => (Row: row, Id: row.Value.AgentId))
                 .Where(hold => !where.IsGiven(parsed) || names.ContainsKey(hold.Id))
                 .Select(hold => (hold.Row, names.GetValueOrDefault(hold.Id, hold.Id))),
         ];
     }
 
-    private static string EndOf(JsonObject hold) => Times.Read(hold["expires_at"]) is { } end ? Times.End(end) : "no end date";
+    private static string EndOf(ExceptionView hold) => hold.ExpiresAt is { } end ? Times.End(end) : "no end date";
 
-    private static IEnumerable<string> Names(JsonObject row) => row["package_names"]!.AsArray().Select(name => Listing.Plain(name)!);
+    private static IReadOnlyList<string> Names(Answer<ExceptionView> hold) => hold.Value.PackageNames;
 }

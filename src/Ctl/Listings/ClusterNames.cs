@@ -1,4 +1,4 @@
-using System.Text.Json.Nodes;
+using NannyOrleans.Domain.Clusters;
 
 namespace NannyOrleans.Ctl.Listings;
 
@@ -8,19 +8,10 @@ internal sealed class ClusterNames(IReadOnlyDictionary<string, string> names)
 {
     public static async Task<ClusterNames> Read(NannyServer server, CancellationToken cancellation)
     {
-        var clusters = await server.Get<IReadOnlyList<JsonObject>>("api/clusters", cancellation);
-        return new(clusters.ToDictionary(cluster => Listing.Plain(cluster["id"])!, cluster => Listing.Plain(cluster["name"])!));
+        var clusters = await server.List<ClusterOverview>("api/clusters", cancellation);
+        return new(clusters.ToDictionary(cluster => cluster.Text(row => row.Id)!, cluster => cluster.Text(row => row.Name)!));
     }
 
-    /// <summary>The name for an id, or the names for a list of ids. An id without a name stays.</summary>
-    public string Of(JsonNode? ids)
-    {
-        if (ids is JsonArray several)
-        {
-            return string.Join(", ", several.Select(Of));
-        }
-
-        var id = Listing.Plain(ids) ?? string.Empty;
-        return names.GetValueOrDefault(id, id);
-    }
+    /// <summary>The name for an id. An id without a name stays.</summary>
+    public string Of(string? id) => id is null ? string.Empty : names.GetValueOrDefault(id, id);
 }

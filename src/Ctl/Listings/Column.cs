@@ -1,17 +1,14 @@
+using System.Linq.Expressions;
 using System.Text.Json.Nodes;
 
 namespace NannyOrleans.Ctl.Listings;
 
-/// <summary>One column of a list.</summary>
+/// <summary>One column of a list, as far as its place and width go.</summary>
 /// <param name="Name">What csv calls it.</param>
-/// <param name="Value">What the API says; null for what is not known.</param>
-internal sealed record Column(string Name, Func<JsonObject, JsonNode?> Value)
+internal record Column(string Name)
 {
     /// <summary>What a table calls it.</summary>
     public string Title { get; init; } = Name.Replace('_', ' ');
-
-    /// <summary>What a person reads, where that is another text than the value's own.</summary>
-    public Func<JsonObject, string?>? Words { get; init; }
 
     /// <summary>On a narrow terminal the column of the highest rank goes first; 0 stays.</summary>
     public int Rank { get; init; }
@@ -39,12 +36,31 @@ internal sealed record Column(string Name, Func<JsonObject, JsonNode?> Value)
 
     /// <summary>Whether its words are states, which have colours.</summary>
     public bool IsState { get; init; }
+}
 
-    /// <summary>A column of a field of a named thing's settings.</summary>
-    public static Column OfSpec(string field) => new(field, row => row["spec"]![field]);
+/// <summary>One column of a list of answers. Make columns in a property or method: in a static field they slow down each start.</summary>
+internal sealed record Column<T> : Column
+    where T : class
+{
+    /// <summary>Makes a column that has a field as the server has sent it.</summary>
+    public Column(string name, Expression<Func<T, object?>> member)
+        : base(name)
+    {
+        var path = FieldPath.Of(member);
+        Value = row => FieldPath.Find(row.Document, path);
+    }
 
-    /// <summary>A field of the API under its own name.</summary>
-    public static Column Of(string field, int rank = 0) => new(field, row => row[field]) { Rank = rank };
+    /// <summary>Makes a column whose <see cref="Value"/> is computed.</summary>
+    public Column(string name)
+        : base(name)
+    {
+    }
+
+    /// <summary>What csv has; null for what is not known.</summary>
+    public Func<Answer<T>, JsonNode?> Value { get; init; } = _ => null;
+
+    /// <summary>What a person reads, where that is another text than the value's own.</summary>
+    public Func<Answer<T>, string?>? Words { get; init; }
 }
 
 /// <summary>How a table outside a terminal writes times.</summary>

@@ -33,7 +33,8 @@ internal sealed class Listing(IAnsiConsole console, OutputForm form, DateTimeOff
     /// <param name="columns">What a table and csv have of each row; json and yaml have all.</param>
     /// <param name="rows">The rows.</param>
     /// <param name="none">What a person is told when there are none; null for a table without rows.</param>
-    public void Write(IReadOnlyList<Column> columns, IReadOnlyList<JsonObject> rows, string? none)
+    public void Write<T>(IReadOnlyList<Column<T>> columns, IReadOnlyList<Answer<T>> rows, string? none)
+        where T : class
     {
         switch (form)
         {
@@ -48,22 +49,18 @@ internal sealed class Listing(IAnsiConsole console, OutputForm form, DateTimeOff
                 Table(columns, rows);
                 break;
             default:
-                Write(new JsonArray([.. rows.Select(row => row.DeepClone())]));
+                Write(rows);
                 break;
         }
     }
 
-    /// <summary>Writes one thing whole, as json or yaml; false when it is asked for in another form.</summary>
-    public bool Write(JsonNode thing)
-    {
-        if (form is OutputForm.Json or OutputForm.Yaml)
-        {
-            Raw(form is OutputForm.Json ? Texts.Json(thing) : Texts.Yaml(thing));
-            return true;
-        }
+    /// <summary>Writes an answer whole, as json or yaml; false when it is asked for in another form.</summary>
+    public bool Write<T>(Answer<T> answer)
+        where T : class => WriteWhole(answer.Document);
 
-        return false;
-    }
+    /// <summary>Writes some answers whole, as a list in json or yaml; false when they are asked for in another form.</summary>
+    public bool Write<T>(IEnumerable<Answer<T>> answers)
+        where T : class => WriteWhole(new JsonArray([.. answers.Select(answer => answer.Document.DeepClone())]));
 
     /// <summary>Tells a person something beside the list.</summary>
     public void Say(string text)
@@ -84,8 +81,8 @@ internal sealed class Listing(IAnsiConsole console, OutputForm form, DateTimeOff
     }
 
     /// <summary>A moment as this reader wants it; null when there is none.</summary>
-    public string? When(JsonNode? value, TimeForm exact = TimeForm.Minute) =>
-        (Times.Read(value), now) switch
+    public string? When(DateTimeOffset? moment, TimeForm exact = TimeForm.Minute) =>
+        (moment, now) switch
         {
             (null, _) => null,
             ({ } at, { } clock) => Times.Relative(at, clock),
@@ -108,13 +105,25 @@ internal sealed class Listing(IAnsiConsole console, OutputForm form, DateTimeOff
         return option;
     }
 
+    private bool WriteWhole(JsonNode document)
+    {
+        if (form is OutputForm.Json or OutputForm.Yaml)
+        {
+            Raw(form is OutputForm.Json ? Texts.Json(document) : Texts.Yaml(document));
+            return true;
+        }
+
+        return false;
+    }
+
     private void Raw(string text)
     {
         console.Profile.Out.Writer.Write(text);
         console.Profile.Out.Writer.Flush();
     }
 
-    private void Table(IReadOnlyList<Column> wanted, IReadOnlyList<JsonObject> rows)
+    private void Table<T>(IReadOnlyList<Column<T>> wanted, IReadOnlyList<Answer<T>> rows)
+        where T : class
     {
         var filled = InTableOrder(wanted).Select(column => (Column: column, Cells: Cells(column, rows))).ToList();
         if (now is not null && rows.Count > 0)
@@ -141,12 +150,14 @@ internal sealed class Listing(IAnsiConsole console, OutputForm form, DateTimeOff
         console.Write(table);
     }
 
-    private static IEnumerable<Column> InTableOrder(IReadOnlyList<Column> columns) => columns
+    private static IEnumerable<T> InTableOrder<T>(IReadOnlyList<T> columns)
+        where T : Column => columns
         .Where(column => column.After is null).OrderBy(column => column.IsId)
         .SelectMany(column => columns.Where(follower => follower.After == column.Name).Prepend(column))
         .Where(column => column.IsInTable);
 
-    private string[] Cells(Column column, IReadOnlyList<JsonObject> rows)
+    private string[] Cells<T>(Column<T> column, IReadOnlyList<Answer<T>> rows)
+        where T : class
     {
         var cells = rows.Select(row => Safe.Line(Shown(column, row))).ToArray();
         if (!column.IsId || now is null)
@@ -158,12 +169,16 @@ internal sealed class Listing(IAnsiConsole console, OutputForm form, DateTimeOff
         return [.. cells.Select(id => ShortIds.Begin(id, length))];
     }
 
-    private string? Shown(Column column, JsonObject row) => column switch
+    private string? Shown<T>(Column<T> column, Answer<T> row)
+        where T : class
     {
-        { Words: { } words } => words(row),
-        { Time: { } exact } => When(column.Value(row), exact),
-        _ => Plain(column.Value(row)),
-    };
+        return column switch
+        {
+            { Words: { } words } => words(row),
+            { Time: { } exact } => When(Times.Read(column.Value(row)), exact),
+            _ => Plain(column.Value(row)),
+        };
+    }
 
     /// <summary>A value as text: a list with commas, nothing for what is not known.</summary>
     public static string? Plain(JsonNode? value) => value switch

@@ -1,5 +1,5 @@
 using System.CommandLine;
-using System.Text.Json.Nodes;
+using NannyOrleans.Contracts.People;
 using NannyOrleans.Ctl.Completion;
 using NannyOrleans.Ctl.Listings;
 
@@ -28,7 +28,8 @@ internal static class LoginCommands
                 await Credentials.OfThisPerson.Name(name, server.Url, cancellation);
             }
 
-            Console.WriteLine($"Signed in to {server.Url} as {Safe.Line((await server.Get<Session>("api/session", cancellation)).UserName)}.");
+            var session = await server.Get<SessionView>("api/session", cancellation);
+            Console.WriteLine($"Signed in to {server.Url} as {Safe.Line(session.Value.UserName)}.");
             return ExitCodes.Done;
         }));
         return command;
@@ -87,23 +88,22 @@ internal static class LoginCommands
     {
         var known = Credentials.OfThisPerson;
         var (named, signedIn, last) = (known.Contexts, known.SignedIn, known.Last);
-        var servers = named.Select(one => (one.Key, one.Value))
-            .Concat(signedIn.Except(named.Values).Select(url => (url.AbsoluteUri, url)));
+        var servers = named.Select(one => Row(one.Key, one.Value))
+            .Concat(signedIn.Except(named.Values).Select(url => Row(url.AbsoluteUri, url)));
+        Column<KnownServer>[] columns =
+        [
+            new("current", row => row.Current) { Title = string.Empty, Words = row => row.Value.Current ? "*" : string.Empty },
+            new("name", row => row.Name),
+            new("url", row => row.Url),
+            new("signed_in", row => row.SignedIn) { Words = row => row.Value.SignedIn ? "yes" : "no" },
+        ];
         listing.Write(
-            [
-                new("current", row => row["current"])
-                {
-                    Title = string.Empty,
-                    Words = row => row["current"]!.GetValue<bool>() ? "*" : string.Empty,
-                },
-                Column.Of("name"), Column.Of("url"), new("signed_in", row => row["signed_in"])
-                {
-                    Words = row => row["signed_in"]!.GetValue<bool>() ? "yes" : "no",
-                },
-            ],
-            [.. servers.Select(one => new JsonObject { ["name"] = one.Item1, ["url"] = one.Item2.AbsoluteUri, ["current"] = one.Item2 == last, ["signed_in"] = signedIn.Contains(one.Item2) })],
+            columns, [.. servers],
             "You are not signed in to a server. To sign in and name one: nannyctl login --url URL --context NAME");
         return ExitCodes.Done;
+
+        Answer<KnownServer> Row(string name, Uri url) =>
+            Answer.Of(new KnownServer(name, url.AbsoluteUri, url == last, signedIn.Contains(url)));
     }
 
     private static Uri Find(string name) => Credentials.OfThisPerson.Contexts.GetValueOrDefault(name)
@@ -116,5 +116,5 @@ internal static class LoginCommands
         Console.WriteLine($"or open {Safe.Line(addressWithCode)}");
     }
 
-    private sealed record Session(string UserName);
+    private sealed record KnownServer(string Name, string Url, bool Current, bool SignedIn);
 }

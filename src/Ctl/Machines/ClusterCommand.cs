@@ -1,24 +1,25 @@
 using System.CommandLine;
-using System.Text.Json.Nodes;
+using System.Linq.Expressions;
 using NannyOrleans.Ctl.Listings;
 using NannyOrleans.Ctl.Schedules;
+using NannyOrleans.Domain.Clusters;
 
 namespace NannyOrleans.Ctl.Machines;
 
 /// <summary><c>nannyctl clusters</c></summary>
 internal static class ClusterCommand
 {
-    private static readonly Column[] Columns =
+    private static Column<ClusterOverview>[] Columns =>
     [
-        new("cluster", row => row["name"]),
-        Column.Of("quorate") with { Title = "quorum", Words = Quorum, IsState = true, Lines = 3 },
-        new("hosts", row => row["node_count"]?["total"]),
-        new("guests", row => row["guest_count"]?["total"]) { Rank = 1 },
-        Count("need_updates", "pending"),
-        Count("security", "security") with { Rank = 2 },
-        Count("not_checked", "unknown"),
-        Column.Of("id", 3) with { IsWhole = true },
-        new("mixed_releases", row => Releases(row["mixed_releases"])) { Rank = 1, After = "hosts", Lines = 4 },
+        new("cluster", row => row.Name),
+        new("quorate", row => row.Quorate) { Title = "quorum", Words = row => Quorum(row.Value), IsState = true, Lines = 3 },
+        new("hosts", row => row.NodeCount.Total),
+        new("guests", row => row.GuestCount.Total) { Rank = 1 },
+        Count("need_updates", row => row.Patches!.Pending),
+        Count("security", row => row.Patches!.Security) with { Rank = 2 },
+        Count("not_checked", row => row.Patches!.Unknown),
+        new("id", row => row.Id) { IsWhole = true, Rank = 3 },
+        new("mixed_releases") { Value = row => Releases(row.Value.MixedReleases), Rank = 1, After = "hosts", Lines = 4 },
     ];
 
     public static Command Build() => NamedThings.With(
@@ -27,17 +28,16 @@ internal static class ClusterCommand
         Listing.Option);
 
     /// <summary>Says which hosts run which release of Proxmox VE; null for a cluster with one release.</summary>
-    public static string? Releases(JsonNode? releases) => releases is JsonArray all
-        ? string.Join("; ", all.Select(one => $"{one?["release"]} on {Listing.Plain(one?["hosts"])}"))
-        : null;
+    public static string? Releases(IReadOnlyList<ReleaseHosts>? releases) =>
+        releases is null ? null : string.Join("; ", releases.Select(one => $"{one.Release} on {string.Join(", ", one.Hosts)}"));
 
-    private static Column Count(string name, string field) =>
-        new(name, row => row["patches"]?[field]) { Words = row => Listing.Plain(row["patches"]?[field]) ?? "?" };
+    private static Column<ClusterOverview> Count(string name, Expression<Func<ClusterOverview, object?>> count) =>
+        new(name, count) { Words = row => row.Text(count) ?? "?" };
 
-    private static string Quorum(JsonObject cluster) => (bool?)cluster["quorate"] switch
+    private static string Quorum(ClusterOverview cluster) => cluster.Quorate switch
     {
         true => "ok",
         false => "problem: lost",
-        null => $"not known: {cluster["quorate_reason"]}",
+        null => $"not known: {cluster.QuorateReason}",
     };
 }

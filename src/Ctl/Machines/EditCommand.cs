@@ -1,7 +1,9 @@
 using System.CommandLine;
-using System.Text.Json.Nodes;
+using System.Linq.Expressions;
+using NannyOrleans.Contracts.Agents;
 using NannyOrleans.Ctl.Completion;
 using NannyOrleans.Ctl.Listings;
+using NannyOrleans.Domain.Agents;
 using NannyOrleans.Readers;
 
 namespace NannyOrleans.Ctl.Machines;
@@ -28,44 +30,42 @@ internal static class EditCommand
             Description = "Its tags beside those from Proxmox VE, with commas. 'none' removes them.",
             HelpName = "TAGS",
         };
-        (string Field, string Label, Option<string> Option)[] texts =
-        [
-            ("notes", "Notes", Text("--notes", "TEXT", "Notes for others to read. 'none' removes them.")),
-            ("platform_family", "Family", Text("--family", "FAMILY", "Update it as this family, such as debian. 'none' detects it again.")),
-            ("vm_agent", "Agent", Text("--vm-agent", "AGENT", "The agent inside this VM, by name or id. 'none' removes the link.")),
-        ];
+        var notes = Text("--notes", "TEXT", "Notes for others to read. 'none' removes them.");
+        var family = Text("--family", "FAMILY", "Update it as this family, such as debian. 'none' detects it again.");
+        var vmAgent = Text("--vm-agent", "AGENT", "The agent inside this VM, by name or id. 'none' removes the link.");
         var agentless = new Option<bool>("--agentless") { Description = "Update this VM through its QEMU guest agent. 'false' ends that." };
         var command = new Command("edit", "Change a machine's tags, notes, paid support, or how it is updated.")
         {
-            machine, tags, paidUntil, updateImage, agentless,
+            machine, tags, paidUntil, updateImage, agentless, notes, family, vmAgent,
         };
-        foreach (var text in texts)
-        {
-            command.Options.Add(text.Option);
-        }
-
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
-            var body = new JsonObject();
+            var body = new Body<AgentChanges>([]);
+            (Expression<Func<AgentChanges, object?>> Field, string Label, Option<string> Option)[] texts =
+            [
+                (changes => changes.Notes, "Notes", notes),
+                (changes => changes.PlatformFamily, "Family", family),
+                (changes => changes.VmAgent, "Agent", vmAgent),
+            ];
             if (parsed.GetValue(paidUntil) is { } day)
             {
-                body["paid_support_until"] = day is "none" ? null : day;
+                body[changes => changes.PaidSupportUntil] = day is "none" ? null : day;
             }
 
             if (parsed.GetResult(updateImage) is { Implicit: false })
             {
-                body["update_image"] = parsed.GetValue(updateImage);
+                body[changes => changes.UpdateImage] = parsed.GetValue(updateImage);
             }
 
             if (parsed.GetResult(agentless) is { Implicit: false })
             {
-                body["agentless_vm"] = parsed.GetValue(agentless);
+                body[changes => changes.AgentlessVm] = parsed.GetValue(agentless);
             }
 
             if (parsed.GetValue(tags) is { } list)
             {
                 var each = list.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
-                body["tags"] = list is "none" ? null : new JsonArray([.. each.Select(tag => JsonValue.Create(tag))]);
+                body[changes => changes.Tags] = list is "none" ? null : Body.List(each);
             }
 
             foreach (var (field, _, option) in texts)
@@ -76,16 +76,16 @@ internal static class EditCommand
                 }
             }
 
-            if (body.Count is 0)
+            if (body.Document.Count is 0)
             {
                 throw CtlFailure.Usage("Name something to change. For the options, run: nannyctl edit --help");
             }
 
             var path = $"api/agents/{Uri.EscapeDataString(parsed.GetRequiredValue(machine))}";
-            var name = new Machine(await server.Patch<JsonObject>(path, body, cancellation)).Name;
+            var name = new Machine(await server.Patch<AgentRow>(path, body, cancellation)).Name;
             if (server.HasSaidNotice)
             {
-                body.Remove("agentless_vm"); // the guest settings overrule it
+                body.Remove(changes => changes.AgentlessVm); // the guest settings overrule it
             }
 
             foreach (var sentence in Changes(name, body))
@@ -93,11 +93,11 @@ internal static class EditCommand
                 Console.WriteLine(Safe.Line(sentence));
             }
 
-            foreach (var (field, label) in texts.Select(text => (text.Field, text.Label)).Prepend(("tags", "Tags")))
+            foreach (var (field, label, _) in texts.Prepend((changes => changes.Tags, "Tags", tags)))
             {
-                if (body.TryGetPropertyValue(field, out var saved))
+                if (body.Has(field))
                 {
-                    Console.WriteLine(Safe.Line($"{label} of {name}: {Listing.Plain(saved) ?? "not set"}"));
+                    Console.WriteLine(Safe.Line($"{label} of {name}: {Listing.Plain(body[field]) ?? "not set"}"));
                 }
             }
 
@@ -109,19 +109,20 @@ internal static class EditCommand
     private static Option<string> Text(string name, string helpName, string description) =>
         new(name) { Description = description, HelpName = helpName };
 
-    private static IEnumerable<string> Changes(string name, JsonObject saved)
+    private static IEnumerable<string> Changes(string name, Body<AgentChanges> saved)
     {
-        if (saved.TryGetPropertyValue("paid_support_until", out var day))
+        if (saved.Has(changes => changes.PaidSupportUntil))
         {
+            var day = saved[changes => changes.PaidSupportUntil];
             yield return day is null ? $"{name} has no paid support." : $"{name} has paid support until {Listing.Plain(day)}.";
         }
 
-        if (saved["update_image"]?.GetValue<bool>() is { } isUpdated)
+        if (saved[changes => changes.UpdateImage]?.GetValue<bool>() is { } isUpdated)
         {
             yield return isUpdated ? $"{name} is updated like any other container." : $"{name} is not updated.";
         }
 
-        if (saved["agentless_vm"]?.GetValue<bool>() is { } isAgentless)
+        if (saved[changes => changes.AgentlessVm]?.GetValue<bool>() is { } isAgentless)
         {
             yield return $"{name} is {(isAgentless ? "now" : "not")} updated through its QEMU guest agent.";
         }

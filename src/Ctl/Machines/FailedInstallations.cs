@@ -1,6 +1,6 @@
-using System.Text.Json.Nodes;
-using NannyOrleans.Ctl.Listings;
-using NannyOrleans.Ctl.Tasks;
+using NannyOrleans.Contracts.Operations;
+using NannyOrleans.Domain.Operations;
+using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Ctl.Machines;
 
@@ -20,7 +20,7 @@ internal sealed record FailedInstallations(
     /// <param name="troubled">The machines whose last check or installation has failed.</param>
     /// <param name="rollbacks">The rollbacks, newest first.</param>
     /// <param name="now">The clock.</param>
-    public static FailedInstallations Of(IEnumerable<Machine> troubled, IEnumerable<JsonObject> rollbacks, DateTimeOffset now)
+    public static FailedInstallations Of(IEnumerable<Machine> troubled, IEnumerable<OperationView> rollbacks, DateTimeOffset now)
     {
         var failed = new List<string>();
         var rolledBack = new List<string>();
@@ -28,28 +28,28 @@ internal sealed record FailedInstallations(
         string? task = null;
         foreach (var machine in troubled)
         {
-            var names = Listing.Plain(machine.Row["install_failure"]?["code"]) switch
+            var names = machine.Row.InstallFailure?.Code switch
             {
                 null => null,
-                "rolled-back" => rolledBack,
-                "rollback-failed" => rollbackFailed,
+                JobCode.RolledBack => rolledBack,
+                JobCode.RollbackFailed => rollbackFailed,
                 _ => failed,
             };
             names?.Add(machine.Name);
-            if (names is not null && JsonNode.DeepEquals(machine.Row["install_failure"], machine.Row["update_failure"]))
+            if (names is not null && machine.Row.InstallFailure == machine.Row.UpdateFailure)
             {
-                task ??= Listing.Plain(machine.Row["update_operation"]);
+                task ??= machine.Row.UpdateOperation;
             }
         }
 
-        var recent = rollbacks.Where(row => now - Times.Read(row["completed_at"]) < Lately).Select(row => new TaskSeen(row));
-        foreach (var rollback in recent.DistinctBy(rollback => rollback.Machine))
+        var recent = rollbacks.Where(rollback => now - rollback.CompletedAt < Lately);
+        foreach (var rollback in recent.DistinctBy(rollback => rollback.AgentId))
         {
-            if (rollback.IsGood)
+            if (rollback.Status is OperationStatus.Succeeded)
             {
                 rolledBack.Add(rollback.Name);
             }
-            else if (rollback.Status is "failed")
+            else if (rollback.Status is OperationStatus.Failed)
             {
                 rollbackFailed.Add(rollback.Name);
             }

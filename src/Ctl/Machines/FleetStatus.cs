@@ -1,4 +1,6 @@
-using System.Text.Json.Nodes;
+using NannyOrleans.Domain.Clusters;
+using NannyOrleans.Domain.Verdicts;
+using NannyOrleans.Readers;
 
 namespace NannyOrleans.Ctl.Machines;
 
@@ -21,7 +23,7 @@ internal sealed record FleetStatus(
     public long Images { get; init; }
 
     /// <summary>Machines by their verdict; null from a server that has none.</summary>
-    public JsonObject? Verdicts { get; init; }
+    public VerdictCounts? Verdicts { get; init; }
 
     /// <summary>The machines that the Overview counts as not checked; null from a server that does not say it.</summary>
     public long? MachinesNotChecked { get; init; }
@@ -61,43 +63,45 @@ internal sealed record FleetStatus(
     /// <param name="restartNeeded">Machines that need a restart.</param>
     /// <param name="silent">Hosts and machines whose agent does not report.</param>
     /// <exception cref="CtlFailure">A part of the servers does not count.</exception>
-    public static FleetStatus Of(JsonObject summary, IEnumerable<Machine> restartNeeded, IEnumerable<Machine> silent)
+    public static FleetStatus Of(Answer<FleetSummary> summary, IEnumerable<Machine> restartNeeded, IEnumerable<Machine> silent)
     {
-        var counts = summary["patches"]
+        var counts = summary.Value.Patches
             ?? throw new CtlFailure("The updates can't be counted, because one of the servers runs an older release. Upgrade it.");
         return new(
-            Number("pending"), Number("updates"), (int)Number("security"), Number("up_to_date"), Number("unknown"), Number("unmanaged"),
+            counts.Pending, counts.Updates, counts.Security ?? 0, counts.UpToDate, counts.Unknown, counts.Unmanaged,
             [.. restartNeeded.Select(machine => machine.Name)], [.. silent.Select(machine => machine.Name)])
         {
-            Images = Number("images"),
-            MachinesNotChecked = (long?)summary["not_checked"],
-            NotLookedAt = [.. (summary["not_looked_at"] as JsonArray ?? []).Select(sentence => $"{sentence}")],
+            Images = counts.Images,
+            MachinesNotChecked = (long?)summary[whole => whole.NotChecked],
+            NotLookedAt = summary.Texts(whole => whole.NotLookedAt),
         };
-
-        long Number(string field) => (long?)counts[field] ?? 0;
     }
 
     /// <summary>Adds the verdicts.</summary>
     /// <param name="verdicts">What the server counts.</param>
     /// <param name="notFine">The machines of which a facet is not fine for another reason than pending updates.</param>
-    public FleetStatus With(JsonObject verdicts, IReadOnlyList<Machine> notFine)
+    public FleetStatus With(VerdictCounts verdicts, IReadOnlyList<Machine> notFine)
     {
         return this with
         {
             Verdicts = verdicts,
-            OldCode = Having("restart", "old-code"),
-            NoFixes = [.. notFine.Where(machine => machine.Row["gaps"] is not null).Select(machine => machine.Name)],
-            ReleaseEnds = Having("release", "release-ends"),
-            ReleaseEnded = Having("release", "release-ended"),
-            ApplicationsOld = [.. Having("applications", "worse"), .. Having("applications", "pending")],
+            OldCode = Having(facets => facets.Restart, FacetCode.OldCode),
+            NoFixes = [.. notFine.Where(machine => machine.Row.Gaps is not null).Select(machine => machine.Name)],
+            ReleaseEnds = Having(facets => facets.Release, FacetCode.ReleaseEnds),
+            ReleaseEnded = Having(facets => facets.Release, FacetCode.ReleaseEnded),
+            ApplicationsOld =
+            [
+                .. Having(facets => facets.Applications, FacetCode.Worse),
+                .. Having(facets => facets.Applications, FacetCode.Pending),
+            ],
             ApplicationsUnknown = [.. notFine.Where(HasUnknownApplications).Select(machine => machine.Name)],
-            Exploited = Having("vulnerabilities", "exploited"),
-            Vulnerable = Having("vulnerabilities", "fixable"),
+            Exploited = Having(facets => facets.Vulnerabilities, FacetCode.Exploited),
+            Vulnerable = Having(facets => facets.Vulnerabilities, FacetCode.Fixable),
             VulnerabilitiesUnknown = [.. notFine.Where(HasUnknownVulnerabilities).Select(machine => machine.Name)],
         };
 
-        string[] Having(string facet, string code) =>
-            [.. notFine.Where(machine => (string?)machine.Row["facets"]?[facet]?["code"] == code).Select(machine => machine.Name)];
+        string[] Having(Func<Facets, Facet> facet, string code) =>
+            [.. notFine.Where(machine => machine.Row.Facets is { } facets && facet(facets).Code == code).Select(machine => machine.Name)];
     }
 
     /// <summary>The verdicts in one line; null when all machines are fine, or the server has no verdicts.</summary>
@@ -105,10 +109,10 @@ internal sealed record FleetStatus(
     {
         (long? Number, string Words)[] states =
         [
-            ((long?)Verdicts?["urgent"], "urgent"),
-            ((long?)Verdicts?["needs_work"], "with work to do"),
-            (MachinesNotChecked ?? (long?)Verdicts?["unknown"], "not checked"),
-            ((long?)Verdicts?["fine"], "fine"),
+            (Verdicts?.Urgent, "urgent"),
+            (Verdicts?.NeedsWork, "with work to do"),
+            (MachinesNotChecked ?? Verdicts?.Unknown, "not checked"),
+            (Verdicts?.Fine, "fine"),
         ];
         var present = states.Where(state => state.Number > 0).ToArray();
         if (present is [] or [(_, "fine")])
@@ -144,10 +148,10 @@ internal sealed record FleetStatus(
     }
 
     private static bool HasUnknownApplications(Machine machine) =>
-        (string?)machine.Row["applications_state"] is "unknown" && (string?)machine.Row["update_status"] is "up-to-date" or "pending";
+        machine.Row is { Facets.Applications.State: FacetState.Unknown, UpdateStatus: "up-to-date" or "pending" };
 
     private static bool HasUnknownVulnerabilities(Machine machine) =>
-        (string?)machine.Row["vulnerabilities_state"] is "unknown" && (string?)machine.Row["update_status"] is "up-to-date" or "pending";
+        machine.Row is { Facets.Vulnerabilities.State: FacetState.Unknown, UpdateStatus: "up-to-date" or "pending" };
 
-    private static string Machines(long number) => number is 1 ? "1 machine" : $"{number} machines";
+    private static string Machines(long number) => Wording.Count(number, "machine");
 }

@@ -1,77 +1,72 @@
-using System.Text.Json.Nodes;
-using NannyOrleans.Ctl.Listings;
+using NannyOrleans.Domain.Agents;
 
 namespace NannyOrleans.Ctl.Machines;
 
-/// <summary>A host, container, VM or other machine, as <c>GET /api/agents</c> has it.</summary>
-/// <param name="Row">All its fields.</param>
-internal sealed record Machine(JsonObject Row)
+/// <summary>A row of <c>GET /api/agents</c>, with what commands ask of a host, guest and other machine alike.</summary>
+internal sealed record Machine(Answer<AgentRow> Answer)
 {
-    public string Id => Text("id") ?? string.Empty;
+    public AgentRow Row => Answer.Value;
 
-    public string Name => Text("name") ?? Text("hostname") ?? Id;
+    /// <summary>The row of a container or VM; null for a host or machine with an agent of its own.</summary>
+    public GuestRow? Guest => Row as GuestRow;
 
-    public IReadOnlyList<string> Tags => [.. (Row["tags"] as JsonArray ?? []).Select(tag => Listing.Plain(tag) ?? string.Empty)];
+    public string Id => Row.Id;
+
+    public string Name => AgentRow.NameOf(Row);
 
     /// <summary>The agent inside a VM, which is a machine of its own; null where there is none.</summary>
-    public string? AgentInside => Text("vm_agent");
+    public string? AgentInside => Guest?.VmAgent;
 
     /// <summary>Its id, and that of the agent inside it.</summary>
     public string[] Ids => AgentInside is { } inside ? [Id, inside] : [Id];
 
-    public bool IsTemplate => Row["template"]?.GetValue<bool>() is true;
-
     /// <summary>True for the spare guest of a restore. It is listed, and not worked on.</summary>
-    public bool IsReplaced => Text("replaced_by") is not null;
+    public bool IsReplaced => Guest?.ReplacedBy is not null;
 
     /// <summary>The VM that this machine is; null where it is none.</summary>
-    public string? Vm => Text("proxmox_vm");
+    public string? Vm => (Row as MachineRow)?.ProxmoxVm;
 
-    /// <summary>Whether it is a host or machine with an agent of its own, and not a container or VM seen from outside.</summary>
-    public bool HasOwnAgent => Text("proxmox_role") is not "guest";
+    public bool HasOwnAgent => Guest is null;
+
+    public bool IsContainer => Guest is { ProxmoxType: "lxc" };
 
     /// <summary>What a person calls it: <c>CT 100</c>, <c>VM 101</c>, <c>host</c>, <c>machine</c>.</summary>
-    public string Kind => (Text("proxmox_type"), Text("proxmox_role")) switch
+    public string Kind => Row switch
     {
-        ("lxc", _) => $"CT {Text("proxmox_vmid")}",
-        ("qemu", _) => $"VM {Text("proxmox_vmid")}",
-        (_, "host") => "host",
+        GuestRow { ProxmoxType: "lxc" } container => $"CT {container.ProxmoxVmid}",
+        GuestRow { ProxmoxType: "qemu" } vm => $"VM {vm.ProxmoxVmid}",
+        HostRow => "host",
         _ => "machine",
     };
 
+    /// <summary>The short form of a guest's id, such as <c>lxc-100</c>; null of anything else.</summary>
+    public string? ShortId => Guest is { } guest ? $"{guest.ProxmoxType}-{guest.ProxmoxVmid}" : null;
+
     /// <summary>Whether nobody can be asked to do anything there: its own agent, or that of its host, does not report.</summary>
     public bool IsSilent { get; init; }
-
-    /// <summary>The other agent through which it is reached: that inside a VM, or that of its host.</summary>
-    public string? ReachedBy => HasOwnAgent ? null : AgentInside ?? Text("proxmox_parent_host");
 
     /// <summary>
     /// Whether its updates can be known at all: not those of a template, nor of a VM that has no agent and may not be updated from
     /// outside.
     /// </summary>
-    public bool CanBeUpdated => !IsTemplate
-        && (Text("proxmox_type") is not "qemu" || AgentInside is not null || IsReachedThroughGuestAgent);
-
-    /// <summary>Whether it is a VM whose system gets no command, such as Windows.</summary>
-    public bool IsNotCovered => Text("not_covered") is not null;
-
-    // An older server says agentless_vm alone.
-    private bool IsReachedThroughGuestAgent =>
-        !IsNotCovered && (Text("guest_agent") is "checks" || Row["agentless_vm"]?.GetValue<bool>() is true);
-
-    /// <summary>The short form of a guest's id, such as <c>lxc-100</c>; null of anything else.</summary>
-    public string? ShortId => Text("proxmox_type") is { } type ? $"{type}-{Text("proxmox_vmid")}" : null;
-
-    /// <summary>Whether it is a container.</summary>
-    public bool IsContainer => Text("proxmox_type") is "lxc";
+    public bool CanBeUpdated => Guest switch
+    {
+        { Template: true } => false,
+        { ProxmoxType: "qemu", VmAgent: null } vm => IsReachedThroughGuestAgent(vm),
+        _ => true,
+    };
 
     /// <summary>All machines that the API lists, with what the others say of each: whether its host is there.</summary>
-    public static IReadOnlyList<Machine> All(IEnumerable<JsonObject> rows)
+    public static IReadOnlyList<Machine> All(IEnumerable<Answer<AgentRow>> rows)
     {
         var all = rows.Select(row => new Machine(row)).ToArray();
-        var silent = all.Where(machine => machine.Text("status") is "offline").Select(machine => machine.Id).ToHashSet();
-        return [.. all.Select(machine => machine with { IsSilent = silent.Contains(machine.ReachedBy ?? machine.Id) })];
+        var silent = all.Where(machine => machine.Row.Status is "offline").Select(machine => machine.Id).ToHashSet();
+        return [.. all.Select(machine => machine with { IsSilent = silent.Contains(ReachedBy(machine)) })];
     }
 
-    private string? Text(string field) => Listing.Plain(Row[field]);
+    private static string ReachedBy(Machine machine) => machine.AgentInside ?? machine.Guest?.ProxmoxParentHost ?? machine.Id;
+
+    // An older server says agentless_vm alone.
+    private static bool IsReachedThroughGuestAgent(GuestRow vm) =>
+        vm.NotCovered is null && (vm.GuestAgent is "checks" || vm.AgentlessVm is true);
 }

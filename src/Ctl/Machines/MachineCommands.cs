@@ -1,6 +1,9 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
 using NannyOrleans.Ctl.Listings;
+using NannyOrleans.Domain.Agents;
+using NannyOrleans.Domain.Verdicts;
+using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Ctl.Machines;
 
@@ -8,20 +11,20 @@ namespace NannyOrleans.Ctl.Machines;
 internal static class MachineCommands
 {
     /// <summary>Updates that are not known are a question mark, never 0. The state says why.</summary>
-    internal static Column[] Columns { get; } =
+    internal static Column<AgentRow>[] Columns =>
     [
-        new("machine", row => new Machine(row).Name),
-        new("type", row => new Machine(row).Kind) { Rank = 1 },
-        new("host", row => row["proxmox_node_name"]) { Rank = 3 },
-        new("cluster", row => row["proxmox_cluster"]) { Rank = 5 },
-        new("status", row => row["status"]) { IsState = true, Rank = 2 },
-        new("updates", row => row["pending_updates"]) { Words = Updates, Lines = 3, Least = 9 },
-        new("checked", row => row["updates_at"]) { Time = TimeForm.Minute, Rank = 4 },
-        new("os", row => row["os"]) { Rank = 6 },
-        new("tags", row => row["tags"]) { Rank = 4, Lines = 2 },
-        new("verdict", row => row["verdict"]) { Title = "state", Words = State, IsState = true, Lines = 4, Least = 20 },
-        new("why", row => Why(row, Facets(row))) { IsInTable = false },
-        new("security", row => row["security_updates"]) { Words = Security, After = "updates" },
+        new("machine") { Value = row => new Machine(row).Name },
+        new("type") { Value = row => new Machine(row).Kind, Rank = 1 },
+        new("host", row => row.ProxmoxNodeName) { Rank = 3 },
+        new("cluster", row => row.ProxmoxCluster) { Rank = 5 },
+        new("status", row => row.Status) { IsState = true, Rank = 2 },
+        new("updates", row => row.PendingUpdates) { Words = row => Updates(new(row)), Lines = 3, Least = 9 },
+        new("checked", row => row.UpdatesAt) { Time = TimeForm.Minute, Rank = 4 },
+        new("os", row => row.Os) { Rank = 6 },
+        new("tags", row => row.Tags) { Rank = 4, Lines = 2 },
+        new("verdict", row => row.Verdict) { Title = "state", Words = State, IsState = true, Lines = 4, Least = 20 },
+        new("why") { Value = row => Why(row, FacetsOf(row)), IsInTable = false },
+        new("security", row => row.SecurityUpdates) { Words = row => Security(new(row)), After = "updates" },
     ];
 
     public static Command Build()
@@ -30,7 +33,7 @@ internal static class MachineCommands
         var command = machines.AddTo(new("machines", "List hosts, containers, VMs and other machines.") { Listing.Option });
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
-            JsonObject[] rows = [.. (await machines.Read(parsed, server, cancellation)).Select(machine => machine.Row)];
+            Answer<AgentRow>[] rows = [.. (await machines.Read(parsed, server, cancellation)).Select(machine => machine.Answer)];
             var listing = Listing.For(parsed);
             listing.Write(Columns, rows, string.Empty);
             foreach (var line in NotLookedAt(rows))
@@ -44,69 +47,72 @@ internal static class MachineCommands
     }
 
     /// <summary>What the verdicts of some machines do not cover: each of the server's sentences once, with their names.</summary>
-    public static IEnumerable<string> NotLookedAt(IEnumerable<JsonObject> rows) => rows
-        .SelectMany(row => row["not_looked_at"] as JsonArray ?? [], (row, sentence) => (new Machine(row).Name, Sentence: $"{sentence}"))
+    public static IEnumerable<string> NotLookedAt(IEnumerable<Answer<AgentRow>> machines) => machines
+        .SelectMany(machine => machine.Texts(row => row.NotLookedAt), (row, sentence) => (new Machine(row).Name, Sentence: sentence))
         .GroupBy(said => said.Sentence, said => said.Name)
         .Select(names => $"{names.Key.TrimEnd('.')} ({Sentences.Some([.. names])}).");
 
-    private static string State(JsonObject row)
+    private static string State(Answer<AgentRow> machine)
     {
-        var verdict = Listing.Plain(row["verdict"]) switch
-        {
-            "unknown" => "not checked",
-            "needs-work" => "needs work",
-            var other => other,
-        };
-        var setback = Listing.Plain(row["install_failure"]?["code"]) switch
+        var setback = machine.Value.InstallFailure?.Code switch
         {
             null => null,
-            "rolled-back" => "update undone",
-            "rollback-failed" => "rollback failed",
+            JobCode.RolledBack => "update undone",
+            JobCode.RollbackFailed => "rollback failed",
             _ => "last installation failed",
         };
-        var spare = row["replaced_by"] is { } successor ? $"spare of {successor}" : null;
-        var reasons = string.Join("; ", new[] { spare, setback, Causes(row) }.Where(reason => reason is { Length: > 0 }).Distinct());
+        var spare = machine.Value is GuestRow { ReplacedBy: { } successor } ? $"spare of {successor}" : null;
+        var reasons = string.Join("; ", new[] { spare, setback, Causes(machine) }.Where(reason => reason is { Length: > 0 }).Distinct());
+        var verdict = VerdictOf(machine).Word() ?? machine.Text(row => row.Verdict);
         return string.Join(": ", new[] { verdict, reasons }.Where(part => part is { Length: > 0 }));
     }
 
+    // Not the record's own: that would leave out the facets of a newer server.
+    private static FacetState VerdictOf(Answer<AgentRow> machine) => ApiJson.MemberOf<FacetState>(machine.Text(row => row.Verdict));
+
     // Of what was not checked, the summary says only that. The first reason says why, and mostly explains the others.
-    private static string Causes(JsonObject row)
+    private static string Causes(Answer<AgentRow> machine)
     {
-        var notChecked = Facets(row).Where(facet => Listing.Plain(facet["code"]) is "not-checked").ToArray();
-        var reason = Listing.Plain(notChecked.FirstOrDefault()?["reason"])?.Split(": ", 2)[^1].TrimEnd('.');
+        var facets = FacetsOf(machine);
+        var notChecked = Array.FindAll(facets, facet => facet.Value.Code is FacetCode.NotChecked);
+        var reason = notChecked.FirstOrDefault()?.Value.Reason?.Split(": ", 2)[^1].TrimEnd('.');
         if (reason is null)
         {
-            return Why(row, Facets(row));
+            return Why(machine, facets);
         }
 
-        if (Listing.Plain(row["verdict"]) is not "unknown")
+        if (VerdictOf(machine) is not FacetState.Unknown)
         {
             reason = $"not all is checked ({reason})";
         }
 
-        return string.Join("; ", new[] { Why(row, Facets(row).Except(notChecked)), reason }.Where(part => part.Length > 0));
+        return string.Join("; ", new[] { Why(machine, facets.Except(notChecked)), reason }.Where(part => part.Length > 0));
     }
 
-    private static IEnumerable<JsonObject> Facets(JsonObject row) =>
-        (row["facets"] as JsonObject ?? []).Select(named => named.Value).OfType<JsonObject>();
-
-    private static string Security(JsonObject row)
+    // Also those of a newer server.
+    private static Answer<Facet>[] FacetsOf(Answer<AgentRow> machine)
     {
-        if (!new Machine(row).CanBeUpdated || row["update_image"]?.GetValue<bool>() is false)
+        var named = machine[row => row.Facets] as JsonObject ?? [];
+        return [.. named.Select(facet => facet.Value).OfType<JsonObject>().Select(facet => new Answer<Facet>(facet))];
+    }
+
+    private static string Security(Machine machine)
+    {
+        if (!machine.CanBeUpdated || machine.Guest is { UpdateImage: false })
         {
             return string.Empty;
         }
 
-        return Listing.Plain(row["security_updates"]) ?? "?";
+        return machine.Answer.Text(row => row.SecurityUpdates) ?? "?";
     }
 
     // The column of updates has a number that is pending.
-    private static string Why(JsonObject row, IEnumerable<JsonObject> facets)
+    private static string Why(Answer<AgentRow> machine, IEnumerable<Answer<Facet>> facets)
     {
-        var causes = facets.Where(facet => Listing.Plain(facet["state"]) is "needs-work" or "urgent" or "unknown")
-            .Where(facet => Listing.Plain(facet["code"]) is not "pending" || facet == row["facets"]!["applications"]);
-        var words = causes.Select(facet => Listing.Plain(facet["summary"]));
-        if (row["gaps"] is not null)
+        var causes = facets.Where(facet => facet.Value.State is not (FacetState.Fine or FacetState.Off or FacetState.NotApplicable))
+            .Where(facet => facet.Value.Code is not FacetCode.Pending || facet.Document == machine[row => row.Facets!.Applications]);
+        var words = causes.Select(facet => facet.Value.Summary);
+        if (machine.Value.Gaps is not null)
         {
             words = words.Prepend("fixes can't arrive");
         }
@@ -114,24 +120,24 @@ internal static class MachineCommands
         return string.Join("; ", words.Distinct());
     }
 
-    private static string Updates(JsonObject row)
+    private static string Updates(Machine machine)
     {
-        if (!new Machine(row).CanBeUpdated)
+        if (!machine.CanBeUpdated)
         {
-            return new Machine(row).IsNotCovered ? "not covered" : "no agent";
+            return machine.Guest is { NotCovered: not null } ? "not covered" : "no agent";
         }
 
-        if (row["update_image"]?.GetValue<bool>() is false)
+        if (machine.Guest is { UpdateImage: false })
         {
             return "image";
         }
 
-        var packages = Listing.Plain(row["pending_updates"]) ?? "?";
-        return Listing.Plain(row["other_update_status"]) switch
+        var packages = machine.Answer.Text(row => row.PendingUpdates) ?? "?";
+        return machine.Answer.Text(row => row.OtherUpdateStatus) switch
         {
-            "unknown" => $"{packages}, others not checked",
-            "pending" => $"{packages}, {Listing.Plain(row["other_updates"])} others",
-            _ => packages,
+            null or "up-to-date" => packages,
+            "pending" => $"{packages}, {machine.Row.OtherUpdates} others",
+            _ => $"{packages}, others not checked",
         };
     }
 }

@@ -1,8 +1,9 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
-using System.Text.Json.Nodes;
+using NannyOrleans.Contracts.Groups;
 using NannyOrleans.Ctl.Completion;
-using NannyOrleans.Ctl.Listings;
+using NannyOrleans.Domain.Agents;
+using NannyOrleans.Domain.Clusters;
 
 namespace NannyOrleans.Ctl.Machines;
 
@@ -98,9 +99,9 @@ internal sealed class MachineOptions
             return found;
         }
 
-        var filter = Listing.Plain((await server.Get<JsonObject>($"api/groups/{Uri.EscapeDataString(name)}", cancellation))["filter"])!;
-        var members = (await server.Get<JsonObject[]>($"api/agents?filter={Uri.EscapeDataString(filter)}", cancellation))
-            .Select(row => Listing.Plain(row["id"])).ToHashSet();
+        var filter = (await server.Get<GroupView>($"api/groups/{Uri.EscapeDataString(name)}", cancellation)).Value.Filter;
+        var members = (await server.List<AgentRow>($"api/agents?filter={Uri.EscapeDataString(filter)}", cancellation))
+            .Select(member => member.Text(row => row.Id)).ToHashSet();
         return found.Where(IsMember).ToArray() is { Length: > 0 } some
             ? some
             : throw new CtlFailure($"--group: {name} has none of these machines. nannyctl group lists the members.");
@@ -118,16 +119,16 @@ internal sealed class MachineOptions
         {
             wanted.Add(Wanted.IsPattern(text)
                 ? new(text)
-                : new(text, new Machine(await server.Get<JsonObject>($"api/agents/{Uri.EscapeDataString(text)}", cancellation)).Id));
+                : new(text, (await server.Get<AgentRow>($"api/agents/{Uri.EscapeDataString(text)}", cancellation)).Value.Id));
         }
 
         var filter = Selection.FilterFor(wanted, tags);
         var path = filter is null ? "api/agents" : $"api/agents?filter={Uri.EscapeDataString(filter)}";
-        var all = Machine.All(await server.Get<IReadOnlyList<JsonObject>>(path, cancellation));
+        var all = Machine.All(await server.List<AgentRow>(path, cancellation));
         if (Selection.UnusedTag(all, tags) is not null)
         {
             // The filter has hidden the tags of the others.
-            all = Machine.All(await server.Get<IReadOnlyList<JsonObject>>("api/agents", cancellation));
+            all = Machine.All(await server.List<AgentRow>("api/agents", cancellation));
             if (tags.Count > 1 && Selection.UnusedTag(all, tags) is { } unused)
             {
                 Sentences.Warn(Sentences.Join($"No machine has the tag {unused}.", Selection.NearestTag(all, tags)));
@@ -156,9 +157,9 @@ internal sealed class MachineOptions
     private static async Task<Func<Machine, bool>> MembersOf(NannyServer server, string cluster, CancellationToken cancellation)
     {
         var path = $"api/clusters/{Uri.EscapeDataString(cluster)}";
-        var id = Listing.Plain((await server.Get<JsonObject>(path, cancellation))["id"]);
-        var hosts = (await server.Get<IReadOnlyList<JsonObject>>($"{path}/nodes", cancellation))
-            .Select(node => Listing.Plain(node["agent"])).OfType<string>().ToHashSet();
+        var id = (await server.Get<ClusterOverview>(path, cancellation)).Text(row => row.Id);
+        var hosts = (await server.List<NodeView>($"{path}/nodes", cancellation))
+            .Select(node => node.Text(row => row.Agent)).OfType<string>().ToHashSet();
         return machine => hosts.Contains(machine.Id) || (machine.Vm ?? machine.Id).StartsWith($"{id}-", StringComparison.Ordinal);
     }
 }

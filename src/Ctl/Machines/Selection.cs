@@ -34,7 +34,7 @@ internal static class Selection
     public static IReadOnlyList<Machine> Of(
         IReadOnlyList<Machine> all, IReadOnlyList<Wanted> wanted, IReadOnlyList<string> tags, Func<Machine, bool>? isMember)
     {
-        var within = all.Where(machine => (tags.Count is 0 || machine.Tags.Intersect(tags, StringComparer.OrdinalIgnoreCase).Any())
+        var within = all.Where(machine => (tags.Count is 0 || machine.Row.Tags.Intersect(tags, StringComparer.OrdinalIgnoreCase).Any())
             && isMember?.Invoke(machine) is not false).ToArray();
         var bounds = string.Concat(tags.Count is 0 ? string.Empty : $" with the tag {string.Join(" or ", tags)}",
             isMember is null ? string.Empty : " in this cluster");
@@ -55,11 +55,11 @@ internal static class Selection
 
     /// <summary>The first of some tags that no machine has; null when all are in use.</summary>
     public static string? UnusedTag(IReadOnlyList<Machine> all, IReadOnlyList<string> tags) =>
-        tags.Except(all.SelectMany(machine => machine.Tags), StringComparer.OrdinalIgnoreCase).FirstOrDefault();
+        tags.Except(all.SelectMany(machine => machine.Row.Tags), StringComparer.OrdinalIgnoreCase).FirstOrDefault();
 
     /// <summary>The question for the tag that was meant by one that no machine has; null when there is none.</summary>
     public static string? NearestTag(IReadOnlyList<Machine> all, IReadOnlyList<string> tags) =>
-        UnusedTag(all, tags) is { } unused ? Nearest.Question(unused, all.SelectMany(machine => machine.Tags).Distinct()) : null;
+        UnusedTag(all, tags) is { } unused ? Nearest.Question(unused, all.SelectMany(machine => machine.Row.Tags).Distinct()) : null;
 
     /// <summary>Leaves out the spare guests of restores, but for those that were named one by one.</summary>
     public static IReadOnlyList<Machine> WithoutSpares(IReadOnlyList<Machine> all, IReadOnlyList<Wanted> wanted) =>

@@ -1,8 +1,12 @@
 using System.CommandLine;
-using System.Text.Json.Nodes;
+using NannyOrleans.Contracts.Campaigns;
+using NannyOrleans.Contracts.Operations;
 using NannyOrleans.Ctl.Listings;
 using NannyOrleans.Ctl.Schedules;
 using NannyOrleans.Ctl.Tasks;
+using NannyOrleans.Domain.Agents;
+using NannyOrleans.Domain.Campaigns;
+using NannyOrleans.Domain.Clusters;
 
 namespace NannyOrleans.Ctl.Machines;
 
@@ -17,16 +21,16 @@ internal static class StatusCommand
         command.Aliases.Add("overview");
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
-            var summary = await server.Get<JsonObject>("api/summary", cancellation);
+            var summary = await server.Get<FleetSummary>("api/summary", cancellation);
             var status = FleetStatus.Of(
                 summary,
                 await Where(server, "reboot_required==true&&status!='offline'", cancellation),
                 await Where(server, "status=='offline'", cancellation));
-            if (summary["verdicts"] is JsonObject verdicts)
+            if (summary.Value.Verdicts is { } verdicts)
             {
                 const string NotFine = "gaps!=null||restart_state=='needs-work'||release_state=='needs-work'||release_state=='urgent'";
                 var filter = NotFine;
-                if (summary["tally"]?["applications"] is not null) // an earlier server refuses this field
+                if (summary[whole => whole.Tally!.Applications] is not null) // an earlier server refuses this field
                 {
                     filter += "||applications_state=='needs-work'||applications_state=='unknown'";
                 }
@@ -35,11 +39,11 @@ internal static class StatusCommand
             }
 
             var tasks = await TaskCommands.List(server, "per_page=1000&status=pending,running", cancellation);
-            var campaigns = (await server.Get<IReadOnlyList<JsonObject>>("api/campaigns", cancellation))
-                .Where(campaign => Listing.Plain(campaign["status"]) is not ("completed" or "aborted")).ToArray();
+            var campaigns = (await server.List<CampaignView>("api/campaigns", cancellation))
+                .Where(campaign => campaign.Value.Status is not (CampaignStatus.Completed or CampaignStatus.Aborted)).ToArray();
             var failures = FailedInstallations.Of(
                 await Where(server, "update_failure!=null", cancellation),
-                await server.Get<IReadOnlyList<JsonObject>>("api/rollbacks", cancellation),
+                (await server.List<OperationView>("api/rollbacks", cancellation)).Values(),
                 DateTimeOffset.UtcNow);
             Write(Listing.For(parsed), status, failures, tasks, campaigns);
             await RestoreNotice.Write(server, Listing.For(parsed), cancellation);
@@ -62,48 +66,19 @@ internal static class StatusCommand
     }
 
     private static async Task<IEnumerable<Machine>> Where(NannyServer server, string filter, CancellationToken cancellation) =>
-        (await server.GetAll<JsonObject>($"api/agents?sort=name&filter={Uri.EscapeDataString(filter)}", cancellation))
+        (await server.ListAll<AgentRow>($"api/agents?sort=name&filter={Uri.EscapeDataString(filter)}", cancellation))
             .Select(row => new Machine(row));
 
     private static void Write(
-        Listing listing, FleetStatus status, FailedInstallations failures, IReadOnlyList<TaskSeen> tasks, JsonObject[] campaigns)
+        Listing listing, FleetStatus status, FailedInstallations failures, IReadOnlyList<TaskSeen> tasks, Answer<CampaignView>[] campaigns)
     {
         if (!listing.IsTable)
         {
-            var row = new JsonObject
-            {
-                ["need_updates"] = status.NeedUpdates,
-                ["need_security_updates"] = status.NeedSecurityUpdates,
-                ["up_to_date"] = status.UpToDate,
-                ["not_checked"] = status.NotChecked,
-                ["without_agent"] = status.WithoutAgent,
-                ["updates"] = status.Updates,
-                ["restart_needed"] = List(status.RestartNeeded),
-                ["silent"] = List(status.Silent),
-                ["running_tasks"] = tasks.Count,
-                ["running_campaigns"] = campaigns.Length,
-                ["installation_failed"] = List(failures.Failed),
-                ["rolled_back"] = List(failures.RolledBack),
-                ["rollback_failed"] = List(failures.RollbackFailed),
-                ["fine"] = (long?)status.Verdicts?["fine"],
-                ["needs_work"] = (long?)status.Verdicts?["needs_work"],
-                ["urgent"] = (long?)status.Verdicts?["urgent"],
-                ["unknown"] = (long?)status.Verdicts?["unknown"],
-                ["old_code"] = List(status.OldCode),
-                ["no_fixes"] = List(status.NoFixes),
-                ["release_ends"] = List(status.ReleaseEnds),
-                ["release_ended"] = List(status.ReleaseEnded),
-                ["applications_old"] = List(status.ApplicationsOld),
-                ["applications_unknown"] = List(status.ApplicationsUnknown),
-                ["exploited"] = List(status.Exploited),
-                ["vulnerable"] = List(status.Vulnerable),
-                ["vulnerabilities_unknown"] = List(status.VulnerabilitiesUnknown),
-                ["machines_not_checked"] = status.MachinesNotChecked,
-                ["not_looked_at"] = List(status.NotLookedAt),
-            };
+            var row = Answer.Of(new StatusRow(status, failures, tasks.Count, campaigns.Length));
             if (!listing.Write(row))
             {
-                listing.Write([.. row.Select(field => Column.Of(field.Key))], [row], string.Empty);
+                var columns = row.Document.Select(field => new Column<StatusRow>(field.Key) { Value = _ => field.Value });
+                listing.Write([.. columns], [row], string.Empty);
             }
 
             return;
@@ -151,11 +126,9 @@ internal static class StatusCommand
         }
 
         Some("Containers from images, not updated: ", status.Images is 0 ? [] : [$"{status.Images}"]);
-        Some("Rolling update: ",
-            [.. campaigns.Select(campaign =>
-                $"{Listing.Plain(campaign["status"])}{(Listing.Plain(campaign["current"]) is { } host ? $" at {host}" : string.Empty)}")]);
+        Some("Rolling update: ", [.. campaigns.Select(ProgressOf)]);
         Some("Running: ",
-            [.. tasks.GroupBy(task => task.What).Select(kind => $"{kind.Key} on {Sentences.Some([.. kind.Select(task => task.Name)])}")]);
+            [.. tasks.GroupBy(task => task.Title).Select(kind => $"{kind.Key} on {Sentences.Some([.. kind.Select(task => task.Name)])}")]);
 
         void Some(string title, IReadOnlyList<string> names)
         {
@@ -166,5 +139,9 @@ internal static class StatusCommand
         }
     }
 
-    private static JsonArray List(IEnumerable<string> names) => [.. names.Select(name => JsonValue.Create(name))];
+    private static string ProgressOf(Answer<CampaignView> campaign)
+    {
+        var where = campaign.Value.Current is { } host ? $" at {host}" : null;
+        return $"{campaign.Text(view => view.Status)}{where}";
+    }
 }

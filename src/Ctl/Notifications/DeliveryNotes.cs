@@ -1,4 +1,4 @@
-using System.Text.Json.Nodes;
+using NannyOrleans.Contracts.Notifications;
 using NannyOrleans.Ctl.Listings;
 
 namespace NannyOrleans.Ctl.Notifications;
@@ -6,24 +6,24 @@ namespace NannyOrleans.Ctl.Notifications;
 /// <summary>What the list of targets says about messages that have not arrived, or not whole.</summary>
 internal static class DeliveryNotes
 {
-    public static readonly Column[] Columns =
+    public static Column<TargetView>[] Columns =>
     [
-        new("shortened", row => row["status"]?["shortened"]) { Rank = 3 },
-        new("passed_over", row => row["status"]?["passed_over"]) { Rank = 3 },
+        new("shortened", row => row.Status.Shortened) { Rank = 3 },
+        new("passed_over", row => row.Status.PassedOver) { Rank = 3 },
     ];
 
-    public static IEnumerable<string> Of(JsonObject target)
+    public static IEnumerable<string> Of(TargetView target)
     {
-        var status = target["status"];
-        if (status?["failing_since"] is not null)
+        var status = target.Status;
+        if (status.FailingSince is not null)
         {
-            yield return $"{target["name"]} takes no messages: {status["answer"]}";
+            yield return $"{target.Name} takes no messages: {status.Answer}";
         }
 
-        if (status?["refused_at"] is not null)
+        if (status.RefusedAt is not null)
         {
-            yield return $"{target["name"]} has refused messages: {status["shortened"]} shortened, {status["passed_over"]} passed over. "
-                + $"Its last refusal: {status["refused_with"]}";
+            yield return $"{target.Name} has refused messages: {status.Shortened} shortened, {status.PassedOver} passed over. "
+                + $"Its last refusal: {status.RefusedWith}";
         }
     }
 }

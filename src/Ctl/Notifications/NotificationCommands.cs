@@ -1,9 +1,10 @@
 using System.CommandLine;
-using System.Text.Json.Nodes;
+using NannyOrleans.Contracts.Notifications;
 using NannyOrleans.Ctl.Alerts;
 using NannyOrleans.Ctl.Completion;
 using NannyOrleans.Ctl.Listings;
 using NannyOrleans.Ctl.Schedules;
+using NannyOrleans.Domain.Notifications;
 
 namespace NannyOrleans.Ctl.Notifications;
 
@@ -27,21 +28,25 @@ internal static class NotificationCommands
     private static Command RuleCommands()
     {
         var fields = new BodyOptions();
-        fields.Text("--severity", "Only alerts from this severity up: info, warning or error.", "SEVERITY", "severity")
+        fields.Text("--severity", "Only alerts from this severity up: info, warning or error.",
+            "SEVERITY", nameof(NotificationRule.Severity))
             .CompletionSources.Add("info", "warning", "error");
         AlertSelection.AddOptions(fields);
-        fields.List("--target", "Send only to this target; may be repeated. Default: all targets.", "TARGET", "targets")
+        fields.List("--target", "Send only to this target; may be repeated. Default: all targets.",
+            "TARGET", nameof(NotificationRule.Targets))
             .CompletionSources.Add(context => ServerNames.Named(context, "api/notifications/targets"));
-        fields.Text("--digest", "Send one summary at this time, such as 'daily 08:00' or 'Monday 08:00'.", "WHEN", "digest");
-        fields.Text("--time-zone", "The time zone of the summary. Default: the server's.", "ZONE", "time_zone");
-        fields.Seconds("--wait", "How long similar alerts are collected for one message. Default: 30.", "wait_seconds");
+        fields.Text("--digest", "Send one summary at this time, such as 'daily 08:00' or 'Monday 08:00'.",
+            "WHEN", nameof(NotificationRule.Digest));
+        fields.Text("--time-zone", "The time zone of the summary. Default: the server's.", "ZONE", nameof(NotificationRule.TimeZone));
+        fields.Seconds("--wait", "How long similar alerts are collected for one message. Default: 30.",
+            nameof(NotificationRule.WaitSeconds));
         var list = NamedThings.With(NamedThings.Plain("list", "List the rules.", ListRules), Listing.Option);
         var set = Rules.Set(fields, async (call, name, path, spec, _) =>
         {
-            var view = await call.Put(path, spec);
-            var saved = view["spec"]!;
+            var view = (await call.Put<RuleView>(path, spec)).Value;
+            var saved = view.Spec;
             var alerts = AlertSelection.Words(saved, await ClusterNames.Read(call.Server, call.Cancellation));
-            return $"{name} is saved: {alerts} go to {TargetsOf(saved)}, {When(saved)}. {view["understood"]?["text"]}".TrimEnd();
+            return $"{name} is saved: {alerts} go to {TargetsOf(saved)}, {When(saved)}. {view.Understood?.Text}".TrimEnd();
         });
         var delete = Rules.Delete();
         delete.Aliases.Add("remove");
@@ -51,33 +56,25 @@ internal static class NotificationCommands
     private static async Task<string?> ListRules(Invocation call)
     {
         var clusters = await ClusterNames.Read(call.Server, call.Cancellation);
-        Column[] columns =
+        Column<RuleView>[] columns =
         [
-            Column.Of("name") with { Title = "rule" },
-            new("alerts", row => AlertSelection.Words(row["spec"]!, clusters)) { Lines = 4 },
-            Column.OfSpec("targets") with { Title = "go to", Words = row => TargetsOf(row["spec"]!), Lines = 3 },
-            new("when", row => WhenAsUnderstood(row)) { Lines = 12, Words = WhenWithProblem },
+            new("name", row => row.Name) { Title = "rule" },
+            new("alerts") { Value = row => AlertSelection.Words(row.Value.Spec, clusters), Lines = 4 },
+            new("targets", row => row.Spec.Targets) { Title = "go to", Words = row => TargetsOf(row.Value.Spec), Lines = 3 },
+            new("when") { Value = row => WhenAsUnderstood(row.Value), Words = row => WhenWithProblem(row.Value), Lines = 12 },
         ];
         return await call.List(
             Rules.Path, columns, "There is no rule, so no message is sent. To add one: nannyctl notification rule set --help");
     }
 
-    private static string TargetsOf(JsonNode rule) =>
-        rule["targets"] is JsonArray { Count: > 0 } some ? Listing.Plain(some)! : "all targets";
+    private static string TargetsOf(NotificationRule rule) => rule.Targets is [_, ..] some ? string.Join(", ", some) : "all targets";
 
-    private static string WhenWithProblem(JsonObject rule) =>
-        Listing.Plain(rule["problem"]) is { } problem ? $"{WhenAsUnderstood(rule)}. {problem}" : WhenAsUnderstood(rule);
+    private static string WhenWithProblem(RuleView rule) =>
+        rule.Problem is { } problem ? $"{WhenAsUnderstood(rule)}. {problem}" : WhenAsUnderstood(rule);
 
-    private static string WhenAsUnderstood(JsonNode view)
-    {
-        if (view["understood"] is not { } times)
-        {
-            return When(view["spec"]!);
-        }
+    private static string WhenAsUnderstood(RuleView rule) =>
+        rule.Understood is { } times ? $"as a digest: {times.Words} ({times.TimeZone})" : When(rule.Spec);
 
-        return $"as a digest: {times["words"]} ({times["time_zone"]})";
-    }
-
-    private static string When(JsonNode rule) =>
-        rule["digest"] is { } time ? $"as a digest, {time} {rule["time_zone"]}".TrimEnd() : "at once";
+    private static string When(NotificationRule rule) =>
+        rule.Digest is { } time ? $"as a digest, {time} {rule.TimeZone}".TrimEnd() : "at once";
 }

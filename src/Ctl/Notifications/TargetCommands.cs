@@ -2,8 +2,10 @@ using System.CommandLine;
 using System.CommandLine.Invocation;
 using System.CommandLine.Parsing;
 using System.Text.Json.Nodes;
+using NannyOrleans.Contracts.Notifications;
 using NannyOrleans.Ctl.Listings;
 using NannyOrleans.Ctl.Schedules;
+using NannyOrleans.Domain.Notifications;
 
 namespace NannyOrleans.Ctl.Notifications;
 
@@ -25,13 +27,14 @@ internal static class TargetCommands
 
     private static readonly NamedThings Targets = new("target", under: "notifications/");
 
-    private static readonly Column[] Columns =
+    private static Column<TargetView>[] Columns =>
     [
-        Column.Of("name"), Column.OfSpec("kind"),
-        new("to", row => row["spec"]!["to"] ?? row["host"]) { Lines = 2 },
-        new("state", row => State(row["status"])) { IsState = true },
-        new("last_sent", row => row["status"]?["delivered_at"]) { Time = TimeForm.Minute, Rank = 1 },
-        new("last_answer", row => row["status"]?["answer"]) { Lines = 3, Rank = 2 },
+        new("name", row => row.Name),
+        new("kind", row => row.Spec.Kind),
+        new("to") { Value = row => row.Value.Spec.To ?? row.Value.Host, Lines = 2 },
+        new("state") { Value = row => State(row.Value.Status), IsState = true },
+        new("last_sent", row => row.Status.DeliveredAt) { Time = TimeForm.Minute, Rank = 1 },
+        new("last_answer", row => row.Status.Answer) { Lines = 3, Rank = 2 },
         .. DeliveryNotes.Columns,
     ];
 
@@ -48,17 +51,17 @@ internal static class TargetCommands
 
     public static async Task<string?> List(Invocation call)
     {
-        var targets = await call.Get<JsonObject[]>(Targets.Path);
+        var targets = await call.List<TargetView>(Targets.Path);
         var listing = Listing.For(call.Parsed);
         var columns = Columns;
-        if (listing.IsTable && targets.Any(IsProxmox))
+        if (listing.IsTable && targets.Values().Any(IsProxmox))
         {
             var clusters = await ClusterNames.Read(call.Server, call.Cancellation);
-            columns = [.. Columns.Select(column => column.Name is "to" ? column with { Words = row => To(row, clusters) } : column)];
+            columns = [.. Columns.Select(column => column.Name is "to" ? column with { Words = row => To(row.Value, clusters) } : column)];
         }
 
         listing.Write(columns, targets, "There is no target, so no message is sent. To add one: nannyctl notification target set --help");
-        foreach (var note in targets.SelectMany(DeliveryNotes.Of))
+        foreach (var note in targets.Values().SelectMany(DeliveryNotes.Of))
         {
             listing.Say(note);
         }
@@ -69,23 +72,26 @@ internal static class TargetCommands
     private static Command Set()
     {
         var fields = new BodyOptions();
-        fields.Text("--kind", "The kind of target, from the list above.", "KIND", "kind").CompletionSources.Add(
+        fields.Text("--kind", "The kind of target, from the list above.", "KIND", nameof(NotificationTarget.Kind)).CompletionSources.Add(
             "mail", "proxmox", "ntfy", "gotify", "slack", "discord", "teams", "matrix", "telegram", "webhook", "sendmail");
-        fields.Text("--to", "Mail addresses with commas, a room, a chat or a cluster.", "TO", "to");
-        fields.Text("--smtp-server", "The mail server, as HOST or HOST:PORT.", "SERVER", "server");
-        fields.Text("--security", "For mail: starttls, tls or none. Default: by the port.", "SECURITY", "security");
-        fields.Text("--user", "The user at the mail or ntfy server.", "USER", "user");
-        fields.Text("--from", "The sender of mails.", "ADDRESS", "from");
-        fields.Text("--template", """A webhook's own JSON, such as '{"key": "{{secret}}", "text": "{{title}}"}'.""", "JSON", "template");
-        fields.Text("--dashboard", "The address of this server, for links in messages.", "URL", "dashboard");
-        var kept = new Dictionary<string, Option>
-        {
-            ["topic"] = fields.Text("--topic", "For Telegram: the number of a forum's topic.", "NUMBER", "topic"),
-            ["helo"] = fields.Text("--helo", "For mail: the name in the greeting. Default: the server's full name.", "NAME", "helo"),
-            ["fingerprint"] = fields.Text("--fingerprint", "Trust only the certificate with this SHA-256 hash.", "HEX", "fingerprint"),
-            ["ca_certificate"] = AuthorityFile.Option,
-        };
-        var plain = fields.Text("--address", "The topic, server or webhook. If it is secret, use the next two options.", "URL", "url");
+        fields.Text("--to", "Mail addresses with commas, a room, a chat or a cluster.", "TO", nameof(NotificationTarget.To));
+        fields.Text("--smtp-server", "The mail server, as HOST or HOST:PORT.", "SERVER", nameof(NotificationTarget.Server));
+        fields.Text("--security", "For mail: starttls, tls or none. Default: by the port.",
+            "SECURITY", nameof(NotificationTarget.Security));
+        fields.Text("--user", "The user at the mail or ntfy server.", "USER", nameof(NotificationTarget.User));
+        fields.Text("--from", "The sender of mails.", "ADDRESS", nameof(NotificationTarget.From));
+        fields.Text("--template", """A webhook's own JSON, such as '{"key": "{{secret}}", "text": "{{title}}"}'.""",
+            "JSON", nameof(NotificationTarget.Template));
+        fields.Text("--dashboard", "The address of this server, for links in messages.", "URL", nameof(NotificationTarget.Dashboard));
+        (Option Option, string Field)[] kept =
+        [
+            Kept("--topic", "For Telegram: the number of a forum's topic.", "NUMBER", nameof(NotificationTarget.Topic)),
+            Kept("--helo", "For mail: the name in the greeting. Default: the server's full name.", "NAME", nameof(NotificationTarget.Helo)),
+            Kept("--fingerprint", "Trust only the certificate with this SHA-256 hash.", "HEX", nameof(NotificationTarget.Fingerprint)),
+            (AuthorityFile.Option, nameof(NotificationTarget.CaCertificate)),
+        ];
+        var plain = fields.Text("--address", "The topic, server or webhook. If it is secret, use the next two options.",
+            "URL", nameof(NotificationTarget.Url));
         var address = new SecretOptions("address", "the address");
         var secret = new SecretOptions("secret", "the password or token");
         var set = Targets.Set(fields, Save);
@@ -93,8 +99,13 @@ internal static class TargetCommands
         set.Action = new WithoutUrl((AsynchronousCommandLineAction)set.Action!);
         return NamedThings.With(set, address.Variable, address.File, secret.Variable, secret.File, AuthorityFile.Option);
 
-        async Task<string?> Save(Invocation call, string name, string path, JsonObject spec, bool exists)
+        (Option, string) Kept(string name, string description, string helpName, string field) =>
+            (fields.Text(name, description, helpName, field), field);
+
+        async Task<string?> Save(Invocation call, string name, string path, JsonObject stored, bool exists)
         {
+            var spec = new Body<NotificationTarget>(stored);
+
             // The server keeps these two when they are left out.
             var removed = (call.Parsed.GetValue(Targets.Removed) ?? []).Select(field => field.Replace('-', '_')).ToArray();
             if (removed.Any(field => field is "url" or "secret"))
@@ -105,25 +116,26 @@ internal static class TargetCommands
 
             if (address.Read(call.Parsed) is { } url)
             {
-                spec["url"] = call.Parsed.GetResult(plain) is null ? url : throw CtlFailure.Usage("Give the address only once.");
+                var isOnce = call.Parsed.GetResult(plain) is null;
+                spec[target => target.Url] = isOnce ? url : throw CtlFailure.Usage("Give the address only once.");
             }
 
             SendOnlyChanges(spec, kept, removed, call.Parsed);
             if (AuthorityFile.Read(call.Parsed) is { } authorities)
             {
-                spec["ca_certificate"] = authorities;
+                spec[target => target.CaCertificate] = authorities;
             }
 
-            spec["secret"] = secret.Read(call.Parsed);
+            spec[target => target.Secret] = secret.Read(call.Parsed);
             try
             {
-                await call.Put(path, spec);
+                await call.Put<TargetView>(path, spec);
             }
-            catch (CtlFailure failure) when (failure.Fields?.GetValueOrDefault("secret") is { } wrong)
+            catch (CtlFailure failure) when (failure.ProblemsOf(nameof(NotificationTarget.Secret)) is { } wrong)
             {
                 throw CtlFailure.Usage($"{secret.Variable.Name} or {secret.File.Name}: {string.Join(' ', wrong)}");
             }
-            catch (CtlFailure failure) when (failure.Fields?.GetValueOrDefault("ca_certificate") is { } wrong)
+            catch (CtlFailure failure) when (failure.ProblemsOf(nameof(NotificationTarget.CaCertificate)) is { } wrong)
             {
                 throw CtlFailure.Usage($"{AuthorityFile.Option.Name}: {string.Join(' ', wrong)}");
             }
@@ -133,9 +145,9 @@ internal static class TargetCommands
     }
 
     // The server knows when these stay: a topic only for the same chat, a fingerprint only for the same host.
-    private static void SendOnlyChanges(JsonObject spec, Dictionary<string, Option> kept, string[] removed, ParseResult parsed)
+    private static void SendOnlyChanges(JsonObject spec, (Option Option, string Field)[] kept, string[] removed, ParseResult parsed)
     {
-        foreach (var (field, _) in kept.Where(field => parsed.GetResult(field.Value) is null))
+        foreach (var field in kept.Where(one => parsed.GetResult(one.Option) is null).Select(one => FieldPath.NameOf(one.Field)))
         {
             if (removed.Contains(field))
             {
@@ -150,34 +162,33 @@ internal static class TargetCommands
 
     private static async Task<string?> Test(Invocation call, string name, string path)
     {
-        var result = await call.Post($"{path}/test");
-        if (result["delivered"]?.GetValue<bool>() is not true)
+        var result = (await call.Post<SendResult>($"{path}/test")).Value;
+        if (!result.Delivered)
         {
-            throw new CtlFailure($"The test did not reach {name}: {result["answer"]}");
+            throw new CtlFailure($"The test did not reach {name}: {result.Answer}");
         }
 
-        if (result["only_accepted"]?.GetValue<bool>() is true)
+        if (result.OnlyAccepted is true)
         {
-            return $"{name} has accepted the test: {result["answer"]}";
+            return $"{name} has accepted the test: {result.Answer}";
         }
 
-        return $"The test reached {name}. It answered: {result["answer"]}";
+        return $"The test reached {name}. It answered: {result.Answer}";
     }
 
-    private static bool IsProxmox(JsonObject target) => Listing.Plain(target["spec"]!["kind"]) is "proxmox";
+    private static bool IsProxmox(TargetView target) => target.Spec.Kind is "proxmox";
 
-    private static string? To(JsonObject target, ClusterNames clusters) => IsProxmox(target)
-        ? clusters.Of(target["spec"]!["to"])
-        : Listing.Plain(target["spec"]!["to"] ?? target["host"]);
+    private static string? To(TargetView target, ClusterNames clusters) =>
+        IsProxmox(target) ? clusters.Of(target.Spec.To) : target.Spec.To ?? target.Host;
 
-    private static string State(JsonNode? status)
+    private static string State(DeliveryStatus status)
     {
-        if (status?["failing_since"] is not null)
+        if (status.FailingSince is not null)
         {
             return "failing";
         }
 
-        return status?["delivered_at"] is null ? "no alert sent yet" : "ok";
+        return status.DeliveredAt is null ? "no alert sent yet" : "ok";
     }
 
     /// <summary>The API calls a target's address url. Taken for the server's, that address would be sent this person's token.</summary>

@@ -1,6 +1,9 @@
 using System.Text.Json.Nodes;
+using NannyOrleans.Contracts.Protections;
 using NannyOrleans.Ctl.Listings;
 using NannyOrleans.Ctl.Tasks;
+using NannyOrleans.Domain.Protections;
+using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Ctl.Protections;
 
@@ -9,11 +12,11 @@ internal static class GapLines
 {
     private const int MostGuests = 5;
 
-    /// <summary>Prints that something is saved, and then the <c>unprotected</c> guests of the answer.</summary>
-    public static void Print(string saved, JsonNode answer)
+    /// <summary>Prints that something is saved, and then the guests that can't have their protection.</summary>
+    public static void Print(string saved, IEnumerable<Answer<ProtectionGap>> unprotected)
     {
         Console.WriteLine(Safe.Line(saved));
-        foreach (var line in (answer["unprotected"] as JsonArray ?? []).OfType<JsonObject>().SelectMany(Of))
+        foreach (var line in unprotected.SelectMany(Of))
         {
             Console.WriteLine(line);
         }
@@ -22,19 +25,19 @@ internal static class GapLines
     /// <summary>Says what can be done for each guest that was not updated because no snapshot or backup could be made.</summary>
     public static async Task AfterRefusals(NannyServer server, Listing listing, IEnumerable<TaskSeen> tasks, CancellationToken cancellation)
     {
-        foreach (var task in tasks.Where(task => listing.IsTable && task.Why is "no-protection").Take(MostGuests))
+        foreach (var task in tasks.Where(task => listing.IsTable && task.Why is JobCode.NoProtection).Take(MostGuests))
         {
-            JsonObject protection;
+            Answer<ProtectionView> protection;
             try
             {
-                protection = await server.Get<JsonObject>($"api/protections/{Uri.EscapeDataString(task.Machine)}", cancellation);
+                protection = await server.Get<ProtectionView>($"api/protections/{Uri.EscapeDataString(task.View.AgentId)}", cancellation);
             }
             catch (CtlFailure)
             {
                 return; // the cause has been said
             }
 
-            if (protection["unprotected"] is JsonArray and [JsonObject gap])
+            if (protection.Each(view => view.Unprotected) is [var gap])
             {
                 listing.Say($"The choices for {task.Name}:");
                 foreach (var choice in Of(gap).Skip(1))
@@ -46,16 +49,16 @@ internal static class GapLines
     }
 
     /// <summary>The message of one guest, and below it a line for each choice.</summary>
-    public static IEnumerable<string> Of(JsonObject gap)
+    public static IEnumerable<string> Of(Answer<ProtectionGap> gap)
     {
-        yield return Safe.Line(Listing.Plain(gap["message"]));
-        foreach (var choice in (gap["choices"] as JsonArray ?? []).OfType<JsonObject>())
+        yield return Safe.Line(gap.Text(row => row.Message));
+        foreach (var choice in gap.Each(row => row.Choices))
         {
-            var text = Listing.Plain(choice["text"]);
-            if (choice["fields"] is JsonObject fields)
+            var text = choice.Value.Text;
+            if (choice[row => row.Fields] is JsonObject fields)
             {
                 var options = fields.Where(field => field.Value is not null).Select(field => $"--{field.Key} {field.Value}");
-                text = Sentences.Join(text, $"Run: nannyctl protection set {gap["name"]} {string.Join(' ', options)}");
+                text = Sentences.Join(text, $"Run: nannyctl protection set {gap.Value.Name} {string.Join(' ', options)}");
             }
 
             yield return $"  - {Safe.Line(text)}";

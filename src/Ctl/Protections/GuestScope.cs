@@ -1,36 +1,43 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
+using NannyOrleans.Contracts.Protections;
 using NannyOrleans.Ctl.Completion;
-using NannyOrleans.Ctl.Listings;
 using NannyOrleans.Ctl.Schedules;
+using NannyOrleans.Domain.Guests;
 
 namespace NannyOrleans.Ctl.Protections;
 
 /// <summary>The guest settings of the guest, the group or all guests that a command names.</summary>
 /// <param name="Call">The command's run.</param>
 /// <param name="View">The server's answer for the scope.</param>
-internal sealed record GuestScope(Invocation Call, JsonObject View)
+internal sealed record GuestScope(Invocation Call, Answer<GuestSettingsView> View)
 {
     public const string Route = "api/guest-settings";
 
     private const string All = "default";
     private const string Group = "group:";
 
-    private readonly JsonNode stored = View["spec"]!.DeepClone();
+    private readonly JsonNode stored = View[view => view.Spec]!.DeepClone();
+
+    /// <summary>The fields of the commands around an update. Their options have the same names.</summary>
+    public static string[] Moments => [FieldPath.NameOf(nameof(GuestSettings.Before)), FieldPath.NameOf(nameof(GuestSettings.After))];
 
     /// <summary>What it is called in a sentence.</summary>
     public string Name => NameOf(View);
 
-    public bool IsAll => Listing.Plain(View["scope"]) is All;
+    public bool IsAll => View.Value.Scope is All;
 
     /// <summary>Its own fields. What a command changes in them, <see cref="Save"/> stores.</summary>
-    public JsonObject Spec => View["spec"]!.AsObject();
+    public Body<GuestSettings> Spec => new(View[view => view.Spec]!.AsObject());
 
-    public string Path => $"{Route}/{Uri.EscapeDataString(Listing.Plain(View["scope"])!)}";
+    public string Path => $"{Route}/{Uri.EscapeDataString(View.Value.Scope)}";
 
     public IEnumerable<string> Warnings => WarningsOf(View);
 
-    public static string NameOf(JsonObject view) => Words(Listing.Plain(view["name"])!);
+    /// <summary>Gives the scope whose value of a field holds here; null when none has one.</summary>
+    public string? OriginOf(string field) => View.Value.Effective?.From.GetValueOrDefault(field);
+
+    public static string NameOf(Answer<GuestSettingsView> view) => Words(view.Value.Name);
 
     /// <summary>A scope as people call it.</summary>
     public static string Words(string scope)
@@ -72,7 +79,7 @@ internal sealed record GuestScope(Invocation Call, JsonObject View)
                 (null, null, true) => All,
                 _ => throw CtlFailure.Usage("Name one guest, or give --group GROUP, or --all."),
             };
-            return await act(new(call, await call.Get<JsonObject>($"{Route}/{Uri.EscapeDataString(scope)}")));
+            return await act(new(call, await call.Get<GuestSettingsView>($"{Route}/{Uri.EscapeDataString(scope)}")));
         });
         foreach (var argument in own.OfType<Argument>().Append(guest))
         {
@@ -103,10 +110,10 @@ internal sealed record GuestScope(Invocation Call, JsonObject View)
     /// <param name="needsCommands">Whether to name what still keeps commands from running.</param>
     public async Task<string?> Save(string done, bool needsCommands = false)
     {
-        JsonObject saved;
+        Answer<GuestSettingsView> saved;
         try
         {
-            saved = await Call.Put(Path, Spec);
+            saved = await Call.Put<GuestSettingsView>(Path, Spec);
         }
         catch (CtlFailure failure) when (failure.Fields is { Count: > 0 } fields)
         {
@@ -114,7 +121,7 @@ internal sealed record GuestScope(Invocation Call, JsonObject View)
         }
 
         // Otherwise the server has said that nothing was changed.
-        if (!JsonNode.DeepEquals(stored, saved["spec"]))
+        if (!JsonNode.DeepEquals(stored, saved[view => view.Spec]))
         {
             Console.WriteLine(Safe.Line(done));
         }
@@ -123,15 +130,14 @@ internal sealed record GuestScope(Invocation Call, JsonObject View)
         if (needsCommands)
         {
             news = [.. WarningsOf(saved).Where(warning => !warning.Contains("privileged", StringComparison.Ordinal))];
-            news.AddRange(Listing.Plain(saved["effective"]?["agent_problem"]) is { } problem ? [problem] : []);
+            news.AddRange(saved.Value.Effective?.AgentProblem is { } problem ? [problem] : []);
         }
 
         news.ForEach(Sentences.Warn);
         return null;
     }
 
-    private static IEnumerable<string> WarningsOf(JsonObject view) =>
-        (view["warnings"] as JsonArray ?? []).Select(Listing.Plain).OfType<string>();
+    private static IReadOnlyList<string> WarningsOf(Answer<GuestSettingsView> view) => view.Value.Warnings ?? [];
 
     private static string OptionOf(string field) => field.Split('.') switch
     {

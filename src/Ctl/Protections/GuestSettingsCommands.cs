@@ -1,7 +1,8 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
-using NannyOrleans.Ctl.Listings;
-using NannyOrleans.Ctl.Updates;
+using NannyOrleans.Domain.Guests;
+using NannyOrleans.Domain.UpdateSourceKinds;
+using NannyOrleans.Protocol.Applications;
 using NannyOrleans.Readers;
 
 namespace NannyOrleans.Ctl.Protections;
@@ -9,8 +10,6 @@ namespace NannyOrleans.Ctl.Protections;
 /// <summary>The commands that say what may run inside guests. Each changes only its own fields.</summary>
 internal static class GuestSettingsCommands
 {
-    private static readonly string[] Times = ["before", "after"];
-
     /// <summary>Those that have a name of their own.</summary>
     public static Command[] Build() =>
     [
@@ -39,7 +38,7 @@ internal static class GuestSettingsCommands
                 "An update then runs a helper script from the internet, or your own commands, as root. Nobody has signed or checked "
                 + "them. Each host must allow it too, with update_commands: true in its agent's config.yml.",
                 $"Allow commands for {scope.Name}?");
-            scope.Spec["allow_commands"] = true;
+            scope.Spec[settings => settings.AllowCommands] = true;
             return scope.Save($"Commands are allowed for {scope.Name}.", needsCommands: true);
         },
         Consent.Yes);
@@ -54,7 +53,7 @@ internal static class GuestSettingsCommands
                     "--all: commands are allowed only for single guests and groups. Deny those; nannyctl guest-settings lists them.");
             }
 
-            scope.Spec["allow_commands"] = false;
+            scope.Spec[settings => settings.AllowCommands] = false;
             return scope.Save($"Commands are not allowed for {scope.Name}.");
         });
 
@@ -62,9 +61,10 @@ internal static class GuestSettingsCommands
     {
         var name = ApplicationName();
         var fields = new BodyOptions();
-        fields.Text("--version-command", "The command that prints the installed version.", "COMMAND", "version_command");
-        fields.Text("--update-command", "The command that updates it.", "COMMAND", "update_command");
-        fields.Text("--repository", "Where its releases are: OWNER/NAME on GitHub, or an address; '' for none.", "ADDRESS", "repository");
+        fields.Text("--version-command", "The command that prints the installed version.", "COMMAND", nameof(Application.VersionCommand));
+        fields.Text("--update-command", "The command that updates it.", "COMMAND", nameof(Application.UpdateCommand));
+        fields.Text("--repository", "Where its releases are: OWNER/NAME on GitHub, or an address; '' for none.",
+            "ADDRESS", nameof(Application.Repository));
         return fields.AddTo(GuestScope.Command(
             "add",
             "Add an application that a command updates, or change what is given of it. Example: nannyctl applications add pi-hole dns "
@@ -75,7 +75,7 @@ internal static class GuestSettingsCommands
                 var all = ApplicationsOf(scope);
                 if (Find(all, typed) is not { } application)
                 {
-                    application = new() { ["name"] = typed };
+                    application = new Body<Application>([]) { [added => added.Name] = typed };
                     all.Add(application);
                 }
 
@@ -100,12 +100,12 @@ internal static class GuestSettingsCommands
                     return scope.Save($"Application {typed} is removed from the settings of {scope.Name}.");
                 }
 
-                if (Listing.Plain(scope.View["effective"]?["from"]?[$"applications.{typed}"]) is { } wider)
+                if (scope.OriginOf($"applications.{typed}") is { } wider)
                 {
                     throw new CtlFailure($"{typed} is set for {GuestScope.Words(wider)}, not for {scope.Name} alone. Remove it there.");
                 }
 
-                var cure = Spelling.Cure(typed, all.Select(known => Listing.Plain(known!["name"])!));
+                var cure = Spelling.Cure(typed, all.OfType<JsonObject>().Select(NameOf));
                 throw new CtlFailure($"No application {typed} is set for {scope.Name}. {cure}");
             },
             name);
@@ -126,7 +126,7 @@ internal static class GuestSettingsCommands
                         $"Ask forges for {scope.Name}?");
                 }
 
-                scope.Spec["ask_forges"] = isOn;
+                scope.Spec[settings => settings.AskForges] = isOn;
                 return scope.Save($"Forges are {(isOn ? "asked" : "not asked")} for {scope.Name}.");
             },
             state, Consent.Yes);
@@ -140,7 +140,7 @@ internal static class GuestSettingsCommands
             scope =>
             {
                 var isOn = IsOn(scope, state, "registries");
-                scope.Spec["ask_registries"] = isOn;
+                scope.Spec[settings => settings.AskRegistries] = isOn;
                 if (isOn)
                 {
                     return scope.Save($"Registries are asked for {scope.Name}.");
@@ -177,7 +177,7 @@ internal static class GuestSettingsCommands
                     "off" or "none" or "nothing" => ("off", null),
                     _ => throw CtlFailure.Usage("USE must be checks, updates or off, before the VM: nannyctl guest-agent allow checks 200"),
                 };
-                scope.Spec["guest_agent"] = word;
+                scope.Spec[settings => settings.GuestAgent] = word;
                 if (meaning is null)
                 {
                     return scope.Save($"The guest agent is not used for {scope.Name}.");
@@ -193,11 +193,14 @@ internal static class GuestSettingsCommands
     private static Command SetCommands()
     {
         var fields = new BodyOptions();
-        foreach (var when in Times)
+        foreach (var when in GuestScope.Moments)
         {
-            fields.Text($"--{when}", $"The command {when} each update. It runs as root in the guest.", "COMMAND", when, "command");
-            fields.Seconds($"--{when}-timeout", "How long it may run, such as 90s or 10m. Default: 5m.", when, "timeout_seconds");
-            fields.Text($"--{when}-failure", "What its failure does to the update: fail (default) or warn.", "WHAT", when, "on_failure")
+            fields.Text($"--{when}", $"The command {when} each update. It runs as root in the guest.",
+                "COMMAND", when, nameof(UpdateCommand.Command));
+            fields.Seconds($"--{when}-timeout", "How long it may run, such as 90s or 10m. Default: 5m.",
+                when, nameof(UpdateCommand.TimeoutSeconds));
+            fields.Text($"--{when}-failure", "What its failure does to the update: fail (default) or warn.",
+                "WHAT", when, nameof(UpdateCommand.OnFailure))
                 .CompletionSources.Add("fail", "warn");
         }
 
@@ -213,8 +216,8 @@ internal static class GuestSettingsCommands
                 }
 
                 // The two are a pair: one of its own takes the place of both that it had from a wider scope.
-                var from = scope.View["effective"]?["from"];
-                var inherited = Times.Any(scope.Spec.ContainsKey) ? null : Listing.Plain(from?["before"] ?? from?["after"]);
+                var hasOwn = GuestScope.Moments.Any(scope.Spec.Document.ContainsKey);
+                var inherited = hasOwn ? null : GuestScope.Moments.Select(scope.OriginOf).OfType<string>().FirstOrDefault();
                 fields.Read(scope.Call.Parsed, scope.Spec);
                 var instead = inherited is null ? null : $"Those of {GuestScope.Words(inherited)} do not run there any more.";
                 return scope.Save(Sentences.Join($"The commands are set for {scope.Name}.", instead), needsCommands: true);
@@ -225,20 +228,21 @@ internal static class GuestSettingsCommands
     {
         Option<bool>[] only =
         [
-            .. Times.Select(when => new Option<bool>($"--{when}") { Description = $"Only the one {when} it.", Arity = ArgumentArity.Zero }),
+            .. GuestScope.Moments.Select(when =>
+                new Option<bool>($"--{when}") { Description = $"Only the one {when} it.", Arity = ArgumentArity.Zero }),
         ];
         return GuestScope.Command(
             "remove", "Remove the commands around an update. Example: nannyctl update-commands remove shop",
             scope =>
             {
-                string[] named = [.. Times.Where((_, at) => scope.Call.Parsed.GetValue(only[at]))];
-                string[] present = [.. (named is [] ? Times : named).Where(scope.Spec.ContainsKey)];
+                string[] named = [.. GuestScope.Moments.Where((_, at) => scope.Call.Parsed.GetValue(only[at]))];
+                string[] present = [.. (named is [] ? GuestScope.Moments : named).Where(scope.Spec.Document.ContainsKey)];
                 if (present is [])
                 {
                     return Task.FromResult<string?>($"No such command is set for {scope.Name} itself. Nothing was changed.");
                 }
 
-                Array.ForEach(present, when => scope.Spec.Remove(when));
+                Array.ForEach(present, when => scope.Spec.Document.Remove(when));
                 return scope.Save($"No command {string.Join(" or ", present)} an update is set for {scope.Name} any more.");
             },
             only);
@@ -253,13 +257,16 @@ internal static class GuestSettingsCommands
         return argument;
     }
 
-    private static JsonArray ApplicationsOf(GuestScope scope) => (scope.Spec["applications"] ??= new JsonArray()).AsArray();
+    private static JsonArray ApplicationsOf(GuestScope scope) =>
+        (scope.Spec[settings => settings.Applications] ??= new JsonArray()).AsArray();
+
+    private static string NameOf(JsonObject application) => new Answer<Application>(application).Value.Name;
 
     // Lists write its name with its source.
     private static JsonObject? Find(JsonArray applications, string typed)
     {
-        var name = typed.Split($"{KnownUpdateSources.OfGuestSettings}:")[^1];
+        var name = typed.Split($"{UpdateSourceList.OfGuestSettings.Name}:")[^1];
         return applications.OfType<JsonObject>()
-            .FirstOrDefault(known => string.Equals(Listing.Plain(known["name"]), name, StringComparison.OrdinalIgnoreCase));
+            .FirstOrDefault(known => string.Equals(NameOf(known), name, StringComparison.OrdinalIgnoreCase));
     }
 }

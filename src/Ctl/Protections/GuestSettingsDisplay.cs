@@ -1,7 +1,9 @@
 using System.CommandLine;
-using System.Text.Json.Nodes;
+using NannyOrleans.Contracts.Protections;
 using NannyOrleans.Ctl.Listings;
 using NannyOrleans.Ctl.Schedules;
+using NannyOrleans.Domain.Guests;
+using NannyOrleans.Protocol.Applications;
 
 namespace NannyOrleans.Ctl.Protections;
 
@@ -10,23 +12,30 @@ internal static class GuestSettingsDisplay
 {
     private const string None = "No guest settings. Nothing is allowed. See nannyctl applications --help and nannyctl guest-agent --help.";
 
-    private static readonly string[] Switches = ["guest_agent", "allow_commands", "ask_forges", "ask_registries"];
-    private static readonly string[] Times = ["before", "after"];
-
-    // A list has no commands: they may have passwords in them.
-    private static readonly Column[] OfList =
+    // Each with the value that holds where no scope sets it.
+    private static readonly (string Field, string Unset)[] Switches =
     [
-        Column.Of("name") with { Words = GuestScope.NameOf },
-        Column.OfSpec("guest_agent"),
-        Column.OfSpec("allow_commands"),
-        Column.OfSpec("ask_forges"),
-        new("applications", row => new JsonArray([.. Applications(row["spec"]).Select(known => known["name"]!.DeepClone())])),
-        new("commands", row => string.Join(", ", Times.Where(row["spec"]!.AsObject().ContainsKey))),
-        Column.Of("scope", 2),
-        Column.OfSpec("ask_registries"),
+        (FieldPath.NameOf(nameof(GuestSettings.GuestAgent)), "off"),
+        (FieldPath.NameOf(nameof(GuestSettings.AllowCommands)), "false"),
+        (FieldPath.NameOf(nameof(GuestSettings.AskForges)), "false"),
+        (FieldPath.NameOf(nameof(GuestSettings.AskRegistries)), "true"),
     ];
 
-    private static readonly Column[] OfOne = [Column.Of("setting"), Column.Of("value") with { Lines = 8 }, Column.Of("from")];
+    // A list has no commands: they may have passwords in them.
+    private static Column<GuestSettingsView>[] OfList =>
+    [
+        new("name", row => row.Name) { Words = GuestScope.NameOf },
+        new("guest_agent", row => row.Spec.GuestAgent),
+        new("allow_commands", row => row.Spec.AllowCommands),
+        new("ask_forges", row => row.Spec.AskForges),
+        new("applications") { Value = row => Body.List((row.Value.Spec.Applications ?? []).Select(known => known.Name)) },
+        new("commands") { Value = row => Body.List(GuestScope.Moments.Where(row[view => view.Spec]!.AsObject().ContainsKey)) },
+        new("scope", row => row.Scope) { Rank = 2 },
+        new("ask_registries", row => row.Spec.AskRegistries),
+    ];
+
+    private static Column<Setting>[] OfOne =>
+        [new("setting", row => row.Name), new("value", row => row.Value) { Lines = 8 }, new("from", row => row.From)];
 
     public static Command Build() => CommandLine.Group(
         "guest-settings", "What may run inside guests: the guest agent, applications, and commands around an update.",
@@ -42,13 +51,13 @@ internal static class GuestSettingsDisplay
     {
         const string Fields = "guest-agent, allow-commands, ask-forges or ask-registries";
         var only = new Option<string?>("--only") { Description = $"Only {Fields}.", HelpName = "FIELD" };
-        only.CompletionSources.Add([.. Switches.Select(field => field.Replace('_', '-'))]);
+        only.CompletionSources.Add([.. Switches.Select(one => one.Field.Replace('_', '-'))]);
         return GuestScope.Command(
             "delete", "Remove own settings, so that the wider ones hold. Example: nannyctl guest-settings delete shop",
             async scope =>
             {
                 var field = scope.Call.Parsed.GetValue(only)?.Replace('-', '_');
-                if (field is not null && !Switches.Contains(field))
+                if (field is not null && !Switches.Any(one => one.Field == field))
                 {
                     throw CtlFailure.Usage($"--only must be {Fields}.");
                 }
@@ -58,10 +67,10 @@ internal static class GuestSettingsDisplay
                 {
                     // Where there were none, the server says so.
                     await scope.Call.Server.Do(HttpMethod.Delete, scope.Path, null, scope.Call.Cancellation);
-                    return scope.Spec.Count is 0 ? null : $"The settings of {scope.Name} are removed.";
+                    return scope.Spec.Document.Count is 0 ? null : $"The settings of {scope.Name} are removed.";
                 }
 
-                scope.Spec[field] = null; // a newer field that is only left out may stay
+                scope.Spec.Document[field] = null; // a newer field that is only left out may stay
                 return await scope.Save($"{field} is removed from the settings of {scope.Name}.");
             },
             only, Consent.Yes);
@@ -75,40 +84,36 @@ internal static class GuestSettingsDisplay
             return Task.FromResult<string?>(null);
         }
 
-        var effect = scope.View["effective"];
-        var settings = effect?["settings"] ?? scope.Spec;
-        var rows = new List<JsonObject>();
-        foreach (var field in Switches.Where(field => field is not "guest_agent" || Listing.Plain(effect?["kind"]) is null or "vm"))
+        var effect = scope.View.Value.Effective;
+        var settings = scope.View.Part(view => view.Effective!.Settings) ?? new(scope.Spec);
+        var rows = new List<Answer<Setting>>();
+        var ofVms = FieldPath.NameOf(nameof(GuestSettings.GuestAgent));
+        foreach (var (field, unset) in Switches.Where(one => one.Field != ofVms || effect?.Kind is null or "vm"))
         {
-            var unset = field switch
-            {
-                "guest_agent" => "off",
-                "ask_registries" => "true",
-                _ => "false",
-            };
-            Row(field, field, Listing.Plain(settings[field]) ?? (effect is null ? null : unset));
+            Row(field, field, Listing.Plain(settings.Document[field]) ?? (effect is null ? null : unset));
         }
 
-        foreach (var when in Times.Where(when => settings[when] is not null))
+        foreach (var when in GuestScope.Moments.Where(when => settings.Document[when] is not null))
         {
-            var command = settings[when]!;
-            Row(when, when, $"{command["command"]}");
-            Row(when, $"{when}: limit", $"{command["timeout_seconds"] ?? 300} s");
-            Row(when, $"{when}: failure", $"{command["on_failure"] ?? "fail"}");
+            var command = new Answer<UpdateCommand>(settings.Document[when]!.AsObject());
+            Row(when, when, command.Value.Command);
+            Row(when, $"{when}: limit", $"{command.Value.TimeoutSeconds ?? 300} s");
+            Row(when, $"{when}: failure", command.Text(row => row.OnFailure) ?? "fail");
         }
 
-        foreach (var application in Applications(settings))
+        foreach (var application in settings.Each(all => all.Applications))
         {
-            foreach (var (field, value) in application.Where(part => part.Key is not "name"))
+            var name = application.Value.Name;
+            foreach (var (field, value) in application.Document.Where(part => part.Key != FieldPath.NameOf(nameof(Application.Name))))
             {
-                Row($"applications.{application["name"]}", $"{application["name"]}: {field}", Listing.Plain(value));
+                Row($"applications.{name}", $"{name}: {field}", Listing.Plain(value));
             }
         }
 
         listing.Write(OfOne, rows, none: null);
         if (effect is not null)
         {
-            listing.Say(Listing.Plain(effect["agent_problem"]) ?? "Its agent allows commands.");
+            listing.Say(effect.AgentProblem ?? "Its agent allows commands.");
         }
 
         scope.Warnings.ToList().ForEach(Sentences.Warn);
@@ -116,16 +121,15 @@ internal static class GuestSettingsDisplay
 
         void Row(string field, string setting, string? value)
         {
-            var from = Listing.Plain(effect?["from"]?[field]);
-            if (from == Listing.Plain(scope.View["scope"]) || (effect is null && value is not null))
+            var from = scope.OriginOf(field);
+            if (from == scope.View.Value.Scope || (effect is null && value is not null))
             {
                 from = scope.Name;
             }
 
-            rows.Add(new() { ["setting"] = setting, ["value"] = value, ["from"] = from is null ? "not set" : GuestScope.Words(from) });
+            rows.Add(Answer.Of(new Setting(setting, value, from is null ? "not set" : GuestScope.Words(from))));
         }
     }
 
-    private static IEnumerable<JsonObject> Applications(JsonNode? settings) =>
-        (settings?["applications"] as JsonArray ?? []).OfType<JsonObject>();
+    private sealed record Setting(string Name, string? Value, string From);
 }

@@ -1,9 +1,11 @@
 using System.CommandLine;
-using System.Text.Json.Nodes;
+using NannyOrleans.Contracts.Operations;
+using NannyOrleans.Contracts.Protections;
 using NannyOrleans.Ctl.Completion;
 using NannyOrleans.Ctl.Listings;
 using NannyOrleans.Ctl.Schedules;
 using NannyOrleans.Ctl.Tasks;
+using NannyOrleans.Readers;
 
 namespace NannyOrleans.Ctl.Protections;
 
@@ -14,14 +16,14 @@ internal static class RollbackCommand
     private const int NamedInQuestion = 20;
 
     /// <summary>The columns of <c>--list</c>. Other forms than the table have all packages.</summary>
-    internal static Column[] Columns { get; } =
+    internal static Column<RestorePointView>[] Columns =>
     [
-        Column.Of("name") with { IsWhole = true },
-        Column.Of("kind"),
-        Column.Of("at") with { Time = TimeForm.Minute },
-        Column.Of("undoes", 1) with { Words = UndoneInShort, Lines = 3 },
-        Column.Of("obstacle", 2) with { Lines = 4 },
-        Column.Of("note") with { Lines = 3 },
+        new("name", row => row.Name) { IsWhole = true },
+        new("kind", row => row.Kind),
+        new("at", row => row.At) { Time = TimeForm.Minute },
+        new("undoes", row => row.Undoes) { Words = row => UndoneInShort(row.Value), Lines = 3, Rank = 1 },
+        new("obstacle", row => row.Obstacle) { Lines = 4, Rank = 2 },
+        new("note", row => row.Note) { Lines = 3 },
     ];
 
     public static Command Build()
@@ -43,63 +45,59 @@ internal static class RollbackCommand
                 return await call.List(path, Columns, "No snapshot or backup. To have them made: nannyctl protection set --help");
             }
 
-            var points = await call.Get<JsonObject[]>(path);
-            return await GoBack(call, name, Choose(name, points, call.Parsed.GetValue(to)));
+            var points = await call.List<RestorePointView>(path);
+            return await GoBack(call, name, Choose(name, points, call.Parsed.GetValue(to)).Value);
         });
         command.Arguments.Add(guest);
         return NamedThings.With(command, to, list, Consent.Yes, Listing.Option);
     }
 
     /// <summary>Finds the point that a person has named, or else the one that the server proposes.</summary>
-    internal static JsonObject Choose(string guest, JsonObject[] points, string? named)
+    internal static Answer<RestorePointView> Choose(string guest, Answer<RestorePointView>[] points, string? named)
     {
         if (named is not null)
         {
-            return Array.Find(points, point => Listing.Plain(point["name"]) == named)
+            return Array.Find(points, point => point.Value.Name == named)
                 ?? throw new CtlFailure($"{guest} has no {named}. --list shows what it has.");
         }
 
-        var snapshots = Array.FindAll(points, point => Listing.Plain(point["kind"]) is "snapshot");
+        var snapshots = Array.FindAll(points, point => point.Value.Kind is "snapshot");
         if (snapshots is [])
         {
             throw new CtlFailure($"{guest} has no snapshot. --list shows what it has.");
         }
 
         // An older server proposes none, and lists the newest first.
-        return Array.Find(snapshots, point => (bool?)point["default"] is not false)
+        return Array.Find(snapshots, point => (bool?)point[view => view.Default] is not false)
             ?? throw new CtlFailure($"{guest} is worse, and has no snapshot from just before that. Choose one from --list with --to.");
     }
 
     /// <summary>What a person reads before the question: a sentence or a package a line.</summary>
-    internal static IEnumerable<string> Warning(JsonObject point)
+    internal static IEnumerable<string> Warning(RestorePointView point)
     {
-        var warning = Listing.Plain(point["warning"]) ?? string.Empty;
-        var lines = warning.Replace(". ", ".\n", StringComparison.Ordinal).Split('\n').ToList();
-        var undone = Undone(point);
-        if (undone.Length > 0)
+        var lines = point.Warning.Replace(". ", ".\n", StringComparison.Ordinal).Split('\n').ToList();
+        var undone = point.Undoes;
+        if (undone.Count > 0)
         {
             lines.Add("Undone and held:");
             lines.AddRange(undone.Take(NamedInQuestion).Select(package => $"  {package}"));
         }
 
-        if (undone.Length > NamedInQuestion)
+        if (undone.Count > NamedInQuestion)
         {
-            lines.Add($"  and {undone.Length - NamedInQuestion} more; --list --output yaml shows all");
+            lines.Add($"  and {undone.Count - NamedInQuestion} more; --list --output yaml shows all");
         }
 
         return lines.Select(line => Safe.Line(line));
     }
 
-    private static string[] Undone(JsonObject point) => [.. (point["undoes"] as JsonArray ?? []).Select(Listing.Plain).OfType<string>()];
-
-    private static string UndoneInShort(JsonObject point)
+    private static string UndoneInShort(RestorePointView point)
     {
-        var names = Undone(point).Select(package => package.Split(' ')[0]).Distinct().ToArray();
-        var named = string.Join(", ", names.Take(NamedInTable).Select(name => TableLayout.Cut(name, 20)));
-        return names.Length > NamedInTable ? $"{named} and {names.Length - NamedInTable} more" : named;
+        var names = point.Undoes.Select(package => package.Split(' ')[0]).Distinct();
+        return Wording.FirstOf([.. names.Select(name => TableLayout.Cut(name, 20))], NamedInTable);
     }
 
-    private static async Task<string> GoBack(Invocation call, string name, JsonObject point)
+    private static async Task<string> GoBack(Invocation call, string name, RestorePointView point)
     {
         foreach (var line in Warning(point))
         {
@@ -111,8 +109,7 @@ internal static class RollbackCommand
             throw new CtlFailure($"{name} stays as it is.");
         }
 
-        var answer = await call.Post("api/rollbacks", new() { ["agent_id"] = name, ["to"] = $"{point["name"]}" });
-        var started = new TaskSeen(answer.AsObject());
+        var started = new TaskSeen(await call.Post<TaskView>("api/rollbacks", Body.Of(new RollbackRequest(name, point.Name))));
         var tasks = await TaskWait.OnStandardError().ForAll(
             $"Rolling {name} back", () => TaskSeen.Read(call.Server, "operations", [started], call.Cancellation), call.Cancellation);
         var ended = tasks[0];
@@ -121,19 +118,18 @@ internal static class RollbackCommand
             throw new CtlFailure($"{name} is not rolled back: {ended.Trouble}");
         }
 
-        if (Listing.Plain(ended.Row["warning"]) is { } warning)
+        if (ended.View.Warning is { } warning)
         {
             Sentences.Warn(warning);
         }
 
-        var evidence = ended.Row["evidence"];
-        var stillFailing = evidence?["still_failing"] as JsonArray;
-        if (stillFailing?.FirstOrDefault() is { } first)
+        var evidence = ended.View.Evidence;
+        if (evidence?.StillFailing is [var first, ..])
         {
-            throw new CtlFailure($"{name} is rolled back, and still fails a probe: {first["name"]}: {first["problem"]}");
+            throw new CtlFailure($"{name} is rolled back, and still fails a probe: {first.Name}: {first.Problem}");
         }
 
-        if (evidence?["restored_as"] is { } number)
+        if (evidence?.RestoredAs is { } number)
         {
             return $"Guest {number} has taken over; the old one is stopped. Delete it when you do not need it.";
         }

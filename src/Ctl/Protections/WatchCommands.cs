@@ -1,5 +1,6 @@
 using System.CommandLine;
-using System.Text.Json.Nodes;
+using NannyOrleans.Contracts.Operations;
+using NannyOrleans.Contracts.Protections;
 using NannyOrleans.Ctl.Completion;
 using NannyOrleans.Ctl.Listings;
 using NannyOrleans.Ctl.Schedules;
@@ -50,10 +51,10 @@ internal static class WatchCommands
     /// <summary>Probes a machine that is still marked as worse, and names what fails; null when nothing does.</summary>
     public static async Task<string?> StillFailing(Invocation call, string name)
     {
-        var watch = await call.Get<JsonObject>($"api/agents/{Uri.EscapeDataString(name)}/aftercare");
+        var watch = await call.Get<AftercareView>($"api/agents/{Uri.EscapeDataString(name)}/aftercare");
         try
         {
-            return Listing.Plain(watch["state"]) is "worse" ? await Failing(call, name) : null;
+            return watch.Value.State is "worse" ? await Failing(call, name) : null;
         }
         catch (CtlFailure failure)
         {
@@ -65,12 +66,12 @@ internal static class WatchCommands
     private static async Task<string?> Failing(Invocation call, string name)
     {
         var ended = await Run(call, name, "probe", $"Probing {name}");
-        if (ended.Row["evidence"]?["still_failing"] is not JsonArray { Count: > 0 } failing)
+        if (ended.View.Evidence?.StillFailing is not [_, ..] failing)
         {
             return null;
         }
 
-        return string.Join("; ", failing.Take(5).Select(probe => $"{probe!["name"]}: {probe["problem"]}"));
+        return string.Join("; ", failing.Take(5).Select(probe => $"{probe.Name}: {probe.Problem}"));
     }
 
     private static Argument<string> Machine()
@@ -82,8 +83,7 @@ internal static class WatchCommands
 
     private static async Task<TaskSeen> Run(Invocation call, string name, string verb, string doing)
     {
-        var answer = await call.Post($"api/agents/{Uri.EscapeDataString(name)}/{verb}", []);
-        var started = new TaskSeen(answer.AsObject());
+        var started = new TaskSeen(await call.Post<TaskView>($"api/agents/{Uri.EscapeDataString(name)}/{verb}", []));
         var tasks = await TaskWait.OnStandardError().ForAll(
             doing, () => TaskSeen.Read(call.Server, "operations", [started], call.Cancellation), call.Cancellation);
         if (!tasks[0].IsGood)

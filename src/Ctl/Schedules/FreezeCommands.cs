@@ -1,7 +1,8 @@
 using System.CommandLine;
 using System.Globalization;
-using System.Text.Json.Nodes;
+using NannyOrleans.Contracts.Freezes;
 using NannyOrleans.Ctl.Listings;
+using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Readers;
 
 namespace NannyOrleans.Ctl.Schedules;
@@ -11,24 +12,36 @@ internal static class FreezeCommands
 {
     private const int MostBytes = 700_000; // as JSON it must fit into a request
 
+    private static Column<FreezeView>[] Columns =>
+    [
+        new("name", row => row.Name),
+        new("from") { Value = row => Next(row)?[period => period.Start], Words = row => Edge(row, Next(row)?.Value.Start, daysBack: 0) },
+        new("until") { Value = row => Next(row)?[period => period.End], Words = row => Edge(row, Next(row)?.Value.End, daysBack: 1) },
+        new("schedules", row => row.Schedules) { Rank = 1 },
+        new("groups", row => row.Groups) { Rank = 2 },
+        new("clusters", row => row.Clusters) { Rank = 3 },
+        new("problem", row => row.Problem),
+    ];
+
     public static Command Build()
     {
         var freezes = new NamedThings("freeze");
         var fields = new BodyOptions();
         var from = new TimeOption("--from", "Default: now. The first frozen day or time", MomentRole.Start) { IsZoneStored = true };
         var until = new TimeOption("--until", "The last frozen day, or the end", MomentRole.PeriodEnd) { IsZoneStored = true };
-        fields.Text("--address", "The address of an .ics file, which the server reads each hour.", "URL", "url");
-        fields.Text("--time-zone", "The time zone of days and times. Default: yours; for a calendar, the server's.", "ZONE", "time_zone");
-        fields.List("--schedule", "Only for this schedule; may be repeated.", "SCHEDULE", "schedules");
-        fields.List("--group", "Only for this group; may be repeated.", "GROUP", "groups");
-        fields.List("--cluster", "Only in this cluster; may be repeated.", "CLUSTER", "clusters");
+        fields.Text("--address", "The address of an .ics file, which the server reads each hour.", "URL", nameof(FreezeSpec.Url));
+        fields.Text("--time-zone", "The time zone of days and times. Default: yours; for a calendar, the server's.",
+            "ZONE", nameof(FreezeSpec.TimeZone));
+        fields.List("--schedule", "Only for this schedule; may be repeated.", "SCHEDULE", nameof(FreezeSpec.Schedules));
+        fields.List("--group", "Only for this group; may be repeated.", "GROUP", nameof(FreezeSpec.Groups));
+        fields.List("--cluster", "Only in this cluster; may be repeated.", "CLUSTER", nameof(FreezeSpec.Clusters));
         var file = new Option<FileInfo>("--file") { Description = "An .ics file: each event is frozen.", HelpName = "FILE" };
         var set = freezes.About("set", "Create or replace a freeze.", async (call, name, path) =>
         {
-            var body = fields.Read(call.Parsed);
+            var body = new Body<FreezeSpec>(fields.Read(call.Parsed));
             var first = from.Read(call.Parsed);
             var last = until.Read(call.Parsed);
-            var isZoneGiven = body["time_zone"] is not null;
+            var isZoneGiven = body[spec => spec.TimeZone] is not null;
             var hasRange = first is not null || last is not null;
             if (hasRange)
             {
@@ -41,34 +54,32 @@ internal static class FreezeCommands
                 calendar = Read(chosen);
             }
 
-            body["calendar"] = calendar;
-            var saved = await call.Put(path, body);
-            if (!isZoneGiven && FreezeRange.OtherZone([first, last], Listing.Plain(saved["server_time_zone"])) is { } zones)
+            body[spec => spec.Calendar] = calendar;
+            var saved = (await call.Put<FreezeView>(path, body)).Value;
+            if (!isZoneGiven && FreezeRange.OtherZone([first, last], saved.ServerTimeZone) is { } zones)
             {
                 Sentences.Warn(zones);
             }
 
-            if (Next(saved) is null)
+            if (saved.Periods is [])
             {
                 return $"{name} is saved, but its calendar has no coming event.";
             }
 
-            var periods = saved["periods"]!.AsArray().Take(3).Select(period => InWords(period!, ZoneOf(saved) ?? Zones.Local())).ToArray();
+            var zone = ZoneOf(saved) ?? Zones.Local();
+            var periods = saved.Periods.Take(3).Select(period => FreezeRange.InWords(period.Start, period.End, zone)).ToArray();
             if (hasRange)
             {
                 return $"{name} is saved. Frozen {periods[0]}.";
             }
 
             // An older server does not count events.
-            var understood = Listing.Plain(saved["understood"]) is { Length: > 0 } counts ? $" Its calendar has {counts}." : null;
+            var understood = saved.Understood is { Length: > 0 } counts ? $" Its calendar has {counts}." : null;
             return $"{name} is saved.{understood} Next frozen: {string.Join("; ", periods)}.";
         }, from, until, file);
         return CommandLine.Group(
             "freeze", "Freezes: times in which schedules install and restart nothing.",
-            freezes.List(
-                Column.Of("name"), new("from", row => Next(row)?["start"]) { Words = row => Edge(row, "start", daysBack: 0) },
-                new("until", row => Next(row)?["end"]) { Words = row => Edge(row, "end", daysBack: 1) },
-                Column.Of("schedules", 1), Column.Of("groups", 2), Column.Of("clusters", 3), Column.Of("problem")),
+            freezes.List(call => freezes.Write(call, Columns)),
             fields.AddTo(set), freezes.Delete());
     }
 
@@ -89,20 +100,17 @@ internal static class FreezeCommands
         }
     }
 
-    private static string InWords(JsonNode period, TimeZoneInfo zone) =>
-        FreezeRange.InWords(Times.Read(period["start"])!.Value, Times.Read(period["end"])!.Value, zone);
-
-    private static TimeZoneInfo? ZoneOf(JsonObject freeze) => Zones.FindStored(Listing.Plain(freeze["spec"]?["time_zone"]) ?? string.Empty);
+    private static TimeZoneInfo? ZoneOf(FreezeView freeze) => Zones.FindStored(freeze.Spec.TimeZone ?? string.Empty);
 
     // Whole days are named as days, by the freeze's own clock: one that ends at midnight ends with the day before.
-    private static string? Edge(JsonObject freeze, string edge, int daysBack)
+    private static string? Edge(Answer<FreezeView> freeze, DateTimeOffset? edge, int daysBack)
     {
-        if (Times.Read(Next(freeze)?[edge]) is not { } instant)
+        if (edge is not { } instant)
         {
             return null;
         }
 
-        if (ZoneOf(freeze) is { } zone && TimeZoneInfo.ConvertTime(instant, zone) is { TimeOfDay.Ticks: 0 } midnight)
+        if (ZoneOf(freeze.Value) is { } zone && TimeZoneInfo.ConvertTime(instant, zone) is { TimeOfDay.Ticks: 0 } midnight)
         {
             return midnight.AddDays(-daysBack).ToString("d MMM yyyy", CultureInfo.InvariantCulture);
         }
@@ -110,5 +118,5 @@ internal static class FreezeCommands
         return instant.ToLocalTime().ToString("d MMM yyyy HH:mm", CultureInfo.InvariantCulture);
     }
 
-    private static JsonNode? Next(JsonObject freeze) => freeze["periods"]!.AsArray().FirstOrDefault();
+    private static Answer<Period>? Next(Answer<FreezeView> freeze) => freeze.Each(view => view.Periods).FirstOrDefault();
 }

@@ -1,5 +1,5 @@
 using System.Globalization;
-using System.Text.Json.Nodes;
+using NannyOrleans.Contracts.Freezes;
 using NannyOrleans.Ctl.Listings;
 using NannyOrleans.Readers;
 
@@ -13,19 +13,19 @@ internal static class FreezeRange
     /// <param name="from">The start; null for now.</param>
     /// <param name="until">The end; null when it was left out.</param>
     /// <param name="usual">The zone that was given, else the caller's.</param>
-    public static void Write(JsonObject body, Moment? from, Moment? until, TimeZoneInfo usual)
+    public static void Write(Body<FreezeSpec> body, Moment? from, Moment? until, TimeZoneInfo usual)
     {
         var zone = usual;
-        if (body["time_zone"] is null)
+        if (body[spec => spec.TimeZone] is null)
         {
             // An offset, or a zone without a name that the server takes, can't be stored. The moments are right in UTC too.
             TimeZoneInfo?[] wanted = [until?.Zone, from?.Zone, usual];
             zone = wanted.FirstOrDefault(one => one is not null && Zones.Find(one.Id).Problem is null) ?? TimeZoneInfo.Utc;
         }
 
-        body["time_zone"] = zone.Id;
-        body["from"] = from is null ? null : Text(from, zone);
-        body["until"] = until is null ? null : Text(until, zone);
+        body[spec => spec.TimeZone] = zone.Id;
+        body[spec => spec.From] = from is null ? null : Text(from, zone);
+        body[spec => spec.Until] = until is null ? null : Text(until, zone);
     }
 
     /// <summary>

@@ -38,13 +38,14 @@ internal sealed class NamedThings(string kind, string under = "")
         return command;
     }
 
-    public Command List(params Column[] columns) => With(
-        Plain("list", $"List {kind}s.", async call =>
-        {
-            await call.List(Path, columns, $"No {kind}s. nannyctl {kind} set --help shows how to make one.");
-            return null;
-        }),
-        Listing.Option);
+    /// <summary>Gives the name of a thing of any kind.</summary>
+    public static string? NameOf(JsonObject thing) => Listing.Plain(thing["name"]);
+
+    /// <summary>The command <c>list</c>. It takes a lambda, so that its columns are made only when it runs.</summary>
+    public Command List(Func<Invocation, Task<string?>> write) => With(Plain("list", $"List {kind}s.", write), Listing.Option);
+
+    public Task<string?> Write<T>(Invocation call, Column<T>[] columns)
+        where T : class => call.List(Path, columns, $"No {kind}s. nannyctl {kind} set --help shows how to make one.");
 
     /// <summary>A command about one thing, which gets the thing's name and address.</summary>
     public Command About(string verb, string description, Func<Invocation, string, string, Task<string?>> act, params Option[] options)
@@ -110,22 +111,28 @@ internal sealed class NamedThings(string kind, string under = "")
     {
         if (AllExist)
         {
-            return await call.Get<JsonObject>(path);
+            return (await call.Get<object>(path)).Document;
         }
 
-        var rows = await call.Get<JsonObject[]>(Path);
-        return rows.FirstOrDefault(row => Listing.Plain(row["name"]) == name);
+        var rows = await call.List<object>(Path);
+        return rows.Select(row => row.Document).FirstOrDefault(thing => NameOf(thing) == name);
     }
 }
 
 /// <summary>One run of a command.</summary>
 internal sealed record Invocation(NannyServer Server, ParseResult Parsed, CancellationToken Cancellation)
 {
-    public Task<T> Get<T>(string path) => Server.Get<T>(path, Cancellation);
+    public Task<Answer<T>> Get<T>(string path)
+        where T : class => Server.Get<T>(path, Cancellation);
 
-    public Task<JsonObject> Put(string path, JsonObject body) => Server.Put<JsonObject>(path, body, Cancellation);
+    public Task<Answer<T>[]> List<T>(string path)
+        where T : class => Server.List<T>(path, Cancellation);
 
-    public Task<JsonNode> Post(string path, JsonObject? body = null) => Server.Post<JsonNode>(path, body, Cancellation);
+    public Task<Answer<T>> Put<T>(string path, JsonObject body)
+        where T : class => Server.Put<T>(path, body, Cancellation);
+
+    public Task<Answer<T>> Post<T>(string path, JsonObject? body = null)
+        where T : class => Server.Post<T>(path, body, Cancellation);
 
     public async Task<string?> Do(HttpMethod method, string path, string done)
     {
@@ -133,9 +140,10 @@ internal sealed record Invocation(NannyServer Server, ParseResult Parsed, Cancel
         return Server.HasSaidNotice ? null : done;
     }
 
-    public async Task<string?> List(string path, Column[] columns, string none)
+    public async Task<string?> List<T>(string path, Column<T>[] columns, string none)
+        where T : class
     {
-        Listing.For(Parsed).Write(columns, await Get<JsonObject[]>(path), none);
+        Listing.For(Parsed).Write(columns, await List<T>(path), none);
         return null;
     }
 }

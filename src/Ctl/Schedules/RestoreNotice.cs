@@ -1,4 +1,4 @@
-using System.Text.Json.Nodes;
+using NannyOrleans.Contracts.Schedules;
 using NannyOrleans.Ctl.Listings;
 
 namespace NannyOrleans.Ctl.Schedules;
@@ -9,17 +9,17 @@ internal static class RestoreNotice
     /// <summary>Writes the notice, if there is one: below a table, and else to standard error.</summary>
     public static async Task Write(NannyServer server, Listing listing, CancellationToken cancellation)
     {
-        JsonObject pause;
+        Answer<PauseView> pause;
         try
         {
-            pause = await server.Get<JsonObject>("api/pause", cancellation);
+            pause = await server.Get<PauseView>("api/pause", cancellation);
         }
         catch (CtlFailure)
         {
             return; // a server of the first release has no schedules
         }
 
-        if (Listing.Plain(pause["notice"]) is not { } notice)
+        if (pause.Value.Notice is not { } notice)
         {
             return;
         }

@@ -1,44 +1,36 @@
-using System.Text.Json.Nodes;
+using NannyOrleans.Contracts.Operations;
+using NannyOrleans.Contracts.Schedules;
 using NannyOrleans.Ctl.Listings;
 using NannyOrleans.Ctl.Tasks;
+using NannyOrleans.Domain.Schedules;
 
 namespace NannyOrleans.Ctl.Schedules;
 
 /// <summary>Prints what a run would install, and until when it can be approved.</summary>
 internal static class RunPlan
 {
-    public static async Task Print(Invocation call, JsonObject run)
+    public static async Task Print(Invocation call, RunView run)
     {
-        var waiting = run["targets"]!.AsArray().Where(target => Listing.Plain(target!["status"]) is "waiting");
-        foreach (var target in waiting)
+        foreach (var target in run.Targets.Where(target => target.Status is TargetStatus.Waiting))
         {
-            foreach (var line in await LinesOf(call, target!))
+            foreach (var line in await LinesOf(call, target))
             {
                 Console.WriteLine(line);
             }
         }
 
-        var summary = run["run"]!;
-        if (Listing.Plain(summary["status"]) is "awaiting-approval")
+        if (run.Run.Status is RunStatus.AwaitingApproval)
         {
-            Console.WriteLine($"Its window opens at {Time(summary["start"])}.");
-            Console.WriteLine($"Without approval by {Time(summary["end"])} the run is skipped.");
+            Console.WriteLine($"Its window opens at {Times.Exact(run.Run.Start, TimeForm.Minute)}.");
+            Console.WriteLine($"Without approval by {Times.Exact(run.Run.End, TimeForm.Minute)} the run is skipped.");
         }
     }
 
-    private static async Task<IEnumerable<string>> LinesOf(Invocation call, JsonNode target)
+    private static async Task<IEnumerable<string>> LinesOf(Invocation call, RunTargetView target)
     {
-        JsonObject? plan = null;
-        if (target["plan"] is { } id)
-        {
-            plan = await call.Get<JsonObject>($"api/patches/{id}");
-        }
-
-        var check = new TaskSeen(plan ?? []);
-        var title = check.Source is null ? $"{target["name"]}:" : $"{target["name"]} ({check.Source}):";
+        var check = new TaskSeen(target.Plan is { } id ? await call.Get<TaskView>($"api/patches/{id}") : new([]));
+        var title = check.Source is null ? $"{target.Name}:" : $"{target.Name} ({check.Source}):";
         var lines = PlanLines.Of(check).DefaultIfEmpty("no packages").Concat(ReleaseLines.Of(check));
         return lines.Select(line => $"  {Safe.Line(line)}").Prepend(Safe.Line(title));
     }
-
-    private static string Time(JsonNode? value) => Times.Exact(Times.Read(value)!.Value, TimeForm.Minute);
 }

@@ -1,9 +1,12 @@
 using System.CommandLine;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using NannyOrleans.Contracts.Patches;
+using NannyOrleans.Contracts.Schedules;
 using NannyOrleans.Ctl.Listings;
 using NannyOrleans.Ctl.Protections;
 using NannyOrleans.Ctl.Tasks;
+using NannyOrleans.Domain.Schedules;
 
 namespace NannyOrleans.Ctl.Schedules;
 
@@ -11,25 +14,48 @@ namespace NannyOrleans.Ctl.Schedules;
 internal static class ScheduleCommands
 {
     private static readonly NamedThings Schedules = new("schedule");
-    private static readonly Column Start = Column.Of("start") with { Time = TimeForm.Minute };
-    private static readonly Column[] Machines =
+
+    private static Column<RunTargetView>[] Machines =>
     [
-        Column.Of("name") with { Words = row => new TaskSeen(row).Title },
-        Column.Of("status") with { IsState = true, Words = row => Listing.Plain(row["result"] ?? row["status"]) },
-        Column.Of("packages", 1), Column.Of("untested", 2),
-        new("reason", row => row["reason"]?["message"]),
+        new("name", row => row.Name) { Words = row => TaskSeen.SubjectOf(row.Value.Name, row.Value.Source) },
+        new("status", row => row.Status)
+        {
+            Words = row => row.Text(target => target.Result) ?? row.Text(target => target.Status),
+            IsState = true,
+        },
+        new("packages", row => row.Packages) { Rank = 1 },
+        new("untested", row => row.Untested) { Rank = 2 },
+        new("reason", row => row.Reason!.Message),
+    ];
+
+    private static Column<RunSummary>[] Runs =>
+    [
+        new("start", row => row.Start) { Time = TimeForm.Minute },
+        new("status", row => row.Status),
+        new("text", row => row.Text),
+        new("id", row => row.Id) { Rank = 1 },
+    ];
+
+    private static Column<ComingRun>[] Windows =>
+    [
+        new("start", row => row.Start) { Time = TimeForm.Minute },
+        new("schedule", row => row.Schedule),
+        new("targets", row => row.Targets) { Title = "machines", Rank = 1 },
+        new("minutes", row => row.Minutes) { Rank = 3 },
+        new("notes", row => row.Notes) { Words = row => NotesOf(row.Value) },
+        new("conflicts", row => row.Conflicts) { Rank = 2 },
     ];
 
     public static Command Build() => CommandLine.Group(
         "schedule", "Schedules: updates that run by themselves, each in its window.",
         NamedThings.With(NamedThings.Plain("list", "List schedules.", ScheduleTable.Write), Listing.Option),
-        Set(), Schedules.Delete(), Preset(), Preview(), Show(), Answer("approve", "approved"), Answer("reject", "rejected"),
+        Set(), Schedules.Delete(), Preset(), Preview(), Show(), Decide("approve", "approved"), Decide("reject", "rejected"),
         Schedules.About(
             "targets", "List the machines of the next window.",
             (call, _, path) => call.List($"{path}/targets", Machines, "No machines."), Listing.Option),
         Schedules.About(
             "runs", "List recent runs.",
-            (call, _, path) => call.List($"{path}/runs", [Start, Column.Of("status"), Column.Of("text"), Column.Of("id", 1)], "No runs."),
+            (call, _, path) => call.List($"{path}/runs", Runs, "No runs."),
             Listing.Option),
         Schedules.About("run", "Start an extra run now.", RunNow, Consent.Yes),
         NamedThings.Plain("pause", "Pause all schedules.", call => call.Do(HttpMethod.Put, "api/pause", "All schedules are paused.")),
@@ -48,60 +74,73 @@ internal static class ScheduleCommands
 
     private static async Task<string?> Subscribe(Invocation call)
     {
-        var subscription = await call.Post("api/calendar/subscription");
-        var path = Listing.Plain(subscription["path"])!;
-        return new Uri(call.Server.Url, path[1..]).ToString();
+        var subscription = await call.Post<SubscriptionView>("api/calendar/subscription");
+        return new Uri(call.Server.Url, subscription.Value.Path[1..]).ToString();
     }
 
     private static Command Set()
     {
         var fields = new BodyOptions();
-        fields.Text("--action", "check, patch-guests, patch-machines, reboot, or campaign (a rolling update).", "WHAT", "action");
-        fields.Text("--when", "Such as 'Sunday 02:00', Proxmox VE's 'mon..fri 21:00', or cron's '0 2 * * 0'.", "WHEN", "when");
-        fields.Text("--time-zone", "Such as Europe/Berlin; the server's without it.", "ZONE", "time_zone");
-        fields.Number("--window-minutes", "The length of the window; 240 without it.", "N", "window_minutes");
-        fields.Text("--at-end", "Work that still runs at the window's end: finish (the usual) or cancel.", "WHAT", "at_end");
-        fields.List("--tag", "Machines with this tag; may be repeated.", "TAG", "tags");
-        fields.List("--pool", "Guests of this Proxmox VE pool; may be repeated.", "POOL", "pools");
-        fields.List("--machine", "The machine of this name; may be repeated. Any tag, pool or name makes a match.", "NAME", "names");
-        fields.Text("--filter", "Only what this filter selects, such as \"os~'debian'\".", "FILTER", "filter");
-        fields.List("--group", "Only members of this group; may be repeated.", "GROUP", "groups");
-        fields.List("--cluster", "Only in this cluster; may be repeated.", "CLUSTER", "clusters");
-        fields.Number("--approval-hours", "Make a plan this long before, and run only if it is approved.", "N", "approval_hours");
-        fields.Number("--download-hours", "Download the updates this long before; 6 without it, and 0 for never.", "N", "download_hours");
-        fields.Text("--follows", "Install only what this other schedule has tested.", "SCHEDULE", "follows", "schedule");
-        fields.Number("--after-days", "The days that a version must have run there; 3 without it.", "N", "follows", "days");
-        fields.Number("--max-failures", "The most machines that may have failed there; 0 without it.", "N", "follows", "max_failures");
-        var sources = fields.List("--source", PatchOptions.SourceHelp, "SOURCE", "options", "sources");
-        fields.Flag("--security", "Only security updates.", true, "options", "security_only");
-        fields.Flag("--exploited", "Only fixes of vulnerabilities that are known to be exploited.", true, "options", "exploited_only");
-        fields.Flag("--restart-services", "Restart the services that run old code; not on hosts.", true, "options", "restart_services");
-        fields.List("--exclude", "A package or pattern to skip; may be repeated.", "PACKAGE", "options", "exclusions");
-        fields.Flag("--disable", "Switch it off.", false, "enabled");
-        fields.Flag("--enable", "Switch it on.", true, "enabled");
+        fields.Text("--action", "check, patch-guests, patch-machines, reboot, or campaign (a rolling update).",
+            "WHAT", nameof(ScheduleSpec.Action));
+        fields.Text("--when", "Such as 'Sunday 02:00', Proxmox VE's 'mon..fri 21:00', or cron's '0 2 * * 0'.",
+            "WHEN", nameof(ScheduleSpec.When));
+        fields.Text("--time-zone", "Such as Europe/Berlin; the server's without it.", "ZONE", nameof(ScheduleSpec.TimeZone));
+        fields.Number("--window-minutes", "The length of the window; 240 without it.", "N", nameof(ScheduleSpec.WindowMinutes));
+        fields.Text("--at-end", "Work that still runs at the window's end: finish (the usual) or cancel.",
+            "WHAT", nameof(ScheduleSpec.AtEnd));
+        fields.List("--tag", "Machines with this tag; may be repeated.", "TAG", nameof(ScheduleSpec.Tags));
+        fields.List("--pool", "Guests of this Proxmox VE pool; may be repeated.", "POOL", nameof(ScheduleSpec.Pools));
+        fields.List("--machine", "The machine of this name; may be repeated. Any tag, pool or name makes a match.",
+            "NAME", nameof(ScheduleSpec.Names));
+        fields.Text("--filter", "Only what this filter selects, such as \"os~'debian'\".", "FILTER", nameof(ScheduleSpec.Filter));
+        fields.List("--group", "Only members of this group; may be repeated.", "GROUP", nameof(ScheduleSpec.Groups));
+        fields.List("--cluster", "Only in this cluster; may be repeated.", "CLUSTER", nameof(ScheduleSpec.Clusters));
+        fields.Number("--approval-hours", "Make a plan this long before, and run only if it is approved.",
+            "N", nameof(ScheduleSpec.ApprovalHours));
+        fields.Number("--download-hours", "Download the updates this long before; 6 without it, and 0 for never.",
+            "N", nameof(ScheduleSpec.DownloadHours));
+        fields.Text("--follows", "Install only what this other schedule has tested.",
+            "SCHEDULE", nameof(ScheduleSpec.Follows), nameof(Ring.Schedule));
+        fields.Number("--after-days", "The days that a version must have run there; 3 without it.",
+            "N", nameof(ScheduleSpec.Follows), nameof(Ring.Days));
+        fields.Number("--max-failures", "The most machines that may have failed there; 0 without it.",
+            "N", nameof(ScheduleSpec.Follows), nameof(Ring.MaxFailures));
+        var sources = fields.List("--source", PatchOptions.SourceHelp,
+            "SOURCE", nameof(ScheduleSpec.Options), nameof(PatchRequest.Sources));
+        fields.Flag("--security", "Only security updates.", true, nameof(ScheduleSpec.Options), nameof(PatchRequest.SecurityOnly));
+        fields.Flag("--exploited", "Only fixes of vulnerabilities that are known to be exploited.",
+            true, nameof(ScheduleSpec.Options), nameof(Domain.Operations.PatchOptions.ExploitedOnly));
+        fields.Flag("--restart-services", "Restart the services that run old code; not on hosts.",
+            true, nameof(ScheduleSpec.Options), nameof(PatchRequest.RestartServices));
+        fields.List("--exclude", "A package or pattern to skip; may be repeated.",
+            "PACKAGE", nameof(ScheduleSpec.Options), nameof(PatchRequest.Exclusions));
+        fields.Flag("--disable", "Switch it off.", false, nameof(ScheduleSpec.Enabled));
+        fields.Flag("--enable", "Switch it on.", true, nameof(ScheduleSpec.Enabled));
         var options = new Option<string[]>("--option")
         {
             Description = "Any field of the API call that it makes, such as reboot=never or start_stopped=true; may be repeated.",
             HelpName = "FIELD=VALUE",
         };
-        return Schedules.Set(fields, async (call, name, path, spec, exists) =>
+        return Schedules.Set(fields, async (call, name, path, stored, exists) =>
         {
+            var spec = new Body<ScheduleSpec>(stored);
             if (call.Parsed.GetResult(sources) is { Implicit: false })
             {
-                spec["options"]!.AsObject().Remove("source");
+                new Body<PatchRequest>(spec[schedule => schedule.Options]!.AsObject()).Remove(order => order.Source);
             }
 
             foreach (var pair in (call.Parsed.GetValue(options) ?? []).Select(text => text.Split('=', 2)))
             {
-                spec["options"] ??= new JsonObject();
-                spec["options"]![pair[0]] = Value(pair.ElementAtOrDefault(1) ?? "true");
+                spec[schedule => schedule.Options] ??= new JsonObject();
+                spec[schedule => schedule.Options]![pair[0]] = Value(pair.ElementAtOrDefault(1) ?? "true");
             }
 
-            spec["name"] = name;
+            spec[schedule => schedule.Name] = name;
             var saved = await Save(call, path, spec, exists);
-            var notice = saved["notice"]?["message"]?.ToString();
-            GapLines.Print($"{name} is saved. {notice ?? Next(saved)}", saved);
-            if (Listing.Plain(saved["understood"]?["text"]) is { } understood)
+            var notice = saved.Value.Notice?.Message;
+            GapLines.Print($"{name} is saved. {notice ?? Next(saved)}", saved.Each(view => view.Unprotected));
+            if (saved.Value.Understood?.Text is { } understood)
             {
                 Console.WriteLine(Safe.Line($"When: {understood}"));
             }
@@ -110,24 +149,24 @@ internal static class ScheduleCommands
         }, options);
     }
 
-    private static async Task<JsonNode> Save(Invocation call, string path, JsonObject spec, bool exists)
+    private static async Task<Answer<ScheduleView>> Save(Invocation call, string path, JsonObject spec, bool exists)
     {
         if (exists)
         {
-            return await call.Put(path, spec);
+            return await call.Put<ScheduleView>(path, spec);
         }
 
-        return await call.Post(Schedules.Path, spec);
+        return await call.Post<ScheduleView>(Schedules.Path, spec);
     }
 
     private static Command Preset()
     {
         var fields = new BodyOptions();
-        fields.Text("--time-zone", "Such as Europe/Berlin; the server's without it.", "ZONE", "time_zone");
+        fields.Text("--time-zone", "Such as Europe/Berlin; the server's without it.", "ZONE", nameof(PresetRequest.TimeZone));
         const string Homelab = "guests on Sunday at 3; hosts on the first Saturday, with approval.";
         return fields.AddTo(NamedThings.Plain("preset", $"Set up a homelab: {Homelab}", async call =>
         {
-            await call.Post("api/presets/homelab", fields.Read(call.Parsed));
+            await call.Server.PostForList<ScheduleView>("api/presets/homelab", fields.Read(call.Parsed), call.Cancellation);
             return call.Server.HasSaidNotice ? "nannyctl schedule list shows the schedules." : $"Set up: {Homelab}";
         }));
     }
@@ -135,26 +174,21 @@ internal static class ScheduleCommands
     private static Command Preview()
     {
         var days = new Option<int>("--days") { Description = "The days to look ahead.", HelpName = "N", DefaultValueFactory = _ => 30 };
-        Column[] columns =
-        [
-            Start, Column.Of("schedule"), Column.Of("targets") with { Title = "machines", Rank = 1 }, Column.Of("minutes", 3),
-            Column.Of("notes") with { Words = NotesOf }, Column.Of("conflicts", 2),
-        ];
         var command = NamedThings.Plain("preview", "List the coming windows with forecast, freezes and conflicts.", call =>
-            call.List($"api/calendar?days={call.Parsed.GetValue(days)}", columns, "Nothing is scheduled."));
+            call.List($"api/calendar?days={call.Parsed.GetValue(days)}", Windows, "Nothing is scheduled."));
         return NamedThings.With(command, days, Listing.Option);
     }
 
     // The column of conflicts is dropped on a narrow terminal, so the notes point to them.
-    private static string? NotesOf(JsonObject run)
+    private static string? NotesOf(ComingRun run)
     {
-        if (Listing.Plain(run["freeze"]?["skips_all"]) is "true")
+        if (run.Freeze is { SkipsAll: true } freeze)
         {
-            return Listing.Plain(run["freeze"]!["text"]);
+            return freeze.Text;
         }
 
-        var notes = Listing.Plain(run["notes"]);
-        return run["conflicts"] is JsonArray { Count: > 0 } ? $"Conflict. {notes}" : notes;
+        var notes = string.Join(", ", run.Notes);
+        return run.Conflicts is [_, ..] ? $"Conflict. {notes}" : notes;
     }
 
     private static Command Show()
@@ -165,17 +199,18 @@ internal static class ScheduleCommands
             var listing = Listing.For(call.Parsed);
             if (listing.IsTable && call.Parsed.GetValue(id) is null)
             {
-                SayDownload(listing, await call.Get<JsonObject>(path));
+                SayDownload(listing, (await call.Get<ScheduleView>(path)).Value);
             }
 
             var run = await Run(call, name, path, call.Parsed.GetValue(id));
             if (!listing.Write(run))
             {
-                listing.Say($"{name}, {listing.When(run["run"]!["start"])}: {run["run"]!["status"]}, {run["run"]!["text"]}");
-                listing.Write(Machines, [.. run["targets"]!.AsArray().OfType<JsonObject>()], "No machines.");
-                if (listing.IsTable && Listing.Plain(run["run"]!["status"]) is "awaiting-approval")
+                var summary = run.Value.Run;
+                listing.Say($"{name}, {listing.When(summary.Start)}: {run.Text(view => view.Run.Status)}, {summary.Text}");
+                listing.Write(Machines, run.Each(view => view.Targets), "No machines.");
+                if (listing.IsTable && summary.Status is RunStatus.AwaitingApproval)
                 {
-                    await RunPlan.Print(call, run);
+                    await RunPlan.Print(call, run.Value);
                 }
             }
 
@@ -183,41 +218,41 @@ internal static class ScheduleCommands
         }, id, Listing.Option);
     }
 
-    private static void SayDownload(Listing listing, JsonObject schedule)
+    private static void SayDownload(Listing listing, ScheduleView schedule)
     {
-        if (schedule["download"] is not JsonObject download)
+        if (schedule.Download is not { } download)
         {
             return;
         }
 
-        listing.Say($"Window of {listing.When(download["start"])}: {download["text"]}.");
-        foreach (var failed in download["failures"]!.AsArray().OfType<JsonObject>())
+        listing.Say($"Window of {listing.When(download.Start)}: {download.Text}.");
+        foreach (var failed in download.Failures)
         {
-            listing.Say($"{failed["name"]}: {failed["failure"]!["message"]} See: nannyctl task {failed["operation_id"]}");
+            listing.Say($"{failed.Name}: {failed.Failure.Message} See: nannyctl task {failed.OperationId}");
         }
     }
 
-    private static Command Answer(string verb, string done)
+    private static Command Decide(string verb, string done)
     {
         return Schedules.About(verb, $"Show the waiting plan and {verb} it.", async (call, name, path) =>
         {
             var run = await Run(call, name, path, id: null);
-            await RunPlan.Print(call, run);
+            await RunPlan.Print(call, run.Value);
             if (!Consent.IsGiven(call.Parsed, $"{name}: {verb} this plan?"))
             {
                 throw new CtlFailure("The plan stays as it was.");
             }
 
-            return await call.Do(HttpMethod.Post, $"{path}/runs/{run["run"]!["id"]}/{verb}", $"The plan of {name} is {done}.");
+            return await call.Do(HttpMethod.Post, $"{path}/runs/{run.Value.Run.Id}/{verb}", $"The plan of {name} is {done}.");
         }, Consent.Yes);
     }
 
-    private static async Task<JsonObject> Run(Invocation call, string name, string path, string? id)
+    private static async Task<Answer<RunView>> Run(Invocation call, string name, string path, string? id)
     {
         if (id is null)
         {
-            var runs = await call.Get<JsonObject[]>($"{path}/runs");
-            id = runs.Select(run => Listing.Plain(run["id"])).FirstOrDefault();
+            var runs = await call.List<RunSummary>($"{path}/runs");
+            id = runs.FirstOrDefault()?.Value.Id.Value;
         }
 
         if (id is null)
@@ -225,22 +260,21 @@ internal static class ScheduleCommands
             throw new CtlFailure($"{name} has no run yet. nannyctl schedule preview shows what is coming.");
         }
 
-        return await call.Get<JsonObject>($"{path}/runs/{Uri.EscapeDataString(id)}");
+        return await call.Get<RunView>($"{path}/runs/{Uri.EscapeDataString(id)}");
     }
 
-    private static string Next(JsonNode schedule)
+    private static string Next(Answer<ScheduleView> schedule)
     {
-        var frozen = Listing.Plain(schedule["frozen"]?["text"]);
-        if (ScheduleTable.NextOf(schedule) is not { } run)
+        var frozen = schedule.Value.Frozen?.Text;
+        if (ScheduleTable.NextOf(schedule)?.Value is not { } run)
         {
             return frozen ?? string.Empty;
         }
 
-        var unprotected = schedule["unprotected"] as JsonArray ?? [];
-        var start = Times.Exact(Times.Read(run["start"])!.Value, TimeForm.Minute);
-        var listedBelow = unprotected.Select(gap => Listing.Plain(gap!["message"]));
-        var notes = string.Join(' ', run["notes"]!.AsArray().Select(Listing.Plain).Except(listedBelow));
-        return $"{frozen} Next: {start}, machines: {run["targets"]}, about {run["minutes"]} min. {notes}".Trim();
+        var start = Times.Exact(run.Start, TimeForm.Minute);
+        var listedBelow = schedule.Each(view => view.Unprotected).Select(gap => gap.Text(row => row.Message));
+        var notes = string.Join(' ', run.Notes.Except(listedBelow));
+        return $"{frozen} Next: {start}, machines: {run.Targets}, about {run.Minutes} min. {notes}".Trim();
     }
 
     private static JsonNode? Value(string text)

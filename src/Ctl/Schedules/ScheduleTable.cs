@@ -1,34 +1,35 @@
 using System.Globalization;
-using System.Text.Json.Nodes;
+using NannyOrleans.Contracts.Schedules;
 using NannyOrleans.Ctl.Listings;
+using NannyOrleans.Domain.Schedules;
 
 namespace NannyOrleans.Ctl.Schedules;
 
 /// <summary>The list of schedules. What a cell has no room for, such as a freeze, is said below the table.</summary>
 internal static class ScheduleTable
 {
-    private static readonly Column[] Columns =
+    private static Column<ScheduleView>[] Columns =>
     [
-        Column.Of("name"),
-        Column.OfSpec("action") with { Rank = 4 },
-        Column.OfSpec("when") with { Words = WordsOf, Lines = 3 },
-        Column.OfSpec("time_zone") with { Rank = 5 },
-        new("next", row => NextOf(row)?["start"]) { Time = TimeForm.Minute },
-        new("machines", row => NextOf(row)?["targets"]) { Rank = 1 },
-        new("state", StateOf),
-        new("last", row => row["last"]?["text"]) { Rank = 2 },
+        new("name", row => row.Name),
+        new("action", row => row.Spec.Action) { Rank = 4 },
+        new("when", row => row.Spec.When) { Words = row => row.Value.Understood?.Words ?? row.Value.Spec.When, Lines = 3 },
+        new("time_zone", row => row.Spec.TimeZone) { Rank = 5 },
+        new("next") { Value = row => NextOf(row)?[run => run.Start], Time = TimeForm.Minute },
+        new("machines") { Value = row => NextOf(row)?[run => run.Targets], Rank = 1 },
+        new("state") { Value = row => StateOf(row) },
+        new("last", row => row.Last!.Text) { Rank = 2 },
     ];
 
     public static async Task<string?> Write(Invocation call)
     {
         var listing = Listing.For(call.Parsed);
-        var rows = await call.Get<JsonObject[]>("api/schedules");
+        var rows = await call.List<ScheduleView>("api/schedules");
         listing.Write(Columns, rows, "No schedules. nannyctl schedule set --help shows how to make one.");
         foreach (var row in rows)
         {
             foreach (var remark in RemarksOn(row))
             {
-                listing.Say($"{row["name"]}: {remark}");
+                listing.Say($"{row.Value.Name}: {remark}");
             }
         }
 
@@ -37,49 +38,49 @@ internal static class ScheduleTable
     }
 
     /// <summary>The next window that is not frozen; null when none is known. An earlier server names no freeze.</summary>
-    public static JsonNode? NextOf(JsonNode schedule) => schedule["frozen"] is null ? schedule["next"] : schedule["next_unfrozen"];
+    public static Answer<ComingRun>? NextOf(Answer<ScheduleView> schedule) =>
+        schedule.Value.Frozen is null ? schedule.Part(view => view.Next) : schedule.Part(view => view.NextUnfrozen);
 
-    private static string? WordsOf(JsonObject row) => Listing.Plain(row["understood"]?["words"] ?? row["spec"]?["when"]);
-
-    private static JsonNode? StateOf(JsonObject row)
+    private static string? StateOf(Answer<ScheduleView> row)
     {
-        if (row["notice"] is null && row["current"] is null && row["frozen"] is not null)
+        if (row.Value is { Notice: null, Current: null, Frozen: not null })
         {
             return "frozen";
         }
 
-        return row["notice"]?["code"] ?? row["current"]?["status"];
+        return row.Value.Notice?.Code ?? row.Text(view => view.Current!.Status);
     }
 
-    private static IEnumerable<string> RemarksOn(JsonObject row)
+    private static IEnumerable<string> RemarksOn(Answer<ScheduleView> row)
     {
-        if (Listing.Plain(row["understood"]?["notice"]) is { } notice)
+        var schedule = row.Value;
+        if (schedule.Understood?.Notice is { } notice)
         {
             yield return notice;
         }
 
-        if (row["frozen"] is { } frozen)
+        if (schedule.Frozen is { } frozen)
         {
-            var next = Times.Read(NextOf(row)?["start"])?.ToLocalTime().ToString("dddd d MMM HH:mm", CultureInfo.InvariantCulture);
-            yield return $"{frozen["text"]} Next: {next ?? "not known"}.";
+            var next = NextOf(row)?.Value.Start.ToLocalTime().ToString("dddd d MMM HH:mm", CultureInfo.InvariantCulture);
+            yield return $"{frozen.Text} Next: {next ?? "not known"}.";
         }
 
-        if (row["calendar_notice"] is { } calendar)
+        if (schedule.CalendarNotice is { } calendar)
         {
-            yield return $"{calendar["message"]}";
+            yield return calendar.Message;
         }
 
-        if (NextOf(row)?["freeze"] is { } some)
+        if (NextOf(row)?.Value.Freeze is { } some)
         {
-            yield return $"Some machines are skipped. {some["text"]}";
+            yield return $"Some machines are skipped. {some.Text}";
         }
 
-        if (Listing.Plain(row["current"]?["status"]) is "awaiting-approval" && Times.Read(row["current"]!["end"]) is { } deadline)
+        if (schedule.Current is { Status: RunStatus.AwaitingApproval } waiting)
         {
-            yield return $"Without approval by {Times.Exact(deadline, TimeForm.Minute)} its run is skipped.";
+            yield return $"Without approval by {Times.Exact(waiting.End, TimeForm.Minute)} its run is skipped.";
         }
 
-        if (Listing.Plain(row["partial"]) is "true")
+        if (schedule.Partial)
         {
             yield return "Read-only for you. The numbers are those of your clusters.";
         }

@@ -1,7 +1,8 @@
 using System.CommandLine;
-using System.Text.Json.Nodes;
+using NannyOrleans.Contracts.Scripts;
 using NannyOrleans.Ctl.Listings;
 using NannyOrleans.Ctl.Schedules;
+using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Ctl.Scripts;
 
@@ -12,16 +13,20 @@ internal static class ScriptCommands
 
     private static readonly NamedThings Scripts = new("script");
 
+    private static Column<ScriptView>[] Columns =>
+    [
+        new("id", row => row.Id) { Title = "name", IsWhole = true },
+        new("for") { Value = row => $"{row.Value.PlatformFamily ?? row.Value.OsId} {row.Value.OsVersion}".Trim() },
+        new("added_by", row => row.CreatedBy) { Words = row => row.Value.CreatedBy ?? "built in" },
+        new("sha256", row => row.Sha256) { IsWhole = true, Rank = 1 },
+    ];
+
     public static Command Build()
     {
-        var list = Scripts.List(
-            Column.Of("id") with { Title = "name", IsWhole = true },
-            new("for", row => $"{row["platform_family"] ?? row["os_id"]} {row["os_version"]}".Trim()),
-            new("added_by", row => row["created_by"]) { Words = row => Listing.Plain(row["created_by"]) ?? "built in" },
-            Column.Of("sha256", 1) with { IsWhole = true });
+        var list = Scripts.List(call => Scripts.Write(call, Columns));
         var show = Scripts.About("show", "Print a script.", async (call, _, path) =>
         {
-            Console.Write(Safe.Text(Listing.Plain((await call.Get<JsonObject>(path))["content"])));
+            Console.Write(Safe.Text((await call.Get<ScriptView>(path)).Value.Content));
             return null;
         });
         var validate = Scripts.About("validate", "Check a script's hash, signature and syntax. Exit code 1: it has a problem.", Validate);
@@ -32,24 +37,24 @@ internal static class ScriptCommands
     private static Command Add()
     {
         var fields = new BodyOptions();
-        fields.Text("--family", "The family of systems that it is for, such as debian.", "FAMILY", "platform_family");
-        fields.Text("--os-id", "Or: the ID in /etc/os-release of a system that has no family.", "ID", "os_id");
-        fields.Text("--os-version", "Only for this version, such as 13.", "VERSION", "os_version");
+        fields.Text("--family", "The family of systems that it is for, such as debian.", "FAMILY", nameof(ScriptRequest.PlatformFamily));
+        fields.Text("--os-id", "Or: the ID in /etc/os-release of a system that has no family.", "ID", nameof(ScriptRequest.OsId));
+        fields.Text("--os-version", "Only for this version, such as 13.", "VERSION", nameof(ScriptRequest.OsVersion));
         var file = new Option<string>("--file") { Description = "The file with the script.", HelpName = "FILE", Required = true };
         return fields.AddTo(Scripts.About("add", "Add a script of your own. For administrators.", async (call, name, _) =>
         {
-            var body = new JsonObject { ["name"] = name, ["content"] = Read(call.Parsed.GetRequiredValue(file)) };
-            await call.Post(Scripts.Path, fields.Read(call.Parsed, body));
+            var body = Body.Of(new ScriptRequest(name, Content: Read(call.Parsed.GetRequiredValue(file))));
+            await call.Post<ScriptView>(Scripts.Path, fields.Read(call.Parsed, body));
             return $"{name} is added. It runs only on hosts that have custom_scripts: true.";
         }, file));
     }
 
     private static async Task<string?> Validate(Invocation call, string name, string path)
     {
-        var result = await call.Post($"{path}/validate");
-        var problems = result["checks"]!.AsArray().Where(check => Listing.Plain(check!["result"]) is not "ok")
-            .SelectMany(check => new[] { Listing.Plain(check!["message"]), Listing.Plain(check["advice"]) });
-        if (result["valid"]?.GetValue<bool>() is not true)
+        var result = (await call.Post<ScriptValidation>($"{path}/validate")).Value;
+        var problems = result.Checks.Where(check => check.Result is not CheckResult.Ok)
+            .SelectMany(check => new[] { check.Message, check.Advice });
+        if (!result.Valid)
         {
             throw new CtlFailure(Sentences.Join([$"{name} is not valid.", .. problems]));
         }

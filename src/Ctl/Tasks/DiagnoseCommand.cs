@@ -1,21 +1,21 @@
 using System.CommandLine;
-using System.Text.Json.Nodes;
+using NannyOrleans.Contracts.Operations;
 using NannyOrleans.Ctl.Listings;
 using NannyOrleans.Ctl.Machines;
+using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Ctl.Tasks;
 
 /// <summary><c>nannyctl diagnose</c></summary>
 internal static class DiagnoseCommand
 {
-    private static readonly Column[] Columns =
+    private static Column<CheckRow>[] Columns =>
     [
-        new("machine", row => row["machine"]), new("check", row => row["name"]) { Rank = 1 }, new("result", row => row["result"])
-        {
-            IsState = true,
-        },
-        new("message", row => row["message"]) { Lines = 6, Least = 28 },
-        new("advice", row => row["advice"]) { Rank = 2, Lines = 6, Least = 28 },
+        new("machine", row => row.Machine),
+        new("check", row => row.Name) { Rank = 1 },
+        new("result", row => row.Result) { IsState = true },
+        new("message", row => row.Message) { Lines = 6, Least = 28 },
+        new("advice", row => row.Advice) { Rank = 2, Lines = 6, Least = 28 },
     ];
 
     public static Command Build()
@@ -40,21 +40,20 @@ internal static class DiagnoseCommand
                 {
                     started[i] = started[i].IsOver
                         ? started[i]
-                        : new(await server.Get<JsonObject>($"api/diagnoses/{started[i].Id}", cancellation));
+                        : new(await server.Get<TaskView>($"api/diagnoses/{started[i].Id}", cancellation));
                 }
 
                 return started;
             }, cancellation);
             var listing = Listing.For(parsed);
-            var checks = ended.SelectMany(Checks).ToArray();
-            if (!listing.Write(new JsonArray([.. ended.Select(task => task.Row)])))
+            if (!listing.Write(ended.Select(task => task.Answer)))
             {
                 Write(listing, ended);
             }
 
-            return ended.All(task => task.IsGood) && !checks.Any(check => Listing.Plain(check["result"]) is "problem")
-                ? ExitCodes.Done
-                : ExitCodes.Failed;
+            var results = ended.SelectMany(task => task.View.Checks ?? []).Select(check => check.Result);
+            var hasNoProblem = results.All(result => result is CheckResult.Ok or CheckResult.Warning or CheckResult.Unknown);
+            return ended.All(task => task.IsGood) && hasNoProblem ? ExitCodes.Done : ExitCodes.Failed;
         }));
         return command;
     }
@@ -63,10 +62,10 @@ internal static class DiagnoseCommand
     public static void Write(Listing listing, IEnumerable<TaskSeen> diagnoses)
     {
         var checks = diagnoses.SelectMany(Checks).ToArray();
-        listing.Write(Columns, checks, string.Empty);
-        foreach (var check in checks.Where(check => Listing.Plain(check["result"]) is not "ok"))
+        listing.Write(Columns, [.. checks.Select(Answer.Of)], string.Empty);
+        foreach (var check in checks.Where(check => check.Result != ApiJson.WordOf(CheckResult.Ok)))
         {
-            listing.Say($"{check["machine"]}: {Sentences.Join(Listing.Plain(check["message"]), Listing.Plain(check["advice"]))}");
+            listing.Say($"{check.Machine}: {Sentences.Join(check.Message, check.Advice)}");
         }
     }
 
@@ -75,27 +74,27 @@ internal static class DiagnoseCommand
     {
         try
         {
-            return new(await server.Post<JsonObject>($"api/agents/{Uri.EscapeDataString(machine.Id)}/diagnose", null, cancellation));
+            return new(await server.Post<TaskView>($"api/agents/{Uri.EscapeDataString(machine.Id)}/diagnose", null, cancellation));
         }
         catch (CtlFailure failure)
         {
-            return TaskSeen.Refused(machine.Id, machine.Name, new JsonObject { ["message"] = failure.Message });
+            return TaskSeen.Refused(machine, failure);
         }
     }
 
     // A diagnosis that did not come to its end is a finding too.
-    private static IEnumerable<JsonObject> Checks(TaskSeen task)
+    private static IEnumerable<CheckRow> Checks(TaskSeen task)
     {
-        foreach (var check in (task.Row["checks"] as JsonArray ?? []).OfType<JsonObject>())
+        foreach (var check in task.Answer.Each(view => view.Checks))
         {
-            var row = check.DeepClone().AsObject();
-            row["machine"] = task.Name;
-            yield return row;
+            yield return new(task.Name, check.Value.Name, check.Text(row => row.Result), check.Value.Message, check.Value.Advice);
         }
 
         if (!task.IsGood)
         {
-            yield return new() { ["machine"] = task.Name, ["name"] = "diagnosis", ["result"] = "problem", ["message"] = Listing.Plain(task.Row["failure"]?["message"]) };
+            yield return new(task.Name, "diagnosis", ApiJson.WordOf(CheckResult.Problem), task.View.Failure?.Message, Advice: null);
         }
     }
+
+    private sealed record CheckRow(string Machine, string Name, string? Result, string? Message, string? Advice);
 }

@@ -1,10 +1,13 @@
 using System.CommandLine;
-using System.Text.Json.Nodes;
+using NannyOrleans.Contracts.Operations;
+using NannyOrleans.Contracts.Patches;
 using NannyOrleans.Ctl.Campaigns;
 using NannyOrleans.Ctl.Listings;
 using NannyOrleans.Ctl.Machines;
 using NannyOrleans.Ctl.Protections;
 using NannyOrleans.Ctl.Typos;
+using NannyOrleans.Protocol.Jobs;
+using NannyOrleans.Readers;
 using Spectre.Console;
 
 namespace NannyOrleans.Ctl.Tasks;
@@ -12,40 +15,38 @@ namespace NannyOrleans.Ctl.Tasks;
 /// <summary><c>nannyctl check</c> and <c>nannyctl install</c>, whose first name is <c>patch</c>.</summary>
 internal static class PatchCommands
 {
-    private static readonly Column Name = new("machine", row => row["name"]);
+    private static Column<TaskView> Name => new("machine", row => row.Name);
 
-    private static readonly Column Source = new("source", row => new TaskSeen(row).Source ?? "packages");
-
-    private static readonly Column Updates = new("updates", row => new TaskSeen(row).Updates)
-    {
-        Words = row => Known(new TaskSeen(row).Updates),
-    };
-
-    private static readonly Column Security = new("security", row => new TaskSeen(row).SecurityUpdates)
-    {
-        Words = row => SecurityWords(new(row)),
-        Rank = 1,
-    };
-
-    private static readonly Column Restart = new("restart_needed", row => row["reboot_required"])
-    {
-        Words = row => RestartWords(new(row)),
-        Title = "restart",
-        Rank = 2,
-    };
+    private static Column<TaskView> Source => new("source") { Value = row => new TaskSeen(row).Patch.Source };
 
     /// <summary>The packages, and those that are left out; of what went wrong the cause, which a table explains below.</summary>
-    private static readonly Column Details = new("details", row => new TaskSeen(row).Trouble ?? Packages(new(row)))
+    private static Column<TaskView> Details => new("details")
     {
+        Value = row => new TaskSeen(row).Trouble ?? Packages(new(row)),
         Words = row => new TaskSeen(row).Why ?? Packages(new(row)),
         Lines = 4,
     };
 
-    private static readonly Column[] Found = [Name, Updates, Security, Details];
-
-    private static readonly Column[] Done =
+    private static Column<TaskView>[] Found =>
     [
-        Name, new("result", row => row["status"]) { Words = row => Result(new(row)), IsState = true, Lines = 3 }, Restart, Details,
+        Name,
+        new("updates") { Value = row => new TaskSeen(row).Updates, Words = row => Known(new TaskSeen(row).Updates) },
+        new("security") { Value = row => new TaskSeen(row).SecurityUpdates, Words = row => SecurityWords(new(row)), Rank = 1 },
+        Details,
+    ];
+
+    private static Column<TaskView>[] Done =>
+    [
+        Name,
+        new("result", row => row.Status) { Words = row => Result(new(row)), IsState = true, Lines = 3 },
+        new("restart_needed")
+        {
+            Value = row => new TaskSeen(row).Patch.RebootRequired,
+            Words = row => RestartWords(new(row)),
+            Title = "restart",
+            Rank = 2,
+        },
+        Details,
     ];
 
     public static IEnumerable<Command> Build() =>
@@ -69,7 +70,7 @@ internal static class PatchCommands
                 chosen, cancellation);
             await KnownNames.WarnOfPackages(server, updates.Named(parsed), chosen, cancellation);
             var listing = Listing.For(parsed);
-            listing.Write(WithSource(Found, tasks), [.. tasks.Select(task => task.Row)], string.Empty);
+            listing.Write(WithSource(Found, tasks), [.. tasks.Select(task => task.Answer)], string.Empty);
             TaskSeen.Explain(listing, tasks);
             return TaskSeen.ExitCode(tasks, task => task.IsGood);
         }));
@@ -110,7 +111,7 @@ internal static class PatchCommands
             {
                 // What will happen is no result: whoever reads json gets that alone.
                 new Listing(progress.Screen, OutputForm.Table, null)
-                    .Write(WithSource(Found, checks), [.. checks.Select(check => check.Row)], string.Empty);
+                    .Write(WithSource(Found, checks), [.. checks.Select(check => check.Answer)], string.Empty);
                 foreach (var check in due.Where(check => check.Source is not null))
                 {
                     foreach (var line in PlanLines.Of(check))
@@ -136,22 +137,22 @@ internal static class PatchCommands
             IReadOnlyList<TaskSeen> ended = [];
             if (due.Length > 0)
             {
-                var byMachine = due.GroupBy(check => check.Machine).ToArray();
+                var byMachine = due.GroupBy(check => check.View.AgentId).ToArray();
                 var plans = byMachine.ToDictionary(own => own.Key, own => string.Join(',', own.Select(check => check.Id)));
                 var names = byMachine.ToDictionary(own => own.Key, own => own.First().Name);
                 var batch = await TaskBatch.Start(server, updates.Install(parsed, plans), names, cancellation);
-                var what = $"Installing updates on {Sentences.Count(names.Count, "machine")}";
+                var what = $"Installing updates on {Wording.Count(names.Count, "machine")}";
                 ended = await (parsed.GetValue(wait) ? batch.ToItsEnd(progress, what, cancellation) : batch.UntilBegun(cancellation));
             }
 
             var all = checks.Except(due).Concat(ended).OrderBy(task => task.Name, StringComparer.OrdinalIgnoreCase).ToArray();
             var listing = Listing.For(parsed);
-            listing.Write(WithSource(Done, all), [.. all.Select(task => task.Row)], string.Empty);
+            listing.Write(WithSource(Done, all), [.. all.Select(task => task.Answer)], string.Empty);
             TaskSeen.Explain(listing, all);
             await GapLines.AfterRefusals(server, listing, all, cancellation);
-            if (all.FirstOrDefault(task => task is { Status: "failed", Id: not null, Why: not "no-protection" }) is { } failed)
+            if (all.FirstOrDefault(task => task is { View.Status: "failed", Id: not null, Why: not JobCode.NoProtection }) is { } failed)
             {
-                listing.Say($"To see the output of {failed.Title}: nannyctl task {failed.Id}");
+                listing.Say($"To see the output of {failed.Subject}: nannyctl task {failed.Id}");
             }
 
             if (all.Any(task => !task.IsOver))
@@ -169,7 +170,7 @@ internal static class PatchCommands
     /// it.
     /// </summary>
     private static async Task<IReadOnlyList<TaskSeen>> Look(NannyServer server, TaskWait progress,
-        Func<IEnumerable<string>, bool, JsonObject> order, IReadOnlyList<Machine> chosen, CancellationToken cancellation)
+        Func<IEnumerable<string>, bool, Body<PatchRequest>> order, IReadOnlyList<Machine> chosen, CancellationToken cancellation)
     {
         var found = new List<TaskSeen>();
         foreach (var kind in chosen.GroupBy(machine => machine.IsContainer))
@@ -187,7 +188,7 @@ internal static class PatchCommands
     }
 
     private static async Task<IReadOnlyList<TaskSeen>> LookAtOnce(NannyServer server, TaskWait progress,
-        Func<IEnumerable<string>, JsonObject> order, IReadOnlyList<Machine> chosen, CancellationToken cancellation)
+        Func<IEnumerable<string>, Body<PatchRequest>> order, IReadOnlyList<Machine> chosen, CancellationToken cancellation)
     {
         var names = chosen.Where(machine => !machine.IsSilent).ToDictionary(machine => machine.Id, machine => machine.Name);
         var silent = chosen.Where(machine => machine.IsSilent).Select(TaskSeen.Silent);
@@ -197,11 +198,11 @@ internal static class PatchCommands
         }
 
         var request = order(names.Keys);
-        var rehearses = request.ContainsKey("rehearse");
+        var rehearses = request.Has(body => body.Rehearse);
         var batch = await TaskBatch.Start(server, request, names, cancellation);
-        var count = Sentences.Count(names.Count, "machine");
+        var count = Wording.Count(names.Count, "machine");
         var what = rehearses ? $"Trying the updates of {count} on a copy" : $"Checking {count} for updates";
-        if (request.ContainsKey("download"))
+        if (request.Has(body => body.Download))
         {
             what = $"Downloading the updates of {count}";
         }
@@ -212,24 +213,25 @@ internal static class PatchCommands
 
     private static bool IsDone(TaskSeen task) => task is { IsGood: true, LeavesOpen: false } && !ReleaseLines.IsPartlyTried(task);
 
-    private static Column[] WithSource(Column[] columns, IEnumerable<TaskSeen> tasks) =>
+    private static Column<TaskView>[] WithSource(Column<TaskView>[] columns, IEnumerable<TaskSeen> tasks) =>
         tasks.Any(task => task.Source is not null) ? [columns[0], Source, .. columns[1..]] : columns;
 
     private static string Question(TaskSeen[] due)
     {
-        var work = $"Install {Sentences.Count(due.Sum(check => (check.Updates ?? 0) + check.WithoutVersion.Length), "update")}";
-        var removals = due.Sum(check => check.Removals);
+        var updates = due.Sum(check => (check.Updates ?? 0) + (check.Patch.WithoutVersion?.Count ?? 0));
+        var work = $"Install {Wording.Count(updates, "update")}";
+        var removals = due.Sum(check => check.Patch.PackagesRemoved?.Count ?? 0);
         if (removals > 0)
         {
-            work += $" and remove {Sentences.Count(removals, "package")}";
+            work += $" and remove {Wording.Count(removals, "package")}";
         }
 
-        if (due.Any(check => check.IsSet("restart_services")))
+        if (due.Any(check => check.Patch.RestartServices))
         {
             work += " and restart the services that run old code";
         }
 
-        return $"{work} on {Sentences.Count(due.DistinctBy(check => check.Machine).Count(), "machine")}?";
+        return $"{work} on {Wording.Count(due.DistinctBy(check => check.View.AgentId).Count(), "machine")}?";
     }
 
     private static string SecurityWords(TaskSeen task) => task switch
@@ -239,7 +241,7 @@ internal static class PatchCommands
         _ => $"{task.SecurityUpdates}, {task.UnknownUpdates} not known",
     };
 
-    private static string RestartWords(TaskSeen task) => task.Row["reboot_required"]?.GetValue<bool>() switch
+    private static string RestartWords(TaskSeen task) => task.Patch.RebootRequired switch
     {
         true => "yes",
         _ when task.RunsOldCode => "services",
@@ -249,27 +251,30 @@ internal static class PatchCommands
 
     private static string WithoutWork(TaskSeen check) => check switch
     {
-        _ when ReleaseLines.IsPartlyTried(check) => "partly tried",
+        _ when ReleaseLines.IsPartlyTried(check) => TaskView.PartlyTried,
         { LeavesOpen: true } => "security updates left open",
-        { Source: not null } when (check.Row["not_checked"] ?? check.Row["gaps"]) is JsonArray { Count: > 0 } => "not all checked",
+        { Source: not null, Patch: { NotChecked: [_, ..] } or { Gaps: [_, ..] } } => "not all checked",
         { Source: not null } => "nothing to install",
-        _ when check.Row["gaps"] is JsonArray { Count: > 0 } => "not checked: fixes can't arrive",
-        _ when check.Row["packages_held"] is JsonArray { Count: > 0 } => "nothing to install but held updates",
+        { Patch.Gaps: [_, ..] } => "not checked: fixes can't arrive",
+        { Patch.PackagesHeld: [_, ..] } => "nothing to install but held updates",
         { RunsOldCode: true } => "nothing to install",
         _ => "up to date",
     };
 
     private static string Result(TaskSeen task) => task switch
     {
-        { IsGood: true } when Listing.Plain(task.Row["mode"]) is "dry-run" => WithoutWork(task),
-        { IsGood: true, Updates: 0 } when task.Names("services_restarted") is not null => "restarted services",
-        { IsGood: true } => $"installed {Sentences.Count(task.Updates ?? 0, "update")}",
-        { Status: "refused" } => "skipped",
-        _ => task.StatusWords,
+        { IsGood: true, Patch.Mode: PatchMode.DryRun } => WithoutWork(task),
+        { IsGood: true, Updates: 0, Patch.ServicesRestarted: [_, ..] } => "restarted services",
+        { IsGood: true } => $"installed {Wording.Count(task.Updates ?? 0, "update")}",
+        { View.Status: "refused" } => "skipped",
+        _ => task.StatusText,
     };
 
-    private static string Packages(TaskSeen task) =>
-        string.Join("; ", new[] { Listing.Plain(new JsonArray([.. (task.Row["packages"] as JsonArray ?? []).Select(package => package?["name"]?.DeepClone())])), task.Others }.Where(part => part is { Length: > 0 }));
+    private static string Packages(TaskSeen task)
+    {
+        var names = Sentences.All(task.Patch.Packages?.Select(package => package.Name).ToArray());
+        return string.Join("; ", new[] { names, task.Others }.OfType<string>());
+    }
 
     private static string Known(int? number) => number is { } known ? $"{known}" : "?";
 }

@@ -1,8 +1,10 @@
 using System.CommandLine;
-using System.Text.Json.Nodes;
+using NannyOrleans.Contracts.Patches;
 using NannyOrleans.Ctl.Completion;
 using NannyOrleans.Ctl.Listings;
 using NannyOrleans.Ctl.Machines;
+using NannyOrleans.Domain;
+using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Ctl.Tasks;
 
@@ -117,79 +119,63 @@ internal sealed class PatchOptions
     /// <param name="machines">Their ids.</param>
     /// <param name="areContainers">Whether they are containers.</param>
     /// <param name="isOneMachine">Whether the whole command is about one machine.</param>
-    public JsonObject Check(ParseResult parsed, IEnumerable<string> machines, bool areContainers, bool isOneMachine)
+    public Body<PatchRequest> Check(ParseResult parsed, IEnumerable<string> machines, bool areContainers, bool isOneMachine)
     {
-        var check = PlainCheck(parsed, machines, areContainers);
+        var check = Body.Of(new PatchRequest(Mode: ApiJson.WordOf(PatchMode.DryRun))
+        {
+            AgentIds = [.. machines],
+            SecurityOnly = parsed.GetValue(security),
+            Exclusions = parsed.GetValue(exclusions) ?? [],
+            Packages = parsed.GetValue(only) is [_, ..] packages ? packages : null,
+            Autoremove = parsed.GetValue(autoremove),
+            StartStopped = areContainers && parsed.GetValue(startStopped),
+            RestartServices = WishForServices(parsed),
+            Rehearse = parsed.GetValue(rehearse),
+            Download = parsed.GetResult(download) is { Implicit: false },
+        });
         AddSources(check, parsed.GetValue(source) ?? [], isOneMachine);
-
-        // A server of an earlier release refuses the field. The installation takes it from its plan.
-        var restarts = parsed.GetValue(restartServices);
-        var restartsNone = parsed.GetValue(noRestartServices);
-        if (restarts && restartsNone)
+        if (parsed.GetValue(protect) is { } method)
         {
-            throw CtlFailure.Usage("Give either --restart-services or --no-restart-services.");
-        }
-
-        if (restarts || restartsNone)
-        {
-            check["restart_services"] = restarts;
-        }
-
-        if (parsed.GetValue(rehearse))
-        {
-            check["rehearse"] = true;
-        }
-
-        if (parsed.GetResult(download) is { Implicit: false })
-        {
-            check["download"] = true;
-        }
-
-        if (parsed.GetValue(only) is [_, ..] packages)
-        {
-            check["packages"] = new JsonArray([.. packages.Select(name => JsonValue.Create(name))]);
+            check[request => request.Protection!.Method] = method; // as it was typed: the server names the methods
         }
 
         return check;
     }
 
     /// <summary>The request to install at a later time. It takes what is pending then, which a check of today can't list.</summary>
-    public JsonObject InstallLater(ParseResult parsed, IReadOnlyList<Machine> machines, DateTimeOffset at)
+    public Body<PatchRequest> InstallLater(ParseResult parsed, IReadOnlyList<Machine> machines, DateTimeOffset at)
     {
         var order = Check(parsed, machines.Select(machine => machine.Id), machines.Any(machine => machine.IsContainer), machines is [_]);
-        order["mode"] = "apply";
-        order["start_at"] = Times.ForServer(at);
+        order[request => request.Mode] = ApiJson.WordOf(PatchMode.Apply);
+        order[request => request.StartAt] = Times.ForServer(at);
         return order;
     }
 
     // With source, a machine is asked although no check has found that source in it. With sources, it gets those that it has.
-    private static void AddSources(JsonObject order, string[] typed, bool isOneMachine)
+    private static void AddSources(Body<PatchRequest> order, string[] typed, bool isOneMachine)
     {
         // These commands would neither show its obstacles nor ask the right question.
-        if (typed.Any(name => name.Trim().Equals(ReleaseLines.Source, StringComparison.OrdinalIgnoreCase)))
+        if (typed.Any(name => name.Trim().Equals(SourceName.Release, StringComparison.OrdinalIgnoreCase)))
         {
             throw CtlFailure.Usage("--source: a release upgrade has its own command: nannyctl release-upgrade");
         }
 
-        if (typed is ["packages"] || (typed is [_] && isOneMachine))
+        if (typed is [SourceName.Packages] || (typed is [_] && isOneMachine))
         {
-            order["source"] = typed[0];
+            order[request => request.Source] = typed[0];
         }
         else if (typed.Length > 0)
         {
-            order["sources"] = new JsonArray([.. typed.Select(name => JsonValue.Create(name))]);
+            order[request => request.Sources] = Body.List(typed);
         }
     }
 
-    private JsonObject PlainCheck(ParseResult parsed, IEnumerable<string> machines, bool areContainers) => new()
+    // The installation takes it from its plan.
+    private bool? WishForServices(ParseResult parsed) => (parsed.GetValue(restartServices), parsed.GetValue(noRestartServices)) switch
     {
-        ["agent_ids"] = new JsonArray([.. machines.Select(id => JsonValue.Create(id))]),
-        ["mode"] = "dry-run",
-        ["security_only"] = parsed.GetValue(security),
-        ["exclusions"] = new JsonArray([.. (parsed.GetValue(exclusions) ?? []).Select(name => JsonValue.Create(name))]),
-        ["autoremove"] = parsed.GetValue(autoremove),
-        ["start_stopped"] = areContainers && parsed.GetValue(startStopped),
-        ["protection"] = parsed.GetValue(protect) is { } method ? new JsonObject { ["method"] = method } : null,
+        (true, true) => throw CtlFailure.Usage("Give either --restart-services or --no-restart-services."),
+        (false, false) => null,
+        var (restarts, _) => restarts,
     };
 
     /// <summary>
@@ -198,11 +184,14 @@ internal sealed class PatchOptions
     /// </summary>
     /// <param name="parsed">The command line.</param>
     /// <param name="checks">The ids of each machine's checks, with commas between.</param>
-    public JsonObject Install(ParseResult parsed, IReadOnlyDictionary<string, string> checks) => new()
+    public Body<PatchRequest> Install(ParseResult parsed, IReadOnlyDictionary<string, string> checks) =>
+        Body.Of(OfPlans(checks) with { StartStopped = parsed.GetValue(startStopped) });
+
+    /// <summary>The request to install what the checks of some machines have listed.</summary>
+    public static PatchRequest OfPlans(IReadOnlyDictionary<string, string> checks) => new(Mode: ApiJson.WordOf(PatchMode.Apply))
     {
-        ["agent_ids"] = new JsonArray([.. checks.Keys.Select(id => JsonValue.Create(id))]),
-        ["mode"] = "apply",
-        ["plans"] = new JsonObject(checks.Select(check => KeyValuePair.Create(check.Key, (JsonNode?)check.Value))),
-        ["start_stopped"] = parsed.GetValue(startStopped),
+        AgentIds = [.. checks.Keys],
+        Plans = checks.ToDictionary(check => check.Key, string? (check) => check.Value),
+        Exclusions = null, // a list, also an empty one, would replace that of the plans
     };
 }

@@ -1,5 +1,3 @@
-using System.Text.Json.Nodes;
-using NannyOrleans.Ctl.Listings;
 using NannyOrleans.Readers;
 
 namespace NannyOrleans.Ctl.Tasks;
@@ -10,30 +8,29 @@ internal static class PlanLines
     /// <summary>A line for each update and removal. An image has its name and tag, and a helper script its address.</summary>
     public static IEnumerable<string> Of(TaskSeen check)
     {
-        foreach (var package in (check.Row["packages"] as JsonArray ?? []).OfType<JsonNode>())
+        foreach (var package in check.Patch.Packages ?? [])
         {
-            var change = $"{package["name"]} {Listing.Plain(package["from"]) ?? "(new)"} -> {package["to"]}";
+            var change = $"{package.Name} {package.From ?? "(new)"} -> {package.To}";
             if (check.Source is not null)
             {
-                yield return DigestText.Shorten(WithOrigin(change, package));
+                yield return DigestText.Shorten(WithOrigin(change, package.Origin));
             }
             else
             {
-                yield return Listing.Plain(package["security"]) is "true" ? $"{change} (security)" : change;
+                yield return package.Security ? $"{change} (security)" : change;
             }
         }
 
-        foreach (var item in check.WithoutVersion)
+        foreach (var item in check.Patch.WithoutVersion ?? [])
         {
-            yield return WithOrigin($"{item["name"]} {Listing.Plain(item["installed"]) ?? "?"} -> newest version not known", item);
+            yield return WithOrigin($"{item.Name} {item.Installed ?? "?"} -> newest version not known", item.Origin);
         }
 
-        foreach (var removed in check.Row["packages_removed"] as JsonArray ?? [])
+        foreach (var removed in check.Patch.PackagesRemoved ?? [])
         {
             yield return $"{removed} is removed";
         }
     }
 
-    private static string WithOrigin(string line, JsonNode item) =>
-        Listing.Plain(item["origin"]) is { } origin ? $"{line} ({origin})" : line;
+    private static string WithOrigin(string line, string? origin) => origin is null ? line : $"{line} ({origin})";
 }

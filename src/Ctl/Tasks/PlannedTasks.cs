@@ -1,7 +1,10 @@
 using System.Text.Json.Nodes;
+using NannyOrleans.Contracts.Batches;
+using NannyOrleans.Contracts.Operations;
 using NannyOrleans.Ctl.Listings;
 using NannyOrleans.Ctl.Machines;
 using NannyOrleans.Ctl.Schedules;
+using NannyOrleans.Domain.Batches;
 using NannyOrleans.Readers;
 
 namespace NannyOrleans.Ctl.Tasks;
@@ -11,12 +14,13 @@ internal static class PlannedTasks
 {
     private const string Path = "api/patches/batches";
 
-    private static readonly Column[] Columns =
+    // A whole batch has these fields too.
+    private static Column<PlannedBatch>[] Columns =>
     [
-        new("starts", row => row["start_at"]) { Words = StartOf },
-        new("task", row => WhatOf(row)),
-        new("machines", row => row["total"]),
-        Column.Of("id") with { IsId = true },
+        new("starts", row => row.StartAt) { Words = row => Times.Exact(row.Value.StartAt, TimeForm.Minute) },
+        new("task") { Value = row => ReleasedTaskNames.Of(new(row.As<TaskView>())) },
+        new("machines", row => row.Total),
+        new("id", row => row.Id) { IsId = true },
     ];
 
     /// <summary>Asks, and gives the server an installation with a start.</summary>
@@ -28,15 +32,15 @@ internal static class PlannedTasks
             return ExitCodes.Failed;
         }
 
-        var batch = (await call.Post("api/patches", order)).AsObject();
+        var batch = await call.Post<BatchView>("api/patches", order);
         var nameOf = machines.ToDictionary(machine => machine.Id, machine => machine.Name);
-        var targets = batch["targets"]!.AsArray().Select(target => Seen(target!, nameOf)).ToArray();
+        var targets = batch.Each(view => view.Targets).Select(target => new TaskSeen(TaskSeen.RowOf(target, nameOf))).ToArray();
         var listing = Listing.For(call.Parsed);
         if (!listing.Write(batch))
         {
-            listing.Write(Columns, [batch], null);
+            listing.Write(Columns, [batch.As<PlannedBatch>()], null);
             TaskSeen.Explain(listing, targets);
-            listing.Say($"It starts on {start.InWords()}. To cancel it: nannyctl task {batch["id"]} --cancel");
+            listing.Say($"It starts on {start.InWords()}. To cancel it: nannyctl task {batch.Value.Id} --cancel");
         }
 
         return TaskSeen.ExitCode(targets, target => target.Trouble is null);
@@ -52,7 +56,7 @@ internal static class PlannedTasks
     {
         try
         {
-            return (await call.Get<JsonObject[]>($"{Path}/planned")).Select(batch => Listing.Plain(batch["id"])!);
+            return (await call.List<PlannedBatch>($"{Path}/planned")).Select(batch => batch.Value.Id.Value);
         }
         catch (CtlFailure failure) when (failure.IsNotFound)
         {
@@ -65,31 +69,14 @@ internal static class PlannedTasks
     /// <summary>Shows or cancels one.</summary>
     public static async Task<int> One(Invocation call, string id, bool cancel)
     {
-        var batch = cancel ? (await call.Post($"{Path}/{id}/cancel")).AsObject() : await call.Get<JsonObject>($"{Path}/{id}");
+        var batch = cancel ? await call.Post<BatchView>($"{Path}/{id}/cancel") : await call.Get<BatchView>($"{Path}/{id}");
         var listing = Listing.For(call.Parsed);
         if (!listing.Write(batch))
         {
-            listing.Write(Columns, [batch], null);
+            listing.Write(Columns, [batch.As<PlannedBatch>()], null);
             listing.Say(cancel ? "It is cancelled." : "It has not started yet.");
         }
 
         return ExitCodes.Done;
-    }
-
-    private static string WhatOf(JsonObject batch) => new TaskSeen(new()
-    {
-        ["kind"] = "patch",
-        ["mode"] = batch["mode"]?.DeepClone(),
-        ["source"] = batch["source"]?.DeepClone(),
-        ["rehearse"] = batch["rehearse"]?.DeepClone(),
-        ["download"] = batch["download"]?.DeepClone(),
-    }).What;
-
-    private static string StartOf(JsonObject batch) => Times.Exact(Times.Read(batch["start_at"])!.Value, TimeForm.Minute);
-
-    private static TaskSeen Seen(JsonNode target, Dictionary<string, string> names)
-    {
-        var id = Listing.Plain(target["agent_id"])!;
-        return TaskSeen.Refused(id, names.GetValueOrDefault(id, id), target["refusal"], Listing.Plain(target["status"])!);
     }
 }

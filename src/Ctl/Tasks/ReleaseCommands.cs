@@ -1,9 +1,15 @@
 using System.CommandLine;
-using System.Text.Json.Nodes;
+using NannyOrleans.Contracts.Operations;
+using NannyOrleans.Contracts.Patches;
 using NannyOrleans.Ctl.Campaigns;
 using NannyOrleans.Ctl.Listings;
 using NannyOrleans.Ctl.Machines;
 using NannyOrleans.Ctl.Schedules;
+using NannyOrleans.Domain;
+using NannyOrleans.Domain.Agents;
+using NannyOrleans.Domain.Operations;
+using NannyOrleans.Protocol.Jobs;
+using NannyOrleans.Readers;
 
 namespace NannyOrleans.Ctl.Tasks;
 
@@ -16,13 +22,13 @@ internal static class ReleaseCommands
     private const string Codes = "Exit code 5: blocked.";
     private const int MostTasks = 30;
 
-    private static readonly Column[] Releases =
+    private static Column<AgentRow>[] Releases =>
     [
-        new("machine", row => new Machine(row).Name),
-        new("kind", row => new Machine(row).Kind) { Rank = 2 },
-        Column.Of("release"),
-        Column.Of("supported_until", 1),
-        Column.Of("upgrade_to") with { Words = row => Listing.Plain(row["upgrade_to"]) ?? "not from here" },
+        new("machine") { Value = row => new Machine(row).Name },
+        new("kind") { Value = row => new Machine(row).Kind, Rank = 2 },
+        new("release", row => row.Release),
+        new("supported_until", row => row.SupportedUntil) { Rank = 1 },
+        new("upgrade_to", row => ((GuestRow)row).UpgradeTo) { Words = row => new Machine(row).Guest?.UpgradeTo ?? "not from here" },
     ];
 
     public static Command Build() => CommandLine.Group(
@@ -41,9 +47,10 @@ internal static class ReleaseCommands
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
             var all = await machines.Read(parsed, server, cancellation);
-            var listed = all.Where(machine => HasNext(machine) || Listing.Plain(machine.Row["release_state"]) is "needs-work" or "urgent");
+            var listed = all.Where(machine => HasNext(machine) || machine.Row.Facets is { Release.NeedsWork: true });
             Listing.For(parsed).Write(
-                Releases, [.. listed.Select(machine => machine.Row)], "No container can be upgraded, and no release is known to end soon.");
+                Releases, [.. listed.Select(machine => machine.Answer)],
+                "No container can be upgraded, and no release is known to end soon.");
             return ExitCodes.Done;
         }));
         return command;
@@ -105,7 +112,7 @@ internal static class ReleaseCommands
                     return ExitCodes.Failed;
                 }
 
-                var names = ready.ToDictionary(plan => plan.Machine, plan => plan.Name);
+                var names = ready.ToDictionary(plan => plan.View.AgentId, plan => plan.Name);
                 var batch = await TaskBatch.Start(server, UpgradeOrder(ready, start?.At), names, cancellation);
                 if (start is not null)
                 {
@@ -115,7 +122,7 @@ internal static class ReleaseCommands
                 }
                 else if (parsed.GetValue(wait))
                 {
-                    var what = $"Upgrading {Sentences.Count(ready.Length, "container")}";
+                    var what = $"Upgrading {Wording.Count(ready.Length, "container")}";
                     started = await batch.ToItsEnd(progress, what, cancellation, withSteps: true);
                 }
                 else
@@ -131,7 +138,7 @@ internal static class ReleaseCommands
         return command;
     }
 
-    private static bool HasNext(Machine machine) => machine.Row["upgrade_to"] is not null;
+    private static bool HasNext(Machine machine) => machine.Guest?.UpgradeTo is not null;
 
     private static async Task<IReadOnlyList<TaskSeen>> MakePlans(
         Invocation call, TaskWait progress, IReadOnlyList<Machine> chosen, bool rehearse)
@@ -148,10 +155,14 @@ internal static class ReleaseCommands
         var names = chosen.Where(machine => !machine.IsSilent).ToDictionary(machine => machine.Id, machine => machine.Name);
         if (names.Count > 0)
         {
-            var order = Order(names.Keys, "dry-run");
-            order["rehearse"] = rehearse;
+            var order = Body.Of(new PatchRequest(Mode: ApiJson.WordOf(PatchMode.DryRun))
+            {
+                AgentIds = [.. names.Keys],
+                Source = SourceName.Release,
+                Rehearse = rehearse,
+            });
             var batch = await TaskBatch.Start(call.Server, order, names, call.Cancellation);
-            var what = $"{(rehearse ? "Rehearsing" : "Planning")} the upgrade of {Sentences.Count(names.Count, "container")}";
+            var what = $"{(rehearse ? "Rehearsing" : "Planning")} the upgrade of {Wording.Count(names.Count, "container")}";
             plans.AddRange(await batch.ToItsEnd(progress, what, call.Cancellation, withSteps: true));
         }
 
@@ -161,7 +172,7 @@ internal static class ReleaseCommands
     private static async Task Explain(Invocation call, Listing screen, IReadOnlyList<TaskSeen> plans)
     {
         ReleaseResults.Write(screen, plans);
-        foreach (var plan in plans.Where(plan => ReleaseResults.IsGood(plan) && !plan.IsSet("rehearse")))
+        foreach (var plan in plans.Where(plan => ReleaseResults.IsGood(plan) && plan.Work is not WorkKind.ReleaseRehearsal))
         {
             screen.Say($"{plan.Name}: {await LastRehearsal(call, plan)}");
         }
@@ -172,18 +183,18 @@ internal static class ReleaseCommands
 
     private static async Task<string> LastRehearsal(Invocation call, TaskSeen plan)
     {
-        var path = $"api/patches?agent_id={Uri.EscapeDataString(plan.Machine)}&per_page={MostTasks}";
-        var last = (await call.Get<JsonObject[]>(path)).Select(row => new TaskSeen(row)).FirstOrDefault(task =>
-            task.Source is ReleaseLines.Source
-            && (ReleaseLines.Took(task) is not null || task.Why is "rehearsal-failed" or "rolled-back")
+        var path = $"api/patches?agent_id={Uri.EscapeDataString(plan.View.AgentId)}&per_page={MostTasks}";
+        var last = (await call.List<TaskView>(path)).Select(row => new TaskSeen(row)).FirstOrDefault(task =>
+            StoredWork.IsOfRelease(task.Source)
+            && (ReleaseLines.Took(task) is not null || task.Why is JobCode.RehearsalFailed or JobCode.RolledBack)
             && (ReleaseLines.TargetOf(task) is null || ReleaseLines.TargetOf(task) == ReleaseLines.TargetOf(plan)));
-        if (last is null || Times.Read(last.Row["completed_at"]) is not { } ended)
+        if (last?.View.CompletedAt is not { } ended)
         {
             return "It was not tried on a copy. To do that first, add --rehearse.";
         }
 
         var day = Times.Exact(ended, TimeForm.Day);
-        if (last.Why is "rolled-back")
+        if (last.Why is JobCode.RolledBack)
         {
             return $"Warning: This upgrade was rolled back on {day}. To see why: nannyctl task {last.Id}";
         }
@@ -198,22 +209,9 @@ internal static class ReleaseCommands
             : $"Warning: It failed on a copy on {day}. To see why: nannyctl task {last.Id}";
     }
 
-    private static JsonObject UpgradeOrder(TaskSeen[] plans, DateTimeOffset? start)
+    private static Body<PatchRequest> UpgradeOrder(TaskSeen[] plans, DateTimeOffset? start)
     {
-        var order = Order(plans.Select(plan => plan.Machine), "apply");
-        order["plans"] = new JsonObject(plans.Select(plan => KeyValuePair.Create(plan.Machine, (JsonNode?)plan.Id)));
-        if (start is { } at)
-        {
-            order["start_at"] = Times.ForServer(at);
-        }
-
-        return order;
+        var order = PatchOptions.OfPlans(plans.ToDictionary(plan => plan.View.AgentId, plan => plan.Id!));
+        return Body.Of(order with { Source = SourceName.Release, StartAt = start is { } at ? Times.ForServer(at) : null });
     }
-
-    private static JsonObject Order(IEnumerable<string> machines, string mode) => new()
-    {
-        ["agent_ids"] = new JsonArray([.. machines.Select(id => JsonValue.Create(id))]),
-        ["mode"] = mode,
-        ["source"] = ReleaseLines.Source,
-    };
 }

@@ -1,39 +1,28 @@
 using System.Globalization;
-using System.Text.Json.Nodes;
-using NannyOrleans.Ctl.Listings;
+using NannyOrleans.Protocol.Jobs;
+using NannyOrleans.Protocol.Protections;
 
 namespace NannyOrleans.Ctl.Tasks;
 
 /// <summary>What a plan, a rehearsal or a release upgrade has found, as sentences.</summary>
 internal static class ReleaseLines
 {
-    /// <summary>The name of the source.</summary>
-    public const string Source = "release";
-
     private const int MostProbes = 20;
 
-    // RehearsalReport.OnlyInOriginal.
-    private const string OnlyInOriginal = "it works in the original, but not on the copy";
-
     /// <summary>The release that a task leads to, such as <c>Debian 13</c>; null when it names none.</summary>
-    public static string? TargetOf(TaskSeen task) =>
-        Listing.Plain(task.Row["release"]?["to"]) is { Length: > 0 } version ? $"Debian {version}" : null;
+    public static string? TargetOf(TaskSeen task) => task.Patch.Release?.To is { Length: > 0 } version ? $"Debian {version}" : null;
 
     /// <summary>Whether an obstacle keeps the upgrade from running.</summary>
-    public static bool IsBlocked(TaskSeen task) => task.Why is "upgrade-blocked" || Obstacles(task).Any(Blocks);
+    public static bool IsBlocked(TaskSeen task) => task.Why is JobCode.UpgradeBlocked || task.Patch.Release?.Blockers() > 0;
 
     /// <summary>Whether a rehearsal has succeeded on a copy on which a service of the container did not run.</summary>
-    public static bool IsPartlyTried(TaskSeen task)
-    {
-        var reasons = (task.Row["rehearsal"]?["not_tried"] as JsonArray ?? []).Select(probe => Listing.Plain(probe?["problem"]));
-        return task.IsGood && reasons.Any(reason => reason?.StartsWith(OnlyInOriginal, StringComparison.Ordinal) is true);
-    }
+    public static bool IsPartlyTried(TaskSeen task) => task.IsGood && task.Patch.Rehearsal?.IsPartial() is true;
 
     /// <summary>How many obstacles are only warnings.</summary>
-    public static int Warnings(TaskSeen task) => Obstacles(task).Count(obstacle => !Blocks(obstacle));
+    public static int Warnings(TaskSeen task) => task.Patch.Release?.Obstacles.Count(obstacle => !obstacle.Blocks) ?? 0;
 
     /// <summary>How long the update took on the copy; null when none was tried.</summary>
-    public static string? Took(TaskSeen task) => task.Row["rehearsal"]?["seconds"]?.GetValue<int>() switch
+    public static string? Took(TaskSeen task) => task.Patch.Rehearsal?.Seconds switch
     {
         null => null,
         < 60 and var seconds => $"{seconds} s",
@@ -41,7 +30,7 @@ internal static class ReleaseLines
     };
 
     /// <summary>A size in MiB or GiB; <c>?</c> when it is not known.</summary>
-    public static string Size(JsonNode? bytes) => bytes?.GetValue<long>() switch
+    public static string Size(long? bytes) => bytes switch
     {
         null => "?",
         < (1L << 30) and var few => $"{(few + (1 << 20) - 1) >> 20} MiB",
@@ -53,43 +42,43 @@ internal static class ReleaseLines
 
     private static IEnumerable<string> OfRelease(TaskSeen task)
     {
-        if (task.Row["release"] is not JsonObject release)
+        if (task.Patch.Release is not { } release)
         {
             yield break;
         }
 
-        if (release["held"] is JsonArray { Count: > 0 } held)
+        if (Sentences.All(release.Held) is { } held)
         {
-            yield return $"These packages are held, and are not upgraded: {Listing.Plain(held)}.";
+            yield return $"These packages are held, and are not upgraded: {held}.";
         }
 
-        if (Listing.Plain(task.Row["mode"]) is "dry-run" && release["needed_bytes"] is { } needed)
+        if (task.Patch.Mode is PatchMode.DryRun && release.NeededBytes is { } needed)
         {
-            yield return $"Disk space: {Size(needed)} needed, {Size(release["free_bytes"])} free.";
+            yield return $"Disk space: {Size(needed)} needed, {Size(release.FreeBytes)} free.";
         }
 
-        foreach (var obstacle in Obstacles(task).OrderByDescending(Blocks))
+        foreach (var obstacle in release.Obstacles.OrderByDescending(obstacle => obstacle.Blocks))
         {
-            var words = Sentences.Join(Listing.Plain(obstacle["message"]), Listing.Plain(obstacle["cure"]));
-            yield return $"{(Blocks(obstacle) ? "Blocks the upgrade" : "Warning")}: {words}";
+            var words = Sentences.Join(obstacle.Message, obstacle.Cure);
+            yield return $"{(obstacle.Blocks ? "Blocks the upgrade" : "Warning")}: {words}";
         }
     }
 
     private static IEnumerable<string> OfRehearsal(TaskSeen task)
     {
-        if (task.Row["rehearsal"] is not JsonObject rehearsal)
+        if (task.Patch.Rehearsal is not { } rehearsal)
         {
             yield break;
         }
 
         var verdict = task.IsGood ? "worked" : "failed";
         yield return $"It {(IsPartlyTried(task) ? "was only partly tried" : verdict)} on a copy without a network, and took {Took(task)}.";
-        if (Probes(rehearsal["failed"]) is { } failed)
+        if (Probes(rehearsal.Failed) is { } failed)
         {
             yield return $"Failing on the copy afterwards: {failed}.";
         }
 
-        if (Probes(rehearsal["not_tried"]) is { } untried)
+        if (Probes(rehearsal.NotTried) is { } untried)
         {
             yield return $"Not tried on the copy: {untried}.";
         }
@@ -99,25 +88,20 @@ internal static class ReleaseLines
             yield return "To install it anyway, leave out --rehearse.";
         }
 
-        if (rehearsal["new_config_files"] is JsonArray { Count: > 0 } files)
+        if (Sentences.All(rehearsal.NewConfigFiles) is { } files)
         {
-            yield return $"Configuration files that you have changed get new versions: {Listing.Plain(files)}.";
+            yield return $"Configuration files that you have changed get new versions: {files}.";
         }
     }
 
-    private static string? Probes(JsonNode? list)
+    private static string? Probes(IReadOnlyList<ProbeResult> probes)
     {
-        if (list is not JsonArray { Count: > 0 } probes)
+        if (probes is [])
         {
             return null;
         }
 
-        var first = string.Join("; ", probes.Take(MostProbes).Select(probe => $"{probe?["name"]} ({probe?["problem"]})"));
+        var first = string.Join("; ", probes.Take(MostProbes).Select(probe => $"{probe.Name} ({probe.Problem})"));
         return probes.Count > MostProbes ? $"{first}; {probes.Count - MostProbes} more" : first;
     }
-
-    private static IEnumerable<JsonObject> Obstacles(TaskSeen task) =>
-        (task.Row["release"]?["obstacles"] as JsonArray ?? []).OfType<JsonObject>();
-
-    private static bool Blocks(JsonObject obstacle) => obstacle["blocks"]?.GetValue<bool>() is not false;
 }

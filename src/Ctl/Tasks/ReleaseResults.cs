@@ -1,25 +1,28 @@
-using System.Text.Json.Nodes;
+using NannyOrleans.Contracts.Operations;
+using NannyOrleans.Contracts.Patches;
 using NannyOrleans.Ctl.Listings;
+using NannyOrleans.Protocol.Jobs;
+using NannyOrleans.Readers;
 
 namespace NannyOrleans.Ctl.Tasks;
 
 /// <summary>The table of plans, rehearsals or release upgrades, and the exit code that follows from them.</summary>
 internal static class ReleaseResults
 {
-    private static readonly Column[] Columns =
+    private static Column<PatchView>[] Columns =>
     [
-        new("machine", row => row["name"]),
-        new("upgrade_to", row => ReleaseLines.TargetOf(new(row))),
-        new("result", row => Result(new(row))) { IsState = true, Lines = 2 },
-        new("installs", row => (row["release"]?["packages"] as JsonArray)?.Count) { Words = Installs, Rank = 2 },
-        new("removes", row => (row["packages_removed"] as JsonArray)?.Count) { Words = row => Known(row["packages_removed"]), Rank = 1 },
-        new("download_bytes", row => row["release"]?["download_bytes"])
+        new("machine", row => row.Name),
+        new("upgrade_to") { Value = row => ReleaseLines.TargetOf(new(row.As<TaskView>())) },
+        new("result") { Value = row => Result(new(row.As<TaskView>())), IsState = true, Lines = 2 },
+        new("installs") { Value = row => row.Value.Release?.Packages.Count, Words = row => Installs(row.Value), Rank = 2 },
+        new("removes") { Value = row => row.Value.PackagesRemoved?.Count, Words = row => Known(row.Value.PackagesRemoved), Rank = 1 },
+        new("download_bytes", row => row.Release!.DownloadBytes)
         {
             Title = "download",
-            Words = row => ReleaseLines.Size(row["release"]?["download_bytes"]),
+            Words = row => ReleaseLines.Size(row.Value.Release?.DownloadBytes),
             Rank = 3,
         },
-        new("id", row => new TaskSeen(row).Id) { IsId = true, Rank = 4 },
+        new("id", row => row.OperationId) { IsId = true, Rank = 4 },
     ];
 
     /// <summary>Whether a plan or rehearsal allows the upgrade, or the upgrade is done.</summary>
@@ -43,7 +46,7 @@ internal static class ReleaseResults
     /// <summary>Writes a row for each task, and below them what each has found.</summary>
     public static void Write(Listing listing, IReadOnlyList<TaskSeen> tasks)
     {
-        listing.Write(Columns, [.. tasks.Select(task => task.Row)], string.Empty);
+        listing.Write(Columns, [.. tasks.Select(task => task.Answer.As<PatchView>())], string.Empty);
         foreach (var task in tasks)
         {
             foreach (var line in LinesOf(task).OfType<string>())
@@ -55,8 +58,8 @@ internal static class ReleaseResults
 
     private static IEnumerable<string?> LinesOf(TaskSeen task)
     {
-        var isPlan = Listing.Plain(task.Row["mode"]) is "dry-run";
-        if (task.Names("packages_removed") is { } removed)
+        var isPlan = task.Patch.Mode is PatchMode.DryRun;
+        if (Sentences.All(task.Patch.PackagesRemoved) is { } removed)
         {
             yield return $"{(isPlan ? "Removes" : "Removed")}: {removed}.";
         }
@@ -72,43 +75,44 @@ internal static class ReleaseResults
         }
 
         yield return task.Trouble;
-        var evidence = task.Row["evidence"];
-        if ((evidence?["snapshot"] ?? evidence?["backup"]) is { } point && task.Why is not "rolled-back")
+        var evidence = task.View.Evidence;
+        if ((evidence?.Snapshot ?? evidence?.Backup) is { } point && task.Why is not JobCode.RolledBack)
         {
             // Without its name the newest snapshot is taken, which may be that of a later update.
-            var kept = Times.Read(evidence!["snapshot"]?["until"]) is { } end ? $" until {Times.Exact(end, TimeForm.Day)}" : null;
-            yield return $"To go back{kept}: nannyctl rollback {task.Name} --to {Listing.Plain(point["name"])}";
+            var kept = evidence!.Snapshot?.Until is { } end ? $" until {Times.Exact(end, TimeForm.Day)}" : null;
+            yield return $"To go back{kept}: nannyctl rollback {task.Name} --to {point.Name}";
         }
 
-        if (task is { Status: "failed", Id: not null })
+        if (task is { View.Status: "failed", Id: not null })
         {
             yield return $"To see the output: nannyctl task {task.Id}";
         }
     }
 
-    private static bool IsHeld(TaskSeen task) => task is { IsGood: true, Updates: 0 } && task.Names("packages_held") is not null;
+    private static bool IsHeld(TaskSeen task) => task is { IsGood: true, Updates: 0, Patch.PackagesHeld: [_, ..] };
 
+    // Csv has these words too, so they do not follow the server's.
     private static string Result(TaskSeen task)
     {
-        var warnings = ReleaseLines.Warnings(task) is > 0 and var count ? $", {Sentences.Count(count, "warning")}" : null;
+        var warnings = ReleaseLines.Warnings(task) is > 0 and var count ? $", {Wording.Count(count, "warning")}" : null;
         return task switch
         {
             _ when ReleaseLines.IsBlocked(task) => "blocked",
             _ when IsHeld(task) => "held",
-            { Status: "refused" } => "skipped",
-            { Why: "rehearsal-failed" } => "failed on a copy",
-            { IsGood: false } => task.StatusWords,
+            { View.Status: "refused" } => "skipped",
+            { Why: JobCode.RehearsalFailed } => "failed on a copy",
+            { View.Status: "failed", Why: JobCode.RolledBack } => "undone",
+            { IsGood: false } => task.View.Status,
             _ when ReleaseLines.IsPartlyTried(task) => $"partly tried{warnings}",
             _ when !IsGood(task) => "no next release",
-            _ when Listing.Plain(task.Row["mode"]) is "apply" => "upgraded",
+            { Patch.Mode: PatchMode.Apply } => "upgraded",
             _ when ReleaseLines.Took(task) is not null => $"worked on a copy{warnings}",
             _ => $"ready{warnings}",
         };
     }
 
     // An upgrade that the host has refused lists obstacles, and no packages.
-    private static string Installs(JsonObject row) =>
-        row["release"]?["packages"] is JsonArray { Count: > 0 } packages ? $"{packages.Count}" : "?";
+    private static string Installs(PatchView task) => task.Release?.Packages is [_, ..] packages ? $"{packages.Count}" : "?";
 
-    private static string Known(JsonNode? list) => list is JsonArray known ? $"{known.Count}" : "?";
+    private static string Known(IReadOnlyList<string>? list) => list is null ? "?" : $"{list.Count}";
 }

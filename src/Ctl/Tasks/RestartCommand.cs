@@ -1,22 +1,22 @@
 using System.CommandLine;
-using System.Text.Json.Nodes;
+using NannyOrleans.Contracts.Operations;
+using NannyOrleans.Contracts.Reboots;
 using NannyOrleans.Ctl.Listings;
 using NannyOrleans.Ctl.Machines;
+using NannyOrleans.Domain.Operations;
 
 namespace NannyOrleans.Ctl.Tasks;
 
 /// <summary><c>nannyctl restart</c></summary>
 internal static class RestartCommand
 {
-    private static readonly Column[] Columns =
+    private static Column<TaskView>[] Columns =>
     [
-        new("machine", row => row["name"]), new("result", row => row["status"])
+        new("machine", row => row.Name),
+        new("result", row => row.Status) { Words = row => Result(new(row)), IsState = true },
+        new("details")
         {
-            Words = row => Result(new(row)),
-            IsState = true,
-        },
-        new("details", row => new TaskSeen(row).Trouble ?? Listing.Plain(row["waiting_for"]))
-        {
+            Value = row => new TaskSeen(row).Trouble ?? row.Value.WaitingFor,
             Words = row => new TaskSeen(row).Why,
             Lines = 3,
         },
@@ -67,7 +67,7 @@ internal static class RestartCommand
                 ? await RestartServices(server, chosen, parsed.GetValue(reason), parsed.GetValue(wait), cancellation)
                 : await Restart(server, chosen, parsed.GetValue(reason), parsed.GetValue(force), parsed.GetValue(wait), cancellation);
             var listing = Listing.For(parsed);
-            listing.Write(Columns, [.. ended.Select(task => task.Row)], string.Empty);
+            listing.Write(Columns, [.. ended.Select(task => task.Answer)], string.Empty);
             TaskSeen.Explain(listing, ended);
             return TaskSeen.ExitCode(ended, task => task.IsGood || (!parsed.GetValue(wait) && !task.IsOver));
         }));
@@ -76,9 +76,9 @@ internal static class RestartCommand
 
     private static string Result(TaskSeen task) => task switch
     {
-        { IsGood: false } => task.Status,
-        _ when !task.IsSet("services_only") => "restarted",
-        _ when task.Names("services_restarted") is not null => task.RunsOldCode ? "left some services" : "restarted services",
+        { IsGood: false } => task.StatusText,
+        { Work: not WorkKind.ServiceRestart } => "restarted",
+        { Patch.ServicesRestarted: [_, ..] } => task.RunsOldCode ? "left some services" : "restarted services",
         { RunsOldCode: true } => "left all services",
         _ => "nothing to restart",
     };
@@ -112,8 +112,7 @@ internal static class RestartCommand
             return [.. silent];
         }
 
-        var ids = new JsonArray([.. names.Keys.Select(id => JsonValue.Create(id))]);
-        var order = new JsonObject { ["agent_ids"] = ids, ["reason"] = reason };
+        var order = Body.Of(new ServiceRestartRequest { AgentIds = [.. names.Keys], Reason = reason });
         var batch = await TaskBatch.Start(server, "api/service-restarts", order, names, cancellation);
         var ended = wait
             ? await batch.ToItsEnd(TaskWait.OnStandardError(), "Restarting services", cancellation)
@@ -126,14 +125,12 @@ internal static class RestartCommand
     {
         try
         {
-            return new(
-                await server.Post<JsonObject>(
-                    "api/reboots", new JsonObject { ["agent_id"] = machine.Id, ["reason"] = reason, ["force"] = force }, cancellation));
+            var request = Body.Of(new RebootRequest(machine.Id, reason) { Force = force });
+            return new(await server.Post<TaskView>("api/reboots", request, cancellation));
         }
         catch (CtlFailure failure)
         {
-            return TaskSeen.Refused(
-                machine.Id, machine.Name, new JsonObject { ["message"] = failure.Message }, failure.IsAway ? "unknown" : "refused");
+            return TaskSeen.Refused(machine, failure, failure.IsAway ? "unknown" : "refused");
         }
     }
 }

@@ -1,5 +1,7 @@
 using System.Text.Json.Nodes;
-using NannyOrleans.Ctl.Listings;
+using NannyOrleans.Contracts.Batches;
+using NannyOrleans.Contracts.Operations;
+using NannyOrleans.Contracts.Patches;
 
 namespace NannyOrleans.Ctl.Tasks;
 
@@ -23,8 +25,8 @@ internal sealed class TaskBatch(NannyServer server, string id, IReadOnlyDictiona
     public static async Task<TaskBatch> Start(
         NannyServer server, string path, JsonObject order, IReadOnlyDictionary<string, string> names, CancellationToken cancellation)
     {
-        var batch = await server.Post<JsonObject>(path, order, cancellation);
-        return new(server, Listing.Plain(batch["id"])!, names);
+        var batch = await server.Post<BatchView>(path, order, cancellation);
+        return new(server, batch.Value.Id, names);
     }
 
     /// <summary>Waits for all targets, and gives what came of each.</summary>
@@ -39,7 +41,7 @@ internal sealed class TaskBatch(NannyServer server, string id, IReadOnlyDictiona
     public async Task<IReadOnlyList<TaskSeen>> UntilBegun(CancellationToken cancellation)
     {
         var targets = await Targets(cancellation);
-        for (var polls = 0; polls < MostPolls && targets.Any(target => target is { Status: "waiting", Why: null }); polls++)
+        for (var polls = 0; polls < MostPolls && targets.Any(target => target is { View.Status: "waiting", Why: null }); polls++)
         {
             await Task.Delay(PollEvery, TimeProvider.System, cancellation);
             targets = await Targets(cancellation);
@@ -51,44 +53,45 @@ internal sealed class TaskBatch(NannyServer server, string id, IReadOnlyDictiona
     /// <summary>Reads how each target stands now.</summary>
     public async Task<IReadOnlyList<TaskSeen>> Targets(CancellationToken cancellation)
     {
-        var batch = await server.Get<JsonObject>($"api/patches/batches/{id}", cancellation);
-        return [.. batch["targets"]!.AsArray().Select(target => Named(target!.AsObject()))];
+        var batch = await server.Get<BatchView>($"api/patches/batches/{id}", cancellation);
+        return [.. batch.Each(view => view.Targets).Select(Named)];
     }
 
     private async Task<IReadOnlyList<TaskSeen>> TargetsWithSteps(CancellationToken cancellation)
     {
         var targets = await Targets(cancellation);
-        foreach (var target in targets.Where(target => target is { IsOver: false, Id: not null }).Take(MostWithSteps))
+        var running = targets.Index().Where(target => target.Item is { IsOver: false, Id: not null }).Take(MostWithSteps).ToArray();
+        var withSteps = targets.ToArray();
+        foreach (var (place, target) in running)
         {
-            target.Row["steps"] = (await server.Get<JsonObject>($"api/patches/{target.Id}", cancellation))["steps"]?.DeepClone();
+            var steps = (await server.Get<TaskView>($"api/patches/{target.Id}", cancellation))[task => task.Steps];
+            withSteps[place] = new(new Body<TaskView>(target.Answer.Document) { [task => task.Steps] = steps?.DeepClone() });
         }
 
-        return targets;
+        return withSteps;
     }
 
-    private TaskSeen Named(JsonObject target)
+    private TaskSeen Named(Answer<BatchTargetView> target)
     {
-        var machine = Listing.Plain(target["agent_id"])!;
-        var task =
-            TaskSeen.Refused(machine, names.GetValueOrDefault(machine, machine), target["refusal"], Listing.Plain(target["status"])!);
-        task.Row["operation_id"] = target["operation_id"]?.DeepClone();
-        if (target["source"] is { } source)
+        var row = TaskSeen.RowOf(target, names);
+        row[task => task.OperationId] = target.Value.OperationId;
+        if (target.Value.Source is { } source)
         {
-            task.Row["source"] = source.DeepClone();
+            new Body<PatchView>(row)[patch => patch.Source] = source;
         }
 
-        if (target["waiting_for"] is { } reason)
+        if (target.Value.WaitingFor is { } reason)
         {
-            task.Row["waiting_for"] = reason.DeepClone();
+            row[task => task.WaitingFor] = reason;
         }
 
-        return task;
+        return new(row);
     }
 
     // One list for all of them, and not a request for each.
     private async Task<IReadOnlyList<TaskSeen>> WithOperations(IReadOnlyList<TaskSeen> targets, CancellationToken cancellation)
     {
-        var operations = TaskSeen.ById(await server.GetAll<JsonObject>($"api/patches?batch={id}", cancellation));
+        var operations = TaskSeen.ById(await server.ListAll<TaskView>($"api/patches?batch={id}", cancellation));
         return [.. targets.Select(target => operations.GetValueOrDefault(target.Id ?? string.Empty, target))];
     }
 }

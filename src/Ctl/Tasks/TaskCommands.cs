@@ -1,10 +1,13 @@
 using System.CommandLine;
-using System.Text.Json.Nodes;
+using NannyOrleans.Contracts.Operations;
+using NannyOrleans.Contracts.Patches;
 using NannyOrleans.Ctl.Completion;
 using NannyOrleans.Ctl.Listings;
 using NannyOrleans.Ctl.Machines;
 using NannyOrleans.Ctl.Protections;
 using NannyOrleans.Ctl.Schedules;
+using NannyOrleans.Domain.Operations;
+using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Ctl.Tasks;
 
@@ -16,20 +19,36 @@ internal static class TaskCommands
     private const int MostMachinesOneByOne = 10;
     private const int MostOfAPage = 1000;
 
-    internal static Column[] Columns { get; } =
+    internal static Column<TaskView>[] Columns =>
     [
-        new("id", row => new TaskSeen(row).Id) { IsId = true },
-        new("task", row => new TaskSeen(row).What) { After = "machine", Lines = 2, Least = 17 },
-        new("machine", row => row["name"]),
-        new("status", row => row["status"]) { Words = row => new TaskSeen(row).StatusWords, IsState = true },
-        new("asked", row => row["created_at"]) { Title = "when", Time = TimeForm.Minute, Rank = 1 },
-        new("by", row => row["requested_by"]) { Rank = 3 },
-        new("details", row => new TaskSeen(row).Trouble ?? Listing.Plain(row["waiting_for"]))
+        new("id") { Value = row => row.Value.Key, IsId = true },
+        new("task")
         {
-            Words = row => new TaskSeen(row).Why ?? new TaskSeen(row).Step,
+            Value = row => ReleasedTaskNames.Of(new(row)),
+            Words = row => new TaskSeen(row).Title,
+            After = "machine",
+            Lines = 2,
+            Least = 17,
+        },
+        new("machine", row => row.Name),
+        new("status", row => row.Status) { Words = row => new TaskSeen(row).StatusText, IsState = true },
+        new("asked", row => row.CreatedAt) { Title = "when", Time = TimeForm.Minute, Rank = 1 },
+        new("by", row => row.RequestedBy) { Rank = 3 },
+        new("details")
+        {
+            Value = row => new TaskSeen(row).Trouble ?? row.Value.WaitingFor,
+            Words = row => row.Value.Summary ?? new TaskSeen(row).Why ?? new TaskSeen(row).Step,
             Rank = 2,
             Lines = 3,
         },
+    ];
+
+    private static Column<PackageChange>[] PackageColumns =>
+    [
+        new("package", row => row.Name),
+        new("installed", row => row.From),
+        new("available", row => row.To),
+        new("kind") { Value = row => KindOf(row.Value), IsState = true },
     ];
 
     public static Command Build()
@@ -117,13 +136,14 @@ internal static class TaskCommands
             var tasks = await Newest(call, query, chosen, parsed.GetValue(last) ? MostOfAPage : most);
             if (parsed.GetValue(last))
             {
-                var newest = tasks.FirstOrDefault(task => Listing.Plain(task.Row["mode"]) is "apply")
+                var newest = tasks.FirstOrDefault(task => task.View.Mode == ApiJson.WordOf(PatchMode.Apply))
                     ?? throw new CtlFailure("There is no such installation.");
                 return await One(server, parsed, newest.Id!, parsed.GetValue(follow), cancel: false, cancellation);
             }
 
             Listing.For(parsed).Write(
-                Columns, [.. tasks.Select(task => task.Row)], parsed.GetValue(running) ? "Nothing is running." : "There are no tasks yet.");
+                Columns, [.. tasks.Select(task => task.Answer)],
+                parsed.GetValue(running) ? "Nothing is running." : "There are no tasks yet.");
             return ExitCodes.Done;
         }));
         return command;
@@ -135,17 +155,17 @@ internal static class TaskCommands
     public static async Task<IReadOnlyList<TaskSeen>> List(NannyServer server, string query, CancellationToken cancellation)
     {
         var all = new List<TaskSeen>();
-        foreach (var (path, kind) in new[] { ("patches", "patch"), ("reboots", "reboot") })
+        foreach (var (path, kind) in new[] { ("patches", OperationKind.Patch), ("reboots", OperationKind.Reboot) })
         {
-            foreach (var row in await server.Get<IReadOnlyList<JsonObject>>($"api/{path}?{query}", cancellation))
-            {
-                row["kind"] = kind;
-                all.Add(new(row));
-            }
+            var rows = await server.List<TaskView>($"api/{path}?{query}", cancellation);
+            all.AddRange(rows.Select(row => WithKind(row, ApiJson.WordOf(kind))));
         }
 
         return all;
     }
+
+    private static TaskSeen WithKind(Answer<TaskView> task, string? kind) =>
+        new(new Body<TaskView>(task.Document) { [view => view.Kind] = kind });
 
     private static async Task<TaskSeen[]> Newest(Invocation call, string query, IReadOnlyList<Machine>? chosen, int most)
     {
@@ -166,14 +186,14 @@ internal static class TaskCommands
         {
             var ids = chosen.SelectMany(machine => machine.Ids).ToHashSet();
             var newest = await List(call.Server, $"per_page={MostOfAPage}{query}", call.Cancellation);
-            tasks.AddRange(newest.Where(task => ids.Contains(task.Machine)));
+            tasks.AddRange(newest.Where(task => ids.Contains(task.View.AgentId)));
             if (newest.Count >= MostOfAPage && tasks.Count < most)
             {
                 Sentences.Warn($"Only the newest {MostOfAPage} tasks were searched. For older ones, choose fewer machines.");
             }
         }
 
-        return [.. tasks.OrderByDescending(task => Times.Read(task.Row["created_at"])).Take(most)];
+        return [.. tasks.OrderByDescending(task => task.View.CreatedAt).Take(most)];
     }
 
     // An id begins with its time, so its task is among the first ones from then on.
@@ -192,19 +212,27 @@ internal static class TaskCommands
     private static async Task<int> One(
         NannyServer server, ParseResult parsed, string id, bool follow, bool cancel, CancellationToken cancellation)
     {
-        var kind = Listing.Plain((await server.Get<JsonObject>($"api/operations/{Uri.EscapeDataString(id)}", cancellation))["kind"]);
-        var path = $"api/{kind switch { "patch" => "patches", "reboot" => "reboots", "diagnosis" => "diagnoses", _ => "operations" }}/{Uri.EscapeDataString(id)}";
+        var operation = await server.Get<OperationView>($"api/operations/{Uri.EscapeDataString(id)}", cancellation);
+        var kind = operation.Value.Kind;
+        var resource = kind switch
+        {
+            OperationKind.Patch => "patches",
+            OperationKind.Reboot => "reboots",
+            OperationKind.Diagnosis => "diagnoses",
+            _ => "operations",
+        };
+        var path = $"api/{resource}/{Uri.EscapeDataString(id)}";
         if (cancel)
         {
-            if (kind is not ("patch" or "reboot"))
+            if (kind is not (OperationKind.Patch or OperationKind.Reboot))
             {
                 throw new CtlFailure("This task can't be cancelled alone. To end its rolling update: nannyctl rolling-update end CLUSTER");
             }
 
-            await server.Post<JsonObject>($"{path}/cancel", null, cancellation);
+            await server.Post<TaskView>($"{path}/cancel", null, cancellation);
         }
 
-        if (follow && kind is "patch")
+        if (follow && kind is OperationKind.Patch)
         {
             await Follow(server, path, cancellation);
         }
@@ -213,9 +241,9 @@ internal static class TaskCommands
             ? (await TaskWait.OnStandardError().ForAll($"Waiting for task {id}", async () => [await Read()], cancellation))[0]
             : await Read();
         var listing = Listing.For(parsed);
-        if (!listing.Write(task.Row))
+        if (!listing.Write(task.Answer))
         {
-            listing.Write(Columns, [task.Row], string.Empty);
+            listing.Write(Columns, [task.Answer], string.Empty);
             if (listing.IsTable)
             {
                 Show(listing, task, withOutput: !follow);
@@ -225,25 +253,17 @@ internal static class TaskCommands
 
         return follow && !task.IsGood ? ExitCodes.Failed : ExitCodes.Done;
 
-        async Task<TaskSeen> Read()
-        {
-            var row = await server.Get<JsonObject>(path, cancellation);
-            row["kind"] = kind;
-            return new(row);
-        }
+        async Task<TaskSeen> Read() => WithKind(await server.Get<TaskView>(path, cancellation), operation.Text(view => view.Kind));
     }
 
     private static void Show(Listing listing, TaskSeen task, bool withOutput)
     {
-        if (task.Row["packages"] is JsonArray { Count: > 0 } packages)
+        if (task.Answer.As<PatchView>().Each(patch => patch.Packages) is [_, ..] packages)
         {
-            listing.Write(
-                [new("package", row => row["name"]), new("installed", row => row["from"]), new("available", row => row["to"]),
-                    new("kind", row => KindOf(row)) { IsState = true }],
-                [.. packages.OfType<JsonObject>()], string.Empty);
+            listing.Write(PackageColumns, packages, string.Empty);
         }
 
-        if (task.Row["checks"] is JsonArray { Count: > 0 })
+        if (task.View.Checks is [_, ..])
         {
             DiagnoseCommand.Write(listing, [task]);
             return;
@@ -251,8 +271,8 @@ internal static class TaskCommands
 
         if (withOutput)
         {
-            TaskOutput.Write(Console.Out, Listing.Plain(task.Row["kind"]) is "patch" ? null : Listing.Plain(task.Row["stdout"]));
-            TaskOutput.Write(Console.Out, Listing.Plain(task.Row["stderr"]));
+            TaskOutput.Write(Console.Out, task.View.Kind == ApiJson.WordOf(OperationKind.Patch) ? null : task.View.Stdout);
+            TaskOutput.Write(Console.Out, task.View.Stderr);
         }
 
         // The cause comes last, where a long output does not push it off the screen.
@@ -263,14 +283,14 @@ internal static class TaskCommands
         }
     }
 
-    private static string? KindOf(JsonObject package)
+    private static string? KindOf(PackageChange package)
     {
-        if (package["security"]?.GetValue<bool>() is true)
+        if (package.Security)
         {
             return "security";
         }
 
-        return TaskSeen.IsOfUnknownKind(package) ? "maybe security" : null;
+        return package.SecurityUnknown ? "maybe security" : null;
     }
 
     // An update's own standard output is its result for programs, which the end of the task shows as a table; what the package manager
@@ -282,10 +302,10 @@ internal static class TaskCommands
             $"{path}/output?follow=true",
             item =>
             {
-                if (item.EventType is "output" && NannyServer.Read<JsonObject>(item.Data) is var said
-                    && Listing.Plain(said["channel"]) is "stderr")
+                if (item.EventType is "output"
+                    && Answer.Parse<OutputEvent>(item.Data).Value is { Channel: OutputChannel.StandardError } said)
                 {
-                    output.Add(Listing.Plain(said["text"]));
+                    output.Add(said.Text);
                 }
 
                 return item.EventType is "end";

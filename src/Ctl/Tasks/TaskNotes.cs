@@ -1,5 +1,6 @@
-using System.Text.Json.Nodes;
-using NannyOrleans.Ctl.Listings;
+using NannyOrleans.Protocol.Applications;
+using NannyOrleans.Protocol.Jobs;
+using NannyOrleans.Readers;
 
 namespace NannyOrleans.Ctl.Tasks;
 
@@ -15,47 +16,47 @@ internal static class TaskNotes
             yield return line;
         }
 
-        if (task.Names("services_restarted") is { } restarted)
+        if (Sentences.All(task.Patch.ServicesRestarted) is { } restarted)
         {
             yield return $"Restarted services: {restarted}.";
         }
 
-        if (task.Names("services_failed") is { } failed && task.Why is not "service-failed")
+        if (Sentences.All(task.Patch.ServicesFailed) is { } failed && task.Why is not JobCode.ServiceFailed)
         {
             yield return $"These services did not start again: {failed}.";
         }
 
-        if (task.Names("services_to_restart") is { } left)
+        if (Sentences.All(task.Patch.ServicesToRestart) is { } left)
         {
             yield return $"These services still run old code: {left}. {CureOfOldCode(task)}";
         }
 
-        if (task.Names("security_left_open") is { } open && task.Why is not "security-left-open")
+        if (Sentences.All(task.Patch.SecurityLeftOpen) is { } open && task.Why is not "security-left-open")
         {
             yield return $"These security updates can't be installed: {open}.";
         }
 
-        foreach (var gap in task.Row["gaps"] as JsonArray ?? [])
+        foreach (var gap in task.Patch.Gaps ?? [])
         {
-            yield return $"Fixes can't arrive: {Listing.Plain(gap?["message"])}";
+            yield return $"Fixes can't arrive: {gap.Message}";
         }
 
-        if (task.Names("not_checked") is { } unknown)
+        if (Sentences.All(task.Patch.NotChecked) is { } unknown)
         {
             yield return $"Not checked: {unknown}. To see why: nannyctl applications {task.Name}";
         }
 
-        if (task.Names("new_config_files") is { } files)
+        if (Sentences.All(task.Patch.NewConfigFiles) is { } files)
         {
             yield return $"Your changed configuration files were kept. Compare them with their new versions: {files}.";
         }
 
-        foreach (var volume in task.Row["evidence"]?["removed_backups"] as JsonArray ?? [])
+        foreach (var volume in task.View.Evidence?.RemovedBackups ?? [])
         {
-            yield return $"Removed the older backup {Listing.Plain(volume)}.";
+            yield return $"Removed the older backup {volume}.";
         }
 
-        var warnings = (task.Row["warnings"] as JsonArray ?? []).Append(task.Row["warning"]).Select(Listing.Plain).OfType<string>();
+        var warnings = (task.Patch.Warnings ?? []).Append(task.View.Warning).OfType<string>();
         foreach (var warning in warnings.TakeLast(MostWarnings))
         {
             yield return $"Warning: {warning}";
@@ -65,33 +66,27 @@ internal static class TaskNotes
     /// <summary>The helper script of a task, and how each command before and after it has ended.</summary>
     public static IEnumerable<string> OfCommands(TaskSeen task)
     {
-        if (Listing.Plain(task.Row["helper_script"]) is { } address)
+        if (task.Patch.HelperScript is { } address)
         {
             yield return $"Helper script: {address}";
         }
 
-        foreach (var run in (task.Row["commands"] as JsonArray ?? []).OfType<JsonObject>())
+        foreach (var answer in task.Answer.Each(view => view.Commands))
         {
-            var when = Listing.Plain(run["when"]) switch
-            {
-                "before" => "before the update",
-                "after" => "after the update",
-                "after-rollback" => "after the rollback",
-                var other => other,
-            };
-            var end = Listing.Plain(run["succeeded"]) is "true" ? "succeeded." : $"failed: {Listing.Plain(run["problem"])}";
-            yield return $"The command {when} {end}";
+            var run = answer.Value;
+            var command = Enum.IsDefined(run.When) ? CommandRun.NameOf(run.When) : $"the command {answer.Text(row => row.When)}";
+            yield return $"{Wording.Capital(command)} {(run.Succeeded ? "succeeded." : $"failed: {run.Problem}")}";
         }
     }
 
     private static string CureOfOldCode(TaskSeen task)
     {
-        if (task.IsSet("on_host"))
+        if (task.Patch.OnHost)
         {
             return "Restart the host, or run a rolling update.";
         }
 
-        if (task.Row["services_restarted"] is not null)
+        if (task.Patch.ServicesRestarted is not null)
         {
             return "Restart the machine when you can.";
         }

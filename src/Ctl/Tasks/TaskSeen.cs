@@ -1,111 +1,106 @@
 using System.Text.Json.Nodes;
+using NannyOrleans.Contracts.Batches;
+using NannyOrleans.Contracts.Operations;
+using NannyOrleans.Contracts.Patches;
 using NannyOrleans.Ctl.Listings;
 using NannyOrleans.Ctl.Machines;
+using NannyOrleans.Domain;
+using NannyOrleans.Domain.Operations;
+using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Ctl.Tasks;
 
-/// <summary>An update, check, restart or diagnosis of one machine, as the API has it.</summary>
-/// <param name="Row">All its fields.</param>
-internal sealed record TaskSeen(JsonObject Row)
+/// <summary>A task of any kind, or a machine for which none was begun, with the rules by which commands judge it.</summary>
+internal sealed class TaskSeen(Answer<TaskView> answer)
 {
     private const string SilentAgent = "Its agent, or its host's agent, does not report. Run there: systemctl status nannyagent";
 
-    private static readonly string[] Unfinished = ["waiting", "pending", "running"];
+    /// <summary>Takes a document that this program has put together.</summary>
+    public TaskSeen(Body<TaskView> made)
+        : this(new Answer<TaskView>(made.Document))
+    {
+    }
 
-    public string? Id => Text("operation_id") ?? Text("id");
+    public Answer<TaskView> Answer => answer;
 
-    public string Name => Text("name") ?? Text("agent_id") ?? string.Empty;
+    public TaskView View => answer.Value;
+
+    /// <summary>The members of a check or update. Another task has none of those that only they have.</summary>
+    public PatchView Patch => answer.As<PatchView>().Value;
+
+    /// <summary>Null where no task was begun.</summary>
+    public string? Id => View.OperationId ?? View.Id;
+
+    public string Name => View.Called;
 
     /// <summary>Its source of updates; null for packages.</summary>
-    public string? Source => Text("source") is "packages" ? null : Text("source");
+    public string? Source => Patch.Source is SourceName.Packages ? null : Patch.Source;
 
-    /// <summary>Its machine, with its source unless that is packages or the release, which stands alone.</summary>
-    public string Title => Source is null or ReleaseLines.Source ? Name : $"{Name} ({Source})";
+    /// <summary>Its machine, with its source where that tells something.</summary>
+    public string Subject => SubjectOf(Name, Source);
 
-    /// <summary>The applications that an installation runs although their newest version is not known.</summary>
-    public JsonNode[] WithoutVersion => [.. (Row["without_version"] as JsonArray ?? []).OfType<JsonNode>()];
+    /// <summary>What it does, in the server's words. An older server has none.</summary>
+    public string? Title => View.Title ?? View.Mode ?? View.Kind;
 
-    /// <summary>The id of its machine.</summary>
-    public string Machine => Text("agent_id") ?? string.Empty;
+    /// <summary>Its status in the server's words for people. An older server has none.</summary>
+    public string StatusText => View.StatusText ?? View.Status;
 
-    public string Status => Text("status") ?? "unknown";
-
-    public bool IsOver => !Unfinished.Contains(Status);
-
-    public bool IsGood => Status is "succeeded" or "completed";
-
-    /// <summary>How many updates it found, or has installed; null when not known.</summary>
-    public int? Updates => (Row["packages"] as JsonArray)?.Count;
-
-    /// <summary>How many of them are for security; null when not known.</summary>
-    public int? SecurityUpdates => (Row["packages"] as JsonArray)?.Count(package => package?["security"]?.GetValue<bool>() is true);
-
-    /// <summary>How many of them may be for security, since their repository marks nothing.</summary>
-    public int UnknownUpdates => (Row["packages"] as JsonArray)?.Count(IsOfUnknownKind) ?? 0;
-
-    /// <summary>How many packages would be, or were, removed.</summary>
-    public int Removals => (Row["packages_removed"] as JsonArray)?.Count ?? 0;
-
-    /// <summary>Whether a check has found anything to do.</summary>
-    public bool HasWork => Updates > 0 || Removals > 0 || RestartsServices || WithoutVersion is not [];
-
-    /// <summary>Whether a check has found services that its installation would restart.</summary>
-    public bool RestartsServices => IsSet("restart_services") && RunsOldCode;
-
-    /// <summary>Whether services still run old code.</summary>
-    public bool RunsOldCode => Names("services_to_restart") is not null;
-
-    /// <summary>Whether it has found security updates that can't be installed.</summary>
-    public bool LeavesOpen => Names("security_left_open") is not null;
-
-    /// <summary>Why it did not succeed, and what helps; null when it did.</summary>
-    public string? Trouble =>
-        Row["failure"] is JsonObject failure ? Sentences.Join(Listing.Plain(failure["message"]), Listing.Plain(failure["cure"])) : null;
-
-    /// <summary>Its status for a person. An update that failed and was rolled back is undone.</summary>
-    public string StatusWords => Status switch
-    {
-        "failed" when Why is "rolled-back" => "undone",
-        "succeeded" when ReleaseLines.IsBlocked(this) => "blocked",
-        "succeeded" when ReleaseLines.IsPartlyTried(this) => "partly tried",
-        _ => Status,
-    };
-
-    /// <summary>Why it did not succeed, or what it waits for, in a word or two for a table.</summary>
-    public string? Why => Listing.Plain(Row["failure"]?["code"]) ?? Text("waiting_for");
-
-    /// <summary>Whether nobody can expect it of this machine: a VM that is not updated from here, or a template.</summary>
-    public bool IsOutOfReach => Listing.Plain(Row["failure"]?["code"]) is "requires-agent" or "not-covered" or "checks-only" or "template";
-
-    /// <summary>The step that runs, such as <c>step 2 of 6: Download</c>; null for a task that has ended or has no steps.</summary>
-    public string? Step
+    /// <summary>What it does. An older server says that with its mode and flags.</summary>
+    public WorkKind Work
     {
         get
         {
-            if (IsOver || Row["steps"]?["titles"] is not JsonArray titles || Row["steps"]!["current"]?.GetValue<int>() is not { } current)
+            var flags = answer.As<BatchView>(); // it has the same ones, and no other record shows them
+            var servicesOnly = (bool?)flags[batch => batch.ServicesOnly] is true;
+            if (answer[task => task.Work] is not null || (View.Mode is null && !servicesOnly))
             {
-                return null;
+                return View.Work;
             }
 
-            return $"step {current + 1} of {titles.Count}: {titles.ElementAtOrDefault(current)}";
+            var rehearse = (bool?)flags[batch => batch.Rehearse] is true;
+            var download = (bool?)flags[batch => batch.Download] is true;
+            return StoredWork.KindOf(Patch.Mode, Patch.Source, rehearse, download, servicesOnly);
         }
     }
 
-    /// <summary>What it does, in a person's words.</summary>
-    public string What => (Text("kind"), Text("mode")) switch
-    {
-        ("reboot", _) => "restart",
-        ("diagnosis", _) => "diagnose",
-        ("patch", _) when IsSet("services_only") => "restart services",
-        ("patch", _) when IsSet("rehearse") => Source is ReleaseLines.Source ? "rehearsal of a release upgrade" : "rehearsal of updates",
-        ("patch", _) when IsSet("download") => "download",
-        ("patch", "dry-run") when Source is ReleaseLines.Source => "plan of a release upgrade",
-        ("patch", _) when Source is ReleaseLines.Source && ReleaseLines.TargetOf(this) is { } next => $"release upgrade to {next}",
-        ("patch", _) when Source is ReleaseLines.Source => "release upgrade",
-        ("patch", "apply") => "install updates",
-        ("patch", _) => "check for updates",
-        var (kind, _) => kind ?? string.Empty,
-    };
+    /// <summary>A target of a batch waits before it has a task.</summary>
+    public bool IsOver => View is { IsOver: true, Status: not "waiting" };
+
+    public bool IsGood => View.Status is "succeeded" or "completed";
+
+    /// <summary>How many updates it found, or has installed; null when not known.</summary>
+    public int? Updates => Patch.Packages?.Count;
+
+    /// <summary>How many of them are for security; null when not known.</summary>
+    public int? SecurityUpdates => Patch.Packages?.Count(package => package.Security);
+
+    /// <summary>How many of them may be for security, since their repository marks nothing.</summary>
+    public int UnknownUpdates => Patch.Packages?.Count(package => package is { SecurityUnknown: true, Security: false }) ?? 0;
+
+    /// <summary>Whether a check has found anything to do.</summary>
+    public bool HasWork => Patch is { Packages: [_, ..] } or { PackagesRemoved: [_, ..] } or { WithoutVersion: [_, ..] }
+        || (Patch.RestartServices && RunsOldCode);
+
+    /// <summary>Whether services still run old code.</summary>
+    public bool RunsOldCode => Patch.ServicesToRestart is [_, ..];
+
+    /// <summary>Whether it has found security updates that can't be installed.</summary>
+    public bool LeavesOpen => Patch.SecurityLeftOpen is [_, ..];
+
+    /// <summary>Why it did not succeed, and what helps; null when it did.</summary>
+    public string? Trouble =>
+        answer.Part(task => task.Failure) is { } failure ? Sentences.Join(failure.Value.Message, ApiJson.CureOf(failure)) : null;
+
+    /// <summary>Why it did not succeed, or what it waits for, in a word or two for a table.</summary>
+    public string? Why => View.Failure is { Code: [_, ..] code } ? code : View.WaitingFor;
+
+    /// <summary>Whether nobody can expect it of this machine: a VM that is not updated from here, or a template.</summary>
+    public bool IsOutOfReach => View.Failure?.Code is "requires-agent" or JobCode.NotCovered or "checks-only" or JobCode.Template;
+
+    /// <summary>The step that runs, such as <c>step 2 of 6: Download</c>; null for a task that has ended or has no steps.</summary>
+    public string? Step => !IsOver && View.Steps is { } steps
+        ? $"step {steps.Current + 1} of {steps.Titles.Count}: {steps.Titles.ElementAtOrDefault(steps.Current)}"
+        : null;
 
     /// <summary>
     /// Packages that were removed, or not touched though there are updates of them, each with what became of it; null when there are none.
@@ -114,12 +109,19 @@ internal sealed record TaskSeen(JsonObject Row)
     {
         get
         {
-            var parts = new[] { ("removed", "packages_removed"), ("held", "packages_held"), ("kept back", "packages_kept_back"), ("failed", "packages_failed") }
-                .Where(part => Row[part.Item2] is JsonArray { Count: > 0 })
-                .Select(part => $"{part.Item1}: {Listing.Plain(Row[part.Item2])}");
+            (string Fate, IReadOnlyList<string>? Names)[] lists =
+            [
+                ("removed", Patch.PackagesRemoved), ("held", Patch.PackagesHeld), ("kept back", Patch.PackagesKeptBack),
+                ("failed", Patch.PackagesFailed),
+            ];
+            var parts = lists.Where(list => list.Names is [_, ..]).Select(list => $"{list.Fate}: {Sentences.All(list.Names)}");
             return string.Join("; ", parts) is { Length: > 0 } all ? all : null;
         }
     }
+
+    /// <summary>Names a machine, with its source unless that is packages or the release, which stands alone.</summary>
+    public static string SubjectOf(string name, string? source) =>
+        source is null or SourceName.Packages || StoredWork.IsOfRelease(source) ? name : $"{name} ({source})";
 
     /// <summary>Reads those again that have not ended, from below a path of the API.</summary>
     public static async Task<IReadOnlyList<TaskSeen>> Read(
@@ -128,7 +130,7 @@ internal sealed record TaskSeen(JsonObject Row)
         var now = new List<TaskSeen>();
         foreach (var task in started)
         {
-            now.Add(task is { Id: { } id, IsOver: false } ? new(await server.Get<JsonObject>($"api/{path}/{id}", cancellation)) : task);
+            now.Add(task is { Id: { } id, IsOver: false } ? new(await server.Get<TaskView>($"api/{path}/{id}", cancellation)) : task);
         }
 
         return now;
@@ -139,14 +141,14 @@ internal sealed record TaskSeen(JsonObject Row)
     {
         foreach (var task in tasks.Where(task => task is { Trouble: not null, IsOutOfReach: false }))
         {
-            listing.Say($"{task.Title}: {task.Trouble}");
+            listing.Say($"{task.Subject}: {task.Trouble}");
         }
 
         foreach (var task in tasks)
         {
             foreach (var note in TaskNotes.Of(task))
             {
-                listing.Say($"{task.Title}: {note}");
+                listing.Say($"{task.Subject}: {note}");
             }
         }
 
@@ -171,26 +173,31 @@ internal sealed record TaskSeen(JsonObject Row)
 
     /// <summary>A task that was not begun, because it would wait for an agent that does not report.</summary>
     public static TaskSeen Silent(Machine machine) =>
-        Refused(machine.Id, machine.Name,
-            new JsonObject { ["code"] = "agent-offline", ["message"] = SilentAgent });
+        Refused(machine.Id, machine.Name, Body.Of(new Refusal("agent-offline", SilentAgent)).Document);
 
     /// <summary>Tasks by their ids. While a list is read page by page it grows, and the same one comes twice.</summary>
-    public static IReadOnlyDictionary<string, TaskSeen> ById(IEnumerable<JsonObject> rows) =>
+    public static IReadOnlyDictionary<string, TaskSeen> ById(IEnumerable<Answer<TaskView>> rows) =>
         rows.Select(row => new TaskSeen(row)).DistinctBy(task => task.Id).ToDictionary(task => task.Id!);
 
-    /// <summary>A task that there is not, because the server refuses it or could not be asked.</summary>
-    public static TaskSeen Refused(string id, string name, JsonNode? failure, string status = "refused") =>
-        new(new JsonObject { ["agent_id"] = id, ["name"] = name, ["status"] = status, ["failure"] = failure?.DeepClone() });
+    /// <summary>A task that was not begun, because its request has failed.</summary>
+    public static TaskSeen Refused(Machine machine, CtlFailure failure, string status = "refused") =>
+        Refused(machine.Id, machine.Name, new Body<Refusal>([]) { [refusal => refusal.Message] = failure.Message }.Document, status);
 
-    /// <summary>Whether nobody knows if an update is for security.</summary>
-    public static bool IsOfUnknownKind(JsonNode? package) =>
-        package?["security_unknown"]?.GetValue<bool>() is true && package["security"]?.GetValue<bool>() is not true;
+    /// <summary>A target of a batch, before its task is read or where it has none.</summary>
+    public static Body<TaskView> RowOf(Answer<BatchTargetView> target, IReadOnlyDictionary<string, string> names)
+    {
+        var id = target.Value.AgentId;
+        return RowOf(id, names.GetValueOrDefault(id, id), target[view => view.Refusal], target.Value.Status);
+    }
 
-    /// <summary>A list with commas; null when it is empty or not known.</summary>
-    public string? Names(string field) => Row[field] is JsonArray { Count: > 0 } names ? Listing.Plain(names) : null;
+    private static TaskSeen Refused(string id, string name, JsonNode failure, string status = "refused") =>
+        new(RowOf(id, name, failure, status));
 
-    /// <summary>Whether a field is there and true.</summary>
-    public bool IsSet(string field) => Row[field]?.GetValue<bool>() is true;
-
-    private string? Text(string field) => Listing.Plain(Row[field]);
+    private static Body<TaskView> RowOf(string id, string name, JsonNode? failure, string status) => new([])
+    {
+        [task => task.AgentId] = id,
+        [task => task.Name] = name,
+        [task => task.Status] = status,
+        [task => task.Failure] = failure?.DeepClone(),
+    };
 }

@@ -52,12 +52,12 @@ internal sealed class TaskWait(IAnsiConsole screen)
             {
                 foreach (var task in tasks.Where(task => task.Step is { } step && told.Add($"{task.Id} {step}")))
                 {
-                    Screen.WriteLine(Safe.Line($"{task.Title}: {task.Step}"));
+                    Screen.WriteLine(Safe.Line($"{task.Subject}: {task.Step}"));
                 }
 
-                foreach (var task in tasks.Where(task => task.IsOver && told.Add(task.Id ?? task.Title)))
+                foreach (var task in tasks.Where(task => task.IsOver && told.Add(task.Id ?? task.Subject)))
                 {
-                    Screen.WriteLine(Safe.Line($"{task.Title}: {task.StatusWords}"));
+                    Screen.WriteLine(Safe.Line($"{task.Subject}: {task.StatusText}"));
                 }
             }, cancellation);
         }
@@ -75,7 +75,7 @@ internal sealed class TaskWait(IAnsiConsole screen)
             return null;
         }
 
-        var percent = first.Row["steps"]!["percent"] is { } done ? $", {done} %" : null;
+        var percent = first.View.Steps!.Percent is { } done ? $", {done} %" : null;
         return $"; {first.Name} is at {first.Step}{percent}";
     }
 

@@ -1,8 +1,12 @@
 using System.CommandLine;
-using System.Text.Json.Nodes;
+using NannyOrleans.Contracts.HostUpgrades;
+using NannyOrleans.Contracts.Operations;
 using NannyOrleans.Ctl.Completion;
 using NannyOrleans.Ctl.Listings;
 using NannyOrleans.Ctl.Machines;
+using NannyOrleans.Domain.HostUpgrades;
+using NannyOrleans.Domain.Operations;
+using NannyOrleans.Readers;
 
 namespace NannyOrleans.Ctl.Tasks;
 
@@ -11,16 +15,16 @@ internal static class UpgradeCheckCommand
 {
     private const string Path = "api/upgrade-checks";
 
-    private static readonly Column[] Columns =
+    private static Column<CheckedHost>[] Columns =>
     [
-        new("host", row => row["name"]),
-        new("cluster", row => row["cluster_name"]) { Rank = 1 },
-        Column.Of("release"),
-        Column.Of("verdict") with { Words = Verdict, IsState = true },
-        Count("failures"),
-        Count("warnings"),
-        Column.Of("checked_at", 2) with { Title = "checked", Time = TimeForm.Minute },
-        Column.Of("reason") with { IsInTable = false },
+        new("host", row => row.Name),
+        new("cluster", row => row.ClusterName) { Rank = 1 },
+        new("release", row => row.Release),
+        new("verdict", row => row.Verdict) { Words = Verdict, IsState = true },
+        new("failures", row => row.Failures) { Words = row => row.Text(host => host.Failures) ?? "?" },
+        new("warnings", row => row.Warnings) { Words = row => row.Text(host => host.Warnings) ?? "?" },
+        new("checked_at", row => row.CheckedAt) { Title = "checked", Time = TimeForm.Minute, Rank = 2 },
+        new("reason", row => row.Reason) { IsInTable = false },
     ];
 
     public static Command Build()
@@ -47,44 +51,45 @@ internal static class UpgradeCheckCommand
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
             var (name, ofCluster) = (parsed.GetValue(host), parsed.GetValue(cluster));
-            JsonObject[] started = [];
+            StartedCheck[] started = [];
             if (!parsed.GetValue(last))
             {
-                started = Rows(await server.Post<JsonArray>(
-                    Path, new JsonObject { ["agent_id"] = name, ["cluster"] = ofCluster }, cancellation));
+                var request = Body.Of(new UpgradeCheckRequest(ofCluster, name));
+                started = (await server.PostForList<StartedCheck>(Path, request, cancellation)).Values();
             }
 
             var address = NannyServer.Address(Path, ("agent_id", name), ("cluster", ofCluster));
             var report = await Wait(server, address, started, cancellation);
-            var refused = Array.FindAll(started, host => host["refusal"] is not null);
+            var refused = Array.FindAll(started, host => host.Refusal is not null);
             Write(Listing.For(parsed), report);
             foreach (var host in refused)
             {
-                await Console.Error.WriteLineAsync(Safe.Line($"The check did not start on {host["name"]}: {host["refusal"]!["message"]}"));
+                await Console.Error.WriteLineAsync(Safe.Line($"The check did not start on {host.Name}: {host.Refusal!.Message}"));
             }
 
-            return ExitCode([.. Rows(report["hosts"]).Select(row => Listing.Plain(row["verdict"]))], refused.Length > 0);
+            return ExitCode([.. report.Value.Hosts.Select(row => row.Verdict)], refused.Length > 0);
         }));
         return command;
     }
 
     /// <summary>The exit code. Without a host, or with a check that did not start, nothing says that all is well.</summary>
-    internal static int ExitCode(IReadOnlyList<string?> verdicts, bool isAnyRefused)
+    internal static int ExitCode(IReadOnlyList<UpgradeVerdict> verdicts, bool isAnyRefused)
     {
-        if (verdicts.Contains("failures"))
+        if (verdicts.Contains(UpgradeVerdict.Failures))
         {
             return ExitCodes.NotAll;
         }
 
-        var areAllKnown = verdicts.Count > 0 && verdicts.All(verdict => verdict is "passed" or "warnings");
+        var areAllKnown = verdicts.Count > 0 && verdicts.All(verdict => verdict is UpgradeVerdict.Passed or UpgradeVerdict.Warnings);
         return areAllKnown && !isAnyRefused ? ExitCodes.Done : ExitCodes.NotKnown;
     }
 
     // By the report and not by the tasks: it gives up on a host that falls silent.
-    private static async Task<JsonObject> Wait(NannyServer server, string address, JsonObject[] started, CancellationToken cancellation)
+    private static async Task<Answer<UpgradeReport>> Wait(
+        NannyServer server, string address, StartedCheck[] started, CancellationToken cancellation)
     {
-        var report = await server.Get<JsonObject>(address, cancellation);
-        var agents = started.Where(host => host["refusal"] is null).Select(host => Listing.Plain(host["agent_id"])).ToHashSet();
+        var report = await server.Get<UpgradeReport>(address, cancellation);
+        var agents = started.Where(host => host.Refusal is null).Select(host => host.AgentId).ToHashSet();
         if (agents.Count is 0)
         {
             return report;
@@ -92,61 +97,62 @@ internal static class UpgradeCheckCommand
 
         await TaskWait.OnStandardError().ForAll("Running pve8to9", async () =>
         {
-            report = await server.Get<JsonObject>(address, cancellation);
-            return [.. Rows(report["hosts"]).Where(row => agents.Contains(Listing.Plain(row["agent_id"]))).Select(TaskOf)];
+            report = await server.Get<UpgradeReport>(address, cancellation);
+            return [.. report.Each(whole => whole.Hosts).Where(row => agents.Contains(row.Value.AgentId?.Value)).Select(TaskOf)];
         }, cancellation);
         return report;
     }
 
-    private static TaskSeen TaskOf(JsonObject host) => new(new JsonObject
+    private static TaskSeen TaskOf(Answer<CheckedHost> host) => new(Answer.Of(new TaskView
     {
-        ["id"] = Listing.Plain(host["agent_id"]),
-        ["name"] = Listing.Plain(host["name"]),
-        ["status"] = Listing.Plain(host["verdict"]),
-    });
+        Id = host.Value.AgentId?.Value,
+        Name = host.Value.Name.Value,
+        Status = host.Text(row => row.Verdict)!,
+    }));
 
-    private static void Write(Listing listing, JsonObject report)
+    private static void Write(Listing listing, Answer<UpgradeReport> answer)
     {
-        if (listing.Write(report))
+        if (listing.Write(answer))
         {
             return;
         }
 
-        var hosts = Rows(report["hosts"]);
-        listing.Write(Columns, hosts, "No host is connected yet. Run nannyagent register on a host.");
-        foreach (var mixed in Rows(report["mixed_clusters"]))
+        var report = answer.Value;
+        listing.Write(Columns, answer.Each(whole => whole.Hosts), "No host is connected yet. Run nannyagent register on a host.");
+        foreach (var mixed in report.MixedClusters)
         {
-            listing.Say($"The hosts of {mixed["name"]} run different releases: {ClusterCommand.Releases(mixed["releases"])}.");
+            listing.Say($"The hosts of {mixed.Name} run different releases: {ClusterCommand.Releases(mixed.Releases)}.");
         }
 
-        foreach (var host in hosts.Where(row => row["reason"] is not null))
+        foreach (var host in report.Hosts.Where(host => host.Reason is not null))
         {
-            listing.Say($"{host["name"]}: {host["reason"]}");
+            listing.Say($"{host.Name}: {host.Reason}");
         }
 
-        var namesClusters = hosts.DistinctBy(row => Listing.Plain(row["cluster"])).Count() > 1;
-        foreach (var finding in Rows(report["findings"]).Where(row => Listing.Plain(row["level"]) is "fail" or "warn" or "notice"))
+        var namesClusters = report.Hosts.DistinctBy(host => host.Cluster).Count() > 1;
+        foreach (var row in answer.Each(whole => whole.Findings))
         {
-            var names = Rows(finding["hosts"]).Select(at => namesClusters ? $"{at["cluster_name"]}/{at["name"]}" : $"{at["name"]}");
-            var more = (int?)finding["more_hosts"] > 0 ? $" and {finding["more_hosts"]} more" : string.Empty;
-            listing.Say($"{Listing.Plain(finding["level"])!.ToUpperInvariant()} on {string.Join(", ", names)}{more}:");
-            foreach (var line in $"{finding["text"]}".Split('\n'))
+            var finding = row.Value;
+            if (finding.Level is FindingLevel.Pass or FindingLevel.Skip or FindingLevel.Info)
+            {
+                continue;
+            }
+
+            var names = string.Join(", ", finding.Hosts.Select(at => namesClusters ? $"{at.ClusterName}/{at.Name}" : $"{at.Name}"));
+            listing.Say($"{row.Text(shared => shared.Level)?.ToUpperInvariant()} on {Wording.AndMore(names, finding.MoreHosts)}:");
+            foreach (var line in finding.Text.Split('\n'))
             {
                 listing.Say($"  {line}");
             }
         }
     }
 
-    private static JsonObject[] Rows(JsonNode? list) => [.. (list as JsonArray ?? []).OfType<JsonObject>()];
-
-    private static Column Count(string field) => Column.Of(field) with { Words = row => Listing.Plain(row[field]) ?? "?" };
-
-    private static string? Verdict(JsonObject host) => Listing.Plain(host["verdict"]) switch
+    private static string? Verdict(Answer<CheckedHost> host) => host.Value.Verdict switch
     {
-        "failures" => "failed",
-        "warnings" => "warning",
-        "passed" => "ok",
-        "unknown" => "not checked",
-        var other => other,
+        UpgradeVerdict.Failures => "failed",
+        UpgradeVerdict.Warnings => "warning",
+        UpgradeVerdict.Passed => "ok",
+        UpgradeVerdict.Unknown => "not checked",
+        _ => host.Text(row => row.Verdict),
     };
 }

@@ -1,8 +1,10 @@
 using System.IO.Enumeration;
-using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
-using NannyOrleans.Ctl.Listings;
+using NannyOrleans.Contracts.People;
+using NannyOrleans.Contracts.Scripts;
 using NannyOrleans.Ctl.Machines;
+using NannyOrleans.Ctl.Schedules;
+using NannyOrleans.Domain.Updates;
 
 namespace NannyOrleans.Ctl.Typos;
 
@@ -11,33 +13,17 @@ internal static partial class KnownNames
 {
     private const int MostMachinesOneByOne = 10;
 
-    /// <summary>The list that has each kind of thing, by the word of the server's answer 404.</summary>
-    private static readonly Dictionary<string, string> Lists = new()
-    {
-        ["host"] = "agents?fields=name",
-        ["account"] = "people",
-        ["cluster"] = "clusters",
-        ["person"] = "people",
-        ["group"] = "groups",
-        ["schedule"] = "schedules",
-        ["freeze"] = "freezes",
-        ["mute"] = "alerts/mutes",
-        ["target"] = "notifications/targets",
-        ["rule"] = "notifications/rules",
-        ["script"] = "scripts",
-    };
-
     /// <summary>The server's message that there is no such thing, with the nearest name of that kind.</summary>
     public static async Task<string> WithNearest(NannyServer server, string message)
     {
         var missing = NoSuchThing().Match(message);
-        if (!missing.Success || !Lists.TryGetValue(missing.Groups["kind"].Value, out var list))
+        if (!missing.Success || ListOf(missing.Groups["kind"].Value) is not { } list)
         {
             return message;
         }
 
-        var rows = await IfPossible(server.Get<IReadOnlyList<JsonObject>>($"api/{list}", CancellationToken.None));
-        var names = (rows ?? []).Select(row => Listing.Plain(row["user_name"] ?? row["name"] ?? row["id"])).OfType<string>();
+        var rows = await IfPossible(server.List<object>($"api/{list}", CancellationToken.None));
+        var names = (rows ?? []).Select(NameOf).OfType<string>();
         return Sentences.Join(message, Nearest.Question(missing.Groups["name"].Value, names));
     }
 
@@ -76,13 +62,28 @@ internal static partial class KnownNames
     /// <summary>Warns when no account has a name.</summary>
     public static async Task WarnOfPerson(NannyServer server, string name, CancellationToken cancellation)
     {
-        var people = await IfPossible(server.Get<IReadOnlyList<JsonObject>>("api/people", cancellation));
-        var names = people?.Select(person => Listing.Plain(person["user_name"])!).ToArray();
+        var people = await IfPossible(server.List<PersonView>("api/people", cancellation));
+        var names = people?.Select(person => person.Value.UserName).ToArray();
         if (names is not null && !names.Contains(name))
         {
             Sentences.Warn(Sentences.Join($"There is no person '{name}'.", Nearest.Question(name, names)));
         }
     }
+
+    /// <summary>The list that has a kind of thing, by the word of the server's answer 404.</summary>
+    private static string? ListOf(string kind) => kind switch
+    {
+        "host" => "agents?fields=name",
+        "account" or "person" => "people",
+        "cluster" or "group" or "schedule" or "freeze" or "script" => $"{kind}s",
+        "mute" => "alerts/mutes",
+        "target" or "rule" => $"notifications/{kind}s",
+        _ => null,
+    };
+
+    private static string? NameOf(Answer<object> thing) => thing.As<PersonView>().Text(person => person.UserName)
+        ?? NamedThings.NameOf(thing.Document)
+        ?? thing.As<ScriptView>().Text(script => script.Id);
 
     // A name without an architecture means libc6:i386 too.
     private static bool Matches(string pattern, string package) =>
@@ -98,7 +99,8 @@ internal static partial class KnownNames
         var known = new HashSet<string>();
         foreach (var path in paths)
         {
-            known.UnionWith((await server.GetAll<JsonObject>(path, cancellation)).Select(row => Listing.Plain(row["package"])!));
+            var updates = await server.ListAll<PendingPackage>(path, cancellation);
+            known.UnionWith(updates.Select(update => update.Text(row => row.Package)!));
         }
 
         return known;

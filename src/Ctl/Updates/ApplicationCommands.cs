@@ -1,6 +1,9 @@
 using System.CommandLine;
-using System.Text.Json.Nodes;
+using System.Linq.Expressions;
 using NannyOrleans.Ctl.Listings;
+using NannyOrleans.Domain.Clusters;
+using NannyOrleans.Domain.Guests;
+using NannyOrleans.Domain.UpdateSourceKinds;
 using NannyOrleans.Readers;
 
 namespace NannyOrleans.Ctl.Updates;
@@ -11,20 +14,20 @@ internal static class ApplicationCommands
     private const string None = "No such images or applications are known. Machines that are not checked are missing here; "
         + "nannyctl machines shows them.";
 
-    private static readonly Column[] Columns =
+    private static Column<ApplicationRow>[] Columns =>
     [
-        new("machine", row => row["machine"]),
-        new("name", row => row["name"]) { IsWhole = true },
-        new("state", row => row["state"]) { Words = StateWords, IsState = true },
-        Version("installed") with { Rank = 2 },
-        Version("newest") with { Rank = 1 },
-        Version("origin") with { Rank = 3 },
-        new("checked_at", row => row["checked_at"]) { Title = "checked", Time = TimeForm.Minute, Rank = 4 },
-        new("source", row => row["source"]) { IsInTable = false },
-        new("held", row => row["held"]) { IsInTable = false },
-        new("left_alone", row => row["left_alone"]) { IsInTable = false },
-        new("accepted", row => row["accepted"]) { IsInTable = false },
-        new("reason", row => row["reason"]) { IsInTable = false },
+        new("machine", row => row.Machine),
+        new("name", row => row.Name) { IsWhole = true },
+        new("state", row => row.State) { Words = StateWords, IsState = true },
+        Version<ApplicationRow>("installed", row => row.Installed) with { Rank = 2 },
+        Version<ApplicationRow>("newest", row => row.Newest) with { Rank = 1 },
+        Version<ApplicationRow>("origin", row => row.Origin) with { Rank = 3 },
+        new("checked_at", row => row.CheckedAt) { Title = "checked", Time = TimeForm.Minute, Rank = 4 },
+        new("source", row => row.Source) { IsInTable = false },
+        new("held", row => row.Held) { IsInTable = false },
+        new("left_alone", row => row.LeftAlone) { IsInTable = false },
+        new("accepted", row => row.Accepted) { IsInTable = false },
+        new("reason", row => row.Reason) { IsInTable = false },
     ];
 
     public static Command Build()
@@ -35,10 +38,8 @@ internal static class ApplicationCommands
     }
 
     /// <summary>A column of versions. A table has 12 digits of a digest.</summary>
-    public static Column Version(string name, string? field = null) => new(name, row => row[field ?? name])
-    {
-        Words = row => Listing.Plain(row[field ?? name]) is { } version ? DigestText.Shorten(version) : null,
-    };
+    public static Column<T> Version<T>(string name, Expression<Func<T, object?>> member)
+        where T : class => new(name, member) { Words = row => row.Text(member) is { } version ? DigestText.Shorten(version) : null };
 
     private static Command List(string name, string description)
     {
@@ -51,32 +52,32 @@ internal static class ApplicationCommands
         state.CompletionSources.Add(
             "newer", "current", "unknown", "built-locally", "pinned", "managed", "unauthorized", "rate-limited", "no-answer");
         var source = new Option<string?>("--source") { Description = "Only compose, podman or application.", HelpName = "SOURCE" };
-        source.CompletionSources.Add(KnownUpdateSources.Names);
+        source.CompletionSources.Add(_ => UpdateSourceList.ItemPrefixes.Select(prefix => prefix.Source));
         var command = new Command(name, description) { where.Machine, state, source, where.Cluster, where.Tags, Listing.Option };
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
             var states = string.Join(',', parsed.GetValue(state) ?? []);
-            var rows = await where.Read(
-                new(server, parsed, cancellation), "api/applications", ("state", states), ("source", parsed.GetValue(source)));
+            var rows = await where.Read<ApplicationRow>(
+                new(server, parsed, cancellation), "api/applications", row => row.AgentId,
+                ("state", states), ("source", parsed.GetValue(source)));
             var listing = Listing.For(parsed);
             listing.Write(Columns, rows, None);
-            SayReasons(listing, rows);
+            SayReasons(listing, rows.Select(row => row.Value));
             return ExitCodes.Done;
         }));
         return command;
     }
 
     // Each reason once, below the table: a column would cut off the cure.
-    private static void SayReasons(Listing listing, IReadOnlyList<JsonObject> rows)
+    private static void SayReasons(Listing listing, IEnumerable<ApplicationRow> rows)
     {
         const int MostReasons = 10;
         const int MostNames = 3;
-        var reasons = rows.Where(row => row["reason"] is not null).GroupBy(row => Listing.Plain(row["reason"])).ToArray();
+        var reasons = rows.Where(row => row.Reason is not null).GroupBy(row => row.Reason).ToArray();
         foreach (var alike in reasons.Take(MostReasons))
         {
-            var names = alike.Take(MostNames).Select(row => $"{Listing.Plain(row["name"])} on {Listing.Plain(row["machine"])}");
-            var more = alike.Count() > MostNames ? $" and {alike.Count() - MostNames} more" : string.Empty;
-            listing.Say($"{string.Join(", ", names)}{more}: {alike.Key}");
+            string[] names = [.. alike.Select(row => $"{row.Name} on {row.Machine}")];
+            listing.Say($"{Wording.FirstOf(names, MostNames)}: {alike.Key}");
         }
 
         if (reasons.Length > MostReasons)
@@ -85,25 +86,25 @@ internal static class ApplicationCommands
         }
     }
 
-    private static string StateWords(JsonObject row)
+    private static string StateWords(Answer<ApplicationRow> answer)
     {
-        var isImage = KnownUpdateSources.VersionsAreDigests(Listing.Plain(row["source"]));
-        var state = Listing.Plain(row["state"]) switch
+        var row = answer.Value;
+        var state = row.State switch
         {
-            "current" => isImage ? "newest of its tag" : "newest",
-            "unknown" or null => "not known",
-            var other => other.Replace('-', ' '),
+            ApplicationState.Current => UpdateSourceKind.Of(row.Source).VersionsAreDigests ? "newest of its tag" : "newest",
+            ApplicationState.Unknown => "not known",
+            _ => answer.Text(item => item.State)?.Replace('-', ' ') ?? "not known",
         };
-        if (row["accepted"] is not null)
+        if (row.Accepted is not null)
         {
             return $"{state}, accepted";
         }
 
-        if (row["held"]?.GetValue<bool>() is true)
+        if (row.Held)
         {
             return $"{state}, held";
         }
 
-        return state is "newer" && row["left_alone"] is not null ? "newer, left alone" : state;
+        return row is { State: ApplicationState.Newer, LeftAlone: not null } ? "newer, left alone" : state;
     }
 }

@@ -1,7 +1,5 @@
 using System.CommandLine;
-using System.Text.Json.Nodes;
 using NannyOrleans.Ctl.Completion;
-using NannyOrleans.Ctl.Listings;
 using NannyOrleans.Ctl.Machines;
 using NannyOrleans.Ctl.Schedules;
 
@@ -40,8 +38,11 @@ internal sealed class ListedMachines(string withoutMachine)
     /// <summary>Reads the rows of the chosen machines.</summary>
     /// <param name="call">The command's run.</param>
     /// <param name="route">The list.</param>
+    /// <param name="machineOf">Gives the id of a row's machine.</param>
     /// <param name="filters">Its other parameters; null is one that is left out.</param>
-    public async Task<IReadOnlyList<JsonObject>> Read(Invocation call, string route, params (string Name, string? Value)[] filters)
+    public async Task<Answer<T>[]> Read<T>(
+        Invocation call, string route, Func<T, string> machineOf, params (string Name, string? Value)[] filters)
+        where T : class
     {
         var named = call.Parsed.GetValue(Machine);
         var isSelection = IsSelection(call.Parsed);
@@ -49,7 +50,7 @@ internal sealed class ListedMachines(string withoutMachine)
             [("agent_id", isSelection ? null : named), ("cluster", call.Parsed.GetValue(Cluster)), .. filters];
         var given = query.Where(filter => filter.Value is not null)
             .Select(filter => $"{filter.Name}={Uri.EscapeDataString(filter.Value!)}");
-        var rows = await call.Server.GetAll<JsonObject>($"{route}?{string.Join('&', given)}", call.Cancellation);
+        var rows = await call.Server.ListAll<T>($"{route}?{string.Join('&', given)}", call.Cancellation);
         if (!isSelection)
         {
             return rows;
@@ -58,6 +59,6 @@ internal sealed class ListedMachines(string withoutMachine)
         var tags = call.Parsed.GetValue(Tags) ?? [];
         var machines = await MachineOptions.Find(call.Server, named is null ? [] : [named], tags, null, call.Cancellation);
         var chosen = machines.SelectMany(machine => new[] { machine.Id, machine.AgentInside }).ToHashSet();
-        return [.. rows.Where(row => chosen.Contains(Listing.Plain(row["agent_id"])))];
+        return [.. rows.Where(row => chosen.Contains(machineOf(row.Value)))];
     }
 }

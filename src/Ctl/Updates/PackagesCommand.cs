@@ -1,7 +1,8 @@
 using System.CommandLine;
-using System.Text.Json.Nodes;
 using NannyOrleans.Ctl.Listings;
 using NannyOrleans.Ctl.Machines;
+using NannyOrleans.Domain.Vulnerabilities;
+using NannyOrleans.Readers;
 
 namespace NannyOrleans.Ctl.Updates;
 
@@ -10,17 +11,17 @@ internal static class PackagesCommand
 {
     private const string Description = "Find the machines that have a package, or list the packages of one machine.";
 
-    private static readonly Column[] Columns =
+    private static Column<PackageRow>[] Columns =>
     [
-        new("machine", row => row["machine"]!["name"]),
-        new("package", row => row["package"]!["name"]) { IsWhole = true },
-        new("version", row => row["package"]!["version"]) { IsWhole = true },
-        new("held", row => row["package"]!["is_held"]) { Words = row => IsHeld(row) ? "held" : null, Rank = 1, IsState = true },
-        new("source", row => row["package"]!["source"]) { Rank = 2 },
-        new("repository", row => row["package"]!["repository"]) { Rank = 3 },
-        new("source_version", row => row["package"]!["source_version"]) { IsInTable = false },
-        new("origin", row => row["package"]!["origin"]) { IsInTable = false },
-        new("agent_id", row => row["machine"]!["agent_id"]) { IsInTable = false },
+        new("machine", row => row.Machine.Name),
+        new("package", row => row.Package.Name) { IsWhole = true },
+        new("version", row => row.Package.Version) { IsWhole = true },
+        new("held", row => row.Package.IsHeld) { Words = row => row.Value.Package.IsHeld ? "held" : null, Rank = 1, IsState = true },
+        new("source", row => row.Package.Source) { Rank = 2 },
+        new("repository", row => row.Package.Repository) { Rank = 3 },
+        new("source_version", row => row.Package.SourceVersion) { IsInTable = false },
+        new("origin", row => row.Package.Origin) { IsInTable = false },
+        new("agent_id", row => row.Machine.AgentId) { IsInTable = false },
     ];
 
     public static Command Build()
@@ -57,86 +58,86 @@ internal static class PackagesCommand
 
             var answer = await Search(server, package, version, machines, cancellation);
             var isBelow = version is not null || package?.Contains('<', StringComparison.Ordinal) is true;
-            var hasFound = answer["found"]!.AsArray().Count > 0;
+            var hasFound = answer.Value.Found.Count > 0;
             var listing = Listing.For(parsed);
             if (!listing.Write(answer))
             {
-                listing.Write(Columns, RowsOf(answer), NoneOf(answer, isBelow));
+                listing.Write(Columns, RowsOf(answer), NoneOf(answer.Value, isBelow));
             }
 
             // A misspelled name would look like a package that is new enough everywhere.
             if (isBelow && !hasFound)
             {
                 var bare = package!.Split('<')[0].Trim();
-                if ((await Search(server, bare, null, machines, cancellation))["found"]!.AsArray().Count is 0)
+                if ((await Search(server, bare, null, machines, cancellation)).Value.Found is [])
                 {
                     Sentences.Warn($"No version of {bare} was found at all. Check the name, or try a pattern such as '*{bare}*'.");
                 }
             }
 
-            var isWhole = WarnOfGaps(answer);
+            var isWhole = WarnOfGaps(answer.Value);
             return isWhole && !(isBelow && hasFound) ? ExitCodes.Done : ExitCodes.NotAll;
         }));
         return command;
     }
 
-    private static async Task<JsonObject> Search(
+    private static async Task<Answer<PackageAnswers>> Search(
         NannyServer server, string? package, string? version, IReadOnlyList<Machine>? machines, CancellationToken cancellation)
     {
         var one = machines is [var only] ? only.Id : null;
         var address = NannyServer.Address("api/installed-packages", ("name", package), ("below", version), ("agent_id", one));
-        var answer = await server.Get<JsonObject>(address, cancellation);
+        var answer = await server.Get<PackageAnswers>(address, cancellation);
         if (machines is null || one is not null)
         {
             return answer;
         }
 
         var chosen = machines.SelectMany(machine => new[] { machine.Id, machine.AgentInside }).ToHashSet();
-        foreach (var found in answer["found"]!.AsArray())
+        foreach (var found in answer.Each(whole => whole.Found))
         {
-            found!["machines"]!.AsArray().RemoveAll(machine => !IsChosen(machine));
+            found.Keep(package => package.Machines, machine => chosen.Contains(machine.AgentId));
         }
 
-        answer["found"]!.AsArray().RemoveAll(found => found!["machines"]!.AsArray().Count is 0);
-        answer["unknown"]!.AsArray().RemoveAll(unknown => !IsChosen(unknown!["machine"]));
+        answer.Keep(whole => whole.Found, package => package.Machines is [_, ..]);
+        answer.Keep(whole => whole.Unknown, unknown => chosen.Contains(unknown.Machine.AgentId));
         return answer;
-
-        bool IsChosen(JsonNode? machine) => chosen.Contains(Listing.Plain(machine!["agent_id"]));
     }
 
-    private static JsonObject[] RowsOf(JsonObject answer) =>
+    private static Answer<PackageRow>[] RowsOf(Answer<PackageAnswers> answer) =>
     [
-        .. from found in answer["found"]!.AsArray()
-           from machine in found!["machines"]!.AsArray()
-           select new JsonObject { ["machine"] = machine!.DeepClone(), ["package"] = found["package"]!.DeepClone() },
+        .. from found in answer.Each(whole => whole.Found)
+           from machine in found.Each(package => package.Machines)
+           select new Answer<PackageRow>(new Body<PackageRow>([])
+           {
+               [row => row.Machine] = machine.Document.DeepClone(),
+               [row => row.Package] = found[package => package.Package]?.DeepClone(),
+           }),
     ];
 
-    private static string NoneOf(JsonObject answer, bool isBelow)
+    private static string NoneOf(PackageAnswers answer, bool isBelow)
     {
         var what = isBelow ? "a lower version" : "such a package";
-        var isWhole = answer["unknown"]!.AsArray().Count is 0 && LeftOut(answer) is 0;
+        var isWhole = answer is { Unknown: [], LeftOut: 0 };
         return isWhole ? $"No machine has {what}." : $"No machine is known to have {what}.";
     }
 
     // On standard error and in every form: a pipe must not hide them. True when there is no gap.
-    private static bool WarnOfGaps(JsonObject answer)
+    private static bool WarnOfGaps(PackageAnswers answer)
     {
-        var unknown = answer["unknown"]!.AsArray();
-        foreach (var alike in unknown.GroupBy(machine => Listing.Plain(machine!["reason"])))
+        var unknown = answer.Unknown;
+        foreach (var alike in unknown.GroupBy(machine => machine.Reason))
         {
-            string[] names = [.. alike.Select(machine => Listing.Plain(machine!["machine"]!["name"]) ?? string.Empty)];
+            string[] names = [.. alike.Select(one => one.Machine.Name)];
             Sentences.Warn($"The packages of {Sentences.Some(names)} are not known now. {alike.Key}");
         }
 
-        if (LeftOut(answer) is > 0 and var rows)
+        if (answer.LeftOut is > 0 and var rows)
         {
-            Sentences.Warn($"The answer is too long, and lacks {Sentences.Count(rows, "row")}. Use a more exact name, or one machine.");
+            Sentences.Warn($"The answer is too long, and lacks {Wording.Count(rows, "row")}. Use a more exact name, or one machine.");
         }
 
-        return unknown.Count is 0 && LeftOut(answer) is 0;
+        return unknown.Count is 0 && answer.LeftOut is 0;
     }
 
-    private static int LeftOut(JsonObject answer) => answer["left_out"]?.GetValue<int>() ?? 0;
-
-    private static bool IsHeld(JsonObject row) => row["package"]!["is_held"]?.GetValue<bool>() is true;
+    private sealed record PackageRow(MachineName Machine, InstalledPackage Package);
 }

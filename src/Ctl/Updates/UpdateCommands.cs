@@ -1,9 +1,10 @@
 using System.CommandLine;
-using System.Text.Json.Nodes;
+using System.Linq.Expressions;
 using NannyOrleans.Ctl.Completion;
 using NannyOrleans.Ctl.Listings;
 using NannyOrleans.Ctl.Typos;
 using NannyOrleans.Ctl.Vulnerabilities;
+using NannyOrleans.Domain.Updates;
 
 namespace NannyOrleans.Ctl.Updates;
 
@@ -13,29 +14,34 @@ internal static class UpdateCommands
     private const string None =
         "No pending updates are known. Machines that are not checked are missing here; nannyctl machines shows them.";
 
-    private static readonly Column[] Packages =
+    private static Column<PendingUpdate> Kind =>
+        new("kind") { Value = row => KindOf(row.Value), Words = row => KindWords(row.Value), Title = string.Empty, IsState = true };
+
+    // The row of a package has the fields of an update that all its machines share, and their number.
+    private static Column<PendingUpdate>[] Packages =>
     [
-        new("package", row => row["package"]), ApplicationCommands.Version("version", "available"),
-        new("kind", row => Kind(row)) { Title = string.Empty, Words = KindWords, IsState = true }, new("machines", row => row["machines"]),
-        new("since", row => row["since"]) { Time = TimeForm.Day, Rank = 1 },
+        new("package", row => row.Package),
+        ApplicationCommands.Version<PendingUpdate>("version", row => row.Available),
+        Kind,
+        new("machines") { Value = row => row.As<PendingPackage>()[package => package.Machines] },
+        new("since", row => row.Since) { Time = TimeForm.Day, Rank = 1 },
     ];
 
-    private static readonly Column[] ByMachine =
+    private static Column<PendingUpdate>[] ByMachine =>
     [
-        new("machine", row => row["name"]), new("package", row => row["package"]),
-        ApplicationCommands.Version("installed") with { Rank = 2 }, ApplicationCommands.Version("available"),
-        new("kind", row => Kind(row)) { Title = string.Empty, Words = KindWords, IsState = true }, new("since", row => row["since"])
-        {
-            Time = TimeForm.Day,
-            Rank = 1,
-        },
+        new("machine", row => row.Name),
+        new("package", row => row.Package),
+        ApplicationCommands.Version<PendingUpdate>("installed", row => row.Installed) with { Rank = 2 },
+        ApplicationCommands.Version<PendingUpdate>("available", row => row.Available),
+        Kind,
+        new("since", row => row.Since) { Time = TimeForm.Day, Rank = 1 },
     ];
 
-    private static readonly Column[] Numbers =
+    private static Column<PendingUpdate>[] Numbers =>
     [
-        Column.Of("cves", rank: 2) with { Title = "vulnerabilities", Words = NumbersOf, Lines = 3 },
-        Column.Of("severity", rank: 1) with { Words = SeverityOf, Lines = 2, Least = 9 },
-        Column.Of("exploited") with { IsInTable = false },
+        new("cves", row => row.Cves) { Title = "vulnerabilities", Words = row => NumbersOf(row.Value), Lines = 3, Rank = 2 },
+        new("severity", row => row.Severity) { Words = row => SeverityOf(row.Value), Lines = 2, Least = 9, Rank = 1 },
+        new("exploited", row => row.Exploited) { IsInTable = false },
     ];
 
     public static Command Build()
@@ -58,21 +64,22 @@ internal static class UpdateCommands
             var isSelection = where.IsSelection(parsed);
             var byPackage = parsed.GetValue(where.Machine) is null && named is null;
             var route = byPackage && !isSelection ? "api/updates/packages" : "api/updates";
-            var rows = await where.Read(
-                new(server, parsed, cancellation), route, ("package", named), ("security", parsed.GetValue(security) ? "true" : null));
+            var rows = await where.Read<PendingUpdate>(
+                new(server, parsed, cancellation), route, row => row.AgentId,
+                ("package", named), ("security", parsed.GetValue(security) ? "true" : null));
             if (byPackage && isSelection)
             {
-                rows = Together(rows);
+                rows = [.. Together(rows).Select(row => row.As<PendingUpdate>())];
             }
 
-            if (rows.Count is 0 && named is not null)
+            if (rows.Length is 0 && named is not null)
             {
                 await KnownNames.WarnOfPackages(server, [named], null, cancellation);
             }
 
             // Without advisories a table is as it always was.
             var listing = Listing.For(parsed);
-            var numbers = listing.IsTable && rows.All(row => row["cves"] is null) ? [] : Numbers;
+            var numbers = listing.IsTable && rows.All(row => row.Value.Cves is null) ? [] : Numbers;
             listing.Write([.. byPackage ? Packages : ByMachine, .. numbers], rows, None);
             return ExitCodes.Done;
         }));
@@ -80,64 +87,56 @@ internal static class UpdateCommands
     }
 
     /// <summary>Updates of machines as the server lists packages: each version once, with how many machines lack it.</summary>
-    public static IReadOnlyList<JsonObject> Together(IEnumerable<JsonObject> updates) =>
-    [
-        .. updates.GroupBy(row => (Package: Listing.Plain(row["package"]), Available: Listing.Plain(row["available"])))
-            .Select(same => WithNumbers(same, new JsonObject
-            {
-                ["package"] = same.Key.Package,
-                ["available"] = same.Key.Available,
-                ["security"] = same.Any(row => row["security"]!.GetValue<bool>()),
-                ["machines"] = same.Select(row => Listing.Plain(row["agent_id"])).Distinct().Count(),
-                ["since"] = same.MinBy(row => Times.Read(row["since"]))!["since"]!.DeepClone(),
-                ["security_unknown"] = same.Any(IsUnmarked),
-            }))
-            .OrderByDescending(row => row["security"]!.GetValue<bool>())
-            .ThenBy(row => Listing.Plain(row["package"]), StringComparer.Ordinal),
-    ];
+    public static IEnumerable<Answer<PendingPackage>> Together(IEnumerable<Answer<PendingUpdate>> updates) => updates
+        .GroupBy(row => (row.Value.Package, row.Value.Available))
+        .Select(same => PackageOf([.. same]))
+        .OrderByDescending(row => row.Value.Security)
+        .ThenBy(row => row.Value.Package, StringComparer.Ordinal);
 
-    // Of the machines with one update, that with the oldest version has all holes that the others have.
-    private static JsonObject WithNumbers(IEnumerable<JsonObject> updates, JsonObject package)
+    private static Answer<PendingPackage> PackageOf(Answer<PendingUpdate>[] rows)
     {
-        var most = updates.MaxBy(row => (IsExploited(row), (int?)row["cve_count"] ?? 0))!;
-        foreach (var field in ((string[])["cves", "cve_count", "severity", "exploited"]).Where(most.ContainsKey))
+        var updates = rows.Values();
+        var package = new Body<PendingPackage>([])
         {
-            package[field] = most[field]?.DeepClone();
+            [row => row.Package] = updates[0].Package,
+            [row => row.Available] = updates[0].Available,
+            [row => row.Security] = updates.Any(update => update.Security),
+            [row => row.Machines] = updates.DistinctBy(update => update.AgentId).Count(),
+            [row => row.Since] = rows.MinBy(row => row.Value.Since)![update => update.Since]?.DeepClone(),
+            [row => row.SecurityUnknown] = updates.Any(update => update.SecurityUnknown),
+        };
+
+        // Of the machines with one update, that with the oldest version has all findings that the others have.
+        var oldest = new Body<PendingPackage>(rows.MaxBy(row => (row.Value.Exploited is true, row.Value.CveCount ?? 0))!.Document);
+        Expression<Func<PendingPackage, object?>>[] numbers =
+            [row => row.Cves, row => row.CveCount, row => row.Severity, row => row.Exploited];
+        foreach (var member in numbers.Where(oldest.Has))
+        {
+            package[member] = oldest[member]?.DeepClone();
         }
 
-        return package;
+        return new(package);
     }
 
-    private static bool IsExploited(JsonObject row) => (bool?)row["exploited"] is true;
+    private static string? NumbersOf(PendingUpdate update) =>
+        update.Cves is { } cves ? FindingWords.Numbers(cves, update.CveCount ?? cves.Count) : null;
 
-    private static string? NumbersOf(JsonObject row) =>
-        row["cves"] is JsonArray cves ? FindingWords.Numbers([.. cves.Select(Listing.Plain)], (int?)row["cve_count"] ?? cves.Count) : null;
+    private static string SeverityOf(PendingUpdate update) =>
+        string.Join(", ", new[] { update.Exploited is true ? "exploited" : null, update.Severity }.OfType<string>());
 
-    private static string SeverityOf(JsonObject row) =>
-        string.Join(", ", new[] { IsExploited(row) ? "exploited" : null, Listing.Plain(row["severity"]) }.OfType<string>());
-
-    private static bool IsUnmarked(JsonObject row) => row["security_unknown"]?.GetValue<bool>() is true;
-
-    private static string KindWords(JsonObject row) => Listing.Plain(row["held"]) switch
+    private static string KindWords(PendingUpdate update) => update.Held switch
     {
-        null => IsUnmarked(row) && Kind(row) is not "security" ? "maybe security" : Kind(row),
+        null => update is { SecurityUnknown: true, Security: false } ? "maybe security" : KindOf(update),
         "excluded" => "held",
         "held-before" or "preference" => "held on machine",
         _ => "held back",
     };
 
-    private static string Kind(JsonObject row)
+    private static string KindOf(PendingUpdate update) => update switch
     {
-        if (Listing.Plain(row["held"]) is { } held)
-        {
-            return $"held ({held})";
-        }
-
-        if (row["security"]?.GetValue<bool>() is true)
-        {
-            return "security";
-        }
-
-        return IsUnmarked(row) ? "not known" : string.Empty;
-    }
+        { Held: { } held } => $"held ({held})",
+        { Security: true } => "security",
+        { SecurityUnknown: true } => "not known",
+        _ => string.Empty,
+    };
 }

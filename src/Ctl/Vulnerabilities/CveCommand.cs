@@ -1,7 +1,7 @@
 using System.CommandLine;
-using System.Text.Json.Nodes;
 using NannyOrleans.Ctl.Completion;
 using NannyOrleans.Ctl.Listings;
+using NannyOrleans.Domain.Vulnerabilities;
 using NannyOrleans.Readers;
 
 namespace NannyOrleans.Ctl.Vulnerabilities;
@@ -11,10 +11,19 @@ internal static class CveCommand
 {
     private const int MostNumbers = 200;
 
-    private static readonly Column[] Columns =
+    private static Column<CveRow>[] Columns =>
     [
-        Column.Of("cve"), Column.Of("verdict"), Column.Of("machine"), Column.Of("agent_id"), Column.Of("state"), Column.Of("source"),
-        Column.Of("installed"), Column.Of("fixed"), Column.Of("accepted_until"), Column.Of("reason"), Column.Of("data_at"),
+        new("cve", row => row.Cve),
+        new("verdict", row => row.Verdict),
+        new("machine", row => row.Machine),
+        new("agent_id", row => row.AgentId),
+        new("state", row => row.State),
+        new("source", row => row.Source),
+        new("installed", row => row.Installed),
+        new("fixed", row => row.Fixed),
+        new("accepted_until", row => row.AcceptedUntil),
+        new("reason", row => row.Reason),
+        new("data_at", row => row.DataAt),
     ];
 
     public static Command Build()
@@ -39,24 +48,24 @@ internal static class CveCommand
         };
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
-            var answers = new List<JsonObject>();
+            var answers = new List<Answer<CveReport>>();
             foreach (var number in Read(parsed.GetRequiredValue(numbers)))
             {
                 var path = NannyServer.Address(
                     $"api/vulnerabilities/{Uri.EscapeDataString(number)}", ("cluster", parsed.GetValue(cluster)));
-                answers.Add(await FindingWords.OfNewServer(server.Get<JsonObject>(path, cancellation)));
+                answers.Add(await FindingWords.OfNewServer(server.Get<CveReport>(path, cancellation)));
             }
 
-            CveReport[] reports = [.. answers.Select(CveReport.Of)];
+            var reports = answers.Values();
             var listing = Listing.For(parsed, parsed.GetValue(json) ? OutputForm.Json : null);
             if (listing.IsTable)
             {
                 var hasCommands = reports.Any(report => report.Answers.Any(answer => answer.Holes.Any(hole => hole.Fixed is not null)));
                 Write(listing, reports, hasCommands ? await FixCommands.Read(server, cancellation) : new([]));
             }
-            else if (!listing.Write(new JsonArray([.. answers])))
+            else if (!listing.Write(answers))
             {
-                listing.Write(Columns, [.. reports.SelectMany(RowsOf)], none: null);
+                listing.Write(Columns, [.. answers.SelectMany(RowsOf).Select(Answer.Of)], none: null);
             }
 
             return ExitCode([.. reports.Select(report => report.Verdict)]);
@@ -67,12 +76,12 @@ internal static class CveCommand
     /// <summary>The worst verdict counts. One that this program does not know is never a success.</summary>
     public static int ExitCode(IReadOnlyList<string> verdicts)
     {
-        if (verdicts.Contains("affected"))
+        if (verdicts.Contains(CveVerdict.Affected))
         {
             return ExitCodes.NotAll;
         }
 
-        return verdicts.All(verdict => verdict is "not-affected") ? ExitCodes.Done : ExitCodes.NotKnown;
+        return verdicts.All(verdict => verdict is CveVerdict.NotAffected) ? ExitCodes.Done : ExitCodes.NotKnown;
     }
 
     /// <summary>
@@ -144,28 +153,29 @@ internal static class CveCommand
     }
 
     // A number that affects no machine has a row too.
-    private static IEnumerable<JsonObject> RowsOf(CveReport report)
+    private static IEnumerable<CveRow> RowsOf(Answer<CveReport> whole)
     {
+        var report = whole.Value;
+        var ofNumber = new CveRow(report.Cve, report.Verdict, report.WhyUnknown, report.DataAt is { } at ? Times.ForServer(at) : null);
         var rows =
-            from answer in report.Answers
-            from machine in answer.Machines
-            from hole in answer.Holes.DefaultIfEmpty()
-            select Row(answer, machine, hole);
-        return rows.DefaultIfEmpty(Row(null, null, null));
-
-        JsonObject Row(CveAnswer? answer, NamedMachine? machine, OpenFinding? hole) => new()
-        {
-            ["cve"] = report.Cve,
-            ["verdict"] = report.Verdict,
-            ["machine"] = machine?.Name,
-            ["agent_id"] = machine?.AgentId,
-            ["state"] = hole?.State ?? answer?.State,
-            ["source"] = hole?.Source,
-            ["installed"] = hole?.Installed,
-            ["fixed"] = hole?.Fixed,
-            ["accepted_until"] = hole?.Accepted is { } risk ? Times.ForServer(risk.Until) : null,
-            ["reason"] = answer?.Reason ?? report.WhyUnknown,
-            ["data_at"] = report.DataAt is { } at ? Times.ForServer(at) : null,
-        };
+            from answer in whole.Each(all => all.Answers)
+            from machine in answer.Value.Machines
+            from finding in answer.Each(alike => alike.Holes).DefaultIfEmpty()
+            select ofNumber with
+            {
+                Machine = machine.Name,
+                AgentId = machine.AgentId,
+                State = finding?.Text(row => row.State) ?? answer.Text(alike => alike.State),
+                Source = finding?.Value.Source,
+                Installed = finding?.Value.Installed,
+                Fixed = finding?.Value.Fixed,
+                AcceptedUntil = finding?.Value.Accepted is { } risk ? Times.ForServer(risk.Until) : null,
+                Reason = answer.Value.Reason ?? report.WhyUnknown,
+            };
+        return rows.DefaultIfEmpty(ofNumber);
     }
+
+    private sealed record CveRow(
+        string Cve, string Verdict, string? Reason, string? DataAt, string? Machine = null, string? AgentId = null, string? State = null,
+        string? Source = null, string? Installed = null, string? Fixed = null, string? AcceptedUntil = null);
 }

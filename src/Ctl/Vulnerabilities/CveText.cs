@@ -1,4 +1,6 @@
 using NannyOrleans.Ctl.Listings;
+using NannyOrleans.Domain.Vulnerabilities;
+using NannyOrleans.Readers;
 
 namespace NannyOrleans.Ctl.Vulnerabilities;
 
@@ -17,7 +19,7 @@ internal static class CveText
         List<string?> lines = [$"{report.Cve}: {Verdict(report, affected, doubts)}", report.Summary];
         if (report.ExploitedSince is { } since)
         {
-            lines.Add($"It is known to be exploited, since {since}.");
+            lines.Add($"It is known to be exploited, since {since:yyyy-MM-dd}.");
         }
 
         lines.Add(report.WhyUnknown);
@@ -46,32 +48,32 @@ internal static class CveText
         var unknown = doubts.Sum(answer => answer.Machines.Count);
         return report.Verdict switch
         {
-            "affected" when unknown > 0 => $"{Machines(affected)} affected, {unknown} not known{others}.",
-            "affected" => $"{Machines(affected)} affected{others}.",
-            "not-affected" => $"not affected ({Sentences.Count(report.NotAffected, "machine")}).",
+            CveVerdict.Affected when unknown > 0 => $"{Machines(affected)} affected, {unknown} not known{others}.",
+            CveVerdict.Affected => $"{Machines(affected)} affected{others}.",
+            CveVerdict.NotAffected => $"not affected ({Wording.Count(report.NotAffected, "machine")}).",
             _ when unknown > 0 && report.WhyUnknown is null => $"not known for {Machines(doubts)}{others}.",
             _ => "not known.",
         };
     }
 
     private static string Machines(IEnumerable<CveAnswer> answers) =>
-        Sentences.Count(answers.Sum(answer => answer.Machines.Count), "machine");
+        Wording.Count(answers.Sum(answer => answer.Machines.Count), "machine");
 
     private static string Heading(CveAnswer answer)
     {
         var state = answer.State switch
         {
-            "fixable" => "A fix can be installed",
-            "held" => "The fix is held",
-            "old-code" => "The fix is installed, but old code runs",
-            "no-fix" => "There is no fix yet",
-            "not-covered" => "Not covered",
+            FindingState.Fixable => "A fix can be installed",
+            FindingState.Held => "The fix is held",
+            FindingState.OldCode => "The fix is installed, but old code runs",
+            FindingState.NoFix => "There is no fix yet",
+            FindingState.NotCovered => "Not covered",
             _ => "Not known",
         };
         return $"{state}: {Sentences.Some([.. answer.Machines.Select(machine => machine.Name)])}";
     }
 
-    private static IEnumerable<string> Details(OpenFinding hole)
+    private static IEnumerable<string> Details(Finding hole)
     {
         var fix = hole.Fixed is null ? "has no fix" : $"is fixed in {hole.Fixed}";
         var severity = hole.Severity is null ? null : $"Severity: {hole.Severity}.";
@@ -84,9 +86,9 @@ internal static class CveText
 
     private static IEnumerable<string> Cure(CveAnswer answer, FixCommands commands)
     {
-        var missing = answer.Holes.Where(hole => hole.State is "fixable" or "held").ToArray();
-        var needsRestart = missing.Any(hole => hole.InKernel) || answer.Holes.Any(hole => hole.State is "old-code");
-        if (missing.Any(hole => hole.State is "held"))
+        var missing = answer.Holes.Where(hole => hole.State is FindingState.Fixable or FindingState.Held).ToArray();
+        var needsRestart = missing.Any(hole => hole.InKernel) || answer.Holes.Any(hole => hole.State is FindingState.OldCode);
+        if (missing.Any(hole => hole.State is FindingState.Held))
         {
             yield return "  First release the hold. It is in nannyctl hold, in a group, or on the machine, such as with apt-mark hold.";
         }

@@ -1,37 +1,21 @@
-using System.Text.Json.Nodes;
 using NannyOrleans.Ctl.Listings;
+using NannyOrleans.Readers;
 
 namespace NannyOrleans.Ctl.Vulnerabilities;
 
 /// <summary>What the commands about vulnerabilities say alike.</summary>
 internal static class FindingWords
 {
-    /// <summary>A state as people read it. One of a later release stays as it is.</summary>
-    public static string? State(string? state) => state switch
-    {
-        "fixable" => "fix available",
-        "held" => "held",
-        "old-code" => "old code runs",
-        "no-fix" => "no fix yet",
-        "unknown" => "not known",
-        "not-covered" => "not covered",
-        _ => state,
-    };
-
     /// <summary>The date of the data.</summary>
     public static string DataDate(DateTimeOffset? dataAt) =>
         dataAt is { } at ? $"Advisories of {Times.Exact(at, TimeForm.Minute)}." : "No advisories are used for this answer.";
 
     /// <summary>The first numbers of a list, which has the most important ones first.</summary>
-    public static string Numbers(IReadOnlyList<string?> numbers, int count)
+    public static string Numbers(IEnumerable<string> numbers, int count)
     {
         const int Most = 2;
-        var first = string.Join(", ", numbers.Take(Most));
-        return count > Most ? $"{first} and {count - Most} more" : first;
+        return Wording.AndMore(string.Join(", ", numbers.Take(Most)), count - Most);
     }
-
-    /// <summary>The objects of a list in an answer.</summary>
-    public static JsonObject[] Rows(JsonNode? list) => [.. (list as JsonArray ?? []).OfType<JsonObject>()];
 
     /// <summary>Says what an answer lacks. Programs get it on standard error: an empty list would look like good news.</summary>
     public static void SayDoubt(Listing listing, string doubt)

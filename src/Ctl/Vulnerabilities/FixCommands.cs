@@ -1,39 +1,39 @@
-using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
-using NannyOrleans.Ctl.Listings;
+using NannyOrleans.Domain.Agents;
+using NannyOrleans.Domain.Vulnerabilities;
 
 namespace NannyOrleans.Ctl.Vulnerabilities;
 
 /// <summary>Writes commands that can be pasted into a shell. Names come from guests, so only plain ones are used.</summary>
 /// <param name="fleet">The rows of all machines, with <c>id</c>, <c>name</c> and <c>vm_agent</c>.</param>
-internal sealed partial class FixCommands(IReadOnlyList<JsonObject> fleet)
+internal sealed partial class FixCommands(IReadOnlyList<Answer<GuestRow>> fleet)
 {
     /// <summary>The most machines in one command.</summary>
     public const int MostMachines = 200;
 
     // A VM and the agent inside it are one machine.
-    private readonly ILookup<string?, string?> idsByName =
-        fleet.ToLookup(row => Listing.Plain(row["name"]), row => Listing.Plain(row["vm_agent"] ?? row["id"]));
+    private readonly ILookup<string?, string?> idsByName = fleet.ToLookup(
+        machine => machine.Text(row => row.Name), machine => machine.Text(row => row.VmAgent) ?? machine.Text(row => row.Id));
 
     public static async Task<FixCommands> Read(NannyServer server, CancellationToken cancellation) =>
-        new(await server.Get<IReadOnlyList<JsonObject>>("api/agents?fields=id,name,vm_agent", cancellation));
+        new(await server.List<GuestRow>("api/agents?fields=id,name,vm_agent", cancellation));
 
     /// <summary>The command that updates some packages, and what they need.</summary>
-    public string Install(IEnumerable<NamedMachine> machines, IEnumerable<string> packages) =>
+    public string Install(IEnumerable<MachineName> machines, IEnumerable<string> packages) =>
         $"nannyctl install {Named(machines)} {string.Join(' ', packages.Distinct().Select(package => $"--only {Word(package)}"))}";
 
     /// <summary>The command that installs all updates.</summary>
-    public string InstallAll(IEnumerable<NamedMachine> machines) => $"nannyctl install {Named(machines)}";
+    public string InstallAll(IEnumerable<MachineName> machines) => $"nannyctl install {Named(machines)}";
 
     /// <summary>The command that restarts machines.</summary>
-    public string Restart(IEnumerable<NamedMachine> machines) => $"nannyctl restart {Named(machines)}";
+    public string Restart(IEnumerable<MachineName> machines) => $"nannyctl restart {Named(machines)}";
 
     private static string Word(string text) =>
         PlainWord().IsMatch(text) ? text : $"'{Safe.Line(text).Replace("'", @"'\''", StringComparison.Ordinal)}'";
 
-    private string Named(IEnumerable<NamedMachine> machines) => string.Join(' ', machines.Take(MostMachines).Select(NameOf));
+    private string Named(IEnumerable<MachineName> machines) => string.Join(' ', machines.Take(MostMachines).Select(NameOf));
 
-    private string NameOf(NamedMachine machine)
+    private string NameOf(MachineName machine)
     {
         var isOnlyOne = idsByName[machine.Name].Distinct().SequenceEqual([machine.AgentId]);
         return isOnlyOne && PlainName().IsMatch(machine.Name) ? machine.Name : Word(machine.AgentId);

@@ -1,7 +1,8 @@
 using System.CommandLine;
-using System.Text.Json.Nodes;
+using NannyOrleans.Contracts.Vulnerabilities;
 using NannyOrleans.Ctl.Listings;
 using NannyOrleans.Ctl.Machines;
+using NannyOrleans.Domain.Vulnerabilities;
 using NannyOrleans.Readers;
 
 namespace NannyOrleans.Ctl.Vulnerabilities;
@@ -12,14 +13,14 @@ internal static class RiskCommands
     private const string Path = "api/accepted-risks";
     private const string Everywhere = "all machines";
 
-    private static readonly Column[] Columns =
+    private static Column<AcceptedRisk>[] Columns =>
     [
-        Column.Of("id", rank: 3) with { IsId = true },
-        Column.Of("cve") with { Title = "vulnerability", IsWhole = true },
-        new("machine", row => row["name"]) { Words = MachineOf },
-        Column.Of("until") with { Words = EndOf, Lines = 2 },
-        Column.Of("reason", rank: 1) with { Lines = 4 },
-        new("by", row => row["accepted_by"]) { Rank = 2 },
+        new("id", row => row.Id) { IsId = true, Rank = 3 },
+        new("cve", row => row.Cve) { Title = "vulnerability", IsWhole = true },
+        new("machine", row => row.Name) { Words = row => MachineOf(row.Value) },
+        new("until", row => row.Until) { Words = row => EndOf(row.Value.Until), Lines = 2 },
+        new("reason", row => row.Reason) { Lines = 4, Rank = 1 },
+        new("by", row => row.AcceptedBy) { Rank = 2 },
     ];
 
     public static Command Build() =>
@@ -74,14 +75,14 @@ internal static class RiskCommands
 
             async Task<string> Post((string Cve, string? Id, string Name) risk)
             {
-                var body = new JsonObject
+                var request = new AcceptedRiskRequest
                 {
-                    ["cve"] = risk.Cve,
-                    ["agent_id"] = risk.Id,
-                    ["reason"] = parsed.GetValue(reason),
-                    ["until"] = Times.ForServer(end.At),
+                    Cve = risk.Cve,
+                    AgentId = risk.Id,
+                    Reason = parsed.GetValue(reason),
+                    Until = Times.ForServer(end.At),
                 };
-                await FindingWords.OfNewServer(server.Post<JsonObject>(Path, body, cancellation));
+                await FindingWords.OfNewServer(server.Post<AcceptedRisk>(Path, Body.Of(request), cancellation));
                 return $"{risk.Cve} is accepted on {risk.Name} until {end.InWords()}.";
             }
         }));
@@ -99,13 +100,13 @@ internal static class RiskCommands
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
             Consent.MustBePossible(parsed);
-            var risks = Meant(parsed.GetRequiredValue(named), await All(server, cancellation));
-            var staysEverywhere = where.IsGiven(parsed) && risks.Any(risk => risk["agent_id"] is null);
+            var risks = Meant(parsed.GetRequiredValue(named), (await All(server, cancellation)).Values());
+            var staysEverywhere = where.IsGiven(parsed) && risks.Any(risk => risk.AgentId is null);
             var everywhere = staysEverywhere ? "It is accepted for all machines. To end that, name no machine." : null;
             if (where.IsGiven(parsed))
             {
                 var ids = (await where.Read(parsed, server, cancellation)).SelectMany(machine => machine.Ids).ToHashSet();
-                risks = [.. risks.Where(risk => Listing.Plain(risk["agent_id"]) is { } id && ids.Contains(id))];
+                risks = [.. risks.Where(risk => risk.AgentId is { } id && ids.Contains(id))];
             }
 
             if (risks is [])
@@ -113,15 +114,15 @@ internal static class RiskCommands
                 throw new CtlFailure(Sentences.Join("CVE: there is no such accepted risk.", everywhere ?? "nannyctl risk lists them."));
             }
 
-            if (!Consent.IsGiven(parsed, $"End the accepted risk {risks[0]["cve"]} on {Sentences.Some([.. risks.Select(MachineOf)])}?"))
+            if (!Consent.IsGiven(parsed, $"End the accepted risk {risks[0].Cve} on {Sentences.Some([.. risks.Select(MachineOf)])}?"))
             {
                 return ExitCodes.Failed;
             }
 
             var code = await Several.Do(risks, MachineOf, async risk =>
             {
-                await server.Do(HttpMethod.Delete, $"{Path}/{Uri.EscapeDataString(IdOf(risk))}", null, cancellation);
-                return $"The accepted risk {risk["cve"]} on {MachineOf(risk)} has ended.";
+                await server.Do(HttpMethod.Delete, $"{Path}/{Uri.EscapeDataString(risk.Id)}", null, cancellation);
+                return $"The accepted risk {risk.Cve} on {MachineOf(risk)} has ended.";
             });
             if (everywhere is not null)
             {
@@ -133,12 +134,12 @@ internal static class RiskCommands
         return command;
     }
 
-    private static JsonObject[] Meant(string typed, JsonObject[] risks)
+    private static AcceptedRisk[] Meant(string typed, AcceptedRisk[] risks)
     {
         var number = CveNumbers.Read(typed);
         if (number.Problem is null)
         {
-            return [.. risks.Where(risk => Listing.Plain(risk["cve"]) == number.Value)];
+            return [.. risks.Where(risk => risk.Cve == number.Value)];
         }
 
         if (typed is not ['0', ..])
@@ -146,24 +147,14 @@ internal static class RiskCommands
             throw CtlFailure.Usage($"CVE: {number.Problem}");
         }
 
-        var id = ShortIds.Find(typed, risks.Select(IdOf), "accepted risk");
-        return [.. risks.Where(risk => IdOf(risk) == id)];
+        var id = ShortIds.Find(typed, risks.Select(risk => risk.Id), "accepted risk");
+        return [.. risks.Where(risk => risk.Id == id)];
     }
 
-    private static Task<JsonObject[]> All(NannyServer server, CancellationToken cancellation) =>
-        FindingWords.OfNewServer(server.Get<JsonObject[]>(Path, cancellation));
+    private static Task<Answer<AcceptedRisk>[]> All(NannyServer server, CancellationToken cancellation) =>
+        FindingWords.OfNewServer(server.List<AcceptedRisk>(Path, cancellation));
 
-    private static string IdOf(JsonObject risk) => Listing.Plain(risk["id"])!;
+    private static string MachineOf(AcceptedRisk risk) => risk.Name ?? risk.AgentId ?? Everywhere;
 
-    private static string MachineOf(JsonObject risk) => Listing.Plain(risk["name"] ?? risk["agent_id"]) ?? Everywhere;
-
-    private static string? EndOf(JsonObject risk)
-    {
-        if (Times.Read(risk["until"]) is not { } end)
-        {
-            return null;
-        }
-
-        return end <= TimeProvider.System.GetUtcNow() ? $"ended {Times.End(end)}" : Times.End(end);
-    }
+    private static string EndOf(DateTimeOffset end) => end <= TimeProvider.System.GetUtcNow() ? $"ended {Times.End(end)}" : Times.End(end);
 }

@@ -45,7 +45,7 @@ public sealed class DownloadRequestTests(SharedServer shared)
         fleet.Publish("openssl");
         await fleet.AddCluster(1, PlayedFleet.Guest("shop"));
         Assert.Contains("openssl", await fleet.Ctl("check", "shop", "--download"));
-        Assert.Contains("download", await fleet.Ctl("task"));
+        Assert.Contains("Download", await fleet.Ctl("task"));
 
         var when = $"daily {fleet.Now.AddHours(8):HH:mm}";
         await fleet.Ctl(

@@ -1,5 +1,8 @@
 using NannyOrleans.Api.Tests.Support;
+using NannyOrleans.Contracts.Campaigns;
 using NannyOrleans.Ctl.Campaigns;
+using NannyOrleans.Domain.Campaigns;
+using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
 using Spectre.Console;
 
@@ -157,10 +160,13 @@ public sealed class CtlTests(SharedServer shared)
     public void A_plan_is_broken_between_words_and_keeps_its_indents_at_80_columns()
     {
         const string Twice = "Stopped and moved twice, about 1 min each time (longer if disks are copied).";
-        Downtime[] guests = [.. Enumerable.Range(100, 12).Select(vmid => new Downtime(vmid, $"container-{vmid}", "moved-twice", Twice))];
-        var forecast =
-            new Forecast(["proxmox-kernel-6.17"], new("expected", "Restart expected (new kernel)"), guests, "12 containers go down twice.");
-        var plan = new Plan([new("pve1", 1, false, true, 2, [], [], [], []) { Forecast = forecast }], new(3, 2, 3), null);
+        var guests = Enumerable.Range(100, 12)
+            .Select(vmid => $$"""{"vmid":{{vmid}},"name":"container-{{vmid}}","kind":"moved-twice","text":"{{Twice}}"}""");
+        var plan = NannyOrleans.Ctl.Answer.Parse<CampaignPlan>($$"""
+            {"order":{"mode":"apply","guests":"all"},"votes":{"expected":3,"quorum":2,"online":3},"nodes":[{"node":"pve1","forecast":{
+             "packages":["proxmox-kernel-6.17"],"restart":{"outlook":"expected","text":"Restart expected (new kernel)"},
+             "guests":[{{string.Join(',', guests)}}],"downtime":"12 containers go down twice."} }]}
+            """);
         var output = new StringWriter();
         var console = AnsiConsole.Create(new() { Ansi = AnsiSupport.No, Out = new AnsiConsoleOutput(output) });
         console.Profile.Width = 80;
@@ -203,13 +209,19 @@ public sealed class CtlTests(SharedServer shared)
     {
         var now = Some.Noon;
         var display = new CampaignDisplay();
-        display.Show(new("01M83HW1FS84CA000000000001", "lab", "running", null, "pve2", now.AddSeconds(-90), null,
+        var busy = new GateResult("tasks", GateVerdict.Wait, "busy: backup of \u001b]0;owned\u0007 [red]CT");
+        var current = NodeName.Parse("pve2");
+        NodeProgress[] hosts =
         [
-            new("pve1", "done", now.AddSeconds(-30), null, null, Rebooted: true),
-            new("pve2", "ready", now.AddSeconds(-9), null, [new("tasks", "wait", "busy: backup of \u001b]0;owned\u0007 [red]CT")], Rebooted: false),
-            new("pve3", "pending", now, null, null, Rebooted: false),
-        ]));
-        display.Tell(new(1, now, "pve2", "ready", "It says\u202e \u001b[2J\r\n[bold]hello"));
+            new(NodeName.Parse("pve1"), NodeStep.Done) { Since = now.AddSeconds(-30), Rebooted = true },
+            new(current, NodeStep.Ready) { Since = now.AddSeconds(-9), WaitsFor = [busy] },
+            new(NodeName.Parse("pve3"), NodeStep.Pending) { Since = now },
+        ];
+        display.Show(NannyOrleans.Ctl.Answer.Of(new CampaignView(
+            JobId.Parse("01M83HW1FS84CA000000000001"), Some.Cluster(), CampaignStatus.Running, null, current, now.AddSeconds(-90), null,
+            hosts, [], new(PatchMode.Apply, "admin"))));
+        var said = new CampaignEvent(1, now, current, NodeStep.Ready, "It says\u202e \u001b[2J\r\n[bold]hello", null);
+        display.Tell(NannyOrleans.Ctl.Answer.Of(said));
         var output = new StringWriter();
         var console = AnsiConsole.Create(new() { Ansi = AnsiSupport.No, Interactive = InteractionSupport.No, Out = new AnsiConsoleOutput(output) });
         console.Profile.Width = 160;

@@ -136,7 +136,7 @@ public sealed class CtlCommandTests(SharedServer shared) : IDisposable
         Assert.Equal("?[2JHit:1", await follow.Line("Hit:1"));
         await host.Report(Some.Success(job));
         Assert.Equal(0, await follow.Exit());
-        Assert.Matches($"{web.Name} .* install updates .* succeeded .* {id}", follow.Log);
+        Assert.Matches($"{web.Name} .* Installation .* succeeded .* {id}", follow.Log);
 
         await using var diagnose = Start("diagnose", web.Name);
         var look = await host.NextJob<Diagnose>();

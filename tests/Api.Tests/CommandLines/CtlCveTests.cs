@@ -1,6 +1,7 @@
-using System.Text.Json.Nodes;
 using NannyOrleans.Ctl;
 using NannyOrleans.Ctl.Vulnerabilities;
+using NannyOrleans.Domain.Agents;
+using NannyOrleans.Domain.Vulnerabilities;
 
 namespace NannyOrleans.Api.Tests.CommandLines;
 
@@ -35,14 +36,16 @@ public sealed class CtlCveTests
     [Fact]
     public void A_command_names_a_machine_by_its_id_unless_its_name_is_plain_and_its_alone()
     {
-        NamedMachine[] machines =
-            [new("a-lxc-1", "web"), new("a-lxc-2", "db"), new("a-lxc-3", "x; reboot"), new("a-lxc-4", "101"), new("B", "app")];
-        var rows = machines.Append(new("b-lxc-2", "db"))
-            .Select(machine => new JsonObject { ["id"] = machine.AgentId, ["name"] = machine.Name });
-        var commands = new FixCommands([.. rows, new JsonObject { ["id"] = "a-qemu-5", ["name"] = "app", ["vm_agent"] = "B" }]);
+        MachineName[] machines =
+            [Of("a-lxc-1", "web"), Of("a-lxc-2", "db"), Of("a-lxc-3", "x; reboot"), Of("a-lxc-4", "101"), Of("B", "app")];
+        var rows = machines.Append(Of("b-lxc-2", "db"))
+            .Select(machine => new Answer<GuestRow>(new() { ["id"] = machine.AgentId, ["name"] = machine.Name }));
+        var commands = new FixCommands([.. rows, new(new() { ["id"] = "a-qemu-5", ["name"] = "app", ["vm_agent"] = "B" })]);
 
         Assert.Equal(
             @"nannyctl install web a-lxc-2 a-lxc-3 a-lxc-4 app --only libstdc++6 --only 'it'\''s'",
             commands.Install(machines, ["libstdc++6", "it's"]));
+
+        static MachineName Of(string id, string name) => new(id, name, Cluster: default, IsHost: false);
     }
 }

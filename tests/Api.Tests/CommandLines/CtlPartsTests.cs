@@ -1,11 +1,15 @@
 using System.Text.Json.Nodes;
 using NannyOrleans.Api.Tests.Support;
+using NannyOrleans.Contracts.Operations;
 using NannyOrleans.Ctl;
 using NannyOrleans.Ctl.Listings;
 using NannyOrleans.Ctl.Logins;
 using NannyOrleans.Ctl.Machines;
 using NannyOrleans.Ctl.Tasks;
 using NannyOrleans.Ctl.Updates;
+using NannyOrleans.Domain.Agents;
+using NannyOrleans.Domain.Clusters;
+using NannyOrleans.Domain.Updates;
 using Spectre.Console;
 using YamlDotNet.RepresentationModel;
 
@@ -14,10 +18,10 @@ namespace NannyOrleans.Api.Tests.CommandLines;
 /// <summary>What <c>nannyctl</c> decides and writes, without a server.</summary>
 public sealed class CtlPartsTests
 {
-    private static readonly Column[] Columns =
+    private static readonly Column<Line>[] Columns =
     [
-        Column.Of("name"), Column.Of("status") with { IsState = true },
-        new("seen", row => row["seen"]) { Time = TimeForm.Minute, Rank = 1 }, Column.Of("note", rank: 2),
+        new("name", row => row.Name), new("status", row => row.Status) { IsState = true },
+        new("seen", row => row.Seen) { Time = TimeForm.Minute, Rank = 1 }, new("note", row => row.Note) { Rank = 2 },
     ];
 
     [Theory]
@@ -46,14 +50,14 @@ public sealed class CtlPartsTests
             """;
         Assert.Equal(
             ["The command before the update succeeded.", "The command after the rollback failed: exit code 3"],
-            TaskNotes.OfCommands(new(JsonNode.Parse(Row)!.AsObject())));
+            TaskNotes.OfCommands(new(Read<TaskView>(Row))));
     }
 
     [Fact]
     public void An_id_is_cut_after_all_else() =>
         Assert.Equal([26, 8],
             TableLayout.Fit(
-                [26, 30, 9], [Column.Of("id") with { IsWhole = true }, Column.Of("name"), Column.Of("by", rank: 1)], 41).Widths);
+                [26, 30, 9], [new("id") { IsWhole = true }, new("name"), new("by") { Rank = 1 }], 41).Widths);
 
     [Fact]
     public void Times_are_relative_on_a_terminal_and_exact_for_programs()
@@ -140,8 +144,10 @@ public sealed class CtlPartsTests
         string[] Chosen(Wanted[] wanted, string[]? tags = null, Func<Machine, bool>? isMember = null) =>
             [.. Selection.Of(all, wanted, tags ?? [], isMember).Select(machine => machine.Name)];
 
-        static Machine Of(string id, string name, string tag, string? inside = null) => new(new JsonObject
+        static Machine Of(string id, string name, string tag, string? inside = null) => new(new(new JsonObject
         {
+            ["proxmox_role"] = id is "AGENT" ? "vm" : "guest",
+            ["hostname"] = name,
             ["id"] = id,
             ["name"] = name,
             ["tags"] = new JsonArray(tag),
@@ -150,7 +156,7 @@ public sealed class CtlPartsTests
                 : id.Contains("lxc", StringComparison.Ordinal) ? "lxc" : null,
             ["proxmox_vmid"] = id.Split('-')[^1],
             ["vm_agent"] = inside,
-        });
+        }));
     }
 
     [Theory]
@@ -160,9 +166,12 @@ public sealed class CtlPartsTests
     [InlineData(0, 0, 0, 3, "3 machines not checked")]
     public void Unknown_is_a_number_of_its_own(int pending, int security, int upToDate, int unknown, string words)
     {
-        var summary = Read($$$"""{"patches":{"pending":{{{pending}}},"security":{{{security}}},"updates":11,"up_to_date":{{{upToDate}}},"unknown":{{{unknown}}},"unmanaged":0}}""");
+        var summary = Read<FleetSummary>($$$"""
+            {"patches":{"pending":{{{pending}}},"security":{{{security}}},"updates":11,"up_to_date":{{{upToDate}}},
+             "unknown":{{{unknown}}},"unmanaged":0}}
+            """);
         Assert.Equal(words, FleetStatus.Of(summary, [], []).Summary());
-        Assert.Throws<CtlFailure>(() => FleetStatus.Of(Read("""{"patches":null}"""), [], []));
+        Assert.Throws<CtlFailure>(() => FleetStatus.Of(Read<FleetSummary>("""{"patches":null}"""), [], []));
     }
 
     [Theory]
@@ -170,8 +179,9 @@ public sealed class CtlPartsTests
     [InlineData(1, 3, "3 machines are up to date, 1 with unknown updates")]
     public void Not_checked_is_the_number_of_the_Overview(int unknown, int notChecked, string first)
     {
-        var summary = Read($$$"""{"not_checked":{{{notChecked}}},"patches":{"up_to_date":3,"unknown":{{{unknown}}},"unmanaged":2}}""");
-        var status = FleetStatus.Of(summary, [], []).With(Read($$"""{"fine":3,"unknown":{{unknown}}}"""), []);
+        var summary = Read<FleetSummary>(
+            $$$"""{"not_checked":{{{notChecked}}},"patches":{"up_to_date":3,"unknown":{{{unknown}}},"unmanaged":2}}""");
+        var status = FleetStatus.Of(summary, [], []).With(new(Fine: 3, NeedsWork: 0, Urgent: 0, unknown), []);
         Assert.Equal((first, $"Machines: {notChecked} not checked, 3 fine"), (status.Summary(), status.VerdictLine()));
     }
 
@@ -180,11 +190,12 @@ public sealed class CtlPartsTests
     [InlineData("unknown", "not-checked")]
     public void A_machine_with_old_or_unknown_applications_is_not_called_up_to_date(string state, string code)
     {
-        var shop = Read("""{"id":"a-lxc-1","name":"shop","proxmox_role":"guest","status":"running","update_status":"up-to-date"}""");
-        shop["applications_state"] = state;
-        shop["facets"] = new JsonObject { ["applications"] = new JsonObject { ["code"] = code } };
-        var status = FleetStatus.Of(Read("""{"patches":{"up_to_date":2,"unknown":1}}"""), [], [])
-            .With(Read("""{"fine":1,"unknown":2}"""), [new Machine(shop)]);
+        var shop = Read<AgentRow>($$$"""
+            {"id":"a-lxc-1","name":"shop","proxmox_role":"guest","status":"running","update_status":"up-to-date",
+             "facets":{"applications":{"state":"{{{state}}}","code":"{{{code}}}"} }}
+            """);
+        var status = FleetStatus.Of(Read<FleetSummary>("""{"patches":{"up_to_date":2,"unknown":1}}"""), [], [])
+            .With(new(Fine: 1, NeedsWork: 0, Urgent: 0, Unknown: 2), [new Machine(shop)]);
         Assert.Equal("2 machines without package updates, 1 not checked", status.Summary());
         Assert.Equal("shop", Assert.Single(status.ApplicationsOld.Concat(status.ApplicationsUnknown)));
     }
@@ -192,13 +203,12 @@ public sealed class CtlPartsTests
     [Fact]
     public void Who_is_on_a_silent_host_can_be_asked_nothing()
     {
-        var machines = Machine.All(
-        [
-            Read("""{"id":"A","hostname":"pve1","proxmox_role":"host","status":"offline"}"""),
-            Read("""{"id":"a-lxc-1","name":"web","proxmox_role":"guest","status":"running","proxmox_parent_host":"A"}"""),
-            Read("""{"id":"a-qemu-2","name":"db","proxmox_role":"guest","status":"running","proxmox_parent_host":"A","vm_agent":"B"}"""),
-            Read("""{"id":"B","hostname":"db","proxmox_role":"vm","status":"online","proxmox_parent_host":"A"}"""),
-        ]);
+        var machines = Machine.All(Ctl.Answer.ParseList<AgentRow>("""
+            [{"id":"A","hostname":"pve1","proxmox_role":"host","status":"offline"},
+             {"id":"a-lxc-1","name":"web","proxmox_role":"guest","status":"running","proxmox_parent_host":"A"},
+             {"id":"a-qemu-2","name":"db","proxmox_role":"guest","status":"running","proxmox_parent_host":"A","vm_agent":"B"},
+             {"id":"B","hostname":"db","proxmox_role":"vm","status":"online","proxmox_parent_host":"A"}]
+            """));
         Assert.Equal(["A", "a-lxc-1"], machines.Where(machine => machine.IsSilent).Select(machine => machine.Id));
     }
 
@@ -209,10 +219,10 @@ public sealed class CtlPartsTests
             [Update("a", "vim", false, "2026-11-02"), Update("a", "openssl", false, "2026-11-03"),
                 Update("b", "openssl", true, "2026-11-01")]);
         Assert.Equal([("openssl", 2, true, "2026-11-01"), ("vim", 1, false, "2026-11-02")],
-            rows.Select(row => ((string)row["package"]!, (int)row["machines"]!, (bool)row["security"]!, (string)row["since"]!)));
+            rows.Select(row => (row.Value.Package, row.Value.Machines, row.Value.Security, row.Text(package => package.Since)!)));
 
-        static JsonObject Update(string machine, string package, bool security, string since) =>
-            new() { ["agent_id"] = machine, ["package"] = package, ["available"] = "2", ["security"] = security, ["since"] = since };
+        static Answer<PendingUpdate> Update(string machine, string package, bool security, string since) =>
+            new(new() { ["agent_id"] = machine, ["package"] = package, ["available"] = "2", ["security"] = security, ["since"] = since });
     }
 
     [Fact]
@@ -232,12 +242,13 @@ public sealed class CtlPartsTests
         Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(directory.PathOf("logins.json")));
     }
 
-    private static JsonObject Read(string json) => JsonNode.Parse(json)!.AsObject();
+    private static Answer<T> Read<T>(string json)
+        where T : class => new(JsonNode.Parse(json)!.AsObject());
 
-    private static JsonObject Row(string name, string status, string? note) =>
-        new() { ["name"] = name, ["status"] = status, ["seen"] = "2026-11-23T11:48:00Z", ["note"] = note };
+    private static Answer<Line> Row(string name, string status, string? note) =>
+        new(new() { ["name"] = name, ["status"] = status, ["seen"] = "2026-11-23T11:48:00Z", ["note"] = note });
 
-    private static string Written(OutputForm form, int width, params JsonObject[] rows)
+    private static string Written(OutputForm form, int width, params Answer<Line>[] rows)
     {
         var output = new StringWriter { NewLine = "\n" };
         var console = AnsiConsole.Create(new()
@@ -250,4 +261,6 @@ public sealed class CtlPartsTests
         new Listing(console, form, Some.Noon).Write(Columns, rows, "No rows.");
         return output.ToString();
     }
+
+    private sealed record Line(string Name, string Status, DateTimeOffset Seen, string? Note);
 }

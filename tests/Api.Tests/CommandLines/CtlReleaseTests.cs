@@ -1,6 +1,6 @@
 using System.Text.Json;
-using System.Text.Json.Nodes;
 using NannyOrleans.Api.Tests.Support;
+using NannyOrleans.Contracts.Operations;
 using NannyOrleans.Ctl;
 using NannyOrleans.Ctl.Tasks;
 using NannyOrleans.Protocol.Jobs;
@@ -34,7 +34,7 @@ public sealed class CtlReleaseTests(SharedServer shared) : IDisposable
     [InlineData(3, Good, Failed, Blocked)]
     [InlineData(1, """{"status":"succeeded","packages":[]}""")]
     public void The_exit_code_tells_blocked_and_failed_from_good(int code, params string[] rows) => Assert.Equal(
-        code, ReleaseResults.ExitCode([.. rows.Select(row => new TaskSeen(JsonNode.Parse(row)!.AsObject()))], ReleaseResults.IsGood));
+        code, ReleaseResults.ExitCode([.. rows.Select(row => new TaskSeen(Ctl.Answer.Parse<TaskView>(row)))], ReleaseResults.IsGood));
 
     [Fact]
     [Long]

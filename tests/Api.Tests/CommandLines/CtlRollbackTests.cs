@@ -1,7 +1,10 @@
 using System.Text.Json.Nodes;
+using NannyOrleans.Contracts.Protections;
+using NannyOrleans.Ctl;
 using NannyOrleans.Ctl.Listings;
 using NannyOrleans.Ctl.Machines;
 using NannyOrleans.Ctl.Protections;
+using NannyOrleans.Domain.Agents;
 using Spectre.Console;
 
 namespace NannyOrleans.Api.Tests.CommandLines;
@@ -9,14 +12,14 @@ namespace NannyOrleans.Api.Tests.CommandLines;
 /// <summary>What <c>nannyctl</c> writes of a rollback, and which guest it means after a restore.</summary>
 public sealed class CtlRollbackTests
 {
-    private static readonly JsonObject Point = new()
+    private static readonly Answer<RestorePointView> Point = new(new()
     {
         ["name"] = "nanny-01M83HW1FS84TGPXTCYJ45S8G9",
         ["kind"] = "snapshot",
         ["at"] = "2026-11-23T12:00:00.1234567+00:00",
         ["undoes"] = new JsonArray([.. Enumerable.Range(1, 300).Select(number => (JsonNode)$"libshop{number} (1.0-1+deb13u1 -> 2.0-1)")]),
         ["warning"] = "The snapshot is 2 h old. web is stopped at once, and loses all that it has written since to /.",
-    };
+    });
 
     [Fact]
     public void The_list_is_narrow_without_a_terminal_too_and_csv_has_all_packages()
@@ -30,7 +33,7 @@ public sealed class CtlRollbackTests
     [Fact]
     public void The_question_has_short_lines_and_fits_a_screen()
     {
-        var lines = RollbackCommand.Warning(Point).ToArray();
+        var lines = RollbackCommand.Warning(Point.Value).ToArray();
         Assert.All(lines, line => Assert.InRange(line.Length, 1, 80));
         Assert.Equal(24, lines.Length);
         Assert.Contains("libshop20 (1.0-1+deb13u1 -> 2.0-1)", lines[^2]);
@@ -42,8 +45,10 @@ public sealed class CtlRollbackTests
     [InlineData("103", "lxc-103", "lxc-103")]
     public void A_spare_guest_is_meant_only_by_its_own_number(string typed, string? id, string meant)
     {
-        var all = Machine.All(
-            [new() { ["id"] = "lxc-103", ["name"] = "files", ["replaced_by"] = "105" }, new() { ["id"] = "lxc-105", ["name"] = "files" }]);
+        var all = Machine.All(Ctl.Answer.ParseList<AgentRow>("""
+            [{"id":"lxc-103","proxmox_role":"guest","name":"files","replaced_by":"105"},
+             {"id":"lxc-105","proxmox_role":"guest","name":"files"}]
+            """));
         Wanted[] wanted = [new(typed, id)];
         Assert.Equal(meant, Assert.Single(Selection.Of(Selection.WithoutSpares(all, wanted), wanted, [], null)).Id);
     }

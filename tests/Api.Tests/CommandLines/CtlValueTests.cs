@@ -90,7 +90,7 @@ public sealed class CtlValueTests
         var zone = Zones.FindStored(callers)!;
         var body = new JsonObject();
         var first = Moments.Understand(from, zone, Now, MomentRole.Start).Value;
-        FreezeRange.Write(body, first, Moments.Understand(until, zone, Now, MomentRole.PeriodEnd).Value, zone);
+        FreezeRange.Write(new(body), first, Moments.Understand(until, zone, Now, MomentRole.PeriodEnd).Value, zone);
         Assert.Equal(sent, $"{body["from"]} {body["until"]} {body["time_zone"]}");
     }
 

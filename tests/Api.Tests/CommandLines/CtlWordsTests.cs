@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
 using NannyOrleans.Api.Tests.Support;
+using NannyOrleans.Contracts.Alerts;
 using NannyOrleans.Ctl;
 using NannyOrleans.Ctl.Alerts;
 using NannyOrleans.Ctl.Compliance;
@@ -8,6 +9,9 @@ using NannyOrleans.Ctl.Listings;
 using NannyOrleans.Ctl.Machines;
 using NannyOrleans.Ctl.Tasks;
 using NannyOrleans.Ctl.Typos;
+using NannyOrleans.Domain.Agents;
+using NannyOrleans.Domain.Alerts;
+using NannyOrleans.Domain.Compliance;
 using Spectre.Console;
 
 namespace NannyOrleans.Api.Tests.CommandLines;
@@ -69,7 +73,7 @@ public sealed class CtlWordsTests
     [Fact]
     public void An_alert_has_its_whole_text_its_mark_and_a_short_id_last()
     {
-        var alert = Read($$"""
+        var alert = Read<Alert>($$"""
             {"id":"01M83HW1FS84TGPXTCYJ45S8G9","severity":"warning","text":"{{AlertText}}","began_at":"2026-11-23T11:48:00Z",
              "muted":"known","kind":"no-protection","cure":"Use a backup, update without protection, or remove the cause."}
             """);
@@ -81,12 +85,12 @@ public sealed class CtlWordsTests
     [Fact]
     public void A_machine_has_its_security_updates_and_its_failed_installation_and_unknown_is_no_number()
     {
-        var failed = Read("""
-            {"name":"pihole","status":"running","pending_updates":4,"security_updates":2,"verdict":"needs-work",
-             "install_failure":{"code":"no-protection"}}
+        var failed = Read<AgentRow>("""
+            {"name":"pihole","proxmox_role":"guest","status":"running","pending_updates":4,"security_updates":2,
+             "verdict":"needs-work","install_failure":{"code":"no-protection"}}
             """);
-        var stopped = Read("""
-            {"name":"old","status":"stopped","verdict":"unknown","facets":{
+        var stopped = Read<AgentRow>("""
+            {"name":"old","proxmox_role":"guest","status":"stopped","verdict":"unknown","facets":{
              "packages":{"state":"unknown","code":"not-checked","summary":"not checked",
              "reason":"Its updates are not known: it is stopped."},
              "restart":{"state":"unknown","code":"not-checked","summary":"not known","reason":"Check it for updates."}}}
@@ -99,7 +103,7 @@ public sealed class CtlWordsTests
     public void A_mute_reads_as_words_and_lasts_through_its_last_day()
     {
         var end = Readers.Moments.ReadEnd("31 Dec", TimeZoneInfo.Local, Some.Noon).Value;
-        var mute = Read(
+        var mute = Read<MuteView>(
             $$$"""{"name":"m","spec":{"kinds":["disk"],"clusters":["c02"],"until":"{{{Times.ForServer(end)}}}","reason":"new"}}""");
         var columns = MuteCommands.Columns(new(new Dictionary<string, string> { ["c02"] = "lab" }), []);
         Assert.Equal(["m", "alerts of kind disk in cluster lab", "31 Dec 2026", "new"], Joined(Cells(columns, mute)));
@@ -154,28 +158,28 @@ public sealed class CtlWordsTests
     public void Compliance_succeeds_only_if_there_are_machines_and_all_are_compliant(int code, params string[] statuses)
     {
         var machines = statuses.Select((status, id) => $$"""{"machine":{"id":"{{id}}"},"status":"{{status}}"}""");
-        var report = Read($$"""{"open":[],"machines":[{{string.Join(',', machines)}}]}""");
+        var report = Read<ComplianceReport>($$"""{"open":[],"machines":[{{string.Join(',', machines)}}]}""");
         Assert.Equal(code, ComplianceStatus.Of(report, null).ExitCode);
-        Assert.Equal(3, ComplianceStatus.Of(report, [new(Read("""{"id":"0"}""")), new(Read("""{"id":"new"}"""))]).ExitCode);
+        Machine[] chosen = [new(Read<AgentRow>("""{"id":"0"}""")), new(Read<AgentRow>("""{"id":"new"}"""))];
+        Assert.Equal(3, ComplianceStatus.Of(report, chosen).ExitCode);
     }
 
     [Fact]
     public void The_alerts_of_a_machine_include_those_of_its_whole_cluster()
     {
-        JsonObject[] alerts =
-        [
-            Read("""{"id":"own","cluster":"c1","machine":"web"}"""), Read("""{"id":"neighbour","cluster":"c1","machine":"db"}"""),
-            Read("""{"id":"quorum","cluster":"c1"}"""), Read("""{"id":"elsewhere","cluster":"c2"}"""), Read("""{"id":"server"}"""),
-        ];
+        var alerts = Ctl.Answer.ParseList<Alert>("""
+            [{"id":"own","cluster":"c1","machine":"web"}, {"id":"neighbour","cluster":"c1","machine":"db"},
+             {"id":"quorum","cluster":"c1"}, {"id":"elsewhere","cluster":"c2"}, {"id":"server"}]
+            """);
         var names = new ClusterNames(new Dictionary<string, string> { ["c1"] = "lab", ["c2"] = "office" });
-        var meant = AlertCommands.About([new(Read("""{"id":"web","proxmox_cluster":"lab"}"""))], alerts, names);
+        var meant = AlertCommands.About([new(Read<AgentRow>("""{"id":"web","proxmox_cluster":"lab"}"""))], alerts, names);
         Assert.Equal("own quorum", string.Join(' ', meant.Select(AlertCommands.IdOf)));
     }
 
     [Fact]
     public void Compliance_gives_the_reason_of_the_server_and_no_zero_for_an_ended_release()
     {
-        var row = Read("""
+        var row = Read<MachineCompliance>("""
             {"machine":{"name":"old","facets":{"release":{"code":"release-ended"}}},
              "status":"overdue","open":0,"security":0,"reason":"Debian 10 gets no more updates."}
             """);
@@ -183,13 +187,15 @@ public sealed class CtlWordsTests
         Assert.Equal("old|overdue|?|?|Debian 10 gets no more updates.", string.Join('|', values));
     }
 
-    private static JsonObject Read(string json) => JsonNode.Parse(json)!.AsObject();
+    private static Answer<T> Read<T>(string json)
+        where T : class => new(JsonNode.Parse(json)!.AsObject());
 
     // The cells of the only row, each of which may have several lines.
     private static string[] Joined(string[][] lines) =>
         [.. lines[0].Select((_, column) => string.Join(' ', lines.Skip(1).Select(line => line[column])).Trim())];
 
-    private static string[][] Cells(Column[] columns, JsonObject row)
+    private static string[][] Cells<T>(Column<T>[] columns, Answer<T> row)
+        where T : class
     {
         using var output = new StringWriter { NewLine = "\n" };
         var console = AnsiConsole.Create(new() { Ansi = AnsiSupport.No, Out = new AnsiConsoleOutput(output) });

@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json.Nodes;
 using NannyOrleans.Api.Tests.Support;
+using NannyOrleans.Contracts.Config;
 using NannyOrleans.Ctl.Config;
 
 namespace NannyOrleans.Api.Tests.Config;
@@ -27,12 +28,12 @@ internal sealed class OwnCluster(Caller admin, HostPeer host) : IAsyncDisposable
 
     public static JsonObject Request(string yaml) => new() { ["document"] = YamlFile.Read(Encoding.UTF8.GetBytes(yaml)).Document };
 
-    public static async Task<Plan> PlanOf(Caller who, string yaml) =>
-        Ctl.NannyServer.Read<Plan>((await who.PostJson("/api/config/plan", Request(yaml))).Is(200).Body);
+    public static async Task<ConfigPlan> PlanOf(Caller who, string yaml) =>
+        Ctl.Answer.Parse<ConfigPlan>((await who.PostJson("/api/config/plan", Request(yaml))).Is(200).Body).Value;
 
     public string Own(string text) => text.Replace("OWN", Name, StringComparison.Ordinal);
 
-    public Task<Plan> PlanOf(string yaml) => PlanOf(admin, Own(yaml));
+    public Task<ConfigPlan> PlanOf(string yaml) => PlanOf(admin, Own(yaml));
 
     public async Task Apply(string yaml) => (await admin.PostJson("/api/config/apply", Request(Own(yaml)))).Is(200);
 

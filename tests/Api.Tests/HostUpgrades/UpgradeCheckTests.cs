@@ -1,5 +1,6 @@
 using System.Text.Json;
 using NannyOrleans.Api.Tests.Support;
+using NannyOrleans.Domain.HostUpgrades;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
 
@@ -91,13 +92,14 @@ public sealed class UpgradeCheckTests(SharedServer shared)
     [InlineData("passed", true, 4)] // an older result does not stand in for a check that did not start
     [InlineData("passed unknown", false, 4)]
     [InlineData("running", false, 4)]
+    [InlineData("passed of-a-later-release", false, 4)]
     [InlineData("", false, 4)]
     [InlineData("unknown failures", false, 3)]
     public void The_exit_code_is_0_only_when_every_host_is_known_to_have_no_failure(string verdicts, bool isAnyRefused, int code)
     {
-        var ofHosts = verdicts.Split(' ', StringSplitOptions.RemoveEmptyEntries);
+        var ofHosts = verdicts.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(Ctl.ApiJson.MemberOf<UpgradeVerdict>);
 
-        Assert.Equal(code, Ctl.Tasks.UpgradeCheckCommand.ExitCode(ofHosts, isAnyRefused));
+        Assert.Equal(code, Ctl.Tasks.UpgradeCheckCommand.ExitCode([.. ofHosts], isAnyRefused));
     }
 
     private static async Task Answer(HostPeer host, string output) =>

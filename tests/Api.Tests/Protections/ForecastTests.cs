@@ -2,6 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using NannyOrleans.Api.Tests.Schedules;
 using NannyOrleans.Api.Tests.Support;
+using NannyOrleans.Contracts.Operations;
 using NannyOrleans.Ctl.Machines;
 using NannyOrleans.Domain.Compliance;
 using NannyOrleans.Protocol.Jobs;
@@ -71,16 +72,17 @@ public sealed class ForecastTests(SharedServer shared)
         [
             Rollback("wiki", "succeeded", 1), Rollback("wiki", "failed", 2), Rollback("db", "failed", 3), Rollback("old", "succeeded", 25),
         ];
-        var failures = FailedInstallations.Of(troubled.Select(row => new Machine(row)), rollbacks, Some.Noon);
+        var failures = FailedInstallations.Of(
+            troubled.Select(row => new Machine(new(row))), rollbacks.Select(Ctl.ApiJson.Read<OperationView>), Some.Noon);
         Assert.Equal(["pihole"], failures.Failed);
         Assert.Equal(["shop", "wiki"], failures.RolledBack);
         Assert.Equal(["db"], failures.RollbackFailed);
 
         static JsonObject Troubled(string name, string code) =>
-            new() { ["name"] = name, ["install_failure"] = new JsonObject { ["code"] = code } };
+            new() { ["proxmox_role"] = "guest", ["name"] = name, ["install_failure"] = new JsonObject { ["code"] = code } };
 
         static JsonObject Rollback(string name, string status, int hoursAgo) =>
-            new() { ["agent_id"] = name, ["status"] = status, ["completed_at"] = $"{Some.Noon.AddHours(-hoursAgo):O}" };
+            new() { ["agent_id"] = name, ["name"] = name, ["status"] = status, ["completed_at"] = $"{Some.Noon.AddHours(-hoursAgo):O}" };
     }
 
     [Fact]

@@ -86,7 +86,7 @@ public sealed class ServiceRestartTests(SharedServer shared)
         Assert.True(job.RestartServices is { Alone: false });
         var task = await End(host, job, Findings);
 
-        var seen = new TaskSeen(JsonNode.Parse(task.Body)!.AsObject());
+        var seen = new TaskSeen(Ctl.Answer.Parse<TaskView>(task.Body));
         var (page, said) = (await Page(task), string.Join(' ', [seen.Trouble, .. Notes(task)]));
         Assert.Equal(("security-left-open", 1), (seen.Why, seen.UnknownUpdates));
         Assert.Contains("Its repository does not say", page);
@@ -158,7 +158,7 @@ public sealed class ServiceRestartTests(SharedServer shared)
         return (await shared.Admin.Get($"/api/patches/{job.Id}")).Is(200);
     }
 
-    private static string[] Notes(Answer task) => [.. TaskNotes.Of(new(JsonNode.Parse(task.Body)!.AsObject()))];
+    private static string[] Notes(Answer task) => [.. TaskNotes.Of(new(Ctl.Answer.Parse<TaskView>(task.Body)))];
 
     // The heading and the result: the rest of the page needs a browser.
     private static async Task<string> Page(Answer task)

@@ -6,7 +6,6 @@ using NannyOrleans.Api.Dashboard.Pages.Clusters;
 using NannyOrleans.Api.Tests.Config;
 using NannyOrleans.Api.Tests.Dashboard;
 using NannyOrleans.Api.Tests.Schedules;
-using NannyOrleans.Ctl.Updates;
 using NannyOrleans.Domain.UpdateSourceKinds;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
@@ -62,17 +61,6 @@ public sealed class AddedSourceTests
         Task UntilHeld(bool isHeld) => fleet.Until(
             () => fleet.Admin.Get("/api/applications"),
             answer => answer.Body is not "[]" && answer.Json[0].GetProperty("held").GetBoolean() == isHeld, $"held to be {isHeld}");
-    }
-
-    [Fact]
-    public void Nannyctl_knows_the_sources_of_the_server()
-    {
-        var ofServer = UpdateSourceList.ItemPrefixes.Select(prefix => Line(prefix, UpdateSourceKind.Of(prefix.Source).VersionsAreDigests));
-
-        Assert.Equal(ofServer, KnownUpdateSources.All.Select(source => Line(source.Prefix, source.VersionsAreDigests)));
-        Assert.Equal(KnownUpdateSources.OfGuestSettings, UpdateSourceList.OfGuestSettings.Name);
-
-        static string Line(ItemPrefix prefix, bool hasDigests) => $"{JsonSerializer.Serialize(prefix)} {hasDigests}";
     }
 
     private static async Task<SimulatedFleet> StartWithSource(string updateChecks, Action<PatchJob> onJob)
