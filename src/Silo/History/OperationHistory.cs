@@ -12,7 +12,7 @@ namespace NannyOrleans.Silo.History;
 /// <summary>Operations in SQL: a row from the request on, and what was printed once they have ended.</summary>
 internal sealed class OperationHistory(IDbContextFactory<HistoryDb> databases, HistoryWrites writes, TimeProvider clock) : IOperationHistory
 {
-    private static readonly JsonSerializerOptions Json = new() { PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower };
+    private static readonly JsonSerializerOptions Json = Wire.Configure(new());
 
     public async Task<bool> Begin(OperationRecord operation)
     {

@@ -31,6 +31,16 @@ public abstract class OperationHistoryTests(TestSilo shared)
     }
 
     [Fact]
+    public async Task A_limit_is_stored_where_the_release_before_reads_it_too()
+    {
+        await History.Add(ended with { Only = ["nginx"] }, new(string.Empty, string.Empty), Reporter);
+
+        await using var database = await shared.Silo.Services.GetRequiredService<IDbContextFactory<HistoryDb>>().CreateDbContextAsync();
+        var row = await database.Operations.SingleAsync(one => one.Id == ended.Id.Value);
+        Assert.Contains("\"only::nginx\"", row.Record, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task The_time_of_a_routine_check_counts_for_dry_runs_alone()
     {
         var check = ended with
