@@ -39,6 +39,6 @@ public static partial class UndoneAlerts
     /// <summary>True when an alert says that packages are held.</summary>
     public static bool HasHolds(Alert alert) => alert.Code is JobCode.RolledBack && HoldSentence().IsMatch(alert.Text);
 
-    [GeneratedRegex(@" ((All|[0-9]{1,6}) (package|image|application)|The release upgrade)( is|s are) held\.$")]
+    [GeneratedRegex(@" ((All|[0-9]{1,6}) [a-z]+|The release upgrade) (is|are) held\.$")]
     private static partial Regex HoldSentence();
 }
