@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.SignalR;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Grains.Clusters;
+using NannyOrleans.Grains.FeatureLevels;
 using NannyOrleans.Grains.Nodes;
 using NannyOrleans.Grains.Recurring;
 using NannyOrleans.Grains.Telemetry;
@@ -42,6 +43,7 @@ internal sealed partial class AgentConnections(
         var reference = grains.CreateObjectReference<IAgentSession>(session);
         try
         {
+            FeatureLevel.Announce();
             var outcome = await grains.GetGrain<INodeGrain>(node.ToString()).Attach(agent, reference);
             if (!outcome.IsRefused)
             {
@@ -106,6 +108,7 @@ internal sealed partial class AgentConnections(
     {
         try
         {
+            FeatureLevel.Announce();
             if (!await grains.GetGrain<INodeGrain>(connection.Node.ToString()).Renew(connection.Ticket, connection.Reference))
             {
                 await connection.Session.Close("The agent has a newer connection.");

@@ -9,6 +9,7 @@ using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Targets;
 using NannyOrleans.Grains.Changes;
 using NannyOrleans.Grains.Clusters;
+using NannyOrleans.Grains.FeatureLevels;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.Nodes;
@@ -232,7 +233,7 @@ internal sealed partial class BatchGrain(
                 return (target.Operation, true, null);
             }
 
-            if (WasLookedAtLately(target.Operation))
+            if (WasLookedAtLately(target.Operation) || await GrainFactory.MustUpdatesWait())
             {
                 return (target.Operation, false, null);
             }

@@ -10,6 +10,7 @@ using NannyOrleans.Domain.Targets;
 using NannyOrleans.Domain.Updates;
 using NannyOrleans.Grains.Batches;
 using NannyOrleans.Grains.Clusters;
+using NannyOrleans.Grains.FeatureLevels;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Guests;
 using NannyOrleans.Grains.Nodes;
@@ -73,6 +74,8 @@ internal sealed class CampaignWorkers(ClusterId cluster, IGrainFactory grains, P
         {
             case NodeWork.PatchGuests:
                 await PatchGuests(campaign, work, now);
+                break;
+            case NodeWork.PatchNode when await grains.MustUpdatesWait():
                 break;
             case NodeWork.PatchNode:
                 await PatchNode(campaign, work, picture, now);

@@ -4,6 +4,7 @@ using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Targets;
 using NannyOrleans.Domain.UpdateSourceKinds;
+using NannyOrleans.Grains.FeatureLevels;
 using NannyOrleans.Grains.Operations;
 using NannyOrleans.Grains.Updates;
 using NannyOrleans.Protocol.Ids;
@@ -125,6 +126,11 @@ internal sealed partial class ClusterGrain
         var isQueued = false;
         try
         {
+            if (await GrainFactory.MustUpdatesWait())
+            {
+                return;
+            }
+
             var entry = await GrainFactory.PreparePatch(settings, JobId.Parse(Ulid.NewUlid(now).ToString()), target, order, now);
             isQueued = !entry.IsRefused && !(await GrainFactory.Queue(entry.Value)).IsRefused;
             if (entry.IsRefused)
@@ -141,10 +147,12 @@ internal sealed partial class ClusterGrain
         {
             Log.NotLookedFor(logger, target.Id, failure.Message);
         }
-
-        if (wasWanted && !isQueued)
+        finally
         {
-            wanted.Add(target.Id);
+            if (wasWanted && !isQueued)
+            {
+                wanted.Add(target.Id);
+            }
         }
     }
 

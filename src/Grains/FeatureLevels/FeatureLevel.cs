@@ -11,6 +11,14 @@ public static class FeatureLevel
 
     /// <summary>The level of this release.</summary>
     public const int Own = 2;
+
+    private const string Key = "feature-level";
+
+    /// <summary>The level of the process that makes the present grain call, if it has said one with <see cref="Announce"/>.</summary>
+    public static int OfCaller => RequestContext.Get(Key) as int? ?? Unnamed;
+
+    /// <summary>Sends this release's level with the grain calls that the calling method makes next.</summary>
+    public static void Announce() => RequestContext.Set(Key, Own);
 }
 
 /// <summary>The level of the stored data, as a silo knows it.</summary>

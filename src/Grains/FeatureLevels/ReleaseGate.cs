@@ -40,6 +40,12 @@ public static class ReleaseGate
         }
     }
 
+    /// <summary>
+    /// True while this silo must not prepare an update. A node on an older silo would send it at once, and its agent could not fetch
+    /// the script of this release from an older API process.
+    /// </summary>
+    public static async Task<bool> MustUpdatesWait(this IGrainFactory grains) => !await grains.AreAllSilosUpgraded();
+
     /// <summary>True when a call has failed because the silo that got it lacks the method or grain. Then nothing of it was done.</summary>
     // Orleans has no exception of its own for it: the silo says which name it could not read.
     public static bool IsUnknownCall(Exception failure) =>

@@ -144,7 +144,7 @@ internal sealed partial class NodeGrain
         await stored.Replace(NodeMachine.Assign(stored.State, options.Value.GuestJobsAtOnce), this);
         foreach (var entry in NodeMachine.Due(stored.State, options.Value.GuestJobsAtOnce))
         {
-            if (entry.Agent is null || open.Sent.Contains(entry.Job.Id))
+            if (entry.Agent is null || open.Sent.Contains(entry.Job.Id) || WaitsForNewerApi(entry.Job, open))
             {
                 continue;
             }

@@ -66,11 +66,12 @@ internal sealed partial class NodeGrain
         }
 
         // The rules and the agent are stored in one write.
-        var node = NodeMachine.Replace(stored.State, prepared.Value!);
+        var ready = WithPresentScript(prepared.Value!);
+        var node = NodeMachine.Replace(stored.State, ready);
         await stored.Replace(NodeMachine.Assign(node, options.Value.GuestJobsAtOnce), this);
-        if (prepared.Value!.Vm is not null)
+        if (ready.Vm is not null)
         {
-            await Operation(waited.Job.Id).Open(prepared.Value.Operation); // it is not sent before its snapshot is made
+            await Operation(waited.Job.Id).Open(ready.Operation); // it is not sent before its snapshot is made
         }
     }
 }

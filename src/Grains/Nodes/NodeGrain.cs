@@ -6,6 +6,7 @@ using NannyOrleans.Domain.Metrics;
 using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Grains.Advisories;
 using NannyOrleans.Grains.Clusters;
+using NannyOrleans.Grains.FeatureLevels;
 using NannyOrleans.Grains.Guests;
 using NannyOrleans.Grains.History;
 using NannyOrleans.Grains.Operations;
@@ -167,6 +168,9 @@ internal sealed partial class NodeGrain(
         public IAgentSession Observer => observer;
 
         public DateTimeOffset RenewedAt { get; set; } = now;
+
+        /// <summary>The feature level of the API process that the agent is connected to.</summary>
+        public int ApiLevel { get; } = FeatureLevel.OfCaller;
 
         public HashSet<JobId> Sent { get; } = [];
     }

@@ -3,9 +3,11 @@ using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Targets;
+using NannyOrleans.Grains.FeatureLevels;
 using NannyOrleans.Grains.Guests;
 using NannyOrleans.Grains.Nodes;
 using NannyOrleans.Grains.Operations;
+using NannyOrleans.Grains.Scripts;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
 
@@ -18,6 +20,8 @@ public sealed class NodeGrainTests(SiloCluster silo)
     private readonly ClusterId cluster = ClusterId.Parse($"c{Interlocked.Increment(ref used):x16}");
     private readonly AgentId agent = AgentId.Parse("01M83HW1FS84TGPXTCYJ45S8G9");
     private readonly AgentId newerAgent = AgentId.Parse("01M83HYC366EDV4QB830883JAT");
+
+    private static ScriptReference OwnScript => ScriptCatalogue.Find("apt-update.sh")!.Reference;
 
     private INodeGrain Node => silo.Grains.GetGrain<INodeGrain>($"{cluster}/pve1");
 
@@ -59,6 +63,38 @@ public sealed class NodeGrainTests(SiloCluster silo)
         Assert.Null(await Node.Report(agent, refused));
         Assert.Equal("script-refused", (await Operation(id))!.Failure?.Code);
         Assert.Equal((1, $"agent {agent}"), (silo.History.AddsOf(id.Value), silo.History.ReporterOf(id.Value)));
+    }
+
+    [Fact]
+    public async Task A_script_of_this_release_waits_for_an_api_process_that_has_it()
+    {
+        var older = await Connect();
+        Assert.False((await Node.Enqueue(Entry(1, script: OwnScript))).IsRefused);
+        var ofOlder = await Enqueue(2, vmid: 101);
+        Assert.Equal(ofOlder, (await older.NextJob()).Id);
+        Assert.Null(await Node.Report(agent, Success(ofOlder)));
+        Assert.Empty(older.Received);
+
+        FeatureLevel.Announce();
+        Assert.Equal(Id(1), (await (await Connect()).NextJob()).Id);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_job_that_has_waited_through_an_upgrade_names_the_script_that_its_agent_can_fetch(bool isApiUpgraded)
+    {
+        await Node.Enrol(new(agent, "pve1", "lab"));
+        Assert.False((await Node.Enqueue(Entry(1) with { Asked = new([], Protection: null) })).IsRefused);
+        if (isApiUpgraded)
+        {
+            FeatureLevel.Announce();
+        }
+
+        var sent = ((PatchJob)await (await Connect()).NextJob()).Script;
+
+        Assert.Equal((isApiUpgraded, isApiUpgraded), (sent.Sha256 == OwnScript.Sha256, sent.Signature is not null));
+        Assert.Equal(sent, (await Operation(Id(1)))!.Script);
     }
 
     [Fact]
@@ -600,10 +636,11 @@ public sealed class NodeGrainTests(SiloCluster silo)
         return Id(number);
     }
 
-    private OutboxEntry Entry(int number, int vmid = 100)
+    private OutboxEntry Entry(int number, int vmid = 100, ScriptReference? script = null)
     {
         var route = new PatchRoute(NodeName.Parse("pve1"), new(vmid), "web-01", PlatformFamily.Debian);
-        return new PatchOrder(PatchMode.DryRun, [], "admin").At(Id(number), cluster, route, new("apt-update.sh", new string('a', 64)), DateTimeOffset.UnixEpoch);
+        script ??= new("apt-update.sh", new string('a', 64));
+        return new PatchOrder(PatchMode.DryRun, [], "admin").At(Id(number), cluster, route, script, DateTimeOffset.UnixEpoch);
     }
 
     private Task<OperationRecord?> Operation(JobId id) => silo.Grains.GetGrain<IOperationGrain>(id.Value).Get();

@@ -1,6 +1,7 @@
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Grains.Clusters;
+using NannyOrleans.Grains.FeatureLevels;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Nodes;
 using NannyOrleans.Protocol.Ids;
@@ -54,6 +55,7 @@ internal sealed class InProcessAgent(InProcessFleet fleet, NodeKey key, PlayedHo
     public async Task Attach()
     {
         reference = fleet.Grains.CreateObjectReference<IAgentSession>(this);
+        FeatureLevel.Announce();
         ticket = (await Node.Attach(id, reference)).Value!;
     }
 
@@ -67,6 +69,7 @@ internal sealed class InProcessAgent(InProcessFleet fleet, NodeKey key, PlayedHo
 
     public async Task Renew()
     {
+        FeatureLevel.Announce();
         await Node.Renew(ticket, reference);
         await ReportInventory();
     }
