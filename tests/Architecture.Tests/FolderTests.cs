@@ -8,7 +8,7 @@ public sealed partial class FolderTests
     private static readonly string Page = File.ReadAllText(Path.Combine(ProjectFile.Repository(), "docs", "development", "folders.md"));
 
     private static readonly string Drawing =
-        File.ReadAllText(Path.Combine(ProjectFile.Repository(), "docs", "development", "architecture.md"));
+        File.ReadAllText(Path.Combine(ProjectFile.Repository(), "docs", "development", "code-map.md"));
 
     [Theory]
     [InlineData("Domain")]
