@@ -57,6 +57,10 @@ public sealed class SideBySideTests(SharedPostgres postgres) : IAsyncDisposable
         await work.StoreWaiting("late");
         await work.StartNarrowBatches();
         await work.PrepareNarrowWork("after");
+        foreach (var wave in new[] { "migrate", "silo1", "mixed", "back", "bounce", "silo2", "old-api", "api" })
+        {
+            await work.Begin(wave);
+        }
 
         await work.During("migrate", () => Ends(0, "The tables are up to date.", [BuiltProgram.Of("Silo"), "migrate"], first));
         await work.During("silo1", async () => silo1 = await Replace(silo1, first));
@@ -71,7 +75,7 @@ public sealed class SideBySideTests(SharedPostgres postgres) : IAsyncDisposable
         {
             Assert.Equal(0, await silo2.Terminate());
             await Ends(1, "OperationDays", [BuiltProgram.Of("Silo")], new(second) { ["NANNY_Silo__OperationDays"] = "many" });
-            await work.NextTurn();
+            await work.EndTurn();
             await work.StoreAgain("early");
             await AssertNewerIsRefused(earlyAdmin);
             silo2 = await Started($"{old}/nanny-silo", second);
@@ -83,7 +87,7 @@ public sealed class SideBySideTests(SharedPostgres postgres) : IAsyncDisposable
         await work.During("bounce", async () =>
         {
             Assert.Equal(0, await silo1.Terminate());
-            await work.NextTurn();
+            await work.EndTurn();
             await work.Finish("early");
             silo1 = await Started(BuiltProgram.Of("Silo"), first);
         });
@@ -92,10 +96,10 @@ public sealed class SideBySideTests(SharedPostgres postgres) : IAsyncDisposable
         await silo2.Line(TakenOver);
         await Ends(1, Refused, [$"{old}/nanny-silo"], SiloSettings());
 
-        // The old API process works on, and may even start again.
+        // The old API process works on, and may even start again. What the silos begin now waits for the new one.
         await work.During("old-api", () => fleet.Replace($"{old}/nanny-api"));
-        await work.During("api", () => fleet.Replace(BuiltProgram.Of("Api")));
-        await work.NextTurn();
+        await work.During("api", work.UpgradeApi);
+        await work.EndTurn();
         await work.StoreAgain("late");
         await work.Finish("late");
         await work.AskNarrowWork("after");

@@ -26,6 +26,8 @@ internal sealed class WorkUnderWay
     private readonly TaskCompletionSource<bool>[] turns = [.. Enumerable.Range(0, 3).Select(_ => NewHold())];
     private readonly List<string> guests = [];
     private readonly List<(string Wave, string Path)> requests = [];
+    private Dictionary<string, string> newerScripts = [];
+    private int jobsOfOlderApi;
 
     public WorkUnderWay(SimulatedFleet fleet)
     {
@@ -37,8 +39,8 @@ internal sealed class WorkUnderWay
         fleet.OtherSources = Play;
     }
 
-    /// <summary>Takes a step while a single update, a batch on a group and a scheduled run are in the middle of installing.</summary>
-    public async Task During(string wave, Func<Task> step)
+    /// <summary>Brings a single update, a batch on a group and a scheduled run into the middle of installing.</summary>
+    public async Task Begin(string wave)
     {
         var cluster = await AddWave(wave, "single", "db1", "db2", "db3", "night1", "night2");
         await fleet.Add("groups", $$"""{"name":"{{wave}}","tags":["{{wave}}-db"],"max_unavailable":1}""");
@@ -52,7 +54,11 @@ internal sealed class WorkUnderWay
         var run = await fleet.Add($"schedules/{wave}/runs", string.Empty);
         requests.Add((wave, $"/api/schedules/{wave}/runs/{run.Text("id")}"));
         await UntilAsked(wave, 4);
+    }
 
+    /// <summary>Takes a step, and then lets the installations of a wave end.</summary>
+    public async Task During(string wave, Func<Task> step)
+    {
         await step();
 
         // Two members of the group still wait for the first.
@@ -93,12 +99,25 @@ internal sealed class WorkUnderWay
         await UntilAsked(Batches, NarrowKinds.Length);
     }
 
-    /// <summary>Lets the members of those batches that are at work end, and waits until the next have begun.</summary>
-    public async Task NextTurn()
+    /// <summary>Waits until the members of those batches have begun whose turn it is, and lets them end.</summary>
+    public async Task EndTurn()
     {
         var turn = Array.FindIndex(turns, hold => !hold.Task.IsCompleted);
+        await UntilAsked(Batches, (turn + 1) * NarrowKinds.Length);
         turns[turn].SetResult(true);
-        await UntilAsked(Batches, Math.Min(turn + 2, turns.Length) * NarrowKinds.Length);
+    }
+
+    /// <summary>Replaces the API process with one of this release. A real agent can run only the scripts that its process has.</summary>
+    public async Task UpgradeApi()
+    {
+        var before = await Scripts();
+        var throughOlder = asked.ToArray();
+        await fleet.Replace(BuiltProgram.Of("Api"));
+        newerScripts = await Scripts();
+        jobsOfOlderApi = throughOlder.Length;
+
+        Assert.NotEqual(before["apt-update.sh"], newerScripts["apt-update.sh"]);
+        AssertCouldBeFetched(throughOlder, before);
     }
 
     /// <summary>Adds guests for narrow work that is asked for later.</summary>
@@ -139,6 +158,7 @@ internal sealed class WorkUnderWay
     public async Task AssertEachWasDoneOnceAndAsAsked()
     {
         await UntilEnded(requests);
+        AssertCouldBeFetched(asked.Skip(jobsOfOlderApi), newerScripts);
         Assert.Equal(guests.Order(), Changes().Select(change => change.Guest).Order());
         foreach (var (guest, job) in Changes())
         {
@@ -170,6 +190,9 @@ internal sealed class WorkUnderWay
         }
     }
 
+    private static void AssertCouldBeFetched(IEnumerable<(string Guest, PatchJob Job)> jobs, Dictionary<string, string> served) =>
+        Assert.Empty(jobs.Where(one => one.Job.Script.Sha256 != served[one.Job.Script.Name]).Select(one => one.Guest));
+
     private static string WaveOf(string guest) => guest.Split('.')[0];
 
     private static string KindOf(string guest) => guest.Split('.')[1].TrimEnd('1', '2', '3');
@@ -185,6 +208,10 @@ internal sealed class WorkUnderWay
         "named" => ("patches", $$"""{{{machines}},"mode":"apply","packages":["nginx"]}"""),
         _ => ("patches", $$"""{{{machines}},"mode":"apply","source":"compose"}"""),
     };
+
+    private async Task<Dictionary<string, string>> Scripts() =>
+        (await fleet.Admin.Get("/api/scripts")).Is(200).Json.EnumerateArray()
+        .ToDictionary(script => script.GetProperty("id").GetString()!, script => script.GetProperty("sha256").GetString()!);
 
     private Task<bool> HoldOf(string guest)
     {
