@@ -65,9 +65,9 @@ internal static class PrepareRemovalCommand
                 var identity = await terminal.Identity(isMachine: false, stopping);
                 await LeaveMailBoard(terminal, new MailBoard(terminal.Host, identity.Node), stopping);
                 var node = new PveNode(terminal.Host, identity.Node, terminal.Reads, TimeProvider.System, stopping);
-                var leftovers = new Leftovers(node, jobs, line => terminal.Output.WriteLine(PlainText.Of(line, 1000)));
-                await leftovers.RemoveOrNameSnapshots(mayRemove: !force);
-                await leftovers.NameBackups();
+                var orphans = new OrphanedSnapshots(node, jobs, line => terminal.Output.WriteLine(PlainText.Of(line, 1000)));
+                await orphans.RemoveOrNameSnapshots(mayRemove: !force);
+                await orphans.NameBackups();
                 await NameCopies(terminal, node);
             }
         }

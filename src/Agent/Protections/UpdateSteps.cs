@@ -190,28 +190,28 @@ internal sealed class Judge : IUpdateStep
     {
         var effect = update.Effect;
         var sequel = UpdateVerdict.Decide(update.Evidence, effect, update.Outcome, update.Job.Protection!.KeepsEarlier);
-        if (sequel is UpdateSequel.RollBack)
+        if (sequel is PostUpdateAction.RollBack)
         {
             update.Evidence = update.Evidence.After(await RollBack(update));
             await update.Warn(() => update.Prober.NeverRestartAgain(ServiceFailures.DownAfterRollback(update.Evidence)));
         }
 
-        if (sequel is UpdateSequel.RollBack or UpdateSequel.Keep && update.Evidence.LeavesWorse())
+        if (sequel is PostUpdateAction.RollBack or PostUpdateAction.Keep && update.Evidence.LeavesWorse())
         {
             await update.Warn(() => update.Guest!.Keep(update.Evidence.Snapshot!.Name));
         }
 
-        if (sequel is UpdateSequel.RollBack)
+        if (sequel is PostUpdateAction.RollBack)
         {
             return;
         }
 
-        if (sequel is not UpdateSequel.Keep && update is { Guest: { } guest, Job.Protection.KeepsEarlier: true })
+        if (sequel is not PostUpdateAction.Keep && update is { Guest: { } guest, Job.Protection.KeepsEarlier: true })
         {
             await update.Warn(() => ThrowIfStillWorse(guest));
         }
 
-        if (sequel is UpdateSequel.Prune)
+        if (sequel is PostUpdateAction.Prune)
         {
             await update.Warn(() => update.Saving!.Prune(changed: effect is not (PatchEffect.Nothing or PatchEffect.Restarted)));
         }

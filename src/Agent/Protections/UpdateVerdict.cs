@@ -4,7 +4,7 @@ using NannyOrleans.Protocol.Protections;
 namespace NannyOrleans.Agent.Protections;
 
 /// <summary>What is done with a guest after its update.</summary>
-internal enum UpdateSequel
+internal enum PostUpdateAction
 {
     /// <summary>It stays as it is, and so does its snapshot.</summary>
     Leave,
@@ -211,30 +211,30 @@ internal static class UpdateVerdict
     /// <param name="effect">What the update did to the packages.</param>
     /// <param name="outcome">How its installation ended.</param>
     /// <param name="keepsEarlier">True while an earlier update of the guest is not known to be good.</param>
-    public static UpdateSequel Decide(Evidence evidence, PatchEffect effect, JobOutcome outcome, bool keepsEarlier)
+    public static PostUpdateAction Decide(Evidence evidence, PatchEffect effect, JobOutcome outcome, bool keepsEarlier)
     {
         if (evidence.Snapshot is null)
         {
-            return UpdateSequel.Leave;
+            return PostUpdateAction.Leave;
         }
 
         if (evidence.Failed is [_, ..])
         {
-            return evidence.NoRollback is null ? UpdateSequel.RollBack : UpdateSequel.Keep;
+            return evidence.NoRollback is null ? PostUpdateAction.RollBack : PostUpdateAction.Keep;
         }
 
         // Only its own snapshot goes then.
         if (effect is PatchEffect.Nothing || (effect is PatchEffect.Restarted && outcome is JobOutcome.Succeeded))
         {
-            return UpdateSequel.Prune;
+            return PostUpdateAction.Prune;
         }
 
         if (outcome is not JobOutcome.Succeeded)
         {
-            return UpdateSequel.Leave;
+            return PostUpdateAction.Leave;
         }
 
-        return evidence.Watched is not null || keepsEarlier ? UpdateSequel.Watch : UpdateSequel.Prune;
+        return evidence.Watched is not null || keepsEarlier ? PostUpdateAction.Watch : PostUpdateAction.Prune;
     }
 
     // Why a guest may be silent without the update's fault.

@@ -191,47 +191,47 @@ internal sealed class PrintedReport(ComplianceReport report, ComplianceQuery que
 
     private void WriteVulnerabilities()
     {
-        if (report.Vulnerabilities is not { } holes)
+        if (report.Vulnerabilities is not { } findings)
         {
             return;
         }
 
-        if (Shortened(holes) is { } note)
+        if (Shortened(findings) is { } note)
         {
             paper.Element("p", note, "note work");
         }
 
-        WriteHoles("Open vulnerabilities", holes.Open, "None is known.");
-        WriteHoles("Vulnerabilities that ended in the period", holes.Closed, "None.");
+        WriteHoles("Open vulnerabilities", findings.Open, "None is known.");
+        WriteHoles("Vulnerabilities that ended in the period", findings.Closed, "None.");
         paper.Element("p", "Vulnerabilities without a fix are listed only if they are known to be exploited.", "small faint");
     }
 
-    private void WriteHoles(string title, IEnumerable<ReportedVulnerability> holes, string whenEmpty) => paper.Table(
+    private void WriteHoles(string title, IEnumerable<ReportedVulnerability> findings, string whenEmpty) => paper.Table(
         title,
-        Together(holes),
+        Together(findings),
         whenEmpty,
-        new("Machines", same => Listed(same.DistinctBy(hole => hole.Machine).Select(hole => hole.Name), MostNames)),
+        new("Machines", same => Listed(same.DistinctBy(finding => finding.Machine).Select(finding => finding.Name), MostNames)),
         new("Package and vulnerabilities", NumbersOf, Long),
         new("Exploited", same => Exploited(same[0])),
         new("Since", same => Day(same[0].Since), Tight),
         new("Until", same => same[0].Until is { } until ? Day(until) : "open", Tight),
-        new("Days", same => Number(same.Max(hole => hole.Days)), Right),
+        new("Days", same => Number(same.Max(finding => finding.Days)), Right),
         new("Status", StatusOf) { ClassesOf = same => same[0].Overdue ? "said urgent" : string.Empty });
 
     // One row for all numbers of a package that had the same fate on the same machines. An exploited one has a row of its own.
-    private static ReportedVulnerability[][] Together(IEnumerable<ReportedVulnerability> holes)
+    private static ReportedVulnerability[][] Together(IEnumerable<ReportedVulnerability> findings)
     {
-        var numbers = holes.GroupBy(hole => (
-            hole.Cve,
-            Fate: (hole.Source, hole.Since.UtcDateTime.Date, hole.Until?.UtcDateTime.Date, State(hole), hole.Acceptance),
-            Own: hole.ExploitedSince is null ? null : hole.Cve));
+        var numbers = findings.GroupBy(finding => (
+            finding.Cve,
+            Fate: (finding.Source, finding.Since.UtcDateTime.Date, finding.Until?.UtcDateTime.Date, State(finding), finding.Acceptance),
+            Own: finding.ExploitedSince is null ? null : finding.Cve));
         var rows = numbers.GroupBy(number => (
-            number.Key.Fate, number.Key.Own, string.Join(' ', number.Select(hole => hole.Machine).Order(StringComparer.Ordinal))));
+            number.Key.Fate, number.Key.Own, string.Join(' ', number.Select(finding => finding.Machine).Order(StringComparer.Ordinal))));
         return [.. rows.Select(row => row.SelectMany(number => number).ToArray())];
     }
 
     private static string NumbersOf(ReportedVulnerability[] same) =>
-        $"{same[0].Source}: {Listed(same.Select(hole => hole.Cve).Distinct(), MostHoles)}";
+        $"{same[0].Source}: {Listed(same.Select(finding => finding.Cve).Distinct(), MostHoles)}";
 
     private static string StatusOf(ReportedVulnerability[] same) =>
         Acceptance(same[0]) is { } accepted ? $"{State(same[0])} (risk accepted {accepted})" : State(same[0]);
@@ -312,21 +312,21 @@ internal sealed class PrintedReport(ComplianceReport report, ComplianceQuery que
             new("Until", update => update.Until is { } until ? Day(until) : "open", Tight),
             new("Days", update => Number(update.Days), Right),
             new("Status", State));
-        if (report.Vulnerabilities is { } holes)
+        if (report.Vulnerabilities is { } findings)
         {
             paper.Table<ReportedVulnerability>(
                 "Appendix: each vulnerability",
-                [.. holes.Open, .. holes.Closed],
+                [.. findings.Open, .. findings.Closed],
                 "None.",
-                new("Machine", hole => hole.Name),
-                new("CVE", hole => hole.Cve, Tight),
-                new("Package", hole => $"{hole.Source} {Versions(hole)}"),
-                new("Severity", hole => hole.Severity ?? "–"),
+                new("Machine", finding => finding.Name),
+                new("CVE", finding => finding.Cve, Tight),
+                new("Package", finding => $"{finding.Source} {Versions(finding)}"),
+                new("Severity", finding => finding.Severity ?? "–"),
                 new("Exploited", Exploited),
-                new("Since", hole => Day(hole.Since), Tight),
-                new("Until", hole => hole.Until is { } until ? Day(until) : "open", Tight),
-                new("Days", hole => Number(hole.Days), Right),
-                new("Status", hole => StatusOf([hole])));
+                new("Since", finding => Day(finding.Since), Tight),
+                new("Until", finding => finding.Until is { } until ? Day(until) : "open", Tight),
+                new("Days", finding => Number(finding.Days), Right),
+                new("Status", finding => StatusOf([finding])));
         }
     }
 

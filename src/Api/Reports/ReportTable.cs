@@ -33,9 +33,9 @@ internal sealed record ReportTable(string Title, string[] Columns, IEnumerable<s
         ];
     }
 
-    private static ReportTable[] Of(ReportedVulnerabilities? holes)
+    private static ReportTable[] Of(ReportedVulnerabilities? findings)
     {
-        if (holes is null)
+        if (findings is null)
         {
             return [];
         }
@@ -44,12 +44,12 @@ internal sealed record ReportTable(string Title, string[] Columns, IEnumerable<s
         [
             "Id", "Machine", "Package", "Version", "CVE", "Since", "Days", "Status", "Until", "By", "Reason", .. ColumnsOfHoles,
         ];
-        string?[][] notes = ReportWords.Shortened(holes) is { } note ? [[note]] : [];
+        string?[][] notes = ReportWords.Shortened(findings) is { } note ? [[note]] : [];
         return
         [
             new("Note", ["Reason"], notes),
-            new("Open vulnerabilities", columns, holes.Open.Select(HoleCells)),
-            new("Ended vulnerabilities", columns, holes.Closed.Select(HoleCells)),
+            new("Open vulnerabilities", columns, findings.Open.Select(HoleCells)),
+            new("Ended vulnerabilities", columns, findings.Closed.Select(HoleCells)),
         ];
     }
 
@@ -101,27 +101,27 @@ internal sealed record ReportTable(string Title, string[] Columns, IEnumerable<s
         return machine.ExploitedDays is { } days ? $"{ofUpdates}, {days} for exploited vulnerabilities" : ofUpdates;
     }
 
-    private static string?[] HoleCells(ReportedVulnerability hole) =>
+    private static string?[] HoleCells(ReportedVulnerability finding) =>
     [
-        hole.Machine,
-        hole.Name,
-        hole.Source,
-        ReportWords.Versions(hole),
-        hole.Cve,
-        Time(hole.Since),
-        hole.Days.ToString(CultureInfo.InvariantCulture),
-        StatusOf(hole),
-        Time(hole.Until),
-        hole.Acceptance?.By,
-        hole.Acceptance?.Reason,
-        hole.EndedBy ?? StateOf(hole.State),
-        hole.Severity,
-        hole.ExploitedSince?.ToString("yyyy-MM-dd", CultureInfo.InvariantCulture),
-        hole.DaysCounted?.ToString(CultureInfo.InvariantCulture),
-        Time(hole.Acceptance?.Until),
+        finding.Machine,
+        finding.Name,
+        finding.Source,
+        ReportWords.Versions(finding),
+        finding.Cve,
+        Time(finding.Since),
+        finding.Days.ToString(CultureInfo.InvariantCulture),
+        StatusOf(finding),
+        Time(finding.Until),
+        finding.Acceptance?.By,
+        finding.Acceptance?.Reason,
+        finding.EndedBy ?? StateOf(finding.State),
+        finding.Severity,
+        finding.ExploitedSince?.ToString("yyyy-MM-dd", CultureInfo.InvariantCulture),
+        finding.DaysCounted?.ToString(CultureInfo.InvariantCulture),
+        Time(finding.Acceptance?.Until),
     ];
 
-    private static string StatusOf(ReportedVulnerability hole) => hole switch
+    private static string StatusOf(ReportedVulnerability finding) => finding switch
     {
         { Overdue: true } => "overdue",
         { IsAccepted: true } => "accepted",

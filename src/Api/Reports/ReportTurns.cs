@@ -55,8 +55,9 @@ internal sealed class ReportTurns(TimeProvider clock) : IDisposable
     /// <summary>Counts the rows of all lists.</summary>
     public static int RowsOf(ComplianceReport report)
     {
-        var holes = report.Vulnerabilities?.Open.Count + report.Vulnerabilities?.Closed.Count;
-        return report.Machines.Count + report.Open.Count + report.Closed.Count + report.Installs.Count + report.Holds.Count + (holes ?? 0);
+        var findings = report.Vulnerabilities?.Open.Count + report.Vulnerabilities?.Closed.Count;
+        return report.Machines.Count + report.Open.Count + report.Closed.Count + report.Installs.Count
+            + report.Holds.Count + (findings ?? 0);
     }
 
     public void Dispose()

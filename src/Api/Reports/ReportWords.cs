@@ -34,7 +34,7 @@ internal static class ReportWords
 
     public static string? Holes(ComplianceReport report)
     {
-        if (report.Vulnerabilities is not { } holes)
+        if (report.Vulnerabilities is not { } findings)
         {
             return null;
         }
@@ -45,12 +45,12 @@ internal static class ReportWords
             return "Vulnerabilities are not known: advisories were off.";
         }
 
-        if (holes.OpenTotal is 0 && report.Machines.Any(judged => judged.Machine.Facets?.Vulnerabilities.NeedsWork is true))
+        if (findings.OpenTotal is 0 && report.Machines.Any(judged => judged.Machine.Facets?.Vulnerabilities.NeedsWork is true))
         {
             return "Vulnerabilities are open, and are not recorded yet.";
         }
 
-        return $"Open vulnerabilities with a fix or exploited: {Number(holes.OpenTotal)}, counted on each machine where they are known.";
+        return $"Open vulnerabilities with a fix or exploited: {Number(findings.OpenTotal)}, counted on each machine where they are known.";
     }
 
     public static IEnumerable<string> Rules(ComplianceReport report)
@@ -120,14 +120,15 @@ internal static class ReportWords
         return machine.ExploitedDays is { } days ? $"{ofUpdates} / {days}" : ofUpdates;
     }
 
-    public static string Versions(ReportedVulnerability hole) => hole.Fixed is null ? hole.Installed : $"{hole.Installed} → {hole.Fixed}";
+    public static string Versions(ReportedVulnerability finding) =>
+        finding.Fixed is null ? finding.Installed : $"{finding.Installed} → {finding.Fixed}";
 
-    public static string Exploited(ReportedVulnerability hole) =>
-        hole.ExploitedSince is { } day ? $"since {Day(new(day, TimeOnly.MinValue, TimeSpan.Zero))}" : "not listed";
+    public static string Exploited(ReportedVulnerability finding) =>
+        finding.ExploitedSince is { } day ? $"since {Day(new(day, TimeOnly.MinValue, TimeSpan.Zero))}" : "not listed";
 
-    public static string State(ReportedVulnerability hole)
+    public static string State(ReportedVulnerability finding)
     {
-        var state = hole switch
+        var state = finding switch
         {
             { EndedBy: FindingRecord.MachineRemoved } => "machine removed",
             { EndedBy: FindingRecord.AdvisoriesOff } => "advisories switched off",
@@ -138,26 +139,26 @@ internal static class ReportWords
             { State: FindingState.NoFix } => "no fix yet",
             _ => "fix can be installed",
         };
-        if (!hole.Overdue)
+        if (!finding.Overdue)
         {
             return state;
         }
 
-        return hole.Until is null ? $"overdue: {state}" : $"late: {state}";
+        return finding.Until is null ? $"overdue: {state}" : $"late: {state}";
     }
 
-    public static string? Acceptance(ReportedVulnerability hole) =>
-        hole.Acceptance is { } accepted ? $"by {accepted.By} until {Time(accepted.Until)}: {accepted.Reason}" : null;
+    public static string? Acceptance(ReportedVulnerability finding) =>
+        finding.Acceptance is { } accepted ? $"by {accepted.By} until {Time(accepted.Until)}: {accepted.Reason}" : null;
 
     /// <summary>Says that a report has more vulnerabilities than it can list; null when it has not.</summary>
-    public static string? Shortened(ReportedVulnerabilities? holes)
+    public static string? Shortened(ReportedVulnerabilities? findings)
     {
-        if (holes is null || Math.Max(holes.OpenTotal, holes.ClosedTotal) <= ReportedVulnerabilities.MaxRows)
+        if (findings is null || Math.Max(findings.OpenTotal, findings.ClosedTotal) <= ReportedVulnerabilities.MaxRows)
         {
             return null;
         }
 
-        return $"Vulnerabilities: {Number(holes.OpenTotal)} are open and {Number(holes.ClosedTotal)} have ended. "
+        return $"Vulnerabilities: {Number(findings.OpenTotal)} are open and {Number(findings.ClosedTotal)} have ended. "
             + $"Each list has at most {Number(ReportedVulnerabilities.MaxRows)}, the exploited ones first. "
             + "For all of them, choose one cluster or a shorter period.";
     }

@@ -8,7 +8,7 @@ using NannyOrleans.Grains.Updates;
 
 namespace NannyOrleans.Api.Updates;
 
-/// <summary>Adds to a page of updates the numbers of the holes that they close. A failure leaves the page as it is.</summary>
+/// <summary>Adds to a page of updates the numbers of the vulnerabilities that they close. A failure leaves the page as it is.</summary>
 internal sealed partial class UpdateNumbers(IGrainFactory grains, TimeProvider clock, ILogger<UpdateNumbers> logger)
 {
     private const int MostSampleUpdates = 20_000;

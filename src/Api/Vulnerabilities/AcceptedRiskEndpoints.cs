@@ -10,7 +10,7 @@ using NannyOrleans.Grains.Operations;
 
 namespace NannyOrleans.Api.Vulnerabilities;
 
-/// <summary>The holes that people have decided to live with for a time.</summary>
+/// <summary>The vulnerabilities that people have decided to live with for a time.</summary>
 internal static class AcceptedRiskEndpoints
 {
     private const string Path = "/api/accepted-risks";

@@ -11,15 +11,16 @@ namespace NannyOrleans.Api.Vulnerabilities;
 /// <summary>Reads the holds that may keep fixes out.</summary>
 internal static class HeldFixReading
 {
-    /// <summary>Reads the holds for some holes. Members are looked for only of the groups that hold one of their packages.</summary>
+    /// <summary>Reads the holds for some findings. Members are looked for only of the groups that hold one of their packages.</summary>
     /// <param name="grains">The control plane.</param>
-    /// <param name="holes">The holes.</param>
+    /// <param name="findings">The vulnerabilities.</param>
     /// <param name="part">The clusters and machines that have them.</param>
     /// <param name="now">The server's clock.</param>
     public static async Task<HeldFixes> HoldsOf(
-        this IGrainFactory grains, IEnumerable<Finding> holes, IReadOnlyList<ClusterId> part, DateTimeOffset now)
+        this IGrainFactory grains, IEnumerable<Finding> findings, IReadOnlyList<ClusterId> part, DateTimeOffset now)
     {
-        var fixable = holes.Where(hole => hole.State is FindingState.Fixable).DistinctBy(hole => string.Join(' ', hole.Packages)).ToArray();
+        var fixable = findings.Where(finding => finding.State is FindingState.Fixable)
+            .DistinctBy(finding => string.Join(' ', finding.Packages)).ToArray();
         if (fixable is [])
         {
             return HeldFixes.None;
@@ -27,7 +28,7 @@ internal static class HeldFixReading
 
         var own = await grains.GetGrain<IPackageExceptionsGrain>(0).All();
         var groups = await grains.ReadGroups();
-        var holding = groups.All.Where(group => fixable.Any(hole => HeldFixes.Covers(group.HeldPackages, hole))).ToArray();
+        var holding = groups.All.Where(group => fixable.Any(finding => HeldFixes.Covers(group.HeldPackages, finding))).ToArray();
         var members = await grains.MembersOf([.. holding.Select(group => group.Members)], part);
         var ofGroups =
             from pair in holding.Zip(members)

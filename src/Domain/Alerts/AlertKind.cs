@@ -21,7 +21,7 @@ public sealed record AlertKind(string Title, string Cure, bool IsEvent = false)
     /// <summary>The kind of a cluster, schedule or target whose alerts are not known.</summary>
     public const string SearchFailed = "search-failed";
 
-    /// <summary>The kind of a hole that is known to be exploited and has a fix.</summary>
+    /// <summary>The kind of a vulnerability that is known to be exploited and has a fix.</summary>
     public const string Exploited = "exploited";
 
     /// <summary>All kinds, by the names that rules and mutes use.</summary>

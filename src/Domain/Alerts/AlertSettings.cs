@@ -44,7 +44,7 @@ public sealed record AlertSettings
     public (int Security, int Other) AllowedDays(IReadOnlyList<string> groups) =>
         (Limit(groups, limits => limits.SecurityDays), Limit(groups, limits => limits.OtherDays));
 
-    /// <summary>The days that an exploited hole with a fix may be open on a machine of some groups.</summary>
+    /// <summary>The days that an exploited vulnerability with a fix may be open on a machine of some groups.</summary>
     public int ExploitedDays(IReadOnlyList<string> groups) => Limit(groups, limits => limits.ExploitedDays);
 
     /// <summary>Refuses settings that have more of a kind than there may be.</summary>

@@ -139,7 +139,7 @@ public sealed class FleetAlerts(ClusterView cluster, Roster roster, AlertSetting
     public IEnumerable<Alert> OfVerdicts(DateTimeOffset now) => VerdictAlerts.Find(roster.Machines, now).SelectMany(found =>
         Together(found.Machines, Of(found.Kind, found.Level, found.Text, found.Text) with { AfterMinutes = found.AfterMinutes }));
 
-    /// <summary>Exploited holes with a fix: one alert for each update, and all machines with the same groups.</summary>
+    /// <summary>Exploited vulnerabilities with a fix: one alert for each update, and all machines with the same groups.</summary>
     /// <param name="findings">What <see cref="ExploitedAlerts"/> has found.</param>
     /// <param name="open">The open alerts. While guests are missing none shrinks, as their return would be news.</param>
     public IEnumerable<Alert> OfExploited(IEnumerable<ExploitedFinding> findings, IReadOnlyList<Alert> open)

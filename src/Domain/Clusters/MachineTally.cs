@@ -28,7 +28,7 @@ public sealed record MachineTally(
     /// </summary>
     public VerdictCounts Applications { get; init; } = Nobody;
 
-    /// <summary>The machines by the state of their holes. While advisories are off, none is counted.</summary>
+    /// <summary>The machines by the state of their vulnerabilities. While advisories are off, none is counted.</summary>
     public VerdictCounts Vulnerabilities { get; init; } = Nobody;
 
     /// <summary>What the verdicts do not cover; null while a part of the servers is of an older release.</summary>

@@ -82,11 +82,11 @@ public static class TopologyView
     /// <param name="agents">The agents inside the cluster's VMs.</param>
     /// <param name="freshness">What of it stands for the present.</param>
     /// <param name="access">The guest settings; null where there are none.</param>
-    /// <param name="holes">The advisories; null while they are off.</param>
+    /// <param name="findings">The advisories; null while they are off.</param>
     /// <param name="earlier">The node as it was shown when only its sample was another. Its machines keep their statuses.</param>
     public static NodeView Node(
         ClusterId cluster, ClusterIndex index, Member member, IReadOnlyDictionary<Vmid, AgentId> agents, Freshness freshness,
-        IViewAccess? access = null, FindingMatcher? holes = null, NodeView? earlier = null)
+        IViewAccess? access = null, FindingMatcher? findings = null, NodeView? earlier = null)
     {
         var known = index.Known.GetValueOrDefault(member.Node) ?? NodeKnown.Nothing;
         var metrics = freshness.Measured ? known.Metrics : null;
@@ -136,10 +136,10 @@ public static class TopologyView
         var name = index.Stored.Name ?? cluster.Value;
         var judged = guests?.Select(guest => WithAccess(guest, access?.Of(cluster, name, node, guest)))
             .Select((guest, place) => ViewVerdicts.Keep(guest, earlier?.Guests?[place])
-                ?? ViewVerdicts.Judge(guest, freshness.Hour, index.UpdatesStandFor, holes));
+                ?? ViewVerdicts.Judge(guest, freshness.Hour, index.UpdatesStandFor, findings));
         node = node with { Guests = judged?.ToArray(), Access = cluster.IsMachine ? access?.Of(cluster, name, node, guest: null) : null };
         return ViewVerdicts.Keep(node, earlier) ?? ViewVerdicts.Judge(
-            node, cluster.IsMachine, freshness.Hour, index.UpdatesStandFor, holes);
+            node, cluster.IsMachine, freshness.Hour, index.UpdatesStandFor, findings);
     }
 
     /// <summary>A machine outside Proxmox VE as shown.</summary>

@@ -6,7 +6,7 @@ using NannyOrleans.Protocol.Inventories;
 
 namespace NannyOrleans.Domain.Clusters;
 
-/// <summary>Gathers what is known of the code on nodes and guests, from which their holes follow.</summary>
+/// <summary>Gathers what is known of the code on nodes and guests, from which their vulnerabilities follow.</summary>
 /// <param name="now">The server's clock.</param>
 /// <param name="standsFor">For how long what a check has seen stands.</param>
 public readonly struct ViewFindings(DateTimeOffset now, TimeSpan standsFor)

@@ -22,8 +22,8 @@ public static class ViewVerdicts
     /// <param name="isMachine">True outside Proxmox VE.</param>
     /// <param name="now">The server's clock.</param>
     /// <param name="standsFor">For how long what a check has seen stands.</param>
-    /// <param name="holes">The advisories; null while they are off.</param>
-    public static NodeView Judge(NodeView node, bool isMachine, DateTimeOffset now, TimeSpan standsFor, FindingMatcher? holes = null)
+    /// <param name="findings">The advisories; null while they are off.</param>
+    public static NodeView Judge(NodeView node, bool isMachine, DateTimeOffset now, TimeSpan standsFor, FindingMatcher? findings = null)
     {
         if (UpdateStatuses.Of(node, now, standsFor) is not { } found)
         {
@@ -45,7 +45,7 @@ public static class ViewVerdicts
         var restart = RestartOf(node, isMachine, now, standsFor);
         var facts = new MachineFacts(packages, restart, release, node.PaidSupportUntil)
         {
-            Holes = holes?.Of(new ViewFindings(now, standsFor).Of(node, restart), now),
+            Holes = findings?.Of(new ViewFindings(now, standsFor).Of(node, restart), now),
             Applications = ViewApplications.Of(node, isMachine, now, standsFor).Facts(),
         };
         var judged = MachineStatus.Of(facts, DateOnly.FromDateTime(now.UtcDateTime));
@@ -56,8 +56,8 @@ public static class ViewVerdicts
     /// <param name="guest">The guest.</param>
     /// <param name="now">The server's clock.</param>
     /// <param name="standsFor">For how long what a check has seen stands.</param>
-    /// <param name="holes">The advisories; null while they are off.</param>
-    public static GuestView Judge(GuestView guest, DateTimeOffset now, TimeSpan standsFor, FindingMatcher? holes = null)
+    /// <param name="findings">The advisories; null while they are off.</param>
+    public static GuestView Judge(GuestView guest, DateTimeOffset now, TimeSpan standsFor, FindingMatcher? findings = null)
     {
         if (UpdateStatuses.Of(guest, now, standsFor) is not { } found)
         {
@@ -79,7 +79,7 @@ public static class ViewVerdicts
         var restart = RestartOf(guest, now, standsFor);
         var facts = new MachineFacts(packages, restart, release, guest.PaidSupportUntil)
         {
-            Holes = holes?.Of(new ViewFindings(now, standsFor).Of(guest, restart), now),
+            Holes = findings?.Of(new ViewFindings(now, standsFor).Of(guest, restart), now),
             Applications = ViewApplications.Of(guest, now, standsFor).Facts(),
         };
         var judged = MachineStatus.Of(facts, DateOnly.FromDateTime(now.UtcDateTime));

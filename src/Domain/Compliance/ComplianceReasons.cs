@@ -13,19 +13,19 @@ internal static class ComplianceReasons
 
     /// <summary>The rules that a machine is known to break.</summary>
     public static IEnumerable<string> Overdue(
-        RosterMachine machine, IReadOnlyList<Exposure> open, IReadOnlyList<ReportedVulnerability> holes)
+        RosterMachine machine, IReadOnlyList<Exposure> open, IReadOnlyList<ReportedVulnerability> findings)
     {
         if (machine.HasEnded)
         {
             yield return $"{machine.Os ?? "Its release"} gets no more updates.";
         }
 
-        foreach (var late in holes.Where(hole => hole.Overdue).GroupBy(hole => hole.State))
+        foreach (var late in findings.Where(finding => finding.Overdue).GroupBy(finding => finding.State))
         {
-            string[] numbers = [.. late.Select(hole => hole.Cve).Distinct()];
+            string[] numbers = [.. late.Select(finding => finding.Cve).Distinct()];
             var what = Wording.Count(numbers.Length, "exploited vulnerability", "exploited vulnerabilities");
-            var days = late.Max(hole => hole.DaysCounted ?? 0).ToString("0.#", CultureInfo.InvariantCulture);
-            var names = Names(late.Select(hole => $"{hole.Cve} in {hole.Source}"));
+            var days = late.Max(finding => finding.DaysCounted ?? 0).ToString("0.#", CultureInfo.InvariantCulture);
+            var names = Names(late.Select(finding => $"{finding.Cve} in {finding.Source}"));
             var isSeen = machine is { Facets.Vulnerabilities.State: FacetState.Urgent };
             var state = isSeen ? WaitOf(late.Key) : "Nothing has shown that the fix is in effect.";
             yield return $"{what} open for up to {days} days, {machine.ExploitedDays} allowed: {names}. {state}";
@@ -43,7 +43,7 @@ internal static class ComplianceReasons
 
     /// <summary>What keeps anybody from telling whether a machine follows the rules.</summary>
     public static IEnumerable<string> NotChecked(
-        RosterMachine machine, IReadOnlyList<Exposure> open, IReadOnlyList<ReportedVulnerability> holes, DateTimeOffset at)
+        RosterMachine machine, IReadOnlyList<Exposure> open, IReadOnlyList<ReportedVulnerability> findings, DateTimeOffset at)
     {
         if (machine.Unchecked is { } why)
         {
@@ -56,14 +56,14 @@ internal static class ComplianceReasons
             yield return ofApplications;
         }
 
-        // The reason for unknown updates is mostly the one for unknown holes, too.
+        // The reason for unknown updates is mostly the one for unknown vulnerabilities, too.
         if (machine is { Unchecked: null, WhyHolesUnknown: { } ofHoles })
         {
             yield return ofHoles;
         }
 
-        // The history is written a moment after a hole is seen. While it can't be written, no days are counted.
-        if (machine.Facets?.Vulnerabilities.State is FacetState.Urgent && !holes.Any(hole => hole.DaysCounted is not null))
+        // The history is written a moment after a vulnerability is seen. While it can't be written, no days are counted.
+        if (machine.Facets?.Vulnerabilities.State is FacetState.Urgent && !findings.Any(finding => finding.DaysCounted is not null))
         {
             yield return "A vulnerability that is known to be exploited is open. Its days are not recorded yet.";
         }

@@ -106,18 +106,19 @@ public sealed record ComplianceTotals(int Compliant, int Overdue, int Unknown, i
 /// <param name="Unchecked">Machines whose updates are not known, and so not in these sums.</param>
 public sealed record TrendDay(DateOnly Day, int Open, int Security, int Overdue, int Unchecked)
 {
-    /// <summary>Counts for a cluster now, with its open records of exploited holes.</summary>
+    /// <summary>Counts for a cluster now, with its open records of exploited vulnerabilities.</summary>
     public static TrendDay Of(
         IReadOnlyDictionary<string, RosterMachine> machines, IEnumerable<OpenUpdates> updates, DateTimeOffset now,
-        IEnumerable<FindingRecord>? holes = null)
+        IEnumerable<FindingRecord>? findings = null)
     {
         var open = updates.Where(update => machines.ContainsKey(update.Machine)).ToArray();
         var pending = open.Sum(update => update.Count);
         var security = open.Where(update => update.Security).Sum(update => update.Count);
         var overdue = open.Where(update => machines[update.Machine].IsOverdue(update.Security, now - update.Since));
         var ended = machines.Values.Where(machine => machine.HasEnded).Select(machine => machine.Id);
-        var exploited = (holes ?? []).Where(hole => hole.IsOverdue(machines.GetValueOrDefault(hole.Machine)?.ExploitedDays, now))
-            .Select(hole => hole.Machine);
+        var exploited = (findings ?? [])
+            .Where(finding => finding.IsOverdue(machines.GetValueOrDefault(finding.Machine)?.ExploitedDays, now))
+            .Select(finding => finding.Machine);
         var overdueMachines = overdue.Select(update => update.Machine).Union(ended).Union(exploited).Count();
         var uncheckedMachines = machines.Values.Count(machine => machine.Unchecked is not null);
         return new(DateOnly.FromDateTime(now.UtcDateTime), pending, security, overdueMachines, uncheckedMachines);
@@ -178,7 +179,7 @@ public sealed record ComplianceReport(
     public ReportedVulnerabilities? Vulnerabilities { get; init; }
 
     /// <summary>
-    /// Makes the report from the day's rosters, and the exposures and holes that touch the period. A hold does not stop the days from
+    /// Makes the report from the day's rosters, and the exposures and findings that touch the period. A hold does not stop the days from
     /// counting.
     /// </summary>
     public static ComplianceReport Of(
@@ -193,9 +194,9 @@ public sealed record ComplianceReport(
         var open = aged.Where(exposure => exposure.Until is null && machines.ContainsKey(exposure.Machine)).ToArray();
         var closed = aged.Where(exposure => exposure.Until >= query.From).ToArray();
 
-        var holes = ReportedVulnerabilities.Of(records ?? FindingRecordPage.None, machines, query.At);
-        var hasHoles = holes.OpenTotal + holes.ClosedTotal > 0 || machines.Values.Any(machine => machine.ExploitedDays is not null);
-        var holesByMachine = holes.Open.ToLookup(hole => hole.Machine);
+        var findings = ReportedVulnerabilities.Of(records ?? FindingRecordPage.None, machines, query.At);
+        var hasHoles = findings.OpenTotal + findings.ClosedTotal > 0 || machines.Values.Any(machine => machine.ExploitedDays is not null);
+        var holesByMachine = findings.Open.ToLookup(finding => finding.Machine);
 
         var openByMachine = open.ToLookup(exposure => exposure.Machine);
         var clusters = rosters.Where(roster => !roster.Cluster.IsMachine)
@@ -235,7 +236,7 @@ public sealed record ComplianceReport(
             Clusters = [.. clusters.Values.Distinct().Order(StringComparer.Ordinal)],
             Rules = RulesOf(machines.Values),
             NotLookedAt = Omissions.Sum(machines.Values.Select(machine => machine.NotLookedAt)).InFleet(),
-            Vulnerabilities = hasHoles ? holes.First(query.Take) : null,
+            Vulnerabilities = hasHoles ? findings.First(query.Take) : null,
         };
     }
 
@@ -288,10 +289,10 @@ public sealed record ComplianceReport(
     ];
 
     // The status follows from the reasons, so none can be without one.
-    private static MachineCompliance Judge(RosterMachine machine, Exposure[] open, ReportedVulnerability[] holes, DateTimeOffset at)
+    private static MachineCompliance Judge(RosterMachine machine, Exposure[] open, ReportedVulnerability[] findings, DateTimeOffset at)
     {
-        string[] overdue = [.. ComplianceReasons.Overdue(machine, open, holes)];
-        string[] notChecked = [.. ComplianceReasons.NotChecked(machine, open, holes, at)];
+        string[] overdue = [.. ComplianceReasons.Overdue(machine, open, findings)];
+        string[] notChecked = [.. ComplianceReasons.NotChecked(machine, open, findings, at)];
         if (overdue is [] && notChecked is [])
         {
             notChecked = [.. ComplianceReasons.OfVerdict(machine.Facets)];

@@ -3,10 +3,10 @@ using NannyOrleans.Domain.Vulnerabilities;
 
 namespace NannyOrleans.Domain.Compliance;
 
-/// <summary>The time for which one hole was open in one source package of one machine.</summary>
+/// <summary>The time for which one vulnerability was open in one source package of one machine.</summary>
 /// <param name="Machine">The machine's id.</param>
 /// <param name="Name">Its name when the record was last written.</param>
-/// <param name="Cve">The hole's number.</param>
+/// <param name="Cve">The vulnerability's number.</param>
 /// <param name="Source">The source package.</param>
 /// <param name="Phases">How it stood, the oldest first, at least one.</param>
 public sealed record FindingRecord(string Machine, string Name, string Cve, string Source, IReadOnlyList<FindingPhase> Phases)
@@ -42,7 +42,7 @@ public sealed record FindingRecord(string Machine, string Name, string Cve, stri
     public bool IsOverdue(int? allowedDays, DateTimeOffset time) => At(time).Counts(time) && CountedAt(time).TotalDays > allowedDays;
 }
 
-/// <summary>How a hole stood from one time on.</summary>
+/// <summary>How a vulnerability stood from one time on.</summary>
 /// <param name="From">That time.</param>
 /// <param name="State">What it waited for.</param>
 /// <param name="Installed">The version that had it.</param>
@@ -61,7 +61,7 @@ public sealed record FindingPhase(DateTimeOffset From, FindingState State, strin
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public RiskAcceptance? Accepted { get; init; }
 
-    /// <summary>What earlier phases have counted against the limit for exploited holes.</summary>
+    /// <summary>What earlier phases have counted against the limit for exploited vulnerabilities.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public TimeSpan CountedBefore { get; init; }
 

@@ -4,7 +4,7 @@ using NannyOrleans.Domain.Vulnerabilities;
 
 namespace NannyOrleans.Domain.Compliance;
 
-/// <summary>Decides the records of holes: of those with a fix and the exploited ones, never of the many others.</summary>
+/// <summary>Decides the records of vulnerabilities: of those with a fix and the exploited ones, never of the many others.</summary>
 public static class FindingRecords
 {
     /// <summary>The most phases of a record. It keeps its first and its newest ones.</summary>
@@ -13,12 +13,12 @@ public static class FindingRecords
     /// <summary>The most machines of a portion.</summary>
     public const int MachinesAtOnce = 100;
 
-    /// <summary>The most holes of a portion, unless one machine has more.</summary>
+    /// <summary>The most vulnerabilities of a portion, unless one machine has more.</summary>
     public const int HolesAtOnce = 2000;
 
     private const int LongestText = 500;
 
-    /// <summary>Changes when the records of a machine may: with its holes, the server's holds, and whether they are all.</summary>
+    /// <summary>Changes when the records of a machine may: with its findings, the server's holds, and whether they are all.</summary>
     public static string MarkOf(FindingCounts counts, IReadOnlyList<string> held)
     {
         var mark = counts.WhyUnknown is null ? counts.Mark : $"{counts.Mark}?";
@@ -31,7 +31,9 @@ public static class FindingRecords
         return $"{mark}/{Convert.ToHexStringLower(ofHolds, 0, 8)}";
     }
 
-    /// <summary>The machines whose records may have changed, in portions. Those with exploited holes are first: their days count.</summary>
+    /// <summary>
+    /// The machines whose records may have changed, in portions. Those with exploited findings are first: their days count.
+    /// </summary>
     /// <param name="machines">All machines of a cluster.</param>
     /// <param name="written">The mark with which each machine's records were last written.</param>
     public static IEnumerable<IReadOnlyList<WatchedFindings>> Portions(
@@ -41,19 +43,19 @@ public static class FindingRecords
             .Where(watched => HasNews(watched, written.GetValueOrDefault(watched.Machine.Id)))
             .OrderByDescending(watched => watched.Counts!.Exploited.Count > 0);
         var portion = new List<WatchedFindings>();
-        var holes = 0;
+        var findings = 0;
         foreach (var watched in changed)
         {
             var size = SizeOf(watched.Counts!);
-            if (portion.Count is MachinesAtOnce || (portion.Count > 0 && holes + size > HolesAtOnce))
+            if (portion.Count is MachinesAtOnce || (portion.Count > 0 && findings + size > HolesAtOnce))
             {
                 yield return portion;
                 portion = [];
-                holes = 0;
+                findings = 0;
             }
 
             portion.Add(watched);
-            holes += size;
+            findings += size;
         }
 
         if (portion.Count > 0)
@@ -64,7 +66,7 @@ public static class FindingRecords
 
     /// <summary>The records of a machine that are new or have changed. Repeating it with them changes nothing.</summary>
     /// <param name="watched">The machine.</param>
-    /// <param name="list">Its holes now.</param>
+    /// <param name="list">Its vulnerabilities now.</param>
     /// <param name="known">Its open records, and the ended ones of the listed numbers.</param>
     /// <param name="now">The server's clock, in whole milliseconds.</param>
     public static IReadOnlyList<FindingRecord> Changes(
@@ -73,14 +75,14 @@ public static class FindingRecords
         var newest = known.OrderBy(record => record.Until is not null).ThenByDescending(record => record.Since)
             .DistinctBy(record => (record.Cve, record.Source))
             .ToDictionary(record => (record.Cve, record.Source));
-        var holes = list.Holes.Where(hole => hole.State is not FindingState.NoFix || hole.ExploitedSince is not null)
+        var findings = list.Holes.Where(finding => finding.State is not FindingState.NoFix || finding.ExploitedSince is not null)
             .OrderBy(watched.StateOf)
             .DistinctBy(KeyOf);
         var changed = new List<FindingRecord>();
-        foreach (var hole in holes)
+        foreach (var finding in findings)
         {
-            var key = KeyOf(hole);
-            var phase = PhaseOf(hole, watched.StateOf(hole), now);
+            var key = KeyOf(finding);
+            var phase = PhaseOf(finding, watched.StateOf(finding), now);
             newest.Remove(key, out var before);
             if (list.Counts.WhyUnknown is not null && phase.ExploitedSince is null)
             {
@@ -115,7 +117,7 @@ public static class FindingRecords
 
     private static int SizeOf(FindingCounts counts) => counts.Fixable + counts.OldCode + counts.Accepted + counts.Exploited.Count;
 
-    private static (string Cve, string Source) KeyOf(Finding hole) => (Text(hole.Cve), Text(hole.Source));
+    private static (string Cve, string Source) KeyOf(Finding finding) => (Text(finding.Cve), Text(finding.Source));
 
     // The same version again is a rollback, which counts as never fixed. Another one was installed later, and has a count of its own.
     private static FindingRecord? GoesOn(FindingRecord? record, FindingPhase phase)
@@ -157,12 +159,12 @@ public static class FindingRecords
     // A clock may be set back.
     private static DateTimeOffset NotBefore(DateTimeOffset earliest, DateTimeOffset time) => time > earliest ? time : earliest;
 
-    private static FindingPhase PhaseOf(Finding hole, FindingState state, DateTimeOffset now) =>
-        new(now, state, Text(hole.Installed), hole.Fixed is null ? null : Text(hole.Fixed))
+    private static FindingPhase PhaseOf(Finding finding, FindingState state, DateTimeOffset now) =>
+        new(now, state, Text(finding.Installed), finding.Fixed is null ? null : Text(finding.Fixed))
         {
-            Severity = hole.Severity is null ? null : Text(hole.Severity),
-            ExploitedSince = hole.ExploitedSince,
-            Accepted = hole.Accepted is { } risk ? new(risk.AcceptedBy, risk.Reason, risk.Until) : null,
+            Severity = finding.Severity is null ? null : Text(finding.Severity),
+            ExploitedSince = finding.ExploitedSince,
+            Accepted = finding.Accepted is { } risk ? new(risk.AcceptedBy, risk.Reason, risk.Until) : null,
         };
 
     private static string Text(string text) => PrintableText.Of(text.Length > LongestText ? text[..LongestText] : text);

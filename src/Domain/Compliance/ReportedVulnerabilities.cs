@@ -2,7 +2,7 @@ using NannyOrleans.Domain.Vulnerabilities;
 
 namespace NannyOrleans.Domain.Compliance;
 
-/// <summary>The records of holes that a report has read.</summary>
+/// <summary>The records of vulnerabilities that a report has read.</summary>
 /// <param name="Records">All open ones that are or were exploited, and the first of the others.</param>
 /// <param name="Open">How many were open at the report's time.</param>
 /// <param name="Closed">How many ended in its period.</param>
@@ -27,11 +27,11 @@ public sealed record ReportedVulnerabilities(
     public static ReportedVulnerabilities Of(FindingRecordPage page, IReadOnlyDictionary<string, RosterMachine> machines, DateTimeOffset at)
     {
         var byEnd = page.Records.Select(record => ReportedVulnerability.Of(record, machines.GetValueOrDefault(record.Machine), at))
-            .OrderByDescending(hole => (hole.Overdue, hole.ExploitedSince is not null, hole.Days))
-            .ThenBy(hole => hole.Cve, StringComparer.Ordinal)
-            .ThenBy(hole => hole.Name, StringComparer.Ordinal)
-            .ToLookup(hole => hole.Until is not null);
-        ReportedVulnerability[] open = [.. byEnd[false].Where(hole => machines.ContainsKey(hole.Machine))];
+            .OrderByDescending(finding => (finding.Overdue, finding.ExploitedSince is not null, finding.Days))
+            .ThenBy(finding => finding.Cve, StringComparer.Ordinal)
+            .ThenBy(finding => finding.Name, StringComparer.Ordinal)
+            .ToLookup(finding => finding.Until is not null);
+        ReportedVulnerability[] open = [.. byEnd[false].Where(finding => machines.ContainsKey(finding.Machine))];
         var ofGoneMachines = byEnd[false].Count() - open.Length;
         return new(Math.Max(open.Length, page.Open - ofGoneMachines), page.Closed, open, [.. byEnd[true]]);
     }

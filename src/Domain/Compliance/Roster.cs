@@ -111,7 +111,7 @@ public sealed record Roster(
         }
     }
 
-    /// <summary>Adds the limit for exploited holes, unless advisories are off.</summary>
+    /// <summary>Adds the limit for exploited vulnerabilities, unless advisories are off.</summary>
     public Roster WithExploitedDays(Func<IReadOnlyList<string>, int> allowedDays)
     {
         if (!Machines.Any(machine => machine.Facets?.Vulnerabilities.State > FacetState.Off))

@@ -4,14 +4,14 @@ using NannyOrleans.Domain.Vulnerabilities;
 
 namespace NannyOrleans.Domain.Compliance;
 
-/// <summary>What one search for alerts sees of the holes of a machine.</summary>
+/// <summary>What one search for alerts sees of the vulnerabilities of a machine.</summary>
 /// <param name="Machine">The machine.</param>
-/// <param name="Counts">The sums of its holes; null when there are none to be seen.</param>
+/// <param name="Counts">The sums of its vulnerabilities; null when there are none to be seen.</param>
 /// <param name="Family">Its package manager.</param>
 /// <param name="Held">The names and globs that the server holds on it.</param>
 public sealed record WatchedFindings(RosterMachine Machine, FindingCounts? Counts, PlatformFamily Family, IReadOnlyList<string> Held)
 {
-    /// <summary>True when a hole that is not among them may be open.</summary>
+    /// <summary>True when a vulnerability that is not among them may be open.</summary>
     public bool IsUnknown => Counts is not { WhyUnknown: null };
 
     /// <summary>All machines of a roster, which was made of this view.</summary>
@@ -43,6 +43,6 @@ public sealed record WatchedFindings(RosterMachine Machine, FindingCounts? Count
         }
     }
 
-    /// <summary>The state of one of its holes. A cluster knows only the holds that were made on the machine itself.</summary>
-    public FindingState StateOf(Finding hole) => Held.Count > 0 && HeldFixes.Covers(Held, hole) ? FindingState.Held : hole.State;
+    /// <summary>The state of one of its vulnerabilities. A cluster knows only the holds that were made on the machine itself.</summary>
+    public FindingState StateOf(Finding finding) => Held.Count > 0 && HeldFixes.Covers(Held, finding) ? FindingState.Held : finding.State;
 }

@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 namespace NannyOrleans.Domain.Guests;
 
 /// <summary>The lists of all installed packages that a machine has had lately.</summary>
-/// <param name="Seen">The lists, the oldest first, at least one. Earlier ones say which holes old code still has.</param>
+/// <param name="Seen">The lists, the oldest first, at least one. Earlier ones say which vulnerabilities old code still has.</param>
 /// <param name="ConfirmedAt">
 /// When a run last found the newest one, by the host's clock; null when an installation or rollback may have changed it since.
 /// </param>

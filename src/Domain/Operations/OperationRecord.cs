@@ -119,7 +119,7 @@ public sealed record OperationRecord : PatchOptions
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? Only { get; init; }
 
-    /// <summary>The versions that its named packages must reach to close holes; null when none is known.</summary>
+    /// <summary>The versions that its named packages must reach to close vulnerabilities; null when none is known.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<WantedFix>? Fixes { get; init; }
 

@@ -3,10 +3,10 @@ using NannyOrleans.Readers;
 
 namespace NannyOrleans.Domain.Operations;
 
-/// <summary>A version that an update of named packages must reach, since it closes holes that are open on its machine.</summary>
+/// <summary>A version that an update of named packages must reach, since it closes vulnerabilities that are open on its machine.</summary>
 /// <param name="Source">The source package.</param>
 /// <param name="Packages">The packages that are named for it.</param>
-/// <param name="Fixed">The version that closes all of the holes.</param>
+/// <param name="Fixed">The version that closes all of the vulnerabilities.</param>
 /// <param name="Cves">The numbers of the first few of them.</param>
 public sealed record WantedFix(string Source, IReadOnlyList<string> Packages, string Fixed, IReadOnlyList<string> Cves)
 {

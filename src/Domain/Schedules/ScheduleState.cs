@@ -55,7 +55,7 @@ public sealed record ScheduleRun(JobId Id, Schedule Schedule, Period Window, Dat
     /// <summary>Its targets in the order of their start.</summary>
     public IReadOnlyList<RunTarget> Targets { get; init; } = [];
 
-    /// <summary>The number of machines that are no targets, since they are known to need no fix of an exploited hole.</summary>
+    /// <summary>The number of machines that are no targets, since they are known to need no fix of an exploited vulnerability.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public int Unaffected { get; init; }
 
@@ -162,7 +162,7 @@ public sealed record RunTarget(string Id, string Name, NodeKey Via)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public Pins? Pins { get; init; }
 
-    /// <summary>The fixes of exploited holes that it is limited to; null in other schedules.</summary>
+    /// <summary>The fixes of exploited vulnerabilities that it is limited to; null in other schedules.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<WantedFix>? Fixes { get; init; }
 

@@ -34,7 +34,7 @@ public sealed record PendingUpdate(
     /// <summary>The source of the update.</summary>
     public string Source { get; init; } = SourceName.Packages;
 
-    /// <summary>The numbers of the holes that it closes, exploited ones first, at most 50; absent when none is known.</summary>
+    /// <summary>The numbers of the vulnerabilities that it closes, exploited ones first, at most 50; absent when none is known.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? Cves { get; init; }
 
@@ -46,7 +46,7 @@ public sealed record PendingUpdate(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Severity { get; init; }
 
-    /// <summary>Whether one of them is known to be exploited; absent without numbers, or without a current list of such holes.</summary>
+    /// <summary>Whether one of them is known to be exploited; absent without numbers, or without a current list of such findings.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public bool? Exploited { get; init; }
 }
@@ -65,7 +65,7 @@ public sealed record PendingPackage(string Package, string? Available, bool Secu
     /// <summary>The source of the update.</summary>
     public string Source { get; init; } = SourceName.Packages;
 
-    /// <summary>The numbers of the holes that it closes, exploited ones first, at most 50; absent when none is known.</summary>
+    /// <summary>The numbers of the vulnerabilities that it closes, exploited ones first, at most 50; absent when none is known.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? Cves { get; init; }
 
@@ -77,7 +77,7 @@ public sealed record PendingPackage(string Package, string? Available, bool Secu
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Severity { get; init; }
 
-    /// <summary>Whether one of them is known to be exploited; absent without numbers, or without a current list of such holes.</summary>
+    /// <summary>Whether one of them is known to be exploited; absent without numbers, or without a current list of such findings.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public bool? Exploited { get; init; }
 }

@@ -88,7 +88,7 @@ public static partial class UpdateLedger
         return hasOwnKernel ? found.RebootRequired is false : found.RebootRequired is not true;
     }
 
-    // Code that started under a list which goes for lack of room is taken for that of the oldest one. Its holes then stay open.
+    // Code that started under a list which goes for lack of room is taken for that of the oldest one. Its vulnerabilities then stay open.
     private static ListSeen[] StillInEffect(IReadOnlyList<ListSeen> seen, DateTimeOffset? bootedAt)
     {
         var replacedBeforeBoot = seen.Skip(1).TakeWhile(next => next.Since <= bootedAt).Count();

@@ -23,7 +23,7 @@ public sealed record Facets(Facet Packages, Facet Restart, Facet Release)
     /// <summary>Whether its images and applications have newer versions.</summary>
     public Facet Applications { get; init => field = value ?? field; } = ApplicationVerdict.NotLookedFor;
 
-    /// <summary>Whether it has holes that can be closed.</summary>
+    /// <summary>Whether it has vulnerabilities that can be closed.</summary>
     public Facet Vulnerabilities { get; init => field = value ?? field; } = VulnerabilityVerdict.Off;
 
     /// <summary>All of them with their names for a person, in the order in which they are shown.</summary>

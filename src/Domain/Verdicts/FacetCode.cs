@@ -36,13 +36,13 @@ public static class FacetCode
     /// <summary>No advisories are downloaded or imported.</summary>
     public const string NoAdvisories = "no-advisories";
 
-    /// <summary>A hole is open that is known to be exploited.</summary>
+    /// <summary>A vulnerability is open that is known to be exploited.</summary>
     public const string Exploited = "exploited";
 
-    /// <summary>A hole is open that has a fix.</summary>
+    /// <summary>A vulnerability is open that has a fix.</summary>
     public const string Fixable = "fixable";
 
-    /// <summary>No hole is open that has a fix.</summary>
+    /// <summary>No vulnerability is open that has a fix.</summary>
     public const string AllFixed = "all-fixed";
 
     /// <summary>The advisories for its release are missing or too old.</summary>

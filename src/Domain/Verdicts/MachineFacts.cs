@@ -14,7 +14,7 @@ public sealed record MachineFacts(PackageFacts Packages, RestartFacts Restart, R
     /// <summary>Its images and applications.</summary>
     public ApplicationFacts Applications { get; init; } = ApplicationFacts.NotLookedFor;
 
-    /// <summary>Its open holes; null while advisories are off.</summary>
+    /// <summary>Its open vulnerabilities; null while advisories are off.</summary>
     public MachineFindings? Holes { get; init; }
 
     /// <summary>The last day with updates, paid or not; null when none is known.</summary>

@@ -35,7 +35,7 @@ public sealed record MachineStatus(Facets Facets)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? ApplicationsRemark { get; init; }
 
-    /// <summary>The sums of its open holes; null while advisories are off, and for a machine that can't be looked into.</summary>
+    /// <summary>The sums of its open vulnerabilities; null while advisories are off, and for a machine that can't be looked into.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public FindingCounts? Holes { get; init; }
 

@@ -14,7 +14,7 @@ public static class AcceptedRisks
     /// <summary>The latest end, counted from now: one year, also a leap year with its last day in any time zone.</summary>
     public static readonly TimeSpan Longest = TimeSpan.FromDays(368);
 
-    /// <summary>How long one that has ended is still shown, so that a person sees why its hole counts again.</summary>
+    /// <summary>How long one that has ended is still shown, so that a person sees why its vulnerability counts again.</summary>
     public static readonly TimeSpan EndedKept = TimeSpan.FromDays(30);
 
     /// <summary>Adds one, or puts it in the place of that for the same number and machine, whose id it takes.</summary>

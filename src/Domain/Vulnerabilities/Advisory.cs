@@ -2,7 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace NannyOrleans.Domain.Vulnerabilities;
 
-/// <summary>What a distribution says of one hole in one source package of one release.</summary>
+/// <summary>What a distribution says of one vulnerability in one source package of one release.</summary>
 /// <param name="Cve">Its CVE number, or the distribution's own id where it has none.</param>
 /// <param name="Fixed">The first source version without it; null when there is no fix yet.</param>
 /// <param name="Severity">The distribution's word in lower case, such as <c>high</c>; null when it has none.</param>
@@ -30,7 +30,7 @@ public sealed record AdvisoryEntry(string Release, string Source, Advisory Advis
 /// <summary>What a feed says of a number itself. A feed names each number that it knows, also one that affects no release.</summary>
 /// <param name="Cve">The number.</param>
 /// <param name="Summary">What it is about, in at most 300 characters; null when nothing is said.</param>
-/// <param name="Sources">The source packages that it is about, in any release. Empty in the list of exploited holes.</param>
+/// <param name="Sources">The source packages that it is about, in any release. Empty in the list of exploited vulnerabilities.</param>
 public sealed record CveText(string Cve, string? Summary, IReadOnlyList<string> Sources)
 {
     /// <summary>The day on which CISA listed it as exploited; null in other feeds.</summary>

@@ -2,7 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace NannyOrleans.Domain.Vulnerabilities;
 
-/// <summary>The feeds that an installation has, and what people have decided about holes.</summary>
+/// <summary>The feeds that an installation has, and what people have decided about vulnerabilities.</summary>
 public sealed record AdvisoryBook
 {
     /// <summary>For how long a feed's data counts.</summary>
@@ -45,8 +45,8 @@ public sealed record AdvisoryBook
 /// <param name="Name">One of <see cref="FeedName"/>.</param>
 /// <param name="Generation">The id under which its rows are stored. They never change.</param>
 /// <param name="DataAt">The date of its data: when its publisher last changed it, or confirmed that it is the newest.</param>
-/// <param name="Releases">The releases that it has advisories for; empty for the list of exploited holes.</param>
-/// <param name="Entries">Its advisories, or its exploited holes.</param>
+/// <param name="Releases">The releases that it has advisories for; empty for the list of exploited vulnerabilities.</param>
+/// <param name="Entries">Its advisories, or its exploited vulnerabilities.</param>
 public sealed record Feed(string Name, string Generation, DateTimeOffset DataAt, IReadOnlyList<string> Releases, int Entries)
 {
     /// <summary>What tells its file from the next one; null when that is not known.</summary>
@@ -63,16 +63,16 @@ public static class FeedName
     /// <summary>Ubuntu's OSV records.</summary>
     public const string Ubuntu = "ubuntu";
 
-    /// <summary>CISA's list of holes that are known to be exploited.</summary>
+    /// <summary>CISA's list of vulnerabilities that are known to be exploited.</summary>
     public const string Exploited = "exploited";
 
     /// <summary>A file of Alpine's, such as <c>alpine-3.22-main</c>.</summary>
     public static string Alpine(string version, string repository) => $"alpine-{version}-{repository}";
 }
 
-/// <summary>A person's decision to live with a hole for a time.</summary>
+/// <summary>A person's decision to live with a vulnerability for a time.</summary>
 /// <param name="Id">Its id.</param>
-/// <param name="Cve">The hole.</param>
+/// <param name="Cve">The vulnerability.</param>
 /// <param name="AgentId">The machine; null for all.</param>
 /// <param name="Reason">Why.</param>
 /// <param name="Until">Its end.</param>

@@ -32,7 +32,7 @@ public sealed class AdvisoryData(IEnumerable<CveText> exploited)
     internal bool Names(string release, string source, string cve) =>
         advisories.TryGetValue((release, source), out var all) && all.Any(advisory => advisory.Cve == cve);
 
-    /// <summary>The holes that the feeds name; null when the advisories of that source package have not been added.</summary>
+    /// <summary>The vulnerabilities that the feeds name; null when the advisories of that source package have not been added.</summary>
     internal FindingSet[]? Match(PlatformFamily family, string release, InstalledSourcePackage use)
     {
         if (!advisories.TryGetValue((release, use.Source), out var all))
@@ -43,14 +43,14 @@ public sealed class AdvisoryData(IEnumerable<CveText> exploited)
         return all.Count is 0 ? [] : Match(family, release, use, all);
     }
 
-    /// <summary>The holes that repositories or changelogs name.</summary>
+    /// <summary>The vulnerabilities that repositories or changelogs name.</summary>
     internal FindingSet[] Match(PlatformFamily family, IReadOnlyList<NamedFix> fixes, InstalledSourcePackage use)
     {
         var basis = string.Join(' ', fixes.Select(fix => $"{fix.Cve} {fix.Version} {fix.Severity}"));
         return Match(family, basis, use, fixes.Select(fix => new Advisory(fix.Cve, fix.Version, fix.Severity)));
     }
 
-    /// <summary>A set with the acceptances of its holes.</summary>
+    /// <summary>A set with the acceptances of its vulnerabilities.</summary>
     internal FindingSet WithAccepted(FindingSet set, IReadOnlyList<AcceptedRisk> risks)
     {
         var own = risks.Where(risk => set.Find(risk.Cve) is not null).ToArray();
@@ -61,7 +61,8 @@ public sealed class AdvisoryData(IEnumerable<CveText> exploited)
 
         return accepted.GetOrAdd(
             (set, string.Join(' ', own.Select(risk => $"{risk.Id} {risk.Until.UtcTicks} {risk.AgentId} {risk.Reason}"))),
-            _ => new(set.Holes.Select(hole => hole with { Accepted = own.Where(risk => risk.Cve == hole.Cve).MaxBy(risk => risk.Until) })));
+            _ => new(set.Holes.Select(
+                finding => finding with { Accepted = own.Where(risk => risk.Cve == finding.Cve).MaxBy(risk => risk.Until) })));
     }
 
     private FindingSet[] Match(PlatformFamily family, string basis, InstalledSourcePackage use, IEnumerable<Advisory> all)

@@ -27,10 +27,10 @@ public static class CveMerging
         var answers = clusters.SelectMany(cluster => cluster.Answers).SelectMany(holds.Apply).GroupBy(Likeness)
             .Select(
                 alike => alike.First() with { Machines = [.. alike.SelectMany(answer => answer.Machines).Order(FindingMerging.ByName)] })
-            .OrderBy(answer => answer.State).ThenBy(answer => answer.Holes.All(hole => hole.Accepted is not null))
+            .OrderBy(answer => answer.State).ThenBy(answer => answer.Holes.All(finding => finding.Accepted is not null))
             .ThenByDescending(answer => answer.Machines.Count).ThenBy(answer => answer.Machines[0], FindingMerging.ByName)
             .ToArray();
-        var holes = answers.SelectMany(answer => answer.Holes).ToArray();
+        var findings = answers.SelectMany(answer => answer.Holes).ToArray();
         var notAffected = clusters.Sum(cluster => cluster.NotAffected);
         var why = FeedFreshness.Of(book, now) ?? WhyNotKnown(cve, texts);
         if (answers is [] && notAffected is 0)
@@ -38,12 +38,12 @@ public static class CveMerging
             why ??= "There is no machine to look at. Connect a host first.";
         }
 
-        var exploitedSince = texts.Select(text => text.ExploitedSince).Concat(holes.Select(hole => hole.ExploitedSince)).Min();
+        var exploitedSince = texts.Select(text => text.ExploitedSince).Concat(findings.Select(finding => finding.ExploitedSince)).Min();
         return new(cve, VerdictOf(answers, why), FeedFreshness.DateOf(book), answers, notAffected)
         {
             Summary = texts.OrderBy(text => text.ExploitedSince is not null).Select(text => text.Summary).OfType<string>().FirstOrDefault(),
             ExploitedSince = exploitedSince,
-            IsKnown = texts.Count > 0 || holes.Length > 0,
+            IsKnown = texts.Count > 0 || findings.Length > 0,
             WhyUnknown = why,
         };
     }
@@ -83,8 +83,9 @@ public static class CveMerging
 
     private static string Likeness(CveAnswer answer)
     {
-        var holes = answer.Holes.Select(hole => $"{hole.Source} {hole.Installed} {hole.Fixed} {hole.State} {hole.Severity} "
-            + $"{hole.Accepted?.Id} {string.Join(',', hole.Packages)}");
-        return $"{answer.State}\n{answer.Reason}\n{string.Join('\n', holes)}";
+        var findings =
+            answer.Holes.Select(finding => $"{finding.Source} {finding.Installed} {finding.Fixed} {finding.State} {finding.Severity} "
+            + $"{finding.Accepted?.Id} {string.Join(',', finding.Packages)}");
+        return $"{answer.State}\n{answer.Reason}\n{string.Join('\n', findings)}";
     }
 }

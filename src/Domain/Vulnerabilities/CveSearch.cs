@@ -29,9 +29,9 @@ public sealed class CveSearch(CveQuery query, AdvisoryData data)
     {
         var answers = new Dictionary<string, (CveAnswer Answer, List<MachineName> Machines)>();
         var notAffected = 0;
-        foreach (var (name, holes) in machines)
+        foreach (var (name, findings) in machines)
         {
-            if (AnswerOf(holes) is not { } answer)
+            if (AnswerOf(findings) is not { } answer)
             {
                 notAffected++;
                 continue;
@@ -46,8 +46,8 @@ public sealed class CveSearch(CveQuery query, AdvisoryData data)
         return new([.. all.OrderBy(answer => answer.State)], notAffected);
     }
 
-    private static string KeyOf(Finding hole) =>
-        $"{hole.Source} {hole.Installed} {hole.Fixed} {hole.State} {hole.Accepted?.Id} {string.Join(' ', hole.Packages)}";
+    private static string KeyOf(Finding finding) =>
+        $"{finding.Source} {finding.Installed} {finding.Fixed} {finding.State} {finding.Accepted?.Id} {string.Join(' ', finding.Packages)}";
 
     private static string[] WordsOf(string name) =>
         [.. name.Split('-', '.').Select(word => word.TrimEnd(Digits)).Where(word => word is not ("" or "io"))];
@@ -60,7 +60,7 @@ public sealed class CveSearch(CveQuery query, AdvisoryData data)
         Finding[] open = [.. machine.Sets.Select(set => set.Find(query.Cve)).OfType<Finding>()];
         if (open is not [])
         {
-            return new(open.Min(hole => hole.State), open, null, []);
+            return new(open.Min(finding => finding.State), open, null, []);
         }
 
         if (machine is { Doubt: { } doubt, RunsUnlistedCode: false })

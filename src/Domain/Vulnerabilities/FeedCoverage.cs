@@ -7,7 +7,7 @@ namespace NannyOrleans.Domain.Vulnerabilities;
 /// <param name="Name">The release for a person, such as <c>Debian 12</c>.</param>
 /// <param name="Key">Its <see cref="AdvisoryEntry.Release"/>; null when no feed has it.</param>
 /// <param name="DataAt">The date of the oldest feed that counts for it; null without one.</param>
-/// <param name="Doubt">Why its holes may not be all; null when they are.</param>
+/// <param name="Doubt">Why its vulnerabilities may not be all; null when they are.</param>
 public sealed record FeedCoverage(string Name, string? Key, DateTimeOffset? DataAt, UnknownReason? Doubt)
 {
     private const string Cure = "Check the downloads in the settings for advisories, or import the file.";
@@ -109,7 +109,7 @@ public sealed record FeedCoverage(string Name, string? Key, DateTimeOffset? Data
     }
 }
 
-/// <summary>Why the holes of a machine may not be all.</summary>
+/// <summary>Why the vulnerabilities of a machine may not be all.</summary>
 /// <param name="Kind">The cause.</param>
 /// <param name="Reason">Cause and cure in whole sentences.</param>
 public sealed record UnknownReason(DoubtKind Kind, string Reason);

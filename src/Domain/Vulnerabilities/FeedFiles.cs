@@ -34,7 +34,7 @@ public sealed record FileArrival
 /// <summary>A file that was read whole, and whose rows are stored.</summary>
 /// <param name="Name">Its feed.</param>
 /// <param name="Releases">The releases that it has advisories for.</param>
-/// <param name="Entries">Its advisories, or its exploited holes.</param>
+/// <param name="Entries">Its advisories, or its exploited vulnerabilities.</param>
 /// <param name="OwnDate">The date that the file itself names; null without one.</param>
 /// <param name="Hash">Its SHA-256.</param>
 /// <param name="Arrival">How it has come.</param>

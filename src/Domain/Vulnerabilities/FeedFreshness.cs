@@ -12,7 +12,7 @@ public static class FeedFreshness
     /// <summary>The date of the oldest feed; null without one.</summary>
     public static DateTimeOffset? DateOf(AdvisoryBook book) => book.Feeds.Min(feed => (DateTimeOffset?)feed.DataAt);
 
-    /// <summary>Why a hole may be open that no answer names, with the cure; null when the data counts.</summary>
+    /// <summary>Why a vulnerability may be open that no answer names, with the cure; null when the data counts.</summary>
     public static string? Of(AdvisoryBook book, DateTimeOffset now)
     {
         if (!book.IsOn)
@@ -35,7 +35,7 @@ public static class FeedFreshness
         return $"The advisories '{oldest.Name}' are from {day}, which is more than a week ago. Download or import newer ones.";
     }
 
-    /// <summary>True when a hole that is not listed as exploited is not known to be.</summary>
+    /// <summary>True when a vulnerability that is not listed as exploited is not known to be.</summary>
     public static bool KnowsExploited(AdvisoryBook book, DateTimeOffset now) =>
         book.Feeds.Any(feed => feed.Name is FeedName.Exploited && now - feed.DataAt <= AdvisoryBook.StandsFor);
 }

@@ -2,7 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace NannyOrleans.Domain.Vulnerabilities;
 
-/// <summary>One hole that is open in one source package of one machine.</summary>
+/// <summary>One vulnerability that is open in one source package of one machine.</summary>
 /// <param name="Cve">Its number.</param>
 /// <param name="Source">The source package.</param>
 /// <param name="Packages">The installed packages that have it. To install its fix, these are named.</param>
@@ -32,7 +32,7 @@ public sealed record Finding(string Cve, string Source, IReadOnlyList<string> Pa
 }
 
 /// <summary>
-/// How a machine stands with one hole, from the worst to the best. An open <see cref="Finding"/> has one of the first four.
+/// How a machine stands with one vulnerability, from the worst to the best. An open <see cref="Finding"/> has one of the first four.
 /// </summary>
 [JsonConverter(typeof(JsonStringEnumConverter<FindingState>))]
 public enum FindingState
@@ -57,16 +57,16 @@ public enum FindingState
     [JsonStringEnumMemberName("unknown")]
     Unknown,
 
-    /// <summary>No feed speaks for its system, or for the package that the hole is about.</summary>
+    /// <summary>No feed speaks for its system, or for the package that the vulnerability is about.</summary>
     [JsonStringEnumMemberName("not-covered")]
     NotCovered,
 
-    /// <summary>It has no such package, or a version without the hole.</summary>
+    /// <summary>It has no such package, or a version without the vulnerability.</summary>
     [JsonStringEnumMemberName("not-affected")]
     NotAffected,
 }
 
-/// <summary>The sums of a machine's open holes. A number counts once, by its worst state. Accepted ones count apart.</summary>
+/// <summary>The sums of a machine's open vulnerabilities. A number counts once, by its worst state. Accepted ones count apart.</summary>
 /// <param name="Fixable">Those with a fix that is not installed, held or not.</param>
 /// <param name="OldCode">Those whose fix is installed while old code runs.</param>
 /// <param name="NoFix">Those without a fix.</param>
@@ -82,6 +82,6 @@ public sealed record FindingCounts(int Fixable, int OldCode, int NoFix, int Acce
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? WhyUnknown { get; init; }
 
-    /// <summary>Changes when its holes with a fix, its exploited holes, their states or their acceptances do.</summary>
+    /// <summary>Changes when its vulnerabilities with a fix, its exploited vulnerabilities, their states or their acceptances do.</summary>
     public string Mark { get; init; } = string.Empty;
 }

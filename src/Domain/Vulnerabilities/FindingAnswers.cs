@@ -9,36 +9,36 @@ namespace NannyOrleans.Domain.Vulnerabilities;
 /// <param name="IsHost">True for a Proxmox VE host.</param>
 public sealed record MachineName(string AgentId, string Name, ClusterId Cluster, bool IsHost);
 
-/// <summary>Which holes are asked for.</summary>
+/// <summary>Which vulnerabilities are asked for.</summary>
 public sealed record HoleQuery
 {
     /// <summary>The machines, by their ids; null for all.</summary>
     public IReadOnlyList<string>? AgentIds { get; init; }
 
-    /// <summary>Whether holes without a fix are wanted too. Exploited ones always are.</summary>
+    /// <summary>Whether vulnerabilities without a fix are wanted too. Exploited ones always are.</summary>
     public bool WithoutFix { get; init; }
 }
 
-/// <summary>The open holes of one machine: exploited ones first, then by state.</summary>
+/// <summary>The open vulnerabilities of one machine: exploited ones first, then by state.</summary>
 /// <param name="Machine">The machine.</param>
 /// <param name="Counts">Their sums, also of those that were not asked for.</param>
-/// <param name="Holes">The holes.</param>
+/// <param name="Holes">The vulnerabilities.</param>
 public sealed record MachineHoleList(MachineName Machine, FindingCounts Counts, IReadOnlyList<Finding> Holes)
 {
-    /// <summary>The names of the packages that no feed speaks for; empty unless holes without a fix were asked for.</summary>
+    /// <summary>The names of the packages that no feed speaks for; empty unless vulnerabilities without a fix were asked for.</summary>
     public IReadOnlyList<string> NotCovered { get; init; } = [];
 
     /// <summary>Its package manager.</summary>
     public Guests.PlatformFamily Family { get; init; }
 }
 
-/// <summary>The open holes of all machines of a cluster.</summary>
-/// <param name="Groups">The holes, each group with the machines that have exactly these.</param>
-/// <param name="Unknown">The machines whose holes may not be all, each with the reason.</param>
+/// <summary>The open vulnerabilities of all machines of a cluster.</summary>
+/// <param name="Groups">The vulnerabilities, each group with the machines that have exactly these.</param>
+/// <param name="Unknown">The machines whose vulnerabilities may not be all, each with the reason.</param>
 /// <param name="Machines">How many machines there are, with those.</param>
 public sealed record ClusterHoles(IReadOnlyList<FindingGroup> Groups, IReadOnlyList<UnknownMachine> Unknown, int Machines)
 {
-    /// <summary>The holes without a fix that are neither exploited nor accepted. They are in no group.</summary>
+    /// <summary>The vulnerabilities without a fix that are neither exploited nor accepted. They are in no group.</summary>
     public IReadOnlyList<UnfixedSource> Unfixed { get; init; } = [];
 
     /// <summary>How many machines have packages that no feed speaks for.</summary>
@@ -48,19 +48,19 @@ public sealed record ClusterHoles(IReadOnlyList<FindingGroup> Groups, IReadOnlyL
 /// <summary>Holes of one source package that some machines have alike.</summary>
 /// <param name="Release">The release, such as <c>Debian 12</c>.</param>
 /// <param name="Family">Its package manager.</param>
-/// <param name="Holes">The holes, at least one. All have the same source package, packages, installed version and state.</param>
+/// <param name="Holes">The vulnerabilities, at least one. All have the same source package, packages, installed version and state.</param>
 /// <param name="Machines">The machines.</param>
 public sealed record FindingGroup(
     string Release, Guests.PlatformFamily Family, IReadOnlyList<Finding> Holes, IReadOnlyList<MachineName> Machines);
 
-/// <summary>The holes without a fix in one source package.</summary>
+/// <summary>The vulnerabilities without a fix in one source package.</summary>
 /// <param name="Release">The release, such as <c>Debian 12</c>.</param>
 /// <param name="Source">The source package.</param>
 /// <param name="Cves">Their numbers.</param>
 /// <param name="Machines">How many machines have any of them.</param>
 public sealed record UnfixedSource(string Release, string Source, IReadOnlyList<string> Cves, int Machines);
 
-/// <summary>A machine whose holes are not known.</summary>
+/// <summary>A machine whose vulnerabilities are not known.</summary>
 /// <param name="Machine">The machine.</param>
 /// <param name="Reason">Why, in whole sentences with the cure.</param>
 public sealed record UnknownMachine(MachineName Machine, string Reason);
@@ -73,7 +73,7 @@ public sealed record CveQuery(string Cve, IReadOnlyList<string>? Sources)
     /// <summary>The releases of the feeds that know the number; null when that is not known.</summary>
     public IReadOnlyList<string>? Releases { get; init; }
 
-    /// <summary>The revision of the book that all this is from. An answer from an older one would miss the newest holes.</summary>
+    /// <summary>The revision of the book that all this is from. An answer from an older one would miss the newest findings.</summary>
     public long Revision { get; init; }
 }
 
@@ -83,8 +83,8 @@ public sealed record CveQuery(string Cve, IReadOnlyList<string>? Sources)
 public sealed record CveAnswers(IReadOnlyList<CveAnswer> Answers, int NotAffected);
 
 /// <summary>How some machines stand with one number, all alike.</summary>
-/// <param name="State">The answer; that of the worst hole.</param>
-/// <param name="Holes">The hole in each source package; empty unless it is open.</param>
+/// <param name="State">The answer; that of the worst vulnerability.</param>
+/// <param name="Holes">The vulnerability in each source package; empty unless it is open.</param>
 /// <param name="Reason">Why it is unknown or not covered, in whole sentences; else null.</param>
 /// <param name="Machines">The machines.</param>
 public sealed record CveAnswer(FindingState State, IReadOnlyList<Finding> Holes, string? Reason, IReadOnlyList<MachineName> Machines);

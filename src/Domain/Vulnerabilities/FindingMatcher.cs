@@ -8,7 +8,7 @@ namespace NannyOrleans.Domain.Vulnerabilities;
 /// <param name="data">The advisories of those feeds.</param>
 public sealed class FindingMatcher(AdvisoryBook? book, AdvisoryData data)
 {
-    /// <summary>The holes of any machine while the newest book is not read.</summary>
+    /// <summary>The vulnerabilities of any machine while the newest book is not read.</summary>
     public static readonly MachineFindings NotRead = MachineFindings.Unknown(
         new(DoubtKind.NoData, "The advisories are not read yet. If this stays so, look at the server's log."));
 
@@ -26,10 +26,10 @@ public sealed class FindingMatcher(AdvisoryBook? book, AdvisoryData data)
     /// <summary>The lists of the machines, by their ids. It is replaced, never changed, and their advisories are in the data.</summary>
     public IReadOnlyDictionary<string, PackageList> Lists { get; set; } = new Dictionary<string, PackageList>();
 
-    /// <summary>The one for a book that may be on and has not been read. It knows no machine's holes.</summary>
+    /// <summary>The one for a book that may be on and has not been read. It knows no machine's vulnerabilities.</summary>
     public static FindingMatcher Unread() => new(book: null, new([]));
 
-    /// <summary>The holes of a machine.</summary>
+    /// <summary>The vulnerabilities of a machine.</summary>
     /// <param name="machine">The machine.</param>
     /// <param name="hour">The start of the hour. An acceptance stops counting at the start of the hour in which it ends.</param>
     public MachineFindings Of(RunningSoftware machine, DateTimeOffset hour)
@@ -51,14 +51,14 @@ public sealed class FindingMatcher(AdvisoryBook? book, AdvisoryData data)
         }
 
         AcceptedRisk[] risks = [.. accepted[null].Concat(accepted[machine.Id]).Where(risk => Counts(risk, hour))];
-        var holes = MachineFindings.Of(machine, Lists, CoverOf, data, risks);
-        kept[machine.Id] = new(machine, loaded, holes);
-        return holes;
+        var findings = MachineFindings.Of(machine, Lists, CoverOf, data, risks);
+        kept[machine.Id] = new(machine, loaded, findings);
+        return findings;
     }
 
     private static bool Counts(AcceptedRisk risk, DateTimeOffset hour) => risk.Until >= hour.AddHours(1);
 
-    // Each check confirms its list, which changes no hole.
+    // Each check confirms its list, which changes no vulnerability.
     private static bool AreAlike(RunningSoftware one, RunningSoftware other) =>
         one == other || (one with { Lists = other.Lists } == other && (one.Lists?.Seen ?? []).SequenceEqual(other.Lists?.Seen ?? []));
 

@@ -2,13 +2,13 @@ using NannyOrleans.Domain.Guests;
 
 namespace NannyOrleans.Domain.Vulnerabilities;
 
-/// <summary>Makes the fleet's list of holes from the lists of its clusters.</summary>
+/// <summary>Makes the fleet's list of vulnerabilities from the lists of its clusters.</summary>
 public static class FindingMerging
 {
     /// <summary>The most updates in an answer.</summary>
     public const int MostFixes = 1000;
 
-    /// <summary>The most holes that are named for one update.</summary>
+    /// <summary>The most vulnerabilities that are named for one update.</summary>
     public const int MostHoles = 1000;
 
     /// <summary>The most machines that are named for all updates together. After that each update names a few.</summary>
@@ -20,7 +20,7 @@ public static class FindingMerging
     /// <summary>The most unknown machines that are named.</summary>
     public const int MostUnknown = 1000;
 
-    /// <summary>The open holes of some clusters, grouped by the update that closes them.</summary>
+    /// <summary>The open vulnerabilities of some clusters, grouped by the update that closes them.</summary>
     public static FleetFindings Of(AdvisoryBook book, IReadOnlyList<ClusterHoles> clusters, HeldFixes holds, DateTimeOffset now)
     {
         var open = clusters.SelectMany(cluster => cluster.Groups).Select(WithoutAccepted).Where(group => group.Holes.Count > 0);
@@ -44,19 +44,20 @@ public static class FindingMerging
     /// <summary>The sums of some clusters. Holds do not change them.</summary>
     public static FindingTotals Totals(IReadOnlyList<ClusterHoles> clusters)
     {
-        var holes = clusters.SelectMany(cluster => cluster.Groups).SelectMany(group => group.Holes).ToLookup(hole => hole.Accepted is null);
-        var open = holes[true];
+        var findings = clusters.SelectMany(cluster => cluster.Groups).SelectMany(group => group.Holes)
+            .ToLookup(finding => finding.Accepted is null);
+        var open = findings[true];
         var folded = clusters.SelectMany(cluster => cluster.Unfixed).SelectMany(source => source.Cves);
         return new(
-            Numbers(open.Where(hole => hole.ExploitedSince is not null)).Count(),
-            Numbers(open.Where(hole => hole.State is FindingState.Fixable or FindingState.Held)).Count(),
-            Numbers(open.Where(hole => hole.State is FindingState.OldCode)).Count(),
-            Numbers(open.Where(hole => hole.State is FindingState.NoFix)).Union(folded).Count(),
-            Numbers(holes[false]).Count(),
+            Numbers(open.Where(finding => finding.ExploitedSince is not null)).Count(),
+            Numbers(open.Where(finding => finding.State is FindingState.Fixable or FindingState.Held)).Count(),
+            Numbers(open.Where(finding => finding.State is FindingState.OldCode)).Count(),
+            Numbers(open.Where(finding => finding.State is FindingState.NoFix)).Union(folded).Count(),
+            Numbers(findings[false]).Count(),
             clusters.Sum(cluster => cluster.Machines),
             clusters.Sum(cluster => cluster.PartlyCovered));
 
-        static IEnumerable<string> Numbers(IEnumerable<Finding> some) => some.Select(hole => hole.Cve).Distinct();
+        static IEnumerable<string> Numbers(IEnumerable<Finding> some) => some.Select(finding => finding.Cve).Distinct();
     }
 
     /// <summary>The sums for metrics, by kind. A zero is left out while the data does not count, or no machine is known.</summary>
@@ -80,12 +81,13 @@ public static class FindingMerging
     });
 
     /// <summary>Each number once: exploited ones first, then the worst, then the newest.</summary>
-    internal static VulnerabilityName[] Names(IEnumerable<Finding> holes) =>
+    internal static VulnerabilityName[] Names(IEnumerable<Finding> findings) =>
     [
-        .. holes.DistinctBy(hole => (hole.Cve, hole.Severity))
-            .OrderBy(hole => hole.ExploitedSince is null).ThenByDescending(hole => Weight(hole.Severity))
-            .ThenByDescending(hole => hole.Cve, StringComparer.Ordinal)
-            .DistinctBy(hole => hole.Cve).Select(hole => new VulnerabilityName(hole.Cve, hole.Severity, hole.ExploitedSince)),
+        .. findings.DistinctBy(finding => (finding.Cve, finding.Severity))
+            .OrderBy(finding => finding.ExploitedSince is null).ThenByDescending(finding => Weight(finding.Severity))
+            .ThenByDescending(finding => finding.Cve, StringComparer.Ordinal)
+            .DistinctBy(finding => finding.Cve)
+            .Select(finding => new VulnerabilityName(finding.Cve, finding.Severity, finding.ExploitedSince)),
     ];
 
     /// <summary>Orders the words of Debian, Ubuntu, Red Hat and SUSE. It is never shown.</summary>
@@ -101,23 +103,24 @@ public static class FindingMerging
     };
 
     private static FindingGroup WithoutAccepted(FindingGroup group) =>
-        group with { Holes = [.. group.Holes.Where(hole => hole.Accepted is null)] };
+        group with { Holes = [.. group.Holes.Where(finding => finding.Accepted is null)] };
 
     private static FixView FixOf(FindingGroup[] groups)
     {
         var first = groups[0].Holes[0];
-        var holes = groups.SelectMany(group => group.Holes).ToArray();
+        var findings = groups.SelectMany(group => group.Holes).ToArray();
         var packages = groups.SelectMany(group => group.Holes[0].Packages).Distinct().Order(StringComparer.Ordinal);
         MachineName[] machines = [.. groups.SelectMany(group => group.Machines).DistinctBy(machine => machine.AgentId)];
-        return new(groups[0].Release, first.Source, Newest(holes, groups[0].Family), first.State, [.. packages], Names(holes), machines)
+        return new(groups[0].Release, first.Source, Newest(findings, groups[0].Family), first.State,
+            [.. packages], Names(findings), machines)
         {
             InKernel = first.InKernel,
             IsOfProxmox = first.IsOfProxmox,
         };
     }
 
-    private static string? Newest(Finding[] holes, PlatformFamily family) =>
-        holes.Select(hole => hole.Fixed).OfType<string>().Distinct().Max(VersionOrder.Of(family));
+    private static string? Newest(Finding[] findings, PlatformFamily family) =>
+        findings.Select(finding => finding.Fixed).OfType<string>().Distinct().Max(VersionOrder.Of(family));
 
     private static List<FixView> Bounded(FixView[] updates)
     {

@@ -4,19 +4,20 @@ using System.Text;
 
 namespace NannyOrleans.Domain.Vulnerabilities;
 
-/// <summary>The holes of one source package that have the same state. All machines that have these share the object.</summary>
+/// <summary>The vulnerabilities of one source package that have the same state. All machines that have these share the object.</summary>
 internal sealed class FindingSet
 {
     private readonly Dictionary<string, Finding> byCve;
 
-    /// <summary>Takes at least one hole, and each number once.</summary>
-    public FindingSet(IEnumerable<Finding> holes)
+    /// <summary>Takes at least one vulnerability, and each number once.</summary>
+    public FindingSet(IEnumerable<Finding> findings)
     {
-        Holes = [.. holes.OrderByDescending(hole => hole.ExploitedSince).ThenByDescending(hole => hole.Cve, StringComparer.Ordinal)];
-        byCve = Holes.ToDictionary(hole => hole.Cve);
-        Notable = [.. Holes.Where(hole => hole is not { State: FindingState.NoFix, ExploitedSince: null, Accepted: null })];
-        var lines = Notable.Select(hole => $"{hole.Cve} {hole.Source} {hole.Installed} {hole.Fixed} {hole.State} "
-            + $"{hole.ExploitedSince?.DayNumber} {hole.Accepted?.Id} {hole.Accepted?.Until.UtcTicks}");
+        Holes = [.. findings.OrderByDescending(finding => finding.ExploitedSince)
+            .ThenByDescending(finding => finding.Cve, StringComparer.Ordinal)];
+        byCve = Holes.ToDictionary(finding => finding.Cve);
+        Notable = [.. Holes.Where(finding => finding is not { State: FindingState.NoFix, ExploitedSince: null, Accepted: null })];
+        var lines = Notable.Select(finding => $"{finding.Cve} {finding.Source} {finding.Installed} {finding.Fixed} {finding.State} "
+            + $"{finding.ExploitedSince?.DayNumber} {finding.Accepted?.Id} {finding.Accepted?.Until.UtcTicks}");
         Mark = Notable is [] ? 0 : BinaryPrimitives.ReadUInt64BigEndian(SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\n', lines))));
     }
 
@@ -29,11 +30,11 @@ internal sealed class FindingSet
     /// <summary>A hash of those.</summary>
     public ulong Mark { get; }
 
-    /// <summary>The hole with a number; null when there is none.</summary>
+    /// <summary>The vulnerability with a number; null when there is none.</summary>
     public Finding? Find(string cve) => byCve.GetValueOrDefault(cve);
 }
 
-/// <summary>One source package on a machine. Its holes follow from this and its advisories alone.</summary>
+/// <summary>One source package on a machine. Its vulnerabilities follow from this and its advisories alone.</summary>
 /// <param name="Source">Its name.</param>
 /// <param name="Installed">Its version on the disk.</param>
 /// <param name="Running">The version of the oldest code of it that may still run.</param>
@@ -46,10 +47,10 @@ internal readonly record struct InstalledSourcePackage(
     /// <summary>True when its packages are Proxmox's own, and no kernel.</summary>
     public bool IsOfProxmox { get; init; }
 
-    /// <summary>Finds its holes, in a set for each state.</summary>
+    /// <summary>Finds its vulnerabilities, in a set for each state.</summary>
     public FindingSet[] Match(IEnumerable<Advisory> advisories, IComparer<string> order, IReadOnlyDictionary<string, DateOnly> exploited)
     {
-        var holes = new Dictionary<string, Finding>();
+        var findings = new Dictionary<string, Finding>();
         var packages = Packages.Split(' ');
         foreach (var advisory in advisories)
         {
@@ -59,7 +60,7 @@ internal readonly record struct InstalledSourcePackage(
             }
 
             var version = IsKernel || state is FindingState.OldCode ? Running : Installed;
-            var hole = new Finding(advisory.Cve, Source, packages, version, advisory.Fixed, state)
+            var finding = new Finding(advisory.Cve, Source, packages, version, advisory.Fixed, state)
             {
                 Severity = advisory.Severity,
                 Note = advisory.Note,
@@ -69,13 +70,13 @@ internal readonly record struct InstalledSourcePackage(
             };
 
             // A first fix may have been incomplete. Then the last one counts, and no fix is later than any.
-            if (!holes.TryGetValue(advisory.Cve, out var known) || IsLater(hole.Fixed, known.Fixed, order))
+            if (!findings.TryGetValue(advisory.Cve, out var known) || IsLater(finding.Fixed, known.Fixed, order))
             {
-                holes[advisory.Cve] = hole;
+                findings[advisory.Cve] = finding;
             }
         }
 
-        return [.. holes.Values.GroupBy(hole => hole.State).Select(alike => new FindingSet(alike))];
+        return [.. findings.Values.GroupBy(finding => finding.State).Select(alike => new FindingSet(alike))];
     }
 
     private static bool IsLater(string? fix, string? other, IComparer<string> order) =>

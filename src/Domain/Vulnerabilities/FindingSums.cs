@@ -1,6 +1,6 @@
 namespace NannyOrleans.Domain.Vulnerabilities;
 
-/// <summary>Puts the holes of many machines together.</summary>
+/// <summary>Puts the vulnerabilities of many machines together.</summary>
 public static class FindingSums
 {
     /// <summary>Sums the machines of a cluster.</summary>
@@ -17,7 +17,7 @@ public static class FindingSums
             .Select(source => new UnfixedSource(
                 source.Key.Release,
                 source.Key.Source,
-                [.. source.SelectMany(alike => alike.Key.Set.Holes).Where(IsQuiet).Select(hole => hole.Cve).Distinct()],
+                [.. source.SelectMany(alike => alike.Key.Set.Holes).Where(IsQuiet).Select(finding => finding.Cve).Distinct()],
                 source.SelectMany(alike => alike).DistinctBy(machine => machine.AgentId).Count()));
         var unknown = machines.Where(machine => machine.Holes.Doubt is not null)
             .Select(machine => new UnknownMachine(machine.Name, machine.Holes.Doubt!.Reason));
@@ -34,10 +34,10 @@ public static class FindingSums
     /// </summary>
     public static ClusterHoles ForTotals(IReadOnlyList<ClusterHoles> clusters)
     {
-        var holes = clusters.SelectMany(cluster => cluster.Groups).SelectMany(group => group.Holes)
-            .DistinctBy(hole => (hole.Cve, hole.State, hole.ExploitedSince is null, hole.Accepted is null));
+        var findings = clusters.SelectMany(cluster => cluster.Groups).SelectMany(group => group.Holes)
+            .DistinctBy(finding => (finding.Cve, finding.State, finding.ExploitedSince is null, finding.Accepted is null));
         var unfixed = clusters.SelectMany(cluster => cluster.Unfixed).SelectMany(source => source.Cves).Distinct();
-        var group = new FindingGroup(string.Empty, Guests.PlatformFamily.Unknown, [.. holes], []);
+        var group = new FindingGroup(string.Empty, Guests.PlatformFamily.Unknown, [.. findings], []);
         return new([group], [.. clusters.SelectMany(cluster => cluster.Unknown)], clusters.Sum(cluster => cluster.Machines))
         {
             Unfixed = [new(string.Empty, string.Empty, [.. unfixed], 0)],
@@ -45,13 +45,13 @@ public static class FindingSums
         };
     }
 
-    /// <summary>Lists the holes of one machine.</summary>
-    public static MachineHoleList ListOf(MachineName name, MachineFindings holes, bool withoutFix) =>
-        new(name, holes.Counts, holes.List(withoutFix))
+    /// <summary>Lists the vulnerabilities of one machine.</summary>
+    public static MachineHoleList ListOf(MachineName name, MachineFindings findings, bool withoutFix) =>
+        new(name, findings.Counts, findings.List(withoutFix))
         {
-            NotCovered = withoutFix ? [.. holes.Uncovered.Select(package => package.Name)] : [],
-            Family = holes.Code?.Current.System.Family ?? Guests.PlatformFamily.Unknown,
+            NotCovered = withoutFix ? [.. findings.Uncovered.Select(package => package.Name)] : [],
+            Family = findings.Code?.Current.System.Family ?? Guests.PlatformFamily.Unknown,
         };
 
-    private static bool IsQuiet(Finding hole) => hole is { ExploitedSince: null, Accepted: null };
+    private static bool IsQuiet(Finding finding) => finding is { ExploitedSince: null, Accepted: null };
 }

@@ -21,28 +21,28 @@ public static class FixInstalls
         NotOffered,
     }
 
-    /// <summary>The fixes of some holes: for the same packages, the one version that closes all.</summary>
-    public static WantedFix[] Of(IEnumerable<Finding> holes, PlatformFamily family)
+    /// <summary>The fixes of some vulnerabilities: for the same packages, the one version that closes all.</summary>
+    public static WantedFix[] Of(IEnumerable<Finding> findings, PlatformFamily family)
     {
-        var withFix = holes.Where(hole => hole is { Fixed: not null, Packages.Count: > 0 });
-        return [.. withFix.GroupBy(hole => (hole.Source, hole.InKernel, string.Join(' ', hole.Packages))).Select(FixOf)];
+        var withFix = findings.Where(finding => finding is { Fixed: not null, Packages.Count: > 0 });
+        return [.. withFix.GroupBy(finding => (finding.Source, finding.InKernel, string.Join(' ', finding.Packages))).Select(FixOf)];
 
         WantedFix FixOf(IEnumerable<Finding> alike)
         {
-            var newestFirst = alike.OrderByDescending(hole => hole.Fixed!, VersionOrder.Of(family)).ToArray();
+            var newestFirst = alike.OrderByDescending(finding => finding.Fixed!, VersionOrder.Of(family)).ToArray();
             var newest = newestFirst[0];
-            string[] cves = [.. newestFirst.Select(hole => hole.Cve).Distinct().Take(MostCves)];
+            string[] cves = [.. newestFirst.Select(finding => finding.Cve).Distinct().Take(MostCves)];
             return new(newest.Source, newest.Packages, newest.Fixed!, cves) { InKernel = newest.InKernel };
         }
     }
 
     /// <summary>The fixes that are not installed, of the packages that a request names.</summary>
-    public static WantedFix[] OfNamed(IEnumerable<Finding> holes, IReadOnlyList<string> names, PlatformFamily family)
+    public static WantedFix[] OfNamed(IEnumerable<Finding> findings, IReadOnlyList<string> names, PlatformFamily family)
     {
         var named =
-            from hole in holes
-            where hole is { State: FindingState.Fixable or FindingState.Held, Accepted: null }
-            select hole with { Packages = [.. hole.Packages.Intersect(names)] };
+            from finding in findings
+            where finding is { State: FindingState.Fixable or FindingState.Held, Accepted: null }
+            select finding with { Packages = [.. finding.Packages.Intersect(names)] };
         return Of(named, family);
     }
 

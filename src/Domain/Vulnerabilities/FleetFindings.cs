@@ -1,11 +1,11 @@
 namespace NannyOrleans.Domain.Vulnerabilities;
 
-/// <summary>The open holes of all machines that a person may see.</summary>
+/// <summary>The open vulnerabilities of all machines that a person may see.</summary>
 /// <param name="IsOn">False while no advisories are downloaded or imported. Nothing is known then.</param>
 /// <param name="DataAt">The date of the oldest feed; null without one.</param>
-/// <param name="Fixes">What can be done, and exploited holes without a fix: exploited ones first, then what most machines need.</param>
-/// <param name="Unfixed">The other holes without a fix, by source package.</param>
-/// <param name="Unknown">The machines whose holes may not be all.</param>
+/// <param name="Fixes">What can be done, and exploited findings without a fix: exploited ones first, then what most machines need.</param>
+/// <param name="Unfixed">The other vulnerabilities without a fix, by source package.</param>
+/// <param name="Unknown">The machines whose vulnerabilities may not be all.</param>
 /// <param name="Totals">The sums.</param>
 public sealed record FleetFindings(
     bool IsOn, DateTimeOffset? DataAt, IReadOnlyList<FixView> Fixes, IReadOnlyList<UnfixedSource> Unfixed,
@@ -22,7 +22,7 @@ public sealed record FleetFindings(
 }
 
 /// <summary>The sums of <see cref="FleetFindings"/>. A number counts once, on however many machines it is open.</summary>
-/// <param name="Exploited">Open holes that are known to be exploited.</param>
+/// <param name="Exploited">Open vulnerabilities that are known to be exploited.</param>
 /// <param name="Fixable">Holes with a fix that is not installed somewhere, held or not.</param>
 /// <param name="OldCode">Holes whose fix waits for a restart somewhere.</param>
 /// <param name="NoFix">Holes without a fix.</param>
@@ -31,13 +31,13 @@ public sealed record FleetFindings(
 /// <param name="PartlyCovered">Machines with packages that no feed speaks for.</param>
 public sealed record FindingTotals(int Exploited, int Fixable, int OldCode, int NoFix, int Accepted, int Machines, int PartlyCovered);
 
-/// <summary>One update, with the holes that it closes and the machines that need it. Accepted holes are left out.</summary>
+/// <summary>One update, with the findings that it closes and the machines that need it. Accepted findings are left out.</summary>
 /// <param name="Release">The release, such as <c>Debian 12</c>.</param>
 /// <param name="Source">The source package.</param>
 /// <param name="Fixed">The version that closes all of them; null when there is none.</param>
 /// <param name="State">What it waits for. Machines in another state are in another entry.</param>
 /// <param name="Packages">The packages to name in an installation.</param>
-/// <param name="Holes">The holes, exploited ones first.</param>
+/// <param name="Holes">The vulnerabilities, exploited ones first.</param>
 /// <param name="Machines">The machines.</param>
 public sealed record FixView(
     string Release, string Source, string? Fixed, FindingState State, IReadOnlyList<string> Packages,
@@ -50,14 +50,14 @@ public sealed record FixView(
     /// <summary>True for Proxmox's own packages but the kernel. They are installed with all other updates, never alone.</summary>
     public bool IsOfProxmox { get; init; }
 
-    /// <summary>How many holes are left out at the end of <see cref="Holes"/>.</summary>
+    /// <summary>How many vulnerabilities are left out at the end of <see cref="Holes"/>.</summary>
     public int MoreHoles { get; init; }
 
     /// <summary>How many machines are left out at the end of <see cref="Machines"/>.</summary>
     public int MoreMachines { get; init; }
 }
 
-/// <summary>A hole in a list of them.</summary>
+/// <summary>A vulnerability in a list of them.</summary>
 /// <param name="Cve">Its number.</param>
 /// <param name="Severity">The distribution's word; null when it has none.</param>
 /// <param name="ExploitedSince">The day on which CISA listed it as exploited; null when it is not listed.</param>
@@ -87,7 +87,7 @@ public sealed record CveReport(string Cve, string Verdict, DateTimeOffset? DataA
 /// <summary>The verdicts of a <see cref="CveReport"/>.</summary>
 public static class CveVerdict
 {
-    /// <summary>The hole is open on a machine, accepted or not.</summary>
+    /// <summary>The vulnerability is open on a machine, accepted or not.</summary>
     public const string Affected = "affected";
 
     /// <summary>It is open on no machine that is known, and may be on another.</summary>

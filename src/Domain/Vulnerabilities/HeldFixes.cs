@@ -6,7 +6,7 @@ namespace NannyOrleans.Domain.Vulnerabilities;
 
 /// <summary>Adds the server's holds to the answers of clusters, which know only those made on a machine itself.</summary>
 /// <remarks>
-/// A hold of a rollback counts whatever version closes the hole: an installation leaves its packages out until a check has found
+/// A hold of a rollback counts whatever version closes the vulnerability: an installation leaves its packages out until a check has found
 /// another version, and that check releases them.
 /// </remarks>
 public sealed class HeldFixes
@@ -32,12 +32,12 @@ public sealed class HeldFixes
 
     private bool IsEmpty => byPlace.Count is 0 && ofGroups.Count is 0;
 
-    /// <summary>True when a name or pattern keeps the fix of a hole out. One package is enough: the hole stays open in it.</summary>
-    public static bool Covers(IReadOnlyList<string> patterns, Finding hole) =>
-        hole.State is FindingState.Fixable
-        && hole.Packages.Any(package => HoldChecks.Covers(patterns, package) || HoldChecks.Covers(patterns, package.Split(':')[0]));
+    /// <summary>True when a name or pattern keeps the fix of a finding out. One package is enough: the finding stays open in it.</summary>
+    public static bool Covers(IReadOnlyList<string> patterns, Finding finding) =>
+        finding.State is FindingState.Fixable
+        && finding.Packages.Any(package => HoldChecks.Covers(patterns, package) || HoldChecks.Covers(patterns, package.Split(':')[0]));
 
-    /// <summary>The holes of one machine.</summary>
+    /// <summary>The vulnerabilities of one machine.</summary>
     public MachineHoleList Apply(MachineHoleList list)
     {
         var patterns = On(list.Machine);
@@ -46,8 +46,8 @@ public sealed class HeldFixes
             return list;
         }
 
-        var holes = Apply(patterns, list.Holes).OrderBy(hole => hole.ExploitedSince is null).ThenBy(hole => hole.State);
-        return list with { Holes = [.. holes], Counts = list.Counts with { Exploited = Apply(patterns, list.Counts.Exploited) } };
+        var findings = Apply(patterns, list.Holes).OrderBy(finding => finding.ExploitedSince is null).ThenBy(finding => finding.State);
+        return list with { Holes = [.. findings], Counts = list.Counts with { Exploited = Apply(patterns, list.Counts.Exploited) } };
     }
 
     /// <summary>Splits a group into the machines that can get its fix, and those that hold it.</summary>
@@ -73,15 +73,15 @@ public sealed class HeldFixes
 
         foreach (var alike in answer.Machines.GroupBy(machine => string.Join('\n', On(machine))))
         {
-            var holes = Apply(On(alike.First()), answer.Holes);
-            yield return answer with { State = holes.Min(hole => hole.State), Holes = holes, Machines = [.. alike] };
+            var findings = Apply(On(alike.First()), answer.Holes);
+            yield return answer with { State = findings.Min(finding => finding.State), Holes = findings, Machines = [.. alike] };
         }
     }
 
-    private static Finding[] Apply(string[] patterns, IReadOnlyList<Finding> holes) =>
-        [.. holes.Select(hole => Covers(patterns, hole) ? AsHeld(hole) : hole)];
+    private static Finding[] Apply(string[] patterns, IReadOnlyList<Finding> findings) =>
+        [.. findings.Select(finding => Covers(patterns, finding) ? AsHeld(finding) : finding)];
 
-    private static Finding AsHeld(Finding hole) => hole with { State = FindingState.Held };
+    private static Finding AsHeld(Finding finding) => finding with { State = FindingState.Held };
 
     // A machine outside Proxmox VE is a cluster of its own. No node's name begins with #.
     private static string PlaceOf(ExceptionTarget target)

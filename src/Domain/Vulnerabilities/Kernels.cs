@@ -1,6 +1,6 @@
 namespace NannyOrleans.Domain.Vulnerabilities;
 
-/// <summary>Tells the packages of kernels from all others. Only the kernel that runs has holes that count.</summary>
+/// <summary>Tells the packages of kernels from all others. Only the kernel that runs has vulnerabilities that count.</summary>
 internal static class Kernels
 {
     private const int MostNames = 20;

@@ -21,7 +21,7 @@ internal sealed class ListMatching(InstalledCode code, string? release, Advisory
     private readonly Func<InstalledPackage, bool> isOfKernel = Kernels.PartsOf(code.Current);
     private readonly ILookup<string, InstalledPackage> earlier = (code.Earlier?.Packages ?? []).ToLookup(package => package.Source);
 
-    /// <summary>Finds all open holes; null when the advisories of a source package have not been added to the data.</summary>
+    /// <summary>Finds all open vulnerabilities; null when the advisories of a source package have not been added to the data.</summary>
     public List<FindingSet>? Find()
     {
         var sets = new List<FindingSet>();

@@ -3,10 +3,10 @@ using NannyOrleans.Domain.Guests;
 
 namespace NannyOrleans.Domain.Vulnerabilities;
 
-/// <summary>The open holes of one machine.</summary>
+/// <summary>The open vulnerabilities of one machine.</summary>
 public sealed class MachineFindings
 {
-    // Of holes and their packages. An old kernel of Ubuntu has a tenth of that.
+    // Of vulnerabilities and their packages. An old kernel of Ubuntu has a tenth of that.
     private const int MostPairs = 1_000_000;
 
     private const string Unmatched = "Its packages are not compared with the advisories yet. If this stays so, check it for updates.";
@@ -32,7 +32,7 @@ public sealed class MachineFindings
     /// <summary>Why they may not be all; null when they are.</summary>
     public UnknownReason? Doubt { get; }
 
-    /// <summary>True when only repositories speak for the machine. They name no hole that has no fix.</summary>
+    /// <summary>True when only repositories speak for the machine. They name no vulnerability that has no fix.</summary>
     public bool KnowsFixesOnly => Code?.Current.System.Family is not PlatformFamily.Debian;
 
     /// <summary>True when the only doubt is old code of unknown versions. That is no doubt about packages that it does not have.</summary>
@@ -108,12 +108,13 @@ public sealed class MachineFindings
         return new(code, cover, doubt, open, looseKernel);
     }
 
-    /// <summary>The holes: exploited ones first, then by state.</summary>
+    /// <summary>The vulnerabilities: exploited ones first, then by state.</summary>
     /// <param name="withoutFix">Whether those without a fix are wanted too. Exploited and accepted ones always are.</param>
     public IReadOnlyList<Finding> List(bool withoutFix) =>
     [
         .. Sets.SelectMany(set => withoutFix ? set.Holes : set.Notable)
-            .OrderBy(hole => hole.ExploitedSince is null).ThenBy(hole => hole.State).ThenBy(hole => hole.Source, StringComparer.Ordinal),
+            .OrderBy(finding => finding.ExploitedSince is null).ThenBy(finding => finding.State)
+            .ThenBy(finding => finding.Source, StringComparer.Ordinal),
     ];
 
     private IEnumerable<InstalledPackage> FindUncovered()
@@ -180,22 +181,22 @@ public sealed class MachineFindings
         var states = new Dictionary<string, FindingState>();
         var accepted = new HashSet<string>();
         var exploited = new List<Finding>();
-        foreach (var hole in Sets.SelectMany(set => set.Holes))
+        foreach (var finding in Sets.SelectMany(set => set.Holes))
         {
-            if (hole.Accepted is not null)
+            if (finding.Accepted is not null)
             {
-                accepted.Add(hole.Cve);
+                accepted.Add(finding.Cve);
                 continue;
             }
 
-            if (!states.TryGetValue(hole.Cve, out var state) || hole.State < state)
+            if (!states.TryGetValue(finding.Cve, out var state) || finding.State < state)
             {
-                states[hole.Cve] = hole.State;
+                states[finding.Cve] = finding.State;
             }
 
-            if (hole.ExploitedSince is not null)
+            if (finding.ExploitedSince is not null)
             {
-                exploited.Add(hole);
+                exploited.Add(finding);
             }
         }
 

@@ -53,7 +53,7 @@ public enum PackageOrigin
     Proxmox,
 }
 
-/// <summary>A hole that a repository's advisory or a changelog says is closed by a version.</summary>
+/// <summary>A vulnerability that a repository's advisory or a changelog says is closed by a version.</summary>
 /// <param name="Package">The name of an installed package. Of a kernel: any installed kernel package of that series.</param>
 /// <param name="Version">A version of the package that closes it. A kernel's may be installed already.</param>
 /// <param name="Cve">Its number.</param>

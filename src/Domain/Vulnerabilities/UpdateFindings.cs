@@ -5,7 +5,7 @@ using NannyOrleans.Domain.UpdateSourceKinds;
 
 namespace NannyOrleans.Domain.Vulnerabilities;
 
-/// <summary>Finds the holes that pending updates close.</summary>
+/// <summary>Finds the vulnerabilities that pending updates close.</summary>
 public static partial class UpdateFindings
 {
     /// <summary>The most numbers that an update names.</summary>
@@ -16,8 +16,8 @@ public static partial class UpdateFindings
 
     /// <summary>Adds their numbers to updates.</summary>
     /// <param name="updates">The updates.</param>
-    /// <param name="machines">The holes of their machines.</param>
-    /// <param name="knowsExploited">Whether there is a current list of exploited holes.</param>
+    /// <param name="machines">The vulnerabilities of their machines.</param>
+    /// <param name="knowsExploited">Whether there is a current list of exploited vulnerabilities.</param>
     public static PendingUpdate[] Join(IReadOnlyList<PendingUpdate> updates, IReadOnlyList<MachineHoleList> machines, bool knowsExploited)
     {
         var open = Index(machines.Select(list => (list.Machine.AgentId, list.Family, list.Holes)));
@@ -35,7 +35,7 @@ public static partial class UpdateFindings
     }
 
     /// <summary>
-    /// Chooses the machines whose updates stand for all: one of each group with holes in these packages, then a second of each, and so
+    /// Chooses the machines whose updates stand for all: one of each group with findings in these packages, then a second of each, and so
     /// on. A row of packages does not say which release its version is for. The update of a machine does.
     /// </summary>
     public static string[] Samples(IReadOnlyList<PendingPackage> packages, IReadOnlyList<FindingGroup> groups, IReadOnlySet<string>? only)
@@ -50,8 +50,8 @@ public static partial class UpdateFindings
     /// <summary>Adds their numbers to packages.</summary>
     /// <param name="packages">The packages.</param>
     /// <param name="samples">The updates of the <see cref="Samples"/>.</param>
-    /// <param name="groups">The holes of all machines.</param>
-    /// <param name="knowsExploited">Whether there is a current list of exploited holes.</param>
+    /// <param name="groups">The vulnerabilities of all machines.</param>
+    /// <param name="knowsExploited">Whether there is a current list of exploited vulnerabilities.</param>
     public static PendingPackage[] Join(
         IReadOnlyList<PendingPackage> packages, IReadOnlyList<PendingUpdate> samples, IReadOnlyList<FindingGroup> groups,
         bool knowsExploited)
@@ -75,14 +75,14 @@ public static partial class UpdateFindings
         }
     }
 
-    /// <summary>True when an update of one of a hole's packages is known to reach its fix.</summary>
-    /// <param name="hole">The hole, whose versions are those of the source package.</param>
+    /// <summary>True when an update of one of a vulnerability's packages is known to reach its fix.</summary>
+    /// <param name="finding">The vulnerability, whose versions are those of the source package.</param>
     /// <param name="family">The package manager.</param>
     /// <param name="installed">The package's own version; null when it is not known.</param>
     /// <param name="available">The version of the update.</param>
-    public static bool Closes(Finding hole, PlatformFamily family, string? installed, string available)
+    public static bool Closes(Finding finding, PlatformFamily family, string? installed, string available)
     {
-        if (hole.Fixed is not { } fix)
+        if (finding.Fixed is not { } fix)
         {
             return false;
         }
@@ -95,12 +95,12 @@ public static partial class UpdateFindings
             return bothHaveEpochs ? order.Compare(available, fix) >= 0 : order.Compare(WithoutEpoch(available), WithoutEpoch(fix)) >= 0;
         }
 
-        if (hole.InKernel)
+        if (finding.InKernel)
         {
             return order.Compare(KernelNumbers(available), KernelNumbers(fix)) >= 0;
         }
 
-        return SourceVersion(hole.Installed, installed, available) is { } source && order.Compare(source, fix) >= 0;
+        return SourceVersion(finding.Installed, installed, available) is { } source && order.Compare(source, fix) >= 0;
     }
 
     // The source version of a Debian package's update, from how the installed package differs from its source. Null when that is not known.
@@ -143,16 +143,16 @@ public static partial class UpdateFindings
 
     private static string Bare(string package) => package.Split(':')[0];
 
-    private static bool HasFix(Finding hole) => hole.State is FindingState.Fixable or FindingState.Held;
+    private static bool HasFix(Finding finding) => finding.State is FindingState.Fixable or FindingState.Held;
 
     private static ILookup<(string Machine, string Package), (Finding Finding, PlatformFamily Family)> Index(
         IEnumerable<(string AgentId, PlatformFamily Family, IReadOnlyList<Finding> Holes)> machines)
     {
         var entries =
             from machine in machines
-            from hole in machine.Holes.Where(HasFix)
-            from package in hole.Packages
-            select (Key: (machine.AgentId, Bare(package)), Value: (hole, machine.Family));
+            from finding in machine.Holes.Where(HasFix)
+            from package in finding.Packages
+            select (Key: (machine.AgentId, Bare(package)), Value: (finding, machine.Family));
         return entries.ToLookup(entry => entry.Key, entry => entry.Value);
     }
 

@@ -9,7 +9,7 @@ public interface IAdvisoryStore
     /// <summary>Reads the advisories of some source packages in one release. One without any is left out.</summary>
     Task<IReadOnlyDictionary<string, IReadOnlyList<Advisory>>> Read(string generation, string release, IReadOnlyCollection<string> sources);
 
-    /// <summary>Reads all numbers of a small feed, which is the list of exploited holes.</summary>
+    /// <summary>Reads all numbers of a small feed, which is the list of exploited vulnerabilities.</summary>
     Task<IReadOnlyList<CveText>> Texts(string generation);
 
     /// <summary>Reads what some generations say of one number.</summary>

@@ -43,13 +43,13 @@ public sealed record ClusterSearch(
 /// <param name="HasNewRoster">True when its roster or the day's sums have changed.</param>
 public sealed record ClusterFindings(IReadOnlyList<Alert> Present, IReadOnlyList<string> Unresolved, bool HasNewRoster)
 {
-    /// <summary>True while its history of holes is being written. The next search may find exploited ones there.</summary>
+    /// <summary>True while its history of vulnerabilities is being written. The next search may find exploited ones there.</summary>
     public bool IsRecording { get; init; }
 }
 
 [GrainType("cluster-watch")]
 internal sealed partial class ClusterWatchGrain(
-    IComplianceHistory history, IFindingHistory holes, TimeProvider clock, ILogger<ClusterWatchGrain> logger) : Grain, IClusterWatchGrain
+    IComplianceHistory history, IFindingHistory findings, TimeProvider clock, ILogger<ClusterWatchGrain> logger) : Grain, IClusterWatchGrain
 {
     private static readonly TimeSpan RecordAgainAfter = TimeSpan.FromSeconds(30);
 
@@ -90,7 +90,7 @@ internal sealed partial class ClusterWatchGrain(
             last = roster;
         }
 
-        recorder ??= new(id, holes, GrainFactory, clock);
+        recorder ??= new(id, findings, GrainFactory, clock);
         var exploited = await SearchHoles(recorder, WatchedFindings.Of(cluster, roster), isPartial, search.Now);
         var isRecording = !recording.IsCompleted;
         var alerts = new FleetAlerts(cluster, roster, search.Limits) { IsPartial = isPartial };
@@ -165,7 +165,7 @@ internal sealed partial class ClusterWatchGrain(
         return !MemberChange.Between(roster, again, search.Groups.GuestSettings).Any();
     }
 
-    // No search waits for the history: after a first import that has a row for each hole of each machine.
+    // No search waits for the history: after a first import that has a row for each vulnerability of each machine.
     private async Task<ExploitedFinding[]> SearchHoles(
         FindingRecorder records, IReadOnlyList<WatchedFindings> machines, bool isPartial, DateTimeOffset now)
     {

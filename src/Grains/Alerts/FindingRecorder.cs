@@ -9,7 +9,7 @@ using NannyOrleans.Protocol.Ids;
 namespace NannyOrleans.Grains.Alerts;
 
 /// <summary>
-/// Keeps the history of one cluster's holes. A machine's records are stored together with its mark, so the marks say what is due, also
+/// Keeps the history of one cluster's findings. A machine's records are stored together with its mark, so the marks say what is due, also
 /// after a crash. It belongs to one grain, whose searches go on between the steps of <see cref="Record"/>.
 /// </summary>
 internal sealed class FindingRecorder(ClusterId cluster, IFindingHistory history, IGrainFactory grains, TimeProvider clock)
@@ -21,7 +21,7 @@ internal sealed class FindingRecorder(ClusterId cluster, IFindingHistory history
     private Dictionary<string, FindingRecord[]> exploited = [];
     private DateTimeOffset? readAt;
 
-    /// <summary>The open records of exploited holes.</summary>
+    /// <summary>The open records of exploited vulnerabilities.</summary>
     public IEnumerable<FindingRecord> Exploited => exploited.Values.SelectMany(records => records);
 
     /// <summary>Reads what is stored, unless its copy is new. Not while <see cref="Record"/> runs.</summary>
@@ -55,7 +55,7 @@ internal sealed class FindingRecorder(ClusterId cluster, IFindingHistory history
 
     /// <summary>Writes what has changed, a portion at a time.</summary>
     /// <param name="machines">All machines of the cluster.</param>
-    /// <param name="areAdvisoriesOff">True when nobody looks for holes any more.</param>
+    /// <param name="areAdvisoriesOff">True when nobody looks for vulnerabilities any more.</param>
     public async Task Record(IReadOnlyList<WatchedFindings> machines, bool areAdvisoriesOff)
     {
         try
@@ -108,7 +108,7 @@ internal sealed class FindingRecorder(ClusterId cluster, IFindingHistory history
             return;
         }
 
-        var cves = lists.Values.SelectMany(list => list.Holes).Select(hole => hole.Cve).ToHashSet();
+        var cves = lists.Values.SelectMany(list => list.Holes).Select(finding => finding.Cve).ToHashSet();
         var known = (await history.Read(cluster, lists.Keys, cves)).ToLookup(record => record.Machine);
         var now = DateTimeOffset.FromUnixTimeMilliseconds(clock.GetUtcNow().ToUnixTimeMilliseconds());
         var changes =

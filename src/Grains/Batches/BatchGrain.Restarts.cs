@@ -26,10 +26,10 @@ internal sealed partial class BatchGrain
         }
 
         // The first look waits for no report, so that a machine that stays busy for hours does not hold up the others.
-        var gates = await new DutyLook(GrainFactory, clock).Before(entry.Operation);
+        var gates = await new RestartDependencies(GrainFactory, clock).Before(entry.Operation);
         if (gates is not [] && (gates.Hold() || !stored.State.TakesTurns))
         {
-            gates = await new DutyLook(GrainFactory, clock) { AwaitsReports = true }.Before(entry.Operation);
+            gates = await new RestartDependencies(GrainFactory, clock) { AwaitsReports = true }.Before(entry.Operation);
         }
 
         if (!gates.Hold() && stored.State.TakesTurns)

@@ -330,7 +330,7 @@ internal sealed partial class ClusterPatchOrchestrator(
         IReadOnlyList<GateResult> gates;
         try
         {
-            gates = await new DutyLook(GrainFactory, clock).Before(Id, campaign, picture);
+            gates = await new RestartDependencies(GrainFactory, clock).Before(Id, campaign, picture);
             if (campaign.Order!.ByHand)
             {
                 gates = [.. gates, await GrainFactory.LookBeforeHandOver(new(Id, campaign.Current!.Node))];

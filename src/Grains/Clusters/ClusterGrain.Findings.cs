@@ -9,7 +9,7 @@ using NannyOrleans.Protocol.Ids;
 
 namespace NannyOrleans.Grains.Clusters;
 
-// Keeps in memory what the holes of its machines follow from. Who reads a view waits a while for it; reports do not.
+// Keeps in memory what the vulnerabilities of its machines follow from. Who reads a view waits a while for it; reports do not.
 internal sealed partial class ClusterGrain
 {
     private static readonly MachineFindings WithoutAdvisories = MachineFindings.Unknown(
@@ -92,7 +92,9 @@ internal sealed partial class ClusterGrain
         return [.. all.Select(machine => (machine.Name, shown.Holes?.Of(machine.Code, hour) ?? WithoutAdvisories))];
     }
 
-    /// <summary>Brings the views' holes up to date. What takes long goes on, and is shown as unknown until then. It never throws.</summary>
+    /// <summary>
+    /// Brings the views' findings up to date. What takes long goes on, and is shown as unknown until then. It never throws.
+    /// </summary>
     private async Task KnowHoles()
     {
         // A read that is under way may have begun before the change.

@@ -25,7 +25,7 @@ public static class HostRestarts
     public static async Task<IReadOnlyList<GateResult>> LookBeforeRestart(
         this IGrainFactory grains, OperationRecord restart, TimeProvider clock, Sight? sight = null)
     {
-        var duties = new DutyLook(grains, clock) { AwaitsReports = true, Sight = sight };
+        var duties = new RestartDependencies(grains, clock) { AwaitsReports = true, Sight = sight };
         var looks = await Task.WhenAll(LookAtOwnCluster(grains, restart, clock), duties.Before(restart));
         return [.. looks.SelectMany(gates => gates)];
     }
@@ -65,7 +65,7 @@ public static class HostRestarts
             last.Add(await grains.LookForOtherRestarts(new(restart.Cluster, restart.Node), restart.Id, clock));
         }
 
-        last.AddRange(await new DutyLook(grains, clock).Before(restart));
+        last.AddRange(await new RestartDependencies(grains, clock).Before(restart));
         var decided = await grains.DecideRestart(restart, last) ?? queued.Value;
         if (decided.Failure is { Code: RestartGates.NotReady } late)
         {

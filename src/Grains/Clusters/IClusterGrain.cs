@@ -146,12 +146,12 @@ public interface IClusterGrain : IGrainWithStringKey
     [Alias("AdvisoriesChanged")]
     Task AdvisoriesChanged();
 
-    /// <summary>The open holes of all its machines, alike ones together.</summary>
+    /// <summary>The open vulnerabilities of all its machines, alike ones together.</summary>
     [AlwaysInterleave]
     [Alias("SumHoles")]
     Task<ClusterHoles> SumHoles(IReadOnlyList<MachineLink> machines);
 
-    /// <summary>The open holes of some machines, one by one. Empty while advisories are off.</summary>
+    /// <summary>The open vulnerabilities of some machines, one by one. Empty while advisories are off.</summary>
     [AlwaysInterleave]
     [Alias("ListHoles")]
     Task<IReadOnlyList<MachineHoleList>> ListHoles(HoleQuery query, IReadOnlyList<MachineLink> machines);

@@ -35,7 +35,7 @@ public interface IComplianceGrain : IGrainWithIntegerKey
 
 [StatelessWorker]
 [GrainType("compliance")]
-internal sealed class ComplianceGrain(IComplianceHistory history, IFindingHistory holes, IAuditLog audit, TimeProvider clock)
+internal sealed class ComplianceGrain(IComplianceHistory history, IFindingHistory findings, IAuditLog audit, TimeProvider clock)
     : Grain, IComplianceGrain
 {
     private static readonly Refusal TooLarge =
@@ -80,7 +80,7 @@ internal sealed class ComplianceGrain(IComplianceHistory history, IFindingHistor
             return TooLarge;
         }
 
-        var records = await holes.Find(query);
+        var records = await findings.Find(query);
         var seal = await ReadSeal();
         return ComplianceReport.Of(query, rosters, exposures, installs, seal, records);
     }
@@ -106,7 +106,7 @@ internal sealed class ComplianceGrain(IComplianceHistory history, IFindingHistor
         var sums = new ComplianceSums(query, rosters);
         await history.CountExposures(query, ComplianceReport.WithOldCode(query, rosters), sums);
         var installs = await history.CountInstalls(query);
-        var records = await holes.Find(query);
+        var records = await findings.Find(query);
         return sums.ToReport(installs, await ReadSeal(), records);
     }
 

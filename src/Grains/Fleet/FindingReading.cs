@@ -5,10 +5,10 @@ using NannyOrleans.Protocol.Ids;
 
 namespace NannyOrleans.Grains.Fleet;
 
-/// <summary>Asks clusters and machines for their holes. When one fails, this throws: a part is no answer.</summary>
+/// <summary>Asks clusters and machines for their vulnerabilities. When one fails, this throws: a part is no answer.</summary>
 public static class FindingReading
 {
-    /// <summary>The open holes of each.</summary>
+    /// <summary>The open vulnerabilities of each.</summary>
     public static Task<ClusterHoles[]> SumHoles(this IGrainFactory grains, IReadOnlyList<ClusterId> part) =>
         grains.AskEach(part, (_, cluster, links) => cluster.SumHoles(links));
 
@@ -16,10 +16,10 @@ public static class FindingReading
     public static Task<CveAnswers[]> FindCve(this IGrainFactory grains, CveQuery query, IReadOnlyList<ClusterId> part) =>
         grains.AskEach(part, (_, cluster, links) => cluster.FindCve(query, links));
 
-    /// <summary>The open holes of some machines. Only their clusters are asked.</summary>
+    /// <summary>The open vulnerabilities of some machines. Only their clusters are asked.</summary>
     /// <param name="grains">The control plane.</param>
     /// <param name="machines">The ids of the machines, by their clusters.</param>
-    /// <param name="withoutFix">Whether holes without a fix are wanted too.</param>
+    /// <param name="withoutFix">Whether vulnerabilities without a fix are wanted too.</param>
     public static async Task<MachineHoleList[]> ListHoles(this IGrainFactory grains, ILookup<ClusterId, string> machines, bool withoutFix)
     {
         var lists = await grains.AskEach([.. machines.Select(ofCluster => ofCluster.Key)], (id, cluster, links) =>

@@ -41,7 +41,7 @@ public sealed class FleetParts(IGrainFactory grains, IReadOnlyList<ClusterId> id
     /// <summary>Sums them.</summary>
     public async Task<FleetSummary> Summary() => FleetSummary.Sum(await AskEach((grain, part) => grain.Summary(new(part.Clusters))));
 
-    /// <summary>Reads their open holes, as far as <see cref="FindingMerging.Totals"/> needs them.</summary>
+    /// <summary>Reads their open vulnerabilities, as far as <see cref="FindingMerging.Totals"/> needs them.</summary>
     public Task<ClusterHoles[]> HoleTotals() => AskEach((grain, part) => grain.HoleTotals(new(part.Clusters)));
 
     /// <summary>True when the reports of one of their hosts can't be read now.</summary>

@@ -3,7 +3,7 @@ using NannyOrleans.Protocol.Ids;
 
 namespace NannyOrleans.Grains.History;
 
-/// <summary>Where the times of open holes are kept.</summary>
+/// <summary>Where the times of open vulnerabilities are kept.</summary>
 public interface IFindingHistory
 {
     /// <summary>Runs the work of one portion. Few run at a time in a silo, so that other writes never wait for long.</summary>

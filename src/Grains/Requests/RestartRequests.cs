@@ -35,7 +35,7 @@ public static class RestartRequests
 
         // Whether a container is a Backup Server only the agent of its host sees.
         var hasConditions = target.Guest is null || entry.Operation.Type is GuestType.Lxc
-            || await new DutyLook(grains, clock).Before(entry.Operation) is not [];
+            || await new RestartDependencies(grains, clock).Before(entry.Operation) is not [];
         return (await Queue(hasConditions ? RestartGates.Forced(entry, clock.GetUtcNow()) : entry), []);
 
         Task<Outcome<OperationRecord>> Queue(OutboxEntry restart) =>

@@ -5,7 +5,7 @@ using NannyOrleans.Domain.Vulnerabilities;
 
 namespace NannyOrleans.Silo.Advisories;
 
-/// <summary>Reads a file of Alpine's secdb: for each package, the versions that have closed holes. It names no open ones.</summary>
+/// <summary>Reads a file of Alpine's secdb: for each package, the versions that have closed findings. It names no open ones.</summary>
 internal sealed partial class AlpineFeed(FeedCollector collector)
 {
     /// <summary>The file may name its release at its end, so all its fixes are kept until then.</summary>

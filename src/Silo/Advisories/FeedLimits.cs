@@ -20,7 +20,7 @@ public sealed record FeedLimits
     /// <summary>The fewest advisories of a file of Alpine's.</summary>
     public int AlpineFloor { get; init; } = 10;
 
-    /// <summary>The fewest numbers in the list of exploited holes.</summary>
+    /// <summary>The fewest numbers in the list of exploited vulnerabilities.</summary>
     public int ExploitedFloor { get; init; } = 1_000;
 
     /// <summary>The most bytes of the file as it arrives.</summary>

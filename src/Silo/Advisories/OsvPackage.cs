@@ -26,10 +26,10 @@ internal sealed class OsvPackage
     /// <summary>Ubuntu's word for this package, where it differs from the record's.</summary>
     public string? Severity { get; private set; }
 
-    /// <summary>The versions with the hole, at least one range. Null stands for "from the start" and for "no fix".</summary>
+    /// <summary>The versions with the vulnerability, at least one range. Null stands for "from the start" and for "no fix".</summary>
     public List<(string? Introduced, string? Fixed)> Ranges { get; } = [];
 
-    /// <summary>False when its ranges are not understood. All versions have the hole then.</summary>
+    /// <summary>False when its ranges are not understood. All versions have the vulnerability then.</summary>
     public bool IsUnderstood { get; private set; } = true;
 
     /// <summary>Reads the object that the stream stands on.</summary>

@@ -207,7 +207,7 @@ internal sealed class ComplianceHistory(IDbContextFactory<HistoryDb> databases, 
     }
 
     /// <summary>
-    /// Drops rosters, exposures, holes, alerts and notices that ended before a time. The newest notice stays, since the next one's number
+    /// Drops rosters, exposures, findings, alerts and notices that ended before a time. The newest notice stays: the next one's number
     /// follows it.
     /// </summary>
     public async Task Prune(DateTimeOffset before)

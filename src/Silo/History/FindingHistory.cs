@@ -9,7 +9,7 @@ using NannyOrleans.Protocol.Ids;
 
 namespace NannyOrleans.Silo.History;
 
-/// <summary>The records of holes in SQL. A portion goes as one JSON parameter: a statement for each row would take minutes.</summary>
+/// <summary>The records of findings in SQL. A portion goes as one JSON parameter: a statement for each row would take minutes.</summary>
 internal sealed class FindingHistory(IDbContextFactory<HistoryDb> databases, HistoryWrites writes) : IFindingHistory, IDisposable
 {
     private const int PortionsAtOnce = 2;

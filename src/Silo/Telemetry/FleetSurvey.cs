@@ -33,7 +33,7 @@ internal sealed partial class FleetSurvey : RecurringService
     private readonly ILogger<FleetSurvey> logger;
     private Figures? fleet;
     private Figures? work;
-    private Figures? holes;
+    private Figures? findings;
     private TimeSpan period = Shortest;
 
     public FleetSurvey(
@@ -56,9 +56,9 @@ internal sealed partial class FleetSurvey : RecurringService
         Add("nanny.machines", "{machine}", "Machines with overdue updates, and those that could not be checked.", () =>
             work, "nanny.compliance");
         Add("nanny.vulnerabilities", "{vulnerability}", "Open vulnerabilities that nobody has accepted. Each number counts once.",
-            () => holes, "nanny.vulnerability.kind");
-        Add("nanny.vulnerabilities.unchecked", "{machine}", "Machines whose vulnerabilities are not all known.", () => holes);
-        Add("nanny.advisories.age", "s", "The age of the data of each file of advisories.", () => holes, "nanny.feed");
+            () => findings, "nanny.vulnerability.kind");
+        Add("nanny.vulnerabilities.unchecked", "{machine}", "Machines whose vulnerabilities are not all known.", () => findings);
+        Add("nanny.advisories.age", "s", "The age of the data of each file of advisories.", () => findings, "nanny.feed");
 
         void Add(string name, string unit, string what, Func<Figures?> figures, params string[] attributes) =>
             instruments.Meter.CreateObservableGauge(name, () => Fresh(figures()).Where(figure => figure.Name == name).Select(figure =>
@@ -76,7 +76,7 @@ internal sealed partial class FleetSurvey : RecurringService
         period = TimeSpan.FromTicks(Math.Max(Shortest.Ticks, Rest * Clock.GetElapsedTime(began).Ticks)); // a large fleet less often
         fleet = new(Clock.GetTimestamp(), 3 * period, ofFleet);
         work = new(Clock.GetTimestamp(), 3 * period, ofWork);
-        holes = new(Clock.GetTimestamp(), 3 * period, ofHoles);
+        findings = new(Clock.GetTimestamp(), 3 * period, ofHoles);
     }
 
     // What can't be read here must not hide the other figures.

@@ -53,7 +53,7 @@ public sealed class ServiceFailureTests
 
         var evidence = UpdateVerdict.WithDocument(probed, PatchEffect.Changed, $"{{{Installed}{Doubted}}}", [], new(new(), "admin"));
 
-        Assert.Equal(UpdateSequel.Keep, UpdateVerdict.Decide(evidence, PatchEffect.Changed, JobOutcome.Succeeded, keepsEarlier: false));
+        Assert.Equal(PostUpdateAction.Keep, UpdateVerdict.Decide(evidence, PatchEffect.Changed, JobOutcome.Succeeded, keepsEarlier: false));
     }
 
     [Fact]
@@ -116,7 +116,7 @@ public sealed class ServiceFailureTests
         Assert.Equal(sequel, $"{UpdateVerdict.Decide(Saved, PatchResult.Of(Job, report), report.Outcome, keepsEarlier: false)}");
     }
 
-    private static (Evidence Evidence, UpdateSequel Sequel) Judge(string members, bool isDown)
+    private static (Evidence Evidence, PostUpdateAction Sequel) Judge(string members, bool isDown)
     {
         var failures = ServiceFailures.Read($"{{{members}}}");
         var outcome = failures is [] ? JobOutcome.Succeeded : JobOutcome.Failed;

@@ -83,17 +83,17 @@ public sealed class UpdateVerdictTests
     [Fact]
     public void A_guest_that_is_worse_is_never_a_success_and_keeps_its_snapshot()
     {
-        Law(IsWorse, walk => walk is null || (walk.Evidence.Verdict() is not null && walk.Sequel is not UpdateSequel.Prune));
+        Law(IsWorse, walk => walk is null || (walk.Evidence.Verdict() is not null && walk.Sequel is not PostUpdateAction.Prune));
         Law(world => world.Effect is not PatchEffect.Nothing && world.Outcome is not JobOutcome.Succeeded,
-            walk => walk?.Sequel is not UpdateSequel.Prune);
+            walk => walk?.Sequel is not PostUpdateAction.Prune);
     }
 
     [Fact]
     public void A_guest_that_is_worse_goes_back_where_nothing_speaks_against_it_and_a_good_update_prunes()
     {
-        Law(world => IsPlain(world) && IsWorse(world) && world.Doubt is null, walk => walk?.Sequel is UpdateSequel.RollBack);
+        Law(world => IsPlain(world) && IsWorse(world) && world.Doubt is null, walk => walk?.Sequel is PostUpdateAction.RollBack);
         Law(world => IsPlain(world) && world is { Worse: [], Outcome: JobOutcome.Succeeded, HasRestarted: false, KeepsEarlier: false },
-            walk => walk?.Sequel is UpdateSequel.Prune);
+            walk => walk?.Sequel is PostUpdateAction.Prune);
 
         static bool IsPlain(World world) => world.Before == Befores[0] && world.Made == Saves[1] && !world.IsStale;
     }
@@ -108,17 +108,17 @@ public sealed class UpdateVerdictTests
     [Fact]
     public void A_guest_that_stays_worse_has_its_snapshot_kept()
     {
-        Law(IsWorse, walk => walk?.Evidence.Snapshot is null || walk.Sequel is UpdateSequel.RollBack or UpdateSequel.Keep);
+        Law(IsWorse, walk => walk?.Evidence.Snapshot is null || walk.Sequel is PostUpdateAction.RollBack or PostUpdateAction.Keep);
     }
 
     [Fact]
     public void No_earlier_snapshot_goes_while_this_update_or_an_earlier_one_is_not_known_to_be_good()
     {
         Law(world => world.Effect is not PatchEffect.Nothing && (world.HasRestarted || world.KeepsEarlier),
-            walk => walk?.Sequel is not UpdateSequel.Prune);
+            walk => walk?.Sequel is not PostUpdateAction.Prune);
     }
 
-    private static bool IsNotRolledBack(Walk? walk) => walk?.Sequel is not UpdateSequel.RollBack;
+    private static bool IsNotRolledBack(Walk? walk) => walk?.Sequel is not PostUpdateAction.RollBack;
 
     private static bool IsWorse(World world) => (world.Effect is not PatchEffect.Nothing && world.Worse.Contains(PortClosed))
         || (world is { Effect: PatchEffect.Broken, Worse: [] } && world.Before == Befores[0]);
@@ -130,7 +130,7 @@ public sealed class UpdateVerdictTests
         Assert.DoesNotContain(worlds, world => !holds(world.Decide()));
     }
 
-    private sealed record Walk(Evidence Evidence, UpdateSequel Sequel);
+    private sealed record Walk(Evidence Evidence, PostUpdateAction Sequel);
 
     private sealed record World(
         ProbeResult[] Before, Evidence Made, bool IsStale, ProtectionNeed Need, PatchEffect Effect, JobOutcome Outcome, ProbeResult[] Worse,

@@ -43,7 +43,7 @@ public enum NeedRank
     /// <summary>A rolling update has halted.</summary>
     Halted,
 
-    /// <summary>A hole that is known to be exploited has a fix.</summary>
+    /// <summary>A vulnerability that is known to be exploited has a fix.</summary>
     Exploited,
 
     /// <summary>Work waits for approval.</summary>

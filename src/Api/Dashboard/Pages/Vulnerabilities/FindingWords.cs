@@ -5,17 +5,17 @@ using NannyOrleans.Readers;
 
 namespace NannyOrleans.Api.Dashboard.Pages.Vulnerabilities;
 
-/// <summary>Words and addresses for holes.</summary>
+/// <summary>Words and addresses for vulnerabilities.</summary>
 internal static class FindingWords
 {
     /// <summary>The page on which advisories are switched on.</summary>
     public const string SettingsPage = "/settings/advisories";
 
-    /// <summary>The chip of a hole that is in CISA's list.</summary>
+    /// <summary>The chip of a vulnerability that is in CISA's list.</summary>
     public const string Exploited = "Known to be exploited";
 
-    /// <summary>A number of holes.</summary>
-    public static string Count(int holes) => Show.Count(holes, "vulnerability", "vulnerabilities");
+    /// <summary>A number of vulnerabilities.</summary>
+    public static string Count(int findings) => Show.Count(findings, "vulnerability", "vulnerabilities");
 
     /// <summary>The facet Vulnerabilities in a few words, for a line that does not name the facet. It is not fine.</summary>
     public static string CauseOf(Facet facet) => facet.Code switch
@@ -44,8 +44,8 @@ internal static class FindingWords
     public static bool IsCve(string number) => number.StartsWith("CVE-", StringComparison.Ordinal);
 
     /// <summary>The worst of the distribution's words; null when it has none.</summary>
-    public static string? WorstSeverity(IEnumerable<VulnerabilityName> holes) =>
-        holes.Select(hole => hole.Severity).MaxBy(FindingMerging.Weight);
+    public static string? WorstSeverity(IEnumerable<VulnerabilityName> findings) =>
+        findings.Select(finding => finding.Severity).MaxBy(FindingMerging.Weight);
 
     /// <summary>The pages of others about a number: those of the distributions that have a feed here, and the CVE record.</summary>
     public static IEnumerable<(string Name, string Address)> TrackersOf(string cve, IReadOnlyList<string> feeds)

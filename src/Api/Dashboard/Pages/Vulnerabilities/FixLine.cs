@@ -5,10 +5,10 @@ using NannyOrleans.Domain.Vulnerabilities;
 namespace NannyOrleans.Api.Dashboard.Pages.Vulnerabilities;
 
 /// <summary>One row of a list of fixes.</summary>
-/// <param name="Fix">The update, its holes and its machines.</param>
+/// <param name="Fix">The update, its vulnerabilities and its machines.</param>
 public sealed record FixLine(FixView Fix)
 {
-    /// <summary>The version that has the holes; null where the machines may differ.</summary>
+    /// <summary>The version that has the vulnerabilities; null where the machines may differ.</summary>
     public string? Installed { get; init; }
 
     /// <summary>Why there is no fix; null when nothing is said.</summary>
@@ -17,8 +17,8 @@ public sealed record FixLine(FixView Fix)
     /// <summary>The decision to live with it; null without one.</summary>
     public AcceptedRisk? Accepted { get; init; }
 
-    /// <summary>True when one of its holes is known to be exploited.</summary>
-    public bool IsExploited => Fix.Holes.Any(hole => hole.ExploitedSince is not null);
+    /// <summary>True when one of its vulnerabilities is known to be exploited.</summary>
+    public bool IsExploited => Fix.Holes.Any(finding => finding.ExploitedSince is not null);
 
     /// <summary>How it is meant.</summary>
     public Mood Mood => this switch
@@ -32,9 +32,10 @@ public sealed record FixLine(FixView Fix)
     /// <summary>What tells it from the other rows of its list.</summary>
     public string Key => $"{Fix.Release} {Fix.Source} {Fix.Fixed} {Fix.State} {Installed} {Accepted?.Id}";
 
-    /// <summary>The rows of some holes that some machines have alike, in the order of the holes.</summary>
-    public static IReadOnlyList<FixLine> Of(IEnumerable<Finding> holes, IReadOnlyList<MachineName> machines) =>
-        [.. holes.GroupBy(hole => (hole.Source, hole.State, hole.Accepted?.Id)).Select(alike => OfAlike([.. alike], machines))];
+    /// <summary>The rows of some vulnerabilities that some machines have alike, in the order of the vulnerabilities.</summary>
+    public static IReadOnlyList<FixLine> Of(IEnumerable<Finding> findings, IReadOnlyList<MachineName> machines) =>
+        [.. findings.GroupBy(finding => (finding.Source, finding.State, finding.Accepted?.Id))
+            .Select(alike => OfAlike([.. alike], machines))];
 
     /// <summary>One row for rows of the same fix that differ in their machines.</summary>
     public static FixLine Together(IReadOnlyList<FixLine> lines)
@@ -63,22 +64,23 @@ public sealed record FixLine(FixView Fix)
     /// <summary>Whether a package, number, release or machine of it has a text.</summary>
     public bool Has(string text) =>
         Fix.Packages.Append(Fix.Source).Append(Fix.Release)
-            .Concat(Fix.Holes.Select(hole => hole.Cve))
+            .Concat(Fix.Holes.Select(finding => finding.Cve))
             .Concat(Fix.Machines.Select(machine => machine.Name))
             .Any(name => name.Contains(text, StringComparison.OrdinalIgnoreCase));
 
-    private static FixLine OfAlike(Finding[] holes, IReadOnlyList<MachineName> machines)
+    private static FixLine OfAlike(Finding[] findings, IReadOnlyList<MachineName> machines)
     {
         // Which of several versions closes them all, only the package manager's order says.
-        var first = holes[0];
-        var fixedIn = holes.All(hole => hole.Fixed == first.Fixed) ? first.Fixed : null;
-        string[] packages = [.. holes.SelectMany(hole => hole.Packages).Distinct()];
-        VulnerabilityName[] names = [.. holes.Select(hole => new VulnerabilityName(hole.Cve, hole.Severity, hole.ExploitedSince))];
+        var first = findings[0];
+        var fixedIn = findings.All(finding => finding.Fixed == first.Fixed) ? first.Fixed : null;
+        string[] packages = [.. findings.SelectMany(finding => finding.Packages).Distinct()];
+        VulnerabilityName[] names =
+            [.. findings.Select(finding => new VulnerabilityName(finding.Cve, finding.Severity, finding.ExploitedSince))];
         var fix = new FixView(string.Empty, first.Source, fixedIn, first.State, packages, names, machines);
         return new(fix with { InKernel = first.InKernel, IsOfProxmox = first.IsOfProxmox })
         {
             Installed = first.Installed,
-            Note = holes.All(hole => hole.Note == first.Note) ? first.Note : null,
+            Note = findings.All(finding => finding.Note == first.Note) ? first.Note : null,
             Accepted = first.Accepted,
         };
     }

@@ -3,10 +3,10 @@ namespace NannyOrleans.Api.Dashboard.Pages.Vulnerabilities;
 /// <summary>What the page is about on which a list of fixes stands.</summary>
 public enum FixPlace
 {
-    /// <summary>All machines and all holes.</summary>
+    /// <summary>All machines and all vulnerabilities.</summary>
     Fleet,
 
-    /// <summary>One hole.</summary>
+    /// <summary>One vulnerability.</summary>
     Number,
 
     /// <summary>One machine.</summary>

@@ -14,7 +14,7 @@ namespace NannyOrleans.Grains.Clusters;
 /// <summary>One look at the Backup Servers and QDevices that a restart concerns, for <see cref="DutyGates"/>.</summary>
 /// <param name="grains">The control plane.</param>
 /// <param name="clock">The server's clock.</param>
-internal sealed class DutyLook(IGrainFactory grains, TimeProvider clock)
+internal sealed class RestartDependencies(IGrainFactory grains, TimeProvider clock)
 {
     private const int Most = 10_000;
 

@@ -15,7 +15,7 @@ namespace NannyOrleans.Agent.Protections;
 /// <param name="node">This node.</param>
 /// <param name="jobs">The readable jobs of its journal.</param>
 /// <param name="say">Writes a line for the person.</param>
-internal sealed class Leftovers(PveNode node, IReadOnlyList<JournalEntry> jobs, Action<string> say)
+internal sealed class OrphanedSnapshots(PveNode node, IReadOnlyList<JournalEntry> jobs, Action<string> say)
 {
     private const string Product = "NannyOrleans";
     private const string PromiseOfRemoval = "#NannyOrleans removes this snapshot after ";
