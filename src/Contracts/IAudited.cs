@@ -1,10 +1,7 @@
-using System.Security.Claims;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
-using System.Text.RegularExpressions;
 using NannyOrleans.Domain.Guests;
-using NannyOrleans.Protocol.Ids;
 
 namespace NannyOrleans.Contracts;
 

@@ -2,7 +2,6 @@ using System.Text.Json;
 using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Domain.Compliance;
 using NannyOrleans.Domain.Guests;
-using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Grains.Alerts;

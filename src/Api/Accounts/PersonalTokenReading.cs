@@ -1,5 +1,3 @@
-using NannyOrleans.Api.Audit;
-using NannyOrleans.Api.Http;
 using NannyOrleans.Contracts;
 using NannyOrleans.Contracts.Accounts;
 

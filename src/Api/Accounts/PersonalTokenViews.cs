@@ -1,14 +1,4 @@
-using System.Security.Claims;
-using Microsoft.AspNetCore.Authorization;
-using Microsoft.AspNetCore.Http.HttpResults;
-using Microsoft.AspNetCore.Identity;
-using Microsoft.EntityFrameworkCore;
-using NannyOrleans.Api.Http;
 using NannyOrleans.Contracts.Accounts;
-using NannyOrleans.Domain;
-using NannyOrleans.Domain.Access;
-using OpenIddict.Abstractions;
-using static OpenIddict.Abstractions.OpenIddictConstants;
 
 namespace NannyOrleans.Api.Accounts;
 

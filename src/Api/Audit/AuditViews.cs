@@ -1,5 +1,3 @@
-using System.Text;
-using NannyOrleans.Api.Http;
 using NannyOrleans.Contracts.Audit;
 using NannyOrleans.Grains.History;
 

@@ -1,10 +1,6 @@
 using System.Security.Claims;
-using System.Text.Json;
-using System.Text.Json.Nodes;
-using System.Text.Json.Serialization;
 using System.Text.RegularExpressions;
 using NannyOrleans.Api.Http;
-using NannyOrleans.Domain.Guests;
 using NannyOrleans.Grains.History;
 using NannyOrleans.Protocol.Ids;
 using OpenIddict.Abstractions;

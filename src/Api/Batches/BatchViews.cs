@@ -1,15 +1,7 @@
-using System.Text.Json.Serialization;
-using Microsoft.AspNetCore.Http.HttpResults;
-using NannyOrleans.Api.Accounts;
-using NannyOrleans.Api.Http;
 using NannyOrleans.Contracts.Batches;
-using NannyOrleans.Domain;
-using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Batches;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Grains.Batches;
-using NannyOrleans.Protocol.Ids;
-using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Api.Batches;
 

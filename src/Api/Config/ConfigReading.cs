@@ -1,9 +1,7 @@
 using System.Text.Json;
-using System.Text.Json.Serialization;
 using Microsoft.AspNetCore.Http.HttpResults;
 using NannyOrleans.Api.Http;
 using NannyOrleans.Contracts.Config;
-using NannyOrleans.Domain;
 
 namespace NannyOrleans.Api.Config;
 

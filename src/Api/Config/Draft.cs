@@ -8,7 +8,6 @@ using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Domain.Vulnerabilities;
 using NannyOrleans.Grains.Advisories;
 using NannyOrleans.Grains.Alerts;
-using NannyOrleans.Grains.Exceptions;
 using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.Schedules;
 

@@ -1,13 +1,10 @@
 using NannyOrleans.Api.Groups;
-using NannyOrleans.Api.PackageHolds;
-using NannyOrleans.Api.Protections;
 using NannyOrleans.Contracts.Groups;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Settings;
-using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Groups;
 
 namespace NannyOrleans.Api.Config;

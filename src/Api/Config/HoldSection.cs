@@ -6,7 +6,6 @@ using NannyOrleans.Domain;
 using NannyOrleans.Domain.Exceptions;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Targets;
-using NannyOrleans.Grains.Exceptions;
 using NannyOrleans.Grains.Operations;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Readers;

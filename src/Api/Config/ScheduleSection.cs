@@ -1,8 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using NannyOrleans.Api.Campaigns;
 using NannyOrleans.Api.Patches;
-using NannyOrleans.Api.Reboots;
 using NannyOrleans.Api.Schedules;
 using NannyOrleans.Contracts.Campaigns;
 using NannyOrleans.Contracts.Patches;

@@ -5,7 +5,6 @@ using NannyOrleans.Api.Operations;
 using NannyOrleans.Api.Patches;
 using NannyOrleans.Api.Protections;
 using NannyOrleans.Contracts.Diagnoses;
-using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Operations;

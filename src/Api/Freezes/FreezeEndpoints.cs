@@ -11,7 +11,6 @@ using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Domain.Settings;
 using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.Schedules;
-using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Silo.Audit;
 
 namespace NannyOrleans.Api.Freezes;

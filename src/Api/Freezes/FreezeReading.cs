@@ -1,8 +1,5 @@
-using System.Globalization;
-using System.Text.Json;
 using System.Text.RegularExpressions;
 using NannyOrleans.Api.Accounts;
-using NannyOrleans.Api.Audit;
 using NannyOrleans.Api.Schedules;
 using NannyOrleans.Api.Settings;
 using NannyOrleans.Contracts.Freezes;
@@ -10,8 +7,6 @@ using NannyOrleans.Domain;
 using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Grains.Fleet;
-using NannyOrleans.Grains.Groups;
-using NannyOrleans.Grains.Schedules;
 using NannyOrleans.Readers;
 
 namespace NannyOrleans.Api.Freezes;

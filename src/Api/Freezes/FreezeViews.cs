@@ -1,18 +1,5 @@
-using System.ComponentModel;
-using Microsoft.AspNetCore.Http.HttpResults;
-using NannyOrleans.Api.Accounts;
-using NannyOrleans.Api.Http;
-using NannyOrleans.Api.Schedules;
-using NannyOrleans.Api.Settings;
 using NannyOrleans.Contracts.Freezes;
-using NannyOrleans.Domain;
-using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Schedules;
-using NannyOrleans.Domain.Settings;
-using NannyOrleans.Grains.Groups;
-using NannyOrleans.Grains.Schedules;
-using NannyOrleans.Protocol.Ids;
-using NannyOrleans.Silo.Audit;
 
 namespace NannyOrleans.Api.Freezes;
 

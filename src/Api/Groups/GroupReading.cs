@@ -1,10 +1,6 @@
-using System.ComponentModel;
-using System.Text.Json.Serialization;
 using NannyOrleans.Api.Accounts;
-using NannyOrleans.Api.Audit;
 using NannyOrleans.Api.Http;
 using NannyOrleans.Api.PackageHolds;
-using NannyOrleans.Api.Patches;
 using NannyOrleans.Api.Protections;
 using NannyOrleans.Api.Schedules;
 using NannyOrleans.Api.Settings;

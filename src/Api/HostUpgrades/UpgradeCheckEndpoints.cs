@@ -2,7 +2,6 @@ using System.ComponentModel;
 using Microsoft.AspNetCore.Http.HttpResults;
 using Microsoft.AspNetCore.Mvc;
 using NannyOrleans.Api.Accounts;
-using NannyOrleans.Api.Audit;
 using NannyOrleans.Api.Clusters;
 using NannyOrleans.Api.Http;
 using NannyOrleans.Api.Operations;

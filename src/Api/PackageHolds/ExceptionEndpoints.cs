@@ -1,4 +1,3 @@
-using System.Text.Json.Serialization;
 using Microsoft.AspNetCore.Http.HttpResults;
 using NannyOrleans.Api.Accounts;
 using NannyOrleans.Api.Audit;
@@ -6,8 +5,6 @@ using NannyOrleans.Api.Http;
 using NannyOrleans.Contracts.PackageHolds;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Exceptions;
-using NannyOrleans.Domain.Targets;
-using NannyOrleans.Grains.Exceptions;
 using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.Operations;
 using NannyOrleans.Protocol.Ids;

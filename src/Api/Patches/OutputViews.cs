@@ -1,9 +1,4 @@
-using System.Text.Json;
-using NannyOrleans.Api.Accounts;
-using NannyOrleans.Api.Http;
-using NannyOrleans.Api.Operations;
 using NannyOrleans.Contracts.Patches;
-using NannyOrleans.Domain;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Grains.Operations;
 using NannyOrleans.Protocol.Jobs;

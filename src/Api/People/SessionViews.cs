@@ -1,9 +1,5 @@
 using System.Security.Claims;
-using Microsoft.AspNetCore.Authentication;
-using Microsoft.AspNetCore.Http.HttpResults;
 using NannyOrleans.Api.Accounts;
-using NannyOrleans.Api.Audit;
-using NannyOrleans.Api.Http;
 using NannyOrleans.Contracts.People;
 using OpenIddict.Abstractions;
 using static OpenIddict.Abstractions.OpenIddictConstants;

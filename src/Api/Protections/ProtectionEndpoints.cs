@@ -1,6 +1,5 @@
 using System.ComponentModel;
 using System.Text.Json;
-using System.Text.Json.Serialization;
 using Microsoft.AspNetCore.Http.HttpResults;
 using NannyOrleans.Api.Accounts;
 using NannyOrleans.Api.Audit;
@@ -16,7 +15,6 @@ using NannyOrleans.Domain.Targets;
 using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.Operations;
 using NannyOrleans.Protocol;
-using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Protections;
 using NannyOrleans.Silo.FeatureLevels;
 

@@ -2,16 +2,13 @@ using System.ComponentModel;
 using Microsoft.AspNetCore.Http.HttpResults;
 using NannyOrleans.Api.Accounts;
 using NannyOrleans.Api.Http;
-using NannyOrleans.Api.Operations;
 using NannyOrleans.Api.Patches;
 using NannyOrleans.Contracts.Operations;
 using NannyOrleans.Contracts.Protections;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
-using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Protections;
-using NannyOrleans.Domain.Updates;
 using NannyOrleans.Grains.Operations;
 using NannyOrleans.Grains.Requests;
 

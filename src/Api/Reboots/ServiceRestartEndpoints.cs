@@ -1,7 +1,5 @@
 using Microsoft.AspNetCore.Http.HttpResults;
 using NannyOrleans.Api.Accounts;
-using NannyOrleans.Api.Audit;
-using NannyOrleans.Api.Batches;
 using NannyOrleans.Api.Http;
 using NannyOrleans.Api.Operations;
 using NannyOrleans.Api.Patches;
@@ -9,8 +7,6 @@ using NannyOrleans.Contracts.Batches;
 using NannyOrleans.Contracts.Patches;
 using NannyOrleans.Contracts.Reboots;
 using NannyOrleans.Domain.Access;
-using NannyOrleans.Domain.Operations;
-using NannyOrleans.Domain.Targets;
 using NannyOrleans.Grains.Operations;
 
 namespace NannyOrleans.Api.Reboots;

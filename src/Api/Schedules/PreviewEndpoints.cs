@@ -5,7 +5,6 @@ using NannyOrleans.Api.Http;
 using NannyOrleans.Contracts.Schedules;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Agents;
-using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Domain.Sources;
 using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.Schedules;

@@ -1,23 +1,15 @@
-using System.Text.Json;
-using System.Text.Json.Serialization;
-using System.Text.Json.Serialization.Metadata;
 using NannyOrleans.Api.Accounts;
-using NannyOrleans.Api.Audit;
-using NannyOrleans.Api.Campaigns;
 using NannyOrleans.Api.Http;
 using NannyOrleans.Api.Patches;
 using NannyOrleans.Api.Settings;
 using NannyOrleans.Contracts.Campaigns;
 using NannyOrleans.Contracts.Schedules;
-using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Agents;
 using NannyOrleans.Domain.Batches;
 using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Domain.Sources;
-using NannyOrleans.Grains.Groups;
-using NannyOrleans.Grains.Schedules;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Silo.FeatureLevels;
 

@@ -1,14 +1,8 @@
-using System.Text.Json.Serialization;
 using NannyOrleans.Contracts.Schedules;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
-using NannyOrleans.Domain.Batches;
-using NannyOrleans.Domain.Guests;
-using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Grains.Schedules;
-using NannyOrleans.Protocol.Ids;
-using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Api.Schedules;
 

@@ -1,8 +1,5 @@
 using System.Text.Json;
-using NannyOrleans.Api.Campaigns;
 using NannyOrleans.Api.Http;
-using NannyOrleans.Api.Patches;
-using NannyOrleans.Api.Reboots;
 using NannyOrleans.Contracts.Campaigns;
 using NannyOrleans.Contracts.Patches;
 using NannyOrleans.Contracts.Reboots;

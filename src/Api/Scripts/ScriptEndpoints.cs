@@ -7,7 +7,6 @@ using NannyOrleans.Api.Audit;
 using NannyOrleans.Api.Http;
 using NannyOrleans.Contracts.Scripts;
 using NannyOrleans.Domain.Access;
-using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Scripts;
 using NannyOrleans.Grains.Nodes;
 using NannyOrleans.Grains.Scripts;

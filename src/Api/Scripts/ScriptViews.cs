@@ -1,15 +1,6 @@
-using System.Security.Claims;
-using System.Security.Cryptography;
-using System.Text;
-using Microsoft.AspNetCore.Http.HttpResults;
-using NannyOrleans.Api.Accounts;
-using NannyOrleans.Api.Audit;
-using NannyOrleans.Api.Http;
 using NannyOrleans.Contracts.Scripts;
-using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Scripts;
-using NannyOrleans.Grains.Nodes;
 using NannyOrleans.Grains.Scripts;
 using NannyOrleans.Protocol.Jobs;
 

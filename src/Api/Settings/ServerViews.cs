@@ -1,13 +1,8 @@
 using System.Reflection;
-using Microsoft.AspNetCore.Hosting.Server;
-using Microsoft.AspNetCore.Hosting.Server.Features;
-using Microsoft.AspNetCore.Http.HttpResults;
 using NannyOrleans.Api.Accounts;
 using NannyOrleans.Api.Http;
 using NannyOrleans.Contracts.Settings;
-using NannyOrleans.Domain.Access;
 using NannyOrleans.Silo;
-using NannyOrleans.Silo.Heartbeats;
 using NannyOrleans.Silo.Telemetry;
 
 namespace NannyOrleans.Api.Settings;

@@ -1,9 +1,6 @@
-using System.ComponentModel.DataAnnotations;
 using Microsoft.AspNetCore.Http.HttpResults;
 using NannyOrleans.Api.Accounts;
-using NannyOrleans.Api.Audit;
 using NannyOrleans.Api.Http;
-using NannyOrleans.Api.Operations;
 using NannyOrleans.Api.Patches;
 using NannyOrleans.Api.Settings;
 using NannyOrleans.Contracts.Operations;

@@ -1,7 +1,4 @@
-using System.ComponentModel;
 using NannyOrleans.Api.Accounts;
-using NannyOrleans.Api.Audit;
-using NannyOrleans.Api.Http;
 using NannyOrleans.Api.PackageHolds;
 using NannyOrleans.Api.Settings;
 using NannyOrleans.Contracts;

@@ -1,5 +1,3 @@
-using NannyOrleans.Domain;
-
 namespace NannyOrleans.Contracts.Accounts;
 
 /// <summary>What <c>POST /api/account/password</c> takes; the others but the first three fields.</summary>

@@ -1,7 +1,3 @@
-using System.Security.Claims;
-using NannyOrleans.Domain;
-using NannyOrleans.Domain.Access;
-
 namespace NannyOrleans.Contracts.Accounts;
 
 /// <summary>A personal access token as shown.</summary>

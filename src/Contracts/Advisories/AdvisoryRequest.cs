@@ -1,10 +1,3 @@
-using System.ComponentModel;
-using System.Globalization;
-using NannyOrleans.Domain;
-using NannyOrleans.Domain.Access;
-using NannyOrleans.Domain.Vulnerabilities;
-using NannyOrleans.Readers;
-
 namespace NannyOrleans.Contracts.Advisories;
 
 /// <summary>Whether advisories are downloaded.</summary>

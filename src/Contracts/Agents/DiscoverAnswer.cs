@@ -1,11 +1,3 @@
-using System.Globalization;
-using NannyOrleans.Domain;
-using NannyOrleans.Domain.Access;
-using NannyOrleans.Domain.Agents;
-using NannyOrleans.Domain.Clusters;
-using NannyOrleans.Domain.Nodes;
-using NannyOrleans.Domain.Targets;
-
 namespace NannyOrleans.Contracts.Agents;
 
 /// <summary>What <c>POST /api/agents/{id}/discover</c> answers.</summary>

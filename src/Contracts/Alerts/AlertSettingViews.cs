@@ -1,11 +1,5 @@
-using System.ComponentModel;
 using System.Text.Json.Serialization;
-using NannyOrleans.Domain;
-using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Alerts;
-using NannyOrleans.Domain.Protections;
-using NannyOrleans.Domain.Settings;
-using NannyOrleans.Readers;
 
 namespace NannyOrleans.Contracts.Alerts;
 

@@ -1,5 +1,3 @@
-using System.Text;
-
 namespace NannyOrleans.Contracts.Audit;
 
 /// <summary>An entry as shown.</summary>

@@ -1,8 +1,5 @@
 using System.Text.Json.Serialization;
-using NannyOrleans.Domain;
-using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Campaigns;
-using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Protocol.Ids;
 
 namespace NannyOrleans.Contracts.Campaigns;

@@ -1,6 +1,4 @@
 using System.ComponentModel.DataAnnotations;
-using NannyOrleans.Domain.Campaigns;
-using NannyOrleans.Protocol.Ids;
 
 namespace NannyOrleans.Contracts.Campaigns;
 

@@ -1,7 +1,4 @@
-using System.Globalization;
-using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Clusters;
-using NannyOrleans.Domain.Verdicts;
 using NannyOrleans.Protocol.Ids;
 
 namespace NannyOrleans.Contracts.Clusters;

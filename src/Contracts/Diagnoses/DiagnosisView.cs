@@ -1,9 +1,6 @@
 using NannyOrleans.Contracts.Operations;
 using NannyOrleans.Domain;
-using NannyOrleans.Domain.Access;
-using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Operations;
-using NannyOrleans.Domain.Targets;
 using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Contracts.Diagnoses;

@@ -1,9 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
-using System.Text.RegularExpressions;
-using NannyOrleans.Domain;
 using NannyOrleans.Domain.Schedules;
-using NannyOrleans.Readers;
 
 namespace NannyOrleans.Contracts.Freezes;
 

@@ -1,8 +1,4 @@
-using System.ComponentModel;
-using NannyOrleans.Domain;
-using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Schedules;
-using NannyOrleans.Domain.Settings;
 using NannyOrleans.Protocol.Ids;
 
 namespace NannyOrleans.Contracts.Freezes;

@@ -1,10 +1,6 @@
 using System.ComponentModel;
 using System.Text.Json.Serialization;
-using NannyOrleans.Domain.Agents;
-using NannyOrleans.Domain.Batches;
 using NannyOrleans.Domain.Groups;
-using NannyOrleans.Domain.Operations;
-using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Contracts.Groups;
 

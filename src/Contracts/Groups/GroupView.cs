@@ -1,12 +1,4 @@
-using System.ComponentModel;
-using NannyOrleans.Domain;
-using NannyOrleans.Domain.Access;
-using NannyOrleans.Domain.Agents;
-using NannyOrleans.Domain.Groups;
-using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Protections;
-using NannyOrleans.Domain.Schedules;
-using NannyOrleans.Domain.Settings;
 
 namespace NannyOrleans.Contracts.Groups;
 

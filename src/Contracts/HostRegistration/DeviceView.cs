@@ -1,9 +1,3 @@
-using System.Net;
-using System.Security.Claims;
-using NannyOrleans.Domain;
-using NannyOrleans.Domain.Access;
-using NannyOrleans.Protocol;
-
 namespace NannyOrleans.Contracts.HostRegistration;
 
 /// <summary>Who asks with a code, for a command line that is to approve it: what the page shows.</summary>

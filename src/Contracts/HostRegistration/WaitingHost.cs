@@ -1,6 +1,3 @@
-using System.Text.Json;
-using NannyOrleans.Domain.Nodes;
-using NannyOrleans.Protocol;
 using NannyOrleans.Protocol.Ids;
 
 namespace NannyOrleans.Contracts.HostRegistration;

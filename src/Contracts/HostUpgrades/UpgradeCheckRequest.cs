@@ -1,10 +1,4 @@
-using System.ComponentModel;
 using NannyOrleans.Domain;
-using NannyOrleans.Domain.Access;
-using NannyOrleans.Domain.Clusters;
-using NannyOrleans.Domain.HostUpgrades;
-using NannyOrleans.Domain.Operations;
-using NannyOrleans.Domain.Targets;
 
 namespace NannyOrleans.Contracts.HostUpgrades;
 

@@ -1,7 +1,4 @@
 using System.ComponentModel.DataAnnotations;
-using NannyOrleans.Domain;
-using NannyOrleans.Domain.Access;
-using NannyOrleans.Domain.Agents;
 
 namespace NannyOrleans.Contracts.Leaving;
 

@@ -1,9 +1,3 @@
-using NannyOrleans.Domain.Access;
-using NannyOrleans.Domain.Metrics;
-using NannyOrleans.Domain.Nodes;
-using NannyOrleans.Domain.Targets;
-using NannyOrleans.Protocol.Ids;
-
 namespace NannyOrleans.Contracts.Metrics;
 
 /// <summary>What <c>GET /api/agents/{id}/metrics</c> answers.</summary>

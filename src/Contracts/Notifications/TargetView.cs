@@ -1,5 +1,3 @@
-using System.ComponentModel;
-using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Notifications;
 
 namespace NannyOrleans.Contracts.Notifications;

@@ -1,8 +1,5 @@
 using System.Text.Json.Serialization;
-using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Exceptions;
-using NannyOrleans.Domain.Targets;
-using NannyOrleans.Protocol.Ids;
 
 namespace NannyOrleans.Contracts.PackageHolds;
 

@@ -1,5 +1,3 @@
-using System.Text.Json;
-using NannyOrleans.Domain;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Protocol.Jobs;
 

@@ -1,5 +1,3 @@
-using System.Security.Claims;
-
 namespace NannyOrleans.Contracts.People;
 
 /// <summary>What <c>POST /api/session</c> takes.</summary>

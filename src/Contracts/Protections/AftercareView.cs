@@ -1,9 +1,4 @@
-using System.ComponentModel;
-using NannyOrleans.Domain;
-using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Guests;
-using NannyOrleans.Domain.Operations;
-using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Updates;
 
 namespace NannyOrleans.Contracts.Protections;

@@ -1,11 +1,6 @@
-using System.ComponentModel;
 using System.Text.Json.Serialization;
-using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Guests;
-using NannyOrleans.Domain.Nodes;
-using NannyOrleans.Domain.Protections;
-using NannyOrleans.Domain.Targets;
 
 namespace NannyOrleans.Contracts.Protections;
 

@@ -1,9 +1,4 @@
-using NannyOrleans.Domain.Access;
-using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Protections;
-using NannyOrleans.Domain.Targets;
-using NannyOrleans.Protocol.Jobs;
-using NannyOrleans.Protocol.Protections;
 
 namespace NannyOrleans.Contracts.Protections;
 

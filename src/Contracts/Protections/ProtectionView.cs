@@ -1,13 +1,5 @@
-using System.ComponentModel;
-using System.Text.Json;
 using System.Text.Json.Serialization;
-using NannyOrleans.Domain;
-using NannyOrleans.Domain.Access;
-using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Protections;
-using NannyOrleans.Domain.Targets;
-using NannyOrleans.Protocol;
-using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Protections;
 
 namespace NannyOrleans.Contracts.Protections;

@@ -1,7 +1,3 @@
-using NannyOrleans.Domain.Clusters;
-using NannyOrleans.Domain.Protections;
-using NannyOrleans.Protocol.Protections;
-
 namespace NannyOrleans.Contracts.Protections;
 
 /// <summary>A snapshot or backup that a guest can go back to.</summary>

@@ -1,7 +1,4 @@
-using System.ComponentModel;
 using System.ComponentModel.DataAnnotations;
-using NannyOrleans.Domain.Access;
-using NannyOrleans.Domain.Operations;
 
 namespace NannyOrleans.Contracts.Protections;
 

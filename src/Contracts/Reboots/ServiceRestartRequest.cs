@@ -1,5 +1,4 @@
 using NannyOrleans.Contracts.Patches;
-using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Targets;
 

@@ -1,9 +1,4 @@
-using System.ComponentModel;
 using System.Text.Json.Serialization;
-using NannyOrleans.Domain;
-using NannyOrleans.Domain.Access;
-using NannyOrleans.Domain.Schedules;
-using NannyOrleans.Protocol.Ids;
 
 namespace NannyOrleans.Contracts.Schedules;
 

@@ -1,11 +1,3 @@
-using System.ComponentModel;
-using System.Text.Json;
-using NannyOrleans.Domain;
-using NannyOrleans.Domain.Access;
-using NannyOrleans.Domain.Schedules;
-using NannyOrleans.Domain.Settings;
-using NannyOrleans.Domain.Sources;
-
 namespace NannyOrleans.Contracts.Schedules;
 
 /// <summary>The body of a preset.</summary>

@@ -1,7 +1,4 @@
-using NannyOrleans.Domain.Access;
-using NannyOrleans.Domain.Agents;
 using NannyOrleans.Domain.Schedules;
-using NannyOrleans.Domain.Sources;
 
 namespace NannyOrleans.Contracts.Schedules;
 

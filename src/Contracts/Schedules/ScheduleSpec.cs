@@ -1,14 +1,8 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
-using NannyOrleans.Domain.Access;
-using NannyOrleans.Domain.Agents;
-using NannyOrleans.Domain.Batches;
-using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Schedules;
-using NannyOrleans.Domain.Sources;
-using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Contracts.Schedules;
 

@@ -1,6 +1,5 @@
 using System.Text.Json.Serialization;
 using NannyOrleans.Domain;
-using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Batches;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Protections;

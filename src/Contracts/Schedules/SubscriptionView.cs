@@ -1,10 +1,3 @@
-using System.ComponentModel;
-using System.Security.Claims;
-using System.Security.Cryptography;
-using System.Text;
-using NannyOrleans.Domain.Access;
-using NannyOrleans.Domain.Schedules;
-
 namespace NannyOrleans.Contracts.Schedules;
 
 /// <summary>The address of a calendar feed.</summary>

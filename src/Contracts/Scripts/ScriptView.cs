@@ -1,9 +1,3 @@
-using System.Security.Claims;
-using System.Security.Cryptography;
-using System.Text;
-using NannyOrleans.Domain.Access;
-using NannyOrleans.Domain.Guests;
-using NannyOrleans.Domain.Scripts;
 using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Contracts.Scripts;

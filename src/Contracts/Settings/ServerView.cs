@@ -1,6 +1,3 @@
-using System.Reflection;
-using NannyOrleans.Domain.Access;
-
 namespace NannyOrleans.Contracts.Settings;
 
 /// <summary>What <c>GET /api/server</c> answers.</summary>

@@ -1,10 +1,5 @@
 using System.ComponentModel.DataAnnotations;
 using NannyOrleans.Domain;
-using NannyOrleans.Domain.Access;
-using NannyOrleans.Domain.Agents;
-using NannyOrleans.Domain.Operations;
-using NannyOrleans.Domain.Targets;
-using NannyOrleans.Domain.Upgrades;
 
 namespace NannyOrleans.Contracts.Upgrades;
 

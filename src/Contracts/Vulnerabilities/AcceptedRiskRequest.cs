@@ -1,7 +1,3 @@
-using NannyOrleans.Domain.Targets;
-using NannyOrleans.Domain.Vulnerabilities;
-using NannyOrleans.Readers;
-
 namespace NannyOrleans.Contracts.Vulnerabilities;
 
 /// <summary>What <c>POST /api/accepted-risks</c> takes.</summary>

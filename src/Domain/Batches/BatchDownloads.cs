@@ -1,7 +1,6 @@
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Sources;
 using NannyOrleans.Protocol.Ids;
-using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Domain.Batches;
 

@@ -12,7 +12,6 @@ using NannyOrleans.Grains.Batches;
 using NannyOrleans.Grains.Clusters;
 using NannyOrleans.Grains.FeatureLevels;
 using NannyOrleans.Grains.Fleet;
-using NannyOrleans.Grains.Guests;
 using NannyOrleans.Grains.Nodes;
 using NannyOrleans.Grains.Operations;
 using NannyOrleans.Protocol.Ids;

@@ -85,7 +85,7 @@ public static class Conflicts
         {
             string[] targets = [agent.Value];
             var onTargets = await operations.List(updates with { Targets = targets });
-        unended.AddRange(onTargets.Operations.Where(task => task.Work is WorkKind.Download));
+            unended.AddRange(onTargets.Operations.Where(task => task.Work is WorkKind.Download));
         }
 
         return HandOver.OtherWork(host.Node, unended);

@@ -1,7 +1,6 @@
 using Microsoft.Extensions.Logging;
 using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Operations;
-using NannyOrleans.Domain.Updates;
 using NannyOrleans.Domain.Vulnerabilities;
 using NannyOrleans.Protocol.Ids;
 

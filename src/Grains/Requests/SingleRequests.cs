@@ -8,7 +8,6 @@ using NannyOrleans.Grains.Batches;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.Operations;
-using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Grains.Requests;
 

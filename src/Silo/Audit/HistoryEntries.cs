@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text.Json;
-using NannyOrleans.Domain;
 using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Operations;

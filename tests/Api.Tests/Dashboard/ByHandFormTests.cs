@@ -1,4 +1,3 @@
-using NannyOrleans.Api.Campaigns;
 using NannyOrleans.Api.Dashboard.Pages.Campaigns;
 using NannyOrleans.Contracts.Campaigns;
 using NannyOrleans.Domain.Access;

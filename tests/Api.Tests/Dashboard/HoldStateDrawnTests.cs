@@ -1,6 +1,5 @@
 using System.Net;
 using NannyOrleans.Api.Dashboard.Pages.Exceptions;
-using NannyOrleans.Api.PackageHolds;
 using NannyOrleans.Contracts.PackageHolds;
 
 namespace NannyOrleans.Api.Tests.Dashboard;

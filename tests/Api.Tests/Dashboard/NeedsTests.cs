@@ -3,8 +3,6 @@ using NannyOrleans.Api.Dashboard.Pages.Clusters;
 using NannyOrleans.Api.Dashboard.Pages.Patching;
 using NannyOrleans.Api.Dashboard.Pages.Schedules;
 using NannyOrleans.Api.Dashboard.Shell;
-using NannyOrleans.Api.PackageHolds;
-using NannyOrleans.Api.Schedules;
 using NannyOrleans.Contracts.PackageHolds;
 using NannyOrleans.Contracts.Schedules;
 using NannyOrleans.Domain;

@@ -1,5 +1,4 @@
 using System.Text.Json;
-using NannyOrleans.Api.Campaigns;
 using NannyOrleans.Api.Dashboard.Pages.Campaigns;
 using NannyOrleans.Contracts.Campaigns;
 using NannyOrleans.Domain.Campaigns;

@@ -1,5 +1,4 @@
 using NannyOrleans.Api.Dashboard.Pages.Operations;
-using NannyOrleans.Api.Patches;
 using NannyOrleans.Contracts.Patches;
 using NannyOrleans.Domain.Operations;
 

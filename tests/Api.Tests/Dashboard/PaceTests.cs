@@ -1,4 +1,3 @@
-using NannyOrleans.Api.Campaigns;
 using NannyOrleans.Api.Dashboard.Calls;
 using NannyOrleans.Api.Dashboard.Pages.Clusters;
 using NannyOrleans.Api.Dashboard.Shell;

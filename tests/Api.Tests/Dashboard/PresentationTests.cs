@@ -8,7 +8,6 @@ using NannyOrleans.Contracts.Diagnoses;
 using NannyOrleans.Contracts.Operations;
 using NannyOrleans.Contracts.Patches;
 using NannyOrleans.Contracts.Reboots;
-using NannyOrleans.Domain;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Operations;

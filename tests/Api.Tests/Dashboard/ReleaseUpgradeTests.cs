@@ -4,7 +4,6 @@ using NannyOrleans.Api.Dashboard.Pages.Alerts;
 using NannyOrleans.Api.Dashboard.Pages.Clusters;
 using NannyOrleans.Api.Dashboard.Pages.ReleaseUpgrades;
 using NannyOrleans.Api.Dashboard.Shell;
-using NannyOrleans.Api.Patches;
 using NannyOrleans.Api.Tests.Support;
 using NannyOrleans.Contracts.Operations;
 using NannyOrleans.Contracts.Patches;

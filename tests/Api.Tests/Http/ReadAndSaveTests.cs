@@ -6,7 +6,6 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using NannyOrleans.Api.Dashboard.Calls;
 using NannyOrleans.Api.Http;
-using NannyOrleans.Api.Schedules;
 using NannyOrleans.Api.Tests.Support;
 using NannyOrleans.Contracts.Schedules;
 

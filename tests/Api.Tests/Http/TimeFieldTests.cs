@@ -1,6 +1,5 @@
 using System.Text;
 using System.Text.Json.Nodes;
-using NannyOrleans.Api.Alerts;
 using NannyOrleans.Api.Http;
 using NannyOrleans.Api.Tests.Support;
 using NannyOrleans.Contracts;

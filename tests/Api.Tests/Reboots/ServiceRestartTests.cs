@@ -1,11 +1,9 @@
 using System.Net;
 using System.Text;
-using System.Text.Json.Nodes;
 using Microsoft.AspNetCore.Components;
 using NannyOrleans.Api.Dashboard.Calls;
 using NannyOrleans.Api.Dashboard.Pages.Operations;
 using NannyOrleans.Api.Dashboard.Pages.Patching;
-using NannyOrleans.Api.Patches;
 using NannyOrleans.Api.Tests.Dashboard;
 using NannyOrleans.Api.Tests.Schedules;
 using NannyOrleans.Api.Tests.Support;

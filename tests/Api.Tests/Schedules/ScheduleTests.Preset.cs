@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using NannyOrleans.Api.Schedules;
 using NannyOrleans.Api.Tests.Support;
 using NannyOrleans.Contracts.Schedules;
 using NannyOrleans.Domain.Schedules;

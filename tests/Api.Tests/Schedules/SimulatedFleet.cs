@@ -2,7 +2,6 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using NannyOrleans.Api.Dashboard.Calls;
-using NannyOrleans.Api.Schedules;
 using NannyOrleans.Api.Tests.Support;
 using NannyOrleans.Contracts.Schedules;
 using NannyOrleans.Domain.Schedules;

@@ -1,6 +1,5 @@
 using System.Text.Json.Nodes;
 using Microsoft.Data.Sqlite;
-using NannyOrleans.Api.Schedules;
 using NannyOrleans.Api.Tests.Support;
 using NannyOrleans.Contracts.Schedules;
 using static NannyOrleans.Api.Tests.Schedules.SimulatedFleet;

@@ -6,10 +6,8 @@ using NannyOrleans.Api.Dashboard.Pages.Clusters;
 using NannyOrleans.Api.Tests.Config;
 using NannyOrleans.Api.Tests.Dashboard;
 using NannyOrleans.Api.Tests.Schedules;
-using NannyOrleans.Domain.UpdateSourceKinds;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
-using NannyOrleans.Readers;
 
 namespace NannyOrleans.Api.Tests.Updates;
 

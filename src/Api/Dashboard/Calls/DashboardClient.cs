@@ -4,7 +4,6 @@ using Microsoft.AspNetCore.Components.Endpoints;
 using Microsoft.AspNetCore.Components.Web;
 using NannyOrleans.Api.Accounts;
 using NannyOrleans.Api.Live;
-using NannyOrleans.Api.People;
 using NannyOrleans.Contracts.People;
 using NannyOrleans.Domain.Access;
 

@@ -1,6 +1,5 @@
 using NannyOrleans.Api.Dashboard.Pages.Alerts;
 using NannyOrleans.Api.Dashboard.Shell;
-using NannyOrleans.Api.HostRegistration;
 using NannyOrleans.Contracts.HostRegistration;
 using NannyOrleans.Contracts.Leaving;
 using NannyOrleans.Domain.Agents;

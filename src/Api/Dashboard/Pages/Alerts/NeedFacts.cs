@@ -1,6 +1,3 @@
-using NannyOrleans.Api.Campaigns;
-using NannyOrleans.Api.PackageHolds;
-using NannyOrleans.Api.Schedules;
 using NannyOrleans.Contracts.Campaigns;
 using NannyOrleans.Contracts.PackageHolds;
 using NannyOrleans.Contracts.Schedules;

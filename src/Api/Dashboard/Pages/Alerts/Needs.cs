@@ -1,5 +1,4 @@
 using System.Globalization;
-using NannyOrleans.Api.Campaigns;
 using NannyOrleans.Api.Dashboard.Pages.Campaigns;
 using NannyOrleans.Api.Dashboard.Pages.Clusters;
 using NannyOrleans.Api.Dashboard.Shell;

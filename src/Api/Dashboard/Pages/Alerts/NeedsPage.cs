@@ -1,13 +1,9 @@
 using System.Text.Json;
 using Microsoft.AspNetCore.Components;
-using NannyOrleans.Api.Campaigns;
 using NannyOrleans.Api.Dashboard.Calls;
 using NannyOrleans.Api.Dashboard.Pages.Agents;
 using NannyOrleans.Api.Dashboard.Pages.Clusters;
 using NannyOrleans.Api.Dashboard.Shell;
-using NannyOrleans.Api.HostRegistration;
-using NannyOrleans.Api.PackageHolds;
-using NannyOrleans.Api.Schedules;
 using NannyOrleans.Contracts.Campaigns;
 using NannyOrleans.Contracts.HostRegistration;
 using NannyOrleans.Contracts.PackageHolds;

@@ -1,7 +1,6 @@
 using Microsoft.AspNetCore.Components;
 using MudBlazor;
 using NannyOrleans.Api.Batches;
-using NannyOrleans.Api.Campaigns;
 using NannyOrleans.Api.Dashboard.Calls;
 using NannyOrleans.Api.Dashboard.Shell;
 using NannyOrleans.Api.Http;

@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
 using System.Text.RegularExpressions;
-using NannyOrleans.Api.Campaigns;
 using NannyOrleans.Api.Dashboard.Shell;
 using NannyOrleans.Contracts.Campaigns;
 using NannyOrleans.Domain.Campaigns;

@@ -1,4 +1,3 @@
-using NannyOrleans.Api.Campaigns;
 using NannyOrleans.Contracts.Campaigns;
 using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Domain.Nodes;

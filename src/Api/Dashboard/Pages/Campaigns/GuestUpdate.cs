@@ -1,4 +1,3 @@
-using NannyOrleans.Api.Batches;
 using NannyOrleans.Api.Dashboard.Shell;
 using NannyOrleans.Contracts.Batches;
 using NannyOrleans.Domain.Campaigns;

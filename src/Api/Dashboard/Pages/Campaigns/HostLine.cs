@@ -1,5 +1,3 @@
-using NannyOrleans.Api.Batches;
-using NannyOrleans.Api.Campaigns;
 using NannyOrleans.Api.Dashboard.Shell;
 using NannyOrleans.Contracts.Batches;
 using NannyOrleans.Contracts.Campaigns;

@@ -1,5 +1,3 @@
-using NannyOrleans.Api.Notifications;
-using NannyOrleans.Api.Schedules;
 using NannyOrleans.Contracts.Notifications;
 using NannyOrleans.Contracts.Schedules;
 using NannyOrleans.Domain.Notifications;

@@ -1,4 +1,3 @@
-using NannyOrleans.Api.Campaigns;
 using NannyOrleans.Api.Dashboard.Calls;
 using NannyOrleans.Contracts.Campaigns;
 using NannyOrleans.Protocol.Ids;

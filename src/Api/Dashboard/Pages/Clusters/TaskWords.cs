@@ -1,8 +1,5 @@
-using NannyOrleans.Api.Dashboard.Pages.ReleaseUpgrades;
 using NannyOrleans.Api.Dashboard.Shell;
-using NannyOrleans.Api.Patches;
 using NannyOrleans.Contracts.Patches;
-using NannyOrleans.Domain;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Readers;

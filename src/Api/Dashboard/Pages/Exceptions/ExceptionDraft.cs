@@ -1,5 +1,4 @@
 using NannyOrleans.Api.Http;
-using NannyOrleans.Api.PackageHolds;
 using NannyOrleans.Contracts.PackageHolds;
 
 namespace NannyOrleans.Api.Dashboard.Pages.Exceptions;

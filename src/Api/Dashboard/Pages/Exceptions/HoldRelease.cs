@@ -1,7 +1,6 @@
 using MudBlazor;
 using NannyOrleans.Api.Dashboard.Calls;
 using NannyOrleans.Api.Dashboard.Shell;
-using NannyOrleans.Api.PackageHolds;
 using NannyOrleans.Contracts.PackageHolds;
 using NannyOrleans.Domain.Exceptions;
 using NannyOrleans.Protocol.Ids;

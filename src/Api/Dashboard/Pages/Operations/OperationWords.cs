@@ -1,7 +1,5 @@
-using NannyOrleans.Api.Dashboard.Pages.ReleaseUpgrades;
 using NannyOrleans.Api.Dashboard.Shell;
 using NannyOrleans.Contracts.Operations;
-using NannyOrleans.Domain;
 using NannyOrleans.Domain.Operations;
 
 namespace NannyOrleans.Api.Dashboard.Pages.Operations;

@@ -1,4 +1,3 @@
-using NannyOrleans.Api.Patches;
 using NannyOrleans.Contracts.Patches;
 
 namespace NannyOrleans.Api.Dashboard.Pages.Operations;

@@ -1,4 +1,3 @@
-using NannyOrleans.Api.Patches;
 using NannyOrleans.Contracts.Patches;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.UpdateSourceKinds;

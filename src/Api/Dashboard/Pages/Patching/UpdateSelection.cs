@@ -1,5 +1,3 @@
-using NannyOrleans.Api.Groups;
-using NannyOrleans.Api.PackageHolds;
 using NannyOrleans.Contracts.Groups;
 using NannyOrleans.Contracts.PackageHolds;
 using NannyOrleans.Domain;

@@ -3,7 +3,6 @@ using MudBlazor;
 using NannyOrleans.Api.Dashboard.Calls;
 using NannyOrleans.Api.Dashboard.Pages.Clusters;
 using NannyOrleans.Api.Dashboard.Shell;
-using NannyOrleans.Api.Groups;
 using NannyOrleans.Contracts.Groups;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Agents;

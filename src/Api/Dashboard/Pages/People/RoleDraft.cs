@@ -1,4 +1,3 @@
-using NannyOrleans.Api.People;
 using NannyOrleans.Contracts.People;
 using NannyOrleans.Domain.Access;
 

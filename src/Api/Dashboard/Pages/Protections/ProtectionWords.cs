@@ -1,5 +1,4 @@
 using NannyOrleans.Api.Dashboard.Shell;
-using NannyOrleans.Api.Protections;
 using NannyOrleans.Contracts.Protections;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Protocol.Protections;

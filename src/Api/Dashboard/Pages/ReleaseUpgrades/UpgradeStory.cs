@@ -1,8 +1,6 @@
 using NannyOrleans.Api.Dashboard.Shell;
-using NannyOrleans.Api.Patches;
 using NannyOrleans.Contracts.Operations;
 using NannyOrleans.Contracts.Patches;
-using NannyOrleans.Domain;
 using NannyOrleans.Domain.Agents;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Protocol.Jobs;

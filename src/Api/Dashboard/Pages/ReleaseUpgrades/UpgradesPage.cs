@@ -3,7 +3,6 @@ using MudBlazor;
 using NannyOrleans.Api.Batches;
 using NannyOrleans.Api.Dashboard.Calls;
 using NannyOrleans.Api.Dashboard.Shell;
-using NannyOrleans.Api.Patches;
 using NannyOrleans.Contracts.Batches;
 using NannyOrleans.Contracts.Patches;
 using NannyOrleans.Domain;
@@ -12,7 +11,6 @@ using NannyOrleans.Domain.Agents;
 using NannyOrleans.Domain.Batches;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Targets;
-using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Api.Dashboard.Pages.ReleaseUpgrades;
 

@@ -1,10 +1,6 @@
 using System.Globalization;
-using NannyOrleans.Api.Campaigns;
 using NannyOrleans.Api.Dashboard.Pages.Campaigns;
-using NannyOrleans.Api.Dashboard.Pages.ReleaseUpgrades;
 using NannyOrleans.Api.Dashboard.Shell;
-using NannyOrleans.Api.Patches;
-using NannyOrleans.Api.Schedules;
 using NannyOrleans.Contracts.Campaigns;
 using NannyOrleans.Contracts.Patches;
 using NannyOrleans.Contracts.Schedules;
@@ -12,7 +8,6 @@ using NannyOrleans.Domain.Batches;
 using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Schedules;
-using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Api.Dashboard.Pages.Schedules;
 

@@ -1,4 +1,3 @@
-using NannyOrleans.Api.Schedules;
 using NannyOrleans.Contracts.Schedules;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Protocol.Ids;

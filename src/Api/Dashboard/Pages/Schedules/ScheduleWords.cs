@@ -1,9 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using NannyOrleans.Api.Dashboard.Shell;
-using NannyOrleans.Api.Schedules;
 using NannyOrleans.Contracts.Schedules;
-using NannyOrleans.Domain;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Domain.UpdateSourceKinds;

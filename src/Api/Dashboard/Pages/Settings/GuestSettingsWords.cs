@@ -1,4 +1,3 @@
-using NannyOrleans.Api.Protections;
 using NannyOrleans.Contracts.Protections;
 using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Guests;
