@@ -95,7 +95,7 @@ back_up() {
         return 0
     fi
     "$home/settings.sh" /run/nannyorleans/api.env "$settings/nannyorleans.env" "$settings/api.env" 2>/dev/null || true
-    if value_in "$(run_as_before /usr/bin/env)" NANNY_Silo__Embedded | grep -qixE 'false|no|off|n|0|disabled'; then
+    if value_in "$(run_as_before /usr/bin/env)" NANNY_Silo__Embedded | grep -qixE '(false|no|off|n|0|disabled)([[:space:]]+#.*)?'; then
         echo "No backup was made, because this server has no silo. The way back is the backup from before the upgrade of the silos."
         return 0
     fi
