@@ -40,10 +40,16 @@ internal sealed class TaskSeen(Answer<TaskView> answer)
     public string Subject => SubjectOf(Name, Source);
 
     /// <summary>What it does, in the server's words. An older server has none.</summary>
-    public string? Title => View.Title ?? View.Mode ?? View.Kind;
+    public string? Title => View.Title ?? ReleasedTaskNames.Of(this);
 
-    /// <summary>Its status in the server's words for people. An older server has none.</summary>
-    public string StatusText => View.StatusText ?? View.Status;
+    /// <summary>Its status in the server's words for people. An older server has none, and its success may be no good news.</summary>
+    public string StatusText => View.StatusText ?? View.Status switch
+    {
+        "failed" when Why is JobCode.RolledBack => "undone",
+        "succeeded" when ReleaseLines.IsBlocked(this) => TaskView.Blocked,
+        "succeeded" when ReleaseLines.IsPartlyTried(this) => TaskView.PartlyTried,
+        var status => status,
+    };
 
     /// <summary>What it does. An older server says that with its mode and flags.</summary>
     public WorkKind Work

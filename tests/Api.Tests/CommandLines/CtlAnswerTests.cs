@@ -34,20 +34,31 @@ public sealed class CtlAnswerTests
     }
 
     [Theory]
-    [InlineData("""{"mode":"apply"}""", "install updates", "apply")]
-    [InlineData("""{"mode":"dry-run"}""", "check for updates", "dry-run")]
-    [InlineData("""{"mode":"dry-run","download":true}""", "download", "dry-run")]
-    [InlineData("""{"mode":"dry-run","rehearse":true,"source":"release"}""", "rehearsal of a release upgrade", "dry-run")]
-    [InlineData("""{"mode":"apply","source":"release","release":{"to":"13"}}""", "release upgrade to Debian 13", "apply")]
-    [InlineData("""{"kind":"patch","mode":null,"services_only":true}""", "restart services", "patch")]
-    [InlineData("""{"kind":"reboot"}""", "restart", "reboot")]
+    [InlineData("""{"mode":"apply"}""", "install updates", null)]
+    [InlineData("""{"mode":"dry-run"}""", "check for updates", null)]
+    [InlineData("""{"mode":"dry-run","download":true}""", "download", null)]
+    [InlineData("""{"mode":"dry-run","rehearse":true,"source":"release"}""", "rehearsal of a release upgrade", null)]
+    [InlineData("""{"mode":"apply","source":"release","release":{"to":"13"}}""", "release upgrade to Debian 13", null)]
+    [InlineData("""{"kind":"patch","mode":null,"services_only":true}""", "restart services", null)]
+    [InlineData("""{"kind":"reboot"}""", "restart", null)]
     [InlineData("""{"mode":"apply","work":"install","title":"Installation"}""", "install updates", "Installation")]
     [InlineData("""{"mode":"apply","work":"firmware","title":"Firmware update"}""", "firmware", "Firmware update")]
-    public void Csv_keeps_its_names_of_tasks_and_a_table_has_the_title_of_the_server(string task, string inCsv, string inTable)
+    public void Csv_keeps_its_names_of_tasks_and_a_table_has_the_title_of_the_server(string task, string inCsv, string? title)
     {
         var column = TaskCommands.Columns.Single(column => column.Name is "task");
-        Assert.Equal((inCsv, inTable), (Listing.Plain(column.Value(Read<TaskView>(task))), column.Words!(Read<TaskView>(task))));
+        Assert.Equal(inCsv, Listing.Plain(column.Value(Read<TaskView>(task))));
+        Assert.Equal(title ?? inCsv, column.Words!(Read<TaskView>(task)));
     }
+
+    [Theory]
+    [InlineData("""{"status":"succeeded"}""", "succeeded")]
+    [InlineData("""{"status":"failed","failure":{"code":"rolled-back","message":"Undone."}}""", "undone")]
+    [InlineData("""{"status":"succeeded","source":"release","release":{"obstacles":[{"blocks":true}]}}""", "blocked")]
+    [InlineData("""
+        {"status":"succeeded","rehearsal":{"not_tried":[{"name":"web","problem":"it works in the original, but not on the copy"}]}}
+        """, "partly tried")]
+    public void The_status_of_an_older_servers_task_is_no_better_than_it_is(string task, string words) =>
+        Assert.Equal(words, new TaskSeen(Read<TaskView>(task)).StatusText);
 
     [Fact]
     public void A_word_of_a_newer_server_equals_no_member_and_is_shown_as_it_came()
