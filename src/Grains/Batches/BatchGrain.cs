@@ -233,7 +233,7 @@ internal sealed partial class BatchGrain(
                 return (target.Operation, true, null);
             }
 
-            if (WasLookedAtLately(target.Operation) || await GrainFactory.MustUpdatesWait())
+            if (WasLookedAtLately(target.Operation) || (stored.State.Restart is null && await GrainFactory.MustUpdatesWait()))
             {
                 return (target.Operation, false, null);
             }

@@ -128,6 +128,7 @@ internal sealed partial class ClusterGrain
         {
             if (await GrainFactory.MustUpdatesWait())
             {
+                againAt[which] = now + UpdateChecks.AfterBusy;
                 return;
             }
 

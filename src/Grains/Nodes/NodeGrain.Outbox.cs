@@ -25,7 +25,7 @@ internal sealed partial class NodeGrain
         }
 
         entry = RememberedRollbacks.WithUndone(entry) with { Trace = Traces.Here };
-        var cleared = Online is null ? null : await ClearedAtOnce(entry);
+        var cleared = Online is null || !NamesPresentScript(entry) ? null : await ClearedAtOnce(entry);
         entry = cleared ?? entry;
         var outcome = NodeMachine.Enqueue(stored.State, entry);
         if (outcome.IsRefused)
@@ -144,7 +144,7 @@ internal sealed partial class NodeGrain
         await stored.Replace(NodeMachine.Assign(stored.State, options.Value.GuestJobsAtOnce), this);
         foreach (var entry in NodeMachine.Due(stored.State, options.Value.GuestJobsAtOnce))
         {
-            if (entry.Agent is null || open.Sent.Contains(entry.Job.Id) || WaitsForNewerApi(entry.Job, open))
+            if (entry.Agent is null || open.Sent.Contains(entry.Job.Id) || WaitsForNewerApi(entry.Job))
             {
                 continue;
             }

@@ -29,7 +29,7 @@ internal sealed partial class NodeGrain
         {
             try
             {
-                if (!await WaitsForRollbacks(waited))
+                if (!WaitsForNewerApi(waited.Job) && !await WaitsForRollbacks(waited))
                 {
                     await ReadRules(waited);
                 }

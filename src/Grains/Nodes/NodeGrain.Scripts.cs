@@ -8,11 +8,13 @@ namespace NannyOrleans.Grains.Nodes;
 // A job names its script by hash. The agent fetches it from its API process, which has only the scripts of its own release.
 internal sealed partial class NodeGrain
 {
-    /// <summary>True for a job whose script the agent can't fetch yet. It waits until an API process of this release has the agent.</summary>
-    private static bool WaitsForNewerApi(Job job, Session open) =>
-        open.ApiLevel < FeatureLevel.Own
+    /// <summary>True for a job whose script the agent can't fetch yet. It is assigned when a new API process has the agent.</summary>
+    private bool WaitsForNewerApi(Job job) =>
+        Online is { ApiLevel: < FeatureLevel.Own }
         && job is PatchJob patch
         && ScriptCatalogue.Find(patch.Script.Name)?.Reference.Sha256 == patch.Script.Sha256;
+
+    private bool NamesPresentScript(OutboxEntry entry) => !WaitsForNewerApi(entry.Job) && ReferenceEquals(WithPresentScript(entry), entry);
 
     /// <summary>Gives a job that has waited through an upgrade the script of this release.</summary>
     private OutboxEntry WithPresentScript(OutboxEntry entry)

@@ -11,10 +11,13 @@ namespace NannyOrleans.Silo.FeatureLevels;
 internal sealed partial class DataTakeover(ILevelMark mark, Passes passes, ILogger<DataTakeover> logger)
     : RecurringService("data-takeover", passes), IHostedLifecycleService, IDataLevel
 {
+    private const int PassesBetweenWarnings = 30;
+
     private static readonly TimeSpan LongestStart = TimeSpan.FromSeconds(15);
 
     private readonly TaskCompletionSource started = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int level = FeatureLevel.Unnamed;
+    private int waitingPasses;
 
     protected override TimeSpan Period => TimeSpan.FromSeconds(10);
 
@@ -68,7 +71,14 @@ internal sealed partial class DataTakeover(ILevelMark mark, Passes passes, ILogg
     /// <inheritdoc/>
     public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    protected override Task Pass(CancellationToken stopping) => TakeOver();
+    protected override async Task Pass(CancellationToken stopping)
+    {
+        await TakeOver();
+        if (!IsTakenOver && started.Task.IsCompleted && waitingPasses++ % PassesBetweenWarnings is 0)
+        {
+            LogUpdatesWait();
+        }
+    }
 
     private async Task TakeOver()
     {
@@ -89,4 +99,10 @@ internal sealed partial class DataTakeover(ILevelMark mark, Passes passes, ILogg
 
     [LoggerMessage(3062, LogLevel.Warning, "The feature level can't be stored, trying again: {Reason}")]
     private partial void LogNotTakenOver(string reason);
+
+    [LoggerMessage(
+        3063, LogLevel.Warning,
+        "This silo begins no update or check, because a silo of an older release still counts. Upgrade all silos. "
+        + "A proxy before PostgreSQL must pass on application_name")]
+    private partial void LogUpdatesWait();
 }

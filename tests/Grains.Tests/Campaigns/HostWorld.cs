@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Grains.Clusters;
+using NannyOrleans.Grains.FeatureLevels;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Nodes;
 using NannyOrleans.Grains.Tests.Nodes;
@@ -62,6 +63,7 @@ internal sealed class HostWorld(SiloCluster silo, ClusterId cluster, int count) 
     // As the agent does: connects, reports, does what it is sent, and renews; after a restart of the silo it connects again.
     private async Task Live(Host host)
     {
+        FeatureLevel.Announce();
         while (!stopping.IsCancellationRequested)
         {
             try

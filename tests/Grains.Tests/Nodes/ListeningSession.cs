@@ -1,4 +1,5 @@
 using System.Threading.Channels;
+using NannyOrleans.Grains.FeatureLevels;
 using NannyOrleans.Grains.Nodes;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
@@ -33,8 +34,13 @@ internal sealed class ListeningSession : IAgentSession
         }
     }
 
-    public static async Task<ListeningSession> Open(IGrainFactory grains, INodeGrain node, AgentId agent)
+    public static async Task<ListeningSession> Open(IGrainFactory grains, INodeGrain node, AgentId agent, bool isApiOlder = false)
     {
+        if (!isApiOlder)
+        {
+            FeatureLevel.Announce();
+        }
+
         var session = new ListeningSession();
         session.Reference = grains.CreateObjectReference<IAgentSession>(session);
         session.Ticket = (await node.Attach(agent, session.Reference)).Value!;

@@ -3,7 +3,6 @@ using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Targets;
-using NannyOrleans.Grains.FeatureLevels;
 using NannyOrleans.Grains.Guests;
 using NannyOrleans.Grains.Nodes;
 using NannyOrleans.Grains.Operations;
@@ -68,14 +67,18 @@ public sealed class NodeGrainTests(SiloCluster silo)
     [Fact]
     public async Task A_script_of_this_release_waits_for_an_api_process_that_has_it()
     {
-        var older = await Connect();
-        Assert.False((await Node.Enqueue(Entry(1, script: OwnScript))).IsRefused);
+        var older = await Connect(isApiOlder: true);
+        Assert.False((await Node.Enqueue(Entry(1, script: OwnScript) with { Asked = new([], Protection: null) })).IsRefused);
+        Assert.False((await Node.Enqueue(Entry(3, vmid: 102, OwnScript) with { Asked = new([], Protection: null) })).IsRefused);
         var ofOlder = await Enqueue(2, vmid: 101);
         Assert.Equal(ofOlder, (await older.NextJob()).Id);
         Assert.Null(await Node.Report(agent, Success(ofOlder)));
         Assert.Empty(older.Received);
 
-        FeatureLevel.Announce();
+        // No agent has it yet, so it can still be taken back.
+        await Node.Cancel(Id(3));
+        Assert.Equal(OperationStatus.Cancelled, (await Operation(Id(3)))!.Status);
+
         Assert.Equal(Id(1), (await (await Connect()).NextJob()).Id);
     }
 
@@ -86,12 +89,8 @@ public sealed class NodeGrainTests(SiloCluster silo)
     {
         await Node.Enrol(new(agent, "pve1", "lab"));
         Assert.False((await Node.Enqueue(Entry(1) with { Asked = new([], Protection: null) })).IsRefused);
-        if (isApiUpgraded)
-        {
-            FeatureLevel.Announce();
-        }
 
-        var sent = ((PatchJob)await (await Connect()).NextJob()).Script;
+        var sent = ((PatchJob)await (await Connect(!isApiUpgraded)).NextJob()).Script;
 
         Assert.Equal((isApiUpgraded, isApiUpgraded), (sent.Sha256 == OwnScript.Sha256, sent.Signature is not null));
         Assert.Equal(sent, (await Operation(Id(1)))!.Script);
@@ -621,10 +620,10 @@ public sealed class NodeGrainTests(SiloCluster silo)
 
     private static JobReport Gone(JobId id) => new(id, JobOutcome.Failed, "container 100 is not on this host") { Code = JobCode.NotOnNode, MovedTo = Some.Pve2 };
 
-    private async Task<ListeningSession> Connect()
+    private async Task<ListeningSession> Connect(bool isApiOlder = false)
     {
         await Node.Enrol(new(agent, "pve1", "lab"));
-        return await ListeningSession.Open(silo.Grains, Node, agent);
+        return await ListeningSession.Open(silo.Grains, Node, agent, isApiOlder);
     }
 
     // Asking for a report is refused at once when nobody is there to ask.
