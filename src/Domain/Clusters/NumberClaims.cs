@@ -103,10 +103,12 @@ public sealed record NumberClaims(IReadOnlyList<DisputedNumber> Disputed, IReadO
                     continue;
                 }
 
-                var overlap = Next(earlier.GetValueOrDefault((vmid, other)), new(vmid, node, other, listedAt, Turns: 1), lookedAt);
+                // A look from before the other node's report is no turn: the guest may have moved there in between.
+                var turns = lookedAt < theirs!.GuestsAt ? 0 : 1;
+                var overlap = Next(earlier.GetValueOrDefault((vmid, other)), new(vmid, node, other, listedAt, turns), lookedAt);
 
                 // Without quorum a member lists what has long moved on.
-                var haveQuorum = inventory.GuestsQuorate && theirs!.GuestsQuorate;
+                var haveQuorum = inventory.GuestsQuorate && theirs.GuestsQuorate;
                 if (isProven || (haveQuorum && overlap.Turns >= TurnsOfDispute))
                 {
                     claims[vmid] = [.. claimants.Union([other, node])];

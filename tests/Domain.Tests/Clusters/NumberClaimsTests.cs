@@ -179,6 +179,17 @@ public sealed class NumberClaimsTests
         });
     }
 
+    [Fact]
+    public void A_late_report_from_before_a_migration_and_the_way_back_are_no_dispute()
+    {
+        Report(Pve2, Whole, Container());
+        Take(Pve1, Of(Pve1, Whole, [Container()]) with { AgeSeconds = 30 });
+        Report(Pve2, Whole, Container());
+        Report(Pve1, Whole, Container());
+
+        Assert.Null(index.Stored.Disputed);
+    }
+
     private static ClusterSeen Sees(string members) => new(
         "lab", true, [.. members.Split(' ').Select(name => new MemberSeen(NodeName.Parse(name.TrimStart('-')), name[0] is not '-', 1))])
     {
