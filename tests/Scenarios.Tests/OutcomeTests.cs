@@ -86,7 +86,8 @@ public sealed class OutcomeTests : IAsyncLifetime
             yearly with { Id = fleet.NewId(), Name = "production", Groups = ["prod"], Follows = new("test", 1) });
 
         var begun = await fleet.RunNow(test, RunStatus.Running);
-        await Become();
+        await Become(whenWorse: () => fleet.Until(
+            () => fleet.Grains.RunsOf(test).Runs(1), runs => runs[0].Skipped > 0, "the group to stop"));
         await fleet.Run(test, begun.Window.Start);
         var group = fleet.Done.Any(work => work.Name is "web") ? "goes on" : "stops";
         await Later(TimeSpan.FromMinutes(1));
@@ -175,10 +176,19 @@ public sealed class OutcomeTests : IAsyncLifetime
         await fleet.Grains.GetGrain<IGroupsGrain>(0).Protect(ProtectionScopes.Default, new() { Method = ProtectionMethod.Snapshot });
     }
 
-    private async Task Become()
+    private async Task Become(Func<Task>? whenWorse = null)
     {
         await fleet.End((await fleet.Until(() => Task.FromResult(update), id => id is not null, "the update of db"))!.Value);
         await Later(TimeSpan.FromMinutes(2));
+        if (outcome is "worse" or "accepted")
+        {
+            await fleet.Until(
+                async () => FollowUpProbes.WatchOf(await fleet.Grains.Inside(await fleet.Machine($"{db}"))),
+                watch => watch?.IsWorse is true,
+                "db to be worse");
+            await (whenWorse?.Invoke() ?? Task.CompletedTask);
+        }
+
         var guest = await fleet.Machine($"{db}");
         if (outcome is "accepted")
         {
