@@ -73,7 +73,7 @@ public sealed partial class CtlTerminalTests
         var status = await Run(fleet, 0, "status");
         var cause = System.Text.RegularExpressions.Regex.Match(status, @"To see the cause: nannyctl (task \w{26})").Groups[1].Value;
         Assert.Matches("pihole|shop", await Run(fleet, 0, cause));
-        Assert.Matches(@"Vulnerabilities are not checked on \d+ machines: advisories are off\.", status);
+        Assert.Matches(@"Vulnerabilities are not checked on [\d,]+ machines: advisories are off\.", status);
         Assert.Contains("Vulnerabilities are not checked: advisories are off (shop).", await Run(fleet, 0, "machines shop"));
         Assert.Contains("storage of type dir", await Run(fleet, 0, "task --last --machine pihole"));
         var task = ShortId().Match(await Run(fleet, 0, "task --on shop --limit 1")).Value;

@@ -102,7 +102,7 @@ public sealed class ReachTests(SharedServer shared)
 
     // A permission counts the machines of other tests too, on both sides.
     private static string Growth(string text) => Regex.Replace(
-        text, @"(\d+) machines? -> (\d+) machines?", counts => $"+{Number(counts.Groups[2]) - Number(counts.Groups[1])}");
+        text, @"([\d,]+) machines? -> ([\d,]+) machines?", counts => $"+{Number(counts.Groups[2]) - Number(counts.Groups[1])}");
 
-    private static int Number(Capture digits) => int.Parse(digits.Value, CultureInfo.InvariantCulture);
+    private static int Number(Capture digits) => int.Parse(digits.Value, NumberStyles.AllowThousands, CultureInfo.InvariantCulture);
 }
