@@ -1,6 +1,6 @@
-using System.Diagnostics;
 using System.Globalization;
 using CsCheck;
+using NannyOrleans.Agent.Tests.Support;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Metrics;
@@ -104,26 +104,18 @@ public sealed class MetricsSamplerTests : IDisposable
     [Fact]
     public async Task A_VM_that_runs_is_measured_against_its_confs_memory()
     {
-        using var qemu = Process.Start(new ProcessStartInfo("sh", ["-c", "read line", "kvm", "-id", "200"]) { RedirectStandardInput = true })!;
+        using var qemu = new RunningVm(200);
         host.Write("etc/pve/nodes/pve1/qemu-server/200.conf", "name: win\nmemory: current=10\n");
-        host.Write("var/run/qemu-server/200.pid", qemu.Id.ToString(CultureInfo.InvariantCulture));
+        host.Write("var/run/qemu-server/200.pid", qemu.Pid.ToString(CultureInfo.InvariantCulture));
         host.Write("sys/fs/cgroup/qemu.slice/200.scope/cpu.stat", "usage_usec 0\n");
         host.Write("sys/fs/cgroup/qemu.slice/200.scope/memory.current", "3145728\n");
         host.Write("sys/fs/cgroup/qemu.slice/200.scope/memory.stat", "inactive_file 0\n");
         host.Write("sys/fs/cgroup/qemu.slice/200.scope/memory.max", "max\n");
-        try
-        {
-            var guest = Assert.Single((await host.Sample()).Guests!);
-            Assert.Equal((GuestType.Qemu, GuestStatus.Running), (guest.Type, guest.Status));
-            Assert.Equal(new Usage(3145728, 10 * 1024 * 1024), guest.Memory);
-            Assert.Null(guest.Swap);
-            Assert.Null(guest.Disk);
-        }
-        finally
-        {
-            qemu.Kill();
-            qemu.WaitForExit();
-        }
+        var guest = Assert.Single((await host.Sample()).Guests!);
+        Assert.Equal((GuestType.Qemu, GuestStatus.Running), (guest.Type, guest.Status));
+        Assert.Equal(new Usage(3145728, 10 * 1024 * 1024), guest.Memory);
+        Assert.Null(guest.Swap);
+        Assert.Null(guest.Disk);
     }
 
     [Fact]

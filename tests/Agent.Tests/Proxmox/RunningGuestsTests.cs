@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Globalization;
 using System.Text;
 using CsCheck;
@@ -65,11 +64,10 @@ public sealed class RunningGuestsTests : IDisposable
     [Fact]
     public void A_VM_runs_while_its_process_lives_and_is_its_own()
     {
-        using var qemu = Process.Start(new ProcessStartInfo("sh", ["-c", "read line", "kvm", "-id", "200", "-name", "web"]) { RedirectStandardInput = true })!;
-        try
+        using (var qemu = new RunningVm(200))
         {
-            host.Write("var/run/qemu-server/200.pid", string.Create(CultureInfo.InvariantCulture, $"{qemu.Id}\n"));
-            host.Write("var/run/qemu-server/201.pid", string.Create(CultureInfo.InvariantCulture, $"{qemu.Id}\n")); // another VM has its pid now
+            host.Write("var/run/qemu-server/200.pid", string.Create(CultureInfo.InvariantCulture, $"{qemu.Pid}\n"));
+            host.Write("var/run/qemu-server/201.pid", string.Create(CultureInfo.InvariantCulture, $"{qemu.Pid}\n")); // another VM has its pid now
             host.Write("var/run/qemu-server/202.pid", "4194999\n"); // above the kernel's largest
             host.Write("var/run/qemu-server/203.pid", "");
             host.Write("var/run/qemu-server/204.pid", "12 34\n");
@@ -81,11 +79,6 @@ public sealed class RunningGuestsTests : IDisposable
             Assert.Equal(GuestStatus.Stopped, running.Of(new(210)).Status);
             Assert.Equal(GuestStatus.Unknown, running.Of(new(203)).Status);
             Assert.Contains("204.pid does not hold a process id", running.Of(new(204)).Problem, StringComparison.Ordinal);
-        }
-        finally
-        {
-            qemu.Kill();
-            qemu.WaitForExit();
         }
 
         Assert.Equal(GuestStatus.Stopped, new RunningGuests(host.Host).Vms().Of(new(200)).Status);

@@ -98,13 +98,11 @@ public sealed class RunningVm : IDisposable
 
     public RunningVm(int vmid)
     {
-        var start = new ProcessStartInfo("sh") { RedirectStandardInput = true };
-        foreach (var argument in (string[])["-c", "read line", "kvm", "-id", vmid.ToString(CultureInfo.InvariantCulture)])
-        {
-            start.ArgumentList.Add(argument);
-        }
+        string[] words = ["-c", "echo runs; read line", "kvm", "-id", vmid.ToString(CultureInfo.InvariantCulture), "-name", "web"];
+        process = Process.Start(new ProcessStartInfo("sh", words) { RedirectStandardInput = true, RedirectStandardOutput = true })!;
 
-        process = Process.Start(start)!;
+        // Process.Start returns in the middle of the exec, when the kernel still shows an empty command line.
+        Assert.Equal("runs", process.StandardOutput.ReadLine());
     }
 
     public int Pid => process.Id;
