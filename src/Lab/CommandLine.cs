@@ -38,6 +38,7 @@ internal static class CommandLine
         root.Subcommands.Add(Qdevice());
         root.Subcommands.Add(Network());
         root.Subcommands.Add(Ceph());
+        root.Subcommands.Add(Clock());
         root.Subcommands.Add(Referee());
         root.Subcommands.Add(Env());
         return root;
@@ -68,7 +69,7 @@ internal static class CommandLine
         {
             Description = "Hosts and guests from a file instead of counts: lines `host ID NAME IP [RELEASE] [votes=N]`, "
                 + "`guest VMID lxc|qemu HOST on|off NAME [family=apt|dnf|zypper|pacman] [systemd|docker|podman] "
-                + "[image|bare-image]`, `ha VMID`, `qdevice IP`, `ceph HEALTH_OK|HEALTH_WARN|HEALTH_ERR`.",
+                + "[image|bare-image] [packages=A,B+C]`, `ha VMID`, `qdevice IP`, `ceph HEALTH_OK|HEALTH_WARN|HEALTH_ERR`.",
             HelpName = "FILE",
         };
         var families = new Option<string[]>("--family")
@@ -233,6 +234,18 @@ internal static class CommandLine
         command.SetAction((parsed, _) => Guarded(() =>
         {
             Verbs(parsed).Ceph(parsed.GetValue(health)!);
+            return Task.FromResult(0);
+        }));
+        return command;
+    }
+
+    private static Command Clock()
+    {
+        var seconds = new Argument<long>("SECONDS") { Description = "How far they are ahead of this machine; 0 at first." };
+        var command = new Command("clock", "Set the hosts' clocks: the times of snapshots, backups, tasks and HA.") { seconds };
+        command.SetAction((parsed, _) => Guarded(() =>
+        {
+            Verbs(parsed).SetClock(parsed.GetValue(seconds));
             return Task.FromResult(0);
         }));
         return command;

@@ -12,7 +12,7 @@ internal static class GuestCommands
         OfGuest("unlock", "Take a guest's lock away.", (verbs, vmid) => verbs.Lock(vmid, null)),
         OfGuest("freeze", "Stop all of a container's processes.", (verbs, vmid) => verbs.Freeze(vmid, frozen: true)),
         OfGuest("thaw", "Let a frozen container go on.", (verbs, vmid) => verbs.Freeze(vmid, frozen: false)),
-        Conf(), Snapshot(), Heard(),
+        Conf(), Snapshot(), Heard(), Serve(),
     ];
 
     private static Command Heard()
@@ -21,6 +21,25 @@ internal static class GuestCommands
         command.SetAction((parsed, _) => CommandLine.Guarded(() =>
         {
             Console.Out.Write(new Guests.Bridge(LabDirectory.At(parsed.GetValue(CommandLine.Dir))).Heard());
+            return Task.FromResult(0);
+        }));
+        return command;
+    }
+
+    private static Command Serve()
+    {
+        var name = new Argument<string>("NAME");
+        name.AcceptLegalFileNamesOnly();
+        var folder = new Argument<string>("DIR") { Description = "While it does not exist, the answer is 503." };
+        const string Description = $"Serve a directory as http://{Guests.Bridge.Address}/NAME, and print the bridge's network namespace.";
+        var command = new Command("serve", Description) { name, folder };
+        command.SetAction((parsed, _) => CommandLine.Guarded(() =>
+        {
+            var directory = LabDirectory.At(parsed.GetValue(CommandLine.Dir));
+            directory.RequirePlan();
+            var bridge = new Guests.Bridge(directory);
+            bridge.Serve(parsed.GetValue(name)!, Path.GetFullPath(parsed.GetValue(folder)!));
+            Console.Out.WriteLine(bridge.NetworkNamespace());
             return Task.FromResult(0);
         }));
         return command;

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text;
 using NannyOrleans.Lab.Cluster;
 using NannyOrleans.Lab.Linux;
@@ -53,6 +54,14 @@ internal sealed class LabDirectory(string path)
 
     /// <summary>Health and flags of Ceph, once somebody changed them.</summary>
     public string CephFile => $"{Path}/state/ceph";
+
+    /// <summary>The seconds by which the hosts' clocks are ahead of this machine's; without the file they are not.</summary>
+    public string ClockFile => $"{Path}/state/clock";
+
+    /// <summary>The time that the hosts write into snapshots, backups, tasks and their status.</summary>
+    public DateTimeOffset Now => File.Exists(ClockFile)
+        ? DateTimeOffset.UtcNow.AddSeconds(long.Parse(File.ReadAllText(ClockFile), CultureInfo.InvariantCulture))
+        : DateTimeOffset.UtcNow;
 
     public bool IsLab => File.Exists(PlanFile);
 

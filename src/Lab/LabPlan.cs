@@ -59,18 +59,27 @@ public sealed record PlannedGuest(
     /// <summary><c>docker</c> or <c>podman</c> where that engine and a registry run in it; else null. A VM has only Docker.</summary>
     public string? Engine { get; init; }
 
+    /// <summary>
+    /// Debian's packages that a guest with systemd has installed, such as <c>curl+nginx,php-fpm</c>; else null. Each part between two
+    /// <c>+</c> is a layer, which guests with the same beginning share. Such a guest is on the bridge.
+    /// </summary>
+    public string? Packages { get; init; }
+
     /// <summary>True for an application container: its conf has an <c>entrypoint</c>, as if it was made from an OCI image.</summary>
     public bool IsImage { get; init; }
 
     /// <summary>True for an application container without a shell, <c>env</c> and <c>cat</c>.</summary>
     public bool HasNoShell { get; init; }
 
+    /// <summary>True when its interfaces end at the lab's bridge, for whatever reason.</summary>
+    public bool IsOnBridge => IsBridged || IsDebian12 || Packages is not null;
+
     /// <summary>What Proxmox VE writes as <c>ostype</c> into its conf.</summary>
     public string OsType => Family switch { "dnf" => "centos", "zypper" => "opensuse", "pacman" => "archlinux", _ => "debian" };
 
     /// <summary>
     /// Reads a line <c>guest VMID KIND HOST on|off NAME [family=FAMILY] [privileged] [systemd|docker|podman] [image|bare-image]
-    /// [debian12] [bridge]</c> without its first word.
+    /// [debian12] [bridge] [packages=A,B+C]</c> without its first word.
     /// </summary>
     public static PlannedGuest Parse(string value)
     {
@@ -85,12 +94,13 @@ public sealed record PlannedGuest(
                 ["docker" or "podman"] => guest with { Engine = word },
                 ["debian12"] => guest with { IsDebian12 = true },
                 ["bridge"] => guest with { IsBridged = true },
+                ["packages", var packages] => guest with { Packages = packages },
                 ["image"] => guest with { IsImage = true },
                 ["bare-image"] => guest with { IsImage = true, HasNoShell = true },
                 ["family", var family] when Families.Contains(family) => guest with { Family = family },
                 _ => throw new LabFailure(
                     $"`{word}` in a line `guest`: family= takes one of {string.Join(' ', Families)}; "
-                    + "other words are privileged, systemd, docker, podman, debian12, bridge, image and bare-image"),
+                    + "other words are privileged, systemd, docker, podman, debian12, bridge, image, bare-image and packages="),
             };
         }
 
@@ -102,6 +112,11 @@ public sealed record PlannedGuest(
         if (guest is { IsDebian12: true } and not { Kind: "lxc", Family: "apt", Engine: null })
         {
             throw new LabFailure($"guest {guest.Vmid}: debian12 needs a container of the family apt without an engine");
+        }
+
+        if (guest is { Packages: not null } and not { Family: "apt", HasSystemd: false, Engine: null, IsImage: false })
+        {
+            throw new LabFailure($"guest {guest.Vmid}: packages= goes only with the words privileged and debian12");
         }
 
         var isVmWithDocker = guest is { Kind: "qemu", Engine: "docker" };
@@ -122,7 +137,7 @@ public sealed record PlannedGuest(
     public string Format() => string.Create(CultureInfo.InvariantCulture,
         $"{Vmid} {Kind} {Node} {(IsWanted ? "on" : "off")} {Name}{(Family is "apt" ? "" : $" family={Family}")}{(IsPrivileged ? " privileged" : "")}")
         + (HasSystemd ? " systemd" : "") + (Engine is null ? "" : $" {Engine}")
-        + (IsDebian12 ? " debian12" : "") + (IsBridged ? " bridge" : "")
+        + (IsDebian12 ? " debian12" : "") + (IsBridged ? " bridge" : "") + (Packages is null ? "" : $" packages={Packages}")
         + this switch { { HasNoShell: true } => " bare-image", { IsImage: true } => " image", _ => "" };
 }
 

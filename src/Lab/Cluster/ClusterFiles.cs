@@ -203,7 +203,7 @@ internal sealed class ClusterFiles(LabDirectory directory, LabPlan plan)
     /// <summary>Rewrites what the hosts' daemons tell each other. A host that is not seen has no lines: pmxcfs forgets them after five minutes, the lab at once.</summary>
     private void RefreshStatus(IReadOnlyList<HostState> hosts, VmList list, string leading)
     {
-        var now = DateTimeOffset.UtcNow.ToUnixTimeSeconds();
+        var now = directory.Now.ToUnixTimeSeconds();
         var status = new LabStatus(directory, plan);
         var guests = plan.Hosts.ToDictionary(h => h.Name, h => status.Guests(leading, h.Name));
         new HaOnDisk(directory, plan, hosts).Settle();

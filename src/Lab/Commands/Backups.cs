@@ -99,7 +99,7 @@ internal sealed class Backups(LabHost host)
 
     private string Write(PlacedGuest guest, string storage, string? notes, bool isProtected)
     {
-        var (now, format) = (DateTimeOffset.Now, guest.Kind is "lxc" ? "tar.zst" : "vma.zst");
+        var (now, format) = (host.Directory.Now.ToLocalTime(), guest.Kind is "lxc" ? "tar.zst" : "vma.zst");
         var volume = $"{storage}:backup/vzdump-{guest.Kind}-{guest.Vmid}-{now:yyyy_MM_dd-HH_mm_ss}.{format}";
         var archive = FileOf(volume);
         new GuestDisk(host.Directory, guest.Kind is "lxc", guest.Vmid).Keep(archive);

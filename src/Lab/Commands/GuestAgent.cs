@@ -16,6 +16,12 @@ internal static class GuestAgent
             ("machine", "x86_64"), ("name", "Ubuntu"), ("pretty-name", "Ubuntu 24.04.3 LTS"), ("version", "24.04.3 LTS (Noble Numbat)"),
             ("version-id", "24.04"));
 
+    /// <summary>The same of a VM whose plan names packages: it is Debian, with this machine's kernel.</summary>
+    public static JsonNode DebianOsInfo() => PerlJson.Object(
+        ("id", "debian"), ("kernel-release", File.ReadAllText("/proc/sys/kernel/osrelease").Trim()), ("kernel-version", "#1 SMP"),
+        ("machine", "x86_64"), ("name", "Debian GNU/Linux"), ("pretty-name", "Debian GNU/Linux 13 (trixie)"), ("version", "13 (trixie)"),
+        ("version-id", "13"));
+
     /// <summary>The words in which a command is refused: the same for a freeze as for the agent's configuration.</summary>
     public static string Disabled(string command) => $"Command guest-{command} has been disabled: the command is not allowed";
 

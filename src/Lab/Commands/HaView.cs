@@ -12,7 +12,7 @@ internal sealed class HaView(LabHost host)
     private const int Stale = 30;
 
     private readonly JsonNode? manager = Read($"{host.EtcPve}/ha/manager_status");
-    private readonly long now = DateTimeOffset.UtcNow.ToUnixTimeSeconds();
+    private readonly long now = host.Directory.Now.ToUnixTimeSeconds();
 
     /// <summary>Whether there was ever a master.</summary>
     public bool WasUsed => manager is not null;

@@ -8,11 +8,13 @@ namespace NannyOrleans.Lab.Commands;
 internal sealed class HostTask
 {
     private const int FinishedKept = 25;
+    private readonly LabDirectory directory;
     private readonly string folder;
 
-    private HostTask(string folder, string upid)
+    private HostTask(LabDirectory directory, string host, string upid)
     {
-        this.folder = folder;
+        this.directory = directory;
+        folder = $"{directory.Host(host)}/var/log/pve/tasks";
         Upid = upid;
     }
 
@@ -31,8 +33,8 @@ internal sealed class HostTask
     {
         var pid = process ?? Environment.ProcessId;
         var upid = string.Create(CultureInfo.InvariantCulture,
-            $"UPID:{host}:{pid:X8}:{Processes.StartTicks(pid) ?? 0:X8}:{DateTimeOffset.UtcNow.ToUnixTimeSeconds():X8}:{type}:{vmid}:root@pam:");
-        var task = new HostTask($"{directory.Host(host)}/var/log/pve/tasks", upid);
+            $"UPID:{host}:{pid:X8}:{Processes.StartTicks(pid) ?? 0:X8}:{directory.Now.ToUnixTimeSeconds():X8}:{type}:{vmid}:root@pam:");
+        var task = new HostTask(directory, host, upid);
         Directory.CreateDirectory(Path.GetDirectoryName(task.LogFile)!);
         File.WriteAllText(task.LogFile, "");
         task.Edit(lines => [$"{upid} 0", .. lines]);
@@ -40,7 +42,7 @@ internal sealed class HostTask
     }
 
     /// <summary>The task of that name on a host.</summary>
-    public static HostTask Of(LabDirectory directory, string host, string upid) => new($"{directory.Host(host)}/var/log/pve/tasks", upid);
+    public static HostTask Of(LabDirectory directory, string host, string upid) => new(directory, host, upid);
 
     /// <summary>Names of what the list of a host says is running, of one type.</summary>
     public static IReadOnlyList<string> Running(LabDirectory directory, string host, string type, int vmid) =>
@@ -70,7 +72,7 @@ internal sealed class HostTask
     {
         var status = failure ?? "OK";
         Log($"TASK {(failure is null ? "" : "ERROR: ")}{status}\n");
-        var end = string.Create(CultureInfo.InvariantCulture, $"{DateTimeOffset.UtcNow.ToUnixTimeSeconds():X8} {status}");
+        var end = string.Create(CultureInfo.InvariantCulture, $"{directory.Now.ToUnixTimeSeconds():X8} {status}");
         Edit(lines =>
         {
             File.AppendAllText($"{folder}/index", $"{Upid} {end}\n");

@@ -31,6 +31,11 @@ internal sealed class Pvesh(LabHost host)
             options.AddRange(CommandOption.Text("content"), CommandOption.Text("vmid"));
         }
 
+        if (words.Contains("/cluster/jobs/schedule-analyze"))
+        {
+            options.AddRange(CommandOption.Text("schedule"), CommandOption.Text("starttime"), CommandOption.Text("iterations"));
+        }
+
         var spec = Get with { Options = options };
         var arguments = Arguments.Parse(spec, [.. words.Skip(1)]);
         if (arguments.Wrong is { } wrong) { return wrong; }
@@ -38,14 +43,15 @@ internal sealed class Pvesh(LabHost host)
         var path = words[1 + arguments.Rest[0]];
         var format = arguments.Options.GetValueOrDefault("output-format", "text");
         if (format is not ("json" or "json-pretty")) { return Answer.Dies(255, $"nanny-lab: `pvesh --output-format {format}` is not in this lab, json and json-pretty are"); }
-        var result = Ask(path, arguments.Options.GetValueOrDefault("type"));
+        var result = Ask(path, arguments);
         if (result.Failure is { } failure) { return failure; }
         if (arguments.Options.TryGetValue("vmid", out var only)) { result.Value!.AsArray().RemoveAll(row => $"{row!["vmid"]}" != only); }
         return Answer.Says(format is "json" ? PerlJson.Line(result.Value) : PerlJson.Pretty(result.Value));
     }
 
-    private Result Ask(string path, string? type)
+    private Result Ask(string path, Arguments arguments)
     {
+        var type = arguments.Options.GetValueOrDefault("type");
         var parts = path.Split('/', StringSplitOptions.RemoveEmptyEntries);
         return parts switch
         {
@@ -55,6 +61,8 @@ internal sealed class Pvesh(LabHost host)
             ["nodes", var node, .. var rest] => OnNode(path, node, [.. rest]),
             ["cluster", "nextid"] =>
                 Say($"{Enumerable.Range(100, 100_000).Except(ClusterFiles.GuestFiles(host.EtcPve).Select(g => g.Vmid)).First()}"),
+            ["cluster", "backup"] => Say(BackupJobs.List(host.EtcPve)),
+            ["cluster", "jobs", "schedule-analyze"] => NextRuns(arguments),
             ["cluster", "status"] => Say(ClusterStatus()),
             ["cluster", "resources"] => type is null or "vm" or "storage" or "node" or "sdn" ? Say(Resources(type)) : Dies(255,
                 $"400 Parameter verification failed.\ntype: value '{type}' does not have a value in the enumeration 'vm, storage, node, sdn'\npvesh get /cluster/resources [OPTIONS] [FORMAT_OPTIONS]"),
@@ -67,6 +75,16 @@ internal sealed class Pvesh(LabHost host)
             ["cluster", "ceph", "flags", var flag] when CephState.KnownFlags.Contains(flag) => OfCeph(ceph => ceph.IsSet(flag) ? 1 : 0),
             _ => Unknown(path),
         };
+    }
+
+    private Result NextRuns(Arguments arguments)
+    {
+        var after = arguments.Options.TryGetValue("starttime", out var seconds)
+            ? DateTimeOffset.FromUnixTimeSeconds(long.Parse(seconds, CultureInfo.InvariantCulture))
+            : host.Directory.Now;
+        var count = int.Parse(arguments.Options.GetValueOrDefault("iterations", "10"), CultureInfo.InvariantCulture);
+        var runs = BackupJobs.NextRuns(arguments.Options.GetValueOrDefault("schedule", ""), after, count);
+        return runs is null ? Dies(255, "nanny-lab: of schedules only `[DAY] HH:MM` is in this lab") : Say(runs);
     }
 
     /// <summary>What another node has to answer is asked there, over ssh. A host that is off makes a real one wait for two minutes.</summary>

@@ -273,6 +273,8 @@ internal sealed class Qm(LabHost host)
             "fsfreeze-thaw" => Answer.Says(wasFrozen ? "1\n" : "0\n"),
             _ when wasFrozen => Answer.Says(PerlJson.Pretty(GuestAgent.Refusal(words[0]))),
             "fsfreeze-freeze" => Answer.Says("1\n"),
+            "get-osinfo" when host.Plan.Guests.Any(planned => planned.Vmid == vmid && planned.Packages is not null) =>
+                Answer.Says(PerlJson.Pretty(GuestAgent.DebianOsInfo())),
             "get-osinfo" => Answer.Says(PerlJson.Pretty(GuestAgent.OsInfo(conf))),
             "network-get-interfaces" => Answer.Says(PerlJson.Pretty(GuestAgent.Interfaces(vmid, conf))),
             "get-host-name" => Answer.Says(PerlJson.Pretty(PerlJson.Object(("host-name", guest.Name)))),

@@ -88,7 +88,7 @@ internal sealed class Snapshots(LabHost host, bool isContainer, int vmid)
 
     private string Take(GuestConf conf, string name, Arguments arguments)
     {
-        var taken = conf.Taken() with { Description = arguments.Options.GetValueOrDefault("description") };
+        var taken = conf.Taken(host.Directory.Now) with { Description = arguments.Options.GetValueOrDefault("description") };
         taken = taken.With("vmstate", arguments.Is("vmstate") ? $"local-lvm:vm-{vmid}-state-{name}" : null);
         Save(conf.With("lock", "snapshot").WithSnapshot(name, taken.With("snapstate", "prepare")));
         PausePoint.Pass(host, vmid, "snapshot-locked");

@@ -34,6 +34,9 @@ internal sealed class Bridge(LabDirectory directory)
         File.CreateSymbolicLink(link, archive);
     }
 
+    /// <summary>The file with which <c>nsenter --net</c> gets to the bridge. The bridge is made first when it is not there.</summary>
+    public string NetworkNamespace() => $"/proc/{Ensure()}/ns/net";
+
     /// <summary>The command that LXC runs with the host's end of a new interface. The bridge is made first when it is not there.</summary>
     public string PlugCommand(int vmid, string key, string value) =>
         $"/bin/sh {folder}/plug.sh {Ensure()} {PortOf(vmid, key)} {(NetworkOption.IsDown(value) ? "down" : "up")}";

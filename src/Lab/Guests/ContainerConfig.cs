@@ -22,7 +22,7 @@ internal enum ContainerNetwork
 /// <summary>The file LXC starts a container from, made anew at each start from the guest's conf as Proxmox VE does.</summary>
 internal static class ContainerConfig
 {
-    private const string Systemd = "lxc.signal.halt = SIGRTMIN+3\nlxc.init.cmd = /lib/systemd/systemd";
+    public const string Systemd = "lxc.signal.halt = SIGRTMIN+3\nlxc.init.cmd = /lib/systemd/systemd";
 
     // What Proxmox VE's feature "nesting" gives: an engine inside may mount proc and sysfs only where they are seen whole.
     private const string Nesting = """
@@ -65,6 +65,11 @@ internal static class ContainerConfig
             text.Append(CultureInfo.InvariantCulture, $"{key} = {mib}M\n");
         }
 
+        foreach (var (source, target) in BindMounts(directory, conf))
+        {
+            text.Append(CultureInfo.InvariantCulture, $"lxc.mount.entry = {source} {target.TrimStart('/')} none bind,create=dir 0 0\n");
+        }
+
         var interfaces = network is ContainerNetwork.Loopback ? [] : Interfaces(conf).ToList();
         if (interfaces.Count is 0) { text.Append("lxc.net.0.type = empty\n"); }
         var bridge = new Bridge(directory);
@@ -90,7 +95,7 @@ internal static class ContainerConfig
             return $"{Nesting}\nlxc.init.cmd = /usr/bin/tini -- /usr/local/sbin/lab-docker-init";
         }
 
-        if (DebianLayer.Podman.IsIn(below) || (Debian12Layer.Services.IsIn(below) && conf.HasNesting))
+        if (DebianLayer.Podman.IsIn(below) || PackageLayers.AreIn(below) || (Debian12Layer.Services.IsIn(below) && conf.HasNesting))
         {
             return $"{Nesting}\n{Systemd}";
         }
@@ -103,6 +108,15 @@ internal static class ContainerConfig
         var program = File.Exists($"{container}/upper/lab-init") ? "/bin/sh /lab-init" : "/bin/sleep infinity";
         return $"lxc.init.cmd = /usr/bin/tini -- {program}";
     }
+
+    /// <summary>Those of <c>mpN</c> whose directory is below <c>/mnt/bind</c> of a host's root. Others are only in the conf.</summary>
+    private static IEnumerable<(string Source, string Target)> BindMounts(LabDirectory directory, GuestConf conf) =>
+        from pair in conf.Keys
+        where pair.Key.StartsWith("mp", StringComparison.Ordinal) && pair.Value.StartsWith("/mnt/bind/", StringComparison.Ordinal)
+        let options = GuestConf.SubKeys(pair.Value)
+        from root in Directory.EnumerateDirectories($"{directory.Path}/hosts")
+        where Directory.Exists(root + options[""])
+        select (root + options[""], options["mp"]);
 
     private static IEnumerable<KeyValuePair<string, string>> Interfaces(GuestConf conf) =>
         conf.Keys.Where(k => k.Key.StartsWith("net", StringComparison.Ordinal));

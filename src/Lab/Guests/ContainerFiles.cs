@@ -7,7 +7,8 @@ namespace NannyOrleans.Lab.Guests;
 internal sealed class ContainerFiles(string container)
 {
     /// <summary>True when its init is systemd.</summary>
-    public bool HasSystemd => DebianLayer.Services.IsIn(Below) || DebianLayer.Podman.IsIn(Below) || Debian12Layer.Services.IsIn(Below);
+    public bool HasSystemd => DebianLayer.Services.IsIn(Below) || DebianLayer.Podman.IsIn(Below) || Debian12Layer.Services.IsIn(Below)
+        || PackageLayers.AreIn(Below);
 
     /// <summary>Its layers, the first on top.</summary>
     public string Below => File.Exists($"{container}/base") ? File.ReadAllText($"{container}/base") : "";

@@ -130,9 +130,18 @@ internal sealed class Containers(LabDirectory directory) : IGuests
         var below = guest.Family is "apt" ? baseDirectory : $"{new FamilyLayer(baseDirectory).Ready(guest.Family)}/upper:{baseDirectory}";
         if (guest.IsDebian12)
         {
-            var layer = guest.HasSystemd ? Debian12Layer.Services : Debian12Layer.Small;
+            var layer = guest switch
+            {
+                { Packages: { } packages } => Debian12Layer.With(packages),
+                { HasSystemd: true } => Debian12Layer.Services,
+                _ => Debian12Layer.Small,
+            };
             (below, var archive) = layer.Ready(Path.GetDirectoryName(baseDirectory)!);
             new Bridge(directory).Serve(layer.Name, archive);
+        }
+        else if (guest.Packages is not null)
+        {
+            below = PackageLayers.Over(baseDirectory, guest.Packages);
         }
         else if (guest.HasSystemd)
         {
@@ -144,7 +153,7 @@ internal sealed class Containers(LabDirectory directory) : IGuests
             below = new DebianLayer(engine).Over(baseDirectory);
         }
 
-        if (guest.IsBridged || guest.IsDebian12) { File.WriteAllText($"{container}/{Bridge.Mark}", ""); }
+        if (guest.IsOnBridge) { File.WriteAllText($"{container}/{Bridge.Mark}", ""); }
         LabDirectory.Replace($"{container}/base", below);
     }
 

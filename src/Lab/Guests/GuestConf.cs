@@ -115,8 +115,8 @@ public sealed record GuestConf(
     }
 
     /// <summary>The present as a snapshot's section has it.</summary>
-    public GuestConf Taken() =>
-        (this with { Sections = [] }).With("lock", null).With("snaptime", $"{DateTimeOffset.UtcNow.ToUnixTimeSeconds()}");
+    public GuestConf Taken(DateTimeOffset now) =>
+        (this with { Sections = [] }).With("lock", null).With("snaptime", $"{now.ToUnixTimeSeconds()}");
 
     /// <summary>The conf with a snapshot's section set, or removed when <paramref name="snapshot"/> is null.</summary>
     public GuestConf WithSnapshot(string name, GuestConf? snapshot)

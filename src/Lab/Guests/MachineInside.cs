@@ -13,8 +13,25 @@ internal sealed class MachineInside(LabDirectory directory, LabPlan plan, int vm
     // It is privileged, so the kernel's settings stay read-only.
     private const string WithDocker = """
         lxc.mount.auto = cgroup:mixed:force
+        lxc.net.0.type = empty
         lxc.net.0.flags = up
         lxc.init.cmd = /usr/bin/tini -- /usr/local/sbin/lab-docker-init
+        """;
+
+    private const string Bare = """
+        lxc.net.0.type = empty
+        lxc.init.cmd = /usr/bin/tini -- /bin/sleep infinity
+        """;
+
+    private const string Ubuntu = """
+        PRETTY_NAME="Ubuntu 24.04.3 LTS"
+        NAME="Ubuntu"
+        VERSION_ID="24.04"
+        VERSION="24.04.3 LTS (Noble Numbat)"
+        VERSION_CODENAME=noble
+        ID=ubuntu
+        ID_LIKE=debian
+
         """;
 
     private string Name => string.Create(CultureInfo.InvariantCulture, $"vm{vmid}");
@@ -93,19 +110,28 @@ internal sealed class MachineInside(LabDirectory directory, LabPlan plan, int vm
         Kill();
         if (Directory.Exists($"{Folder}/exec")) { Directory.Delete($"{Folder}/exec", recursive: true); }
         Directory.CreateDirectory($"{Folder}/exec");
-        // What get-osinfo says of it.
-        File.WriteAllText($"{Folder}/upper/etc/os-release", "PRETTY_NAME=\"Ubuntu 24.04.3 LTS\"\nNAME=\"Ubuntu\"\nVERSION_ID=\"24.04\"\nVERSION=\"24.04.3 LTS (Noble Numbat)\"\nVERSION_CODENAME=noble\nID=ubuntu\nID_LIKE=debian\n");
-        var hasDocker = plan.Guests.Any(guest => guest.Vmid == vmid && guest.Engine is not null);
+        var planned = plan.Guests.FirstOrDefault(guest => guest.Vmid == vmid);
+        if (planned?.Packages is null)
+        {
+            // What get-osinfo says of it.
+            File.WriteAllText($"{Folder}/upper/etc/os-release", Ubuntu);
+        }
+
+        var (layers, system) = planned switch
+        {
+            { Packages: { } packages } => (PackageLayers.Over(plan.Base, packages), OnBridge()),
+            { Engine: not null } => (DebianLayer.Docker.Over(plan.Base), WithDocker),
+            _ => (plan.Base, Bare),
+        };
         LabDirectory.Replace($"{Folder}/config", $"""
             lxc.uts.name = {Name}
-            lxc.rootfs.path = overlay:{(hasDocker ? DebianLayer.Docker.Over(plan.Base) : plan.Base)}:{Folder}/upper
+            lxc.rootfs.path = overlay:{layers}:{Folder}/upper
             lxc.apparmor.profile = unconfined
             lxc.mount.auto = proc:mixed sys:mixed
-            lxc.net.0.type = empty
             lxc.cgroup.dir.container = {directory.Tag}/roots/{Name}
             lxc.cgroup.dir.container.inner = ns
             lxc.cgroup.dir.monitor = {directory.Tag}/roots.monitor/{Name}
-            {(hasDocker ? WithDocker : "lxc.init.cmd = /usr/bin/tini -- /bin/sleep infinity")}
+            {system}
 
             """);
         var log = $"{Folder}/start.log";
@@ -113,6 +139,18 @@ internal sealed class MachineInside(LabDirectory directory, LabPlan plan, int vm
         if (Run("lxc-start", "-P", directory.Roots, "-n", Name, "-o", log, "-l", "ERROR").ExitCode is not 0) { throw new LabFailure($"VM {vmid}'s inside did not start: {File.ReadAllText(log).Trim()}"); }
         LabDirectory.Replace($"{Folder}/machine", machine.ToString(CultureInfo.InvariantCulture));
     }
+
+    // Root in there is this machine's: systemd must not load modules, set the clock or make devices.
+    private string OnBridge() => string.Create(CultureInfo.InvariantCulture, $"""
+        lxc.mount.auto = cgroup:mixed:force
+        lxc.cap.drop = sys_module sys_time sys_rawio mknod
+        lxc.pty.max = 1024
+        lxc.net.0.type = veth
+        lxc.net.0.flags = up
+        lxc.net.0.ipv4.address = 10.99.{vmid / 256 % 256}.{vmid % 256}/16
+        lxc.net.0.script.up = {new Bridge(directory).PlugCommand(vmid, "net0", "bridge=vmbr0")}
+        {ContainerConfig.Systemd}
+        """);
 
     private static BufferedCommandResult Run(string program, params string[] arguments) => Cli.Wrap(Programs.Need(program, "lxc"))
         .WithArguments(arguments).WithWorkingDirectory("/").WithValidation(CommandResultValidation.None).ExecuteBufferedAsync().Task.GetAwaiter().GetResult();

@@ -51,6 +51,11 @@ sub answer {
     my ($path) = (<$client> // '') =~ m{^GET (/\S*) } or return 0;
     while (my $header = <$client>) { last if $header !~ /\S/; }
     $path =~ s/%([0-9a-f]{2})/chr hex $1/gie;
+    my ($served) = $path =~ m{^(/[^/]*)};
+    if (-l "$folder/www$served" && !-e "$folder/www$served") {
+        return print $client "HTTP/1.1 503 Service Unavailable\r\nContent-Length: 0\r\n\r\n";
+    }
+
     my $file;
     if ($path =~ /\.\./ || !-f "$folder/www$path" || !open($file, '<:raw', "$folder/www$path")) {
         return print $client "HTTP/1.1 404 Not Found\r\nContent-Length: 0\r\n\r\n";

@@ -24,7 +24,7 @@ internal sealed class HaOnDisk(LabDirectory directory, LabPlan plan, IReadOnlyLi
             Copy is { } copy ? ClusterFiles.GuestFiles(copy).DistinctBy(g => g.Vmid).ToDictionary(g => g.Vmid, g => (g.Node, running.Contains(g.Vmid))) : [],
             Text(HaFiles.Commands).Split('\n', StringSplitOptions.RemoveEmptyEntries),
             names.Any(n => Version.Parse(plan.ReleaseOf(n).HaManager) >= ActsOnCommandsAlone),
-            DateTimeOffset.UtcNow.ToUnixTimeSeconds());
+            directory.Now.ToUnixTimeSeconds());
     }
 
     /// <summary>What was written last. An LRM that has just begun with its host's boot holds no lock.</summary>

@@ -78,7 +78,7 @@ internal sealed class GuestVerbs(LabDirectory directory, Action<string> say)
     public void Snapshot(int vmid, string name) => Save(vmid, conf =>
     {
         if (conf.Snapshots.Contains(name)) { throw new LabFailure($"snapshot name '{name}' already used"); }
-        return conf.With("parent", name).WithSnapshot(name, conf.Taken());
+        return conf.With("parent", name).WithSnapshot(name, conf.Taken(directory.Now));
     });
 
     private void Save(int vmid, Func<GuestConf, GuestConf> change) => With(vmid, (plan, _, guest) =>

@@ -47,7 +47,7 @@ internal sealed class LabVerbs(LabDirectory directory, Action<string> say)
             throw new LabFailure($"guest {foreign.Vmid} is of the family {foreign.Family}, which cannot be simulated: it needs root and LXC");
         }
 
-        if (plan.IsSimulated && plan.Guests.FirstOrDefault(g => g.IsDebian12 || g.IsBridged) is { } bridged)
+        if (plan.IsSimulated && plan.Guests.FirstOrDefault(g => g.IsOnBridge) is { } bridged)
         {
             throw new LabFailure($"guest {bridged.Vmid} is on the bridge, which cannot be simulated: it needs root and LXC");
         }
@@ -95,6 +95,11 @@ internal sealed class LabVerbs(LabDirectory directory, Action<string> say)
         }
 
         foreach (var guest in plan.Guests.Where(g => g.Kind is "lxc")) { guests.Make(guest, plan.Base); }
+        foreach (var machine in plan.Guests.Where(g => g is { Kind: "qemu", Packages: not null }))
+        {
+            PackageLayers.Over(plan.Base, machine.Packages!); // now, and not while its first command waits
+        }
+
         var hosts = Change(plan, host => On(host) with { OnbootDone = true }, "up");
         say($"hosts: {string.Join(' ', hosts.Select(h => h.Name))}");
         StartAll(plan, Wanted(plan));
@@ -377,6 +382,14 @@ internal sealed class LabVerbs(LabDirectory directory, Action<string> say)
         foreach (var name in names) { Known(plan, name); }
         Change(plan, host => names.Contains(host.Name) ? host with { Island = cut ? string.Join('+', names.Order(StringComparer.Ordinal)) : "" } : host, "network");
         StartOnboot(plan);
+    }
+
+    /// <summary>Sets the hosts' clocks ahead of this machine's. Those of the guests stay.</summary>
+    public void SetClock(long seconds)
+    {
+        var plan = Plan();
+        LabDirectory.Replace(directory.ClockFile, seconds.ToString(CultureInfo.InvariantCulture), LabDirectory.Readable);
+        new ClusterFiles(directory, plan).Publish();
     }
 
     /// <summary>Sets Ceph's health, as if by something that belongs to no host.</summary>

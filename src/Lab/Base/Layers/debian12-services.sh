@@ -1,20 +1,24 @@
 #!/bin/sh
 # Follows debian12-archive.sh. Installs real services, and fetches all packages that their upgrade to Debian 13 can ask for.
+# Further arguments name the packages to install instead of the usual services.
 # shellcheck disable=SC2154 # the first part sets $pool
-echo "deb $2 bookworm main" >/etc/apt/sources.list
+mirror=$2
+shift 2
+usual=
+[ $# -gt 0 ] || { usual=yes && set -- nginx postgresql mariadb-server dovecot-imapd; }
+echo "deb $mirror bookworm main" >/etc/apt/sources.list
 printf '#!/bin/sh\nexit 101\n' >/usr/sbin/policy-rc.d
 chmod 755 /usr/sbin/policy-rc.d
 apt-get -q update
 apt-get -q -y dist-upgrade
-apt-get -q -y --no-install-recommends install \
-    systemd systemd-sysv dbus iproute2 nginx postgresql mariadb-server dovecot-imapd
+apt-get -q -y --no-install-recommends install systemd systemd-sysv dbus iproute2 "$@"
 rm /usr/sbin/policy-rc.d
 
 # LXC sets the network up, and the container's apt is the tests' alone. Each test enables the services that it is about.
 systemctl mask systemd-networkd.service apt-daily.timer apt-daily-upgrade.timer console-getty.service
-systemctl disable nginx.service postgresql.service mariadb.service dovecot.service
+[ -z "$usual" ] || systemctl disable nginx.service postgresql.service mariadb.service dovecot.service
 
-echo "deb $2 trixie main" >/etc/apt/sources.list
+echo "deb $mirror trixie main" >/etc/apt/sources.list
 apt-get -q update
 apt-cache dumpavail | sed -n 's/^Package: //p' | sort -u >/tmp/available
 apt-get -s dist-upgrade >/tmp/simulated
