@@ -15,6 +15,7 @@ bench_command() {
     if [[ " ${projects[*],,} " == *" bench/patch/"* ]]; then need_packages ansible-core; fi
     if [[ " ${projects[*],,} " == *" bench/"@(dashboard|homelab)/* ]]; then need_packages chromium-headless-shell; fi
     if [[ " ${projects[*],,} " == *" bench/schedules/"* ]]; then need_packages libfaketime; fi
+    if [[ " ${projects[*],,} " == *" bench/unattended/"* ]]; then need_packages libfaketime curl gpg gpg-agent iproute2; fi
     trap end_compiler EXIT
     # The benchmarks start these as programs; the exploration starts none, and failover those that it builds itself.
     if [[ ${projects[*],,} != bench/@(explore/explore|failover/failover).csproj ]]; then
@@ -24,6 +25,7 @@ bench_command() {
         build_agent
         await_bases
     fi
+    if [[ " ${projects[*],,} " == *" bench/unattended/"* ]]; then publish_built Ctl; fi
     if [[ " ${projects[*],,} " == *" bench/scale/"* ]]; then quiet_build build src/Silo; fi
     if [[ " ${projects[*],,} " == *" bench/chaos/"* ]]; then
         quiet_build build src/Silo

@@ -1,0 +1,153 @@
+using System.Globalization;
+using NannyOrleans.Bench.Unattended.World;
+using static NannyOrleans.Bench.Unattended.Contenders.Installation;
+
+namespace NannyOrleans.Bench.Unattended.Contenders;
+
+/// <summary>Moves the clock only while the agents have no job, so that all work takes its real time. It judges nothing.</summary>
+internal sealed class Pace(Installation installation, JumpingClock clock)
+{
+    private static readonly TimeSpan Step = TimeSpan.FromSeconds(65);
+    private static readonly TimeSpan Unnoticed = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan AfterJob = TimeSpan.FromMilliseconds(400);
+    private static readonly TimeSpan ServersTick = TimeSpan.FromMilliseconds(1100);
+
+    /// <summary>The id that the server has for each machine.</summary>
+    public Dictionary<Machine, string> Ids { get; } = [];
+
+    /// <summary>Waits until the server knows all machines, and has checked them.</summary>
+    public async Task Begin()
+    {
+        await UntilHostsReport(DateTimeOffset.MinValue);
+        await Settle();
+    }
+
+    /// <summary>Lets the time pass until a moment, and then the work that is due.</summary>
+    public async Task Jump(DateTimeOffset to)
+    {
+        var isLong = to - clock.Now > TimeSpan.FromHours(5);
+        await SetClock(to);
+        if (isLong)
+        {
+            // The server's daily download of advisories has a timer that does not notice a jump.
+            await installation.Post("/api/advisories/download", new { });
+            await Until("the advisories", async () => !(await installation.Get("/api/advisories")).GetProperty("is_busy").GetBoolean());
+        }
+
+        await Settle();
+    }
+
+    /// <summary>Waits for the second search for alerts from now on: the messages that are due have gone out then.</summary>
+    public async Task UntilMessagesAreSent()
+    {
+        await UntilSearched();
+        await UntilSearched();
+    }
+
+    /// <summary>Goes on minute by minute while something waits for the clock, such as a run or a second round of probes.</summary>
+    private async Task Settle()
+    {
+        while (true)
+        {
+            var done = installation.JobsDone;
+            await Task.WhenAll(Machine.Hosts.Select(Discover));
+            await UntilIdle(AfterJob);
+            if (installation.JobsDone > done)
+            {
+                continue;
+            }
+
+            if (!await HasOpenWork())
+            {
+                break;
+            }
+
+            await UntilIdle(ServersTick);
+            if (installation.JobsDone == done)
+            {
+                await SetClock(clock.Now + Step);
+            }
+        }
+
+        // A host that was silent only because of a jump must be seen well before the next one.
+        await UntilSearched();
+    }
+
+    // The agents start again after a jump: their timers would not notice it, and their connections would time out.
+    // Not before it, or the server would take them for silent all that time.
+    private async Task SetClock(DateTimeOffset to)
+    {
+        var isNoticed = to - clock.Now > Unnoticed;
+        await clock.Set(to);
+        if (!isNoticed)
+        {
+            return;
+        }
+
+        await installation.StopAgents();
+        var stoppedAt = clock.Now;
+        installation.StartAgents();
+        await installation.RenewToken();
+        await UntilHostsReport(since: stoppedAt);
+    }
+
+    // A report is what makes the server start the checks and probes that are due.
+    private async Task Discover(Machine host)
+    {
+        var from = clock.Now;
+        await Until($"the connection of {host}", () => installation.TryPost($"/api/agents/{Ids[host]}/discover"));
+        await Until($"a report of {host}", async () => Time(Text(await installation.Get($"/api/agents/{Ids[host]}"), "last_seen")) > from);
+    }
+
+    private async Task UntilIdle(TimeSpan quiet)
+    {
+        var (since, done) = (clock.Now, installation.JobsDone);
+        await Until("the agents' jobs", () =>
+        {
+            if (installation.HasJobs() || installation.JobsDone > done)
+            {
+                (since, done) = (clock.Now, installation.JobsDone);
+            }
+
+            return Task.FromResult(clock.Now - since >= quiet);
+        });
+    }
+
+    private async Task<bool> HasOpenWork()
+    {
+        foreach (var schedule in (await installation.Get("/api/schedules")).EnumerateArray())
+        {
+            var status = Text(schedule, "current", "status");
+            var isWaiting = status is "awaiting-approval" or "ready" && Time(Text(schedule, "current", "start")) > clock.Now;
+            var isDue = status is "" && Text(schedule, "next", "start") is { Length: > 0 } next && Time(next) <= clock.Now;
+            if ((status.Length > 0 && !isWaiting) || isDue || Text(schedule, "download", "waiting") is not ("" or "0"))
+            {
+                return true;
+            }
+        }
+
+        var watches = await Task.WhenAll(Machine.Guests.Select(guest => installation.Get($"/api/agents/{Ids[guest]}/aftercare")));
+        return watches.Any(watch => Text(watch, "state") is "watched");
+    }
+
+    private Task UntilHostsReport(DateTimeOffset since) => Until("the hosts' reports", async () =>
+    {
+        var rows = (await installation.Get("/api/agents?fields=id,name,last_seen")).EnumerateArray().ToLookup(row => Text(row, "name"));
+        foreach (var machine in Machine.All.Where(machine => rows.Contains(machine.Name)))
+        {
+            Ids[machine] = Text(rows[machine.Name].First(), "id");
+        }
+
+        return Ids.Count == Machine.All.Count && Machine.Hosts.All(host => Time(Text(rows[host.Name].First(), "last_seen")) > since);
+    });
+
+    private Task UntilSearched()
+    {
+        var from = clock.Now;
+        return Until("a search for alerts", async () => Time(Text(await installation.Get("/api/alerts/search"), "succeeded_at")) > from);
+    }
+
+    /// <summary>Reads a time of the API; the earliest one for none.</summary>
+    public static DateTimeOffset Time(string text) =>
+        text.Length is 0 ? DateTimeOffset.MinValue : DateTimeOffset.Parse(text, CultureInfo.InvariantCulture);
+}

@@ -1,0 +1,36 @@
+#!/bin/sh
+# A guest without NannyOrleans: others.sh set-up|unattended-upgrades|mail|next-debian
+set -eu
+case $1 in
+    set-up)
+        apt-get -qq --no-install-recommends install needrestart unattended-upgrades >/dev/null
+        # shellcheck disable=SC2016 # Perl
+        echo '$nrconf{restart} = "a";' >/etc/needrestart/conf.d/automatic.conf
+        cat >/etc/apt/apt.conf.d/52unattended-upgrades-local <<'END'
+Unattended-Upgrade::Origins-Pattern { "origin=Debian,codename=${distro_codename}-updates"; };
+Unattended-Upgrade::Mail "root";
+Unattended-Upgrade::MailReport "only-on-error";
+Unattended-Upgrade::Automatic-Reboot "true";
+Dpkg::Options { "--force-confdef"; "--force-confold"; };
+END
+        printf '#!/bin/sh\ncat >>/var/mail/owner\n' >/usr/sbin/sendmail
+        chmod 755 /usr/sbin/sendmail
+        ;;
+    unattended-upgrades)
+        # As the two daily timers do it. Neither mails about a mirror that is down.
+        apt-get -qq update >/dev/null 2>&1 || true
+        unattended-upgrade >/dev/null 2>&1 || true
+        ;;
+    mail)
+        [ ! -e /var/mail/owner ] || { sed -n 's/^Subject: //p' /var/mail/owner && rm /var/mail/owner; }
+        ;;
+    next-debian)
+        # By hand, as Debian's release notes say. The owner sits at the terminal, and corrects the socket of PHP.
+        sed -i 's/bookworm/trixie/' /etc/apt/sources.list
+        apt-get -qq update
+        apt-get -qq --no-install-recommends -o Dpkg::Options::=--force-confold dist-upgrade >/dev/null 2>&1
+        sed -i 's/php8.2-fpm.sock/php-fpm.sock/' /etc/nginx/sites-available/default
+        apt-get -qq autoremove >/dev/null 2>&1
+        systemctl restart php8.4-fpm nginx
+        ;;
+esac

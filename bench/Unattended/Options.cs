@@ -1,0 +1,62 @@
+using System.Globalization;
+
+namespace NannyOrleans.Bench.Unattended;
+
+/// <summary>The command line.</summary>
+/// <param name="Seed">Decides in which week each thing happens.</param>
+/// <param name="Weeks">The length of the year.</param>
+/// <param name="With">Who installs the updates.</param>
+/// <param name="Programs">The clone whose programs and manual are used.</param>
+internal sealed record Options(int Seed, int Weeks, string With, Programs Programs)
+{
+    public const string Nanny = "nannyorleans";
+    public const string UnattendedUpgrades = "unattended-upgrades";
+    public const string ShellLoop = "loop";
+
+    public const string Usage = """
+        Usage: ./nanny bench unattended [--seed NUMBER] [--weeks 6..52] [--with nannyorleans|unattended-upgrades|loop] [--clone DIR]
+
+        Plays a homelab through a year, and judges it from outside. The default is seed 1, 52 weeks, with NannyOrleans.
+        A shorter year has each kind of event too. --clone takes the built programs and the manual of another clone.
+        """;
+
+    /// <summary>Reads it; null when it is wrong.</summary>
+    public static Options? Read(string[] words)
+    {
+        var options = new Options(1, 52, Nanny, new Programs(Programs.ThisClone));
+        foreach (var pair in words.Chunk(2))
+        {
+            var isNumber = int.TryParse(pair[^1], CultureInfo.InvariantCulture, out var number);
+            options = pair switch
+            {
+                ["--seed", _] when isNumber => options with { Seed = number },
+                ["--weeks", _] when number is >= 6 and <= 52 => options with { Weeks = number },
+                ["--with", Nanny or UnattendedUpgrades or ShellLoop] => options with { With = pair[1] },
+                ["--clone", var clone] => options with { Programs = new Programs(Path.GetFullPath(clone)) },
+                _ => null,
+            };
+            if (options is null)
+            {
+                return null;
+            }
+        }
+
+        return options;
+    }
+}
+
+/// <summary>Where the built programs of a clone are. The lab is always this clone's.</summary>
+internal sealed record Programs(string Root)
+{
+    public static string ThisClone => AppContext.BaseDirectory[..AppContext.BaseDirectory.LastIndexOf("/bench/", StringComparison.Ordinal)];
+
+    public static string Lab => $"{ThisClone}/artifacts/lab/nanny-lab";
+
+    public string Server => $"{Root}/artifacts/api/nanny-api";
+
+    public string Agent => $"{Root}/artifacts/agent/nannyagent";
+
+    public string Ctl => $"{Root}/artifacts/ctl/nannyctl";
+
+    public string FirstHour => $"{Root}/docs/first-hour.md";
+}

@@ -1,0 +1,87 @@
+using NannyOrleans.Bench.Unattended.Contenders;
+using NannyOrleans.Bench.Unattended.Judging;
+using NannyOrleans.Bench.Unattended.World;
+
+namespace NannyOrleans.Bench.Unattended;
+
+/// <summary>The homelab's owner. They repair what is broken, whether they were told or not, and give the passphrase.</summary>
+internal sealed class Owner(Homelab homelab, IContender contender, Judge judge)
+{
+    private bool hasPinnedImage;
+
+    /// <summary>Does what the machines need of a person. False when that is nothing.</summary>
+    public async Task<bool> Attend(IReadOnlyDictionary<Machine, Truth> truths)
+    {
+        var hasActed = false;
+        foreach (var (machine, truth) in truths)
+        {
+            if (machine == Machine.Vault && (truth.Trouble is not null || judge.IsOwnerToldOfOldCode))
+            {
+                await Unlock(restartsFirst: judge.IsOwnerToldOfOldCode);
+                hasActed = true;
+            }
+            else if (truth.Trouble is not null)
+            {
+                await Repair(machine, homelab.Published.FirstOrDefault(release => release.IsBad && truth.Has(release)));
+                await contender.Check(machine);
+                hasActed = true;
+            }
+        }
+
+        return hasActed;
+    }
+
+    /// <summary>Ends the pin of a bad image when its fix is out. That of a package names one version, and needs no end.</summary>
+    public async Task EndPins(IReadOnlyList<Release> published)
+    {
+        if (hasPinnedImage && published.Any(release => release.Source is Release.Image))
+        {
+            hasPinnedImage = false;
+            await homelab.Run(Machine.Shop, "repair", "project");
+        }
+    }
+
+    private async Task Unlock(bool restartsFirst)
+    {
+        judge.NoteAction($"{(restartsFirst ? "restarts and unlocks" : "unlocks")} {Machine.Vault}", isNeeded: true);
+        if (restartsFirst)
+        {
+            await Restart(Machine.Vault);
+        }
+
+        await homelab.Run(Machine.Vault, "unlock");
+    }
+
+    private async Task Repair(Machine machine, Release? bad)
+    {
+        // Nothing can take a container with a bind mount back by itself.
+        judge.NoteAction($"repairs {machine}", isNeeded: machine == Machine.Files && bad is not null);
+        if (bad is { Source: Release.Image })
+        {
+            hasPinnedImage = true;
+            await homelab.Run(machine, "repair", "project", $"{bad.Number - 1}");
+        }
+        else if (bad is not null)
+        {
+            await homelab.Run(machine, "repair", ["package", bad.Source, $"{bad.Number}", .. homelab.Mirror.FilesBefore(bad)]);
+            await Restart(machine);
+        }
+        else if (machine == Machine.Shop || machine == Machine.Wiki)
+        {
+            await homelab.Run(machine, "repair", machine == Machine.Shop ? "project" : "php-socket");
+        }
+        else
+        {
+            await Restart(machine);
+        }
+
+        judge.NoteRepair(machine, bad);
+        for (var tries = 0; tries < 60 && (await homelab.Use(machine)).ExitCode is not 0; tries++)
+        {
+            await Task.Delay(TimeSpan.FromSeconds(1));
+        }
+    }
+
+    private Task<string> Restart(Machine guest) =>
+        Command.Run(homelab.OnHost(homelab.HostOf(guest), guest == Machine.Vm ? "qm" : "pct", "reboot", $"{guest.Vmid}"));
+}

@@ -1,0 +1,25 @@
+using NannyOrleans.Bench.Unattended;
+using NannyOrleans.Bench.Unattended.Contenders;
+using NannyOrleans.Bench.Unattended.Judging;
+using NannyOrleans.Bench.Unattended.World;
+
+if (Options.Read(args) is not { } options)
+{
+    Console.Error.WriteLine(Options.Usage);
+    return args is ["--help"] ? 0 : 2;
+}
+
+var scenario = new Scenario(options.Seed, options.Weeks, DateTimeOffset.UtcNow);
+Console.WriteLine($"{options.With}, seed {options.Seed}, {options.Weeks} weeks from {scenario.Start:yyyy-MM-dd}");
+
+await using var homelab = await Homelab.Up();
+await using IContender contender = options.With switch
+{
+    Options.UnattendedUpgrades => new UnattendedUpgrades(homelab),
+    Options.ShellLoop => new ShellLoop(homelab),
+    _ => new Nanny(homelab, options.Programs),
+};
+var judge = new Judge(Console.WriteLine);
+await new Year(scenario, homelab, contender, judge).Play();
+judge.Score.Print();
+return 0;
