@@ -65,6 +65,14 @@ internal static class ContainerConfig
             text.Append(CultureInfo.InvariantCulture, $"{key} = {mib}M\n");
         }
 
+        if (PackageLayers.AreIn(new ContainerFiles(container).Below))
+        {
+            // All containers share the 200 keys that the kernel gives their root, and systemd takes two for each service.
+            LabDirectory.Replace($"{container}/keys.conf", "[Service]\nKeyringMode=inherit\n", LabDirectory.Readable);
+            text.Append(CultureInfo.InvariantCulture,
+                $"lxc.mount.entry = {container}/keys.conf etc/systemd/system/service.d/lab-keys.conf none bind,create=file 0 0\n");
+        }
+
         foreach (var (source, target) in BindMounts(directory, conf))
         {
             text.Append(CultureInfo.InvariantCulture, $"lxc.mount.entry = {source} {target.TrimStart('/')} none bind,create=dir 0 0\n");
