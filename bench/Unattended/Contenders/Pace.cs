@@ -12,6 +12,8 @@ internal sealed class Pace(Installation installation, JumpingClock clock)
     private static readonly TimeSpan AfterJob = TimeSpan.FromMilliseconds(400);
     private static readonly TimeSpan ServersTick = TimeSpan.FromMilliseconds(1100);
 
+    private DateTimeOffset searchedAt;
+
     /// <summary>The id that the server has for each machine.</summary>
     public Dictionary<Machine, string> Ids { get; } = [];
 
@@ -26,6 +28,12 @@ internal sealed class Pace(Installation installation, JumpingClock clock)
     public async Task Jump(DateTimeOffset to)
     {
         var isLong = to - clock.Now > TimeSpan.FromHours(5);
+        if (to - clock.Now > Unnoticed)
+        {
+            // A host that was silent only because of the last jump must be seen well first, by a search that began after that.
+            await UntilSearched(after: searchedAt);
+        }
+
         await SetClock(to);
         if (isLong)
         {
@@ -40,8 +48,8 @@ internal sealed class Pace(Installation installation, JumpingClock clock)
     /// <summary>Waits for the second search for alerts from now on: the messages that are due have gone out then.</summary>
     public async Task UntilMessagesAreSent()
     {
-        await UntilSearched();
-        await UntilSearched();
+        await UntilSearched(after: clock.Now);
+        await UntilSearched(after: searchedAt);
     }
 
     /// <summary>Goes on minute by minute while something waits for the clock, such as a run or a second round of probes.</summary>
@@ -69,8 +77,7 @@ internal sealed class Pace(Installation installation, JumpingClock clock)
             }
         }
 
-        // A host that was silent only because of a jump must be seen well before the next one.
-        await UntilSearched();
+        await UntilSearched(after: clock.Now);
     }
 
     // The agents start again after a jump: their timers would not notice it, and their connections would time out.
@@ -141,11 +148,11 @@ internal sealed class Pace(Installation installation, JumpingClock clock)
         return Ids.Count == Machine.All.Count && Machine.Hosts.All(host => Time(Text(rows[host.Name].First(), "last_seen")) > since);
     });
 
-    private Task UntilSearched()
+    private Task UntilSearched(DateTimeOffset after) => Until("a search for alerts", async () =>
     {
-        var from = clock.Now;
-        return Until("a search for alerts", async () => Time(Text(await installation.Get("/api/alerts/search"), "succeeded_at")) > from);
-    }
+        searchedAt = Time(Text(await installation.Get("/api/alerts/search"), "succeeded_at"));
+        return searchedAt > after;
+    });
 
     /// <summary>Reads a time of the API; the earliest one for none.</summary>
     public static DateTimeOffset Time(string text) =>
