@@ -13,6 +13,12 @@ internal sealed record GuestLook(
 {
     private const int MostProbes = 1500;
 
+    /// <summary>The sockets that listen, and the ports that containers publish.</summary>
+    public IReadOnlyList<Listener> Listeners { get; init; } = [];
+
+    /// <summary>How much its processes have worked; null when that was not looked at.</summary>
+    public GuestLoad? Load { get; init; }
+
     /// <summary>A look that has nothing but results.</summary>
     public static GuestLook Of(params ProbeResult[] probes) => new(probes, new Dictionary<string, UnitSeen>(), []);
 
@@ -51,7 +57,13 @@ internal sealed record GuestLook(
         var firstPicked = FirstPickedPort(rows);
         var processes = Facts(rows, "@process").Select(ProcessSeen.Parse).OfType<ProcessSeen>().ToList();
         probes.AddRange(Facts(rows, "@port").Select(fields => PortOf(fields, units, processes, firstPicked)).OfType<ProbeResult>());
-        return new([.. probes.DistinctBy(probe => probe.Name).Take(MostProbes)], units, processes);
+        var sockets = Facts(rows, "@socket").Select(Listener.OfSocket);
+        var published = Facts(rows, "@published").Select(Listener.OfContainer);
+        return new([.. probes.DistinctBy(probe => probe.Name).Take(MostProbes)], units, processes)
+        {
+            Listeners = [.. sockets.Concat(published).OfType<Listener>().OrderBy(listener => listener.Port).Take(MostProbes)],
+            Load = GuestLoad.Parse(Facts(rows, "@clock").FirstOrDefault(), Facts(rows, "@work").Take(MostProbes)),
+        };
     }
 
     public static bool IsPort(ProbeResult probe) =>

@@ -86,6 +86,12 @@ internal static class LaterVerdict
             return true;
         }
 
+        // Any service may be behind a site.
+        if (AnswerProbes.IsAnswer(new(name)) || name is ProbeScript.Forwarding or ProbeScript.Forwarding6)
+        {
+            return true;
+        }
+
         if (order.Before?.Any(probe => probe.Name == name && probe.Owner is { } owner && asked.Contains(owner)) is true)
         {
             return true;

@@ -85,7 +85,33 @@ internal sealed partial class NetworkProbes(IReadOnlyList<IPAddress> addresses, 
         return hasText ? null : "the text is missing";
     }
 
-    private async Task<Stream> Connect(int port, CancellationToken limit)
+    /// <summary>Sends a datagram, and gives the beginning of the reply; empty when there is none.</summary>
+    public async Task<byte[]> Exchange(int port, byte[] datagram, TimeSpan time, CancellationToken stopping)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(stopping);
+        limit.CancelAfter(time);
+        foreach (var address in addresses)
+        {
+            try
+            {
+                using var socket = await Open(address.AddressFamily, SocketType.Dgram);
+                await socket.ConnectAsync(address, port, limit.Token);
+                await socket.SendAsync(datagram, limit.Token);
+                var reply = new byte[4096];
+                var length = await socket.ReceiveAsync(reply, limit.Token);
+                return reply[..length];
+            }
+            catch (Exception e) when (e is SocketException or IOException or UnauthorizedAccessException or OperationCanceledException)
+            {
+                stopping.ThrowIfCancellationRequested();
+            }
+        }
+
+        return [];
+    }
+
+    /// <summary>Connects to the first address that takes the connection.</summary>
+    public async Task<Stream> Connect(int port, CancellationToken limit)
     {
         string? problem = null;
         foreach (var address in addresses)
@@ -93,7 +119,7 @@ internal sealed partial class NetworkProbes(IReadOnlyList<IPAddress> addresses, 
             Socket? socket = null;
             try
             {
-                socket = await Open(address.AddressFamily);
+                socket = await Open(address.AddressFamily, SocketType.Stream);
                 await socket.ConnectAsync(address, port, limit);
                 var stream = new NetworkStream(socket, ownsSocket: true);
                 socket = null;
@@ -113,12 +139,12 @@ internal sealed partial class NetworkProbes(IReadOnlyList<IPAddress> addresses, 
     }
 
     // A socket stays in the namespace that it was made in. The thread that enters the container's ends at once.
-    private async Task<Socket> Open(AddressFamily family)
+    private async Task<Socket> Open(AddressFamily family, SocketType type)
     {
-        const int NetworkNamespace = 0x40000000, Inet = 2, Inet6 = 10, StreamCloseOnExec = 0x80001;
+        const int NetworkNamespace = 0x40000000, Inet = 2, Inet6 = 10, CloseOnExec = 0x80000;
         if (process is null)
         {
-            return new(family, SocketType.Stream, ProtocolType.Tcp);
+            return new(family, type, type is SocketType.Stream ? ProtocolType.Tcp : ProtocolType.Udp);
         }
 
         using var network = File.OpenHandle($"/proc/{process}/ns/net");
@@ -128,7 +154,7 @@ internal sealed partial class NetworkProbes(IReadOnlyList<IPAddress> addresses, 
         {
             if (Enter(network, NetworkNamespace) is 0)
             {
-                descriptor = MakeSocket(domain, StreamCloseOnExec, 0);
+                descriptor = MakeSocket(domain, (int)type | CloseOnExec, 0); // Linux numbers these two types as .NET does
             }
         });
         thread.Start();

@@ -42,6 +42,9 @@ internal sealed class ProbeFindings(IReadOnlyList<ProbeResult> before, GuestLook
     private readonly Dictionary<string, ProbeResult> earlier = ByName(before);
     private readonly Dictionary<string, ProbeResult> present = ByName(look.Probes);
 
+    /// <summary>True when the guest's processes work as they do while a program starts or converts its data.</summary>
+    public bool IsBusy { get; init; }
+
     /// <summary>Lists what is worse. What failed before is not.</summary>
     public List<Finding> All()
     {
@@ -65,15 +68,12 @@ internal sealed class ProbeFindings(IReadOnlyList<ProbeResult> before, GuestLook
             findings = findings.ConvertAll(finding => IsLatePort(finding) ? finding with { Weight = Weight.Unsteady } : finding);
         }
 
-        // A proxy answers so for a service that is starting, and for one that has failed.
-        if (findings.Exists(finding => GuestLook.IsUnit(finding.Probe) && finding.Weight is Weight.Evidence or Weight.Unsteady))
-        {
-            return findings.ConvertAll(
-                finding => IsUnavailable(finding.Probe.Problem) ? finding with { Weight = Weight.Evidence } : finding);
-        }
-
-        return findings;
+        var others = findings.FindAll(finding => !IsOfAnswer(finding.Probe));
+        return findings.ConvertAll(finding => IsOfAnswer(finding.Probe) ? WeighAnswer(finding, others) : finding);
     }
+
+    /// <summary>True for a failure that a service which is starting causes just as one that is broken does.</summary>
+    public static bool IsOfAnswer(ProbeResult failed) => AnswerProbes.IsAnswer(failed) || IsUnavailable(failed.Problem);
 
     /// <summary>Says why the findings are no reason to go back; null when they are one, or there are none.</summary>
     public static string? Doubt(IReadOnlyList<Finding> findings)
@@ -110,6 +110,49 @@ internal sealed class ProbeFindings(IReadOnlyList<ProbeResult> before, GuestLook
 
     private static Finding Found(ProbeResult probe, string problem, Weight weight) => new(new(probe.Name, problem), weight);
 
+    // A bad answer does not say why. The rest of the guest does.
+    private Finding WeighAnswer(Finding answer, List<Finding> others)
+    {
+        if (answer.Weight is not Weight.Evidence)
+        {
+            return answer;
+        }
+
+        if (look.Units.Values.Any(unit => unit.AsksForPassword && earlier.GetValueOrDefault(unit.Name)?.Problem is null))
+        {
+            return answer with { Weight = Weight.Password };
+        }
+
+        if (others.Exists(other => other.Weight is Weight.Evidence))
+        {
+            return answer;
+        }
+
+        if (others.Exists(other => other.Weight is Weight.Unsteady))
+        {
+            return answer with { Weight = Weight.Unsteady };
+        }
+
+        var isClosedInside = AnswerProbes.IsAnswer(answer.Probe) && AnswerProbes.IsClosedInside(earlier[answer.Probe.Name], look);
+        if (IsBusy || isClosedInside || look.Units.Values.Any(IsStartingAnew))
+        {
+            return answer with { Weight = Weight.Starting };
+        }
+
+        return others.Exists(HasEndedForUnclearReason) ? answer with { Weight = Weight.Doubt } : answer;
+    }
+
+    // A one-shot unit counts, since it may be a migration. A timer's job does not.
+    private bool IsStartingAnew(UnitSeen unit) =>
+        unit.IsStarting
+        && !unit.TriggeredBy.Contains(".timer", StringComparison.Ordinal)
+        && earlier.GetValueOrDefault(unit.Name)?.Kind is not ProbeKind.Restless;
+
+    private bool HasEndedForUnclearReason(Finding finding) =>
+        finding.Weight is Weight.Doubt
+        && earlier.ContainsKey(finding.Probe.Name)
+        && look.Units.GetValueOrDefault(finding.Probe.Name) is { IsOneShot: false, IsTimer: false };
+
     private Finding? Of(string name)
     {
         var old = earlier.GetValueOrDefault(name);
@@ -143,7 +186,18 @@ internal sealed class ProbeFindings(IReadOnlyList<ProbeResult> before, GuestLook
             return Found(now, problem, Weight.Doubt); // it was not asked before
         }
 
-        return Found(now, problem, IsUnavailable(problem) ? Weight.Starting : Weight.Evidence);
+        if (AnswerProbes.IsAnswer(now))
+        {
+            return old is null ? null : BadAnswer(old, problem, mayBeOutside: now.Kind is ProbeKind.Outside);
+        }
+
+        return Found(now, problem, Weight.Evidence);
+    }
+
+    private static Finding BadAnswer(ProbeResult old, string problem, bool mayBeOutside)
+    {
+        var isUnclear = mayBeOutside || old.Kind is ProbeKind.Restless;
+        return Found(old, problem, isUnclear ? Weight.Doubt : Weight.Evidence);
     }
 
     private static Weight WeightOfDns(ProbeResult now, ProbeResult? old)
@@ -214,6 +268,16 @@ internal sealed class ProbeFindings(IReadOnlyList<ProbeResult> before, GuestLook
             return MissingPort(old);
         }
 
+        if (AnswerProbes.IsAnswer(old))
+        {
+            return MissingAnswer(old);
+        }
+
+        if (old.Name is ProbeScript.Forwarding or ProbeScript.Forwarding6)
+        {
+            return Found(old, "it is off", Weight.Evidence);
+        }
+
         if (old.Name is ProbeScript.Dns)
         {
             return null; // its sources name no host any more
@@ -225,6 +289,18 @@ internal sealed class ProbeFindings(IReadOnlyList<ProbeResult> before, GuestLook
         }
 
         return Found(old, Gone, old.Kind is ProbeKind.Outside ? Weight.Outside : Weight.Evidence);
+    }
+
+    // Where its port or a container is gone, that probe is the one to say so.
+    private Finding? MissingAnswer(ProbeResult old)
+    {
+        var port = AnswerProbes.PortOf(old);
+        if ((earlier.ContainsKey(port) && !present.ContainsKey(port)) || HasStoppedContainer())
+        {
+            return null;
+        }
+
+        return BadAnswer(old, AnswerProbes.NoAnswer, mayBeOutside: false);
     }
 
     private Finding? MissingUnit(ProbeResult old)

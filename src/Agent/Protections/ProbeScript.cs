@@ -21,11 +21,15 @@ internal static class ProbeScript
     /// <summary>The probe that Podman lists its containers. It has no daemon, so the probe is there only while a container runs.</summary>
     public const string Podman = "Podman";
 
+    /// <summary>The probes that a guest routes. Each is there only while its forwarding is on.</summary>
+    public const string Forwarding = "IPv4 forwarding", Forwarding6 = "IPv6 forwarding";
+
     // It prints a line for each probe: its name and, after a tab, its problem. A line that begins with @ has facts, which GuestLook reads.
     // Left out is what comes and goes by itself: units of one connection, of a login or of one command, and ports of the usual ephemeral
     // range, of DHCP clients and of forwarded displays. The arguments are the configured commands.
     // An engine is asked only while it runs: a question would start it. A container has the name of its service, which outlives it.
     // Of the processes of one name, the 50 newest are listed.
+    // A socket's program is a holder other than systemd. The kernel lists the sockets that listen first.
     // When a start that asks for a password times out, its request is left behind or is removed. The time of either tells whose it was.
     // The boot makes the requests' directory, but not at the end of a long start.
     public const string Text = """
@@ -47,6 +51,8 @@ internal static class ProbeScript
             if ip -o address | grep -qw dynamic || grep -qx -e dhclient -e dhcpcd -e udhcpc /proc/[0-9]*/comm; then from=dhcp; fi
             printf '@route\t%s\n' "$from"
         fi
+        ! grep -qx '[1-9]' /proc/sys/net/ipv4/ip_forward || echo 'IPv4 forwarding'
+        ! grep -qx '[1-9]' /proc/sys/net/ipv6/conf/all/forwarding || echo 'IPv6 forwarding'
         name=$(grep -rhE '^[^#]*https?://' /etc/apt/sources.list* /etc/yum.repos.d /etc/zypp/repos.d /etc/pacman.d/mirrorlist \
             /etc/apk/repositories | sed -n 's|.*://\([^/@]*@\)\{0,1\}\([A-Za-z][A-Za-z0-9.-]*\).*|\2|p' | head -n 1)
         [ -z "$name" ] || printf '@dns\t%s\t%s\t%s\n' "$(timeout 5 getent hosts "$name" >/dev/null || echo "$name is not resolved")" \
@@ -114,14 +120,36 @@ internal static class ProbeScript
                 com.docker.compose.oneoff com.docker.swarm.service.name io.kubernetes.pod.name PODMAN_SYSTEMD_UNIT; do
                 format="$format|{{printf \"%q\" (index .Config.Labels \"$label\")}}"
             done
+            format="$format|{{json .NetworkSettings.Ports}}"
             found=$(timeout 15 "$1" container inspect -f "$format" $ids) || [ -n "$found" ] || return
             printf '%s\n' "$found" | awk -F '|' -v OFS='\t' "$started"'
+                function listens(file, port,  line, words, found) {
+                    while (!found && (getline line <file) > 0 && split(line, words, " ") && words[4] ~ /^(st|0A)$/) {
+                        found = words[2] ~ sprintf(":%04X$", port)
+                    }
+                    close(file)
+                    return found
+                }
+                function published(  file, program, parts, count, i, inner, address, is_open, listed) {
+                    file = "/proc/" $7 "/comm"; getline program <file; close(file)
+                    count = split($17, parts, /[{},]/)
+                    for (i = 1; i <= count && listed < 64; i++) {
+                        if (parts[i] ~ /^[0-9]+\//) split(parts[i], inner, /[:\/]/)
+                        if (sub(/^HostIp:/, "", parts[i])) address = parts[i]
+                        if (!sub(/^HostPort:/, "", parts[i]) || (inner[2] != "tcp" && parts[i] != "53")) continue
+                        file = "/proc/" $7 "/net/tcp"
+                        is_open = inner[2] != "tcp" || listens(file, inner[1]) || listens(file "6", inner[1])
+                        print "@published", $1, inner[2], address, parts[i], inner[1], program, is_open
+                        listed++
+                    }
+                }
                 NR == 1 { now = started("self") }
                 { gsub(/["\t]/, ""); sub(/^\//, "") }
-                NF != 16 || $13 == "True" || $15 != "" || ($9 == "true" && $10 $16 == "") || ($14 != "" && $2 != "running") { next }
+                NF != 17 || $13 == "True" || $15 != "" || ($9 == "true" && $10 $16 == "") || ($14 != "" && $2 != "running") { next }
                 $10 != "" { $1 = $10 "-" $11 "-" $12 }
                 $14 != "" { $1 = $14 }
                 $14 $16 != "" { $8 = "always" }
+                $2 == "running" { published() }
                 { since = started($7 + 0); gsub(/[^0-9]/, "", $6) }
                 { print "@container", $1, $2, $3, $4, $5, $6, $7, (since == "" ? 0 : int((now - since) / 100)), $8, $16 }'
         }
@@ -137,13 +165,14 @@ internal static class ProbeScript
         fi
         printf '@range\t%s\n' "$(cat /proc/sys/net/ipv4/ip_local_port_range)"
         {
-            cat /proc/net/tcp /proc/net/tcp6 | awk '$4 == "0A" && sub(/.*:/, "", $2) && $2 ~ /^[0-7]/ { print "tcp", $2, $10 }'
-            cat /proc/net/udp /proc/net/udp6 | awk '$4 == "07" && sub(/.*:/, "", $2) && $2 ~ /^0[01]/ { print "udp", $2, $10 }'
+            cat /proc/net/tcp /proc/net/tcp6 | awk '$4 == "0A" && sub(/:/, " ", $2) && $2 ~ / [0-7]/ { print "tcp", $2, $10 }'
+            cat /proc/net/udp /proc/net/udp6 | awk '$4 == "07" && sub(/:/, " ", $2) && $2 ~ / 0[01]/ { print "udp", $2, $10 }'
             timeout 10 ls -l /dev/null /proc/[0-9]*/fd
-        } | awk '
-            $1 == "tcp" || $1 == "udp" { ports["socket:[" $3 "]"] = $1 "\t" $2; next }
+        } | awk -v init="$(cat /proc/1/comm)" '
+            $1 == "tcp" || $1 == "udp" { socket = "socket:[" $4 "]"; ports[socket] = $1 "\t" $3; bound[socket] = $1 "\t" $2 "\t" $3; next }
             /^\/proc\// { split($0, path, "/"); pid = path[3]; next }
             ($NF in ports) && (!($NF in holders) || pid == 1) { holders[$NF] = pid }
+            ($NF in ports) && !($NF in servers) && (pid != 1 || init != "systemd") { servers[$NF] = pid }
             END {
                 for (socket in ports) {
                     pid = holders[socket]; name = ""; group = ""
@@ -152,12 +181,18 @@ internal static class ProbeScript
                     while (pid > 1 && (getline line <file) > 0) if (line ~ /[.](service|scope)/) group = line
                     close(file)
                     print "@port\t" ports[socket] "\t" name "\t" group "\t" pid
+                    name = ""; file = "/proc/" servers[socket] "/comm"; if (servers[socket] != "") getline name <file; close(file)
+                    print "@socket\t" bound[socket] "\t" name
                 }
             }' | sort -u
         cat /proc/[0-9]*/stat | awk '
             { name = rest = $0; sub(/.*\) /, "", rest); split(rest, words, " ") }
-            words[1] != "Z" && sub(/^[0-9]+ \(/, "", name) && sub(/\) [^)]*$/, "", name) { print words[20] "\t" $1 "\t" name }' |
-            sort -nr | awk -F '\t' '++count[$3] <= 50 { print "@process\t" $3 "\t" $2 "\t" $1 }'
+            words[1] != "Z" && sub(/^[0-9]+ \(/, "", name) && sub(/\) [^)]*$/, "", name) {
+                printf "%s\t%s\t%s\t%.0f\t%s\n", words[20], $1, name, words[12] + words[13], words[1]
+            }' | sort -nr | awk -F '\t' -v OFS='\t' '
+            NR == 1 { print "@clock", $1 }
+            ++count[$3] <= 50 { print "@process", $3, $2, $1 }
+            $4 >= 20 && ++workers <= 1000 { print "@work", $1, $2, $4, $5, $3 }'
         echo end
         """;
 }

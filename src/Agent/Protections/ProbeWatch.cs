@@ -34,6 +34,9 @@ internal sealed class ProbeWatch(
     public static readonly TimeSpan BootTime = TimeSpan.FromMinutes(3);
 
     private readonly Protection policy = order.Policy;
+    private readonly HashSet<string> badAnswers = [];
+    private readonly HashSet<string> changingAnswers = [];
+    private GuestLoad? lastLoad;
     private int triesLeft = order.Policy.Tries ?? 20;
     private TimeSpan triesBegan;
     private TimeSpan? lastFailure;
@@ -42,7 +45,10 @@ internal sealed class ProbeWatch(
     /// <summary>Takes a look, and the time since the update's end. Null when another look is needed.</summary>
     public ProbeOutcome? Take(GuestLook look, TimeSpan elapsed)
     {
-        var findings = new ProbeFindings(DroppedUnits.Without(before, dropped), look, boots, SteadyAfter).All();
+        var isBusy = look.Load?.IsBusySince(lastLoad) is true;
+        lastLoad = look.Load;
+        var findings = new ProbeFindings(DroppedUnits.Without(before, dropped), look, boots, SteadyAfter) { IsBusy = isBusy }.All();
+        findings = WithChangingAnswers(findings, look);
         findings.AddRange(DroppedUnits.Missed(before, dropped, look));
         findings.RemoveAll(finding => !Counts(finding.Probe.Name));
         if (findings is [])
@@ -52,6 +58,12 @@ internal sealed class ProbeWatch(
 
         if (MayNeedTime(findings, elapsed))
         {
+            // A long start has pauses. They do not add up while it works for at least half of the time.
+            if (findings.TrueForAll(finding => ProbeFindings.IsOfAnswer(finding.Probe)))
+            {
+                triesLeft = Math.Min(triesLeft + 1, policy.Tries ?? 20);
+            }
+
             triesBegan = elapsed;
             return null;
         }
@@ -80,6 +92,27 @@ internal sealed class ProbeWatch(
         }
 
         return ProbeOutcome.Of(findings);
+    }
+
+    // A site that fails, answers and fails again may have done so before: the first look was too short to see that.
+    private List<Finding> WithChangingAnswers(List<Finding> findings, GuestLook look)
+    {
+        foreach (var probe in look.Probes.Where(AnswerProbes.IsAnswer))
+        {
+            if (probe.Problem is not null)
+            {
+                badAnswers.Add(probe.Name);
+            }
+            else if (badAnswers.Contains(probe.Name))
+            {
+                changingAnswers.Add(probe.Name);
+            }
+        }
+
+        return findings.ConvertAll(finding =>
+            finding.Weight is Weight.Evidence && changingAnswers.Contains(finding.Probe.Name)
+                ? finding with { Weight = Weight.Doubt }
+                : finding);
     }
 
     private bool Counts(string probe) => !policy.Ignores(probe) && only?.Contains(probe) is not false;

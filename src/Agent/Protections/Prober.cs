@@ -22,7 +22,9 @@ internal sealed class Prober(Host host, PveGuest? guest, ProtectionOrder order, 
     // A VM that another's backup has frozen has had no time to become well.
     private TimeSpan Frozen => channel?.Frozen ?? TimeSpan.Zero;
 
-    public async Task<GuestLook> Look()
+    /// <summary>Runs all probes once.</summary>
+    /// <param name="before">The probes that the look is compared with; null for the first look.</param>
+    public async Task<GuestLook> Look(IReadOnlyList<ProbeResult>? before = null)
     {
         try
         {
@@ -47,8 +49,9 @@ internal sealed class Prober(Host host, PveGuest? guest, ProtectionOrder order, 
             }
 
             var overNetwork = configured.Where(probe => probe.Command is null);
-            var answers = await Task.WhenAll(overNetwork.Select(probe => network.Run(probe, stopping)));
-            return inside with { Probes = [.. inside.Probes, .. answers.SelectMany(results => results)] };
+            var results = await Task.WhenAll(
+                overNetwork.Select(probe => network.Run(probe, stopping)).Append(Answers(type, process?.First?.Pid, inside, before)));
+            return inside with { Probes = [.. inside.Probes, .. results.SelectMany(some => some)] };
         }
         catch (StepException failure)
         {
@@ -70,7 +73,7 @@ internal sealed class Prober(Host host, PveGuest? guest, ProtectionOrder order, 
         await Task.Delay(TimeSpan.FromSeconds(order.Policy.SettleSeconds ?? 2), clock, stopping);
         while (true)
         {
-            var look = await Look();
+            var look = await Look(before);
             if (watch.Take(look, clock.GetElapsedTime(began) - (Frozen - frozenBefore)) is { } outcome)
             {
                 return outcome;
@@ -90,7 +93,7 @@ internal sealed class Prober(Host host, PveGuest? guest, ProtectionOrder order, 
         var triesLeft = order.Look!.IsWorse ? 1 : LaterTries;
         while (true)
         {
-            var outcome = LaterVerdict.Of(order, await Look());
+            var outcome = LaterVerdict.Of(order, await Look(order.Before ?? []));
             triesLeft--;
             if (outcome.Failed is [] || triesLeft is 0)
             {
@@ -113,19 +116,29 @@ internal sealed class Prober(Host host, PveGuest? guest, ProtectionOrder order, 
 
     private NetworkProbes Network(GuestType? type, int? firstProcess)
     {
-        IPAddress[] addresses = [];
-        if (IPAddress.TryParse(order.Address, out var own) && IsRoutable(own))
-        {
-            addresses = [own];
-        }
-
         if (type is GuestType.Qemu)
         {
-            return new NetworkProbes(addresses, null);
+            return new NetworkProbes(OwnAddresses(), null);
         }
 
-        return new NetworkProbes([IPAddress.Loopback, IPAddress.IPv6Loopback, .. addresses], firstProcess);
+        return new NetworkProbes([IPAddress.Loopback, IPAddress.IPv6Loopback, .. OwnAddresses()], firstProcess);
     }
+
+    private async Task<ProbeResult[]> Answers(GuestType? type, int? firstProcess, GuestLook inside, IReadOnlyList<ProbeResult>? before)
+    {
+        // Only units count then, so nothing is sent.
+        if (order.OnlyRestartedServices)
+        {
+            return [];
+        }
+
+        var answers = type is GuestType.Qemu
+            ? new AnswerProbes(order.Policy, null, OwnAddresses(), stopping)
+            : new AnswerProbes(order.Policy, firstProcess, null, stopping);
+        return before is null ? await answers.First(inside) : await answers.Again(inside, before);
+    }
+
+    private IPAddress[] OwnAddresses() => IPAddress.TryParse(order.Address, out var own) && IsRoutable(own) ? [own] : [];
 
     // A VM says its address itself, and must not send its host to the host's own services.
     private static bool IsRoutable(IPAddress address) =>

@@ -74,7 +74,8 @@ internal sealed class CopyTrial(GuestCopy copy, PatchGuest job, JournalEntry ent
     // What works there is what the copy should have. Like the copy, it is asked at localhost.
     private async Task<Evidence> LookAtOriginal(CancellationToken wanted)
     {
-        var prober = new Prober(node.Host, copy.Original, new(new() { Probes = order.Policy.Probes }, order.Owner), node.Clock, wanted);
+        var policy = new Protection { Probes = order.Policy.Probes, Ignore = order.Policy.Ignore };
+        var prober = new Prober(node.Host, copy.Original, new(policy, order.Owner), node.Clock, wanted);
         return new() { Before = await LookOrThrow(prober, "the original") };
     }
 

@@ -65,6 +65,12 @@ public sealed record ProbeResult(string Name, string? Problem = null)
     /// <summary>What the name of the probe of a container of Docker or Podman begins with.</summary>
     public const string Container = "container ";
 
+    /// <summary>What the name of the probe that a port answers HTTP begins with. The port follows.</summary>
+    public const string Site = "site on port ";
+
+    /// <summary>The probe that the guest's own name server answers.</summary>
+    public const string NameServer = "name server";
+
     /// <summary>What to expect of it; null for a probe that stays as it is unless somebody changes the guest.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ProbeKind? Kind { get; init; }
@@ -75,6 +81,7 @@ public sealed record ProbeResult(string Name, string? Problem = null)
 
     /// <summary>
     /// Changes when a unit or the process of a port is started again, or when the guest's settings for names change; null when not known.
+    /// Of a site or name server: how it has answered, so that it is asked in the same way again.
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Run { get; init; }
@@ -103,6 +110,10 @@ public sealed record ProbeResult(string Name, string? Problem = null)
         (["container", _], "failed: unhealthy") => $"{failed.Name} is unhealthy",
         (["container", _], { } problem) when problem.StartsWith("failed", StringComparison.Ordinal) => $"{failed.Name} {problem}",
         (["Docker", "engine"], Gone) => "the Docker engine stopped running",
+        (["site", "on", "port", _] or ["name", "server"], { } problem) when problem.Split(' ') is ["status", var status] =>
+            $"the {failed.Name} answers {status}",
+        (["site", "on", "port", _] or ["name", "server"], _) => $"the {failed.Name} stopped answering",
+        (["IPv4" or "IPv6", "forwarding"], _) => $"{failed.Name} is off",
         (["default", "route"], Gone) => "the default route is gone",
         ([Guest], var problem) => $"the machine does not answer ({problem})",
         _ => $"{failed.Name}: {failed.Problem}",

@@ -9,6 +9,9 @@ public sealed class ProbeWatchTests
 {
     private const string Shop = "unit shop.service";
     private const string Asks = "@password\tshop.service\n";
+    private const string TlsAsks = "@password\ttls.service\n";
+    private const string Site = "site on port 80\n";
+    private const string BadSite = "site on port 80\tstatus 502\n";
 
     private static readonly string Old = Unit(run: "old", age: 86400) + Port(8080);
     private static readonly string Names = "@dns\t\tsettings\t192.0.2.53\n";
@@ -37,7 +40,22 @@ public sealed class ProbeWatchTests
         { "a unit is renamed", Old, Unit(id: "store.service", age: 60) + Port(8080, "store.service"), "well" },
         { "a unit is removed", Old, string.Empty, "doubt" },
         { "a firewall is left off", Unit(type: "oneshot", remains: "yes"), Unit("inactive", type: "oneshot", remains: "yes"), "doubt" },
-        { "a proxy answers 502", Old + "page\n", Old + "page\tstatus 502\n", "doubt" },
+        { "a proxy answers 502", Old + "page\n", Old + "page\tstatus 502\n", "evidence" },
+        { "it does so for a service without its port", Old + "page\n", Unit() + "page\tstatus 502\n", "doubt" },
+        { "a site answers 502", Old + Site, Old + BadSite, "evidence" },
+        { "it did so before", Old + BadSite, Old + BadSite, "well" },
+        { "an older agent has not asked it", Old, Old + BadSite, "well" },
+        { "its service waits for a passphrase", Old + Site, Old + Unit("failed", id: "tls.service") + TlsAsks + BadSite, "doubt" },
+        { "its service has given up by itself", Old + Site, Unit("failed", "exit-code", run: "old") + BadSite, "doubt" },
+        { "a new unit fails beside it", Old + Site, Old + Unit("failed", id: "new.service") + BadSite, "evidence" },
+        { "a migration never ends", Old + Site, Old + Unit("activating", id: "migrate.service", type: "oneshot") + BadSite, "doubt" },
+        { "a timer's job runs", Old + Site, Old + Unit("activating", id: "job.service", triggeredBy: "job.timer") + BadSite, "evidence" },
+        { "its container has not opened its port", Docker + Site, Engine + Container() + Publishes(listens: 0) + BadSite, "doubt" },
+        { "its container has opened it", Docker + Site, Engine + Container() + Publishes(listens: 1) + BadSite, "evidence" },
+        { "its container no longer publishes it", Docker + Site, Engine + Container(), "evidence" },
+        { "the name server is silent", "name server\n", "name server\tno answer\n", "evidence" },
+        { "forwarding goes off", "IPv4 forwarding\n", string.Empty, "evidence" },
+        { "forwarding goes on", string.Empty, "IPv6 forwarding\n", "well" },
         { "it does so for a failed unit", Old + "page\n", Unit("failed", "exit-code") + "page\tstatus 502\n", "evidence" },
         { "a service takes over from its socket", Old + Unit(id: "shop.socket"), Old + Unit("inactive", id: "shop.socket"), "well" },
         { "the kernel picks another port", Unit(run: "old") + Port(21000), Unit(age: 60) + Port(22000), "well" },
@@ -173,6 +191,47 @@ public sealed class ProbeWatchTests
     public void A_service_that_converts_its_data_for_five_minutes_is_waited_for() =>
         Assert.Equal("well", Verdict(Watch(Old, seconds => Unit(age: seconds) + (seconds < 300 ? string.Empty : Port(8080))).Outcome));
 
+    [Theory]
+    [InlineData(0, 0, 0, 62, "evidence")] // an idle guest
+    [InlineData(0, 50, 300, 302, "well")] // a new process works for five minutes
+    [InlineData(0, 50, 3000, 659, "doubt")] // it never ends
+    [InlineData(86400, 50, 3000, 62, "evidence")] // an old process works as it always has
+    public void A_site_is_waited_for_only_while_its_guest_is_busy(int age, int percent, int works, int seconds, string verdict)
+    {
+        Assert.Equal((seconds, verdict), Summary(Watch(Old + Site, Life)));
+
+        string Life(int now) => Old + Load(age + now, (age + now) * percent) + (works > 0 && now >= works ? Site : BadSite);
+    }
+
+    [Fact]
+    public void The_pauses_of_a_long_start_do_not_add_up() =>
+        Assert.Equal("well", Verdict(Watch(Old + Site, now => Old + Load(now, now / 6 * 300) + (now < 400 ? BadSite : Site)).Outcome));
+
+    [Fact]
+    public void A_busy_guest_does_not_excuse_a_failed_service() =>
+        Assert.Equal((59, "evidence"), Summary(Watch(Old + Site, now => Unit("failed") + Load(now, now * 100) + BadSite)));
+
+    [Fact]
+    public void A_site_that_comes_and_goes_is_worse_and_blames_no_update() =>
+        Assert.Equal("doubt", Verdict(Watch(Old + Site, now => Old + (now % 9 is 5 ? Site : BadSite)).Outcome));
+
+    [Fact]
+    public void A_site_whose_port_is_gone_is_named_once() =>
+        Assert.Equal("port 80 stopped answering", ProbeResult.Summary(Watch(Node(10, 80) + Site, _ => string.Empty).Outcome.Failed));
+
+    [Theory]
+    [InlineData(Site, BadSite, "the site on port 80 answers 502")]
+    [InlineData(Site, "site on port 80\tno answer\n", "the site on port 80 stopped answering")]
+    [InlineData("name server\n", "name server\tstatus REFUSED\n", "the name server answers REFUSED")]
+    [InlineData("name server\n", "", "the name server stopped answering")]
+    [InlineData("IPv4 forwarding\n", "", "IPv4 forwarding is off")]
+    public void The_second_look_asks_as_a_user_does_whichever_service_was_restarted(string before, string after, string message)
+    {
+        var order = new ProtectionOrder(new(), "admin") { Before = Look(Old + before).Probes, Look = new([Shop], IsWorse: false) };
+        Assert.Equal(message, ProbeResult.Summary(LaterVerdict.Of(order, Look(Old + after)).Failed));
+        Assert.Empty(LaterVerdict.Of(order, Look(Old + before)).Failed);
+    }
+
     [Fact]
     public void One_good_look_among_bad_ones_is_not_healthy()
     {
@@ -239,6 +298,11 @@ public sealed class ProbeWatchTests
         string policy = "always",
         string keeper = "") =>
         $"@container\tshop-web-1\t{status}\t{health}\t{code}\t0\t{run}\t7\t60\t{policy}\t{keeper}\n";
+
+    private static string Publishes(int listens) => $"@published\tshop-web-1\ttcp\t0.0.0.0\t80\t80\tjava\t{listens}\n";
+
+    // One process, which began at the boot.
+    private static string Load(int seconds, int ticks) => $"@clock\t{seconds * 100}\n@work\t0\t7\t{ticks}\tS\tjava\n";
 
     private static string Port(int port, string unit = "shop.service") => $"@port\ttcp\t{port:X4}\tshop\t0::/system.slice/{unit}\t1\n";
 

@@ -161,6 +161,16 @@ internal static class UpdateTable
         {
             Protection = """{"probes":[{"url":"http://localhost:8080/"}]}""",
         },
+        new("nginx loses its application", RolledBack, """
+            shop; echo 'server { listen 127.0.0.1:81; location / { proxy_pass http://127.0.0.1:8080; } }' >/etc/nginx/conf.d/shop.conf
+            real nginx 80; systemctl restart nginx; await answers 81
+            update site 'sed -i s/8080/8081/ /etc/nginx/conf.d/shop.conf; systemctl restart nginx'
+            """),
+        new("forwarding goes off", RolledBack, """
+            unit router.service '[Service]\nType=oneshot\nExecStart=sh -c "echo 1 >/proc/sys/net/ipv4/ip_forward"'
+            systemctl -q add-wants multi-user.target router; systemctl start router
+            shop; update routing 'echo 0 >/proc/sys/net/ipv4/ip_forward'
+            """),
         new("it hangs before it listens", Reported, "shop; newer sleep") { Protection = """{"tries":1}""" },
         new("it fails where rollback is never", Reported, "shop; newer 'exit 1'") { Protection = """{"rollback":"never"}""" },
         new("it fails beside a first-boot unit", RolledBack, """
