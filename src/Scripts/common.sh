@@ -545,7 +545,12 @@ explain_functions='
         gsub(/\033\[[0-9;]*[A-Za-z]/, ""); gsub(/[\001-\037\177]+/, " "); gsub(/  +/, " "); sub(/ $/, "")
         continues = sub(/^ /, "")
         if ($0 == "") next
-        if (length($0) > 300) { $0 = substr($0, 1, 300); sub(/[\200-\377]+$/, "") }
+        sub(/ (No binding signature|because:) .* because:/, " because:") # of the chain of sqv, the last link is the cause
+        if (length($0) > 400) {
+            # A cause often stands at the end.
+            ending = substr($0, length($0) - 94); sub(/^[\200-\277]+/, "", ending)
+            $0 = substr($0, 1, 300); sub(/[\200-\377]+$/, ""); $0 = $0 " ... " ending
+        }
         line[++count] = $0; low[count] = tolower($0); is_indented[count] = continues; is_step[count] = steps != "" && low[count] ~ steps
     }
     END {
