@@ -52,8 +52,8 @@ make_lists() {
     progress $((plan_end * 35 / 100)) "Reading the package lists of Debian $to"
     make_view new "$new_name"
     use_view new "$place/lists" "$new_name"
-    refresh_view
-    find_legacy_keys
+    refresh_new_view
+    judge_keys
     judge_new_sources
     cp "$work/obstacles" "$place/obstacles" || fail no-space 'The plan cannot be written.'
 }
@@ -70,24 +70,32 @@ recall_lists() {
 }
 
 # The lists of a release that has ended expire, and nothing is installed from these.
-refresh_old_view() { refresh_view -o Acquire::Check-Valid-Until=false -o Acquire::Languages=none; }
+refresh_old_view() { refresh_view old -o Acquire::Check-Valid-Until=false -o Acquire::Languages=none; }
 
-# Fetches the lists of the view in use, and writes sources. A repository that says "no such suite" is an answer. One that does not
-# answer, or whose signature is bad, ends the run.
+# refresh_view old|new OPTION...: fetches the lists of the view in use, and writes sources and refused-keys. A repository that says "no such
+# suite" is an answer. So is one of the new view whose key is missing or weak. One that does not answer, or whose signature is bad, ends the
+# run.
 refresh_view() {
+    age=$1
+    shift
     logged end apt-get -q -c "$work/apt.conf" -o APT::Update::Error-Mode=any "$@" update
     refreshed=$?
     describe_sources
+    { [ "$age" = old ] || refused_keys; } >"$work/refused-keys" || fail no-space 'The list of sources cannot be written.'
     [ "$refreshed" -ne 0 ] || return 0
     cut -f 4 "$work/sources" | grep -qx missing || fail_because apt-failed
     awk '
+        function is_of_key(text,   name) { for (name in refused) if (index(text, name)) return 1; return 0 }
+        FILENAME == ARGV[1] { split($0, field, "\t"); refused[field[3] " " field[4] " "] = 1; next }
         is_reason && !/^ +(40[134]|410) |^ +File not found|No such file or directory/ { exit 1 }
-        { is_reason = /^Err:/ }
-        /^E: / && !/have a Release file|^E: (Failed to fetch|Some index files failed)/ { exit 1 }' "$work/log" || fail_because apt-failed
+        { is_reason = /^Err:/ && !is_of_key($0) }
+        /^E: / && !/have a Release file|^E: (Failed to fetch|Some index files failed)/ && !is_of_key($0) { exit 1 }
+    ' "$work/refused-keys" "$work/log" || fail_because apt-failed
 }
 
 # Writes sources, with a line for each address and suite. Tabs part its fields:
-#   address, suite, file, "there" or "missing", "debian" or "other", the code name in its Release file
+#   address, suite, file, "there" or "missing", "debian" or "other", the code name in its Release file, its number in the file,
+#   the path of its Release file
 describe_sources() {
     apt-get -c "$work/apt.conf" indextargets --no-release-info -o "Dir::State::lists=$work/no-lists/" -o Dir::State::status=/dev/null \
         -o Dir::Cache::pkgcache= --format '$(FILENAME)	$(METAKEY)	$(SITE)	$(RELEASE)	$(SOURCESENTRY)	$(CREATED_BY)' \
@@ -110,11 +118,13 @@ source_describer='
         if (!(source in file_of)) {
             order[++count] = source
             file_of[source] = substr($5, length(view) + 1); sub(/:[0-9]+$/, "", file_of[source])
+            number_of[source] = $5; sub(/.*:/, "", number_of[source])
         }
         if (source in is_there) next
         if (has_list()) is_there[source] = 1
         release = substr($1, 1, length($1) - length($2)) "InRelease"
         if (!exists(release)) sub(/InRelease$/, "Release", release)
+        release_file[source] = release
         while ((getline line <release) > 0) {
             sub(/[ \t\r]+$/, "", line)
             if (sub(/^Origin: */, "", line)) origin[source] = tolower(line)
@@ -127,7 +137,8 @@ source_describer='
         for (i = 1; i <= count; i++) {
             source = order[i]; maker = origin[source]; name = codename[source]
             is_debians = rank_of(release_of(name)) && (maker ~ /^(debian( backports)?)?$/ || maker ~ (" " name "$"))
-            print source, file_of[source], (source in is_there ? "there" : "missing"), (is_debians ? "debian" : "other"), name
+            print source, file_of[source], (source in is_there ? "there" : "missing"), (is_debians ? "debian" : "other"), name, \
+                number_of[source], release_file[source]
         }
     }
 '
@@ -162,24 +173,18 @@ pin_exclusions() {
     write_preferences
 }
 
-# The apt of Debian 12 warns of such a key in the log of a refresh. That of Debian 13 does not read the file.
-find_legacy_keys() {
-    [ "$to" = 13 ] || return 0
-    sed -n 's|//[^/]*@|//|; s|^W: \(.*\): Key is stored in legacy trusted.gpg keyring.*|\1|p' "$work/log" >"$work/found"
-    [ -s "$work/found" ] || return 0
-    blocks legacy-key "Debian 13 does not trust the keys in /etc/apt/trusted.gpg, so each later update would fail. These need them:\
- $(some_of "$work/found")." 'Run in the container: mv -i /etc/apt/trusted.gpg /etc/apt/trusted.gpg.d/legacy.gpg'
-}
-
 judge_new_sources() {
     LC_ALL=C awk -F '\t' -v OFS='\t' -v old="$old_name" -v new="$new_name" -v from="$from" "$suite_functions"'
         FILENAME == ARGV[1] { if ($5 == "debian") is_debians[$1] = 1; next }
+        FILENAME == ARGV[2] { has_refused_key[key_of($3, $4)] = 1; next }
+        $4 == "missing" && (key_of($1, $2) in has_refused_key) { next }
         { finding = "" }
         $4 == "missing" && renamed($2, new, "") == $2 { finding = "gone" }
         $4 == "missing" && finding == "" { finding = !($1 in is_debians) ? "third-party" : $2 ~ /-backports/ ? "backports" : "mirror" }
         $4 == "there" && $5 == "debian" && rank_of(release_of($6)) > rank_of(new) { finding = "later" }
         $4 == "there" && $5 == "other" && tolower($1) ~ (old "|debian[-_\/]?" from "([^0-9]|$)") { finding = "stays" }
-        finding != "" && ++count[finding] <= 8 { print finding, $1, $2, $3 }' "$work/known-sources" "$work/sources" >"$work/findings" \
+        finding != "" && ++count[finding] <= 8 { print finding, $1, $2, $3 }
+    ' "$work/known-sources" "$work/refused-keys" "$work/sources" >"$work/findings" \
         || fail no-space 'The list of sources cannot be written.'
     while IFS='	' read -r finding address suite file; do
         case $finding in

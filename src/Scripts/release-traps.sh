@@ -12,6 +12,7 @@ find_traps() {
     trap_of_postgresql
     trap_of_mariadb
     trap_of_php
+    trap_of_php_in_web_server
     trap_of_python
     [ "$to" = 13 ] || return 0
     traps_of_servers_in_13
@@ -47,8 +48,10 @@ trap_of_postgresql() {
     installed_like 'postgresql-[0-9]+' >"$work/found"
     [ -s "$work/found" ] || return 0
     warns postgresql "The data of PostgreSQL stay with the old server, which is kept: $(some_of "$work/found"). A new server may be\
- installed beside it. Debian $to has no security fixes for the old one." \
-        'After the upgrade, move the data with "pg_upgradecluster". Do not remove the old server before that.'
+ installed beside it. Debian $to has no security fixes for the old one. The new C library may also sort text in another order (collation),\
+ so indexes on text can give wrong results." \
+        'Right after the upgrade, run "REINDEX DATABASE name" in each database. From PostgreSQL 15 on, then run'\
+' "ALTER DATABASE name REFRESH COLLATION VERSION". Move the data with "pg_upgradecluster". Do not remove the old server before that.'
 }
 
 trap_of_mariadb() {
@@ -65,6 +68,44 @@ trap_of_php() {
     warns php "PHP $(some_of "$work/found") is not part of Debian $to${new_php:+, which has $new_php}. The version is in the names of\
  sockets, services and modules, and in the path of the settings." \
         'After the upgrade, correct the socket or module in the web server. Copy your settings to the new directory in /etc/php.'
+}
+
+# web_lines PATTERN: prints FILE:LINE for each line of a web server's configuration that fits and is no comment.
+web_lines() {
+    timeout 20 grep -RIsnE --exclude-dir='*-available' --exclude='*~' --exclude='*.bak' --exclude='*.dpkg-*' "^[^#]*($1)" \
+        /etc/nginx /etc/apache2 /etc/caddy /etc/lighttpd | cut -d : -f 1,2 | LC_ALL=C sort
+}
+
+trap_of_php_in_web_server() {
+    all_removals >"$work/gone"
+    sed -n 's/^php\([0-9.]*[0-9]\)-fpm$/\1/p' "$work/gone" >"$work/versions"
+    while read -r version; do
+        web_lines "php${version}[^ /]*[.]sock" >"$work/found"
+        block_usual_socket "/run/php/php$version-fpm.sock"
+        [ ! -s "$work/found" ] || warns php-in-web-server "The upgrade removes PHP $version. Its sockets are named in\
+ $(some_of "$work/found"). Those sites will not work." \
+            'After the upgrade, copy your pools to the new directory in /etc/php. Write the new sockets there, and reload the web server.'
+    done <"$work/versions"
+
+    sed -n 's/^libapache2-mod-php\([0-9.]*[0-9]\)$/\1/p' "$work/gone" >"$work/versions"
+    while read -r version; do
+        web_lines "libphp${version}[.]so" >"$work/found"
+        [ ! -s "$work/found" ] || warns php-in-web-server "The upgrade removes the module of PHP $version. It is loaded in\
+ $(some_of "$work/found"). Apache does not start with such a line, and runs no PHP without a new one." \
+            "After the upgrade, run \"a2dismod php$version\", and \"a2enmod\" for the new version. Then restart Apache."
+    done <"$work/versions"
+}
+
+# block_usual_socket SOCKET: takes the lines out of found that are surely in use, and can be corrected now. Debian's link without a version
+# exists while PHP runs, and leads to the newest one.
+block_usual_socket() {
+    [ -z "$is_resumed" ] && [ "$(readlink -f /run/php/php-fpm.sock)" = "$1" ] && has_package 'nginx.*|apache2|caddy' || return 0
+    in_use='nginx/(nginx[.]conf|conf[.]d/[^/]*[.]conf|sites-enabled/.*)|apache2/sites-enabled/.*[.]conf|caddy/Caddyfile'
+    web_lines "$1" | grep -E "^/etc/($in_use):" >"$work/sure" || return 0
+    blocks php-socket "The upgrade removes the socket $1. It is named in $(some_of "$work/sure"). Those sites would answer 502." \
+        'Write /run/php/php-fpm.sock there, and reload the web server. That link follows the version. Install php-fpm if it is missing.'
+    beyond "$work/sure" "$work/found" >"$work/unsure"
+    mv "$work/unsure" "$work/found"
 }
 
 # An environment with a Python of its own, as uv installs one, goes on working.
@@ -99,9 +140,7 @@ traps_of_servers_in_13() {
 traps_of_system_in_13() {
     [ "$native" != i386 ] || warns i386 'Debian 13 supports i386 only for single programs on a 64-bit system.' \
         'Stay on Debian 12, or move the application to a new container with amd64.'
-    if grep -qs '^[[:space:]]*[A-Za-z-]' /etc/sysctl.conf; then
-        warns sysctl 'Debian 13 does not read /etc/sysctl.conf, which has settings here.' 'Move them to /etc/sysctl.d/local.conf.'
-    fi
+    trap_of_sysctl
 
     (set +f; grep -lsE '^([^#]*[[:space:]])?ssh-dss ' /root/.ssh/authorized_keys /home/*/.ssh/authorized_keys) >"$work/found"
     [ ! -s "$work/found" ] || warns dsa-keys "SSH in Debian 13 accepts no DSA keys. There are some in $(some_of "$work/found")." \
@@ -119,4 +158,24 @@ traps_of_system_in_13() {
         warns tmp-in-memory 'Debian 13 keeps /tmp in memory. Large files there then count against the memory of the container.' \
             'If programs write large files to /tmp, run "systemctl mask tmp.mount".'
     fi
+}
+
+# The upgrade renames the file, and removes the link to it from /etc/sysctl.d. A setting that another file has, too, stays in force.
+trap_of_sysctl() {
+    [ -f /etc/sysctl.conf ] || return 0
+    find -L /etc/sysctl.d -maxdepth 1 -type f -name '*.conf' ! -samefile /etc/sysctl.conf -exec awk 1 {} + >"$work/kept" 2>/dev/null
+    awk '
+        { gsub(/[ \t\r]/, ""); sub(/^-/, "") }
+        !/^[A-Za-z].*=/ { next }
+        FILENAME == ARGV[1] { is_kept[$0] = 1; next }
+        !($0 in is_kept) { print substr($0, 1, 80) " (line " FNR ")" }' "$work/kept" /etc/sysctl.conf >"$work/found"
+    [ -s "$work/found" ] || return 0
+    move='Before the upgrade, move the settings to /etc/sysctl.d/local.conf.'
+    if [ -z "$is_resumed" ] && grep -E '^net[./]ipv[46][./](ip_forward|conf[./].*[./]forwarding)=1 ' "$work/found" >"$work/sure"; then
+        blocks sysctl-forwarding "Debian 13 does not read /etc/sysctl.conf, which turns on forwarding: $(some_of "$work/sure").\
+ The container would stop routing." "$move"
+        return
+    fi
+    warns sysctl "Debian 13 does not read /etc/sysctl.conf. These settings are only there: $(some_of "$work/found")." \
+        "$move Afterwards you find them in /etc/sysctl.conf.dpkg-bak."
 }

@@ -25,6 +25,7 @@ public sealed class ReleasePlanTests
         Assert.Equal(["updates-pending", "repository-lacks-release", "removes-data", "no-room", "helper-script-release"], Blocking(plan));
         Assert.Equal(["postgresql", "dovecot"], Warnings(plan));
         Assert.Contains("/etc/apt/sources.list.d/vendor.list", Of(plan, "repository-lacks-release").Message, StringComparison.Ordinal);
+        Assert.Matches("REINDEX DATABASE.* REFRESH COLLATION VERSION", Of(plan, "postgresql").Cure);
         Assert.Null(plan.Fetched);
         Assert.Equal("nothing", refused.Effect);
         Assert.Equal(before, await machine.State());
@@ -108,7 +109,7 @@ public sealed class ReleasePlanTests
         machine.Debian.Write("/etc/samba/smb.conf", "[global]\n  server role = active directory domain controller\n");
         machine.Debian.Write("/opt/app/venv/pyvenv.cfg", "home = /usr/bin\n");
         machine.Debian.Write("/opt/own/venv/pyvenv.cfg", "home = /root/.local/share/uv/python/bin\n");
-        machine.Debian.Write("/etc/sysctl.conf", "net.ipv4.ip_forward=1\n");
+        machine.Debian.Write("/etc/sysctl.conf", "vm.swappiness=1\n");
         machine.Debian.Write("/root/.ssh/authorized_keys", "ssh-dss AAAA old\n");
         await machine.Debian.Succeed("ln -sf /usr/share/zoneinfo/US/Eastern /etc/localtime");
 
@@ -201,6 +202,41 @@ public sealed class ReleasePlanTests
         Assert.True(obstacle.Blocks);
         Assert.Contains("copy:/srv/signed", obstacle.Message, StringComparison.Ordinal);
         Assert.Empty(Blocking((await machine.Run("--dry-run")).Succeeded()));
+    }
+
+    [Fact]
+    public async Task What_will_break_a_site_or_a_gateway_blocks_with_its_line_until_it_is_cured()
+    {
+        const string Old = "php8.2-fpm, libapache2-mod-php8.2";
+        await using var machine = await ReleaseMachine.Start(
+            [new("nginx", "1"), new("php8.2-fpm", "1"), new("libapache2-mod-php8.2", "1"), new("php-common", "1")],
+            [new("php-common", "2") { Fields = $"Essential: yes\nBreaks: {Old}" }]);
+        const string Pass = "fastcgi_pass unix:/run/php/php8.2-fpm.sock;\n";
+        machine.Debian.Write("/etc/nginx/sites-available/shop", $"# {Pass}{Pass}fastcgi_pass unix:/run/php/php8.2-fpm-own.sock;\n");
+        machine.Debian.Write("/etc/nginx/sites-available/unused", Pass);
+        machine.Debian.Write("/etc/apache2/mods-enabled/php8.2.load", "LoadModule php_module /usr/lib/apache2/modules/libphp8.2.so\n");
+        machine.Debian.Write("/run/php/php8.2-fpm.sock", "");
+        machine.Debian.Write("/etc/sysctl.conf", "#net.ipv6.conf.all.forwarding=1\nnet.ipv4.ip_forward = 1\nvm.swappiness=1\n");
+        await machine.Debian.Succeed("""
+            mkdir -p /etc/nginx/sites-enabled /etc/sysctl.d && ln -s ../sites-available/shop /etc/nginx/sites-enabled/ &&
+            ln -s php8.2-fpm.sock /run/php/php-fpm.sock && ln -sf ../sysctl.conf /etc/sysctl.d/99-sysctl.conf
+            """);
+
+        var plan = (await machine.Run("--dry-run")).Succeeded();
+        await machine.Debian.Succeed("sed -i 's/php8.2-fpm.sock/php-fpm.sock/' /etc/nginx/sites-available/shop");
+        machine.Debian.Write("/etc/sysctl.d/local.conf", "net.ipv4.ip_forward=1");
+        var cured = (await machine.Run("--dry-run")).Succeeded();
+
+        Assert.Equal(["php-socket", "sysctl-forwarding"], Blocking(plan));
+        Assert.Contains("named in /etc/nginx/sites-enabled/shop:2. ", Of(plan, "php-socket").Message, StringComparison.Ordinal);
+        Assert.Contains(": net.ipv4.ip_forward=1 (line 2). ", Of(plan, "sysctl-forwarding").Message, StringComparison.Ordinal);
+        Assert.Collection(
+            plan.Release!.Obstacles.Where(one => one.Code is "php-in-web-server"),
+            pool => Assert.Contains("named in /etc/nginx/sites-enabled/shop:3. ", pool.Message, StringComparison.Ordinal),
+            module => Assert.Contains("in /etc/apache2/mods-enabled/php8.2.load:1. ", module.Message, StringComparison.Ordinal));
+        Assert.Empty(Blocking(cured));
+        Assert.EndsWith("only there: vm.swappiness=1 (line 3).", Of(cured, "sysctl").Message, StringComparison.Ordinal);
+        Assert.StartsWith("Before the upgrade", Of(cured, "sysctl").Cure, StringComparison.Ordinal);
     }
 
     [Fact]

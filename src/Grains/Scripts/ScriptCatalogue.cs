@@ -29,7 +29,7 @@ public static class ScriptCatalogue
         "release-update.sh" =>
         [
             "common.sh", "helper-script.sh", "apt-commands.sh", "apt-install.sh", "apt-removals.sh", "release-document.sh",
-            "release-sources.sh", "release-lists.sh", "release-plan.sh", "release-traps.sh", "release-install.sh", name,
+            "release-sources.sh", "release-lists.sh", "release-keys.sh", "release-plan.sh", "release-traps.sh", "release-install.sh", name,
         ],
         "dnf-update.sh" or "zypper-update.sh" =>
             ["common.sh", "services.sh", "service-kinds.sh", "package-list.sh", "downloads.sh", "rpm.sh", name],
