@@ -69,6 +69,13 @@ internal class BodyOptions
         options.Add((option, field, parsed => parsed.GetValue(option) ? meaning : !meaning));
     }
 
+    /// <summary>Adds a flag that stands for one word of a field. With false, the field is cleared.</summary>
+    public void Flag(string name, string description, string word, string[] field)
+    {
+        var option = new Option<bool>(name) { Description = description };
+        options.Add((option, field, parsed => parsed.GetValue(option) ? word : null));
+    }
+
     public Option List(string name, string description, string helpName, params string[] field)
     {
         var option = new Option<string[]>(name) { Description = description, HelpName = helpName };

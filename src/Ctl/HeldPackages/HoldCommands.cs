@@ -17,6 +17,20 @@ internal static class HoldCommands
 
     public static IEnumerable<Command> Build() => [Hold(), Release()];
 
+    /// <summary>Releases the next release of some machines from the holds that the server has made. A person's holds stay.</summary>
+    public static async Task ReleaseUpgradeHolds(NannyServer server, IReadOnlyList<Machine> machines, CancellationToken cancellation)
+    {
+        var names = machines.ToDictionary(machine => machine.Id, machine => machine.Name);
+        foreach (var hold in await server.List<ExceptionView>(Path, cancellation))
+        {
+            if (hold.Value.OfRollback && Names(hold).Contains(ReleaseStep.Item) && names.TryGetValue(hold.Value.AgentId, out var name))
+            {
+                await TakeOut(server, hold, [ReleaseStep.Item], cancellation);
+                await Console.Error.WriteLineAsync(Safe.Line($"{ReleaseStep.Item} released on {name}."));
+            }
+        }
+    }
+
     private static Command Hold()
     {
         var packages = CommandLine.WithoutOptions(new("PACKAGE")
@@ -109,15 +123,24 @@ internal static class HoldCommands
             return await Several.Do(held, hold => hold.Machine, async hold =>
             {
                 var (row, machine) = hold;
-                var (path, rest) = ($"{Path}/{row.Value.Id}", Names(row).Except(names).ToArray());
-                var change = new Body<ExceptionRequest>([]) { [body => body.PackageNames] = Body.List(rest) };
-                await (rest.Length is 0
-                    ? server.Do(HttpMethod.Delete, path, null, cancellation)
-                    : server.Patch<ExceptionView>(path, change, cancellation));
+                await TakeOut(server, row, names, cancellation);
                 return $"{string.Join(", ", Names(row).Intersect(names))} released on {machine}.";
             });
         }));
         return command;
+    }
+
+    private static Task TakeOut(NannyServer server, Answer<ExceptionView> hold, string[] names, CancellationToken cancellation)
+    {
+        var path = $"{Path}/{hold.Value.Id}";
+        var rest = Names(hold).Except(names).ToArray();
+        if (rest is [])
+        {
+            return server.Do(HttpMethod.Delete, path, null, cancellation);
+        }
+
+        var change = new Body<ExceptionRequest>([]) { [body => body.PackageNames] = Body.List(rest) };
+        return server.Patch<ExceptionView>(path, change, cancellation);
     }
 
     private static async Task<int> List(NannyServer server, ParseResult parsed, MachineOptions where, CancellationToken cancellation)

@@ -7,6 +7,7 @@ using NannyOrleans.Ctl.Listings;
 using NannyOrleans.Ctl.Protections;
 using NannyOrleans.Ctl.Tasks;
 using NannyOrleans.Domain.Schedules;
+using NannyOrleans.Protocol.Protections;
 
 namespace NannyOrleans.Ctl.Schedules;
 
@@ -113,6 +114,8 @@ internal static class ScheduleCommands
             true, nameof(ScheduleSpec.Options), nameof(Domain.Operations.PatchOptions.ExploitedOnly));
         fields.Flag("--restart-services", "Restart the services that run old code; not on hosts.",
             true, nameof(ScheduleSpec.Options), nameof(PatchRequest.RestartServices));
+        fields.Flag("--keep-if-worse", "Do not roll back a guest that is worse afterwards: you will repair it.",
+            "never", [nameof(ScheduleSpec.Options), nameof(PatchRequest.Protection), nameof(Protection.Rollback)]);
         fields.List("--exclude", "A package or pattern to skip; may be repeated.",
             "PACKAGE", nameof(ScheduleSpec.Options), nameof(PatchRequest.Exclusions));
         fields.Flag("--disable", "Switch it off.", false, nameof(ScheduleSpec.Enabled));

@@ -2,6 +2,7 @@ using System.CommandLine;
 using NannyOrleans.Contracts.Operations;
 using NannyOrleans.Contracts.Patches;
 using NannyOrleans.Ctl.Campaigns;
+using NannyOrleans.Ctl.HeldPackages;
 using NannyOrleans.Ctl.Listings;
 using NannyOrleans.Ctl.Machines;
 using NannyOrleans.Ctl.Schedules;
@@ -84,10 +85,20 @@ internal static class ReleaseCommands
             Description = "Wait for the end and show each result. With false, return once all have started or wait for their groups.",
             DefaultValueFactory = _ => true,
         };
+        var keep = new Option<bool>("--keep-if-worse")
+        {
+            Description = "Do not roll back a container that is worse afterwards: you will repair it. The snapshot is still made.",
+            Arity = ArgumentArity.Zero,
+        };
+        var again = new Option<bool>("--again")
+        {
+            Description = "First release the hold that an earlier upgrade has left, as after a rollback. Your own holds stay.",
+            Arity = ArgumentArity.Zero,
+        };
         var later = LaterCommands.At("Upgrade at a later time, within 30 days");
         var command = machines.AddTo(new("start", $"Make the plan, show it, ask, and upgrade after a snapshot or backup. {Codes}"));
         command.Aliases.Add("upgrade");
-        foreach (var option in new Option[] { rehearse, later, TimeOption.Zone(), wait, Consent.Yes, Listing.Option })
+        foreach (var option in new Option[] { rehearse, keep, again, later, TimeOption.Zone(), wait, Consent.Yes, Listing.Option })
         {
             command.Options.Add(option);
         }
@@ -99,13 +110,19 @@ internal static class ReleaseCommands
             var progress = TaskWait.OnStandardError();
             var start = later.Read(parsed);
             var chosen = await machines.Read(parsed, server, cancellation);
+            if (parsed.GetValue(again))
+            {
+                await HoldCommands.ReleaseUpgradeHolds(server, chosen, cancellation);
+            }
+
+            var isKept = parsed.GetValue(keep);
             var plans = await MakePlans(call, progress, chosen, parsed.GetValue(rehearse));
             var ready = plans.Where(ReleaseResults.IsGood).ToArray();
             IReadOnlyList<TaskSeen> started = [];
             if (ready is not [])
             {
                 // What will happen is no result: whoever reads json gets that alone.
-                await Explain(call, new(progress.Screen, OutputForm.Table, null), plans);
+                await Explain(call, new(progress.Screen, OutputForm.Table, null), plans, isKept);
                 var when = start is null ? "now" : $"on {start.InWords()}";
                 if (!Consent.IsGiven(parsed, $"Upgrade {Sentences.Some([.. ready.Select(plan => plan.Name)])} {when}?"))
                 {
@@ -113,7 +130,7 @@ internal static class ReleaseCommands
                 }
 
                 var names = ready.ToDictionary(plan => plan.View.AgentId, plan => plan.Name);
-                var batch = await TaskBatch.Start(server, UpgradeOrder(ready, start?.At), names, cancellation);
+                var batch = await TaskBatch.Start(server, UpgradeOrder(ready, start?.At, isKept), names, cancellation);
                 if (start is not null)
                 {
                     started = await batch.Targets(cancellation);
@@ -169,7 +186,7 @@ internal static class ReleaseCommands
         return [.. plans.OrderBy(plan => plan.Name, StringComparer.OrdinalIgnoreCase)];
     }
 
-    private static async Task Explain(Invocation call, Listing screen, IReadOnlyList<TaskSeen> plans)
+    private static async Task Explain(Invocation call, Listing screen, IReadOnlyList<TaskSeen> plans, bool isKept)
     {
         ReleaseResults.Write(screen, plans);
         foreach (var plan in plans.Where(plan => ReleaseResults.IsGood(plan) && plan.Work is not WorkKind.ReleaseRehearsal))
@@ -177,8 +194,11 @@ internal static class ReleaseCommands
             screen.Say($"{plan.Name}: {await LastRehearsal(call, plan)}");
         }
 
+        var ifWorse = isKept
+            ? "it is not rolled back. It is marked as worse until you repair it or accept its state"
+            : "it is rolled back as its protection says";
         screen.Say("A snapshot or backup is made first, and kept for at least 14 days. Services are interrupted during the upgrade. "
-            + "Then the container is stopped and started. If it is worse afterwards, it is rolled back as its protection says.");
+            + $"Then the container is stopped and started. If it is worse afterwards, {ifWorse}.");
     }
 
     private static async Task<string> LastRehearsal(Invocation call, TaskSeen plan)
@@ -209,9 +229,14 @@ internal static class ReleaseCommands
             : $"Warning: It failed on a copy on {day}. To see why: nannyctl task {last.Id}";
     }
 
-    private static Body<PatchRequest> UpgradeOrder(TaskSeen[] plans, DateTimeOffset? start)
+    private static Body<PatchRequest> UpgradeOrder(TaskSeen[] plans, DateTimeOffset? start, bool isKept)
     {
         var order = PatchOptions.OfPlans(plans.ToDictionary(plan => plan.View.AgentId, plan => plan.Id!));
-        return Body.Of(order with { Source = SourceName.Release, StartAt = start is { } at ? Times.ForServer(at) : null });
+        return Body.Of(order with
+        {
+            Source = SourceName.Release,
+            StartAt = start is { } at ? Times.ForServer(at) : null,
+            Protection = isKept ? UpgradeRepairs.Keeping : null,
+        });
     }
 }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using NannyOrleans.Domain.Operations;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Protocol.Protections;
 
@@ -17,6 +18,9 @@ internal static class ReleaseLines
 
     /// <summary>Whether a rehearsal has succeeded on a copy on which a service of the container did not run.</summary>
     public static bool IsPartlyTried(TaskSeen task) => task.IsGood && task.Patch.Rehearsal?.IsPartial() is true;
+
+    /// <summary>Whether a warning names damage that can only be repaired after the upgrade.</summary>
+    public static bool MayNeedRepair(TaskSeen task) => task.Patch.Release?.Obstacles.Any(UpgradeRepairs.IsCuredAfterwards) is true;
 
     /// <summary>How many obstacles are only warnings.</summary>
     public static int Warnings(TaskSeen task) => task.Patch.Release?.Obstacles.Count(obstacle => !obstacle.Blocks) ?? 0;

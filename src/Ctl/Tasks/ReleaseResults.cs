@@ -67,6 +67,7 @@ internal static class ReleaseResults
         if (IsHeld(task))
         {
             yield return $"The upgrade is held. To allow it: nannyctl release release:debian --on {task.Name}";
+            yield return $"After a rollback, you can also try again in one step: nannyctl release-upgrade start {task.Name} --again";
         }
 
         foreach (var note in TaskNotes.Of(task))
@@ -107,6 +108,7 @@ internal static class ReleaseResults
             _ when !IsGood(task) => "no next release",
             { Patch.Mode: PatchMode.Apply } => "upgraded",
             _ when ReleaseLines.Took(task) is not null => $"worked on a copy{warnings}",
+            _ when ReleaseLines.MayNeedRepair(task) => $"may need repair{warnings}",
             _ => $"ready{warnings}",
         };
     }

@@ -82,6 +82,7 @@ public sealed record Alert(string Kind, AlertLevel Severity, string Key, string 
     public string Cure => this switch
     {
         { Code: null } => AlertKind.Of(Kind).Cure,
+        _ when UndoneAlerts.HoldsUpgrade(this) => UpgradeRepairs.TryAgain,
         _ when UndoneAlerts.HasHolds(this) => "Each is released when a newer version appears, or when you release the hold.",
         { Code: JobCode.RolledBack } => "Find the cause. Then install the update again.",
         _ => FailureAdvice.Of(Code).Cure,

@@ -12,6 +12,7 @@ public static partial class UndoneAlerts
 {
     // An alert's text is cut at 400 characters, and the sentence on holds must stay whole.
     private const int LongestCause = 360;
+    private const string UpgradeIsHeld = "The release upgrade is held.";
 
     /// <summary>Gives an alert the sentence on the holds as they are now. Any other kind of alert stays as it is.</summary>
     public static Alert WithHolds(Alert alert, IEnumerable<ExceptionRecord> holds, DateTimeOffset now)
@@ -28,7 +29,7 @@ public static partial class UndoneAlerts
         var sentence = hold?.PackageNames switch
         {
             null or [] => null,
-            [ReleaseStep.Item] => "The release upgrade is held.",
+            [ReleaseStep.Item] => UpgradeIsHeld,
             [var name] when name.EndsWith('*') => $"All {noun}s are held.",
             [_] => $"1 {noun} is held.",
             var names => $"{names.Count} {noun}s are held.",
@@ -38,6 +39,9 @@ public static partial class UndoneAlerts
 
     /// <summary>True when an alert says that packages are held.</summary>
     public static bool HasHolds(Alert alert) => alert.Code is JobCode.RolledBack && HoldSentence().IsMatch(alert.Text);
+
+    /// <summary>True when an alert says that a release upgrade is held. No newer version ends that.</summary>
+    public static bool HoldsUpgrade(Alert alert) => HasHolds(alert) && alert.Text.EndsWith(UpgradeIsHeld, StringComparison.Ordinal);
 
     [GeneratedRegex(@" ((All|[0-9]{1,6}) [a-z]+|The release upgrade) (is|are) held\.$")]
     private static partial Regex HoldSentence();

@@ -234,6 +234,11 @@ public sealed partial record FailureAdvice(string Cause, string Cure, FailureHel
             return advice with { Cure = "Find out why the probes fail. Then install the update again." };
         }
 
+        if (UpgradeRepairs.IsNamedIn(failure))
+        {
+            return advice with { Cure = UpgradeRepairs.TryAgain };
+        }
+
         if (failure is not { Code: JobCode.NoProtection, Message.Length: > 0 and <= 500 })
         {
             return advice;

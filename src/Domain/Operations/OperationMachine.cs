@@ -136,7 +136,13 @@ public static class OperationMachine
             return ServiceRestarts.Worse(evidence);
         }
 
-        return evidence?.Verdict() is var (code, message) ? new(code, message) : null;
+        if (evidence?.Verdict() is not var (code, message))
+        {
+            return null;
+        }
+
+        var isUndoneUpgrade = operation.Work is WorkKind.ReleaseUpgrade && evidence.RolledBack && evidence.BlamesUpdate();
+        return new(code, isUndoneUpgrade ? UpgradeRepairs.WithChoice(message, operation.Name) : message);
     }
 
     // An agent that passes the option over ends with a good dry run. That is no rehearsal, unless there was nothing to try.

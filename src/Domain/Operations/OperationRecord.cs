@@ -87,7 +87,14 @@ public sealed record OperationRecord : PatchOptions
 
     /// <summary>All that server, host and script see in the way of a release upgrade.</summary>
     [JsonIgnore]
-    public IReadOnlyList<Obstacle> AllObstacles => [.. Obstacles ?? [], .. Findings?.Release?.Obstacles ?? []];
+    public IReadOnlyList<Obstacle> AllObstacles
+    {
+        get
+        {
+            Obstacle[] all = [.. Obstacles ?? [], .. Findings?.Release?.Obstacles ?? []];
+            return Mode is PatchMode.Apply ? all : [.. all.Select(UpgradeRepairs.WithChoice)];
+        }
+    }
 
     /// <summary>True when the target is a Proxmox VE host.</summary>
     [JsonIgnore]

@@ -35,6 +35,13 @@ public static class RollbackHolds
         }
 
         var isUndone = by.Work is WorkKind.Rollback || by.Evidence is { RolledBack: true };
+
+        // The container has the new release and keeps it. A hold would only stand in the way of the release after that.
+        if (!isUndone && by.Work is WorkKind.ReleaseUpgrade && UpdateLedger.InstalledBy(by) is not null)
+        {
+            return null;
+        }
+
         var reason = isUndone ? $"Update {undone[^1].Id} {HoldWords.RolledBack}" : $"Update {undone[^1].Id} has made the machine worse";
         if (undone.Any(update => UpdateSourceKind.Of(update.Source).NeedsCommands))
         {

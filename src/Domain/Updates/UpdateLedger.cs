@@ -350,7 +350,7 @@ public static partial class UpdateLedger
     }
 
     // The lists of an installation are whole when it ran to its end and was not undone.
-    private static PatchFindings? InstalledBy(OperationRecord installation)
+    internal static PatchFindings? InstalledBy(OperationRecord installation)
     {
         var ranToItsEnd = installation.Failure?.Code is null or OperationMachine.PackagesFailed or JobCode.ProbeFailed
             or OperationMachine.SecurityLeftOpen or OperationMachine.WouldRemove or ServiceRestarts.ServiceFailed;

@@ -4,6 +4,7 @@ using NannyOrleans.Contracts.Operations;
 using NannyOrleans.Ctl;
 using NannyOrleans.Ctl.Tasks;
 using NannyOrleans.Protocol.Jobs;
+using NannyOrleans.Protocol.Protections;
 
 namespace NannyOrleans.Api.Tests.CommandLines;
 
@@ -53,6 +54,52 @@ public sealed class CtlReleaseTests(SharedServer shared) : IDisposable
         Assert.Equal(1, await install.Exit());
         Assert.Contains("It was only partly tried", install.Log);
         Assert.True(host.HasNoJob());
+    }
+
+    [Fact]
+    public async Task An_upgrade_that_was_rolled_back_is_tried_again_and_kept_with_one_command()
+    {
+        var mail = PlayedUpgrades.Container($"mail-{Some.Vmid()}");
+        await using var host = await Connect(mail);
+        Evidence worse = new() { Failed = [new("unit dovecot.service", "failed")] };
+        Obstacle dovecot = new("dovecot", "It does not start.", "Convert it.", Blocks: false);
+
+        await using var first = Start("start", mail.Name, "--yes");
+        await host.Report(PlayedUpgrades.Listed(await host.NextJob(), dovecot));
+        var undone = await host.NextJob();
+        await host.Report(PlayedUpgrades.Upgraded(undone) with { Evidence = worse with { RolledBack = true } });
+        Assert.Equal(1, await first.Exit());
+        Assert.Null(undone.Protection!.Policy.Rollback);
+        Assert.Contains("may need repair", first.Log);
+        Assert.Contains($"start {mail.Name} --again --keep-if-worse", first.Log);
+
+        await using var second = Start("start", mail.Name, "--again", "--keep-if-worse", "--yes");
+        var plan = await host.NextJob();
+        await host.Report(PlayedUpgrades.Listed(plan, dovecot));
+        var kept = await host.NextJob();
+        await host.Report(PlayedUpgrades.Upgraded(kept) with { Evidence = worse });
+        Assert.Equal(1, await second.Exit());
+        Assert.Contains($"release:debian released on {mail.Name}.", second.Log);
+        Assert.Empty(plan.Exclusions);
+        Assert.True(kept.Protection!.Policy is
+            { Rollback: RollbackRule.Never, Method: ProtectionMethod.SnapshotOrBackup, Need: ProtectionNeed.Required, KeepDays: 14 });
+
+        await using var holds = Program("hold", "--on", mail.Name);
+        Assert.Equal(0, await holds.Exit());
+        Assert.Contains("No packages are held.", holds.Log);
+    }
+
+    [Fact]
+    public async Task A_schedule_keeps_the_choice_to_keep_an_upgrade()
+    {
+        var name = $"keep-{Some.Vmid()}";
+        await using var set = Program(
+            "schedule", "set", name, "--action", "patch-guests", "--tag", name, "--source", "release", "--when", "Sunday 03:00",
+            "--approval-hours", "24", "--keep-if-worse", "--disable");
+        Assert.Equal(0, await set.Exit());
+        Assert.Contains("\"rollback\":\"never\"", (await shared.Admin.Get($"/api/schedules/{name}")).Body);
+        await using var delete = Program("schedule", "delete", name, "--yes");
+        Assert.Equal(0, await delete.Exit());
     }
 
     [Fact]

@@ -62,6 +62,7 @@ public sealed class ReleaseUpgradeTests
         var story = UpgradeStory.Of(Shop, Tasks(tasks));
 
         Assert.Equal((state, heldTo), (story.State.Word, story.HeldTo));
+        Assert.Equal(tasks.EndsWith("undone", StringComparison.Ordinal) || tasks is "worked undone held", story.IsUndone);
         Assert.Equal(state is "Worked on a copy", story.State.Mood is Mood.Good);
     }
 

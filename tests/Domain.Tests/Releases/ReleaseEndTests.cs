@@ -139,6 +139,32 @@ public sealed class ReleaseEndTests
         Assert.Equal(after.Source, FailedTask.Of(upgrade, Some.Noon)!.Source);
     }
 
+    [Theory]
+    [InlineData("python", PatchMode.DryRun, true)]
+    [InlineData("php-in-web-server", PatchMode.DryRun, true)]
+    [InlineData("sysctl", PatchMode.DryRun, false)] // it is cured before
+    [InlineData("python", PatchMode.Apply, false)] // it is too late to choose
+    public void A_warning_that_is_cured_after_the_upgrade_names_the_choice_to_keep_it(string code, PatchMode mode, bool isNamed)
+    {
+        var task = End(Entry(mode), Report(mode, $$"""  "obstacles":[{"code":"{{code}}","message":"m","cure":"c","blocks":false}],"""));
+        Assert.Equal(isNamed, Assert.Single(task.AllObstacles).Cure.Contains("--keep-if-worse", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void Only_an_upgrade_that_is_rolled_back_is_held_and_it_says_how_to_keep_it()
+    {
+        var worse = Report(PatchMode.Apply) with { Evidence = new() { Failed = [new("unit dovecot.service", "failed")] } };
+        var kept = Upgraded(worse);
+        var undone = Upgraded(worse with { Evidence = worse.Evidence with { RolledBack = true } });
+        var cleared = Upgraded(worse with { Evidence = undone.Evidence! with { StillFailing = worse.Evidence.Failed } });
+
+        Assert.Null(RollbackHolds.Of(kept, [kept], [], Some.Noon));
+        Assert.Equal([ReleaseStep.Item], RollbackHolds.Of(undone, [undone], [], Some.Noon)!.PackageNames);
+        Assert.EndsWith("nannyctl release-upgrade start web --again --keep-if-worse", undone.Failure!.Message);
+        Assert.Equal(UpgradeRepairs.TryAgain, FailureAdvice.For(undone.Failure).Cure);
+        Assert.All([kept, cleared], upgrade => Assert.DoesNotContain("--keep-if-worse", upgrade.Failure!.Message));
+    }
+
     [Fact]
     public void An_upgrade_that_stops_halfway_stays_in_sight_until_a_person_checks_and_unfinished_until_it_is_repaired()
     {

@@ -56,6 +56,9 @@ public sealed record UpgradeStory(AgentRow Row)
     /// <summary>Whether the last plan has found the upgrade itself held, as it is after a rollback.</summary>
     public bool IsHeld => Latest is { Status: OperationStatus.Succeeded, Packages: [], PackagesHeld: [_, ..] };
 
+    /// <summary>Whether the last upgrade was rolled back, and no plan has got past its hold since.</summary>
+    public bool IsUndone => Upgrade?.Failure?.Code is JobCode.RolledBack && Plan is null;
+
     /// <summary>The task whose packages and obstacles are shown; null for none.</summary>
     public PatchView? Listed => IsHeld || Plan is null ? Latest : Plan;
 

@@ -2,8 +2,10 @@ using Microsoft.AspNetCore.Components;
 using MudBlazor;
 using NannyOrleans.Api.Batches;
 using NannyOrleans.Api.Dashboard.Calls;
+using NannyOrleans.Api.Dashboard.Pages.Exceptions;
 using NannyOrleans.Api.Dashboard.Shell;
 using NannyOrleans.Contracts.Batches;
+using NannyOrleans.Contracts.PackageHolds;
 using NannyOrleans.Contracts.Patches;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
@@ -109,9 +111,33 @@ public abstract class UpgradesPage : LivePage
     {
         var plans = stories.ToDictionary(story => story.Row.Id, string? (story) => story.HeldTo);
         var order = new PatchRequest(Mode: "apply") { AgentIds = [.. plans.Keys], Source = SourceName.Release, Plans = plans };
-        var answer = await UpgradeDialog.Ask(
-            Dialogs, stories, Zone, start => Client.Send(HttpMethod.Post, "/api/patches", order with { StartAt = start }));
+        var answer = await UpgradeDialog.Ask(Dialogs, stories, Zone, Send);
         return answer?.Read<BatchView>().Id;
+
+        Task<ApiAnswer> Send(string? start, bool isKept) => Client.Send(
+            HttpMethod.Post, "/api/patches", order with { StartAt = start, Protection = isKept ? UpgradeRepairs.Keeping : null });
+    }
+
+    /// <summary>Releases the hold that an earlier upgrade has left, and has a new plan made. A person's hold stays.</summary>
+    protected async Task TryAgain(UpgradeStory story)
+    {
+        var holds = await Client.Get($"{HoldRelease.Path}?agent_id={Uri.EscapeDataString(story.Row.Id)}");
+        if (!holds.IsOk)
+        {
+            await Told(holds);
+            return;
+        }
+
+        foreach (var hold in holds.Read<ExceptionView[]>().Where(hold => hold.OfRollback && hold.AgentId == story.Row.Id))
+        {
+            if (await HoldRelease.Name(Client, hold, ReleaseStep.Item) is { IsOk: false } refused)
+            {
+                await Told(refused);
+                return;
+            }
+        }
+
+        await StartPlans([story], rehearse: false);
     }
 
     /// <summary>Puts a batch into the address.</summary>
