@@ -146,6 +146,31 @@ public sealed class ComposeTests(ProtectionLab lab) : IClassFixture<ProtectionLa
 
     [Fact]
     [Long]
+    public async Task An_image_whose_published_site_answers_502_is_rolled_back()
+    {
+        const string Site = """
+            services:
+              web:
+                image: 127.0.0.1:5000/shop:1
+                restart: always
+                stop_grace_period: 1s
+                ports: ["40080:80"]
+                command: [busybox, nc, -ll, -p, "80", -e, /bin/sh, -c, 'read x; busybox grep -q one /version && s=200 || s=502;
+                  echo "HTTP/1.1 $$s X"; busybox sleep 1']
+            """;
+        await Begin(6, Site, "docker compose up -d");
+        await lab.Put($"{vmid}", """{"tries":5}""");
+        await Push("two");
+
+        var ended = await Run("apply", "rolled-back");
+
+        Assert.Contains("the site on port 40080 answers 502", $"{ended["failure"]!["message"]}");
+        await Runs();
+        Assert.Equal("one", await Versions("web-1"));
+    }
+
+    [Fact]
+    [Long]
     public async Task An_update_of_packages_after_which_no_container_starts_is_rolled_back()
     {
         await Begin(4, Shop, "docker compose up -d");

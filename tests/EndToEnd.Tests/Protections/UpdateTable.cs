@@ -166,6 +166,11 @@ internal static class UpdateTable
             real nginx 80; systemctl restart nginx; await answers 81
             update site 'sed -i s/8080/8081/ /etc/nginx/conf.d/shop.conf; systemctl restart nginx'
             """),
+        new("its name server keeps its port and is silent", RolledBack, """
+            bind='$u = IO::Socket::INET->new(LocalAddr => q(127.0.0.2:53), Proto => q(udp)) or die'
+            shop '' "$bind"'; if (!fork) { while ($u->recv($q, 512)) { substr($q, 2, 2) = pack(q(n), 0x8400); $u->send($q) } exit }'
+            await answers 8080; newer "$bind"
+            """),
         new("forwarding goes off", RolledBack, """
             unit router.service '[Service]\nType=oneshot\nExecStart=sh -c "echo 1 >/proc/sys/net/ipv4/ip_forward"'
             systemctl -q add-wants multi-user.target router; systemctl start router
