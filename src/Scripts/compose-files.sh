@@ -2,7 +2,8 @@
 # The files of Compose's projects: whether they are here, and whether they say what runs. "up" applies all that they say, not only an image.
 #
 #   alone   name, code, reason: the services that are not updated from here. The first line of a name counts
-#   facts   name, what, value: "built"; "job"; "needs", "awaits" and "restarts-with" another service; "uses" a volume or network
+#   facts   name, what, value: "built"; its "image"; "uses" a volume or network; "needs" another service, and how: it "awaits" its health,
+#           "waits-for" its end, "restarts-with" it, or "can-lack" it
 #   homes   name, user, home directory: the services whose files say what runs only with the variables of that user
 #   shares  name, name: the first has the network, the processes or the volumes of the second, and is bound to its container
 
@@ -67,7 +68,7 @@ missing_file() {
 
 # Writes alone, facts, homes and shares. Services of one project may have been started with different files.
 look_at_projects() {
-    for list in alone facts homes; do : >"$work/$list"; done
+    for list in alone facts homes jobs; do : >"$work/$list"; done
     awk -F "$unit" '$2 != "" && $13 == "" && !seen[$2, $6, $7, $8]++' "$work/services" >"$work/setups"
     [ ! -s "$work/setups" ] || find_compose
     while read_service <&4; do
@@ -88,9 +89,7 @@ look_at_projects() {
         fi
     done <"$work/services"
     list_shares
-    awk -F '\t' -v OFS='\t' '$2 == "job" {
-        print $1, "job", "It is a job that other services wait for. It gets its new image when you run it again." }' \
-        "$work/facts" >>"$work/alone"
+    leave_unready_jobs_alone
     leave_shared_alone
     need_room
 }
@@ -164,6 +163,7 @@ compare_files() {
         return 1
     fi
     read_rendered
+    add_jobs
     hash_input <"$work/resolved" >"$work/hashes"
     different=$(different_services)
     if [ -n "$different" ]; then
@@ -212,6 +212,7 @@ read_rendered() {
         }
         section != "services" || !/^    / { print; next }
         /^    (build|image):/ { has[entry, key] = 1 }
+        /^    image: / { image_of[entry] = value_of($0) }
         /^    pull_policy: (build|never)$/ { fact(entry, "built", "") }
         /^    (network_mode|pid|ipc): .?service:/ { $0 = "    " key ": container:" first[named(substr(value_of($0), 9))] }
         key == "volumes_from" && /^      - / {
@@ -220,7 +221,8 @@ read_rendered() {
         }
         key == "depends_on" && /^      [^ ]/ { other = key_of($0); fact(entry, "needs", named(other)) }
         key == "depends_on" && /^        condition: service_healthy/ { fact(entry, "awaits", named(other)) }
-        key == "depends_on" && /^        condition: service_completed/ { fact(other, "job", "") }
+        key == "depends_on" && /^        condition: service_completed/ { fact(entry, "waits-for", named(other)) }
+        key == "depends_on" && /^        required: false/ { fact(entry, "can-lack", named(other)) }
         key == "depends_on" && /^        restart: true/ { fact(entry, "restarts-with", named(other)) }
         key == "networks" && /^      [^ ]/ { used[entry, "network=" key_of($0)] = 1 }
         key == "volumes" && /^      - type: / { type = value_of($0) }
@@ -228,6 +230,7 @@ read_rendered() {
         { print }
         END {
             for (entry in entries) if ((entry, "build") in has && !((entry, "image") in has)) fact(entry, "built", "")
+            for (entry in entries) fact(entry, "image", image_of[entry])
             for (pair in used) {
                 split(pair, part, SUBSEP)
                 if (real[part[2]] ~ /^[A-Za-z0-9._-]+$/) fact(part[1], "uses", substr(part[2], 1, index(part[2], "=")) real[part[2]])
@@ -237,18 +240,20 @@ read_rendered() {
 }
 
 # Prints those of the chosen services that have a container which is not what the files say. No hash covers the name of a volume: with
-# another one, the service would start without its data.
+# another one, the service would start without its data. The hash of a job that was bound to a container has the id which that had then.
 different_services() {
     project=$project awk -F '\t' "$container_fields"'
         FILENAME ~ /\/chosen$/ { chosen[$0] = 1; next }
         FILENAME ~ /\/hashes$/ { is_hash[$0] = 1; next }
         FILENAME ~ /\/new-facts$/ { if ($2 == "uses") wants[$1] = wants[$1] " " $3; next }
-        !container() || !runs || !in_project || project != ENVIRON["project"] || !(service in chosen) { next }
+        FILENAME ~ /\/new-jobs$/ { is_job[$2] = 1; next }
+        !container() || !in_project || project != ENVIRON["project"] || !(service in chosen) { next }
+        !runs && (!(item in is_job) || namespaces ~ /container:/ || volumes_from != "") { next }
         {
             differs = !((service " " hash) in is_hash)
             for (i = split(wants[item], wanted, " "); i > 0; i--) if (!index(" " uses, " " wanted[i] " ")) differs = 1
             if (differs && !said[service]++) printf "%s%s", count++ ? ", " : "", service
-        }' "$work/chosen" "$work/hashes" "$work/new-facts" "$work/containers"
+        }' "$work/chosen" "$work/hashes" "$work/new-facts" "$work/new-jobs" "$work/containers"
 }
 
 # Volumes outlast the container that they came from. Only Compose minds: its hash has the id of that container.

@@ -6,6 +6,7 @@
 #   refused  the lines of "refused" that the stage "fetch" has found
 #   begun    the lines of "containers" of the services that are being made again: see recall_unfinished
 #   lent     a tag, the image that it names for a moment, and the image that it gets back
+#   unsettled  names of updated services whose old address another service may still have: see remember_addresses
 
 steps='^[0-9a-f]+: (pulling|waiting|download|verifying|extracting|pull complete|already exists)|(creat|recreat|start|stopp)(e|ed|ing) *$'
 marks='error|failed|denied'
@@ -93,11 +94,14 @@ require_room_for_image() {
 recall_unfinished() {
     : >"$work/unfinished"
     [ -s "$state/begun" ] || return 0
-    awk -F '\t' -v names="$work/unfinished" "$container_fields"'
+    cat "$state/unsettled" >"$work/unsettled" 2>/dev/null
+    awk -F '\t' -v OFS='\t' -v names="$work/unfinished" "$container_fields"'
+        part == "unsettled" { is_unsettled[$1] = 1; next }
         { is_service = container() }
-        part == "begun" { before[item] = before[item] $0 "\n"; next }
+        part == "begun" { before[item] = before[item] $0 "\n"; old_image[item, reference] = image; next }
         part == "ids" { exists[id] = 1; next }
         !is_service || !(item in before) { print; next }
+        runs && item in is_unsettled && (item, reference) in old_image { $6 = old_image[item, reference]; is_owed[item] = 1 }
         {
             now[item] = now[item] $0 "\n"
             if (status == "created") is_cut = 1
@@ -105,16 +109,17 @@ recall_unfinished() {
                 if (length(word[i]) == 64 && !(word[i] in exists)) is_cut = 1
             }
         }
-        END { for (item in now) { printf "%s", is_cut ? before[item] : now[item]; if (is_cut) print item > names } }' \
-        part=begun "$state/begun" part=ids "$work/containers" part=now "$work/containers" >"$work/recalled"
+        END { for (item in now) { printf "%s", is_cut ? before[item] : now[item]; if (is_cut || item in is_owed) print item > names } }' \
+        part=unsettled "$work/unsettled" part=begun "$state/begun" part=ids "$work/containers" part=now "$work/containers" \
+        >"$work/recalled"
     mv "$work/recalled" "$work/containers"
     [ ! -s "$work/unfinished" ] || warn "An update was cut off at: $(names_in "$work/unfinished"). The next installation completes it."
 }
 
 names_in() { cut -f 1 "$1" | sort -u | head -n 20 | tr '\n' ' ' | sed 's/ $//; s/ /, /g'; }
 
-# Writes order: name and "update", "follow" or "restart", each service after those that it needs. One that follows is bound to a container
-# that goes, and is made again with the image that it has.
+# Writes order: name and "update", "rerun", "follow" or "restart", each service after those that it needs. One that follows is bound to a
+# container that goes, and is made again with the image that it has. So is a job without a new image, which is rerun for an update.
 order_services() {
     awk -F '\t' -v OFS='\t' '
         function visit(name,   i) {
@@ -124,20 +129,21 @@ order_services() {
         }
         function edge(how) { from[++edges] = $1; to[edges] = $NF; kind[edges] = how }
         FILENAME ~ /\/plan$/ { role[$1] = "update"; next }
+        FILENAME ~ /\/jobs$/ { is_job[$2] = 1; if ($1 in role && !($2 in role)) role[$2] = "rerun"; next }
         FILENAME ~ /\/shares$/ { edge("shares"); next }
         FILENAME ~ /\/facts$/ { if ($2 == "needs" || $2 == "restarts-with") edge($2); next }
         FILENAME ~ /\/alone$/ { is_alone[$1] = 1; next }
-        { sub(/\037.*/, ""); names[++count] = $0; runs[$0] = 1 }
+        { sub(/\037.*/, ""); names[++count] = $0; if (!($0 in is_job)) runs[$0] = 1 }
         END {
             for (round = 1; round <= count; round++) for (i = 1; i <= edges; i++) {
                 if (kind[i] == "shares" && to[i] in role && !(from[i] in role)) role[from[i]] = "follow"
             }
             for (i = 1; i <= edges; i++) {
-                if (kind[i] != "restarts-with" || !(to[i] in role) || role[to[i]] == "restart") continue
+                if (kind[i] != "restarts-with" || !(to[i] in role) || role[to[i]] ~ /^(restart|rerun)$/) continue
                 if (from[i] in runs && !(from[i] in role) && !(from[i] in is_alone)) role[from[i]] = "restart"
             }
             for (i = 1; i <= count; i++) visit(names[i])
-        }' "$work/plan" "$work/shares" "$work/facts" "$work/alone" "$work/services" >"$work/order"
+        }' "$work/plan" "$work/jobs" "$work/shares" "$work/facts" "$work/alone" "$work/services" >"$work/order"
 }
 
 # is_related LIST WHAT NAMES: true when the list has a line of this service, with WHAT, that ends with one of the names in the file NAMES.
@@ -150,31 +156,48 @@ is_related() {
 # are bound to a container which is gone.
 install_services() {
     order_services
-    for list in made watched tried; do : >"$work/$list"; done
+    for list in made watched tried misled; do : >"$work/$list"; done
     need_room
     go_on
     awk -F '\t' "$container_fields"'FILENAME ~ /\/order$/ { if ($2 != "restart") goes[$1] = 1; next } container() && item in goes' \
         "$work/order" "$work/containers" | keep begun || fail_of_state
     is_installing=1
     last_project=
-    while IFS=$tab read -r next role <&4; do
+    migrated_project=
+    while IFS=$tab read -r next next_role <&4; do
         take_service "$next"
         if is_related shares '' "$work/made"; then
-            [ -z "$failure$stopping" ] || role=follow
+            may_begin_service || next_role=follow
         else
-            [ "$role" != follow ] || continue
-            if [ "$project" != "$last_project" ] || is_related facts awaits "$work/watched"; then wait_for_services; fi
-            [ -z "$failure$stopping" ] || continue
+            [ "$next_role" != follow ] || continue
+            if [ "$project" != "$last_project" ]; then
+                settle_project
+                take_service "$next"
+            elif is_job || is_related facts awaits "$work/watched"; then
+                wait_for_services
+            fi
+            may_begin_service || continue
         fi
         last_project=$project
-        if [ "$role" = restart ]; then restart_service; else make_service; fi
+        role=$next_role
+        if [ "$role" != restart ]; then
+            make_service
+        elif is_related facts restarts-with "$work/made"; then
+            printf 'nanny-patch: the file of %s asks for its restart\n' "$name" >&2
+            restart_service
+        fi
     done 4<"$work/order"
-    wait_for_services
+    settle_project
     rm -f "$state/begun"
 
     # What was not tried has not failed, and is not to be held.
     among "$work/tried" "$work/plan" >"$work/rest" && mv "$work/rest" "$work/plan"
 }
+
+# After a job, the old services may not fit their data any more. So a cancel does not stop that project.
+is_cancelled() { [ -n "$stopping" ] && [ "$project" != "$migrated_project" ]; }
+
+may_begin_service() { [ -z "$failure" ] && ! is_cancelled; }
 
 # note_failure CODE MESSAGE: the first one is the run's.
 note_failure() { [ -n "$failure" ] || failure=$1 failure_message=$2; }
@@ -187,6 +210,13 @@ containers_now() {
 }
 
 make_service() {
+    loan=$role # until a job has completed, its tag is only lent
+    if is_job; then
+        let_job_end || return 0
+        loan=job
+    else
+        remember_addresses
+    fi
     find_repository
     tagged=$(image_id "$reference")
     if [ "$role" = update ]; then
@@ -199,7 +229,7 @@ make_service() {
     printf 'nanny-patch: making %s again with %s\n' "$name" "$target" >&2
     if ! point_tag; then
         explain compose-failed
-        [ "$role" = update ] || effect=broken
+        [ "$loan" != follow ] || effect=broken
         note_failure "$cause" "The tag $reference cannot be set for $name. $because"
         return
     fi
@@ -218,22 +248,32 @@ make_service() {
         explain compose-failed
         case $cause in registry-* | image-gone) cause=compose-failed ;; esac # no registry was asked
         note_failure "$cause" "Compose cannot start $name with its new container. $because"
-        if containers_now >"$work/new" && cmp -s "$work/old" "$work/new" && [ "$role" = update ]; then
-            return_tag "$role"
+        [ "$loan" != job ] || blame_waiters
+        if containers_now >"$work/new" && cmp -s "$work/old" "$work/new" && [ "$loan" != follow ]; then
+            return_tag "$loan"
             return
         fi
         effect=broken
     fi
     [ "$effect" = broken ] || effect=changed
     printf '%s\n' "$name" >>"$work/made"
+    if [ "$loan" = job ]; then
+        migrated_project=$project
+        if [ "$made" -ne 0 ] || ! complete_job; then
+            return_tag job
+            return
+        fi
+    fi
     if [ "$role" = update ]; then
         rm -f "$state/lent"
         awk -F '\t' -v name="$name" '$1 == name' "$work/plan" >>"$work/done"
         note_running
     else
-        return_tag "$role"
+        return_tag "$loan"
     fi
-    [ "$made" -ne 0 ] || watch_service
+    [ "$made" -eq 0 ] && [ "$loan" != job ] || return 0
+    watch_service
+    note_new_addresses
 }
 
 # Lets the service's tag name the image that it is to get. Only the images that it ran may go: the tag may have named a person's own build.
@@ -242,32 +282,41 @@ point_tag() {
     # shellcheck disable=SC2086 # ids
     [ "$role" != update ] || may_go $images 2>"$work/log" || return 1
     [ "$tagged" != "$target" ] || return 0
-    if [ -n "$tagged" ]; then printf '%s %s %s %s\n' "$reference" "$target" "$tagged" "$role" | keep lent 2>"$work/log" || return 1; fi
+    if [ -n "$tagged" ]; then printf '%s %s %s %s\n' "$reference" "$target" "$tagged" "$loan" | keep lent 2>"$work/log" || return 1; fi
     engine_says tag -- "$target" "$reference"
 }
 
-# return_tag ROLE: gives the tag that was moved for such a service its image back, unless somebody has moved it since.
+# return_tag LOAN...: gives the tag that was moved for such a service its image back, unless somebody has moved it since.
 return_tag() {
     [ -f "$state/lent" ] && read -r lent_tag lent_to lent_from lent_for <"$state/lent" || return 0
-    if [ "$1" = "$lent_for" ] && [ "$(image_id "$lent_tag")" = "$lent_to" ]; then
+    if printf '%s\n' "$@" | grep -qxF -- "$lent_for" && [ "$(image_id "$lent_tag")" = "$lent_to" ]; then
         engine_says tag -- "$lent_from" "$lent_tag" || warn \
             "The tag $lent_tag could not be set back. Run \"docker tag $lent_from $lent_tag\"."
     fi
     rm -f "$state/lent"
 }
 
-# For "depends_on" with "restart: true".
+# A container that has the network or the processes of this service loses them, so it is restarted after it.
 restart_service() {
-    is_related facts restarts-with "$work/made" || return 0
-    printf 'nanny-patch: restarting %s, as its file asks\n' "$name" >&2
-    # shellcheck disable=SC2046 # ids
-    if logged wait timeout 900 docker restart $(containers_now | awk '$3 == "running" || $3 == "restarting" { print $2 }'); then
+    printf 'nanny-patch: restarting %s\n' "$name" >&2
+    remember_addresses
+    list_containers "$work/now"
+    restarting=$(awk -F '\t' -v name="$name" "$container_fields"'
+        !container() || (status != "running" && status != "restarting") { next }
+        part == "own" { if (item == name) { print id; is_own["container:" id] = is_own["container:" own_name] = 1 }; next }
+        { for (i = split(namespaces, word, " "); i > 0; i--) if (word[i] in is_own) { print id; next } }' \
+        part=own "$work/now" part=bound "$work/now")
+    [ -n "$restarting" ] || return 1 # somebody has stopped it
+    # shellcheck disable=SC2086 # ids
+    if logged wait timeout 900 docker restart $restarting; then
         watch_service
+        note_new_addresses
         return
     fi
     explain compose-failed
     effect=broken
-    note_failure compose-failed "$name cannot be restarted after the update of a service that it depends on. $because"
+    note_failure compose-failed "$name cannot be restarted after the update of a service that it uses. $because"
+    return 1
 }
 
 # Adds the service's containers to watched: name, id, the image that it must have. Replicas that were stopped are stopped again.
@@ -309,7 +358,7 @@ wait_for_services() {
                 break
                 ;;
         esac
-        [ -z "$stopping" ] || break
+        ! is_cancelled || break
         sleep 0.5
     done
     : >"$work/watched"

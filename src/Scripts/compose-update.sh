@@ -17,6 +17,7 @@ main() {
     state=${NANNY_STATE_DIRECTORY:-/var/lib/nanny-patch}/compose
     case ${NANNY_HEALTH_TIMEOUT:-} in '' | *[!0-9]*) health_timeout=300 ;; *) health_timeout=$NANNY_HEALTH_TIMEOUT ;; esac
     case ${NANNY_STEADY_SECONDS:-} in '' | *[!0-9]*) steady_seconds=10 ;; *) steady_seconds=$NANNY_STEADY_SECONDS ;; esac
+    job_timeout=$((health_timeout * 6))
     [ -z "$security_only" ] || fail unsupported-option \
         'Images do not say which of their updates are security updates. Install all updates instead.' 2
     if cut -f 2 "$work/wanted" | grep -qvE '^sha256:[0-9a-f]{64}$'; then
@@ -40,10 +41,12 @@ main() {
     recall_unfinished
     list_services
     look_at_projects
+    extend_order_to_jobs
     while read_service <&4; do
         go_on
         check_service
     done 4<"$work/services"
+    keep_jobs_with_services
     [ "$mode" = apply ] || note_stopped
     make_plan
     if [ "$mode" != apply ]; then
@@ -58,7 +61,7 @@ main() {
         end_run
     fi
     if [ "$stage" != fetch ]; then
-        return_tag follow
+        return_tag follow job
         [ ! -s "$work/plan" ] || install_services
         rm -f "$state/refused"
         drop_downloaded_images
@@ -105,8 +108,11 @@ check_service() {
         note_item "$name" managed '' '' "$reference" "$left_alone" "$why"
         return
     fi
+
+    # A job that no registry has would be "not checked" for good, although nothing of it runs.
+    [ -n "$images" ] || return 0
     if grep -qxF "$name${tab}built$tab" "$work/facts"; then
-        note_item "$name" built-locally '' '' "$reference" '' \
+        is_job || note_item "$name" built-locally '' '' "$reference" '' \
             'Its Compose file builds its image, or never pulls it. Build it again to update it.'
         return
     fi
@@ -119,6 +125,7 @@ check_service() {
         if [ "$stage" = install ]; then look_without_registry; else ask_registry "$reference" "$running" "$platform" "$repo_digests"; fi
         [ "$image_state" = current ] || break
     done
+    if [ "$image_state" = built-locally ] && is_job; then return; fi
     [ -z "$image_newest" ] || printf '%s\t%s\n' "$name" "$image_newest" >>"$work/newest"
     [ -z "$wanted" ] || [ "$stage" = install ] || aim_at_wanted
     [ "$stage" != install ] || image_newest=$wanted

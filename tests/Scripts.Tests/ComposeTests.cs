@@ -3,7 +3,7 @@ using System.Text.Json.Nodes;
 namespace NannyOrleans.Scripts.Tests;
 
 /// <summary>The rules of compose-update.sh, against a made-up <c>docker</c>. The end-to-end tests have the real one.</summary>
-public sealed class ComposeTests : IDisposable
+public sealed partial class ComposeTests : IDisposable
 {
     private const string Web = "compose:shop/web";
 
@@ -210,12 +210,13 @@ public sealed class ComposeTests : IDisposable
 
     private string Container(
         string service, string project = "shop", string status = "running", string hash = "same", string file = "compose.yml",
-        string version = "2.26.1", string network = "none", string label = "", bool isOneOff = false)
+        string version = "2.26.1", string network = "none", string label = "", bool isOneOff = false, string image = "shop:1",
+        string uses = "")
     {
         string[] fields =
         [
-            $"id-{project}-{service}", $"\"/{project}-{service}\"", status, "", "0", "sha256:running", "\"shop:1\"", project, service,
-            "1", hash, $"{isOneOff}", version, $"\"{directory}\"", $"\"{directory}/{file}\"", "\"\"", network, "", "", "", label,
+            $"id-{project}-{service}", $"\"/{project}-{service}\"", status, "", "0", "sha256:running", $"\"{image}\"", project, service,
+            "1", hash, $"{isOneOff}", version, $"\"{directory}\"", $"\"{directory}/{file}\"", "\"\"", network, "", uses, "", label,
         ];
         return string.Join('\t', fields) + "\n";
     }
@@ -229,18 +230,30 @@ public sealed class ComposeTests : IDisposable
         File.WriteAllText(path, content);
     }
 
-    // What a registry says has tests of its own: here each tag has a newer image.
     private async Task<JsonNode> Run(string variables, params string[] arguments)
     {
+        var result = await Start(variables, arguments);
+        Assert.True(result.Output is not "", result.Errors);
+        return JsonNode.Parse(result.Output)!;
+    }
+
+    // What a registry says has tests of its own: here each tag has a newer image, unless its name says otherwise.
+    private Task<CommandResult> Start(string variables, params string[] arguments)
+    {
         var script = CatalogueScript.Of("compose");
-        var registry = $"ask_registry() {{ image_state=newer image_installed=sha256:old image_newest={Newest} image_reason=; }}\n";
+        var registry = $$"""
+            ask_registry() {
+                image_state=newer image_installed=sha256:old image_newest={{Newest}} image_reason=
+                case ${1#*:} in current | no-answer | built-locally) image_state=${1#*:} image_newest= ;; esac
+            }
+
+            """;
         Write("script", script.Insert(script.LastIndexOf("{ main", StringComparison.Ordinal), registry));
         var start = $"""
             chmod +x "$0/docker" "$0/dockerd"
-            PATH="$0:$PATH" NANNY_STATE_DIRECTORY="$0" registry_root="$0" {variables} sh -s -- "$@" <"$0/script"
+            echo $$ >"$0/script.pid"
+            exec env PATH="$0:$PATH" NANNY_STATE_DIRECTORY="$0" registry_root="$0" {variables} sh -s -- "$@" <"$0/script"
             """;
-        var result = await Command.Run("sh", ["-c", start, directory, .. arguments]);
-        Assert.True(result.Output is not "", result.Errors);
-        return JsonNode.Parse(result.Output)!;
+        return Command.Run("sh", ["-c", start, directory, .. arguments]);
     }
 }
