@@ -748,6 +748,7 @@ finish() {
         "$work/open" "$work/new-configs" "$os_release" "$work/before" "$work/after" >"$work/document" \
         || fail no-space 'The result cannot be written to the temporary directory.'
     printf '%s,"sources_seen":[%s]' "$services_members" "$(sources_seen)" >>"$work/document"
+    if [ -e "$work/programs" ] && traits=$(print_traits 2>/dev/null); then printf '%s' "$traits" >>"$work/document"; fi
     [ -z "${is_fetched:-}" ] || printf ',"fetched":true' >>"$work/document"
     [ -z "${kept_bytes:-}" ] || printf ',"download_bytes":%s' "$kept_bytes" >>"$work/document"
     read -r status <"$work/result" || fail no-space 'The result cannot be written to the temporary directory.'

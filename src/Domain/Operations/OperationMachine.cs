@@ -92,6 +92,11 @@ public static class OperationMachine
             (status, failure) = (OperationStatus.Failed, notPassed);
         }
 
+        if (findings is { Traits: not null } && evidence?.Failed is not [_, ..])
+        {
+            findings = findings with { Traits = null };
+        }
+
         return operation with
         {
             Status = status,

@@ -91,6 +91,10 @@ public sealed record PatchFindings(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public long? DownloadBytes { get; init; }
 
+    /// <summary>What an installation says of its packages; null when it says nothing. Only an update whose probes fail keeps it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<PackageTraits>? Traits { get; init; }
+
     /// <summary>Names the items whose state is not known. A stopped container is left out: nothing of it runs.</summary>
     public string[] NotCompared() =>
     [
@@ -190,7 +194,12 @@ public sealed record PatchFindings(
         Release = ReleaseReports.Sound(document.Release),
         Fetched = document.Fetched is true,
         DownloadBytes = document is { Fetched: true, DownloadBytes: >= 0 } ? document.DownloadBytes : null,
+        Traits = document.PackageTraits?.OfType<PackageTraits>().Take(MaxPackages).Where(IsSound)
+            .Select(traits => traits with { Runs = Names(traits.Runs) }).ToArray(),
     };
+
+    private static bool IsSound(PackageTraits traits) =>
+        traits is { Name.Length: <= LongestName, Version.Length: <= LongestName, Source.Length: > 0 and <= LongestName };
 
     // An item without a name gets one that is of no source, which makes its document unreadable.
     private static ApplicationSeen Sound(ApplicationSeen? item)
@@ -320,6 +329,7 @@ internal sealed record ScriptDocument(
     ReleaseDocument? Release,
     bool? Fetched,
     long? DownloadBytes,
+    IReadOnlyList<PackageTraits?>? PackageTraits,
     JsonElement Installed);
 
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower)]

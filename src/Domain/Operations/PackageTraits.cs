@@ -1,0 +1,26 @@
+using System.Text.Json.Serialization;
+
+namespace NannyOrleans.Domain.Operations;
+
+/// <summary>What an installation says of a package of its plan, so that a failure can be laid to some packages and not to all.</summary>
+/// <param name="Name">The package.</param>
+/// <param name="Version">The version that was planned.</param>
+/// <param name="Source">Its source package.</param>
+public sealed record PackageTraits(string Name, string Version, string Source)
+{
+    /// <summary>Whether it is known to be a security update.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Security { get; init; }
+
+    /// <summary>What ran of it before the update, as probes say it: <c>unit NAME</c>, <c>process NAME</c>. Null for nothing.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? Runs { get; init; }
+
+    /// <summary>True when it has settings for the kernel, or its installation script touches them.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool SetsKernel { get; init; }
+
+    /// <summary>True when its own installation has failed in the middle.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool HalfInstalled { get; init; }
+}
