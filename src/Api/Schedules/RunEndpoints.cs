@@ -87,8 +87,7 @@ internal static class RunEndpoints
             return problem!;
         }
 
-        var targets = run.Targets.Select(target => RunTargetView.Of(target, run.Schedule));
-        return TypedResults.Ok(new RunView(RunSummary.Of(run), [.. targets]));
+        return TypedResults.Ok(new RunView(RunSummary.Of(run), RunTargetView.AllOf(run)));
     }
 
     internal static async Task<Results<Ok<RunPlanView>, ValidationProblem, ProblemHttpResult>> GetPlan(

@@ -130,6 +130,15 @@ public sealed record RunTargetView(string AgentId, string Name, ClusterId Cluste
     /// <summary>The packages left out because the earlier ring has not tested their new version.</summary>
     public IReadOnlyList<string> Untested { get; init; } = [];
 
+    /// <summary>After its update was undone: what has become of the second try with its security fixes. Absent without one.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public SecondTryView? SecondTry { get; init; }
+
+    internal static RunTargetView[] AllOf(ScheduleRun run) =>
+    [
+        .. SecondTries.Paired(run).Select(tries => Of(tries.First, run.Schedule) with { SecondTry = SecondTryView.Of(tries.Second) }),
+    ];
+
     internal static RunTargetView Of(RunTarget target, Schedule schedule)
     {
         var work = target.Status is TargetStatus.Waiting ? null : target.Work;
@@ -147,5 +156,24 @@ public sealed record RunTargetView(string AgentId, string Name, ClusterId Cluste
             Result = hasInstalled ? RunMachines.ResultOf(target) : null,
             Untested = target.Pins?.Excluded ?? [],
         };
+    }
+}
+
+/// <summary>The installation of the security fixes that came with an update that was undone, and are not held.</summary>
+/// <param name="Status">Its progress.</param>
+/// <param name="OperationId">Its operation; null while there is none.</param>
+/// <param name="Packages">The security fixes.</param>
+/// <param name="Text">All this for a person.</param>
+public sealed record SecondTryView(TargetStatus Status, JobId? OperationId, IReadOnlyList<string> Packages, string Text)
+{
+    internal static SecondTryView? Of(RunTarget? second)
+    {
+        if (second is null)
+        {
+            return null;
+        }
+
+        var work = second.Status is TargetStatus.Waiting ? null : second.Work;
+        return new(second.Status, work, second.SecondTryOf!, SecondTries.Describe(second));
     }
 }

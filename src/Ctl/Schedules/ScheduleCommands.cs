@@ -26,7 +26,10 @@ internal static class ScheduleCommands
         },
         new("packages", row => row.Packages) { Rank = 1 },
         new("untested", row => row.Untested) { Rank = 2 },
-        new("reason", row => row.Reason!.Message),
+        new("reason", row => row.Reason!.Message)
+        {
+            Words = row => $"{row.Value.Reason?.Message} {row.Value.SecondTry?.Text}".Trim() is { Length: > 0 } words ? words : null,
+        },
     ];
 
     private static Column<RunSummary>[] Runs =>

@@ -35,6 +35,12 @@ public sealed record FailedTask(
             return null;
         }
 
+        // So is one whose service does not start after a protected update.
+        if (isInstallation && failure.Code is JobCode.ServiceFailed && ended.Evidence?.LeavesWorse() is true)
+        {
+            return null;
+        }
+
         // What an earlier release has stored is news only around the upgrade.
         if (ended.ReportedAt is null && now - ended.CompletedAt > OlderNewsKept)
         {

@@ -135,6 +135,29 @@ public sealed class FleetAlerts(ClusterView cluster, Roster roster, AlertSetting
         ];
     }
 
+    /// <summary>Names the machines that have overdue updates, and the alert of an undone update: see <see cref="BesideUndone"/>.</summary>
+    public IEnumerable<string> OverdueAndUndone(IEnumerable<OpenUpdates> open, DateTimeOffset now) => open
+        .Where(updates => IsOverdue(updates, now)).Select(updates => updates.Machine).Distinct()
+        .Where(machine => OpenRollbacks(machine).Any());
+
+    /// <summary>
+    /// Lists a machine's updates without those that the alert of an undone update stands for. One that was overdue before its rollback
+    /// stays, since its alert would otherwise end without a cause.
+    /// </summary>
+    public IEnumerable<OpenUpdates> BesideUndone(string machine, IEnumerable<PendingUpdate> pending)
+    {
+        var undoneAt = OpenRollbacks(machine).SelectMany(undone => undone.Missing!, (undone, item) => (item.Name, undone.Update.Time))
+            .ToLookup(item => item.Name, item => item.Time);
+        foreach (var update in pending)
+        {
+            var open = new OpenUpdates(machine, update.Security, update.Since, 1);
+            if (undoneAt[update.Package].All(time => IsOverdue(open, time)))
+            {
+                yield return open;
+            }
+        }
+    }
+
     /// <summary>Repositories without fixes, old code and ending releases: one alert for all machines with the same groups.</summary>
     public IEnumerable<Alert> OfVerdicts(DateTimeOffset now) => VerdictAlerts.Find(roster.Machines, now).SelectMany(found =>
         Together(found.Machines, Of(found.Kind, found.Level, found.Text, found.Text) with { AfterMinutes = found.AfterMinutes }));
@@ -259,6 +282,12 @@ public sealed class FleetAlerts(ClusterView cluster, Roster roster, AlertSetting
     {
         var machine = Machines.GetValueOrDefault(updates.Machine);
         return machine is not null && machine.IsOverdue(updates.Security, now - updates.Since);
+    }
+
+    private IEnumerable<RecordedOutcome> OpenRollbacks(string machine)
+    {
+        var outcomes = Ledgers.GetValueOrDefault(machine)?.All.SelectMany(summary => summary.Outcomes ?? []) ?? [];
+        return outcomes.Where(recorded => recorded is { Failure.Code: JobCode.RolledBack, Missing: not null });
     }
 
     // The failure may be known before the cluster's copy of the ledger has it.

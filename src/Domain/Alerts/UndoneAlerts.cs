@@ -22,17 +22,18 @@ public static partial class UndoneAlerts
             return alert;
         }
 
-        // The hold of a rollback has the id of its task.
-        var hold = holds.FirstOrDefault(candidate => candidate.Id.Value == alert.Operation && !candidate.IsExpired(now));
+        // The hold of a rollback has the id of its task. A second rollback has the same alert, and a hold of its own.
+        var own = holds.Where(hold => hold.Id.Value == alert.Operation || IsOfEarlierRollback(hold, alert));
+        string[] held = [.. own.Where(hold => !hold.IsExpired(now)).SelectMany(hold => hold.PackageNames).Distinct()];
         var cause = HoldSentence().Replace(alert.Text, string.Empty);
         var noun = UpdateSourceKind.Of(alert.Source).ItemNoun;
-        var sentence = hold?.PackageNames switch
+        var sentence = held switch
         {
-            null or [] => null,
+            [] => null,
             [ReleaseStep.Item] => UpgradeIsHeld,
-            [var name] when name.EndsWith('*') => $"All {noun}s are held.",
+            _ when held.Any(name => name.EndsWith('*')) => $"All {noun}s are held.",
             [_] => $"1 {noun} is held.",
-            var names => $"{names.Count} {noun}s are held.",
+            var names => $"{names.Length} {noun}s are held.",
         };
         return alert with { Text = sentence is null ? cause : $"{Message.Line(cause, LongestCause)} {sentence}" };
     }
@@ -42,6 +43,10 @@ public static partial class UndoneAlerts
 
     /// <summary>True when an alert says that a release upgrade is held. No newer version ends that.</summary>
     public static bool HoldsUpgrade(Alert alert) => HasHolds(alert) && alert.Text.EndsWith(UpgradeIsHeld, StringComparison.Ordinal);
+
+    private static bool IsOfEarlierRollback(ExceptionRecord hold, Alert alert) =>
+        hold.IsOfRollback && hold.AgentId == alert.Machine
+        && hold.PackageNames.All(name => name is not ReleaseStep.Item && SourcePatterns.Reaches(name, alert.Source ?? SourceName.Packages));
 
     [GeneratedRegex(@" ((All|[0-9]{1,6}) [a-z]+|The release upgrade) (is|are) held\.$")]
     private static partial Regex HoldSentence();

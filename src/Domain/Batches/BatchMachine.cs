@@ -67,7 +67,8 @@ public static class BatchMachine
             Exclusions = [.. order.Exclusions.Union(target.Pins?.Excluded ?? [])],
             Versions = target.Pins?.Versions is [_, ..] pinned ? pinned : order.Versions,
         };
-        return ofTarget.For(target.Source ?? order.Source);
+        ofTarget = ofTarget.For(target.Source ?? order.Source);
+        return target.Only is { } only ? ofTarget with { Only = only, Packages = null } : ofTarget;
     }
 
     /// <summary>The place of one update or restart in the line of its groups.</summary>

@@ -139,6 +139,10 @@ public sealed record BatchTarget(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<WantedFix>? Fixes { get; init; }
 
+    /// <summary>The packages that it is limited to; null for what the order says.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? Only { get; init; }
+
     /// <summary>The source that this task is for; null for the one source of the order.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Source { get; init; }

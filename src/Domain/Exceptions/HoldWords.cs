@@ -10,8 +10,26 @@ public static class HoldWords
     /// <summary>What the reason of a hold says of an update that was undone. Another one has only left its machine worse.</summary>
     public const string RolledBack = "was rolled back";
 
+    /// <summary>The same in the reason of a hold that an agent has remembered.</summary>
+    public const string RolledItsGuestBack = "rolled its guest back";
+
+    /// <summary>Begins the sentence of a reason that says why these packages are held, and not the others.</summary>
+    public const string Suspected = "Suspected";
+
     private const string ByCheck = "until a newer version appears";
     private const string ByPerson = "until a person releases it";
+
+    /// <summary>True when the reason of a hold says that its update was undone.</summary>
+    public static bool IsAfterRollback(string? reason) =>
+        reason?.Contains(RolledBack, StringComparison.Ordinal) is true
+        || reason?.Contains(RolledItsGuestBack, StringComparison.Ordinal) is true;
+
+    /// <summary>The sentence of a reason that names the suspects; null when it has none.</summary>
+    public static string? SuspicionIn(string? reason)
+    {
+        var sentence = reason?.Split(". ").FirstOrDefault(part => part.StartsWith(Suspected, StringComparison.Ordinal));
+        return sentence is null ? null : $"{sentence}.";
+    }
 
     /// <summary>The words for a hold, with days in UTC; null for a person's hold.</summary>
     public static string? Of(ExceptionRecord hold) => PackageExceptions.IsOfRollback(hold)
@@ -27,7 +45,7 @@ public static class HoldWords
     public static string Of(
         string? reason, IReadOnlyDictionary<string, string>? versions, DateTimeOffset since, DateTimeOffset? end, TimeZoneInfo zone)
     {
-        var isUndone = reason?.Contains(RolledBack, StringComparison.Ordinal) is true;
+        var isUndone = IsAfterRollback(reason);
         var cause = isUndone ? $"after the rollback of {Day(since, "d MMM")}" : $"since {Day(since, "d MMM")} after a bad update";
         var latest = end is null ? null : $", at most until {Day(end.Value, "d MMM yyyy")}";
         return $"Held {cause}, {Until(versions)}{latest}";

@@ -35,7 +35,7 @@ public static class RememberedRollbacks
     public static OutboxEntry WithUndone(OutboxEntry rollback, OutboxEntry update, DateTimeOffset now)
     {
         var failed = OperationMachine.Report(update.Operation, update.Vm!.Failed!, now);
-        return Undoing(rollback, RollbackHolds.Of(failed, [failed], [], now));
+        return Undoing(rollback, RollbackHolds.OfAll(failed, now));
     }
 
     /// <summary>Has a rollback by hand hold all packages when a restore of the server has lost what its update installed.</summary>
@@ -104,7 +104,7 @@ public static class RememberedRollbacks
             return null;
         }
 
-        var what = rollback.StayedWorse ? "left its guest worse" : "rolled its guest back";
+        var what = rollback.StayedWorse ? "left its guest worse" : HoldWords.RolledItsGuestBack;
         var hold = new ExceptionRecord
         {
             Id = undone.Hold,

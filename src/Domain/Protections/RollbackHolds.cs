@@ -8,7 +8,7 @@ using NannyOrleans.Protocol.Jobs;
 namespace NannyOrleans.Domain.Protections;
 
 /// <summary>
-/// Holds the packages of an update that was rolled back or has left its machine worse, each until a newer version appears. Automatic checks
+/// Holds the suspects of an update that was rolled back or has left its machine worse, each until a newer version appears. Automatic checks
 /// look past such a hold, since package managers do not say the version of an excluded update.
 /// </summary>
 public static class RollbackHolds
@@ -20,51 +20,57 @@ public static class RollbackHolds
     // More would leave no room for a person's own exclusions.
     private const int MostNamed = 200;
 
-    /// <summary>The hold for the packages of some updates, newest first; null when they changed none that is known.</summary>
+    /// <summary>The hold for the <see cref="Suspects"/> of some updates, newest first; null when they changed nothing known.</summary>
     /// <param name="by">The operation that takes them back.</param>
     /// <param name="undone">The updates.</param>
     /// <param name="pending">What the target's last check listed: it has the versions of packages that failed to install.</param>
     /// <param name="now">When.</param>
+    /// <param name="earlier">Earlier installations of the target that have failed.</param>
     public static ExceptionRecord? Of(
-        OperationRecord by, IReadOnlyList<OperationRecord> undone, IReadOnlyList<PendingUpdate> pending, DateTimeOffset now)
+        OperationRecord by, IReadOnlyList<OperationRecord> undone, IReadOnlyList<PendingUpdate> pending, DateTimeOffset now,
+        IReadOnlyList<OperationRecord>? earlier = null)
     {
-        var versions = VersionsOf(undone, pending);
-        if (versions.Count is 0)
+        var suspicions = undone.Select(update => Suspects.Of(update, earlier ?? [])).ToArray();
+        var suspects = VersionsOf(undone, pending)
+            .Where(item => item.Key is ReleaseStep.Item || suspicions.Any(suspicion => suspicion.Names.Contains(item.Key)));
+        return Holding(suspects.ToDictionary(), by, undone, suspicions is [var only] ? only.Why : null, now);
+    }
+
+    /// <summary>The hold for all packages of an update. Agents remember this one: a restored server may lack earlier updates.</summary>
+    public static ExceptionRecord? OfAll(OperationRecord update, DateTimeOffset now) =>
+        Holding(VersionsOf([update], []), update, [update], why: null, now);
+
+    /// <summary>True when the installed packages of an ended task may release something: see <see cref="ReleaseInstalled"/>.</summary>
+    public static bool MayShowInstalled(OperationRecord ended) =>
+        ended is { Status: OperationStatus.Succeeded, Findings.InstalledList: not null }
+        && ended.Exceptions?.Any(hold => hold.Versions is not null) is true;
+
+    /// <summary>Releases the packages that a person has installed since their rollback, in the held version or a later one.</summary>
+    /// <param name="known">All holds.</param>
+    /// <param name="ended">A task of the machine. Only the holds that it has got are older than its list.</param>
+    /// <param name="isInstalled">True when the machine has a package in a version, or in a later one, at the end of that task.</param>
+    public static IReadOnlyList<ExceptionRecord> ReleaseInstalled(
+        IReadOnlyList<ExceptionRecord> known, OperationRecord ended, Func<string, string, bool> isInstalled)
+    {
+        var older = (ended.Exceptions ?? []).Select(hold => hold.Id).ToHashSet();
+        ExceptionRecord[] next = [.. known.Select(WithoutInstalled).Where(hold => hold.PackageNames.Count > 0)];
+        return next.SequenceEqual(known) ? known : next;
+
+        // A machine that has stayed worse has the held versions all along. Somebody may still roll it back in Proxmox VE.
+        ExceptionRecord WithoutInstalled(ExceptionRecord hold)
         {
-            return null;
+            if (hold.Versions is not { } versions || !older.Contains(hold.Id.Value) || !HoldWords.IsAfterRollback(hold.Reason))
+            {
+                return hold;
+            }
+
+            var installed = versions.Where(held => held.Value is not "" && !IsOffered(held) && isInstalled(held.Key, held.Value));
+            return Without(hold, [.. installed.Select(held => held.Key)]);
         }
 
-        var isUndone = by.Work is WorkKind.Rollback || by.Evidence is { RolledBack: true };
-
-        // The container has the new release and keeps it. A hold would only stand in the way of the release after that.
-        if (!isUndone && by.Work is WorkKind.ReleaseUpgrade && UpdateLedger.InstalledBy(by) is not null)
-        {
-            return null;
-        }
-
-        var reason = isUndone ? $"Update {undone[^1].Id} {HoldWords.RolledBack}" : $"Update {undone[^1].Id} has made the machine worse";
-        if (undone.Any(update => UpdateSourceKind.Of(update.Source).NeedsCommands))
-        {
-            reason += $". {OfApplications}";
-        }
-
-        var hold = new ExceptionRecord
-        {
-            Id = ExceptionId.Parse(by.Id.Value),
-            Target = ExceptionTarget.Of(undone[0]),
-            AgentId = undone[0].Target,
-            PackageNames = ["*"],
-            IsOfRollback = true,
-            Reason = reason,
-            CreatedBy = by.RequestedBy,
-            CreatedAt = now,
-        };
-        if (versions.Count > MostNamed)
-        {
-            return hold;
-        }
-
-        return hold with { PackageNames = [.. versions.Keys], Versions = versions };
+        // A pin of the machine may ask for an older version than it has.
+        bool IsOffered(KeyValuePair<string, string> held) =>
+            ended.Findings!.Held.Any(package => package.Name == held.Key && package.To == held.Value);
     }
 
     /// <summary>Releases the packages of which a check has found another version.</summary>
@@ -99,6 +105,51 @@ public static class RollbackHolds
         var target = ExceptionTarget.Of(check);
         ExceptionRecord[] next = [.. known.Select(hold => hold.Target == target ? WithSameImages(hold, found, facts) : hold)];
         return next.SequenceEqual(known) ? known : next;
+    }
+
+    private static ExceptionRecord? Holding(
+        Dictionary<string, string> versions, OperationRecord by, IReadOnlyList<OperationRecord> undone, string? why, DateTimeOffset now)
+    {
+        if (versions.Count is 0)
+        {
+            return null;
+        }
+
+        var isUndone = by.Work is WorkKind.Rollback || by.Evidence is { RolledBack: true };
+
+        // The container has the new release and keeps it. A hold would only stand in the way of the release after that.
+        if (!isUndone && by.Work is WorkKind.ReleaseUpgrade && UpdateLedger.InstalledBy(by) is not null)
+        {
+            return null;
+        }
+
+        var reason = isUndone ? $"Update {undone[^1].Id} {HoldWords.RolledBack}" : $"Update {undone[^1].Id} has made the machine worse";
+        if (undone.Any(update => UpdateSourceKind.Of(update.Source).NeedsCommands))
+        {
+            reason += $". {OfApplications}";
+        }
+        else if (why is not null && !versions.ContainsKey(ReleaseStep.Item))
+        {
+            reason += $". {HoldWords.Suspected} {why}";
+        }
+
+        var hold = new ExceptionRecord
+        {
+            Id = ExceptionId.Parse(by.Id.Value),
+            Target = ExceptionTarget.Of(undone[0]),
+            AgentId = undone[0].Target,
+            PackageNames = ["*"],
+            IsOfRollback = true,
+            Reason = reason,
+            CreatedBy = by.RequestedBy,
+            CreatedAt = now,
+        };
+        if (versions.Count > MostNamed)
+        {
+            return hold;
+        }
+
+        return hold with { PackageNames = [.. versions.Keys], Versions = versions };
     }
 
     private static ExceptionRecord WithSameImages(ExceptionRecord hold, PatchFindings found, IReadOnlyList<string> facts)
@@ -136,7 +187,9 @@ public static class RollbackHolds
         foreach (var found in installations.Select(update => update.Findings).OfType<PatchFindings>())
         {
             var installed = found.Packages.OfType<PackageChange>().Select(package => (package.Name, Version: package.To));
-            var failed = found.Failed.Select(name => (Name: name, Version: offered[name].FirstOrDefault() ?? string.Empty));
+            var planned = (found.Traits ?? []).ToLookup(traits => traits.Name, traits => traits.Version);
+            var failed = found.Failed
+                .Select(name => (Name: name, Version: planned[name].FirstOrDefault() ?? offered[name].FirstOrDefault() ?? string.Empty));
             foreach (var (name, version) in installed.Concat(failed))
             {
                 if (PackagePattern.IsItem(name) && version is { Length: <= PackagePattern.MaxLength })
@@ -158,15 +211,20 @@ public static class RollbackHolds
 
         var newer = found.Packages.Where(package => HeldVersions.Holds(hold.Versions, package) is false)
             .Select(package => package.Name).ToArray();
-        if (newer is [])
+        return Without(hold, newer);
+    }
+
+    private static ExceptionRecord Without(ExceptionRecord hold, string[] names)
+    {
+        if (names is [])
         {
             return hold;
         }
 
         return hold with
         {
-            PackageNames = [.. hold.PackageNames.Except(newer)],
-            Versions = hold.Versions!.ExceptBy(newer, version => version.Key).ToDictionary(),
+            PackageNames = [.. hold.PackageNames.Except(names)],
+            Versions = hold.Versions!.ExceptBy(names, version => version.Key).ToDictionary(),
         };
     }
 }

@@ -11,7 +11,7 @@ public static class RunMachines
     /// <summary>Gives one target for each machine: the one that says most about it, with the time of all its open ones.</summary>
     public static RunTarget[] Of(IEnumerable<RunTarget> targets) =>
     [
-        .. targets.GroupBy(target => target.Id).SelectMany(tasks => tasks.First().Source is null ? tasks.ToArray() : [Merged([.. tasks])]),
+        .. targets.GroupBy(target => target.Id).SelectMany(tasks => HasSeveral(tasks) ? [Merged([.. tasks])] : tasks.ToArray()),
     ];
 
     /// <summary>True for applications that are left out since no administrator, or no agent, allows their commands.</summary>
@@ -32,6 +32,9 @@ public static class RunMachines
         { Held: > 0 } => TargetResult.Held,
         _ => TargetResult.NothingToInstall,
     };
+
+    private static bool HasSeveral(IEnumerable<RunTarget> tasks) =>
+        tasks.Any(task => task.Source is not null || task.SecondTryOf is not null);
 
     private static RunTarget Merged(RunTarget[] tasks)
     {

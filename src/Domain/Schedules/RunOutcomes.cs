@@ -19,8 +19,8 @@ public static class RunOutcomes
 
         RunTarget WithResult(RunTarget target)
         {
-            var installation = installations[target.Id].Where(operation => target.Source is null || operation.Source == target.Source)
-                .MaxBy(operation => operation.CreatedAt);
+            var own = installations[target.Id].Where(operation => target.Source is null || operation.Source == target.Source).ToArray();
+            var installation = own.FirstOrDefault(operation => operation.Id == target.Work) ?? own.MaxBy(operation => operation.CreatedAt);
             if (installation is null || target.Status is TargetStatus.Skipped)
             {
                 return target;

@@ -99,7 +99,7 @@ public sealed record RunSummary(JobId Id, RunStatus Status, DateTimeOffset Start
             Cause = CauseOf(run, machines),
             AnsweredBy = run.AnsweredBy,
             EndedAt = run.EndedAt,
-            Text = Describe(),
+            Text = Describe() + SecondTries.Summary(run),
         };
 
         string Describe()
@@ -124,7 +124,7 @@ public sealed record RunSummary(JobId Id, RunStatus Status, DateTimeOffset Start
                 return $"{Counted(machines)} (the vulnerabilities of {unknown} are not known)";
             }
 
-            var sources = run.Targets.Where(target => target.Source is not null).ToLookup(target => target.Source!);
+            var sources = run.Targets.Where(target => target is { Source: not null, SecondTryOf: null }).ToLookup(target => target.Source!);
             if (sources.Count is 0)
             {
                 return Counted(machines);

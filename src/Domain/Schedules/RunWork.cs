@@ -171,6 +171,7 @@ public static class RunWork
             Plan = target.Plan,
             Pins = target.Pins,
             Fixes = target.Fixes,
+            Only = target.SecondTryOf,
             Source = target.Source,
         };
     }

@@ -315,7 +315,7 @@ public static class ScheduleMachine
         });
     }
 
-    private static ScheduleRun Fitted(ScheduleRun run, ScheduleContext context)
+    internal static ScheduleRun Fitted(ScheduleRun run, ScheduleContext context)
     {
         var freezes = context.Book.ActiveFreezes(run.Schedule, run.Window, context.Now);
         var start = context.Now > run.Window.Start ? context.Now : run.Window.Start;

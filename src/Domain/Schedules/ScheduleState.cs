@@ -62,6 +62,10 @@ public sealed record ScheduleRun(JobId Id, Schedule Schedule, Period Window, Dat
     /// <summary>The batch of its dry runs, then of its work; null for none.</summary>
     public JobId? Batch { get; init; }
 
+    /// <summary>The batch of its work, once <see cref="Batch"/> is that of its <see cref="SecondTries"/>; null until then.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public JobId? FirstBatch { get; init; }
+
     /// <summary>The number of rounds of dry runs so far.</summary>
     public int Round { get; init; }
 
@@ -165,6 +169,10 @@ public sealed record RunTarget(string Id, string Name, NodeKey Via)
     /// <summary>The fixes of exploited vulnerabilities that it is limited to; null in other schedules.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<WantedFix>? Fixes { get; init; }
+
+    /// <summary>Of one of the <see cref="SecondTries"/>: the security fixes that it is limited to. Null for any other target.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? SecondTryOf { get; init; }
 
     /// <summary>True until it has succeeded, failed or was skipped.</summary>
     [JsonIgnore]

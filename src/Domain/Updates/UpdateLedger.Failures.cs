@@ -3,6 +3,7 @@ using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
+using NannyOrleans.Readers;
 
 namespace NannyOrleans.Domain.Updates;
 
@@ -13,6 +14,15 @@ public static partial class UpdateLedger
 
     // A cluster stores the ledgers of all its guests as one state. This has room for some hundred packages.
     private const int MostTextOfMissing = 32 * 1024;
+
+    private const string InstalledSince = "Installed again since then:";
+
+    /// <summary>The sentence of an undone update's failure that names what was installed again; null when it has none.</summary>
+    public static string? ReinstalledIn(Refusal? failure)
+    {
+        var at = failure?.Message.LastIndexOf(InstalledSince, StringComparison.Ordinal) ?? -1;
+        return at < 0 ? null : failure!.Message[at..];
+    }
 
     // Gives the known list itself when the operation changes nothing in it.
     private static IReadOnlyList<RecordedOutcome>? OutcomesAfter(
@@ -325,10 +335,20 @@ public static partial class UpdateLedger
 
         if (summary.FailedInstall is null && open.LastOrDefault(recorded => recorded.Missing is not null) is { } newest)
         {
-            return summary with { FailedInstall = new(newest.Update, newest.Failure!) };
+            return summary with { FailedInstall = new(newest.Update, WithReinstalled(newest)) };
         }
 
         return summary;
+    }
+
+    private static Refusal WithReinstalled(RecordedOutcome open)
+    {
+        if (open.Reinstalled is not { } names)
+        {
+            return open.Failure!;
+        }
+
+        return open.Failure! with { Message = $"{open.Failure.Message} {InstalledSince} {Wording.FirstOf(names, 5)}." };
     }
 
     private static int HeldAfterRollback(OperationRecord ended, PatchFindings found)

@@ -8,7 +8,12 @@ namespace NannyOrleans.Domain.Vulnerabilities;
 /// <param name="System">The system that they are installed on.</param>
 /// <param name="Packages">The packages.</param>
 /// <param name="Fixes">The numbers that repositories and changelogs name for newer versions of them.</param>
-public sealed record PackageList(string Id, PackageSystem System, IReadOnlyList<InstalledPackage> Packages, IReadOnlyList<NamedFix> Fixes);
+public sealed record PackageList(string Id, PackageSystem System, IReadOnlyList<InstalledPackage> Packages, IReadOnlyList<NamedFix> Fixes)
+{
+    /// <summary>True when a package is installed in a version, or in a later one.</summary>
+    public bool HasAtLeast(string name, string version) =>
+        Packages.Any(package => package.Name == name && VersionOrder.Of(System.Family).Compare(package.Version, version) >= 0);
+}
 
 /// <summary>The system of a <see cref="PackageList"/>.</summary>
 /// <param name="Family">Its package manager.</param>

@@ -7,6 +7,7 @@ using NannyOrleans.Domain.Exceptions;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.History;
+using NannyOrleans.Grains.Updates;
 using NannyOrleans.Protocol.Ids;
 
 namespace NannyOrleans.Grains.Alerts;
@@ -106,7 +107,7 @@ internal sealed partial class ClusterWatchGrain(
             .. search.Campaigns.Select(campaign => alerts.OfPaused(campaign, search.Now)).OfType<Alert>(),
             .. alerts.OfWorse(),
             .. failures.Select(alert => UndoneAlerts.WithHolds(alert, search.Holds, search.Now)),
-            .. alerts.OfUpdates(search.Updates, search.Now),
+            .. alerts.OfUpdates(await BesideUndone(alerts, search), search.Now),
             .. alerts.OfVerdicts(search.Now),
             .. alerts.OfExploited(exploited, search.Open),
         ];
@@ -151,6 +152,20 @@ internal sealed partial class ClusterWatchGrain(
         {
             Cluster = cluster,
         };
+
+    // The search has only numbers of updates. Their names are read for the few machines that need them.
+    private async Task<IEnumerable<OpenUpdates>> BesideUndone(FleetAlerts alerts, ClusterSearch search)
+    {
+        var machines = alerts.OverdueAndUndone(search.Updates, search.Now).ToHashSet();
+        if (machines.Count is 0)
+        {
+            return search.Updates;
+        }
+
+        var pending = await GrainFactory.GetGrain<IUpdatesGrain>(0).List(new(0, int.MaxValue) { AgentIds = [.. machines] });
+        var named = pending.Items.GroupBy(update => update.AgentId).SelectMany(updates => alerts.BesideUndone(updates.Key, updates));
+        return search.Updates.Where(open => !machines.Contains(open.Machine)).Concat(named);
+    }
 
     // A machine has the groups of the VM around it. While that VM's host is not read, it would seem to have left them.
     private async Task<bool> AreGroupsSure(ClusterView machine, Roster roster, ClusterSearch search)

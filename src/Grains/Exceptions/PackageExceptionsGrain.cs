@@ -5,6 +5,8 @@ using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Settings;
 using NannyOrleans.Domain.Updates;
 using NannyOrleans.Domain.UpdateSourceKinds;
+using NannyOrleans.Domain.Vulnerabilities;
+using NannyOrleans.Grains.Advisories;
 using NannyOrleans.Grains.Changes;
 using NannyOrleans.Grains.Updates;
 using NannyOrleans.Protocol.Ids;
@@ -12,8 +14,11 @@ using NannyOrleans.Protocol.Ids;
 namespace NannyOrleans.Grains.Exceptions;
 
 [GrainType("package-exceptions")]
-internal sealed class PackageExceptionsGrain([PersistentState("exceptions")] IPersistentState<PackageExceptionsState> stored, Announcer changes, TimeProvider clock)
-    : Grain, IPackageExceptionsGrain
+internal sealed class PackageExceptionsGrain(
+    [PersistentState("exceptions")] IPersistentState<PackageExceptionsState> stored,
+    IPackageLists lists,
+    Announcer changes,
+    TimeProvider clock) : Grain, IPackageExceptionsGrain
 {
     public Task<Outcome<ExceptionRecord>> Add(ExceptionRecord added) =>
         Commit(PackageExceptions.Add(stored.State.Exceptions, added, clock.GetUtcNow()), added.Id);
@@ -30,6 +35,16 @@ internal sealed class PackageExceptionsGrain([PersistentState("exceptions")] IPe
 
     public async Task Release(OperationRecord check)
     {
+        if (RollbackHolds.MayShowInstalled(check))
+        {
+            await ReleaseInstalled(check, check.Findings!.InstalledList!);
+        }
+
+        if (!HeldVersions.Watches(check))
+        {
+            return;
+        }
+
         IReadOnlyList<string> facts = [];
         if (UpdateSourceKind.Of(check.Source).AsksRegistries && check.Findings is { Packages.Count: > 0 } found)
         {
@@ -64,6 +79,15 @@ internal sealed class PackageExceptionsGrain([PersistentState("exceptions")] IPe
 
     public Task<IReadOnlyList<ExceptionRecord>> For(ExceptionTarget target) =>
         Task.FromResult(PackageExceptions.For(stored.State.Exceptions, target, clock.GetUtcNow()));
+
+    private async Task ReleaseInstalled(OperationRecord ended, string listId)
+    {
+        var texts = await lists.Read([listId]);
+        if (texts.TryGetValue(listId, out var text) && PackageListText.Read(text) is { } installed)
+        {
+            await Store(RollbackHolds.ReleaseInstalled(stored.State.Exceptions, ended, installed.HasAtLeast));
+        }
+    }
 
     private async Task<Outcome<ExceptionRecord>> Commit(Outcome<IReadOnlyList<ExceptionRecord>> next, ExceptionId id)
     {

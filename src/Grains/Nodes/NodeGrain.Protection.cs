@@ -16,6 +16,8 @@ namespace NannyOrleans.Grains.Nodes;
 // What follows from protection on the server: holds, and the host's part for a VM whose own agent this node is.
 internal sealed partial class NodeGrain
 {
+    private const int MostEarlierFailures = 100;
+
     // A VM's node calls its host's in its turn. No host calls a VM's node, so the two can't wait for one another.
     private async Task ProtectVm()
     {
@@ -151,7 +153,7 @@ internal sealed partial class NodeGrain
     // Before the job is closed, so that a crash repeats it.
     private async Task AfterProtection(OutboxEntry entry, OperationRecord ended)
     {
-        if (HeldVersions.Watches(ended))
+        if (HeldVersions.Watches(ended) || RollbackHolds.MayShowInstalled(ended))
         {
             await GrainFactory.GetGrain<IPackageExceptionsGrain>(0).Release(ended);
         }
@@ -187,7 +189,13 @@ internal sealed partial class NodeGrain
         if (ended.Kind is OperationKind.Patch)
         {
             var pending = await GrainFactory.GetGrain<IUpdatesGrain>(0).List(new(0, int.MaxValue) { AgentId = ended.Target });
-            hold = RollbackHolds.Of(ended, [ended], pending.Items, clock.GetUtcNow());
+            var earlier = await GrainFactory.GetGrain<IOperationsGrain>(0).List(new(OperationKind.Patch, 0, MostEarlierFailures)
+            {
+                Target = ended.Target,
+                Mode = PatchMode.Apply,
+                Statuses = [OperationStatus.Failed],
+            });
+            hold = RollbackHolds.Of(ended, [ended], pending.Items, clock.GetUtcNow(), earlier.Operations);
         }
 
         if (restoredAs is { } vmid && ended is { Work: WorkKind.Rollback, Vmid: not null })

@@ -66,14 +66,15 @@ internal sealed class RunWorkers(IGrainFactory grains, IOperationHistory history
         });
     }
 
-    /// <summary>Reads the operations of the run's batch, or the patches of its hosts.</summary>
+    /// <summary>Reads the operations of the run's batches, or the patches of its hosts.</summary>
     public async Task<IReadOnlyList<OperationRecord>> Operations(ScheduleRun run)
     {
         var kind = run.Schedule.Action is ScheduleAction.Reboot ? OperationKind.Reboot : OperationKind.Patch;
         var all = new OperationQuery(kind, 0, BatchState.MaxTargets);
         if (run.Batch is { } batch)
         {
-            return (await history.List(all with { Batch = batch })).Operations;
+            var ofBatch = (await history.List(all with { Batch = batch })).Operations;
+            return run.FirstBatch is { } first ? [.. (await history.List(all with { Batch = first })).Operations, .. ofBatch] : ofBatch;
         }
 
         var patches = new List<OperationRecord>();

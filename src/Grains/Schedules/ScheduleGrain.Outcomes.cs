@@ -3,6 +3,7 @@ using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Grains.Clusters;
+using NannyOrleans.Grains.Exceptions;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Protocol.Ids;
 
@@ -59,6 +60,15 @@ internal sealed partial class ScheduleGrain
         }
 
         return rejections;
+    }
+
+    // A machine that has turned worse since its task ended stops its groups too.
+    private async Task<ScheduleRun> WithSecondTries(ScheduleRun run, IReadOnlyList<OperationRecord> operations, ScheduleContext context)
+    {
+        var ended = operations.Where(task => task.CompletedAt is not null);
+        var outcomes = await Portions.Ask(ended, async task => (task.Id, await GrainFactory.ReadOutcome(task)));
+        var holds = await GrainFactory.GetGrain<IPackageExceptionsGrain>(0).All();
+        return SecondTries.Add(run, operations, outcomes.ToDictionary(), holds, context, NewId);
     }
 
     private async Task ReadOutcomes(DateTimeOffset now)

@@ -193,7 +193,7 @@ internal sealed partial class ScheduleGrain(
 
         if (run.Status is RunStatus.Running)
         {
-            return await Follow(run, context.Now);
+            return await Follow(run, context);
         }
 
         return State;
@@ -272,8 +272,9 @@ internal sealed partial class ScheduleGrain(
         return await GrainFactory.RunsOf(earlier).Tested(ring);
     }
 
-    private async Task<ScheduleState> Follow(ScheduleRun run, DateTimeOffset now)
+    private async Task<ScheduleState> Follow(ScheduleRun run, ScheduleContext context)
     {
+        var now = context.Now;
         if (run.Schedule.Campaign is not null)
         {
             var hosts = await Workers.Campaigns(run, now);
@@ -289,7 +290,13 @@ internal sealed partial class ScheduleGrain(
         if (RunWorkers.IsOver(batch, run, now))
         {
             var operations = await Workers.Operations(run);
-            return ScheduleMachine.End(State, run.WithOpen(RunWork.Results(batch.Batch, operations)), operations, now);
+            var ended = run.WithOpen(RunWork.Results(batch.Batch, operations));
+            if (!batch.Batch.Cancelled && SecondTries.AreDue(ended, operations))
+            {
+                ended = await WithSecondTries(ended, operations, context);
+            }
+
+            return ended.Open.Any() ? State.With(ended) : ScheduleMachine.End(State, ended, operations, now);
         }
 
         var before = Shown!;

@@ -42,6 +42,24 @@ public sealed class OpenFailureTests
     }
 
     [Fact]
+    public void The_failure_of_an_undone_update_names_what_was_installed_again()
+    {
+        Take(Undone("shop=2", "libc6=2"));
+        Assert.Null(UpdateLedger.ReinstalledIn(ledger.Trouble!.Failure));
+        Take(Install("libc6=2") with { Exclusions = ["shop"] });
+        Assert.Equal("Installed again since then: libc6.", UpdateLedger.ReinstalledIn(ledger.Trouble!.Failure));
+    }
+
+    [Fact]
+    public void A_service_that_does_not_start_after_a_protected_update_has_only_the_alert_of_its_worse_machine()
+    {
+        var broken = Take(Broken() with { Failure = new(JobCode.ServiceFailed, "shop does not start.") });
+        Assert.True(ledger.Watch?.IsWorse);
+        Assert.Null(Domain.Alerts.FailedTask.Of(broken, Noon));
+        Assert.NotNull(Domain.Alerts.FailedTask.Of(broken with { Evidence = null }, Noon));
+    }
+
+    [Fact]
     public void A_package_that_failed_to_install_before_the_rollback_is_rejected_in_the_version_of_its_hold()
     {
         var undone = Take(Undone() with { Findings = Found(PatchMode.Apply, []) with { Failed = ["shop"] } });

@@ -280,6 +280,27 @@ public sealed class OneAnswerTests
         Assert.IsType<GuestRow>(Assert.Single(rows, AgentFilter.Parse(text).Test!.Invoke));
     }
 
+    [Fact]
+    public void An_undone_update_is_not_also_overdue_unless_it_was_so_before()
+    {
+        var undone = new RecordedOutcome(Id(1), UpdateOutcome.RolledBack)
+        {
+            Failure = new("rolled-back", "Undone."),
+            Missing = [new("shop", "2"), new("old", "2")],
+        };
+        var view = With(Web, Checked with { Outcomes = [undone] });
+        var alerts = new FleetAlerts(view, RosterOf(view), new());
+        var id = RowOf(view).Id;
+        var at = undone.Update.Time;
+
+        Assert.Equal([id], alerts.OverdueAndUndone([new(id, true, at, 1)], at.AddDays(8)));
+        var left = alerts.BesideUndone(id, [Pending("shop", 1), Pending("other", 2), Pending("old", 9)]);
+        Assert.Equal([at.AddDays(-2), at.AddDays(-9)], left.Select(updates => updates.Since));
+
+        Domain.Updates.PendingUpdate Pending(string name, int days) =>
+            new(id, "web", view.Id, name, "1", "2", true, null, null, at.AddDays(-days), at);
+    }
+
     private static ClusterView With(GuestSeen guest, PatchState? found, HostSeen? host = null, string? pveVersion = "pve-manager/9.2.11/0")
     {
         var report = Inventory(guest) with { Host = host ?? Host, PveVersion = pveVersion };

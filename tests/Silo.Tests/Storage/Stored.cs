@@ -184,6 +184,7 @@ internal static partial class Stored
             IsListLost = true,
             ServicesRestartable = ["nginx"],
             ServicesFailed = ["shop"],
+            Traits = [new("shop", "2", "shop") { Security = true, Runs = ["unit shop.service"], SetsKernel = true, HalfInstalled = true }],
             Gaps = [new("no-security-archive", "Add it.")],
             SecurityLeftOpen = ["libtls"],
             KeptBackSecurity = ["libtls"],
@@ -421,7 +422,7 @@ internal static partial class Stored
                     null)
                 {
                     Groups = ["db"], Machine = "web", Via = new(Cluster, Node), StartBy = Noon, Plan = Running.Id, Pins = new(["mc=1"], []),
-                    Source = "compose", Fixes = [Fix],
+                    Source = "compose", Fixes = [Fix], Only = ["libtls"],
                 },
                 new(JobId.Parse("01M83HW1FS84TGPXTCYJ45S8GE"), "01M83HYC366EDV4QB830883JAT", Cluster, null, Node, BatchStep.Waiting, null),
                 new(JobId.Parse("01M83HW1FS84TGPXTCYJ45S8GF"), "nobody", null, null, null, BatchStep.Refused, new("not-found", "There is none.")),

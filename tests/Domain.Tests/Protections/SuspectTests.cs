@@ -1,0 +1,183 @@
+using NannyOrleans.Domain.Alerts;
+using NannyOrleans.Domain.Clusters;
+using NannyOrleans.Domain.Exceptions;
+using NannyOrleans.Domain.Groups;
+using NannyOrleans.Domain.Guests;
+using NannyOrleans.Domain.Operations;
+using NannyOrleans.Domain.Protections;
+using NannyOrleans.Domain.Schedules;
+using NannyOrleans.Domain.Tests.Schedules;
+using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Protocol.Jobs;
+using NannyOrleans.Protocol.Protections;
+using static NannyOrleans.Domain.Tests.Some;
+
+namespace NannyOrleans.Domain.Tests.Protections;
+
+/// <summary>Which packages of a bad update are held, and what its run tries next.</summary>
+public sealed class SuspectTests
+{
+    private static readonly PackageTraits[] Base =
+    [
+        Fix("libc6", "glibc"), Fix("libc-bin", "glibc"), Fix("libssl3t64", "openssl"), Fix("openssl", "openssl"), Plain("tzdata"),
+    ];
+
+    private static readonly PackageTraits Curl = Fix("curl", "curl");
+    private static readonly PackageTraits Nginx = Fix("nginx", "nginx") with { Runs = ["unit nginx.service"] };
+    private static readonly PackageTraits Php = Fix("php8.4-fpm", "php8.4") with { Runs = ["unit php8.4-fpm.service"] };
+    private static readonly ProbeResult BadGateway = new("site on port 80", "status 502");
+
+    private static readonly ProbeResult[] Before =
+    [
+        new("tcp port 80") { Owner = "unit nginx.service" }, new("udp port 53") { Owner = "process dnsmasq" },
+    ];
+
+    private int number;
+
+    [Fact]
+    public void A_site_that_answers_502_blames_what_runs_a_service_with_all_of_its_source()
+    {
+        Assert.Equal("php8.4-fpm php8.4-cli", Held(Undone(BadGateway, Php, Fix("php8.4-cli", "php8.4"), Curl, Plain("vim"))));
+        Assert.Equal("nginx php8.4-fpm", Held(Undone(BadGateway, Nginx, Php)));
+    }
+
+    [Theory]
+    [InlineData("name server", "dnsmasq-base")]
+    [InlineData("tcp port 80", "nginx")]
+    [InlineData("start of nginx", "nginx")]
+    [InlineData("unit postgresql@17-main.service", "postgresql-17")]
+    [InlineData("IPv4 forwarding", "procps")]
+    public void A_probe_blames_the_package_behind_it_though_that_is_a_security_update(string probe, string held)
+    {
+        var dnsmasq = Fix("dnsmasq-base", "dnsmasq") with { Runs = ["process dnsmasq"] };
+        var postgres = Fix("postgresql-17", "postgresql-17") with { Runs = ["unit postgresql@17-main.service"] };
+        var procps = Fix("procps", "procps") with { SetsKernel = true };
+        Assert.Equal(held, Held(Undone(new(probe, "gone"), dnsmasq, postgres, procps, Nginx, Php, Curl)));
+    }
+
+    [Fact]
+    public void A_half_installed_package_is_held_in_its_planned_version_and_not_those_that_dpkg_did_not_get_to()
+    {
+        var update = Undone(new("packages", "broken"), Plain("shop") with { HalfInstalled = true }, Nginx);
+        update = update with { Findings = update.Findings! with { Packages = [], Failed = ["shop", "nginx", "openssl"] } };
+        Assert.Equal(new Dictionary<string, string> { ["shop"] = "2" }, HoldOf(update).Versions);
+        Assert.Equal(["nginx", "openssl"], Suspects.SecurityFixesOf(update));
+    }
+
+    [Fact]
+    public void OpenSSL_is_suspected_when_the_error_names_it_or_only_base_packages_came()
+    {
+        Assert.Equal("libssl3t64 openssl", Held(Undone(new("start of nginx", "libssl.so.3: invalid ELF header"), Php, Plain("vim"))));
+        Assert.Equal("libssl3t64 openssl", Held(Undone(new("unit nginx.service", "failed"))));
+    }
+
+    [Fact]
+    public void Without_a_sign_ordinary_updates_are_suspected_before_security_updates()
+    {
+        Assert.Equal("wiki", Held(Undone(BadGateway, Plain("wiki"), Curl)));
+        Assert.Equal("curl", Held(Undone(BadGateway, Curl)));
+    }
+
+    [Fact]
+    public void Without_traits_only_base_packages_are_spared_and_without_failed_probes_nothing_is()
+    {
+        var update = Undone(BadGateway, Php, Curl);
+        Assert.Equal("php8.4-fpm curl", Held(update with { Findings = update.Findings! with { Traits = null } }));
+        Assert.Equal(7, HoldOf(update with { Evidence = new() { Failed = [] } }).PackageNames.Count);
+        Assert.Equal(7, RollbackHolds.OfAll(update, Noon)!.PackageNames.Count);
+    }
+
+    [Fact]
+    public void What_is_undone_twice_is_held_and_a_newer_version_of_another_package_does_not_bring_it_back()
+    {
+        var first = Undone(BadGateway, Php, Curl);
+        var second = Undone(BadGateway, Curl with { Version = "3" }, Fix("sudo", "sudo"), Plain("vim"));
+        var hold = HoldOf(second, first);
+        Assert.Equal("libc6 libc-bin libssl3t64 openssl tzdata curl vim", string.Join(' ', hold.PackageNames));
+        Assert.Contains("twice", HoldWords.SuspicionIn(hold.Reason));
+
+        var check = Undone(BadGateway, Curl with { Version = "3" }, Plain("vim") with { Version = "3" });
+        var rest = RollbackHolds.Release([hold], check with { Status = OperationStatus.Succeeded });
+        Assert.Equal(hold.PackageNames.Except(["vim"]), Assert.Single(rest).PackageNames);
+
+        var alert = new Alert(AlertKind.PatchFailed, AlertLevel.Error, "key", "Undone.", "/")
+        {
+            Code = JobCode.RolledBack,
+            Machine = second.Target,
+            Operation = second.Id.Value,
+        };
+        Assert.Equal("Undone. 8 packages are held.", UndoneAlerts.WithHolds(alert, [HoldOf(first), hold], Noon).Text);
+    }
+
+    [Fact]
+    public void A_held_version_that_a_person_has_installed_is_released_unless_the_guest_was_not_rolled_back()
+    {
+        var update = Undone(BadGateway, Nginx, Php);
+        var hold = HoldOf(update);
+        var check = update with { Exceptions = [new(hold.Id.Value, hold.PackageNames, null)] };
+        Assert.Equal(["php8.4-fpm"], Left(hold, check));
+        Assert.Equal(hold.PackageNames, Left(hold, check with { Exceptions = [] }));
+        Assert.Equal(hold.PackageNames, Left(HoldOf(update with { Evidence = update.Evidence! with { RolledBack = false } }), check));
+
+        static IReadOnlyList<string> Left(ExceptionRecord hold, OperationRecord check) =>
+            RollbackHolds.ReleaseInstalled([hold], check, (name, _) => name is "nginx").Single().PackageNames;
+    }
+
+    [Theory]
+    [InlineData("well", "libc6 libc-bin libssl3t64 openssl")]
+    [InlineData("unwell", "none")]
+    [InlineData("planned", "none")]
+    [InlineData("released", "none")]
+    [InlineData("paused", "paused")]
+    [InlineData("late", JobCode.TooLate)]
+    [InlineData("stopped", "group-stopped")]
+    public void A_run_tries_the_other_security_fixes_once_where_it_may(string situation, string expected)
+    {
+        var update = Undone(BadGateway, Php);
+        update = update with { Evidence = update.Evidence! with { StillFailing = situation is "unwell" ? [new("guest", "silent")] : [] } };
+        var run = Scheduled.Run(new RunTarget(update.Target, "web", Key)
+        {
+            Status = TargetStatus.Failed,
+            Work = update.Id,
+            Plan = situation is "planned" ? Id(7) : null,
+            Groups = ["web"],
+        });
+        run = run with { Batch = Id(8) };
+        var book = new ScheduleBook { PausedBy = situation is "paused" ? "admin" : null };
+        var now = situation is "late" ? run.Window.End : Noon;
+        var context = new ScheduleContext(book, run.Schedule, new([new(Domain.Access.Role.Administrator)]), now)
+        {
+            Groups = new([new Group("web") { StopAfterFailures = situation is "stopped" ? 1 : 2 }]),
+        };
+        ExceptionRecord[] holds = situation is "released" ? [] : [HoldOf(update)];
+
+        var next = SecondTries.Add(run, [update], new Dictionary<JobId, UpdateOutcome>(), holds, context, () => Id(++number));
+
+        var second = Assert.Single(SecondTries.Paired(next)).Second;
+        Assert.Equal(expected, second is null ? "none" : second.Reason?.Code ?? string.Join(' ', second.SecondTryOf!));
+        Assert.Equal(situation is "well", next.FirstBatch == run.Batch);
+        Assert.False(situation is "well" && SecondTries.AreDue(next, [update]));
+        Assert.Equal(1, RunSummary.Of(next).Total);
+    }
+
+    private static PackageTraits Fix(string name, string source) => new(name, "2", source) { Security = true };
+
+    private static PackageTraits Plain(string name) => new(name, "2", name);
+
+    private static ExceptionRecord HoldOf(OperationRecord update, params OperationRecord[] earlier) =>
+        RollbackHolds.Of(update, [update], [], Noon, earlier)!;
+
+    private static string Held(OperationRecord update) => string.Join(' ', HoldOf(update).PackageNames);
+
+    private OperationRecord Undone(ProbeResult failed, params PackageTraits[] others)
+    {
+        PackageTraits[] all = [.. Base, .. others];
+        var packages = all.Select(package => new PackageChange(package.Name, "1", package.Version, package.Security, null));
+        return Entry(++number, PatchMode.Apply).Operation with
+        {
+            Status = OperationStatus.Failed,
+            Findings = new(PatchMode.Apply, [.. packages], [], [], [], [], false, [], null) { Traits = all },
+            Evidence = new() { Before = Before, Failed = [failed], RolledBack = true, StillFailing = [] },
+        };
+    }
+}
