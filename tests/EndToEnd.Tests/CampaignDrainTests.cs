@@ -53,6 +53,51 @@ public sealed class CampaignDrainTests
         Assert.Contains("HA is asked to stop 100 web-server-01, which cannot move.", timeline, StringComparison.Ordinal);
     }
 
+    [Fact]
+    [Long] // SnapshotClearingTests and PointRemovalTests have the rules
+    public async Task Guests_on_local_disks_move_once_our_snapshots_are_removed()
+    {
+        const string OfVm = "nanny-01JDMT2Q4N0000000000000001";
+        const string Description = "NannyOrleans removes this snapshot after 2099-01-01 00:00 UTC. Made before an update by admin";
+        Cluster.NeedContainers();
+        await using var lab = await CampaignLab.Up(["pve1", "pve2", "pve3"], Plan + "guest 200 qemu pve1 on app\n", containers: 3);
+        await lab.Lab.Verb("conf", "200", "scsi0", "local-lvm:vm-200-disk-0,size=4G");
+        await lab.Lab.OnHost("pve1", "qm", "snapshot", "200", OfVm, "--description", Description);
+        var updates = new List<string>();
+        foreach (var vmid in (string[])["100", "102"])
+        {
+            await lab.Lab.Verb("conf", vmid, "rootfs", $"local-lvm:vm-{vmid}-disk-0,size=4G");
+            var protection = new JsonObject { ["method"] = "snapshot", ["settle_seconds"] = 0, ["look_again_seconds"] = 0 };
+            updates.Add(await lab.Server.StartPatch(new() { ["agent_id"] = vmid, ["mode"] = "apply", ["protection"] = protection }));
+            await lab.Server.Operation(updates[^1], "succeeded");
+        }
+
+        string[] order = ["lab", "--mode", "apply", "--node", "pve1", "--reboot", "always", "--settle-seconds", "1"];
+        var plan = await Ctl(lab, ["rolling-update", "plan", .. order]);
+        Assert.Matches(@"Remove the snapshots of these 3 guests, and move them: add\s+--remove-snapshots", plan);
+
+        await lab.Server.Until(() => lab.Server.Get("/api/agents/102/restore-points"), all => all.AsArray().Count is 1, "its snapshot");
+        string[] removal = ["restore-point", "remove", "102", $"nanny-{updates[1]}", "--yes"];
+        Assert.Matches("(?s)can then no longer be undone.*is removed", await Ctl(lab, removal));
+        Assert.Contains("is removed", await Ctl(lab, removal));
+        Assert.DoesNotContain("nanny-", await lab.Lab.OnHost("pve1", "pct", "listsnapshot", "102"));
+
+        var timeline = await Ctl(lab, ["rolling-update", "start", .. order, "--remove-snapshots"]);
+        TestContext.Current.TestOutputHelper?.WriteLine($"{plan}\n{timeline}");
+        Assert.Contains("The snapshots of 2 guests are removed.", timeline);
+        Assert.Contains("All guests have left pve1.", timeline);
+        Assert.Contains("Finished.", timeline);
+    }
+
+    private static async Task<string> Ctl(CampaignLab lab, string[] arguments)
+    {
+        var token = lab.Server.Client.DefaultRequestHeaders.Authorization!.Parameter!;
+        var settings = new Dictionary<string, string> { ["NANNY_URL"] = lab.Server.Url, ["NANNY_TOKEN"] = token };
+        await using var program = new RunningProgram([BuiltProgram.Of("Ctl"), .. arguments], settings);
+        await program.Exit();
+        return program.Log;
+    }
+
     private static string?[] Ways(JsonNode plan) =>
     [
         .. plan["nodes"]![0]!["guests"]!.AsArray().OrderBy(guest => (int)guest!["vmid"]!).Select(guest => (string?)guest!["way"]),

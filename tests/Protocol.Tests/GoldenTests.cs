@@ -144,6 +144,26 @@ public sealed class GoldenTests
         ["job.prune-snapshots.json"] = (typeof(Job), new PruneSnapshots(Id, 900, new(100), Id, Changed: true)),
         ["job.look-again.json"] = (typeof(Job), new LookAgain(Id, 900, new(100), Id)),
         ["job.settle-snapshots.json"] = (typeof(Job), new SettleSnapshots(Id, 900, new(100), Id, Keep: false) { Prune = true }),
+        ["job.remove-restore-points.json"] =
+            (typeof(Job), new RemoveRestorePoints(Id, 900, new(100), [RestorePoint.NameFor(Id)]) { ForMove = true }),
+        ["job.prune-snapshots.same-batch.json"] = (typeof(Job), new PruneSnapshots(Id, 900, new(100), Id, Changed: true)
+        {
+            Protection = new(new(), "admin") { SameBatch = [Id] },
+        }),
+        ["inventory.without-snapshots.json"] = (typeof(Inventory), new Inventory(Noon, "0.2.0", "pve1", null, null, null, null, [])
+        {
+            TakeDown = new(
+            [
+                new(new(200), new Dictionary<NodeName, string> { [NodeName.Parse("pve2")] = "its disk is in a snapshot" })
+                {
+                    WithoutOurSnapshots = new([RestorePoint.NameFor(Id)], new Dictionary<NodeName, string>())
+                    {
+                        CopiedBytes = new Dictionary<string, long> { ["local-lvm"] = 1024 },
+                        Obstacle = "it is worse since an update",
+                    },
+                },
+            ]),
+        }),
         ["job.roll-back-guest.json"] = (typeof(Job), new RollBackGuest(Id, 900, new(100), RestorePoint.NameFor(Id))),
         ["job.mail-root.json"] = (typeof(Job), new MailRoot(Id, 60, "Subject", "Text")),
         ["job.upgrade-agent.json"] = (typeof(Job), new UpgradeAgent(Id, 900, "0.2.0-1")),

@@ -7,6 +7,7 @@ using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Operations;
+using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Domain.Targets;
 using NannyOrleans.Domain.UpdateSourceKinds;
@@ -15,8 +16,10 @@ using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.Operations;
 using NannyOrleans.Grains.Schedules;
+using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
+using NannyOrleans.Protocol.Protections;
 
 namespace NannyOrleans.Scenarios.Tests;
 
@@ -151,6 +154,33 @@ public sealed class SourceTests : IAsyncLifetime
 
         Task<Outcome<OutboxEntry>> Prepare(Target machine, PatchOrder order) =>
             fleet.Grains.PreparePatch(settings, fleet.NewId(), machine, order, fleet.Now);
+    }
+
+    [Fact]
+    public async Task The_task_of_a_second_source_names_the_updates_of_its_run_whose_first_snapshot_stays()
+    {
+        var installations = new ConcurrentQueue<PatchJob>();
+        var play = fleet.OtherSources;
+        fleet.OtherSources = (name, job) =>
+        {
+            if (name is "shop" && job is PatchJob { Mode: PatchMode.Apply } installation)
+            {
+                installations.Enqueue(installation);
+            }
+
+            return play(name, job);
+        };
+        await AddGuests(["shop"], Guest("shop"), Guest("other"));
+        await fleet.Grains.GetGrain<IGroupsGrain>(0).Protect(ProtectionScopes.Default, new() { Method = ProtectionMethod.Snapshot });
+        await fleet.End(await fleet.Install("shop"));
+        fleet.Publish("libtls");
+
+        await fleet.RunNow(await fleet.Add(With("nightly", SourceName.Packages, ComposeImages.Name)));
+
+        var jobs = installations.ToArray();
+        Assert.Equal(3, jobs.Length);
+        Assert.Null(jobs[0].Protection!.SameBatch);
+        Assert.Equal(new HashSet<JobId> { jobs[1].Id, jobs[2].Id }, jobs[2].Protection!.SameBatch!.ToHashSet());
     }
 
     private async Task AddGuests(string[] withCompose, params GuestSeen[] guests)

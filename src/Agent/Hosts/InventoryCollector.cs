@@ -70,9 +70,15 @@ internal sealed class InventoryCollector(Host host, NodeName node, BoundedReads 
     }
 
     /// <inheritdoc/>
-    public Task<TakeDownSeen?> TakeDown(CancellationToken cancellationToken) =>
-        (takeDown ??= new(host, node, reads, clock) { Probe = config.ContainerProbe })
-            .Read(cluster?.HasCeph is not false, cancellationToken);
+    public Task<TakeDownSeen?> TakeDown(CancellationToken cancellationToken)
+    {
+        takeDown ??= new(host, node, reads, clock)
+        {
+            Probe = config.ContainerProbe,
+            OurSnapshots = (type, text) => PointRemoval.BeforeMove(new(type, text), clock.GetUtcNow()),
+        };
+        return takeDown.Read(cluster?.HasCeph is not false, cancellationToken);
+    }
 
     /// <inheritdoc/>
     public async Task<string?> Outline(CancellationToken cancellationToken)

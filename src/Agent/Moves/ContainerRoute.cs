@@ -16,10 +16,14 @@ internal static class ContainerRoute
     /// <param name="text">Its file.</param>
     /// <param name="rules">What else decides.</param>
     /// <param name="others">What Proxmox VE says of HA's rules about other guests (<c>GET /nodes/NODE/lxc/VMID/migrate</c>); null when none is about it.</param>
+    /// <param name="without">Snapshots that are taken as removed; null for none.</param>
     /// <exception cref="JsonException"><paramref name="others"/> is no such answer.</exception>
-    public static GuestRoute Read(Vmid vmid, string text, MoveRules rules, string? others)
+    public static GuestRoute Read(Vmid vmid, string text, MoveRules rules, string? others, string[]? without = null)
     {
-        var (everywhere, copied, volumes) = (new List<string>(), new Dictionary<string, long>(), ContainerVolume.Of(text));
+        var everywhere = new List<string>();
+        var copied = new Dictionary<string, long>();
+        var volumes = ContainerVolume.Of(text).Where(volume => volume.Snapshot is not { } name || without?.Contains(name) is not true)
+            .ToArray();
         if (GuestConf.Parse(GuestType.Lxc, text).Pins.Reason(null, null) is { } pinned)
         {
             everywhere.Add(pinned);

@@ -23,6 +23,9 @@ internal sealed class TakeDownLook(Host host, NodeName node, BoundedReads reads,
     /// <summary>How containers are looked into.</summary>
     public ContainerProbe Probe { get; init; }
 
+    /// <summary>Finds our snapshots in a guest's file, and why they are not removed for its move. Without it there are none.</summary>
+    public Func<GuestType, string, (string[] Names, string? Obstacle)>? OurSnapshots { get; init; }
+
     /// <summary>What it would mean; null when the guests cannot be listed. What could not be found out of one is its problem.</summary>
     /// <param name="hasCeph">Whether this node has Ceph.</param>
     /// <param name="cancellationToken">Ends it.</param>
@@ -110,12 +113,30 @@ internal sealed class TakeDownLook(Host host, NodeName node, BoundedReads reads,
         if (type is GuestType.Qemu)
         {
             var answer = await Asked(guest, files, "qemu", cancellationToken);
-            return VmRoute.Read(vmid, answer, conf, rules, await ZfsSnapshots(conf, rules, cancellationToken));
+            var onZfs = await ZfsSnapshots(conf, rules, cancellationToken);
+            return WithAndWithoutOurSnapshots(type, text, without => VmRoute.Read(vmid, answer, conf, rules, onZfs, without));
         }
 
         // The answer about a container has nothing but HA's rules in it.
         var others = rules.Ha.Manages(type, vmid) is not false && rules.Affinity.DependsOnOthers(type, vmid) ? await Asked(guest, files, "lxc", cancellationToken) : null;
-        return ContainerRoute.Read(vmid, text, rules, others);
+        return WithAndWithoutOurSnapshots(type, text, without => ContainerRoute.Read(vmid, text, rules, others, without));
+    }
+
+    private GuestRoute WithAndWithoutOurSnapshots(GuestType type, string text, Func<string[], GuestRoute> routeWithout)
+    {
+        var route = routeWithout([]);
+        if (route.Barred.Count is 0 || OurSnapshots?.Invoke(type, text) is not ({ Length: > 0 } names, var obstacle))
+        {
+            return route;
+        }
+
+        var freed = routeWithout(names);
+        if (freed.Barred.Count == route.Barred.Count)
+        {
+            return route;
+        }
+
+        return route with { WithoutOurSnapshots = new(names, freed.Barred) { CopiedBytes = freed.CopiedBytes, Obstacle = obstacle } };
     }
 
     // Asked each time: a snapshot of another tool changes no file of Proxmox VE.

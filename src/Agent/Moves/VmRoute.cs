@@ -14,11 +14,14 @@ internal static class VmRoute
     /// <param name="conf">The VM's file.</param>
     /// <param name="rules">What else decides.</param>
     /// <param name="zfsSnapshots">The snapshots of its disks on local ZFS, by dataset; null when it has no such disk.</param>
+    /// <param name="without">Snapshots that are taken as removed; null for none.</param>
     /// <exception cref="JsonException">It is no such answer.</exception>
-    public static GuestRoute Read(Vmid vmid, string json, GuestConf conf, MoveRules rules, ILookup<string, string>? zfsSnapshots = null) =>
-        LenientJson.Read(json, "what Proxmox VE says of moving it", root => Read(vmid, root, conf, rules, zfsSnapshots));
+    public static GuestRoute Read(
+        Vmid vmid, string json, GuestConf conf, MoveRules rules, ILookup<string, string>? zfsSnapshots = null, string[]? without = null) =>
+        LenientJson.Read(json, "what Proxmox VE says of moving it", root => Read(vmid, root, conf, rules, zfsSnapshots, without ?? []));
 
-    private static GuestRoute Read(Vmid vmid, JsonElement root, GuestConf conf, MoveRules rules, ILookup<string, string>? zfsSnapshots)
+    private static GuestRoute Read(
+        Vmid vmid, JsonElement root, GuestConf conf, MoveRules rules, ILookup<string, string>? zfsSnapshots, string[] without)
     {
         if (LenientJson.Property(root, "local_disks") is not { ValueKind: JsonValueKind.Array } disks)
         {
@@ -63,9 +66,17 @@ internal static class VmRoute
 
             var isReplicated = replicas.Count > 0 && LenientJson.IsSet(disk, "replicate") && rules.Storage(storage) is { Type: "zfspool" };
             var snapshots = LenientJson.Members(LenientJson.Property(disk, "referenced_in_snapshot")).Select(snapshot => snapshot.Name).ToList();
-            if (snapshots.Count > 0 && !isCloudInit && !LenientJson.IsSet(disk, "is_vmstate"))
+            var staying = snapshots.Except(without).ToArray();
+            var isMemory = LenientJson.IsSet(disk, "is_vmstate");
+            if (isMemory && snapshots.Count > 0 && staying is [])
             {
-                (isReplicated ? unlessReplicated : everywhere).Add($"{volume} is in a snapshot ({string.Join(", ", snapshots)}) and cannot be copied while the VM runs");
+                return; // it goes with its snapshot
+            }
+
+            if (staying is not [] && !isCloudInit && !isMemory)
+            {
+                var reason = $"{volume} is in a snapshot ({string.Join(", ", staying)}) and cannot be copied while the VM runs";
+                (isReplicated ? unlessReplicated : everywhere).Add(reason);
             }
 
             var staysAsReplica = isReplicated && (!isForced || HaKeepsToReplicas(vmid, rules));

@@ -45,16 +45,21 @@ internal sealed class GuestSaving(PveGuest guest, JobId update, ProtectionOrder 
 
     /// <summary>
     /// After an update that changed nothing, removes its own snapshot and those past their end; after a good one,
-    /// the earlier ones.
+    /// the earlier ones, but not the first of its run or batch.
     /// </summary>
-    public Task Prune(bool changed) => guest.Remove(snapshot => IsUnwanted(snapshot, changed));
+    public async Task Prune(bool changed)
+    {
+        var firstOfBatch = BatchKeeping.FirstOf(order, (await guest.Read()).Ours());
+        await guest.Remove(snapshot => IsUnwanted(snapshot, changed, firstOfBatch));
+    }
 
-    private bool IsUnwanted(RestorePoint snapshot, bool changed)
+    private bool IsUnwanted(RestorePoint snapshot, bool changed, string? firstOfBatch)
     {
         if (snapshot.Name != name)
         {
             var now = node.Clock.GetUtcNow();
-            return (changed && !UpgradeKeeping.Keeps(snapshot, now)) || snapshot.Until < now;
+            var isStillWanted = snapshot.Name == firstOfBatch || UpgradeKeeping.Keeps(snapshot, now);
+            return (changed && !isStillWanted) || snapshot.Until < now;
         }
 
         return !changed || policy.KeepDays is 0;

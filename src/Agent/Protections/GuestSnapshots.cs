@@ -180,14 +180,16 @@ internal sealed class GuestSnapshots(GuestType type, string text, GuestConf? par
             return point;
         }
 
+        var cure = RestorePoint.UpdateOf(newest) is null ? string.Empty : ". Remove that one first";
+        var limit = $"rolls back to the newest snapshot only, which is {PlainText.Of(newest, 60)}{cure}";
         if (IsOnZfs(storages))
         {
-            return point with { Obstacle = $"ZFS rolls back to the newest snapshot only, which is {PlainText.Of(newest, 60)}" };
+            return point with { Obstacle = $"ZFS {limit}" };
         }
 
         if (Conf.Disks.Any(new SnapshotCost(type, Conf, storages).IsChain))
         {
-            return point with { Obstacle = $"a volume chain rolls back to the newest snapshot only, which is {PlainText.Of(newest, 60)}" };
+            return point with { Obstacle = $"a volume chain {limit}" };
         }
 
         return point;

@@ -52,8 +52,9 @@ internal sealed class GuestWatch(PveGuest guest, JobId update, ProtectionOrder o
             // With keep_days 0 the later ones go too: their updates have only waited for this look.
             var own = Array.Find(snapshots, snapshot => snapshot.Name == RestorePoint.NameFor(update));
             var now = guest.Node.Clock.GetUtcNow();
-            await guest.Remove(snapshot =>
-                !snapshot.Kept && !UpgradeKeeping.Keeps(snapshot, now) && (order.Policy.KeepDays is 0 || snapshot.At < own?.At));
+            var firstOfBatch = BatchKeeping.FirstOf(order, snapshots);
+            await guest.Remove(snapshot => snapshot.Name != firstOfBatch
+                && !snapshot.Kept && !UpgradeKeeping.Keeps(snapshot, now) && (order.Policy.KeepDays is 0 || snapshot.At < own?.At));
         }
         else
         {

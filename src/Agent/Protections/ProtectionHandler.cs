@@ -262,6 +262,11 @@ internal sealed class ProtectionHandler(Host host, PveNode? node, PatchHandler p
                 await new GuestWatch(guest, settle.Update, job.Protection!).Settle(settle.Keep, settle.Prune);
             }
 
+            if (job is RemoveRestorePoints removal)
+            {
+                await new PointRemoval(guest, steps).Run(removal);
+            }
+
             var hostRestarted = entry.Started!.BootId != host.BootId();
             if (wasRunning && hostRestarted)
             {

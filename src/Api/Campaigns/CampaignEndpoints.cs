@@ -13,6 +13,7 @@ using NannyOrleans.Grains.Campaigns;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Readers;
+using NannyOrleans.Silo.FeatureLevels;
 
 namespace NannyOrleans.Api.Campaigns;
 
@@ -158,6 +159,11 @@ internal static class CampaignEndpoints
         var id = PatchStart.NewId(now);
         try
         {
+            if (await grains.RefusedByOlderRelease(order) is { } tooEarly)
+            {
+                return TypedResults.Problem(tooEarly.ToProblem());
+            }
+
             var started = await grains.GetGrain<IClusterPatchOrchestrator>(cluster.Value).Start(id, order);
             return started switch
             {

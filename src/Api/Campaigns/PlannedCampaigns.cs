@@ -13,6 +13,7 @@ using NannyOrleans.Grains.Campaigns;
 using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.Schedules;
 using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Silo.FeatureLevels;
 
 namespace NannyOrleans.Api.Campaigns;
 
@@ -64,6 +65,11 @@ internal static class PlannedCampaigns
         if (CampaignEndpoints.FieldOf(plan.Refusal) is { } field)
         {
             return Problems.Invalid(new Dictionary<string, string[]> { [field] = [plan.Refusal!.Message] });
+        }
+
+        if (await grains.RefusedByOlderRelease(order) is { } tooEarly)
+        {
+            return TypedResults.Problem(tooEarly.ToProblem());
         }
 
         var window = OneTime.WindowFor(order, start.Value, plan.Nodes.Count);

@@ -8,7 +8,7 @@ namespace NannyOrleans.Api.Protections;
 /// <summary>Makes the answers about restore points.</summary>
 internal static class RestorePointViews
 {
-    public static RestorePointView Of(RollbackOption option, GuestView guest, DateTimeOffset now)
+    public static RestorePointView Of(RollbackOption option, IReadOnlyList<RollbackOption> all, GuestView guest, DateTimeOffset now)
     {
         var point = option.Point;
         var age = Dashboard.Shell.Show.Span(now - point.At);
@@ -39,6 +39,8 @@ internal static class RestorePointViews
             Kept = point.Kept,
             Default = option.IsDefault,
             Note = NoteOf(option),
+            RemovalWarning = PointRemovals.Warning(option, all, guest),
+            RemovalObstacle = PointRemovals.Obstacle(option, guest)?.Message,
         };
     }
 

@@ -6,13 +6,16 @@ using NannyOrleans.Api.Operations;
 using NannyOrleans.Api.Patches;
 using NannyOrleans.Contracts.Operations;
 using NannyOrleans.Contracts.Protections;
+using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
+using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Operations;
+using NannyOrleans.Grains.FeatureLevels;
 using NannyOrleans.Grains.Requests;
 
 namespace NannyOrleans.Api.Protections;
 
-/// <summary>Rolling a guest back by hand.</summary>
+/// <summary>Rolling a guest back by hand, and removing its restore points.</summary>
 internal static class RollbackEndpoints
 {
     public static void MapRollbacks(this IEndpointRouteBuilder routes)
@@ -20,6 +23,8 @@ internal static class RollbackEndpoints
         var api = routes.MapGroup("/api").WithTags("Protection");
         api.MapGet("/agents/{id}/restore-points", Points).Needs(Powers.View).WithName("ListRestorePoints")
             .WithSummary("List the snapshots and backups that a guest can be rolled back to, newest first, with what each would undo.");
+        api.MapPost("/agents/{id}/restore-points/remove", Remove).Needs(Powers.Operate).WithName("RemoveRestorePoint")
+            .WithSummary("Remove a snapshot or backup that NannyOrleans has made. Asking again gives the same task.");
         api.MapPost("/rollbacks", Start).Needs(Powers.Operate).WithName("StartRollback")
             .WithSummary("Roll a guest back to a snapshot, or restore a backup as a new guest that takes its place.");
         api.MapGet("/rollbacks", List).Needs(Powers.View).WithName("ListRollbacks")
@@ -37,7 +42,36 @@ internal static class RollbackEndpoints
         }
 
         var options = await grains.RollbackOptions(target);
-        return TypedResults.Ok(options.Select(option => RestorePointViews.Of(option, target.Guest!, clock.GetUtcNow())).ToArray());
+        return TypedResults.Ok(options.Select(option => RestorePointViews.Of(option, options, target.Guest!, clock.GetUtcNow())).ToArray());
+    }
+
+    internal static async Task<Results<Accepted<OperationView>, ValidationProblem, ProblemHttpResult>> Remove(
+        [Description("The guest, by its id or any short form of it.")] string id, JsonBody<PointRemovalRequest> body, Requester who,
+        IGrainFactory grains, OperationLog log, TimeProvider clock)
+    {
+        if (body.Value.Name?.Trim() is not { Length: > 0 } name)
+        {
+            return Problems.Invalid(new Dictionary<string, string[]> { ["name"] = ["Name one of the guest's restore points."] });
+        }
+
+        var (target, problem) = await grains.ResolveGuest(id, who);
+        if (target is null)
+        {
+            return problem!;
+        }
+
+        if (await grains.RefusedByOlderRelease("The removal of a restore point") is { } tooEarly)
+        {
+            return tooEarly.ToResult()!;
+        }
+
+        if (await grains.FindRemoval(target, name) is { } earlier)
+        {
+            return TypedResults.Accepted($"/api/operations/{earlier.Id}", OperationView.Of(earlier, null));
+        }
+
+        var now = clock.GetUtcNow();
+        return await Queue(await grains.PrepareRemoval(PatchStart.NewId(now), target, name, who.Name, now), log);
     }
 
     internal static async Task<Results<Accepted<OperationView>, ValidationProblem, ProblemHttpResult>> Start(
@@ -56,13 +90,30 @@ internal static class RollbackEndpoints
         }
 
         var now = clock.GetUtcNow();
-        var id = PatchStart.NewId(now);
-        var entry = await grains.PrepareRollback(id, target, to.Trim(), who.Name, now);
+        return await Queue(await grains.PrepareRollback(PatchStart.NewId(now), target, to.Trim(), who.Name, now), log);
+    }
+
+    internal static async Task<IResult> List(
+        [AsParameters] OperationListRequest query, HttpContext http, Requester who, IGrainFactory grains)
+    {
+        var (page, errors) = await query.Answer(OperationKind.Rollback, http, who, grains);
+        if (page is null)
+        {
+            return Problems.Invalid(errors);
+        }
+
+        return TypedResults.Ok(page.Operations.Select(operation => OperationView.Of(operation, null)));
+    }
+
+    private static async Task<Results<Accepted<OperationView>, ValidationProblem, ProblemHttpResult>> Queue(
+        Outcome<OutboxEntry> entry, OperationLog log)
+    {
         if (entry.IsRefused)
         {
             return entry.Refusal.ToResult()!;
         }
 
+        var id = entry.Value.Operation.Id;
         try
         {
             var queued = await log.Queue(entry.Value);
@@ -77,17 +128,5 @@ internal static class RollbackEndpoints
         {
             return TypedResults.Problem(Problems.UnknownOutcome(id, "/api/operations"));
         }
-    }
-
-    internal static async Task<IResult> List(
-        [AsParameters] OperationListRequest query, HttpContext http, Requester who, IGrainFactory grains)
-    {
-        var (page, errors) = await query.Answer(OperationKind.Rollback, http, who, grains);
-        if (page is null)
-        {
-            return Problems.Invalid(errors);
-        }
-
-        return TypedResults.Ok(page.Operations.Select(operation => OperationView.Of(operation, null)));
     }
 }

@@ -103,7 +103,8 @@ internal static class ScheduleReading
             return forbidden;
         }
 
-        if ((await grains.RefusedByOlderRelease(schedule.Patch.Protection)).ToResult() is { } tooEarly)
+        var tooNew = await grains.RefusedByOlderRelease(schedule.Patch.Protection) ?? await grains.RefusedByOlderRelease(schedule.Campaign);
+        if (tooNew.ToResult() is { } tooEarly)
         {
             return tooEarly;
         }

@@ -37,6 +37,12 @@ public record CampaignRequest(string? Mode) : IAudited
     /// </summary>
     public string? HaPinned { get; init; }
 
+    /// <summary>
+    /// Whether the snapshots of NannyOrleans are removed where they alone keep a guest from moving, just before its move. Those updates can
+    /// then no longer be undone.
+    /// </summary>
+    public bool RemoveSnapshots { get; init; }
+
     /// <summary>Whether nodes are rebooted: <c>if-needed</c> (the usual), <c>always</c>, <c>never</c>.</summary>
     public string? Reboot { get; init; }
 
@@ -109,6 +115,7 @@ public record CampaignRequest(string? Mode) : IAudited
             Reboot = Choice<RebootPolicy>(errors, "reboot", Reboot, RebootPolicy.IfNeeded),
             OnFailure = Choice<FailurePolicy>(errors, "on_failure", OnFailure, FailurePolicy.Stop),
             WithoutQuorum = Choice<Domain.Campaigns.WithoutQuorum>(errors, "without_quorum", WithoutQuorum, Domain.Campaigns.WithoutQuorum.Stop),
+            RemoveSnapshots = RemoveSnapshots,
             ApproveReboots = ApproveReboots,
             ByHand = ByHand,
             CephFlags = CephFlags ?? true,

@@ -21,4 +21,10 @@ public sealed record RestorePointView(
 
     /// <summary>Of a guest that is worse: how it was at that point. Null when nothing is to say.</summary>
     public string? Note { get; init; }
+
+    /// <summary>What its removal costs, for the person who decides.</summary>
+    public string? RemovalWarning { get; init; }
+
+    /// <summary>Why it can't be removed now; null when nothing is known against that.</summary>
+    public string? RemovalObstacle { get; init; }
 }

@@ -24,6 +24,8 @@ internal sealed class OrderOptions : BodyOptions
             "--ha-pinned",
             "HA services that can't leave their host: refuse to restart it (default), or stop them and start them afterwards.",
             "WHAT", nameof(CampaignRequest.HaPinned));
+        Flag("--remove-snapshots", "Remove the snapshots of NannyOrleans that keep a guest from moving, just before its move.", true,
+            nameof(CampaignRequest.RemoveSnapshots));
         Text("--reboot", "When hosts restart: if-needed (default), always, never.", "WHEN", nameof(CampaignRequest.Reboot));
         Text("--on-failure", "When a host fails: stop (default), or skip-node.", "WHAT", nameof(CampaignRequest.OnFailure));
         Text("--without-quorum", "A host without which the rest would lose quorum: stop (default), or patch-only.", "WHAT",

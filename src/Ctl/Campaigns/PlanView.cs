@@ -155,6 +155,16 @@ internal sealed class PlanView
 
     private void AddFoot(CampaignPlan plan)
     {
+        if (SnapshotClearing.GuestsOf(plan) is [_, ..] guests)
+        {
+            rows.Add(new Text(" "));
+            Add(0, SnapshotClearing.Describe(guests, plan.Order.RemoveSnapshots), Color.Yellow);
+            if (!plan.Order.RemoveSnapshots)
+            {
+                Add(0, $"{SnapshotClearing.Offer(guests.Length)}: add --remove-snapshots.", Color.Yellow);
+            }
+        }
+
         if (plan.Nodes.Select(node => node.FallbackKernel).OfType<string>().Distinct().ToArray() is [_, ..] kernels)
         {
             rows.Add(new Text(" "));

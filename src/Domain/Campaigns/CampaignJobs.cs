@@ -26,7 +26,9 @@ public static class CampaignJobs
         var move = node.Guests?.FirstOrDefault(one => one.Vmid == work.Vmid);
         var seconds = (int)CampaignMachine.Limit(order, work.Kind is NodeWork.StopGuest ? NodeStep.Drain : node.Step).TotalSeconds;
         var startBy = StartBy(campaign);
-        var (job, says) = Job(work, node.Node, seconds, throughHa: move?.ThroughHa is true);
+        var (job, says) = work.Kind is NodeWork.RemoveSnapshots
+            ? Removal(work, order, picture, seconds)
+            : Job(work, node.Node, seconds, throughHa: move?.ThroughHa is true);
         return new(
             job with { StartBy = work.Kind is NodeWork.Reboot && now + RebootWithin < startBy ? now + RebootWithin : startBy },
             new()
@@ -139,6 +141,17 @@ public static class CampaignJobs
     private static bool IsUnbegunReboot(OperationRecord operation) =>
         operation is { Work: WorkKind.Restart, Status: OperationStatus.Failed, StartedAt: null, Failure.Code: not JobCode.Timeout }
         && operation.Failure.Code is not JobCode.WrongKernel;
+
+    private static (Job Job, string Says) Removal(CampaignWork work, CampaignOrder order, ClusterPicture picture, int seconds)
+    {
+        var vmid = work.Vmid!.Value;
+        var job = new RemoveRestorePoints(work.Job, seconds, vmid, SnapshotClearing.Removable(picture, work.Via, vmid) ?? [])
+        {
+            ForMove = true,
+            Protection = new(new(), order.RequestedBy),
+        };
+        return (job, "Removal of the snapshots");
+    }
 
     private static (Job Job, string Says) Job(CampaignWork work, NodeName node, int seconds, bool throughHa) => work.Kind switch
     {

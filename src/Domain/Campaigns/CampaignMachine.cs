@@ -99,7 +99,7 @@ public static class CampaignMachine
                 : campaign.Order! with { WindowEnd = windowEnd, Scheduled = null },
         };
         on = on.Tell(on.Current?.Node, $"{by} resumed the rolling update.", now);
-        return on.Current is not { } node ? on : on.With(Renew(node with { Anew = 0 }));
+        return on.Current is not { } node ? on : on.With(Renew(node with { Anew = 0, SnapshotsRemoved = null }));
 
         // What still runs, or may, is awaited: nothing is asked for a second time while nobody knows how the first ended.
         NodeProgress Renew(NodeProgress node) => node.Work.Any(work => work.End is null) || (node.Work.All(work => work.End is { Succeeded: true }) && !IsPuttingBack(node.Step))

@@ -39,6 +39,10 @@ public sealed record CampaignOrder(PatchMode Mode, string RequestedBy) : PatchOp
     /// <summary>What happens to a service that HA manages and that cannot leave its node, such as a container with a bind mount.</summary>
     public HaPinned HaPinned { get; init; }
 
+    /// <summary>Whether our snapshots of a guest are removed before its node restarts, if they alone keep it from moving.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool RemoveSnapshots { get; init; }
+
     /// <summary>Whether nodes are rebooted.</summary>
     public RebootPolicy Reboot { get; init; }
 

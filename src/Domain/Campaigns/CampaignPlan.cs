@@ -150,6 +150,10 @@ public sealed record NodePlan(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public HostForecast? Forecast { get; init; }
 
+    /// <summary>The guests that only our snapshots keep from moving; absent when there are none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<Vmid>? PinnedBySnapshots { get; init; }
+
     internal static NodePlan Of(CampaignOrder order, NodeName node, ClusterPicture picture, Outcome<QuorumCount> count, DateTimeOffset now)
     {
         var seen = picture.Find(node);
@@ -160,6 +164,7 @@ public sealed record NodePlan(
         var beforeTakeDown = takeDown ? Campaigns.Gates.BeforeTakeDown(campaign, node, picture, count, now) : [];
         GateResult[] gates = [.. beforePatch.Concat(beforeTakeDown).DistinctBy(gate => (gate.Name, gate.Reason))];
         var keepsQuorum = count.Value?.CouldSurviveLossOf(node) is true;
+        var pinned = takeDown ? GuestMoves.PinnedBySnapshots(order, node, picture, now) : [];
         return new(
             node,
             seen?.PendingUpdates,
@@ -170,6 +175,7 @@ public sealed record NodePlan(
             moves)
         {
             Targets = GuestMoves.Targets(node, moves ?? [], picture, now),
+            PinnedBySnapshots = pinned is [] ? null : pinned,
             FallbackKernel = takeDown && !order.ByHand ? seen?.KernelRunning : null,
             RebootReason = seen is { RebootRequired: true } ? seen.RebootReason : null,
         };

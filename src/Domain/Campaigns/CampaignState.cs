@@ -131,6 +131,10 @@ public sealed record NodeProgress(NodeName Node, NodeStep Step)
     /// <summary>Whether an update of it has failed that may have installed a part of its packages.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool PartlyUpdated { get; init; }
+
+    /// <summary>The guests whose snapshots were removed for their move; null until that was tried.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<Vmid>? SnapshotsRemoved { get; init; }
 }
 
 /// <summary>Something that was asked of an agent or of the control plane, or is to be; its id makes asking twice harmless.</summary>
@@ -222,6 +226,10 @@ public enum NodeWork
     /// <summary>Reboot the node.</summary>
     [JsonStringEnumMemberName("reboot")]
     Reboot,
+
+    /// <summary>Remove our snapshots of a guest, so that it can move.</summary>
+    [JsonStringEnumMemberName("remove-snapshots")]
+    RemoveSnapshots,
 }
 
 /// <summary>What becomes of a guest that ran on a node when it was to be drained.</summary>
@@ -236,6 +244,10 @@ public sealed record GuestMove(Vmid Vmid, GuestType Type, string Name, GuestWay 
     /// <summary>Whether HA is asked to stop it, and to start it again.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool ThroughHa { get; init; }
+
+    /// <summary>In a plan: whether our snapshots of it are removed first, since it could not move with them.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool RemovesSnapshots { get; init; }
 
     /// <summary>
     /// Nodes that can't have it, as Proxmox VE says or as was found when it was to move there; its own among them when it could not come

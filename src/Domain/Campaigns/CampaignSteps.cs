@@ -24,10 +24,11 @@ internal static partial class CampaignSteps
             NodeStep.Approval when node.Approved => campaign.Go(node, NodeStep.Ready, $"The restart of {node.Node} is approved.", now),
             NodeStep.Approval => campaign,
             NodeStep.Ready when WasRebooted(node, seen, now) => Return(campaign, node, now),
+            NodeStep.Ready when node.Work is not [] => SnapshotClearing.Look(campaign, node, now),
             NodeStep.Ready =>
                 AtGates(
                     campaign, node, Gates.BeforeTakeDown(campaign, node.Node, picture, now), now,
-                    () => Draining.Begin(campaign, node, picture, now, next)),
+                    () => SnapshotClearing.Begin(campaign, node, picture, now, next) ?? Draining.Begin(campaign, node, picture, now, next)),
             NodeStep.CephFlagsOn => AfterWork(campaign, node, now, () => Draining.AfterFlags(campaign, node, picture, now, next)),
             NodeStep.MaintenanceOn =>
                 AfterWork(campaign, node, now, () => Draining.AfterMaintenance(campaign, node, seen, picture, now, next)),

@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using NannyOrleans.Domain.Clusters;
+using NannyOrleans.Domain.Guests;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
 
@@ -16,6 +17,13 @@ public sealed record ClusterPicture(IReadOnlyList<NodePicture> Nodes)
     /// <summary>What Backup Servers and QDevices say to the node that a campaign is at; null for a plan.</summary>
     [JsonIgnore]
     public DutiesSeen? Duties { get; init; }
+
+    /// <summary>
+    /// Of each guest, the update that is not known to be good yet, or null. Of a guest that is missing here nothing is known, and its
+    /// snapshots stay.
+    /// </summary>
+    [JsonIgnore]
+    public IReadOnlyDictionary<Vmid, UpdateWatch?>? Watches { get; init; }
 
     /// <summary>Numbers that several nodes claim; null when there are none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]

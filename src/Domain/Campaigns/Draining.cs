@@ -14,7 +14,7 @@ internal static class Draining
         CampaignState campaign, NodeProgress node, ClusterPicture picture, DateTimeOffset now, Func<JobId> next)
     {
         // What was decided at a first try stands: it says who is to come home.
-        node = node.Guests is null ? node with { Guests = GuestMoves.Of(campaign.Order!, node.Node, picture, now) } : node;
+        node = node.Guests is null ? node with { Guests = GuestMoves.Of(campaign.OrderAt(node.Node), node.Node, picture, now) } : node;
         if (!campaign.Order!.CephFlags || picture.Find(node.Node)?.Sees?.Ceph is null)
         {
             return Maintain(campaign, node, picture, now, next);

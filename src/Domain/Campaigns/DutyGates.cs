@@ -158,7 +158,7 @@ public static class DutyGates
             return [];
         }
 
-        var moves = node.Guests ?? GuestMoves.Of(campaign.Order!, node.Node, picture, now);
+        var moves = node.Guests ?? GuestMoves.Of(campaign.OrderAt(node.Node), node.Node, picture, now);
         return [.. moves.Where(move => move.Way is GuestWay.Ha or GuestWay.Migrate)];
     }
 

@@ -332,14 +332,16 @@ public static class Gates
             { Guests: { } moves, Step: NodeStep.LastLook } => GuestMoves.Unforeseen(node, moves, picture),
             { Guests: not null, Step: not NodeStep.Ready } => [],
             { Guests: not null } =>
-                GuestMoves.Conditions(campaign.Order!, node, picture, now).Where(gate => gate.Verdict is GateVerdict.Never),
-            _ => WithGroups(GuestMoves.Conditions(campaign.Order!, node, picture, now), campaign, node, picture, now),
+                GuestMoves.Conditions(campaign.OrderAt(node), node, picture, now).Where(gate => gate.Verdict is GateVerdict.Never),
+            { } progress when SnapshotClearing.IsAnswerOld(progress, picture, now) =>
+                [Wait("guests", $"Waiting for {node} to say where its guests can go without their snapshots.")],
+            _ => WithGroups(GuestMoves.Conditions(campaign.OrderAt(node), node, picture, now), campaign, node, picture, now),
         };
 
     private static IEnumerable<GateResult> WithGroups(
         IReadOnlyList<GateResult> gates, CampaignState campaign, NodeName node, ClusterPicture picture, DateTimeOffset now) =>
         picture.Groups is { } groups && gates.Hold()
-            ? gates.Append(groups.Condition(campaign, node, GuestMoves.Of(campaign.Order!, node, picture, now)))
+            ? gates.Append(groups.Condition(campaign, node, GuestMoves.Of(campaign.OrderAt(node), node, picture, now)))
             : gates;
 
     // Nobody is there to resume a schedule's halt. Its jobs carry the window's end themselves, and a node whose guests are leaving is

@@ -74,7 +74,11 @@ public sealed record GuestDowntime(Vmid Vmid, GuestType Type, string Name, Downt
 
         return Is(DowntimeKind.MovedTwice, 2 * MoveMinutes, $"Stopped and moved twice, about {MoveMinutes} min each time ({Copied}).");
 
-        GuestDowntime Is(DowntimeKind kind, int? minutes, string text) => new(move.Vmid, move.Type, move.Name, kind, minutes * 60, text);
+        GuestDowntime Is(DowntimeKind kind, int? minutes, string text)
+        {
+            var removal = move.RemovesSnapshots ? " Its snapshots are removed first." : string.Empty;
+            return new(move.Vmid, move.Type, move.Name, kind, minutes * 60, text + removal);
+        }
     }
 
     /// <summary>The same when a person upgrades its node, which may take any time.</summary>

@@ -61,6 +61,10 @@ public static class GuestMoves
         return [];
     }
 
+    /// <summary>The guests that can move only if our snapshots of them are removed, whether or not the order says so.</summary>
+    internal static Vmid[] PinnedBySnapshots(CampaignOrder order, NodeName node, ClusterPicture picture, DateTimeOffset now) =>
+        [.. Of(order with { RemoveSnapshots = true }, node, picture, now).Where(move => move.RemovesSnapshots).Select(move => move.Vmid)];
+
     /// <summary>The guests for which one of the <see cref="Conditions"/> does not hold.</summary>
     internal static HashSet<Vmid> Undecided(CampaignOrder order, NodeName node, ClusterPicture picture, DateTimeOffset now) =>
         [.. Decide(order, node, picture, now).Where(decision => decision.Condition is not null).Select(decision => decision.Move.Vmid)];
@@ -145,7 +149,45 @@ public static class GuestMoves
             .Where(guest => guest is { Template: false, Status: not GuestStatus.Stopped })
             .OrderByDescending(guest => guest.MemoryBytes ?? long.MaxValue)
             .ThenBy(guest => guest.Vmid)
-            .Select(guest => Decide(order, seen, guest, picture, room, now));
+            .Select(guest => DecideWithSnapshots(order, seen, guest, picture, room, now));
+    }
+
+    private static Decision DecideWithSnapshots(
+        CampaignOrder order, NodePicture node, GuestPicture guest, ClusterPicture picture, MoveRoom room, DateTimeOffset now)
+    {
+        var isToMove = guest.HaManaged is true || order.Drain is DrainPolicy.Migrate;
+        if (!order.RemoveSnapshots || !isToMove || guest.Route?.WithoutOurSnapshots is not { } route
+            || Pinned(guest, node.Node, picture) is null)
+        {
+            return Decide(order, node, guest, picture, room, now);
+        }
+
+        if (SnapshotClearing.WhyKept(picture, guest.Vmid, route, now) is { } why)
+        {
+            var kept = Decide(order, node, guest, picture, room, now);
+            var reason = $"{kept.Move.Reason.TrimEnd('.')}. Its snapshots stay: {why}.";
+            return kept with { Move = kept.Move with { Reason = reason } };
+        }
+
+        var freed = Decide(order, node, guest with { Route = route.For(guest.Vmid) }, picture, room, now);
+        if (freed.Condition is { Verdict: GateVerdict.Wait })
+        {
+            return freed;
+        }
+
+        // Something else keeps it too. It has taken no room.
+        if (freed.Condition is not null || freed.Move.Way is not (GuestWay.Migrate or GuestWay.Ha))
+        {
+            return freed.Move.Way is GuestWay.ShutDown ? freed : Decide(order, node, guest, picture, room, now);
+        }
+
+        GateResult? probes = null;
+        if (picture.Watches![guest.Vmid] is not null)
+        {
+            probes = Awaits($"{Named(guest)} needs its snapshot until the second round of probes after its update.");
+        }
+
+        return new(freed.Move with { RemovesSnapshots = true }, probes);
     }
 
     private static Decision Decide(

@@ -34,7 +34,21 @@ internal static class TakeDownAnswer
     }
 
     /// <summary>What is wrong with an answer that no honest agent gives; null when nothing is.</summary>
-    public static string? Problem(TakeDownSeen answer) =>
+    public static string? Problem(TakeDownSeen answer)
+    {
+        if (answer.Guests.Select(guest => guest.WithoutOurSnapshots).OfType<RouteWithoutSnapshots>().Any(IsOversized))
+        {
+            return "What was said of a guest's snapshots is too long.";
+        }
+
+        var freed = answer.Guests.Select(guest => guest.WithoutOurSnapshots?.For(guest.Vmid)).OfType<GuestRoute>();
+        return ProblemOfRoutes(answer) ?? ProblemOfRoutes(new([.. freed]));
+    }
+
+    private static bool IsOversized(RouteWithoutSnapshots route) =>
+        route.Snapshots.Count > Inventory.MaxItems || route.Snapshots.Append(route.Obstacle).Any(InventoryMachine.IsLongSentence);
+
+    private static string? ProblemOfRoutes(TakeDownSeen answer) =>
         answer.Guests.DistinctBy(guest => guest.Vmid).Count() < answer.Guests.Count ? "It is said twice where a guest could go."
         : answer.Guests.Any(guest => guest.Barred.Count > InventoryMachine.MaxMembers || guest.CopiedBytes?.Count > Inventory.MaxItems)
             ? "Where a guest could go has a list too long."

@@ -67,11 +67,19 @@ public sealed record RollbackOption(RestorePoint Point, OperationRecord? Update,
     }
 
     /// <summary>Lists the guest's snapshots of ours, and the newest backup that an update or a refused rollback has named.</summary>
-    public static RollbackOption[] All(GuestSeen guest, IReadOnlyList<OperationRecord> updates, IReadOnlyList<OperationRecord> rollbacks)
+    /// <param name="guest">The guest.</param>
+    /// <param name="updates">Its updates, newest first.</param>
+    /// <param name="rollbacks">Its last rollbacks.</param>
+    /// <param name="removals">The tasks by which people have asked for the removal of its points; null for none.</param>
+    public static RollbackOption[] All(
+        GuestSeen guest, IReadOnlyList<OperationRecord> updates, IReadOnlyList<OperationRecord> rollbacks,
+        IReadOnlyList<OperationRecord>? removals = null)
     {
-        var points = (guest.Snapshots ?? []).ToList();
+        var byPeople = (removals ?? []).Where(task => task.Status is OperationStatus.Succeeded).Select(PointRemovals.PointOf);
+        var gone = byPeople.Concat(updates.SelectMany(update => update.Evidence?.RemovedBackups ?? [])).ToHashSet();
+        var points = (guest.Snapshots ?? []).Where(snapshot => !gone.Contains(snapshot.Name)).ToList();
         var backups = updates.Concat(rollbacks).Select(operation => operation.Evidence?.Backup).OfType<RestorePoint>();
-        if (backups.MaxBy(backup => backup.At) is { } newest)
+        if (backups.Where(backup => !gone.Contains(backup.Name)).MaxBy(backup => backup.At) is { } newest)
         {
             points.Add(newest);
         }

@@ -1,8 +1,11 @@
 using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Groups;
+using NannyOrleans.Domain.Guests;
+using NannyOrleans.Domain.Protections;
 using NannyOrleans.Grains.Groups;
 using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Grains.Campaigns;
@@ -22,6 +25,28 @@ internal sealed class CampaignGroups(ClusterId cluster, IGrainFactory grains)
         var limited = (await OfGuests(rules))
             .ToDictionary(one => one.Key, IReadOnlyList<Group> (one) => [.. rules.Limited(one.Value)]);
         return picture with { Groups = new(limited) };
+    }
+
+    /// <summary>Adds the guests' updates that are not known to be good yet, if our snapshots keep a guest from moving.</summary>
+    public async Task<ClusterPicture> WithWatches(ClusterPicture picture)
+    {
+        if (picture.Nodes.SelectMany(node => node.Guests ?? []).All(guest => guest.Route?.WithoutOurSnapshots is null))
+        {
+            return picture;
+        }
+
+        var watches = new Dictionary<Vmid, UpdateWatch?>();
+        foreach (var member in await grains.ReadMembers(await grains.ReadGroups(), [cluster]))
+        {
+            // The ledger of a VM with its own agent is that agent's. Such a VM is a member itself only while that can't be read.
+            var isUnread = member.Target.Guest is { Type: GuestType.Qemu, Agent: not null };
+            if (member.Home == cluster && member.Guest is { } onHost && !isUnread)
+            {
+                watches[onHost.Guest!.Vmid] = FollowUpProbes.WatchOf(member.Target) ?? FollowUpProbes.WatchOf(onHost);
+            }
+        }
+
+        return picture with { Watches = watches };
     }
 
     /// <summary>Asks for the room that the campaign needs, frees all other room, and adds the answer to the picture.</summary>

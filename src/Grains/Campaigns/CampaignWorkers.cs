@@ -79,6 +79,9 @@ internal sealed class CampaignWorkers(ClusterId cluster, IGrainFactory grains, P
             case NodeWork.PatchNode:
                 await PatchNode(campaign, work, picture, now);
                 break;
+            case NodeWork.RemoveSnapshots:
+                await RemoveSnapshots(campaign, work, picture, now);
+                break;
             case NodeWork.Reboot when await HasConflict(WorkType.Restart, work):
                 break; // a person restarts another host, which for some seconds still seems to be well
             default:
@@ -91,6 +94,29 @@ internal sealed class CampaignWorkers(ClusterId cluster, IGrainFactory grains, P
     public Task Cancel(CampaignWork work) => work.Kind is NodeWork.PatchGuests
         ? grains.GetGrain<IBatchGrain>(work.Job.Value).Cancel()
         : grains.GetGrain<INodeGrain>(new NodeKey(cluster, work.Via).ToString()).Cancel(work.Job);
+
+    private async Task RemoveSnapshots(CampaignState campaign, CampaignWork work, ClusterPicture picture, DateTimeOffset now)
+    {
+        if (SnapshotClearing.Removable(picture, work.Via, work.Vmid!.Value) is null)
+        {
+            Take(work, new(PointRemovals.StillNeeded, "They may not be removed any more."));
+            return;
+        }
+
+        var entry = CampaignJobs.Of(cluster, campaign, work, picture, now);
+        if (await grains.Find(entry.Operation.Target, Sight.All) is not [var guest])
+        {
+            return;
+        }
+
+        // An update or rollback that is under way needs its snapshot. The removal is asked for when that has ended.
+        var inside = await grains.Inside(guest);
+        var isInUse = await grains.ConflictOnGuest(WorkType.Rollback, guest.Id, inside.Id) is not null;
+        if (!isInUse && FollowUpProbes.WatchOf(inside) is null)
+        {
+            Take(work, (await grains.Queue(entry)).Refusal);
+        }
+    }
 
     private async Task PatchNode(CampaignState campaign, CampaignWork work, ClusterPicture picture, DateTimeOffset now)
     {

@@ -61,8 +61,9 @@ internal sealed partial class ClusterPatchOrchestrator(
     public async Task<CampaignPlan> Plan(CampaignOrder order)
     {
         var seen = order.TakesDown() ? await GrainFactory.PictureForTakeDown(Id, order.Nodes, clock) : await Cluster.Picture(pace: null);
-        var plan = CampaignPlan.Of(order, await Groups.Into(seen.Picture), seen.ServerOn, clock.GetUtcNow());
-        plan = plan with { Nodes = await Task.WhenAll(plan.Nodes.Select(node => WithForecast(order, node, seen.Picture))) };
+        var picture = await Groups.WithWatches(await Groups.Into(seen.Picture));
+        var plan = CampaignPlan.Of(order, picture, seen.ServerOn, clock.GetUtcNow());
+        plan = plan with { Nodes = await Task.WhenAll(plan.Nodes.Select(node => WithForecast(order, node, picture))) };
         if (order.Guests is GuestsFirst.None)
         {
             return plan;
@@ -280,6 +281,11 @@ internal sealed partial class ClusterPatchOrchestrator(
     private async Task<bool> TakeSteps()
     {
         var picture = await Groups.Into((await Cluster.Picture(CampaignReports.Pace)).Picture);
+        if (stored.State.Order is { RemoveSnapshots: true })
+        {
+            picture = await Groups.WithWatches(picture);
+        }
+
         var now = clock.GetUtcNow();
         var next = await WithEnds(stored.State, now);
         picture = await WithDuties(next, await Groups.Reserve(next, picture, now));

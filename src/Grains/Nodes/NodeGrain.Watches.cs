@@ -8,6 +8,7 @@ using NannyOrleans.Domain.Updates;
 using NannyOrleans.Grains.Exceptions;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Groups;
+using NannyOrleans.Grains.Operations;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
@@ -33,7 +34,7 @@ internal sealed partial class NodeGrain
     // Read when the job is sent: the update before it may have ended a moment ago, and the cluster's copy is not that quick.
     private async Task<Job> WithWatch(OutboxEntry entry)
     {
-        var job = entry.Job;
+        var job = await WithBatch(entry);
         if (job is RebootGuest || (job is RebootHost && Key.Cluster.IsMachine))
         {
             return job with { Protection = await ProbesOfRestart(entry.Operation) };
@@ -52,6 +53,35 @@ internal sealed partial class NodeGrain
         }
 
         return job with { Protection = order with { KeepsEarlier = true } };
+    }
+
+    // For each job that removes the snapshots before that of its update.
+    private async Task<Job> WithBatch(OutboxEntry entry)
+    {
+        const int MostTasks = 100;
+        var job = entry.Job;
+        if (job is not { Target: not null, Protection: { } order } || !order.Policy.Saves())
+        {
+            return job;
+        }
+
+        var update = job switch
+        {
+            PatchJob => entry.Operation,
+            LookAgain look => await Operation(look.Update).Get(),
+            PruneSnapshots prune => await Operation(prune.Update).Get(),
+            SettleSnapshots settle => await Operation(settle.Update).Get(),
+            _ => null,
+        };
+        if (update is not { Batch: { } batch, Campaign: null })
+        {
+            return job;
+        }
+
+        var query = new OperationQuery(OperationKind.Patch, 0, MostTasks) { Batch = batch, Target = update.Target };
+        var tasks = await GrainFactory.GetGrain<IOperationsGrain>(0).List(query);
+        JobId[] updates = [.. tasks.Operations.Select(task => task.Id).Union([update.Id])];
+        return updates.Length > 1 ? job with { Protection = order with { SameBatch = updates } } : job;
     }
 
     private async Task<ProtectionOrder?> ProbesOfRestart(OperationRecord restart)

@@ -13,7 +13,7 @@ using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Grains.Requests;
 
-/// <summary>Prepares rollbacks that a person asks for.</summary>
+/// <summary>Prepares the rollbacks, and the removals of restore points, that a person asks for.</summary>
 public static class RollbackRequests
 {
     private const int UpdatesRead = 400;
@@ -32,7 +32,34 @@ public static class RollbackRequests
             cause = await grains.GetGrain<IOperationGrain>(update.Value).Get();
         }
 
-        return RollbackOption.Marked(RollbackOption.All(target.Guest!.Seen, updates.Operations, rollbacks.Operations), ledger, cause);
+        var options = RollbackOption.All(target.Guest!.Seen, updates.Operations, rollbacks.Operations, await grains.Removals(target));
+        return RollbackOption.Marked(options, ledger, cause);
+    }
+
+    /// <summary>Finds the task that has removed a restore point, or is at it; null when there is none.</summary>
+    public static async Task<OperationRecord?> FindRemoval(this IGrainFactory grains, Target target, string point)
+    {
+        var ofPoint = (await grains.Removals(target)).Where(task => PointRemovals.PointOf(task) == point);
+        return ofPoint.FirstOrDefault(task => task.Status is OperationStatus.Succeeded || !task.Status.IsFinal());
+    }
+
+    /// <summary>Gives the removal of one of a guest's restore points, or why there can be none. Nothing is changed by it.</summary>
+    public static async Task<Outcome<OutboxEntry>> PrepareRemoval(
+        this IGrainFactory grains, JobId id, Target target, string point, string requestedBy, DateTimeOffset now)
+    {
+        if ((await grains.RollbackOptions(target)).FirstOrDefault(option => option.Point.Name == point) is not { } chosen)
+        {
+            return new Refusal("no-restore-point", $"{target.Guest!.Name} has no such snapshot or backup. List its restore points.");
+        }
+
+        // The work that is in the way of a rollback may need the point.
+        var inside = await grains.Inside(target);
+        if (await grains.ConflictOnGuest(WorkType.Rollback, target.Id, inside.Id) is { } conflict)
+        {
+            return conflict;
+        }
+
+        return PointRemovals.Prepare(id, target, chosen, requestedBy, now);
     }
 
     /// <summary>Gives the rollback of a guest to one of its restore points, or why there can be none. Nothing is changed by it.</summary>
@@ -66,5 +93,12 @@ public static class RollbackRequests
         var rollback = UpdateCommands.AfterRollback(
             chosen.Prepare(id, target, requestedBy, now), chosen, settings, hasOwnAgent: inside.Machine is not null);
         return RememberedRollbacks.WithLostUpdate(rollback, chosen, inside, await grains.LastRestore().Get());
+    }
+
+    private static async Task<OperationRecord[]> Removals(this IGrainFactory grains, Target target)
+    {
+        var query = new OperationQuery(OperationKind.ProtectionStep, 0, UpdatesRead) { Target = target.Id };
+        var steps = await grains.GetGrain<IOperationsGrain>(0).List(query);
+        return [.. steps.Operations.Where(step => PointRemovals.PointOf(step) is not null)];
     }
 }

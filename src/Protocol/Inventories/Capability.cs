@@ -45,6 +45,9 @@ public static class Capability
     /// <summary>Keeping as many backups as the protection says, apart from the owner's retention.</summary>
     public const string BackupRetention = "backup-retention";
 
+    /// <summary>Removing a snapshot or backup by its name.</summary>
+    public const string PointRemoval = "restore-point-removal";
+
     /// <summary>The most names in one list.</summary>
     public const int MaxCount = 200;
 
@@ -52,7 +55,7 @@ public static class Capability
     public static IReadOnlyList<string> All { get; } =
     [
         Protection, Mail, TakeDown, Aftercare, Rollbacks, ServiceRestarts, Applications, ReleaseUpgrades, Rehearsals, UpgradeCheck,
-        Downloads, BackupRetention,
+        Downloads, BackupRetention, PointRemoval,
     ];
 
     /// <summary>True when the agent of an inventory can do something. Older agents say that in two flags.</summary>

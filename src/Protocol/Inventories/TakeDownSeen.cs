@@ -14,7 +14,7 @@ public sealed record TakeDownSeen(IReadOnlyList<GuestRoute> Guests)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? CephProblem { get; init; }
 
-    internal bool HasGaps() => Guests.Any(guest => guest is null || guest.Barred.Any(node => node.Value is null));
+    internal bool HasGaps() => Guests.Any(guest => guest is null || guest.HasGaps());
 }
 
 /// <summary>Where a running guest could go.</summary>
@@ -33,4 +33,29 @@ public sealed record GuestRoute(Vmid Vmid, IReadOnlyDictionary<NodeName, string>
     /// <summary>Why the Backup Server in this container may not stop now, such as its tasks; null when it may, and without one.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? BackupServerProblem { get; init; }
+
+    /// <summary>Where it could go without our snapshots; null when they bar no node, and from an agent that can't remove them.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public RouteWithoutSnapshots? WithoutOurSnapshots { get; init; }
+
+    internal bool HasGaps() => Barred.Any(node => node.Value is null) || WithoutOurSnapshots?.HasGaps() is true;
+}
+
+/// <summary>Where a running guest could go once our snapshots of it are removed.</summary>
+/// <param name="Snapshots">Their names.</param>
+/// <param name="Barred">The members to which it could still not go, each with the reason.</param>
+public sealed record RouteWithoutSnapshots(IReadOnlyList<string> Snapshots, IReadOnlyDictionary<NodeName, string> Barred)
+{
+    /// <inheritdoc cref="GuestRoute.CopiedBytes"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyDictionary<string, long>? CopiedBytes { get; init; }
+
+    /// <summary>Why the agent would not remove them for a move; null when it would.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Obstacle { get; init; }
+
+    /// <summary>The guest's route then.</summary>
+    public GuestRoute For(Vmid vmid) => new(vmid, Barred) { CopiedBytes = CopiedBytes };
+
+    internal bool HasGaps() => Snapshots.Any(name => name is null) || Barred.Any(node => node.Value is null);
 }

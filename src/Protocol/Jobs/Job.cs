@@ -26,6 +26,7 @@ namespace NannyOrleans.Protocol.Jobs;
 [JsonDerivedType(typeof(RollBackGuest), "roll-back-guest")]
 [JsonDerivedType(typeof(LookAgain), "look-again")]
 [JsonDerivedType(typeof(SettleSnapshots), "settle-snapshots")]
+[JsonDerivedType(typeof(RemoveRestorePoints), "remove-restore-points")]
 public abstract record Job(JobId Id, int TimeoutSeconds)
 {
     /// <summary>

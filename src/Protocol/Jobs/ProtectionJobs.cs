@@ -65,3 +65,16 @@ public sealed record RollBackGuest(JobId Id, int TimeoutSeconds, Vmid Vmid, stri
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public CommandOwed? Owed { get; init; }
 }
+
+/// <summary>Removes snapshots or backups, if they are ours and nothing needs them. One that is gone already counts as removed.</summary>
+/// <param name="Id">The job.</param>
+/// <param name="TimeoutSeconds">How long one of its commands may take.</param>
+/// <param name="Vmid">The guest.</param>
+/// <param name="Names">The snapshots' names, or the backups' volumes.</param>
+public sealed record RemoveRestorePoints(JobId Id, int TimeoutSeconds, Vmid Vmid, IReadOnlyList<string> Names)
+    : ProtectionJob(Id, TimeoutSeconds, Vmid)
+{
+    /// <summary>True when a rolling update asks, and no person. Then the snapshot before a release upgrade stays too.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool ForMove { get; init; }
+}

@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using NannyOrleans.Protocol.Ids;
 
 namespace NannyOrleans.Protocol.Protections;
 
@@ -26,6 +27,13 @@ public sealed record ProtectionOrder(Protection Policy, string Owner)
     /// <summary>True while an earlier update of the guest is not known to be good. The snapshots before this one stay.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool KeepsEarlier { get; init; }
+
+    /// <summary>
+    /// All updates of the guest in one run or batch; null unless there are several. The first of their snapshots stays until its end. An
+    /// older agent passes it over.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<JobId>? SameBatch { get; init; }
 
     /// <summary>
     /// True for an update that has no protection and restarts services. Only the units of those services count. The update is never

@@ -1,4 +1,5 @@
 using NannyOrleans.Domain;
+using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Notifications;
 using NannyOrleans.Grains.FeatureLevels;
@@ -16,6 +17,10 @@ public static class NewerSettings
     /// <summary>Asks the gate for a protection with <c>keep_backups</c>.</summary>
     public static async Task<Refusal?> RefusedByOlderRelease(this IGrainFactory grains, Protection? protection) =>
         protection?.KeepBackups is null ? null : await grains.RefusedByOlderRelease("Setting keep_backups");
+
+    /// <summary>Asks the gate for a rolling update with <c>remove_snapshots</c>.</summary>
+    public static async Task<Refusal?> RefusedByOlderRelease(this IGrainFactory grains, CampaignOrder? order) =>
+        order is { RemoveSnapshots: true } ? await grains.RefusedByOlderRelease("Setting remove_snapshots") : null;
 
     /// <summary>Asks the gate for guest settings with <c>ask_registries</c>.</summary>
     public static async Task<Refusal?> RefusedByOlderRelease(this IGrainFactory grains, GuestSettings settings) =>

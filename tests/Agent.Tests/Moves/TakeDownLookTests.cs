@@ -1,4 +1,5 @@
 using NannyOrleans.Agent.Moves;
+using NannyOrleans.Agent.Protections;
 using NannyOrleans.Agent.Tests.Support;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
@@ -27,7 +28,10 @@ public sealed class TakeDownLookTests : IDisposable
         vm = host.RunVm(200);
         host.Command("pvesh", """echo "$*" >> $root/pvesh.calls; cat $root/answer""");
         host.Write("answer", """{"allowed_nodes":["pve2"],"local_disks":[]}""");
-        look = new(host.Host, NodeName.Parse("pve1"), new(Eventually.Limit), clock);
+        look = new(host.Host, NodeName.Parse("pve1"), new(Eventually.Limit), clock)
+        {
+            OurSnapshots = (type, text) => PointRemoval.BeforeMove(new(type, text), clock.GetUtcNow()),
+        };
     }
 
     public void Dispose()
@@ -47,6 +51,32 @@ public sealed class TakeDownLookTests : IDisposable
     }
 
     private async Task<GuestRoute> Vm() => (await Read()).Guests.Single(route => route.Vmid.Value is 200);
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task It_says_where_guests_could_go_without_our_snapshots_unless_one_of_the_owner_keeps_them(bool hasOwners)
+    {
+        const string Ours = "nanny-01JDMT2Q4N0000000000000001";
+        var description = GuestSnapshots.Description(clock.GetUtcNow().AddDays(3), "admin");
+        var owners = hasOwners ? "\n[mine]\nrootfs: local:100/x,size=1K\nsnaptime: 1001\n" : string.Empty;
+        var sections = $"\n[{Ours}]\n#{description}\nrootfs: local:100/x,size=1K\nsnaptime: 1000\n{owners}";
+        host.Write("etc/pve/nodes/pve1/lxc/100.conf", $"rootfs: local:100/x,size=1K\n{sections}");
+        host.Vm(200, $"name: a\n{sections}");
+        var ofDisk = hasOwners ? $"\"{Ours}\":1,\"mine\":1" : $"\"{Ours}\":1";
+        host.Write("answer", $$"""
+            {"allowed_nodes":["pve2"],"local_disks":[
+              {"volid":"local:200/a.qcow2","size":1024,"referenced_in_snapshot":{ {{ofDisk}} } },
+              {"volid":"local:200/state.raw","size":7,"is_vmstate":1,"referenced_in_snapshot":{"{{Ours}}":1} }]}
+            """);
+
+        var routes = (await Read()).Guests;
+
+        Assert.Equal([1, 1], routes.Select(route => route.Barred.Count));
+        var freed = routes.Select(route => route.WithoutOurSnapshots).OfType<RouteWithoutSnapshots>()
+            .Select(route => (Assert.Single(route.Snapshots), route.Barred.Count, route.CopiedBytes!["local"]));
+        Assert.Equal(Enumerable.Repeat((Ours, 0, 1024L), hasOwners ? 0 : 2), freed);
+    }
 
     [Fact]
     public async Task Each_guest_that_runs_has_a_way_and_only_VMs_are_asked_about()

@@ -140,6 +140,7 @@ public sealed class AccessTests(SharedServer shared)
         ["PUT /api/guest-settings/{scope}"] = "administer everywhere",
         ["DELETE /api/guest-settings/{scope}"] = "administer everywhere",
         ["GET /api/agents/{id}/restore-points"] = "view",
+        ["POST /api/agents/{id}/restore-points/remove"] = "operate",
         ["GET /api/rollbacks"] = "view",
         ["POST /api/rollbacks"] = "operate",
         ["GET /api/agents/{id}/aftercare"] = "view",

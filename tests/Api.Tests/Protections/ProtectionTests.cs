@@ -1,6 +1,9 @@
 using System.Text;
 using NannyOrleans.Api.Tests.Support;
 using NannyOrleans.Domain.Guests;
+using NannyOrleans.Protocol.Inventories;
+using NannyOrleans.Protocol.Jobs;
+using NannyOrleans.Protocol.Protections;
 
 namespace NannyOrleans.Api.Tests.Protections;
 
@@ -22,6 +25,45 @@ public sealed class ProtectionTests(SharedServer shared)
         await host.Report(Some.Success(await host.NextJob()));
         Assert.Contains("the agent is too old", (await shared.Admin.Get(started.Header("Location")!)).Body);
         (await shared.Admin.PostJson("/api/rollbacks", new { agent_id = id, to = "mine" })).IsProblem(409, "no-restore-point");
+    }
+
+    [Fact]
+    public async Task A_person_removes_a_restore_point_once_and_never_one_that_is_needed()
+    {
+        RestorePoint spare = new("nanny-01JDMT2Q4N0000000000000002", Some.Noon);
+        RestorePoint kept = new("nanny-01JDMT2Q4N0000000000000001", Some.Noon.AddDays(-1)) { Kept = true };
+        var guest = Some.Container() with { Snapshots = [kept, spare] };
+        await using var host = await HostPeer.Register(shared.Admin, Some.Cluster());
+        await host.ConnectWith(shared.Server.Url, guest);
+        var id = Some.GuestId(host, guest);
+        var points = $"/api/agents/{id}/restore-points";
+        var remove = $"{points}/remove";
+        (await shared.Admin.PostJson(remove, new { name = spare.Name })).IsProblem(409, "unsupported-job");
+
+        await host.ReportInventory(Some.Inventory(host, guest) with { Capabilities = Capability.All });
+        Assert.Contains("can then no longer be undone", (await shared.Admin.Get(points)).Body);
+        (await shared.Admin.PostJson(remove, new { name = "" })).Is(400);
+        (await shared.Admin.PostJson(remove, new { name = "mine" })).IsProblem(409, "no-restore-point");
+        (await shared.Admin.PostJson(remove, new { name = kept.Name })).IsProblem(409, "restore-point-needed");
+
+        var task = (await shared.Admin.PostJson(remove, new { name = spare.Name })).Is(202).Header("Location");
+        var job = await host.NextJob<RemoveRestorePoints>();
+        Assert.Equal((spare.Name, false), (Assert.Single(job.Names), job.ForMove));
+        await host.Report(new(job.Id, JobOutcome.Succeeded, null));
+        Assert.DoesNotContain(spare.Name, (await shared.Admin.Get(points)).Body);
+        Assert.Equal(task, (await shared.Admin.PostJson(remove, new { name = spare.Name })).Is(202).Header("Location"));
+        Assert.Contains(spare.Name, (await shared.Admin.Get("/api/audit?action=remove-restore-point")).Body);
+
+        guest = guest with { Snapshots = [kept with { Kept = false }] };
+        await host.ReportInventory(Some.Inventory(host, guest with { Tags = [RestorePoint.RollingBackTag] }) with
+        {
+            Capabilities = Capability.All,
+        });
+        (await shared.Admin.PostJson(remove, new { name = kept.Name })).IsProblem(409, "restore-point-needed");
+
+        await host.ReportInventory(Some.Inventory(host, guest) with { Capabilities = Capability.All });
+        (await shared.Admin.PostLikeCurl("/api/patches", Some.Order(id, "apply"))).Is(202);
+        (await shared.Admin.PostJson(remove, new { name = kept.Name })).IsProblem(409, "update-under-way");
     }
 
     [Fact]

@@ -235,6 +235,13 @@ public partial class CampaignStart
 
     private void Keep(OrderForm form) => Go(preset: null, form.Settings, AskedStart);
 
+    private void SetSnapshotRemoval(bool isOn)
+    {
+        var form = Asked;
+        form["remove_snapshots"] = isOn ? "true" : "false";
+        Keep(form);
+    }
+
     private void SetLater(string? when)
     {
         var night = TimeZoneInfo.ConvertTime(Clock.GetUtcNow(), Wall).AddHours(-UsualHour).Date.AddDays(1).AddHours(UsualHour);

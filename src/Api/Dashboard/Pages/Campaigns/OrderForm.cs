@@ -161,6 +161,10 @@ public sealed class OrderForm
         {
             Choices = [("migrate", "move"), ("shutdown", "shut down"), ("leave", "leave")],
         },
+        new("remove_snapshots", "Snapshots that keep a guest from moving", "false", OrderFieldKind.Switch, "Only those of NannyOrleans.")
+        {
+            Choices = [("false", "keep them"), ("true", "remove them before the move")],
+        },
         new("security_only", "Updates", "false", OrderFieldKind.Switch, "On hosts and guests.")
         {
             Choices = [("false", "all"), ("true", "only security updates")],
