@@ -39,7 +39,7 @@ public sealed class PodmanTests(ProtectionLab lab) : IClassFixture<ProtectionLab
         await lab.Server.Until(() => lab.Server.Get($"/api/applications?agent_id={Vmid}"), rows => $"{rows}".Contains("no-label"), "rows");
         Assert.Equal("2", await Shell("podman images -q | wc -l"));
 
-        await Run("apply", null);
+        Assert.Contains("container systemd-shop", $"{(await Run("apply", null))["evidence"]!["before"]}");
         Assert.Equal("two one 2", await Shell($"echo $({Version("systemd-shop")}; {Version("loose")}; podman images -q | wc -l)"));
 
         // The containers run on, and no probe can see them.
