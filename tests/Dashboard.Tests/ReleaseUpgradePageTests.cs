@@ -96,7 +96,7 @@ public sealed class ReleaseUpgradePageTests
         await upgrade.ClickAsync();
         await page.GetByRole(AriaRole.Checkbox, new() { Name = "Keep it if it is worse" }).CheckAsync();
         await Shows(staged, "kept", "it is not rolled back");
-        await Click(page, "Upgrade");
+        await Click(page, "Upgrade anyway"); // the rollback has outweighed the rehearsal that worked
         var real = await host.NextJob();
         Assert.True(real is { Mode: PatchMode.Apply, IsOfRelease: true, Plan: not null, Protection.Policy.Rollback: RollbackRule.Never });
         await host.Report(PlayedUpgrades.Upgraded(real));
