@@ -107,7 +107,11 @@ internal sealed class InventoryCollector(Host host, NodeName node, BoundedReads 
     }
 
     /// <inheritdoc/>
-    public void NoteWork(Vmid vmid) => oldCode.Forget(vmid);
+    public void NoteWork(Vmid vmid)
+    {
+        oldCode.Forget(vmid);
+        Containers.ReadSystemAgain(vmid);
+    }
 
     private async Task<(HostSeen Machine, IReadOnlyList<GuestSeen>? Guests)> WithOldCode(
         HostSeen machine, IReadOnlyList<GuestSeen>? guests, CancellationToken cancellationToken)

@@ -8,8 +8,8 @@ using NannyOrleans.Protocol.Inventories;
 namespace NannyOrleans.Agent.Inventories;
 
 /// <summary>
-/// What is found out inside containers, remembered: one is entered only when it is new, was started anew, or its configuration changed. A
-/// container that does not answer is tried again, ever more rarely, and after all others. Not for use from two places at once.
+/// What is found out inside containers, remembered: one is entered only when it is new, was started anew or worked on, or its configuration
+/// changed. A container that does not answer is tried again, ever more rarely, and after all others. Not for use from two places at once.
 /// </summary>
 internal sealed class ContainerProbes(Host host, ContainerProbe how, StartTimes starts, TimeProvider clock)
 {
@@ -69,6 +69,15 @@ internal sealed class ContainerProbes(Host host, ContainerProbe how, StartTimes 
         else
         {
             known.Clear();
+        }
+    }
+
+    /// <summary>Has a container's release read in the next round: somebody may have changed it without a restart.</summary>
+    public void ReadSystemAgain(Vmid vmid)
+    {
+        if (known.TryGetValue(vmid, out var one))
+        {
+            one.Fresh = false;
         }
     }
 

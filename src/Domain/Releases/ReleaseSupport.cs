@@ -9,6 +9,9 @@ public sealed record ReleaseSupport(string Name, ReleaseTerm Term, DateOnly? Las
     /// <summary>The last day on which <see cref="ReleaseTerm.NoDateYet"/> is believed; null where the table does not say that.</summary>
     public DateOnly? TrustedUntil { get; init; }
 
+    /// <summary>True for a release that came out after the table was made. Its makers may have named an end since.</summary>
+    public bool IsNewerThanTable { get; init; }
+
     /// <summary>What is known on a day: "no date yet" becomes unknown when the table is too old to say so.</summary>
     public ReleaseSupport On(DateOnly today) => today > TrustedUntil ? this with { Term = ReleaseTerm.Unknown } : this;
 }

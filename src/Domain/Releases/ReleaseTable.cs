@@ -104,7 +104,7 @@ public static class ReleaseTable
         var name = $"{product.Name} {release}".TrimEnd();
         if (!Rows.TryGetValue((product.Key, release), out var row))
         {
-            return new(name, ReleaseTerm.Unknown);
+            return OfUnlisted(product, release, name);
         }
 
         if (row.LastDay is not null)
@@ -117,6 +117,24 @@ public static class ReleaseTable
         return new(name, ReleaseTerm.NoDateYet) { TrustedUntil = safeDays.Max() };
     }
 
+    // One that is newer than all rows came out after the table's date, and lives no shorter than any before it.
+    private static ReleaseSupport OfUnlisted(Product product, string release, string name)
+    {
+        var rows = ReleaseRows.All.Where(row => row.Product == product.Key).ToArray();
+        var newest = AsVersion(rows.MaxBy(row => row.Released)!.Release)!;
+        var isNewer = AsVersion(release) is { } version && version > newest && version.Major <= newest.Major + MostMajorsAhead;
+        var shortestDays = rows.Min(row => row.LastDay?.DayNumber - row.Released.DayNumber);
+        if (!isNewer || shortestDays is null)
+        {
+            return new(name, ReleaseTerm.Unknown);
+        }
+
+        return new(name, ReleaseTerm.NoDateYet) { TrustedUntil = AsOf.AddDays(shortestDays.Value), IsNewerThanTable = true };
+    }
+
+    private static Version? AsVersion(string release) =>
+        Version.TryParse(release.Contains('.') ? release : $"{release}.0", out var version) ? version : null;
+
     /// <summary>The first numbers of a version: two of <c>3.21.4</c> are <c>3.21</c>. Empty when it begins with none.</summary>
     private static string NumbersOf(string? version, int count)
     {
@@ -125,6 +143,9 @@ public static class ReleaseTable
     }
 
     private const int LongestName = 60;
+
+    // A number further ahead is of another product, or a mistake.
+    private const int MostMajorsAhead = 3;
 
     private static readonly Dictionary<(string Product, string Release), ReleaseRow> Rows =
         ReleaseRows.All.ToDictionary(row => (row.Product, row.Release));

@@ -84,7 +84,7 @@ public sealed class ReleaseSource : IUpdateSource
         { LastDay: { } last } when last < today => $"{name} runs {release.Name}, whose updates ended on {last:yyyy-MM-dd}.",
         { LastDay: { } last } => $"{name} runs {release.Name}, which gets updates until {last:yyyy-MM-dd}.",
         { Term: ReleaseTerm.Rolling } => $"{name} runs {release.Name}, which has no releases.",
-        { Term: ReleaseTerm.NoDateYet } => $"{name} runs {release.Name}, whose end has no date yet.",
+        { Term: ReleaseTerm.NoDateYet, IsNewerThanTable: false } => $"{name} runs {release.Name}, whose end has no date yet.",
         _ => $"{name} runs {release.Name}, whose end is not known.",
     };
 }

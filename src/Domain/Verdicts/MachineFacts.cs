@@ -20,7 +20,8 @@ public sealed record MachineFacts(PackageFacts Packages, RestartFacts Restart, R
     /// <summary>The last day with updates, paid or not; null when none is known.</summary>
     public DateOnly? LastDayOn(DateOnly today)
     {
-        if (Release?.On(today) is not { Term: ReleaseTerm.Dated or ReleaseTerm.Unknown } release)
+        var release = Release?.On(today);
+        if (release is not ({ Term: ReleaseTerm.Dated or ReleaseTerm.Unknown } or { IsNewerThanTable: true }))
         {
             return null;
         }

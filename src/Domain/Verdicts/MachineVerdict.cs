@@ -137,7 +137,7 @@ public static class MachineVerdict
         if (old.Services is not [])
         {
             sentences.Add($"These services still run old code: {Some(old.Services)}.");
-            sentences.Add(isHost ? "Restart the host, or restart them by hand." : "Restart them, or the whole machine.");
+            sentences.Add(isHost ? "Restart the host, or restart them by hand." : CureOf(old.Services));
         }
 
         if (old.Others is not [])
@@ -147,6 +147,17 @@ public static class MachineVerdict
 
         var what = old.Services is [] ? Wording.Count(old.Others.Count, "program") : Wording.Count(old.Services.Count, "service");
         return new(FacetState.NeedsWork, FacetCode.OldCode, $"old code in {what}", string.Join(' ', sentences));
+    }
+
+    private static string CureOf(IReadOnlyList<string> services)
+    {
+        string[] leftAlone = [.. services.Where(FixedServices.Has)];
+        if (leftAlone is [])
+        {
+            return "Restart them, or the whole machine.";
+        }
+
+        return $"Restart the machine: a restart of services leaves {Some(leftAlone)} alone.";
     }
 
     private static Facet OfRelease(MachineFacts facts, DateOnly today)
@@ -161,9 +172,11 @@ public static class MachineVerdict
             return new(FacetState.NotApplicable, FacetCode.Rolling, $"{release.Name}, rolling");
         }
 
-        if (release.Term is ReleaseTerm.NoDateYet)
+        if (release.Term is ReleaseTerm.NoDateYet && facts.LastDayOn(today) is null)
         {
-            return new(FacetState.Fine, FacetCode.Supported, $"{release.Name}, no end of support announced");
+            var leastDay = release.TrustedUntil?.ToString("yyyy-MM-dd", CultureInfo.InvariantCulture);
+            var support = release.IsNewerThanTable ? $"updates at least until {leastDay}" : "no end of support announced";
+            return new(FacetState.Fine, FacetCode.Supported, $"{release.Name}, {support}");
         }
 
         if (facts.LastDayOn(today) is not { } lastDay)

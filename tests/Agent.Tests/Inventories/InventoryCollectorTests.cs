@@ -226,6 +226,18 @@ public sealed class InventoryCollectorTests : IDisposable
     }
 
     [Fact]
+    public async Task A_release_that_was_changed_by_hand_is_read_after_the_next_check()
+    {
+        Assert.Equal("debian", (await Only()).Os?.Id);
+        host.Write("os-release", Fixture.Read("os-release.rocky"));
+
+        collector.NoteWork(new(100));
+
+        Assert.Equal("rocky", (await Only()).Os?.Id);
+        Assert.Equal((2, 1), (host.Calls("lxc-attach"), host.Calls("lxc-info")));
+    }
+
+    [Fact]
     public async Task A_restart_between_two_looks_shows_in_the_first_process()
     {
         using (var init = new RunningVm(1))

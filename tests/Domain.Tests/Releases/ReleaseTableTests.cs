@@ -63,6 +63,18 @@ public sealed class ReleaseTableTests
         Assert.Equal((ReleaseTerm.Unknown, null), (release.Term, release.LastDay));
     }
 
+    [Theory]
+    [InlineData("ubuntu", "26.10", 8)]
+    [InlineData("debian", "14", 58)]
+    [InlineData("alpine", "3.30.1", 21)]
+    public void A_release_that_is_newer_than_the_table_lives_as_long_as_the_shortest_before_it(string id, string version, int months)
+    {
+        var release = Of(new(id, [], version, null));
+
+        Assert.Equal(ReleaseTerm.NoDateYet, release.On(ReleaseTable.AsOf.AddMonths(months)).Term);
+        Assert.Equal(ReleaseTerm.Unknown, release.On(ReleaseTable.AsOf.AddMonths(months + 1)).Term);
+    }
+
     [Fact]
     public void Nothing_is_said_of_a_system_that_was_not_read() => Assert.Null(ReleaseTable.Of(null, null, null));
 
@@ -98,7 +110,7 @@ public sealed class ReleaseTableTests
     public void No_date_yet_is_not_believed_for_ever()
     {
         var undated = Enumerable.Range(1, 30).Select(major => ReleaseTable.Of(null, $"pve-manager/{major}.0.1/0", null)!)
-            .Where(release => release.Term is ReleaseTerm.NoDateYet)
+            .Where(release => release is { Term: ReleaseTerm.NoDateYet, IsNewerThanTable: false })
             .Append(new("Some 1", ReleaseTerm.NoDateYet) { TrustedUntil = ReleaseTable.AsOf.AddYears(1) });
         foreach (var release in undated)
         {

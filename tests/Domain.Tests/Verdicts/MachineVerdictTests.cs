@@ -73,6 +73,29 @@ public sealed class MachineVerdictTests
     }
 
     [Fact]
+    public void Old_code_that_no_restart_of_services_ends_names_the_restart_of_the_machine()
+    {
+        var old = Current with { OldCode = new(["dbus", "getty@tty1", "nginx", "userdb"], []) };
+
+        var reason = MachineVerdict.Of(Fine with { Restart = old }, Today).Restart.Reason;
+
+        Assert.EndsWith("Restart the machine: a restart of services leaves dbus, getty@tty1 alone.", reason, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_release_that_is_newer_than_the_table_is_fine_and_keeps_its_paid_support()
+    {
+        var facts = Fine with { Release = ReleaseTable.Of(new("debian", [], "14", null), null, null) };
+
+        var facet = MachineVerdict.Of(facts, Today).Release;
+        var ofPaid = MachineVerdict.Of(facts with { PaidUntil = new(2040, 1, 1) }, Today).Release;
+
+        Assert.Equal(FacetState.Fine, facet.State);
+        Assert.StartsWith("Debian 14, updates at least until 20", facet.Summary, StringComparison.Ordinal);
+        Assert.Equal("Debian 14, paid support until 2040-01-01", ofPaid.Summary);
+    }
+
+    [Fact]
     public void Old_services_are_named_and_a_host_is_never_told_to_have_them_restarted()
     {
         var old = Current with { OldCode = new([.. Enumerable.Range(1, 10).Select(number => $"s{number}")], []) };
