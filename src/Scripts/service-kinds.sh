@@ -83,11 +83,12 @@ list_service_processes() {
 }
 
 # A service lasts if the boot, a socket or the bus starts it, if systemd keeps it running, or if it is a part of such a one. A job may be
-# tried again after a failure, too, but it has no [Install].
+# tried again after a failure, too, but it has no [Install]. Across a restart of the machine, being kept running does not help.
 list_lasting_units() {
     [ -d /run/systemd/system ] || return 0
     properties=Id,Names,WantedBy,RequiredBy,BoundBy,UpheldBy,TriggeredBy,BusName,Restart,UnitFileState
-    timeout 30 systemctl show -p "$properties" --all '*.target' '*.service' 2>/dev/null | awk -v RS= -F '\n' '
+    timeout 30 systemctl show -p "$properties" --all '*.target' '*.service' 2>/dev/null |
+        awk -v RS= -F '\n' -v boots="${restarts_machine:-}" '
         function lasts(unit,   others, many, i) {
             if (unit in is_lasting) return 1
             if (seen[unit]++) return 0
@@ -102,6 +103,7 @@ list_lasting_units() {
             unit = has["Id"]
             starters[unit] = has["WantedBy"] " " has["RequiredBy"] " " has["BoundBy"] " " has["UpheldBy"]
             if (has["Names"] ~ /(^| )default[.]target/ || has["TriggeredBy"] ~ /[.]socket/ || has["BusName"] != "") is_lasting[unit] = 1
+            if (boots) has["Restart"] = ""
             if (has["Restart"] ~ /^(always|on-success)$/) is_lasting[unit] = 1
             if (has["Restart"] ~ /^on-/ && has["UnitFileState"] != "static") is_lasting[unit] = 1
             units[++count] = unit
@@ -175,7 +177,7 @@ is_job() {
 
 # It is in a runlevel, supervise-daemon keeps it running, or a service of a runlevel needs it.
 lasts_in_openrc() {
-    [ ! -e "/run/openrc/options/$examined/child_pid" ] || return 0
+    [ -n "${restarts_machine:-}" ] || [ ! -e "/run/openrc/options/$examined/child_pid" ] || return 0
     for starter in "$examined" $(timeout 30 rc-service "$examined" needsme 2>/dev/null 4<&-); do
         [ -z "$(find /etc/runlevels -name "$starter" 2>/dev/null)" ] || return 0
     done

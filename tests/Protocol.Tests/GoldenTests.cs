@@ -62,6 +62,7 @@ public sealed class GoldenTests
         ["rollback-report.json"] = (typeof(RollbackReport),
             new RollbackReport([new(Id, new(201), Undone) { RestoredAs = new(202), StayedWorse = true }], [new(Id, null)])),
         ["job.reboot-guest.json"] = (typeof(Job), new RebootGuest(Id, 300, new(100)) { WaitSeconds = 900 }),
+        ["job.reboot-guest.checked.json"] = (typeof(Job), new RebootGuest(Id, 300, new(100)) { RestartCheck = new(["mariadb"]) }),
         ["job.reboot-host.json"] = (typeof(Job), new RebootHost(Id, 1800)),
         ["job.diagnose.json"] = (typeof(Job), new Diagnose(Id, 120, new(100)) { ExpectedFamily = "debian" }),
         ["job.diagnose.repository.json"] = (typeof(Job), new Diagnose(Id, 120, new(100))

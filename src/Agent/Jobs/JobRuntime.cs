@@ -425,6 +425,7 @@ internal sealed partial class JobRuntime(JobJournal journal, PatchHandler patche
         PatchJob { KeepDownloadUntil: not null } download =>
             Downloads?.Run(download, entry, Progress(entry, cancelled), stopping) ?? Refuse(entry, job),
         PatchGuest { Rehearse: true } guest => Rehearsals?.Run(guest, entry, Progress(entry, cancelled), stopping) ?? Refuse(entry, job),
+        { RestartCheck: not null, Protection: null } => CallOff(entry),
         { Protection: not null } or PatchJob { CommandBefore: not null } or PatchJob { CommandAfter: not null } =>
             Protections?.Run(job, entry, Progress(entry, cancelled), stopping) ?? Refuse(entry, job),
         PatchGuest { IsOfRelease: true, Mode: PatchMode.DryRun } plan when ReleasePlans is not null =>
@@ -438,6 +439,13 @@ internal sealed partial class JobRuntime(JobJournal journal, PatchHandler patche
         Diagnose diagnose when Diagnoses is not null => Diagnoses.Run(diagnose, entry, Progress(entry, cancelled), stopping),
         _ => Refuse(entry, job),
     };
+
+    // The server sends no probes for a machine in which no command may run.
+    private static Task CallOff(JournalEntry entry)
+    {
+        entry.Finish(JobOutcome.Cancelled, "It is not known what runs there: no command may run in it.", code: JobCode.RestartPostponed);
+        return Task.CompletedTask;
+    }
 
     private static Task Refuse(JournalEntry entry, Job job)
     {

@@ -25,6 +25,10 @@ internal sealed class GuestSnapshots(GuestType type, string text, GuestConf? par
 
     public GuestConf Conf => field ??= parsed ?? GuestConf.Parse(type, text);
 
+    /// <summary>True when its next start applies changes that somebody has made while it ran.</summary>
+    public bool HasPendingChanges =>
+        sections.Skip(1).Any(lines => lines[0] is "PENDING]" or "pve:pending]" && lines.Skip(1).Any(line => line is not ""));
+
     /// <summary>The volumes beside the first: a rollback takes them back too.</summary>
     public string[] DataVolumes
     {

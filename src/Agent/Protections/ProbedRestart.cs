@@ -8,6 +8,9 @@ namespace NannyOrleans.Agent.Protections;
 /// <summary>A restart between two probes. A version that its package did not start shows only now that it can't.</summary>
 internal sealed class ProbedRestart(JournalEntry entry, JobSteps journal, Prober prober, Protection policy)
 {
+    /// <summary>True with a <see cref="RestartCheck"/>. Such a restart that is not begun has not failed: it is called off.</summary>
+    public bool IsChecked { get; init; }
+
     /// <summary>Probes, restarts, probes, and ends the job. A guest that can't be probed is still restarted.</summary>
     public async Task Run(Func<JournalEntry, Task> restart)
     {
@@ -19,6 +22,13 @@ internal sealed class ProbedRestart(JournalEntry entry, JobSteps journal, Prober
         }
 
         var end = step.End!;
+        if (IsChecked && end.Outcome is JobOutcome.Failed && step.Started is null)
+        {
+            var code = end.Code is JobCode.RestartNeedsPerson ? end.Code : JobCode.RestartPostponed;
+            entry.Finish(JobOutcome.Cancelled, end.Detail, code: code);
+            return;
+        }
+
         if (end.Outcome is not JobOutcome.Succeeded)
         {
             entry.Finish(end.Outcome, end.Detail, end.ExitCode, code: end.Code);

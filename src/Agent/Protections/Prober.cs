@@ -3,6 +3,7 @@ using NannyOrleans.Agent.Jobs;
 using NannyOrleans.Agent.Linux;
 using NannyOrleans.Agent.Proxmox;
 using NannyOrleans.Protocol.Inventories;
+using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Protocol.Protections;
 
 namespace NannyOrleans.Agent.Protections;
@@ -112,6 +113,13 @@ internal sealed class Prober(Host host, PveGuest? guest, ProtectionOrder order, 
         {
             await RunInside((await guest!.Read()).Type, ["sh", "-c", Note, "note", .. services], seconds: 30);
         }
+    }
+
+    /// <summary>Says what a restart would end for good; null for nothing.</summary>
+    public async Task<Cause?> FindRestartObstacle(RestartCheck check)
+    {
+        GuestType? type = guest is null ? null : (await guest.Read()).Type;
+        return RestartObstacles.Of(await RunInside(type, RestartObstacles.Command(check, type is GuestType.Lxc), seconds: 180));
     }
 
     private NetworkProbes Network(GuestType? type, int? firstProcess)

@@ -155,14 +155,20 @@ internal sealed class ProtectionHandler(Host host, PveNode? node, PatchHandler p
         var order = job.Protection!;
         var allowed = order.Policy.Probes?.Where(probe => RunsCommands || probe.Command is null).ToArray();
         order = order with { Policy = order.Policy with { Probes = allowed } };
-        if (job is RebootGuest ofGuest)
+        var guest = job.Target is { } vmid ? new PveGuest(node!, vmid) : null;
+        var prober = new Prober(host, guest, order, clock, stopping);
+        var probed = new ProbedRestart(entry, steps, prober, order.Policy) { IsChecked = job.RestartCheck is not null };
+        if (job.RestartCheck is null)
         {
-            var prober = new Prober(host, new PveGuest(node!, ofGuest.Vmid), order, clock, stopping);
-            return new ProbedRestart(entry, steps, prober, order.Policy).Run(step => GuestReboots!.Run(ofGuest, step, progress, stopping));
+            return probed.Run(step => Reboot(job, step));
         }
 
-        return new ProbedRestart(entry, steps, new Prober(host, null, order, clock, stopping), order.Policy)
-            .Run(step => HostReboots!.Run((RebootHost)job, step, progress, stopping));
+        var careful = new CheckedRestart(guest, prober, progress, clock, stopping);
+        return probed.Run(step => careful.Run(job, step, cleared => Reboot(cleared, step)));
+
+        Task Reboot(Job restart, JournalEntry step) => restart is RebootGuest ofGuest
+            ? GuestReboots!.Run(ofGuest, step, progress, stopping)
+            : HostReboots!.Run((RebootHost)restart, step, progress, stopping);
     }
 
     private async Task<bool> Begin(Job job, PveGuest guest, JournalEntry entry, JobProgress progress)

@@ -69,6 +69,11 @@ internal sealed class ScheduleSection(Draft draft) : Section(draft)
             {
                 var known = Shapes.Of(request);
                 known[ExploitedFixes.Option] = typeof(bool?);
+                if (request == typeof(RebootRequest))
+                {
+                    known[OldCodeRestarts.Option] = typeof(bool?);
+                }
+
                 fields["options"] = shapes.Read(options, known, $"{path}/options");
             }
         }

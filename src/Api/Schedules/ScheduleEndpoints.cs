@@ -184,11 +184,24 @@ internal static class ScheduleEndpoints
         TimeProvider clock, AnswerNotice notice)
     {
         var restarting = new Dictionary<string, JsonElement> { ["restart_services"] = JsonSerializer.SerializeToElement(true) };
-        ScheduleSpec[] homelab =
+        List<ScheduleSpec> homelab =
         [
             new() { Name = "guests", Action = "patch-guests", When = "every Sunday at 03:00", Options = restarting },
             new() { Name = "hosts", Action = "campaign", When = "first Saturday at 03:00", ApprovalHours = 18 },
         ];
+        if (body.Value.RestartGuests is true)
+        {
+            homelab.Add(new()
+            {
+                Name = "restarts",
+                Action = "reboot",
+                When = "every Sunday at 04:00",
+                WindowMinutes = 180,
+                Filter = "proxmox_role=='guest'",
+                Options = new() { [OldCodeRestarts.Option] = JsonSerializer.SerializeToElement(true) },
+            });
+        }
+
         var book = await grains.Book().Get();
         var errors = new Dictionary<string, string[]>();
         foreach (var spec in homelab.Where(spec => book.Find(spec.Name!) is not null))

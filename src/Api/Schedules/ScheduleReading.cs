@@ -10,6 +10,7 @@ using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Domain.Sources;
+using NannyOrleans.Grains.FeatureLevels;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Silo.FeatureLevels;
 
@@ -107,6 +108,12 @@ internal static class ScheduleReading
         if (tooNew.ToResult() is { } tooEarly)
         {
             return tooEarly;
+        }
+
+        // A silo of the release before would restart without the check.
+        if (schedule.RestartsOldCode && (await grains.RefusedByOlderRelease("The option old_code")).ToResult() is { } unknownOption)
+        {
+            return unknownOption;
         }
 
         Judged<ScheduleBook> judged = book.With(schedule);

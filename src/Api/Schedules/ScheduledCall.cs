@@ -59,8 +59,7 @@ internal static class ScheduledCall
 
         if (schedule.Action is ScheduleAction.Reboot)
         {
-            var reboot = JsonBody<RebootRequest>.Parse(schedule.Options) with { AgentId = "each" };
-            return Reboot(schedule, reboot);
+            return Reboot(schedule);
         }
 
         var mode = schedule.Action is ScheduleAction.Check ? "dry-run" : "apply";
@@ -99,11 +98,20 @@ internal static class ScheduledCall
         return JsonSerializer.Serialize(options);
     }
 
-    private static (Schedule, IReadOnlyDictionary<string, string[]>) Reboot(Schedule schedule, RebootRequest request)
+    private static (Schedule, IReadOnlyDictionary<string, string[]>) Reboot(Schedule schedule)
     {
+        var options = JsonSerializer.Deserialize<Dictionary<string, JsonElement>>(schedule.Options)!;
+        options.Remove(OldCodeRestarts.Option, out var oldCode);
+        if (oldCode.ValueKind is not (JsonValueKind.Undefined or JsonValueKind.Null or JsonValueKind.True or JsonValueKind.False))
+        {
+            return (schedule, new Dictionary<string, string[]> { [OldCodeRestarts.Option] = ["It must be true or false."] });
+        }
+
+        var request = JsonBody<RebootRequest>.Parse(JsonSerializer.Serialize(options)) with { AgentId = "each" };
         var limits = schedule.Patch with
         {
             Work = WorkKind.Restart,
+            ChecksRestart = oldCode.ValueKind is JsonValueKind.True,
             TimeoutSeconds = request.TimeoutSeconds ?? OperationTarget.UsualRebootSeconds,
             WaitSeconds = request.WaitSeconds ?? PatchOrder.UsualWaitSeconds,
         };

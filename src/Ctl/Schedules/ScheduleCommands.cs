@@ -119,6 +119,8 @@ internal static class ScheduleCommands
             true, nameof(ScheduleSpec.Options), nameof(PatchRequest.RestartServices));
         fields.Flag("--keep-if-worse", "Do not roll back a guest that is worse afterwards: you will repair it.",
             "never", [nameof(ScheduleSpec.Options), nameof(PatchRequest.Protection), nameof(Protection.Rollback)]);
+        fields.Flag("--old-code", "With the action reboot: also machines with old code, and each only if all in it comes back by itself.",
+            true, nameof(ScheduleSpec.Options), OldCodeRestarts.Option);
         fields.List("--exclude", "A package or pattern to skip; may be repeated.",
             "PACKAGE", nameof(ScheduleSpec.Options), nameof(PatchRequest.Exclusions));
         fields.Flag("--disable", "Switch it off.", false, nameof(ScheduleSpec.Enabled));
@@ -169,11 +171,15 @@ internal static class ScheduleCommands
     {
         var fields = new BodyOptions();
         fields.Text("--time-zone", "Such as Europe/Berlin; the server's without it.", "ZONE", nameof(PresetRequest.TimeZone));
+        fields.Flag("--restart-guests", "After Sunday's updates, restart the guests that still run old code.",
+            true, nameof(PresetRequest.RestartGuests));
         const string Homelab = "guests on Sunday at 3; hosts on the first Saturday, with approval.";
         return fields.AddTo(NamedThings.Plain("preset", $"Set up a homelab: {Homelab}", async call =>
         {
+            var request = new Body<PresetRequest>(fields.Read(call.Parsed));
+            var restarts = (bool?)request[preset => preset.RestartGuests] is true ? " Guests with old code restart from 4 on." : null;
             await call.Server.PostForList<ScheduleView>("api/presets/homelab", fields.Read(call.Parsed), call.Cancellation);
-            return call.Server.HasSaidNotice ? "nannyctl schedule list shows the schedules." : $"Set up: {Homelab}";
+            return call.Server.HasSaidNotice ? "nannyctl schedule list shows the schedules." : $"Set up: {Homelab}{restarts}";
         }));
     }
 

@@ -210,6 +210,8 @@ public sealed partial record FailureAdvice(string Cause, string Cure, FailureHel
             "Fix it, or open its page to roll it back or accept its state.", FailureHelp.CheckAgain),
         ["worse-after-restart"] = new("is worse than before its restart",
             "Fix what the probes found. If an update is the cause, its page offers the snapshot from before.", FailureHelp.RunChecks),
+        ["restart-postponed"] = new("was not restarted this time", "Nothing has to be done. The next run of its schedule tries again."),
+        ["restart-needs-person"] = new("can't be restarted without a person", "Restart it yourself. The message says what it needs."),
         ["rollback-failed"] = new("could not be rolled back", "Read the error details. Its page offers a backup, if there is one."),
         ["wrong-kernel"] = new(
             "does not run the newest or pinned kernel", "Check its boot loader's configuration: proxmox-boot-tool status."),
@@ -224,6 +226,10 @@ public sealed partial record FailureAdvice(string Cause, string Cure, FailureHel
 
     /// <summary>The advice for a code. Of one that nobody knows, what always helps.</summary>
     public static FailureAdvice Of(string code) => All.GetValueOrDefault(code, Other);
+
+    /// <summary>True for the code of a cause that usually ends by itself within hours, such as a mirror that is down.</summary>
+    public static bool Passes(string? code) => code is "repository-unreachable" or "repository-inconsistent" or "no-repositories"
+        or "lock-timeout" or "registry-no-answer" or "registry-rate-limited" or JobCode.Locked or JobCode.HaMoving;
 
     /// <summary>The advice for a failure. Where its message is the cause in a few words, the advice names it.</summary>
     public static FailureAdvice For(Refusal failure)

@@ -221,6 +221,8 @@ public static class OperationMachine
     private static (OperationStatus Status, Refusal? Failure) Judge(OperationRecord operation, JobReport report, PatchFindings? findings, Diagnosis? diagnosis) => report.Outcome switch
     {
         JobOutcome.Interrupted => (OperationStatus.Interrupted, new("interrupted", report.Detail ?? "It was started; its end is unknown.")),
+        JobOutcome.Cancelled when report is { Code: JobCode.RestartPostponed or JobCode.RestartNeedsPerson, Detail: not null } =>
+            (OperationStatus.Cancelled, new(report.Code, report.Detail)),
         JobOutcome.Cancelled => (OperationStatus.Cancelled, new("cancelled", report.Detail ?? "It was cancelled.")),
         JobOutcome.AlreadyReported => (OperationStatus.Interrupted, new("result-lost", "The agent reported the end before, but no result is stored.")),
         // The script only knows that it was told to stop; the agent knows why.

@@ -92,6 +92,10 @@ public sealed record PatchOrder : PatchOptions
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsScheduledCheck { get; init; }
 
+    /// <summary>For restarts: whether each machine is looked into first, and left running if something would not come back.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool ChecksRestart { get; init; }
+
     /// <summary>How long it may run, 1 to 86400 seconds.</summary>
     public int TimeoutSeconds { get; init; } = UsualTimeoutSeconds;
 

@@ -202,8 +202,15 @@ public sealed class Preview(ScheduleContext context, IReadOnlyList<RunTarget> ta
     public ComingRun Of(Period window) => Of(window, context.Book.ActiveFreezes(context.Schedule, window, context.Now));
 
     /// <summary>True when both would disturb one machine, if they worked at the same time.</summary>
-    internal bool SharesMachinesWith(Preview other) =>
-        MeetsByCluster(other) ? DisturbedClusters.Overlaps(other.DisturbedClusters) : DisturbedIds.Overlaps(other.DisturbedIds);
+    internal bool SharesMachinesWith(Preview other)
+    {
+        if (WaitsFor(other) || other.WaitsFor(this))
+        {
+            return false;
+        }
+
+        return MeetsByCluster(other) ? DisturbedClusters.Overlaps(other.DisturbedClusters) : DisturbedIds.Overlaps(other.DisturbedIds);
+    }
 
     /// <summary>Names the machines that it shares with another schedule.</summary>
     internal string ConflictWith(Preview other)
@@ -290,6 +297,8 @@ public sealed class Preview(ScheduleContext context, IReadOnlyList<RunTarget> ta
         bool IsForAll(ActiveFreeze active) =>
             context.Halt is null && active.From <= window.Start && active.Freeze is { Groups: [], Clusters: [] };
     }
+
+    private bool WaitsFor(Preview other) => context.Schedule.RestartsOldCode && other.Context.Schedule.Installs;
 
     // A rolling update moves the guests of its cluster, and a cluster has one at a time.
     private bool MeetsByCluster(Preview other) => context.Schedule.Campaign is not null || other.Context.Schedule.Campaign is not null;

@@ -21,7 +21,8 @@ public static class RunMachines
 
     /// <summary>True for a target that is skipped as people have set it up, and so needs nobody.</summary>
     public static bool IsOnPurpose(RunTarget target) =>
-        target.Reason?.Code is "frozen" or "paused" or RunPlans.NotTestedYet or RunTargets.IsHost || IsNotAllowed(target);
+        target.Reason?.Code is "frozen" or "paused" or RunPlans.NotTestedYet or RunTargets.IsHost or JobCode.RestartPostponed
+        || IsNotAllowed(target);
 
     /// <summary>Says what a target has got whose installation has succeeded.</summary>
     public static TargetResult ResultOf(RunTarget succeeded) => succeeded switch

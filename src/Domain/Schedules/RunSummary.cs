@@ -106,7 +106,7 @@ public sealed record RunSummary(JobId Id, RunStatus Status, DateTimeOffset Start
         {
             if (run.Status is RunStatus.Starting)
             {
-                return "waiting for hosts to report";
+                return run.Schedule.RestartsOldCode ? "waiting for installations and probes to end" : "waiting for hosts to report";
             }
 
             if (run.Reason is { } reason)

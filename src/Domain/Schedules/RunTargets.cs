@@ -38,10 +38,7 @@ public static class RunTargets
         var unreadHosts = new List<RunTarget>();
         foreach (var member in fleet.Where(member => member.IsIn(schedule.Clusters)))
         {
-            var isSelected = IsMeant(schedule.Action, member)
-                && (filter is null || member.Rows.Any(filter))
-                && (schedule.Groups is [] || schedule.Groups.Any(member.Groups.Contains));
-            if (isSelected)
+            if (IsMeant(schedule, member) && IsChosen(schedule, filter, member))
             {
                 var groups = schedule.Action is ScheduleAction.Campaign ? groupsByCluster[member.Home] : member.Groups;
                 var present = sources.Where(source => source.IsOn(member.Target));
@@ -75,6 +72,18 @@ public static class RunTargets
         var minutes = Math.Ceiling(target.Takes.LongSeconds / 60d);
         return target.Skip(active?.Reason ?? new(JobCode.TooLate, $"It may take {minutes} min. Less time is left in the window."));
     }
+
+    /// <summary>Lists the machines that a schedule is for, also those that need nothing now.</summary>
+    internal static IEnumerable<FleetMember> Chosen(Schedule schedule, IEnumerable<FleetMember> fleet)
+    {
+        var filter = FilterOf(schedule);
+        return fleet
+            .Where(member => member.IsIn(schedule.Clusters) && CanBeMeant(schedule.Action, member) && IsChosen(schedule, filter, member))
+            .Where(member => schedule.Campaign?.Nodes?.Contains(member.Target.Node.Name) is not false);
+    }
+
+    private static bool IsChosen(Schedule schedule, Func<AgentRow, bool>? filter, FleetMember member) =>
+        (filter is null || member.Rows.Any(filter)) && (schedule.Groups is [] || schedule.Groups.Any(member.Groups.Contains));
 
     // A cluster's rolling update is refused when none of its hosts is among the schedule's own.
     private static IEnumerable<RunTarget> WithFixes(IEnumerable<RunTarget> tasks, Schedule schedule, FleetMember member) => tasks
@@ -117,6 +126,11 @@ public static class RunTargets
 
         // A machine whose system is not known can still be restarted.
         var cannotPatch = schedule.Action is ScheduleAction.Reboot ? null : route.Refusal;
+        if (schedule.RestartsOldCode)
+        {
+            cannotPatch = OldCodeRestarts.Refused(member);
+        }
+
         if (schedule.Action is not ScheduleAction.Reboot && machine.Guest is { } guest)
         {
             cannotPatch ??= GuestAgents.LeftOut(guest, changes: schedule.Action is not ScheduleAction.Check);
@@ -157,6 +171,16 @@ public static class RunTargets
     /// <summary>True for a machine of the kind that an action is for, also while it needs no restart.</summary>
     internal static bool CanBeMeant(ScheduleAction action, FleetMember member) =>
         action is ScheduleAction.Reboot ? !member.Target.IsHost : IsMeant(action, member);
+
+    private static bool IsMeant(Schedule schedule, FleetMember member)
+    {
+        if (schedule.RestartsOldCode)
+        {
+            return !member.Target.IsHost && member.Rows[0].Facets?.Restart.NeedsWork is true;
+        }
+
+        return IsMeant(schedule.Action, member);
+    }
 
     private static bool IsMeant(ScheduleAction action, FleetMember member) => action switch
     {

@@ -155,7 +155,8 @@ public static class RunWork
         return target with { Status = TargetStatus.Failed, Reason = operation.Failure };
     }
 
-    private static bool IsUntried(OperationRecord operation) => operation.Status is OperationStatus.Cancelled
+    /// <summary>True for work that has ended before it changed anything, and that a run counts as skipped.</summary>
+    internal static bool IsUntried(OperationRecord operation) => operation.Status is OperationStatus.Cancelled
         || operation.Failure?.Code is JobCode.TooLate or JobCode.Locked or JobCode.HaMoving or JobCode.NeverRan
             or OperationMachine.PlanChanged or RestartGates.NotReady;
 

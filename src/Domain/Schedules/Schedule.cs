@@ -104,6 +104,10 @@ public sealed record Schedule
         }
     }
 
+    /// <summary>True when it restarts the machines with old code too, and each only if all in it comes back by itself.</summary>
+    [JsonIgnore]
+    public bool RestartsOldCode => Patch.ChecksRestart;
+
     internal TimeZoneInfo Zone => Zones.FindStored(TimeZone) ?? TimeZoneInfo.FindSystemTimeZoneById(TimeZone);
 
     /// <summary>

@@ -103,6 +103,11 @@ public static class ScheduleChecks
             yield return "A check restarts nothing, so restart_services has no effect.";
         }
 
+        if (schedule is { RestartsOldCode: true, ApprovalLead: not null })
+        {
+            yield return "Its machines are chosen when it asks for approval. Old code of a later update waits for the next run.";
+        }
+
         if (schedule.DownloadHours > 0 && schedule.DownloadsHoursBefore() is 0)
         {
             yield return schedule.NeedsPlan && schedule.ApprovalLead is null

@@ -14,7 +14,7 @@ public static class ScheduleSight
     private static readonly string[] ShownOptions =
     [
         "source", "sources", "security_only", ExploitedFixes.Option, .. PatchOptions.Switches.Select(option => option.Field), "reboot",
-        "drain",
+        "drain", OldCodeRestarts.Option,
     ];
 
     /// <summary>Lists the clusters, and the machines outside Proxmox VE, in which a schedule selects something.</summary>
@@ -30,7 +30,8 @@ public static class ScheduleSight
         // It also reaches the machines that need no restart today.
         if (schedule.Action is ScheduleAction.Reboot)
         {
-            targets = RunTargets.Of(schedule with { Action = ScheduleAction.Check }, sources, fleet, durations);
+            var asCheck = schedule with { Action = ScheduleAction.Check, Patch = schedule.Patch with { ChecksRestart = false } };
+            targets = RunTargets.Of(asCheck, sources, fleet, durations);
         }
 
         var selected = targets.Where(target => IsSelected(target, schedule));

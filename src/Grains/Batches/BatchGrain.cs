@@ -281,7 +281,14 @@ internal sealed partial class BatchGrain(
         var (order, now) = (BatchMachine.OrderFor(batch, target, found), clock.GetUtcNow());
         if (batch.Restart is { } reason)
         {
-            return BatchMachine.Restart(target.Operation, found, order, reason, now);
+            var restart = BatchMachine.Restart(target.Operation, found, order, reason, now);
+            if (restart.IsRefused || !order.ChecksRestart)
+            {
+                return restart;
+            }
+
+            var scopes = (await GrainFactory.GetGrain<IGroupsGrain>(0).All()).Protections;
+            return CheckedRestarts.Of(restart.Value, found, scopes, target.Groups ?? []);
         }
 
         // A person may update a machine that is worse, to fix it. If that has not helped, nothing more is installed on top.

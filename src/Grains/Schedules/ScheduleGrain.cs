@@ -1,6 +1,7 @@
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Agents;
+using NannyOrleans.Domain.Batches;
 using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Domain.Sources;
@@ -23,8 +24,12 @@ internal sealed partial class ScheduleGrain(
     TimeProvider clock) : Grain, IScheduleGrain
 {
     private static readonly TimeSpan ReportStands = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan LookAgainAfter = TimeSpan.FromSeconds(10);
 
     private ScheduleBook book = new();
+
+    // A run that waits for installations does not read the fleet at each tick.
+    private DateTimeOffset waitedAt;
 
     // It looks months ahead, and each search for alerts asks for it.
     private (ScheduleBook Book, ScheduleState State, DateTimeOffset At, Standstill? Found)? lastReport;
@@ -183,7 +188,7 @@ internal sealed partial class ScheduleGrain(
                 return State;
             }
 
-            return await Select(context);
+            return OldCodeRestarts.MayWait(run, context.Now) ? await SelectAfterInstallations(context) : await Select(context);
         }
 
         if (run.Status is RunStatus.Planning)
@@ -227,6 +232,27 @@ internal sealed partial class ScheduleGrain(
         }
 
         return ScheduleMachine.Select(State, targets.Value, context, NewId);
+    }
+
+    private async Task<ScheduleState> SelectAfterInstallations(ScheduleContext context)
+    {
+        if ((context.Now - waitedAt).Duration() < LookAgainAfter)
+        {
+            return State;
+        }
+
+        waitedAt = context.Now;
+        foreach (var other in OldCodeRestarts.Before(context.Schedule, book))
+        {
+            if (OldCodeRestarts.IsInstalling(other, await GrainFactory.RunsOf(other).Runs(2), context.Now))
+            {
+                return State;
+            }
+        }
+
+        var selected = await Select(context);
+        var isProbed = selected.Run?.Targets.Any(target => target.Reason?.Code is CheckedRestarts.BeingProbed) is true;
+        return isProbed ? State : selected;
     }
 
     private async Task<Outcome<RunTarget[]>> TargetsOf(Schedule schedule, IReadOnlyList<FleetMember> fleet)

@@ -21,6 +21,9 @@ public static class Capability
     /// <summary>Having the services restarted that run old code.</summary>
     public const string ServiceRestarts = "service-restarts";
 
+    /// <summary>Looking into a machine before its restart, for what would not come back.</summary>
+    public const string RestartChecks = "restart-checks";
+
     /// <summary>Running the commands of probes. Not in <see cref="All"/>: the agent's configuration has to allow it.</summary>
     public const string ProbeCommands = "probe-commands";
 
@@ -55,7 +58,7 @@ public static class Capability
     public static IReadOnlyList<string> All { get; } =
     [
         Protection, Mail, TakeDown, Aftercare, Rollbacks, ServiceRestarts, Applications, ReleaseUpgrades, Rehearsals, UpgradeCheck,
-        Downloads, BackupRetention, PointRemoval,
+        Downloads, BackupRetention, PointRemoval, RestartChecks,
     ];
 
     /// <summary>True when the agent of an inventory can do something. Older agents say that in two flags.</summary>

@@ -44,6 +44,13 @@ public abstract record Job(JobId Id, int TimeoutSeconds)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ProtectionOrder? Protection { get; init; }
 
+    /// <summary>
+    /// For a restart that must lose nothing; null for any other job. An older agent would restart in any case, so this needs
+    /// <see cref="Inventories.Capability.RestartChecks"/>.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public RestartCheck? RestartCheck { get; init; }
+
     /// <summary>The guest it is for; null when it is for the machine the agent runs on.</summary>
     [JsonIgnore]
     public Vmid? Target => this switch

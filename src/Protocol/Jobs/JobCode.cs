@@ -117,6 +117,12 @@ public static class JobCode
     /// <summary>The machine has restarted, and probes fail that passed before.</summary>
     public const string WorseAfterRestart = "worse-after-restart";
 
+    /// <summary>A restart with a check was not begun, for something that may have ended by the next try.</summary>
+    public const string RestartPostponed = "restart-postponed";
+
+    /// <summary>A restart with a check was not begun, since something would not come back without a person.</summary>
+    public const string RestartNeedsPerson = "restart-needs-person";
+
     /// <summary>A service that ran old code does not start again. It still runs where its own check has told that beforehand.</summary>
     public const string ServiceFailed = "service-failed";
 

@@ -4,6 +4,7 @@ using NannyOrleans.Agent.Journal;
 using NannyOrleans.Agent.Protections;
 using NannyOrleans.Agent.Tests.Support;
 using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Protocol.Protections;
 
@@ -49,6 +50,45 @@ public sealed class ProbedRestartTests
             await handler.Run(job, entry, new(() => { }, _ => { }, _ => { }, default), stopping);
         }
     }
+
+    [Theory]
+    [InlineData(@"begin\nlater\tA job.\nperson\tA passphrase.\nend\n", JobCode.RestartNeedsPerson, "A passphrase.")]
+    [InlineData(@"begin\nlater\tA job.\nlater\tA job.\nend\n", JobCode.RestartPostponed, "A job.")]
+    [InlineData(@"begin\n", JobCode.RestartPostponed, "It is not known what runs there: its answer is not complete.")]
+    [InlineData(@"begin\nend\n", null, null)]
+    public async Task A_checked_restart_is_called_off_unless_the_guest_names_no_obstacle(string answer, string? code, string? detail)
+    {
+        using var host = LabHost.Machine();
+        var clock = TimeProvider.System;
+        host.Command("sh", $"""
+            [ "$3" = restart-check ] || exec /bin/sh "$@"
+            printf '%s\n' "$2" | /bin/sh -n && [ "$5" = db,mail ] && printf '{answer}'
+            """);
+        var job = new RebootGuest(JobId.Parse(RunningAgent.AgentUlid), 60, new(100)) { RestartCheck = new(["db", "mail"]) };
+        var entry = new JobJournal(host.Host, clock).Add(job);
+        var journal = new JobSteps(host.Host, entry, clock, default);
+        await journal.Once("before", () => Task.FromResult(new Evidence { Before = [new(ProbeResult.Guest, "no answer")] }));
+        var prober = new Prober(host.Host, null, new(new(), "admin"), clock, default);
+        var careful = new CheckedRestart(null, prober, new(() => { }, _ => { }, _ => { }, default), clock, default);
+        var restarts = 0;
+
+        await new ProbedRestart(entry, journal, prober, new()) { IsChecked = true }.Run(step => careful.Run(job, step, _ =>
+        {
+            restarts++;
+            step.Finish(JobOutcome.Succeeded, null);
+            return Task.CompletedTask;
+        }));
+
+        Assert.Equal((code, detail), (entry.End!.Code, entry.End.Detail));
+        Assert.Equal(code is null ? (JobOutcome.Succeeded, 1) : (JobOutcome.Cancelled, 0), (entry.End.Outcome, restarts));
+    }
+
+    [Theory]
+    [InlineData("cores: 1\n\n[pve:pending]\ncores: 2\n", true)]
+    [InlineData("cores: 1\n\n[PENDING]\ndelete: net0\n", true)]
+    [InlineData("cores: 1\n\n[PENDING]\n\n[before]\ncores: 2\n", false)]
+    public void Changes_that_a_restart_would_apply_are_seen(string file, bool hasChanges) =>
+        Assert.Equal(hasChanges, new GuestSnapshots(GuestType.Lxc, file).HasPendingChanges);
 
     [Fact]
     public async Task A_restart_that_could_not_be_probed_succeeds_with_a_warning()

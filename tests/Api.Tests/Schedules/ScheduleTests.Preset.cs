@@ -81,6 +81,27 @@ public sealed partial class ScheduleTests
         AssertIsPlainUpdate(Assert.IsType<PatchHost>(Assert.Single(fleet.Done).Job));
     }
 
+    [Fact]
+    public async Task The_commands_of_the_first_hour_add_restarts_and_images_and_take_the_approval_off()
+    {
+        await GoToNextTuesday();
+
+        await fleet.Ctl("schedule", "preset", "--time-zone", "Asia/Tokyo", "--restart-guests");
+        await fleet.Ctl("schedule", "set", "guests", "--source", "packages,compose");
+        await fleet.Ctl("schedule", "set", "hosts", "--when", "every Saturday at 03:00", "--unset", "approval_hours");
+        await fleet.Ctl("schedule", "set", "restarts", "--old-code");
+
+        var specs = Read<ScheduleView[]>((await Admin.Get("/api/schedules")).Is(200)).ToDictionary(view => view.Name, view => view.Spec);
+        Assert.True(specs["guests"].Options!["restart_services"].GetBoolean());
+        Assert.Equal(["packages", "compose"], specs["guests"].Options!["sources"].EnumerateArray().Select(source => source.GetString()));
+        Assert.True(specs["hosts"] is { ApprovalHours: null, When: "every Saturday at 03:00", TimeZone: "Asia/Tokyo" });
+        Assert.True(specs["restarts"] is { Action: "reboot", When: "every Sunday at 04:00", TimeZone: "Asia/Tokyo" });
+        Assert.True(Assert.Single(specs["restarts"].Options!, option => option.Key is "old_code").Value.GetBoolean());
+
+        const string Wrong = """{"name":"wrong","action":"reboot","when":"daily 04:00","options":{"old_code":"yes"}}""";
+        Assert.Contains("options.old_code", (await Admin.PostLikeCurl("/api/schedules", Wrong)).Is(400).Body, StringComparison.Ordinal);
+    }
+
     private static void AssertIsPlainUpdate(PatchJob job)
     {
         Assert.Equal((PatchMode.Apply, false, false), (job.Mode, job.SecurityOnly, job.Autoremove));

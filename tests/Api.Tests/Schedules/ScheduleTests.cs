@@ -39,7 +39,8 @@ public sealed partial class ScheduleTests(OwnFleet own) : IClassFixture<OwnFleet
     {
         release.TrySetResult(true);
         fleet.AtWork = _ => Task.FromResult(true);
-        foreach (var path in (string[])["schedules/s", "schedules/t", "schedules/guests", "schedules/hosts", "freezes/f", "pause"])
+        string[] paths = ["schedules/s", "schedules/t", "schedules/guests", "schedules/hosts", "schedules/restarts", "freezes/f", "pause"];
+        foreach (var path in paths)
         {
             await Admin.Send("DELETE", $"/api/{path}");
         }

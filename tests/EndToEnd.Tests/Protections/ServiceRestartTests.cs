@@ -211,6 +211,37 @@ public sealed class ServiceRestartTests : IAsyncLifetime
             words => Assert.Contains(Names(update, "warnings"), warning => warning.Contains(words, StringComparison.Ordinal)));
         Assert.DoesNotContain("do not run now", $"{update["warnings"]}", StringComparison.Ordinal);
         Assert.Equal("row\n", await Inside(vmid, "answers 443; supervisorctl status export >/dev/null; cat /opt/rows"));
+        await RestartsOnlyWhenAllComesBack(vmid);
+    }
+
+    private async Task RestartsOnlyWhenAllComesBack(int vmid)
+    {
+        await lab.Send(HttpMethod.Post, "schedules", $$"""
+            {"name":"restarts","action":"reboot","options":{"old_code":true,"wait_seconds":0},"when":"0 0 29 2 *",
+             "filter":"proxmox_vmid=='{{vmid}}'"}
+            """);
+        await lab.Server.Until(Facet, facet => $"{facet["reason"]}".Contains("Restart the machine", StringComparison.Ordinal), "old code");
+
+        Assert.Equal("apache2 needs a passphrase at its start. Restart the machine yourself, and give it.", await Restart("skipped"));
+        await Inside(vmid, "systemctl -q disable --now apache2");
+        var passing = await Restart("skipped");
+        Assert.All(["The program sleep runs there", "import runs there"], words => Assert.Contains(words, passing));
+        await Inside(vmid, "systemctl stop import; supervisorctl stop export");
+        await Restart("succeeded");
+
+        await lab.Server.Until(Facet, facet => $"{facet["state"]}" is "fine", "the end of the old code");
+        Assert.Equal("row\n", await Inside(vmid, "answers 80; cat /opt/rows"));
+
+        async Task<JsonNode> Facet() => (await lab.Server.Get($"/api/agents/{vmid}"))["facets"]!["restart"]!;
+
+        async Task<string> Restart(string status)
+        {
+            var path = $"/api/schedules/restarts/runs/{(await lab.Send(HttpMethod.Post, "schedules/restarts/runs", "{}"))["id"]}";
+            var run = await lab.Server.Until(() => lab.Server.Get(path), seen => seen["run"]!["ended_at"] is not null, "the restarts");
+            var target = Assert.Single(run["targets"]!.AsArray())!;
+            Assert.True($"{target["status"]}" == status, target.ToJsonString());
+            return $"{target["reason"]?["message"]}";
+        }
     }
 
     // A variable hides the key's path. Then a package restarts the service by itself.

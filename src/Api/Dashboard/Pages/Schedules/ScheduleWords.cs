@@ -100,6 +100,11 @@ internal static class ScheduleWords
             yield return "restarts services";
         }
 
+        if (IsOn(OldCodeRestarts.Option))
+        {
+            yield return "also for old code, where all comes back";
+        }
+
         if (spec.ApprovalHours is { } hours)
         {
             yield return $"asks {Length(hours * 60)} before";
