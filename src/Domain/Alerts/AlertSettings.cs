@@ -40,6 +40,10 @@ public sealed record AlertSettings
         return ofGroups ?? ofDefault ?? usual;
     }
 
+    /// <summary>True when a person has set a limit of a machine, for one of its groups or for all.</summary>
+    public bool IsSet(IReadOnlyList<string> groups, Func<AlertLimits, int?> which) => groups.Select(name => ProtectionScopes.Group + name)
+        .Append(ProtectionScopes.Default).Any(scope => Limits.TryGetValue(scope, out var limits) && which(limits) is not null);
+
     /// <summary>The days that a security update, and another one, may be pending on a machine of some groups.</summary>
     public (int Security, int Other) AllowedDays(IReadOnlyList<string> groups) =>
         (Limit(groups, limits => limits.SecurityDays), Limit(groups, limits => limits.OtherDays));

@@ -1,5 +1,6 @@
 using NannyOrleans.Domain.Batches;
 using NannyOrleans.Domain.Clusters;
+using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Readers;
@@ -48,7 +49,10 @@ public static class DownloadAlerts
         var names = Wording.AndMore(listed, download.Failed - download.Failures.Count);
         var cause = download.Failed is 1 ? first.Failure.Message : $"{first.Name}: {first.Failure.Message}";
         var text = $"The download for {what} at {download.Start:u} has failed on {names}. {cause}".TrimEnd('.', ' ');
-        return new(Kind, AlertLevel.Warning, $"{Kind}/{owner}", text, $"/operations?batch={download.Batch}")
+
+        // The window downloads again. If the cause has lasted until then, its installation says so.
+        var level = download.Failures.All(failed => FailureAdvice.Passes(failed.Failure.Code)) ? AlertLevel.Info : AlertLevel.Warning;
+        return new(Kind, level, $"{Kind}/{owner}", text, $"/operations?batch={download.Batch}")
         {
             AfterMinutes = download.Waiting > 0 ? GatherMinutes : 0,
         };

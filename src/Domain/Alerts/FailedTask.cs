@@ -1,4 +1,5 @@
 using NannyOrleans.Domain.Operations;
+using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Domain.Updates;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
@@ -23,6 +24,12 @@ public sealed record FailedTask(
     {
         var isInstallation = ended.Mode is PatchMode.Apply;
         if (!ended.Work.ChangesMachine() || ended is not { Failure: { } failure, Status: not OperationStatus.Cancelled })
+        {
+            return null;
+        }
+
+        // Its run lists it as skipped, and the next run tries again.
+        if (ended is { Work: WorkKind.Restart, Origin: OperationOrigin.Schedule } && RunWork.IsUntried(ended))
         {
             return null;
         }

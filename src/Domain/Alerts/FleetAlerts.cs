@@ -16,7 +16,7 @@ namespace NannyOrleans.Domain.Alerts;
 /// <param name="cluster">The cluster.</param>
 /// <param name="roster">Its machines now.</param>
 /// <param name="settings">The limits.</param>
-public sealed class FleetAlerts(ClusterView cluster, Roster roster, AlertSettings settings)
+public sealed partial class FleetAlerts(ClusterView cluster, Roster roster, AlertSettings settings)
 {
     // Agents reconnect after a restart of the server, and a host is back from its own.
     private const int SilentMinutes = 5;
@@ -126,7 +126,8 @@ public sealed class FleetAlerts(ClusterView cluster, Roster roster, AlertSetting
         var ofApplications = Of("unchecked", AlertLevel.Warning, "applications", "images or applications could not be checked");
         return
         [
-            .. Together(notChecked, unknown with { AfterMinutes = UncheckedMinutes }),
+            .. notChecked.GroupBy(machine => string.Join(',', machine.Groups))
+                .SelectMany(alike => Together(alike, unknown with { AfterMinutes = alike.Min(MinutesUnchecked) })),
             .. Together(
                 roster.Machines.Where(machine => machine.ApplicationsUnknown is not (null or ViewApplications.RegistriesOff)),
                 ofApplications with { AfterMinutes = UncheckedApplicationsMinutes }),

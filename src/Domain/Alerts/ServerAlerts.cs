@@ -113,7 +113,8 @@ public static class ServerAlerts
             return OfRun("schedule-missed", AlertLevel.Warning, "selected no machine. Check its choice of machines, groups and clusters");
         }
 
-        if (run is { Reason: null, Succeeded: 0 } && (isOnce || run.Total > run.Postponed))
+        // A machine that such a schedule can't restart has an alert of its own, when the time for that has come.
+        if (run is { Reason: null, Succeeded: 0 } && (isOnce || (run.Total > run.Postponed && !schedule.RestartsOldCode)))
         {
             var cause = ScheduleSight.Of(run.Cause)?.Message;
             return OfRun("schedule-missed", AlertLevel.Warning, $"succeeded on no machine: {run.Text}. {cause}".TrimEnd('.', ' '));

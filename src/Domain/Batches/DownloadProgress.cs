@@ -27,7 +27,7 @@ public sealed record DownloadProgress(JobId Batch, DateTimeOffset Start, DateTim
     /// <summary>The number whose download waits or runs.</summary>
     public int Waiting { get; init; }
 
-    /// <summary>The first five failures.</summary>
+    /// <summary>The first five failures. Those that do not pass by themselves come first.</summary>
     public IReadOnlyList<FailedDownload> Failures { get; init; } = [];
 
     /// <summary>The one cluster of all its machines; missing when they are in several.</summary>
@@ -87,7 +87,7 @@ public sealed record DownloadProgress(JobId Batch, DateTimeOffset Start, DateTim
             Downloaded = downloaded,
             Failed = failures.Count,
             Waiting = waiting,
-            Failures = [.. failures.Take(MostNamed).Select(Named)],
+            Failures = [.. failures.OrderBy(download => FailureAdvice.Passes(download.Failure!.Code)).Take(MostNamed).Select(Named)],
             Cluster = clusters.Length is 1 ? clusters[0] : null,
         };
         return progress with { Text = InWords(progress) };

@@ -4,9 +4,11 @@ using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Compliance;
 using NannyOrleans.Domain.Exceptions;
+using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.History;
+using NannyOrleans.Grains.Schedules;
 using NannyOrleans.Grains.Updates;
 using NannyOrleans.Protocol.Ids;
 
@@ -52,6 +54,7 @@ public sealed record ClusterFindings(IReadOnlyList<Alert> Present, IReadOnlyList
 internal sealed partial class ClusterWatchGrain(
     IComplianceHistory history, IFindingHistory findings, TimeProvider clock, ILogger<ClusterWatchGrain> logger) : Grain, IClusterWatchGrain
 {
+    private const int RunsAsked = 3;
     private static readonly TimeSpan RecordAgainAfter = TimeSpan.FromSeconds(30);
 
     private FindingRecorder? recorder;
@@ -98,6 +101,7 @@ internal sealed partial class ClusterWatchGrain(
         var failures = search.Failures.Select(alerts.OfFailure).Concat(alerts.StillUndone(search.Open));
         var isRestarting = search.Campaigns
             .Any(campaign => campaign.Status is CampaignStatus.Running || HandOver.NodeOf(campaign) is not null);
+        OpenUpdates[] pending = [.. await BesideUndone(alerts, search)];
         List<Alert> present =
         [
             .. alerts.OfState(isRestarting),
@@ -107,8 +111,7 @@ internal sealed partial class ClusterWatchGrain(
             .. search.Campaigns.Select(campaign => alerts.OfPaused(campaign, search.Now)).OfType<Alert>(),
             .. alerts.OfWorse(),
             .. failures.Select(alert => UndoneAlerts.WithHolds(alert, search.Holds, search.Now)),
-            .. alerts.OfUpdates(await BesideUndone(alerts, search), search.Now),
-            .. alerts.OfVerdicts(search.Now),
+            .. alerts.OfUpdatesAndVerdicts(pending, await ReadCures(id, alerts, search), search.Open, search.Now),
             .. alerts.OfExploited(exploited, search.Open),
         ];
 
@@ -165,6 +168,28 @@ internal sealed partial class ClusterWatchGrain(
         var pending = await GrainFactory.GetGrain<IUpdatesGrain>(0).List(new(0, int.MaxValue) { AgentIds = [.. machines] });
         var named = pending.Items.GroupBy(update => update.AgentId).SelectMany(updates => alerts.BesideUndone(updates.Key, updates));
         return search.Updates.Where(open => !machines.Contains(open.Machine)).Concat(named);
+    }
+
+    private async Task<ScheduledCures> ReadCures(ClusterId id, FleetAlerts alerts, ClusterSearch search)
+    {
+        var lastRuns = new Dictionary<JobId, ScheduleRun>();
+        var book = alerts.DependsOnSchedules(search.Updates, search.Now) ? await GrainFactory.Book().Get() : new();
+        if (book.Schedules is [])
+        {
+            return new(book, [], lastRuns, search.Now);
+        }
+
+        foreach (var schedule in book.Schedules.Where(schedule => schedule.RestartsOldCode))
+        {
+            var runs = GrainFactory.RunsOf(schedule);
+            var ended = (await runs.Runs(RunsAsked)).FirstOrDefault(run => run is { EndedAt: not null, Total: > 0 });
+            if (ended is not null && await runs.Find(ended.Id) is { } found)
+            {
+                lastRuns[schedule.Id] = found;
+            }
+        }
+
+        return new(book, await GrainFactory.ReadMembers(search.Groups.Rules, [id]), lastRuns, search.Now);
     }
 
     // A machine has the groups of the VM around it. While that VM's host is not read, it would seem to have left them.

@@ -1,0 +1,105 @@
+using NannyOrleans.Domain.Campaigns;
+using NannyOrleans.Domain.Compliance;
+using NannyOrleans.Domain.Groups;
+using NannyOrleans.Domain.Operations;
+using NannyOrleans.Domain.Schedules;
+using NannyOrleans.Domain.Verdicts;
+using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Protocol.Jobs;
+
+namespace NannyOrleans.Domain.Alerts;
+
+/// <summary>What a schedule is going to do needs no person, and is no alert until that schedule has had its turn.</summary>
+/// <param name="book">All schedules.</param>
+/// <param name="members">The machines of one cluster.</param>
+/// <param name="lastRuns">The newest run with machines of each schedule that restarts, by the schedule's id.</param>
+/// <param name="now">The server's clock.</param>
+public sealed class ScheduledCures(
+    ScheduleBook book, IReadOnlyList<FleetMember> members, IReadOnlyDictionary<JobId, ScheduleRun> lastRuns, DateTimeOffset now)
+{
+    // A job that has stood in the way so often is unlikely to end.
+    private const int RestartWindows = 3;
+
+    // Two first Saturdays may be five weeks apart. A rarer schedule is no reason to keep quiet.
+    private static readonly TimeSpan LongestWait = TimeSpan.FromDays(37);
+
+    // A search may see old code only after the run that it has brought about.
+    private static readonly TimeSpan SeenWithin = TimeSpan.FromMinutes(15);
+
+    private readonly Dictionary<JobId, HashSet<string>> chosen = [];
+
+    private IEnumerable<Schedule> Working => book.Schedules.Where(schedule => schedule.Enabled && book.PausedBy is null);
+
+    /// <summary>True for updates whose first window has not ended. Days that a person has set count whatever is scheduled.</summary>
+    public bool WillInstall(OpenUpdates updates, IReadOnlyList<string> groups, AlertSettings settings)
+    {
+        if (settings.IsSet(groups, limits => updates.Security ? limits.SecurityDays : limits.OtherDays))
+        {
+            return false;
+        }
+
+        // What appears after a plan was made is not in it.
+        return Working.Any(schedule => InstallsAll(schedule, updates.Security) && Chooses(schedule, updates.Machine)
+            && HasWindowLeft(schedule, updates.Since + schedule.ApprovalLead.GetValueOrDefault(), windows: 1));
+    }
+
+    /// <summary>True for a machine with old code that a schedule is going to restart.</summary>
+    public bool WillRestart(RosterMachine machine)
+    {
+        if (machine.NotRestartedSince is not { } since)
+        {
+            return false;
+        }
+
+        return Working.Any(schedule => Restarts(schedule, machine) && Chooses(schedule, machine.Id)
+            && HasWindowLeft(schedule, since, schedule.RestartsOldCode ? RestartWindows : 1)
+            && (LastTry(schedule, machine) is not { Status: not TargetStatus.Succeeded } tried || OldCodeRestarts.IsPostponed(tried)));
+    }
+
+    /// <summary>Says what only a person can do for a machine with old code, as a restart has found it there; null for nothing.</summary>
+    public string? LeftToPerson(RosterMachine machine) => Working.Select(schedule => LastTry(schedule, machine)?.Reason)
+        .FirstOrDefault(reason => reason?.Code is JobCode.RestartNeedsPerson)?.Message;
+
+    // A ring may never test an update, and the others leave updates out.
+    private static bool InstallsAll(Schedule schedule, bool isForSecurity) =>
+        schedule is { Installs: true, Follows: null, IsExploitedOnly: false, Patch.Packages: null }
+        && !schedule.Patch.Work.IsOfRelease() && (isForSecurity || !schedule.Patch.SecurityOnly);
+
+    private static bool Restarts(Schedule schedule, RosterMachine machine)
+    {
+        var isRequired = machine.Facets?.Restart.Code is FacetCode.RestartNeeded;
+        return schedule switch
+        {
+            { Action: ScheduleAction.Reboot } => isRequired || schedule.RestartsOldCode,
+            { IsExploitedOnly: false, Campaign.Reboot: RebootPolicy.Always } => true,
+            { IsExploitedOnly: false, Campaign.Reboot: RebootPolicy.IfNeeded } => isRequired,
+            _ => false,
+        };
+    }
+
+    private bool Chooses(Schedule schedule, string machine)
+    {
+        if (!chosen.TryGetValue(schedule.Id, out var ids))
+        {
+            ids = [.. RunTargets.Chosen(schedule, members).Select(member => member.Target.Id)];
+            chosen[schedule.Id] = ids;
+        }
+
+        return ids.Contains(machine);
+    }
+
+    private bool HasWindowLeft(Schedule schedule, DateTimeOffset since, int windows) =>
+        schedule.WindowsAfter(since).Take(windows).Any(window => now < window.End && window.End - since <= LongestWait);
+
+    // An earlier run was about other old code.
+    private RunTarget? LastTry(Schedule schedule, RosterMachine machine)
+    {
+        var run = lastRuns.GetValueOrDefault(schedule.Id);
+        if (run is null || !(run.EndedAt + SeenWithin > machine.NotRestartedSince))
+        {
+            return null;
+        }
+
+        return run.Targets.FirstOrDefault(target => target.Id == machine.Id);
+    }
+}

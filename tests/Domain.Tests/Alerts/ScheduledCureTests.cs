@@ -1,0 +1,149 @@
+using NannyOrleans.Domain.Alerts;
+using NannyOrleans.Domain.Batches;
+using NannyOrleans.Domain.Clusters;
+using NannyOrleans.Domain.Compliance;
+using NannyOrleans.Domain.Groups;
+using NannyOrleans.Domain.Guests;
+using NannyOrleans.Domain.Nodes;
+using NannyOrleans.Domain.Schedules;
+using NannyOrleans.Domain.Tests.Schedules;
+using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Protocol.Jobs;
+using static NannyOrleans.Domain.Tests.Some;
+
+namespace NannyOrleans.Domain.Tests.Alerts;
+
+/// <summary>A message is for what needs a person.</summary>
+public sealed class ScheduledCureTests
+{
+    private static readonly PatchState Checked = new(Id(1), Noon, 0, false, null);
+    private static readonly ClusterView Home = With(Checked);
+    private static readonly string Web = Home.Nodes[0].Guests![0].Id;
+
+    // Their first window after noon opens six days later.
+    private static readonly Schedule Weekly = Scheduled.Daily with { When = $"{Noon.AddDays(6).DayOfWeek} 12:00" };
+    private static readonly Schedule Restarts = Weekly with
+    {
+        Action = ScheduleAction.Reboot,
+        Patch = new(PatchMode.DryRun, [], "admin") { ChecksRestart = true },
+    };
+
+    [Theory]
+    [InlineData(30, 29.9, null, false)]
+    [InlineData(30, 30.2, null, true)] // its window has not installed it
+    [InlineData(30, 8, 7, true)] // a person has set the days
+    [InlineData(60, 8, null, true)]
+    public void An_update_is_overdue_only_after_its_first_window(int windowInDays, double days, int? limit, bool isAlert)
+    {
+        var window = Noon.AddDays(windowInDays);
+        var schedule = Weekly with { When = $"0 12 {window.Day} {window.Month} *" };
+        var settings = new AlertSettings { Limits = new Dictionary<string, AlertLimits> { ["default"] = new() { SecurityDays = limit } } };
+
+        var alerts = Find(new() { Schedules = [schedule] }, days, settings: settings);
+
+        Assert.Equal(isAlert, alerts.Any(alert => alert.Kind is "overdue"));
+    }
+
+    [Fact]
+    public void A_schedule_that_will_not_do_it_excuses_nothing()
+    {
+        Assert.Empty(Find(new() { Schedules = [Restarts] }, days: 1));
+        ScheduleBook[] others =
+        [
+            new() { Schedules = [Restarts], PausedBy = "admin" },
+            new() { Schedules = [Restarts with { Enabled = false }] },
+            new() { Schedules = [Restarts with { Filter = "name=='other'" }] },
+            new() { Schedules = [Restarts with { Patch = Restarts.Patch with { ChecksRestart = false } }, Weekly] },
+        ];
+
+        Assert.All(others, book => Assert.Equal(VerdictAlerts.RestartNeeded, Assert.Single(Find(book, days: 1)).Kind));
+    }
+
+    [Theory]
+    [InlineData(JobCode.RestartPostponed, 20, false)]
+    [InlineData(JobCode.RestartPostponed, 21, true)] // three windows have passed
+    [InlineData(JobCode.UnsupportedJob, 6.5, true)]
+    public void Old_code_waits_for_a_job_but_not_for_ever(string code, double days, bool isAlert)
+    {
+        var alerts = Find(new() { Schedules = [Restarts] }, days, new(code, "Why."));
+
+        Assert.Equal(isAlert, alerts.Any(alert => alert.Kind is VerdictAlerts.RestartNeeded));
+    }
+
+    [Fact]
+    public void What_needs_a_person_is_one_alert_that_stays_as_it_is()
+    {
+        var book = new ScheduleBook { Schedules = [Restarts] };
+
+        var alert = Assert.Single(Find(book, days: 6.5, new(JobCode.RestartNeedsPerson, "apache2 needs a passphrase.")));
+        var later = Find(book, days: 40, new(JobCode.RestartPostponed, "It is locked."), open: [alert]);
+
+        Assert.Equal("lab: old code still runs on web-01, and no schedule can restart it. apache2 needs a passphrase", alert.Text);
+        Assert.Equal(alert, Assert.Single(later, found => found.Kind is VerdictAlerts.RestartNeeded));
+    }
+
+    [Fact]
+    public void A_new_schedule_does_not_end_an_open_alert()
+    {
+        var open = Find(new(), days: 1);
+
+        Assert.Equal(Assert.Single(open), Assert.Single(Find(new() { Schedules = [Restarts] }, days: 2, open: open)));
+    }
+
+    [Theory]
+    [InlineData("repository-unreachable", 36, AlertLevel.Info)]
+    [InlineData("no-space", 6, AlertLevel.Warning)]
+    public void A_cause_that_passes_gets_its_next_try_first(string code, int hoursUnchecked, AlertLevel ofDownload)
+    {
+        var failure = new Refusal(code, "Why.");
+        var view = With(new(Id(1), Noon, null, null, failure));
+        var download = new DownloadProgress(Id(2), Noon, Noon.AddHours(4)) { Failed = 1, Failures = [new(Web, "web-01", Id(3), failure)] };
+
+        var alert = Assert.Single(new FleetAlerts(view, RosterOf(view), new()).OfUpdates([], Noon));
+
+        Assert.Equal(hoursUnchecked * 60, alert.AfterMinutes);
+        Assert.Equal(ofDownload, DownloadAlerts.Of(Weekly, download, Noon)!.Severity);
+    }
+
+    [Theory]
+    [InlineData(-1, null, false)]
+    [InlineData(0, null, true)] // its window has opened in this moment
+    [InlineData(60, RunStatus.Running, true)]
+    [InlineData(60, RunStatus.AwaitingApproval, false)]
+    [InlineData(30.5, RunStatus.Completed, true)] // its old code may not be reported yet
+    [InlineData(32, RunStatus.Completed, false)]
+    public void Restarts_wait_for_the_installations_of_their_night(double minutes, RunStatus? status, bool waits)
+    {
+        var start = Noon.AddDays(6);
+        RunSummary[] runs = status is null ? [] : [new(Id(1), status.Value, start, start.AddHours(4)) { EndedAt = start.AddMinutes(30) }];
+
+        Assert.Equal(waits, OldCodeRestarts.IsInstalling(Weekly, runs, start.AddMinutes(minutes)));
+    }
+
+    // A security update and old code are there since noon. The last run of restarts has skipped the guest.
+    private static Alert[] Find(
+        ScheduleBook book, double days, Refusal? skipped = null, AlertSettings? settings = null, Alert[]? open = null)
+    {
+        var now = Noon.AddDays(days);
+        var lastRuns = new Dictionary<JobId, ScheduleRun>();
+        if (skipped is not null)
+        {
+            var target = new RunTarget(Web, "web-01", new NodeKey(Home.Id, Pve1)).Skip(skipped);
+            lastRuns[Restarts.Id] = Scheduled.Run(target) with { EndedAt = now };
+        }
+
+        var cures = new ScheduledCures(book, FleetMember.Of(new([Home], []), new([])), lastRuns, now);
+        var alerts = new FleetAlerts(Home, RosterOf(Home).After(null, Noon), settings ?? new());
+        return [.. alerts.OfUpdatesAndVerdicts([new(Web, Security: true, Noon, 1)], cures, open ?? [], now)];
+    }
+
+    private static ClusterView With(PatchState found)
+    {
+        var guest = Container() with { OldCode = new(["dbus"], []) };
+        var report = Inventory(guest) with { PveVersion = "pve-manager/9.2.11/0", Cluster = new("lab", true, [new(Pve1, true, 1)]) };
+        report = report with { Host = new() { PendingUpdates = 0, PackageListsAt = Noon, RepositoryProblems = [] } };
+        return View(Lab((Pve1, Taken(Pve1, report) with { Patches = Checked })).RecordPatch(guest.Vmid, found));
+    }
+
+    private static Roster RosterOf(ClusterView view) => Roster.Of(view, _ => [], new([]), [], _ => (7, 45), Noon);
+}
