@@ -60,7 +60,7 @@ public sealed class CampaignDrainTests
         const string OfVm = "nanny-01JDMT2Q4N0000000000000001";
         const string Description = "NannyOrleans removes this snapshot after 2099-01-01 00:00 UTC. Made before an update by admin";
         Cluster.NeedContainers();
-        await using var lab = await CampaignLab.Up(["pve1", "pve2", "pve3"], Plan + "guest 200 qemu pve1 on app\n", containers: 3);
+        await using var lab = await CampaignLab.Up(["pve1", "pve2", "pve3"], Plan + "guest 200 qemu pve1 on app\n", containers: 4);
         await lab.Lab.Verb("conf", "200", "scsi0", "local-lvm:vm-200-disk-0,size=4G");
         await lab.Lab.OnHost("pve1", "qm", "snapshot", "200", OfVm, "--description", Description);
         var updates = new List<string>();
