@@ -84,7 +84,8 @@ public sealed class CampaignDrainTests
 
         var timeline = await Ctl(lab, ["rolling-update", "start", .. order, "--remove-snapshots"]);
         TestContext.Current.TestOutputHelper?.WriteLine($"{plan}\n{timeline}");
-        Assert.Contains("The snapshots of 2 guests are removed.", timeline);
+        Assert.Matches("Removing the snapshots that keep 200 app(,| and) 100 web-server-01", timeline);
+        Assert.DoesNotContain("may still have its snapshots", timeline);
         Assert.Contains("All guests have left pve1.", timeline);
         Assert.Contains("Finished.", timeline);
     }
