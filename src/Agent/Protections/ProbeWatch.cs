@@ -50,7 +50,18 @@ internal sealed class ProbeWatch(
         var findings = new ProbeFindings(DroppedUnits.Without(before, dropped), look, boots, SteadyAfter) { IsBusy = isBusy }.All();
         findings = WithChangingAnswers(findings, look);
         findings.AddRange(DroppedUnits.Missed(before, dropped, look));
+        var isAfterRestart = order.Look is { IsAfterRestart: true };
+        if (isAfterRestart)
+        {
+            findings = AfterRestart.Weigh(findings.FindAll(finding => Counts(finding.Probe.Name)), before, look);
+        }
+
         findings.RemoveAll(finding => !Counts(finding.Probe.Name));
+        if (isAfterRestart && AfterRestart.NeedsPerson(findings))
+        {
+            return ProbeOutcome.Of(findings);
+        }
+
         if (findings is [])
         {
             return IfStaysWell(look, elapsed);

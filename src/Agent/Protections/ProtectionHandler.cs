@@ -42,7 +42,7 @@ internal sealed class ProtectionHandler(Host host, PveNode? node, PatchHandler p
             return;
         }
 
-        if (job is RebootGuest or RebootHost)
+        if (job is RebootGuest or RebootHost || order.Look is { IsAroundRestart: true })
         {
             await Restart(job, entry, steps, progress, stopping);
             return;
@@ -136,7 +136,7 @@ internal sealed class ProtectionHandler(Host host, PveNode? node, PatchHandler p
             return Cause.Invalid($"protection, {field}: {cure}");
         }
 
-        if (RunsCommands || order.FromOutside || job is RebootGuest or RebootHost)
+        if (RunsCommands || order.FromOutside || job is RebootGuest or RebootHost || order.Look is { IsAroundRestart: true })
         {
             return null;
         }
@@ -157,6 +157,11 @@ internal sealed class ProtectionHandler(Host host, PveNode? node, PatchHandler p
         order = order with { Policy = order.Policy with { Probes = allowed } };
         var guest = job.Target is { } vmid ? new PveGuest(node!, vmid) : null;
         var prober = new Prober(host, guest, order, clock, stopping);
+        if (order.Look is { IsAroundRestart: true })
+        {
+            return new RestartedGuest(host, guest, prober, order, entry).Run(progress);
+        }
+
         var probed = new ProbedRestart(entry, steps, prober, order.Policy) { IsChecked = job.RestartCheck is not null };
         if (job.RestartCheck is null)
         {

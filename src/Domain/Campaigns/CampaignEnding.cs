@@ -99,7 +99,7 @@ internal static class CampaignEnding
             note = $"Not all guests are back on {last.Node}: its note says where they are.";
         }
 
-        var ended = campaign with
+        var ended = GuestProbes.AtTheirEnd(campaign, campaign.Current, now) with
         {
             Status = CampaignStatus.Aborted,
             Reason = note is null ? campaign.Reason : $"{campaign.Reason} {note}",

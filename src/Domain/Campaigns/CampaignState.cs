@@ -36,6 +36,10 @@ public sealed record CampaignState
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public VotesView? Votes { get; init; }
 
+    /// <summary>The probes of the guests that it stops; null for a campaign that was started before all silos knew them.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public GuestProbing? Probing { get; init; }
+
     /// <summary>What happened and is not in history yet, oldest first.</summary>
     public IReadOnlyList<CampaignEvent> News { get; init; } = [];
 

@@ -23,6 +23,10 @@ internal static partial class CampaignSteps
             NodeStep.Approval when campaign.Order!.ByHand => HandOver.Look(campaign, node, picture, now, next),
             NodeStep.Approval when node.Approved => campaign.Go(node, NodeStep.Ready, $"The restart of {node.Node} is approved.", now),
             NodeStep.Approval => campaign,
+            NodeStep.Ready when GuestProbes.AreAwaited(campaign) => GuestProbes.Await(campaign, node, now),
+            NodeStep.Ready when GuestProbes.AreWanted(campaign, node, picture, now) && !WasRebooted(node, seen, now)
+                && Gates.BeforeTakeDown(campaign, node.Node, picture, now).Hold() =>
+                GuestProbes.Begin(campaign, node, picture, next(), now),
             NodeStep.Ready when WasRebooted(node, seen, now) => Return(campaign, node, now),
             NodeStep.Ready when node.Work is not [] => SnapshotClearing.Look(campaign, node, now),
             NodeStep.Ready =>
@@ -58,7 +62,9 @@ internal static partial class CampaignSteps
                 : AfterDeadline(campaign, node, $"HA has not taken {node.Node} out of maintenance mode.", now)),
             NodeStep.CephFlagsOff => AfterWork(campaign, node, now, () => Homecoming.Begin(campaign with { CephFlags = [] }, node, now)),
             NodeStep.GuestsHome => Homecoming.Look(campaign, node, picture, now, next),
+            NodeStep.Settle when campaign.Probing?.HaltsFor is not null => GuestProbes.Halt(campaign, node, now),
             NodeStep.Settle when now < node.Deadline => campaign,
+            NodeStep.Settle when GuestProbes.AreAwaited(campaign) => GuestProbes.Await(campaign, node, now),
             NodeStep.Settle => Settled(campaign, node, picture, now),
             _ => campaign,
         };
@@ -270,6 +276,7 @@ internal static partial class CampaignSteps
     /// </summary>
     public static CampaignState Restored(CampaignState campaign, NodeProgress node, DateTimeOffset now)
     {
+        campaign = GuestProbes.AtTheirEnd(campaign, node, now);
         if (!node.Halts || campaign.Status is CampaignStatus.Aborting)
         {
             return Settle(campaign, node, now);

@@ -14,6 +14,8 @@ public static class JobNeeds
         new(Capability.Rehearsals, "rehearsals", JobCode.UnsupportedJob, job => job is PatchGuest { Rehearse: true }),
         new(Capability.Downloads, "downloads", JobCode.UnsupportedJob, job => job is PatchJob { KeepDownloadUntil: not null }),
         new(Capability.PointRemoval, "the removal of a restore point", JobCode.UnsupportedJob, job => job is RemoveRestorePoints),
+        new(Capability.RestartProbes, "probes around the restart of a host", JobCode.UnsupportedJob,
+            job => job.Protection?.Look is { IsAroundRestart: true }),
         new(Capability.Protection, "snapshots, backups and probes", JobCode.NoProtection,
             job => job is ProtectionJob || job.Protection?.Policy.IsRequired() is true),
         new(Capability.BackupRetention, "keep_backups", JobCode.UnsupportedJob, KeepsMoreBackups),

@@ -71,7 +71,7 @@ public static class ProtectionScopes
         var operation = entry.Operation;
         if (operation.Work is WorkKind.ServiceRestart)
         {
-            var probes = ProbesAlone(operation, target, scopes, groups);
+            var probes = ProbesAlone(operation.RequestedBy, target, scopes, groups);
             return entry with { Job = entry.Job with { Protection = probes }, Operation = operation with { Protection = probes.Policy } };
         }
 
@@ -166,7 +166,7 @@ public static class ProtectionScopes
             return null;
         }
 
-        var order = ProbesAlone(restart, target, scopes, groups);
+        var order = ProbesAlone(restart.RequestedBy, target, scopes, groups);
         return order with { Policy = order.Policy with { Tries = Math.Min(order.Policy.Tries ?? MostTries, MostTries) } };
     }
 
@@ -176,9 +176,9 @@ public static class ProtectionScopes
 
     private static string? GuestOf(Target target) => target.Guest?.Id ?? target.Machine?.Vm?.Guest;
 
-    // Nothing is installed, so a snapshot would have nothing to undo.
-    private static ProtectionOrder ProbesAlone(
-        OperationRecord restart, Target target, IReadOnlyDictionary<string, Protection> scopes, IEnumerable<string> groups)
+    /// <summary>The probes of work that installs nothing. A snapshot would have nothing to undo.</summary>
+    public static ProtectionOrder ProbesAlone(
+        string requestedBy, Target target, IReadOnlyDictionary<string, Protection> scopes, IEnumerable<string> groups)
     {
         var guest = GuestOf(target);
         var policy = Of(scopes, guest ?? target.Id, groups) with { Method = ProtectionMethod.None, Rollback = RollbackRule.Never };
@@ -188,7 +188,7 @@ public static class ProtectionScopes
         }
 
         var address = target.Guest is null ? target.Node.Host?.PrimaryAddress : target.Guest.IpAddress;
-        return new(policy, restart.RequestedBy) { Address = address };
+        return new(policy, requestedBy) { Address = address };
     }
 
     private static Protection AsMeant(Protection ofGroup, Protection usual)

@@ -46,6 +46,12 @@ public static class WatchLedger
             return AfterProbes(known, ended, failed, now);
         }
 
+        // The probes after the restart of its host. No other look reports the probes from before.
+        if (ended is { Work: WorkKind.Probe, Evidence: { Before: not null, StillFailing: { } afterHost } } && source is SourceName.Packages)
+        {
+            return AfterProbes(known, ended, afterHost is [] ? null : afterHost, now);
+        }
+
         if (known is null)
         {
             return null;

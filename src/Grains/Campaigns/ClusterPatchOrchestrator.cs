@@ -45,6 +45,8 @@ internal sealed partial class ClusterPatchOrchestrator(
 
     private CampaignGroups Groups => field ??= new(Id, GrainFactory);
 
+    private CampaignProbes Probes => field ??= new(Id, GrainFactory);
+
     // Also for readers: a turn that hangs, or can't store, takes back nothing.
     private CampaignState Expired => HandOver.Expire(stored.State, lookedAt, clock.GetUtcNow());
 
@@ -84,6 +86,7 @@ internal sealed partial class ClusterPatchOrchestrator(
         var plan = stored.State.IsOver ? await Plan(order) : new(order, [], null, null);
         if (stored.State.IsOver)
         {
+            await Store(await Probes.Look(stored.State, clock.GetUtcNow())); // once queued, they mark their guests by themselves
             await Tell(); // what replaces an end that is not in history yet would have it lost, and the one before would be there as one that never ended
         }
 
@@ -95,7 +98,7 @@ internal sealed partial class ClusterPatchOrchestrator(
         }
 
         await Arm();
-        await Store(outcome.Value);
+        await Store(outcome.Value with { Probing = await GrainFactory.AreAllSilosUpgraded() ? new() : null });
         Log.Started(logger, this.GetPrimaryKeyString(), id, order.RequestedBy, plan.Nodes.Count);
         StartTimer(); // it runs now, whether or not history can be written
         await history.Keep(Id, stored.State, plan);
@@ -209,7 +212,7 @@ internal sealed partial class ClusterPatchOrchestrator(
     }
 
     // What happened waits in the state for as long as it is not in history, also after the end.
-    private bool HasMore => !stored.State.IsOver || stored.State.News.Count > 0;
+    private bool HasMore => !stored.State.IsOver || stored.State.News.Count > 0 || GuestProbes.Due(stored.State) is not null;
 
     private void StartTimer()
     {
@@ -287,7 +290,8 @@ internal sealed partial class ClusterPatchOrchestrator(
         }
 
         var now = clock.GetUtcNow();
-        var next = await WithEnds(stored.State, now);
+        var probesDue = GuestProbes.Due(stored.State);
+        var next = await WithEnds(await Probes.Look(stored.State, now), now);
         picture = await WithDuties(next, await Groups.Reserve(next, picture, now));
         for (CampaignState? last = null; !ReferenceEquals(last, next);)
         {
@@ -311,7 +315,7 @@ internal sealed partial class ClusterPatchOrchestrator(
 
         var work = CampaignMachine.Due(stored.State, picture, now);
         await Ask(picture, await IsUnasked(stored.State), now);
-        var ended = false;
+        var ended = GuestProbes.Due(stored.State) is { } round && round != probesDue; // it is stored now, so it can be asked for
         foreach (var one in work)
         {
             await Workers.Begin(stored.State, one, picture, now);

@@ -35,7 +35,8 @@ internal sealed partial class NodeGrain
 
         // In one write where it can go at once: whoever asked waits for it. Sent while its operation is opened: should that fail, whoever
         // asked is told that it is not known, and it is opened with the first word of its agent or with the next renewal.
-        await stored.Replace(cleared is null ? outcome.Value : AssignAtOnce(outcome.Value, entry), this);
+        var queued = await WithProbesOfGuests(outcome.Value, entry);
+        await stored.Replace(cleared is null ? queued : AssignAtOnce(queued, entry), this);
         var opening = Operation(entry.Job.Id).Open(entry.Operation);
         await SendDue(opened: entry.Job.Id, justCleared: cleared?.Job);
         await opening;
@@ -287,6 +288,7 @@ internal sealed partial class NodeGrain
         }
 
         await AfterProtection(entry, operation);
+        await DropProbesOfUnbegun(entry, report);
         if (OperationTarget.ChecksAfter(operation, clock.GetUtcNow()) is { } checks)
         {
             await Enqueue(checks); // first: once this one is closed, its end is no news any more

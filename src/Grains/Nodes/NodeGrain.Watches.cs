@@ -40,6 +40,11 @@ internal sealed partial class NodeGrain
             return job with { Protection = await ProbesOfRestart(entry.Operation) };
         }
 
+        if (job.Protection?.Look is { IsAfterRestart: true })
+        {
+            return await WithProbesBefore(entry);
+        }
+
         // An older agent would count all probes.
         if (job is PatchJob { Protection: null, RestartServices: not null } && Capability.Has(Latest.Report, Capability.ServiceRestarts)
             && await ProbesOfRestart(entry.Operation) is { } ofRestart)

@@ -15,6 +15,9 @@ public static class Capability
     /// <summary>Looking at a guest again after its update, and keeping its snapshot while it is worse.</summary>
     public const string Aftercare = "aftercare";
 
+    /// <summary>Probing a guest before and after the restart of its host.</summary>
+    public const string RestartProbes = "restart-probes";
+
     /// <summary>Remembering its rollbacks, and reporting them after every connect.</summary>
     public const string Rollbacks = "rollbacks";
 
@@ -58,7 +61,7 @@ public static class Capability
     public static IReadOnlyList<string> All { get; } =
     [
         Protection, Mail, TakeDown, Aftercare, Rollbacks, ServiceRestarts, Applications, ReleaseUpgrades, Rehearsals, UpgradeCheck,
-        Downloads, BackupRetention, PointRemoval, RestartChecks,
+        Downloads, BackupRetention, PointRemoval, RestartChecks, RestartProbes,
     ];
 
     /// <summary>True when the agent of an inventory can do something. Older agents say that in two flags.</summary>

@@ -46,4 +46,17 @@ public sealed record ProtectionOrder(Protection Policy, string Owner)
 /// <summary>A look at a guest some time after its update.</summary>
 /// <param name="Probes">The names of the probes in question.</param>
 /// <param name="IsWorse">True when these have failed; false for the second look after an update that has passed.</param>
-public sealed record LaterLook(IReadOnlyList<string> Probes, bool IsWorse);
+public sealed record LaterLook(IReadOnlyList<string> Probes, bool IsWorse)
+{
+    /// <summary>True for a look before the restart of the guest's host instead. It only reports all probes.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsBeforeRestart { get; init; }
+
+    /// <summary>True for the look after that restart. All probes count, and the guest may still be booting.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsAfterRestart { get; init; }
+
+    /// <summary>True for either of the two.</summary>
+    [JsonIgnore]
+    public bool IsAroundRestart => IsBeforeRestart || IsAfterRestart;
+}

@@ -248,6 +248,37 @@ public sealed class ProbeWatchTests
     }
 
     [Fact]
+    public void After_the_restart_of_its_host_a_service_that_waits_for_a_passphrase_is_named_first_and_at_once()
+    {
+        var before = Unit(id: "app.service", run: "old") + Old;
+        var (seconds, outcome) = AfterItsHost(before, _ => Unit("activating", id: "app.service") + Unit("activating") + Asks);
+        Assert.Equal(2, seconds);
+        Assert.StartsWith("unit shop.service: it waits for a password or passphrase", ProbeResult.Summary(outcome.Failed));
+    }
+
+    [Fact]
+    public void After_the_restart_of_its_host_a_service_that_was_not_enabled_is_missed_until_it_is_back()
+    {
+        var byHand = Old.Replace("enabled", "disabled", StringComparison.Ordinal);
+        var failed = AfterItsHost(byHand, _ => string.Empty).Outcome.Failed;
+        Assert.Equal("tcp port 8080: shop.service has not started, and may not be enabled", ProbeResult.Summary(failed));
+        Assert.Empty(AfterItsHost(Unit().Replace("enabled", "static", StringComparison.Ordinal), _ => string.Empty).Outcome.Failed);
+
+        var later = new ProtectionOrder(new(), "admin") { Before = Look(byHand).Probes, Look = new([failed[0].Name], IsWorse: true) };
+        Assert.NotEmpty(LaterVerdict.Of(later, Look(string.Empty)).Failed);
+        Assert.Empty(LaterVerdict.Of(later, Look(byHand)).Failed);
+    }
+
+    [Fact]
+    public void After_the_restart_of_its_host_a_service_that_waits_for_its_turn_is_not_blamed()
+    {
+        var booting = Unit("activating", id: "networking.service", type: "oneshot", remains: "yes") + Unit("inactive");
+        Assert.Equal((302, "well"), Summary(AfterItsHost(Old, seconds => seconds < 300 ? booting : Unit() + Port(8080))));
+        Assert.NotEmpty(AfterItsHost(Old, _ => booting).Outcome.Failed);
+        Assert.InRange(AfterItsHost(Old, _ => Unit("inactive")).Seconds, 50, 70);
+    }
+
+    [Fact]
     public void A_guest_that_is_worse_is_well_again_when_what_had_failed_has_run_for_a_while()
     {
         Assert.NotEmpty(Later([Shop], isWorse: true, Unit("failed", "exit-code")).Failed);
@@ -262,9 +293,18 @@ public sealed class ProbeWatchTests
     public void An_answer_that_is_cut_off_or_lacks_the_units_is_none(string output) =>
         Assert.Throws<StepException>(() => GuestLook.Parse(output, []));
 
-    private static (int Seconds, ProbeOutcome Outcome) Watch(string before, Func<int, string> life, Protection? policy = null, bool boots = false)
+    private static (int Seconds, ProbeOutcome Outcome) AfterItsHost(string before, Func<int, string> life)
     {
-        var watch = new ProbeWatch(Look(before).Probes, new(policy ?? new(), "admin"), boots);
+        var order = new ProtectionOrder(new(), "admin") { Look = new([], IsWorse: false) { IsAfterRestart = true } };
+        return Watch(new ProbeWatch(Look(before).Probes, order, boots: true), life);
+    }
+
+    private static (int Seconds, ProbeOutcome Outcome) Watch(
+        string before, Func<int, string> life, Protection? policy = null, bool boots = false) =>
+        Watch(new ProbeWatch(Look(before).Probes, new(policy ?? new(), "admin"), boots), life);
+
+    private static (int Seconds, ProbeOutcome Outcome) Watch(ProbeWatch watch, Func<int, string> life)
+    {
         for (var seconds = 2; seconds < 3600; seconds += 3)
         {
             if (watch.Take(Look(life(seconds)), TimeSpan.FromSeconds(seconds)) is { } outcome)

@@ -495,6 +495,16 @@ internal static partial class Stored
                 },
             ],
             CephFlags = ["noout"],
+            Probing = new()
+            {
+                Stage = ProbingStage.After,
+                Round = JobId.Parse("01M83HW1FS84TGPXTCYJ45S8GM"),
+                Node = Node,
+                Since = Noon,
+                Guests = [new(new(100), "web-server-01", "It is stopped.")],
+                FailedGroups = ["db"],
+                HaltsFor = "It is worse.",
+            },
             Votes = new(3, 2, 2),
             News =
             [

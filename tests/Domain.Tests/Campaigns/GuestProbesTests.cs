@@ -1,0 +1,116 @@
+using NannyOrleans.Domain.Campaigns;
+using NannyOrleans.Domain.Groups;
+using NannyOrleans.Domain.Operations;
+using NannyOrleans.Protocol.Inventories;
+using NannyOrleans.Protocol.Jobs;
+
+namespace NannyOrleans.Domain.Tests.Campaigns;
+
+/// <summary>When a campaign probes the guests that it stops, and what it makes of the results.</summary>
+public sealed class GuestProbesTests
+{
+    private static readonly ClusterPicture Home = Seen.Cluster(1, 1, 1)
+        .Answering("pve1", Seen.Guest(101).Barred(), Seen.Guest(102).Barred(), Seen.Guest(103, type: GuestType.Qemu).Barred());
+
+    private static readonly OperationRecord Pending = Some.Operation() with { CreatedAt = Some.Noon };
+    private static readonly OperationRecord Well = Pending with { Status = OperationStatus.Succeeded };
+    private static readonly OperationRecord Worse =
+        Pending with { Status = OperationStatus.Failed, Failure = new(JobCode.WorseAfterRestart, "Apache waits.") };
+
+    [Fact]
+    public void No_guest_leaves_before_the_probes_have_ended_or_their_time_is_over()
+    {
+        var campaign = Looked(Ready(), 0);
+        Assert.Equal((NodeStep.Ready, ProbingStage.Before), (campaign.Current!.Step, campaign.Probing!.Stage));
+        Assert.Equal(NodeStep.Ready, Looked(Taken(campaign, Pending, 2), 2).Current!.Step);
+
+        campaign = Looked(Taken(campaign, Pending, 3), 3);
+        Assert.Equal(NodeStep.Drain, campaign.Current!.Step);
+        Assert.All(campaign.Probing!.Guests, guest => Assert.Equal("The probes have not ended in time.", guest.Unprobed));
+        Assert.Null(GuestProbes.Due(campaign));
+    }
+
+    [Fact]
+    public void Old_probes_are_taken_again() =>
+        Assert.Equal(ProbingStage.Before, Looked(Taken(Looked(Ready(), 0), Well, 0), 20).Probing!.Stage);
+
+    [Fact]
+    public void A_campaign_of_the_release_before_probes_nothing() =>
+        Assert.Equal(NodeStep.Drain, Looked(Ready() with { Probing = null }, 0).Current!.Step);
+
+    [Fact]
+    public void Only_stopped_guests_are_judged_and_one_that_could_not_be_probed_is_named()
+    {
+        var campaign = Looked(Coming(), 0);
+        Assert.Equal([101], campaign.Probing!.Guests.Select(guest => guest.Vmid.Value));
+        Assert.Contains("It is not known whether all works in 102 guest-102. Too old.", campaign.News.Select(news => news.Text));
+        Assert.Equal(NodeStep.Settle, Looked(Taken(campaign, Pending, 5), 5).Nodes[0].Step);
+        Assert.Equal(NodeStep.Done, Looked(Taken(campaign, Pending, 12), 12).Nodes[0].Step);
+    }
+
+    [Theory]
+    [InlineData(null, CampaignStatus.Running)]
+    [InlineData(2, CampaignStatus.Running)]
+    [InlineData(1, CampaignStatus.Halted)]
+    public void A_guest_that_is_worse_is_named_and_halts_only_for_its_group(int? stopAfter, CampaignStatus status)
+    {
+        var campaign = Looked(Taken(Looked(Coming(), 0), Worse, 2, new Group("db") { StopAfterFailures = stopAfter }), 2);
+        Assert.Equal((status, "Worse after the restart: 101 guest-101."), (campaign.Status, campaign.Nodes[0].Note));
+        Assert.Contains("101 guest-101: Apache waits.", campaign.News.Select(news => news.Text));
+
+        var resumed = Looked(CampaignMachine.Resume(campaign, "admin", null, Some.Noon.AddMinutes(3)).Value!, 3);
+        Assert.Equal(NodeStep.Done, resumed.Nodes[0].Step);
+    }
+
+    [Fact]
+    public void Guests_are_judged_also_when_the_campaign_is_ended()
+    {
+        var campaign = Looked(CampaignMachine.Abort(Coming(), "admin", Some.Noon).Value!, 0);
+        Assert.True(campaign.IsOver);
+        Assert.NotNull(GuestProbes.Due(campaign));
+        Assert.EndsWith("Worse after the restart: 101 guest-101.", Taken(campaign, Worse, 1).Nodes[0].Note);
+    }
+
+    private static CampaignState Ready() => new()
+    {
+        Id = Some.Id(1),
+        Order = new(PatchMode.Apply, "admin"),
+        Votes = new(3, 2, 3),
+        Probing = new(),
+        Nodes =
+        [
+            new(Some.Pve1, NodeStep.Ready) { Since = Some.Noon.AddSeconds(-1), Deadline = Some.Noon.AddMinutes(30) },
+            new(Some.Pve2, NodeStep.Pending),
+        ],
+    };
+
+    private static CampaignState Coming()
+    {
+        var ready = Ready();
+        var guests = Home.Find(Some.Pve1)!.Guests!;
+        GuestMove[] moves = [.. guests.Select(guest => new GuestMove(guest.Vmid, guest.Type, guest.Name, GuestWay.Migrate, null, "."))];
+        return ready with
+        {
+            Nodes = [ready.Nodes[0] with { Step = NodeStep.GuestsHome, Rebooted = true, Guests = moves }, ready.Nodes[1]],
+            Probing = new()
+            {
+                Stage = ProbingStage.Away,
+                Round = Some.Id(2),
+                Node = Some.Pve1,
+                Guests = [new(new(101), "guest-101"), new(new(102), "guest-102", "Too old."), new(new(103), "guest-103")],
+            },
+        };
+    }
+
+    private static CampaignState Taken(CampaignState campaign, OperationRecord task, int minutes, params Group[] groups) =>
+        GuestProbes.Take(
+            campaign, [.. campaign.Probing!.Guests.Select(guest => new GuestProbe(guest, task, null) { Groups = groups })],
+            Some.Noon.AddMinutes(minutes));
+
+    private static CampaignState Looked(CampaignState campaign, int minutes)
+    {
+        var now = Some.Noon.AddMinutes(minutes);
+        var fresh = new ClusterPicture([.. Home.Nodes.Select(one => one with { At = now, TakeDownAt = now })]);
+        return CampaignMachine.Look(campaign, fresh, now, () => Some.Id(3));
+    }
+}
