@@ -781,6 +781,7 @@ fail() {
     # Unless it reads this, the agent takes a stopped run for one that has changed the guest, and keeps its snapshot.
     effect_member=
     if [ "$1" = stopped ] && [ -z "$may_have_changed" ] && [ "${effect:-nothing}" = nothing ]; then effect_member='"effect":"nothing",'; fi
+    [ -z "${is_half_done:-}" ] || effect_member='"effect":"broken",'
     # What broke because we were told to stop is not what went wrong.
     if [ -n "$stopping" ] && [ -n "$may_have_changed" ]; then
         set -- stopped 'Told to stop. Something may have been installed before that. Check for updates to see what is left.' 143

@@ -6,8 +6,18 @@
 
 databases='postgres|postgresql|postmaster|postgis|timescaledb|mysqld?|mariadbd?|mongod?|mongodb|(redis|valkey|keydb)(-server)?|memcached'
 databases=$databases'|influxd|influxdb|clickhouse.*|elasticsearch|opensearch|couchdb|cassandra|etcd|rabbitmq|sqlservr'
+databases=$databases'|vault|openbao|bao' # a restart seals them
 database_ports='1433|2379|3306|5432|5672|5984|6379|8086|9042|9200|11211|27017'
 proxies='nginx|openresty|angie|haproxy|httpd|apache2|lighttpd|varnishd?'
+
+# is_never_restarted NAME: by the name of its service. NANNY_NEVER_RESTART is as in services.sh.
+is_never_restarted() {
+    for never in $(printf %s "${NANNY_NEVER_RESTART:-}" | tr , ' '); do
+        # shellcheck disable=SC2254 # it is a glob
+        case ${1#*/} in ${never%.service}) return 0 ;; esac
+    done
+    return 1
+}
 
 # Prints network and address for the containers of the service that was read last.
 addresses_now() {
@@ -67,7 +77,7 @@ note_new_addresses() {
     while read -r neighbour container relation <&5; do
         case $(kind_of "$container"):$relation:$own_kind in
             database:depends:*)
-                warn "$name has a new address. $neighbour depends on it, and was not restarted, since it is a database."
+                warn "$name has a new address. $neighbour depends on it, and was not restarted, since it is a database or a vault."
                 continue
                 ;;
             database:*) continue ;;
@@ -76,6 +86,10 @@ note_new_addresses() {
             port:none:port | port:none:other) sign=port ;;
             *) continue ;;
         esac
+        if is_never_restarted "$neighbour"; then
+            warn "$neighbour may have the old address of $name. It was not restarted, since your settings say so. Restart it yourself."
+            continue
+        fi
         printf '%s\t%s\t%s\n' "$neighbour" "$name" "$sign" >>"$work/misled"
     done 5<"$work/neighbours"
 
@@ -104,6 +118,7 @@ list_neighbours() {
 
 # Ends the update of a project. A restart can change an address too, so proxies come last. Addresses only go down, so this comes to an end.
 settle_project() {
+    [ -n "$failure" ] || is_half_done=
     wait_for_services
     : >"$work/restarted"
     while [ -s "$work/misled" ]; do

@@ -164,6 +164,7 @@ install_services() {
     is_installing=1
     last_project=
     migrated_project=
+    is_half_done= # from the start of a job until the services of its project have their new containers
     while IFS=$tab read -r next next_role <&4; do
         take_service "$next"
         if is_related shares '' "$work/made"; then
@@ -188,6 +189,7 @@ install_services() {
         fi
     done 4<"$work/order"
     settle_project
+    [ -z "$is_half_done" ] || effect=broken # old code may run on what a job has converted
     rm -f "$state/begun"
 
     # What was not tried has not failed, and is not to be held.
@@ -259,6 +261,7 @@ make_service() {
     printf '%s\n' "$name" >>"$work/made"
     if [ "$loan" = job ]; then
         migrated_project=$project
+        is_half_done=1
         if [ "$made" -ne 0 ] || ! complete_job; then
             return_tag job
             return
@@ -298,15 +301,24 @@ return_tag() {
 
 # A container that has the network or the processes of this service loses them, so it is restarted after it.
 restart_service() {
+    list_containers "$work/now"
+    awk -F '\t' -v name="$name" "$container_fields"'
+        !container() || (status != "running" && status != "restarting") { next }
+        part == "own" { if (item == name) { print id, item; is_own["container:" id] = is_own["container:" own_name] = 1 }; next }
+        { for (i = split(namespaces, word, " "); i > 0; i--) if (word[i] in is_own) { print id, item; next } }' \
+        part=own "$work/now" part=bound "$work/now" >"$work/restarting"
+    need_room
+    restarting=
+    while read -r restarted_id restarted_item; do
+        if is_never_restarted "$restarted_item"; then
+            warn "$name needs a restart after this update. Your settings forbid a restart of $restarted_item. Restart it yourself."
+            return 1
+        fi
+        restarting="$restarting $restarted_id"
+    done <"$work/restarting"
+    [ -n "$restarting" ] || return 1 # somebody has stopped it
     printf 'nanny-patch: restarting %s\n' "$name" >&2
     remember_addresses
-    list_containers "$work/now"
-    restarting=$(awk -F '\t' -v name="$name" "$container_fields"'
-        !container() || (status != "running" && status != "restarting") { next }
-        part == "own" { if (item == name) { print id; is_own["container:" id] = is_own["container:" own_name] = 1 }; next }
-        { for (i = split(namespaces, word, " "); i > 0; i--) if (word[i] in is_own) { print id; next } }' \
-        part=own "$work/now" part=bound "$work/now")
-    [ -n "$restarting" ] || return 1 # somebody has stopped it
     # shellcheck disable=SC2086 # ids
     if logged wait timeout 900 docker restart $restarting; then
         watch_service

@@ -9,7 +9,7 @@ public sealed partial class ComposeTests
     private const string Migrate = "compose:shop/migrate";
 
     // Files are named after a service: "exit" has a job's code, "address" its address, "next" that of its next start, "kind" what it runs.
-    // It kills the script at the call that the file "kill" names.
+    // "refuse" fails its start. It kills the script at the call that the file "kill" names.
     private const string ProjectDocker = """
         #!/bin/sh
         cd "${0%/*}"; echo "$*" >>calls; for last; do :; done
@@ -31,6 +31,7 @@ public sealed partial class ComposeTests
             compose*--hash*) sed -n 's/^  \([a-z]*\):$/\1 same/p' rendered ;;
             compose*config*) cat rendered ;;
             compose*' up '* | restart*)
+                [ ! -e "refuse.$service" ] || exit 1
                 [ ! -e "next.$service" ] || mv "next.$service" "address.$service"
                 [ ! -e "exit.$service" ] || mv "exit.$service" "code.$service"
                 [ "$1" = compose ] || exit 0
@@ -76,6 +77,17 @@ public sealed partial class ComposeTests
         Assert.EndsWith("exit code 3. Its last lines: no such column", (string?)document["error"]!["message"]);
         Assert.Equal("up migrate", Starts());
         Assert.Equal(failed, Names(document["failed"]));
+    }
+
+    [Fact]
+    public async Task A_service_that_keeps_its_old_container_after_its_job_is_broken()
+    {
+        BeginWithJob("shop:1");
+        Write("refuse.web", "");
+
+        var document = await Run(Quickly);
+
+        Assert.Equal("compose-failed broken", $"{Code(document)} {document["effect"]}");
     }
 
     [Fact]
@@ -171,12 +183,29 @@ public sealed partial class ComposeTests
         AddService("far", "tool:current", kind: "program nginx", network: "other");
         AddService("idle", "tool:current", "exited", kind: "program nginx");
         AddService("quiet", "tool:current");
+        AddService("safe", "tool:current", needs: Needs("web"), kind: "program openbao/openbao:2");
 
         var document = await Run(Quickly);
 
         Assert.Null(Code(document));
         Assert.Equal("up web, restart client, restart door, restart proxy", Starts());
         Assert.Contains($"compose:shop/proxy was restarted, since {Web} has a new address.", $"{document["warnings"]}");
+    }
+
+    [Theory]
+    [InlineData("*", "up web")]
+    [InlineData("db,pro*", "up web, restart client")]
+    [InlineData("client", "up web, restart proxy")]
+    public async Task A_service_that_is_never_restarted_gets_a_warning(string never, string starts)
+    {
+        BeginWithProxy("10.0.0.2");
+        AddService("client", "tool:current", needs: Needs("web") + "        restart: true\n");
+
+        var document = await Run($"{Quickly} NANNY_NEVER_RESTART='{never}'");
+
+        Assert.Null(Code(document));
+        Assert.Equal(starts, Starts());
+        Assert.Contains("Restart it yourself.", $"{document["warnings"]}");
     }
 
     [Fact]

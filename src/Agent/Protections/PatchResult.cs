@@ -42,7 +42,9 @@ internal static class PatchResult
         // The script of an image or application says what it has done in a document. Without one it may have stopped anywhere.
         var isOfApplications = job.HasStages || job.Applications is not null;
         var hasRun = report.Code is JobCode.Killed or JobCode.Timeout or JobCode.ScriptFailed;
-        if (effect is PatchEffect.Tried && isOfApplications && hasRun && Member(report, "error") is null)
+        var wasKilledForCancel = report.Outcome is JobOutcome.Cancelled && effect is PatchEffect.Changed && SaidEffect(report) is null;
+        var isCutOff = wasKilledForCancel || (effect is PatchEffect.Tried && hasRun);
+        if (isOfApplications && isCutOff && Member(report, "error") is null)
         {
             return PatchEffect.Broken;
         }

@@ -116,6 +116,16 @@ public sealed class ServiceFailureTests
         Assert.Equal(sequel, $"{UpdateVerdict.Decide(Saved, PatchResult.Of(Job, report), report.Outcome, keepsEarlier: false)}");
     }
 
+    [Theory]
+    [InlineData("", "Broken")]
+    [InlineData("""{"effect":"changed","error":{"code":"stopped"}}""", "Changed")]
+    public void An_applications_script_that_a_cancel_has_killed_has_broken_it(string output, string effect)
+    {
+        var report = new JobReport(Job.Id, JobOutcome.Cancelled, null) { StartedAt = DateTimeOffset.UnixEpoch, StandardOutput = output };
+
+        Assert.Equal(effect, $"{PatchResult.Of(Job with { HasStages = true }, report)}");
+    }
+
     private static (Evidence Evidence, PostUpdateAction Sequel) Judge(string members, bool isDown)
     {
         var failures = ServiceFailures.Read($"{{{members}}}");
