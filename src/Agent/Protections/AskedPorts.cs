@@ -20,7 +20,7 @@ internal static class AskedPorts
         "ssh", "dropbear", "mysql", "mariadb", "proxysql", "postgres", "postmaster", "pgbouncer", "redis", "valkey", "keydb", "memcached",
         "mongo", "master", "smtpd", "exim", "sendmail", "dovecot", "slapd", "smbd", "rpc", "mosquitto", "php-fpm", "php-cgi", "vsftpd",
         "proftpd", "pure-ftpd", "inetd", "xinetd", "systemd", "p910nd", "ser2net", "socat", "stunnel", "openvpn", "Xvnc", "Xtigervnc",
-        "xrdp", "docker", "conmon", "rootless", "pasta", "slirp4netns", "aardvark-dns",
+        "xrdp", "dockerd", "docker-proxy", "conmon", "rootless", "pasta", "slirp4netns", "aardvark-dns",
     ];
 
     /// <summary>True when nothing speaks against a request to it.</summary>

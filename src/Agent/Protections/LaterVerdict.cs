@@ -11,7 +11,7 @@ internal static class LaterVerdict
         var before = order.Before ?? [];
         var asked = order.Look!;
         var steadyAfter = order.Policy.LookAgainAfter();
-        var findings = new ProbeFindings(before, look, booted: false, steadyAfter).All();
+        var findings = new ProbeFindings(before, look, booted: false, steadyAfter) { Ignored = order.Policy.Ignore ?? [] }.All();
         if (findings is [{ Probe.Name: ProbeResult.Guest } silent])
         {
             return ProbeOutcome.Of([silent with { Weight = Weight.Doubt }]); // somebody may be restarting it
@@ -19,6 +19,12 @@ internal static class LaterVerdict
 
         findings.RemoveAll(finding => !IsInQuestion(finding.Probe.Name, order) || order.Policy.Ignores(finding.Probe.Name));
         findings.RemoveAll(finding => WasDeleted(finding.Probe));
+        if (!findings.Exists(finding => finding.Weight is Weight.Evidence && !IsOfSite(finding)))
+        {
+            // It has answered after the update. What is behind it may be another machine, which has its own update now.
+            findings = findings.ConvertAll(finding => finding.Weight is Weight.Evidence ? finding with { Weight = Weight.Doubt } : finding);
+        }
+
         findings.AddRange(asked.Probes.Select(name => OfStart(name, order, look)).OfType<Finding>());
         if (asked.Probes.FirstOrDefault(name => name is UpdateVerdict.Application or UpdateVerdict.Upgrade) is { } broken)
         {
@@ -43,6 +49,9 @@ internal static class LaterVerdict
 
         return ProbeOutcome.Of(findings);
     }
+
+    private static bool IsOfSite(Finding finding) =>
+        ProbeFindings.IsOfAnswer(finding.Probe) && finding.Probe.Name is not ProbeResult.NameServer;
 
     // A service that would not start was left running. Only a new start shows that it can; a person may also stop it for good.
     private static Finding? OfStart(string name, ProtectionOrder order, GuestLook look)

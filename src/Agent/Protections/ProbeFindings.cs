@@ -45,6 +45,9 @@ internal sealed class ProbeFindings(IReadOnlyList<ProbeResult> before, GuestLook
     /// <summary>True when the guest's processes work as they do while a program starts or converts its data.</summary>
     public bool IsBusy { get; init; }
 
+    /// <summary>The names of the probes that do not count. They say nothing about another one either.</summary>
+    public IReadOnlyList<string> Ignored { get; init; } = [];
+
     /// <summary>Lists what is worse. What failed before is not.</summary>
     public List<Finding> All()
     {
@@ -54,7 +57,7 @@ internal sealed class ProbeFindings(IReadOnlyList<ProbeResult> before, GuestLook
         }
 
         var findings = new List<Finding>();
-        foreach (var name in present.Keys.Union(earlier.Keys))
+        foreach (var name in present.Keys.Union(earlier.Keys).Except(Ignored))
         {
             if (Of(name) is { } finding)
             {
@@ -118,7 +121,8 @@ internal sealed class ProbeFindings(IReadOnlyList<ProbeResult> before, GuestLook
             return answer;
         }
 
-        if (look.Units.Values.Any(unit => unit.AsksForPassword && earlier.GetValueOrDefault(unit.Name)?.Problem is null))
+        var units = look.Units.Values.Where(unit => !Ignored.Contains(unit.Name)).ToList();
+        if (units.Exists(unit => unit.AsksForPassword && earlier.GetValueOrDefault(unit.Name)?.Problem is null))
         {
             return answer with { Weight = Weight.Password };
         }
@@ -134,7 +138,7 @@ internal sealed class ProbeFindings(IReadOnlyList<ProbeResult> before, GuestLook
         }
 
         var isClosedInside = AnswerProbes.IsAnswer(answer.Probe) && AnswerProbes.IsClosedInside(earlier[answer.Probe.Name], look);
-        if (IsBusy || isClosedInside || look.Units.Values.Any(IsStartingAnew))
+        if (IsBusy || isClosedInside || units.Exists(IsStartingAnew))
         {
             return answer with { Weight = Weight.Starting };
         }

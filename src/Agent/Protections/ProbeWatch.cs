@@ -41,13 +41,15 @@ internal sealed class ProbeWatch(
     private TimeSpan triesBegan;
     private TimeSpan? lastFailure;
     private string? runsAtTheEnd;
+    private bool startsBeyondItsTime;
 
     /// <summary>Takes a look, and the time since the update's end. Null when another look is needed.</summary>
     public ProbeOutcome? Take(GuestLook look, TimeSpan elapsed)
     {
         var isBusy = look.Load?.IsBusySince(lastLoad) is true;
         lastLoad = look.Load;
-        var findings = new ProbeFindings(DroppedUnits.Without(before, dropped), look, boots, SteadyAfter) { IsBusy = isBusy }.All();
+        var expected = DroppedUnits.Without(before, dropped);
+        var findings = new ProbeFindings(expected, look, boots, SteadyAfter) { IsBusy = isBusy, Ignored = policy.Ignore ?? [] }.All();
         findings = WithChangingAnswers(findings, look);
         findings.AddRange(DroppedUnits.Missed(before, dropped, look));
         var isAfterRestart = order.Look is { IsAfterRestart: true };
@@ -79,6 +81,7 @@ internal sealed class ProbeWatch(
             return null;
         }
 
+        startsBeyondItsTime |= findings.Exists(finding => finding.Weight is Weight.Starting);
         var isOnlyUnsteady = findings.TrueForAll(finding => finding.Weight is Weight.Unsteady);
         if (!isOnlyUnsteady)
         {
@@ -102,8 +105,16 @@ internal sealed class ProbeWatch(
             }
         }
 
+        // The last look may have fallen into a pause of that start.
+        if (startsBeyondItsTime && findings.TrueForAll(finding => finding.Weight is Weight.Doubt || IsBadAnswer(finding)))
+        {
+            findings = findings.ConvertAll(finding => IsBadAnswer(finding) ? finding with { Weight = Weight.Starting } : finding);
+        }
+
         return ProbeOutcome.Of(findings);
     }
+
+    private static bool IsBadAnswer(Finding finding) => finding.Weight is Weight.Evidence && ProbeFindings.IsOfAnswer(finding.Probe);
 
     // A site that fails, answers and fails again may have done so before: the first look was too short to see that.
     private List<Finding> WithChangingAnswers(List<Finding> findings, GuestLook look)

@@ -31,9 +31,17 @@ internal sealed class Prober(Host host, PveGuest? guest, ProtectionOrder order, 
         {
             GuestType? type = null;
             GuestProcess? process = null;
+            var addresses = Routable(order.Address);
             if (guest is not null)
             {
-                type = (await guest.Read()).Type;
+                var file = await guest.Read();
+                type = file.Type;
+                if (type is GuestType.Qemu)
+                {
+                    addresses = Array.FindAll(
+                        Routable(VmAddress.Of(order, before)), address => VmAddress.MayBeOfVm(host, address, file.Conf.Networks));
+                }
+
                 process = await guest.Process();
             }
 
@@ -42,16 +50,21 @@ internal sealed class Prober(Host host, PveGuest? guest, ProtectionOrder order, 
                 throw new StepException(process.Status is GuestStatus.Stopped ? Stopped : Unknown);
             }
 
-            var network = Network(type, process?.First?.Pid);
+            var network = Network(type, process?.First?.Pid, addresses);
             var inside = GuestLook.Of(new ProbeResult(ProbeResult.Guest));
             if (!order.FromOutside)
             {
                 inside = await Inside(type);
             }
 
+            if (type is GuestType.Qemu && before is null && addresses is [var ofVm])
+            {
+                inside = inside with { Probes = VmAddress.Noted(inside.Probes, ofVm) };
+            }
+
             var overNetwork = configured.Where(probe => probe.Command is null);
-            var results = await Task.WhenAll(
-                overNetwork.Select(probe => network.Run(probe, stopping)).Append(Answers(type, process?.First?.Pid, inside, before)));
+            var answers = Answers(process?.First?.Pid, type is GuestType.Qemu ? addresses : null, inside, before);
+            var results = await Task.WhenAll(overNetwork.Select(probe => network.Run(probe, stopping)).Append(answers));
             return inside with { Probes = [.. inside.Probes, .. results.SelectMany(some => some)] };
         }
         catch (StepException failure)
@@ -122,17 +135,17 @@ internal sealed class Prober(Host host, PveGuest? guest, ProtectionOrder order, 
         return RestartObstacles.Of(await RunInside(type, RestartObstacles.Command(check, type is GuestType.Lxc), seconds: 180));
     }
 
-    private NetworkProbes Network(GuestType? type, int? firstProcess)
+    private static NetworkProbes Network(GuestType? type, int? firstProcess, IPAddress[] addresses)
     {
         if (type is GuestType.Qemu)
         {
-            return new NetworkProbes(OwnAddresses(), null);
+            return new NetworkProbes(addresses, null);
         }
 
-        return new NetworkProbes([IPAddress.Loopback, IPAddress.IPv6Loopback, .. OwnAddresses()], firstProcess);
+        return new NetworkProbes([IPAddress.Loopback, IPAddress.IPv6Loopback, .. addresses], firstProcess);
     }
 
-    private async Task<ProbeResult[]> Answers(GuestType? type, int? firstProcess, GuestLook inside, IReadOnlyList<ProbeResult>? before)
+    private async Task<ProbeResult[]> Answers(int? firstProcess, IPAddress[]? ofVm, GuestLook inside, IReadOnlyList<ProbeResult>? before)
     {
         // Only units count then, so nothing is sent.
         if (order.OnlyRestartedServices)
@@ -140,13 +153,11 @@ internal sealed class Prober(Host host, PveGuest? guest, ProtectionOrder order, 
             return [];
         }
 
-        var answers = type is GuestType.Qemu
-            ? new AnswerProbes(order.Policy, null, OwnAddresses(), stopping)
-            : new AnswerProbes(order.Policy, firstProcess, null, stopping);
+        var answers = new AnswerProbes(order.Policy, ofVm is null ? firstProcess : null, ofVm, stopping);
         return before is null ? await answers.First(inside) : await answers.Again(inside, before);
     }
 
-    private IPAddress[] OwnAddresses() => IPAddress.TryParse(order.Address, out var own) && IsRoutable(own) ? [own] : [];
+    private static IPAddress[] Routable(string? text) => IPAddress.TryParse(text, out var address) && IsRoutable(address) ? [address] : [];
 
     // A VM says its address itself, and must not send its host to the host's own services.
     private static bool IsRoutable(IPAddress address) =>

@@ -49,6 +49,10 @@ public static partial class Suspects
         return new(NamesOf(suspects), suspects.Length < items.Length ? why : null);
     }
 
+    /// <summary>An update whose probes had passed, with those that a later look has found failing. Its suspects come from them.</summary>
+    public static OperationRecord WithLateFailure(OperationRecord update, Evidence look) =>
+        update with { Evidence = (update.Evidence ?? new()) with { Failed = look.StillFailing } };
+
     /// <summary>Names the packages of an update that are security updates, also those that it has failed to install.</summary>
     public static IEnumerable<string> SecurityFixesOf(OperationRecord update) =>
         ItemsOf(update).Where(item => item.Security).Select(item => item.Name);

@@ -29,6 +29,9 @@ public sealed class AnswerProbesTests
     [InlineData("nginx", 25, false)]
     [InlineData("php-fpm8.2", 9000, false)]
     [InlineData("java", 8005, false)]
+    [InlineData("docker-init", 80, true)]
+    [InlineData("docker-entrypoi", 8080, true)]
+    [InlineData("dockerd", 8080, false)]
     [InlineData("docker-proxy", 8080, false)] // nobody knows what is behind it
     public void Only_a_port_with_a_sign_of_a_web_server_and_none_of_another_is_asked(string program, int port, bool isAsked) =>
         Assert.Equal(isAsked, AskedPorts.LooksLikeSite(new("tcp", IPAddress.Any, port, program)));

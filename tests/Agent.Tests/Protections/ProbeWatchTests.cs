@@ -208,6 +208,28 @@ public sealed class ProbeWatchTests
         Assert.Equal("well", Verdict(Watch(Old + Site, now => Old + Load(now, now / 6 * 300) + (now < 400 ? BadSite : Site)).Outcome));
 
     [Fact]
+    public void A_start_that_has_used_up_its_time_is_unclear_also_when_the_last_look_falls_into_a_pause() =>
+        Assert.Equal("doubt", Verdict(Watch(Old + Site, now => Old + Load(now, Math.Min(now, 650) * 50) + BadSite).Outcome));
+
+    [Fact]
+    public void An_ignored_unit_neither_blames_nor_excuses_a_site()
+    {
+        var policy = new Protection { Ignore = ["unit other.service"] };
+        var before = Old + Unit(id: "other.service", run: "old") + Site;
+        var failed = Old + Unit("failed", id: "other.service");
+        Assert.Equal("well", Verdict(Watch(before, now => failed + Load(now, now * 50) + (now < 300 ? BadSite : Site), policy).Outcome));
+        Assert.Equal("evidence", Verdict(Watch(before, _ => Old + Unit("activating", id: "other.service") + BadSite, policy).Outcome));
+    }
+
+    [Fact]
+    public void In_the_second_round_a_site_blames_the_update_only_beside_other_evidence()
+    {
+        var order = new ProtectionOrder(new(), "admin") { Before = Look(Old + Site).Probes, Look = new([Shop], IsWorse: false) };
+        Assert.Equal("doubt", Verdict(LaterVerdict.Of(order, Look(Old + BadSite))));
+        Assert.Equal("evidence", Verdict(LaterVerdict.Of(order, Look(Unit("failed") + BadSite))));
+    }
+
+    [Fact]
     public void A_busy_guest_does_not_excuse_a_failed_service() =>
         Assert.Equal((59, "evidence"), Summary(Watch(Old + Site, now => Unit("failed") + Load(now, now * 100) + BadSite)));
 

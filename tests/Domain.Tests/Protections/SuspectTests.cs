@@ -41,6 +41,13 @@ public sealed class SuspectTests
         Assert.Equal("nginx php8.4-fpm", Held(Undone(BadGateway, Nginx, Php)));
     }
 
+    [Fact]
+    public void A_failure_in_the_second_round_has_suspects_too()
+    {
+        var passed = Undone(BadGateway, Nginx, Php) with { Evidence = new() { Before = Before, Failed = [] } };
+        Assert.Equal("nginx", Held(Suspects.WithLateFailure(passed, new() { StillFailing = [new("tcp port 80", "gone")] })));
+    }
+
     [Theory]
     [InlineData("name server", "dnsmasq-base")]
     [InlineData("tcp port 80", "nginx")]
