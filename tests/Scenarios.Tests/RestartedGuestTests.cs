@@ -28,7 +28,7 @@ public sealed class RestartedGuestTests : IAsyncLifetime
     {
         fleet = await InProcessFleet.Start();
         fleet.Capabilities = [Capability.Protection, Capability.Aftercare, Capability.RestartProbes];
-        await fleet.AddCluster(1, Guest("web"), Guest("db"));
+        await fleet.AddCluster(1, Guest("web"), Guest("db") with { OnBoot = false, HaManaged = false });
         fleet.Watches = true;
         fleet.Probes = (_, job) => job is LookAgain ? new() { StillFailing = failing } : null;
         fleet.Agents[0].Instead = Play;
@@ -64,6 +64,8 @@ public sealed class RestartedGuestTests : IAsyncLifetime
         var restart = OperationTarget.Of(await fleet.Machine("pve1")).Value!.Reboot(fleet.NewId(), null, 900, 0, "admin", fleet.Now);
         Assert.Null((await fleet.Grains.Queue(restart)).Refusal);
         await AssertOnlyWebIsWorse();
+        var ended = await fleet.Grains.GetGrain<IOperationGrain>(restart.Job.Id.Value).Get();
+        Assert.Matches(@"stay stopped after the restart: \d+ db\.", ended!.Warning);
     }
 
     private async Task AssertOnlyWebIsWorse()

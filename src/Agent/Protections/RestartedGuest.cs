@@ -109,8 +109,15 @@ internal sealed class RestartedGuest(Host host, PveGuest? guest, Prober prober, 
         }
 
         Begin(progress);
-        var problem = place is { HaManaged: false, Conf.OnBoot: false } ? $"{Prober.Stopped}, and Start at boot is off" : Prober.Stopped;
-        End(before, new([new(ProbeResult.Guest, problem)], null, []));
+
+        // That is its owner's setting. A rolling update starts each guest again that it has stopped.
+        if (place is { HaManaged: false, Conf.OnBoot: false } && entry.Received.Job.Campaign is null)
+        {
+            entry.Finish(JobOutcome.Succeeded, null, warning: "It was not probed. It stays stopped, since Start at boot is off.");
+            return false;
+        }
+
+        End(before, new([new(ProbeResult.Guest, Prober.Stopped)], null, []));
         return false;
     }
 

@@ -28,6 +28,21 @@ public static class HeldRestarts
     public static OutboxEntry? Find(NodeState node, JobId job) =>
         NodeMachine.Find(node, job) is { IsHeld: true } held && !NodeMachine.IsCancelledUnsent(held) ? held : null;
 
+    /// <summary>
+    /// For a node whose agent is offline: ends a host's restart as too late if it only waits for the probes of its guests. It would
+    /// otherwise begin whenever that agent returns.
+    /// </summary>
+    public static NodeState ExpireBehindProbes(NodeState node, DateTimeOffset now)
+    {
+        var withoutProbes = node with { Outbox = [.. node.Outbox.Where(entry => entry.Job.Protection?.Look?.IsBeforeRestart is not true)] };
+        if (AtItsTurn(withoutProbes) is not { Job: RebootHost } restart || IsAtItsTurn(node, restart) || !(restart.Job.StartBy < now))
+        {
+            return node;
+        }
+
+        return NodeMachine.Replace(node, restart with { IsHeld = false, CancelRequested = true });
+    }
+
     /// <summary>Lets one go whose turn it is. Any other stays as it is.</summary>
     /// <param name="node">The node.</param>
     /// <param name="job">The restart.</param>

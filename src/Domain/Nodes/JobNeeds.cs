@@ -29,6 +29,8 @@ public static class JobNeeds
         new(Capability.Mail, "mail", JobCode.NoProtection, job => job is MailRoot),
         new(Capability.Aftercare, "probes some time after an update", JobCode.UnsupportedJob,
             job => job is SettleSnapshots || job.Protection?.Look is not null),
+        new(Capability.AnswerProbes, "the probes of sites, name servers and forwarding", JobCode.UnsupportedJob,
+            job => job.Protection?.Look?.Probes.Any(IsOfAnswer) is true),
 
         // An update with this option is installed all the same, and says that the services were not restarted.
         new(Capability.ServiceRestarts, "a restart of services", JobCode.UnsupportedJob,
@@ -48,6 +50,11 @@ public static class JobNeeds
 
     /// <summary>True for an update with a command before or after it.</summary>
     public static bool HasCommands(Job job) => job is PatchJob and not PatchJob { CommandBefore: null, CommandAfter: null };
+
+    // An older agent would take such a probe for one that a person has deleted, and the guest for well.
+    private static bool IsOfAnswer(string probe) =>
+        probe is ProbeResult.NameServer or "IPv4 forwarding" or "IPv6 forwarding"
+        || probe.StartsWith(ProbeResult.Site, StringComparison.Ordinal);
 
     // An older agent would remove all but three.
     private static bool KeepsMoreBackups(Job job) =>

@@ -3,6 +3,7 @@ using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Targets;
 using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Protocol.Protections;
 
@@ -15,6 +16,19 @@ namespace NannyOrleans.Domain.Protections;
 public sealed record RestartProbes(JobId Cause, NodeName Host, string RequestedBy)
 {
     private const int Seconds = 3600;
+
+    /// <summary>Names the running guests that Proxmox VE does not start after a restart of their host; null when there is none.</summary>
+    public static string? StayStopped(IEnumerable<GuestSeen> guests)
+    {
+        var stopped = guests.Where(guest => guest is { Status: GuestStatus.Running, OnBoot: false, HaManaged: false }).ToArray();
+        if (stopped is [])
+        {
+            return null;
+        }
+
+        var names = string.Join(", ", stopped.Select(guest => $"{guest.Vmid} {guest.Name}"));
+        return $"Start at boot is off for these guests, so they stay stopped after the restart: {names}. Start them yourself.";
+    }
 
     /// <summary>The id of the probes before.</summary>
     public JobId IdBefore(Vmid guest) => Cause.Derive($"probes before {guest}");

@@ -117,6 +117,11 @@ internal sealed partial class NodeGrain
 
     public async Task EndOverdue()
     {
+        if (Online is null)
+        {
+            await stored.Replace(HeldRestarts.ExpireBehindProbes(stored.State, clock.GetUtcNow()), this);
+        }
+
         await EndCancelled(); // also those that came too late while nobody was there to be sent anything
         foreach (var (entry, waited) in NodeMachine.Overdue(stored.State, Online is not null, clock.GetUtcNow()).ToArray())
         {
@@ -260,6 +265,7 @@ internal sealed partial class NodeGrain
         using var scope = OperationScope.Begin(logger, entry.Operation);
         using var reported = Traces.Reported(entry, report);
         await HoldRolledBack(entry, report);
+        report = WithStoppedGuests(entry, report);
         var operation = await Operation(report.Id).Report(report);
         if (operation is null)
         {

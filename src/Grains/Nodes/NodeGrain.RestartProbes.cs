@@ -44,7 +44,24 @@ internal sealed partial class NodeGrain
             }
         }
 
+        var warned = added.Operation with { Warning = RestartProbes.StayStopped(Latest.Report?.Guests ?? []) };
+        if (warned.Warning is not null)
+        {
+            node = NodeMachine.Replace(node, added with { Operation = warned });
+        }
+
         return probes.Around(node, before, after);
+    }
+
+    // Afterwards nobody knows which guests ran.
+    private static JobReport WithStoppedGuests(OutboxEntry entry, JobReport report)
+    {
+        if (entry is not { Job: RebootHost, Operation.Warning: { } stopped } || report.Outcome is not JobOutcome.Succeeded)
+        {
+            return report;
+        }
+
+        return report with { Warning = report.Warning is null ? stopped : $"{report.Warning.TrimEnd('.')}. {stopped}" };
     }
 
     private async Task DropProbesOfUnbegun(OutboxEntry entry, JobReport end)

@@ -18,6 +18,9 @@ public static class Capability
     /// <summary>Probing a guest before and after the restart of its host.</summary>
     public const string RestartProbes = "restart-probes";
 
+    /// <summary>Probing sites, name servers and forwarding.</summary>
+    public const string AnswerProbes = "answer-probes";
+
     /// <summary>Remembering its rollbacks, and reporting them after every connect.</summary>
     public const string Rollbacks = "rollbacks";
 
@@ -61,7 +64,7 @@ public static class Capability
     public static IReadOnlyList<string> All { get; } =
     [
         Protection, Mail, TakeDown, Aftercare, Rollbacks, ServiceRestarts, Applications, ReleaseUpgrades, Rehearsals, UpgradeCheck,
-        Downloads, BackupRetention, PointRemoval, RestartChecks, RestartProbes,
+        Downloads, BackupRetention, PointRemoval, RestartChecks, RestartProbes, AnswerProbes,
     ];
 
     /// <summary>True when the agent of an inventory can do something. Older agents say that in two flags.</summary>

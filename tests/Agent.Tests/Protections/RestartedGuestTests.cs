@@ -14,6 +14,7 @@ public sealed class RestartedGuestTests : IDisposable
 
     private readonly LabHost host = new();
     private Action whileWaiting = () => Assert.Fail("It has waited.");
+    private JobId? campaign;
 
     public RestartedGuestTests()
     {
@@ -41,11 +42,16 @@ public sealed class RestartedGuestTests : IDisposable
     }
 
     [Fact]
-    public async Task A_container_that_nothing_starts_is_worse_at_once()
+    public async Task A_container_without_start_at_boot_is_worse_only_where_a_rolling_update_should_have_started_it()
     {
         var before = await Before();
         host.Runs();
-        Assert.Contains("it is stopped, and Start at boot is off", (await After(before)).Detail);
+        var alone = await After(before);
+        Assert.True(alone is { Outcome: JobOutcome.Succeeded, Evidence: null });
+        Assert.Contains("Start at boot is off", alone.Warning);
+
+        campaign = Restart;
+        Assert.Equal(JobCode.WorseAfterRestart, (await Run("rolling", new([], IsWorse: false) { IsAfterRestart = true }, before)).Code);
     }
 
     [Fact]
@@ -77,7 +83,7 @@ public sealed class RestartedGuestTests : IDisposable
     {
         var clock = TimeProvider.System;
         var order = new ProtectionOrder(new() { SettleSeconds = 0 }, "admin") { Look = look, Before = before };
-        var job = new LookAgain(Restart.Derive(name), 600, new(100), Restart) { Protection = order };
+        var job = new LookAgain(Restart.Derive(name), 600, new(100), Restart) { Protection = order, Campaign = campaign };
         var entry = new JobJournal(host.Host, clock).Add(job);
         var node = new PveNode(host.Host, NodeName.Parse("pve1"), new(Eventually.Limit), clock, default);
         using var handler = new ProtectionHandler(host.Host, node, null!, null!, clock);
