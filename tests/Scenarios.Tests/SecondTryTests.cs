@@ -51,10 +51,12 @@ public sealed class SecondTryTests : IAsyncLifetime
         Assert.Equal(summary, RunSummary.Of(run).Text);
         Assert.Equal(2, installations.Count);
         Assert.Equal(["libc6"], JobExclusions.NamedIn(installations.Last().Exclusions));
+        Assert.Equal(installations.Select(job => job.Id).ToHashSet(), installations.Last().Protection!.SameBatch?.ToHashSet());
         Assert.True(installations.Last() is { Protection.Policy.Method: ProtectionMethod.Snapshot, RestartServices: not null });
         Assert.Single(await fleet.OpenAlerts("patch-failed"));
 
         Assert.Equal("1 updated", RunSummary.Of(await fleet.RunNow(schedule)).Text);
+        Assert.Null(installations.Last().Protection!.SameBatch);
         var holds = await fleet.Grains.GetGrain<IPackageExceptionsGrain>(0).All();
         Assert.Equal(held, string.Join(' ', holds.SelectMany(hold => hold.PackageNames)));
         Assert.Equal(held.Split(' ').Order(), pending.Order());

@@ -49,11 +49,15 @@ public static class SecondTries
             return fitted;
         }
 
-        return fitted.WithOpen(target => target with { Work = next() }) with { FirstBatch = run.Batch, Batch = next() };
+        var withWork = fitted.WithOpen(target => target with { Work = next() });
+        return withWork with { FirstBatch = run.Batch, Batch = BatchAfter(run.Batch!.Value) };
 
         bool HasFailed(RunTarget target) => target.Status is TargetStatus.Failed
             || (target.Work is { } work && outcomes.TryGetValue(work, out var outcome) && outcome.IsFailure());
     }
+
+    /// <summary>The batch of the second tries. Its id follows from that of the first, so the tasks of both are known as one run.</summary>
+    public static JobId BatchAfter(JobId first) => first.Derive("second-try");
 
     /// <summary>Lists a run's targets without the second tries, each with its second try; null where it has none.</summary>
     public static IEnumerable<(RunTarget First, RunTarget? Second)> Paired(ScheduleRun run)

@@ -4,6 +4,7 @@ using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Protections;
+using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Domain.Updates;
 using NannyOrleans.Grains.Exceptions;
 using NannyOrleans.Grains.Fleet;
@@ -83,9 +84,10 @@ internal sealed partial class NodeGrain
             return job;
         }
 
-        var query = new OperationQuery(OperationKind.Patch, 0, MostTasks) { Batch = batch, Target = update.Target };
+        var query = new OperationQuery(OperationKind.Patch, 0, MostTasks) { Mode = PatchMode.Apply, Target = update.Target };
         var tasks = await GrainFactory.GetGrain<IOperationsGrain>(0).List(query);
-        JobId[] updates = [.. tasks.Operations.Select(task => task.Id).Union([update.Id])];
+        var ofRun = tasks.Operations.Where(task => task.Batch is { } own && (own == batch || SecondTries.BatchAfter(own) == batch));
+        JobId[] updates = [.. ofRun.Select(task => task.Id).Union([update.Id])];
         return updates.Length > 1 ? job with { Protection = order with { SameBatch = updates } } : job;
     }
 
