@@ -28,7 +28,7 @@ internal static partial class CampaignSteps
                 && Gates.BeforeTakeDown(campaign, node.Node, picture, now).Hold() =>
                 GuestProbes.Begin(campaign, node, picture, next(), now),
             NodeStep.Ready when WasRebooted(node, seen, now) => Return(campaign, node, now),
-            NodeStep.Ready when node.Work is not [] => SnapshotClearing.Look(campaign, node, now),
+            NodeStep.Ready when node.Work is not [] => SnapshotClearing.Look(campaign, node, picture, now),
             NodeStep.Ready =>
                 AtGates(
                     campaign, node, Gates.BeforeTakeDown(campaign, node.Node, picture, now), now,

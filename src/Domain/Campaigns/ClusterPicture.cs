@@ -25,6 +25,10 @@ public sealed record ClusterPicture(IReadOnlyList<NodePicture> Nodes)
     [JsonIgnore]
     public IReadOnlyDictionary<Vmid, UpdateWatch?>? Watches { get; init; }
 
+    /// <summary>The failed or cancelled updates whose snapshots stay. They are read together with <see cref="Watches"/>.</summary>
+    [JsonIgnore]
+    public IReadOnlyCollection<JobId>? OpenFailures { get; init; }
+
     /// <summary>Numbers that several nodes claim; null when there are none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<DisputedNumber>? Disputed { get; init; }

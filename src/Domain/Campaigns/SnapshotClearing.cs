@@ -1,6 +1,8 @@
 using NannyOrleans.Domain.Guests;
+using NannyOrleans.Domain.Updates;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
+using NannyOrleans.Protocol.Protections;
 using NannyOrleans.Readers;
 
 namespace NannyOrleans.Domain.Campaigns;
@@ -17,6 +19,9 @@ public static class SnapshotClearing
     // After that the snapshots that a host names are those of a new update.
     private static readonly TimeSpan AnswerAwaitedFor = TimeSpan.FromMinutes(2);
 
+    // Most removals have ended by then.
+    private static readonly TimeSpan SilentFor = TimeSpan.FromSeconds(30);
+
     /// <summary>The snapshots of a guest that may be removed for its move now; null when none may.</summary>
     public static IReadOnlyList<string>? Removable(ClusterPicture picture, NodeName node, Vmid vmid)
     {
@@ -26,8 +31,24 @@ public static class SnapshotClearing
             return null;
         }
 
-        return picture.Watches![vmid] is null ? route.Snapshots : null;
+        return picture.Watches![vmid] is null && !IsForFailure(route.Snapshots, picture.OpenFailures) ? route.Snapshots : null;
     }
+
+    /// <summary>The failed or cancelled updates of a machine whose failure is open. Those that were rolled back are left out.</summary>
+    public static JobId[] OpenFailures(MachineUpdates ledger)
+    {
+        var recorded = ledger.All.SelectMany(summary => summary.Outcomes ?? []).ToArray();
+        var open = recorded.Where(one => one is { Outcome: UpdateOutcome.Failed, Failure: not null }).Select(one => one.Update);
+        var shown = ledger.All.Select(summary => summary.FailedInstall).OfType<FailedPatch>()
+            .Where(failed => UpdateLedger.OutcomeOfFailure(failed.Failure.Code) is UpdateOutcome.Failed)
+            .Select(failed => failed.Operation);
+        var undone = recorded.Where(one => one.Outcome is UpdateOutcome.RolledBack).Select(one => one.Update);
+        return [.. open.Union(shown).Except(undone)];
+    }
+
+    /// <summary>True when a snapshot is that of such an update. An update that has changed nothing leaves none.</summary>
+    public static bool IsForFailure(IReadOnlyList<string> snapshots, IReadOnlyCollection<JobId>? failures) =>
+        failures?.Any(update => snapshots.Contains(RestorePoint.NameFor(update))) is true;
 
     /// <summary>The names of the guests that a plan's restarts would take down only because of our snapshots.</summary>
     public static string[] GuestsOf(CampaignPlan plan)
@@ -86,17 +107,18 @@ public static class SnapshotClearing
             return "it is not known whether its last update was good";
         }
 
-        if (picture.Watches![vmid] is not { } watch)
-        {
-            return null;
-        }
-
-        if (watch.IsWorse)
+        var watch = picture.Watches![vmid];
+        if (watch is { IsWorse: true })
         {
             return "it is worse since an update";
         }
 
-        return AreProbesSoon(watch, now) ? null : "its last update still waits for the second round of probes";
+        if (IsForFailure(route.Snapshots, picture.OpenFailures))
+        {
+            return "one is the way back from an update that has failed or was cancelled";
+        }
+
+        return watch is null || AreProbesSoon(watch, now) ? null : "its last update still waits for the second round of probes";
     }
 
     /// <summary>Asks for the removal; null when no guest needs one.</summary>
@@ -121,11 +143,11 @@ public static class SnapshotClearing
     }
 
     /// <summary>Goes back to the conditions once each removal has ended or is overdue.</summary>
-    internal static CampaignState Look(CampaignState campaign, NodeProgress node, DateTimeOffset now)
+    internal static CampaignState Look(CampaignState campaign, NodeProgress node, ClusterPicture picture, DateTimeOffset now)
     {
         if (CampaignSteps.IsBusy(node) && now < node.Deadline)
         {
-            return campaign;
+            return now < node.Since + SilentFor ? campaign : CampaignSteps.Waiting(campaign, node, [Awaited(node, picture)], now);
         }
 
         var removed = new List<Vmid>();
@@ -148,7 +170,11 @@ public static class SnapshotClearing
             sentences.Insert(0, $"The snapshots of {Wording.Count(removed.Count, "guest")} are removed.");
         }
 
-        return campaign.Go(node with { SnapshotsRemoved = removed }, NodeStep.Ready, string.Join(' ', sentences), now);
+        // The wait goes on, and does not begin anew. Only the host's next answer always gets its time.
+        var back = CampaignMachine.Enter(campaign, node with { SnapshotsRemoved = removed }, NodeStep.Ready, now);
+        var answerBy = now + AnswerAwaitedFor;
+        back = back with { Deadline = node.Deadline > answerBy ? node.Deadline : answerBy };
+        return campaign.With(back).Tell(node.Node, string.Join(' ', sentences), now);
     }
 
     /// <summary>True while a host's last answer still names snapshots that were removed a moment ago.</summary>
@@ -161,6 +187,15 @@ public static class SnapshotClearing
 
         var guests = picture.Find(node.Node)?.Guests ?? [];
         return guests.Any(guest => removed.Contains(guest.Vmid) && guest.Route?.WithoutOurSnapshots is not null);
+    }
+
+    private static GateResult Awaited(NodeProgress node, ClusterPicture picture)
+    {
+        var guests = picture.Find(node.Node)?.Guests ?? [];
+        var named = node.Work.Where(work => work.End is null)
+            .Select(work => $"{work.Vmid} {guests.FirstOrDefault(guest => guest.Vmid == work.Vmid)?.Name}".TrimEnd()).ToArray();
+        return new("guests", GateVerdict.Wait, $"Waiting for the removal of the snapshots of {Wording.FirstOf(named, 10)}. "
+            + "A guest's update or rollback must end first.");
     }
 
     private static bool IsKnown(ClusterPicture picture, Vmid vmid) => picture.Watches?.ContainsKey(vmid) is true;

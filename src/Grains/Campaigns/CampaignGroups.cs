@@ -36,6 +36,7 @@ internal sealed class CampaignGroups(ClusterId cluster, IGrainFactory grains)
         }
 
         var watches = new Dictionary<Vmid, UpdateWatch?>();
+        var failures = new HashSet<JobId>();
         foreach (var member in await grains.ReadMembers(await grains.ReadGroups(), [cluster]))
         {
             // The ledger of a VM with its own agent is that agent's. Such a VM is a member itself only while that can't be read.
@@ -43,10 +44,12 @@ internal sealed class CampaignGroups(ClusterId cluster, IGrainFactory grains)
             if (member.Home == cluster && member.Guest is { } onHost && !isUnread)
             {
                 watches[onHost.Guest!.Vmid] = FollowUpProbes.WatchOf(member.Target) ?? FollowUpProbes.WatchOf(onHost);
+                failures.UnionWith(SnapshotClearing.OpenFailures(FollowUpProbes.LedgerOf(member.Target)));
+                failures.UnionWith(SnapshotClearing.OpenFailures(FollowUpProbes.LedgerOf(onHost)));
             }
         }
 
-        return picture with { Watches = watches };
+        return picture with { Watches = watches, OpenFailures = failures };
     }
 
     /// <summary>Asks for the room that the campaign needs, frees all other room, and adds the answer to the picture.</summary>

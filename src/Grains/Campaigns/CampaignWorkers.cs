@@ -43,7 +43,9 @@ internal sealed class CampaignWorkers(ClusterId cluster, IGrainFactory grains, P
 
         if (await Operation(work).Get() is not { } operation)
         {
-            return null;
+            // It may still wait for its guest's update, and nobody asks for it any more.
+            var isGivenUp = isLate && work.Kind is NodeWork.RemoveSnapshots;
+            return isGivenUp ? new(false, "The removal has not begun in time.") { ChangedNothing = true } : null;
         }
 
         if (isLate && operation.Status is OperationStatus.Pending)
@@ -97,7 +99,7 @@ internal sealed class CampaignWorkers(ClusterId cluster, IGrainFactory grains, P
 
     private async Task RemoveSnapshots(CampaignState campaign, CampaignWork work, ClusterPicture picture, DateTimeOffset now)
     {
-        if (SnapshotClearing.Removable(picture, work.Via, work.Vmid!.Value) is null)
+        if (SnapshotClearing.Removable(picture, work.Via, work.Vmid!.Value) is not { } names)
         {
             Take(work, new(PointRemovals.StillNeeded, "They may not be removed any more."));
             return;
@@ -111,11 +113,30 @@ internal sealed class CampaignWorkers(ClusterId cluster, IGrainFactory grains, P
 
         // An update or rollback that is under way needs its snapshot. The removal is asked for when that has ended.
         var inside = await grains.Inside(guest);
-        var isInUse = await grains.ConflictOnGuest(WorkType.Rollback, guest.Id, inside.Id) is not null;
-        if (!isInUse && FollowUpProbes.WatchOf(inside) is null)
+        if (await grains.WorkOnRestorePoints(guest.Id, inside.Id) is not null || await IsEndUnrecorded(inside))
+        {
+            return;
+        }
+
+        // The cluster's copy, and so the picture, may not have the last update yet.
+        var ledger = await grains.ReadLedger(new(inside.Cluster, inside.Node.Name), inside.Guest?.Vmid);
+        if (ledger.Watch is null && !SnapshotClearing.IsForFailure(names, SnapshotClearing.OpenFailures(ledger)))
         {
             Take(work, (await grains.Queue(entry)).Refusal);
         }
+    }
+
+    // History has the end of an update before the ledger does. Its job leaves the outbox after both.
+    private async Task<bool> IsEndUnrecorded(Target machine)
+    {
+        var query = new OperationQuery(OperationKind.Patch, 0, 1)
+        {
+            Target = machine.Id,
+            Mode = PatchMode.Apply,
+            Order = OperationOrder.CompletedAt,
+        };
+        return (await grains.GetGrain<IOperationsGrain>(0).List(query)).Operations is [var last]
+            && await grains.NodeOf(last).Unended(last.Id) is not null;
     }
 
     private async Task PatchNode(CampaignState campaign, CampaignWork work, ClusterPicture picture, DateTimeOffset now)

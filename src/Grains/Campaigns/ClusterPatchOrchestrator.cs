@@ -365,7 +365,8 @@ internal sealed partial class ClusterPatchOrchestrator(
 
         foreach (var work in node.Work.Where(work => work.End is null))
         {
-            if (await Workers.End(work, isLate: now >= node.Deadline, isOnWayHome: node.Step is NodeStep.GuestsHome) is { } end)
+            var isLate = now >= node.Deadline || (campaign.Status is CampaignStatus.Aborting && work.Kind is NodeWork.RemoveSnapshots);
+            if (await Workers.End(work, isLate, isOnWayHome: node.Step is NodeStep.GuestsHome) is { } end)
             {
                 campaign = CampaignMachine.Ended(campaign, work.Job, GuestSkips.WithoutForeseen(campaign.Order!, end));
                 lastEnd = now;

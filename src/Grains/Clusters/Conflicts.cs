@@ -96,7 +96,15 @@ public static class Conflicts
     /// <param name="asked">The work.</param>
     /// <param name="guest">The guest's id.</param>
     /// <param name="inside">The id of the agent inside it, which installs its updates; the guest's own where there is none.</param>
-    public static async Task<Refusal?> ConflictOnGuest(this IGrainFactory grains, WorkType asked, string guest, string inside)
+    public static Task<Refusal?> ConflictOnGuest(this IGrainFactory grains, WorkType asked, string guest, string inside) =>
+        FindConflict(grains, asked, guest, inside, countsCancelled: false);
+
+    /// <summary>Names the work that may need a guest's restore points; null for none. Cancelled work needs them until its end.</summary>
+    public static Task<Refusal?> WorkOnRestorePoints(this IGrainFactory grains, string guest, string inside) =>
+        FindConflict(grains, WorkType.Rollback, guest, inside, countsCancelled: true);
+
+    private static async Task<Refusal?> FindConflict(
+        IGrainFactory grains, WorkType asked, string guest, string inside, bool countsCancelled)
     {
         var rollbacks = new OperationQuery(OperationKind.Rollback, 0, 1)
         {
@@ -116,9 +124,11 @@ public static class Conflicts
 
             // An update that hangs is cancelled first, and the rollback then waits in the outbox for its end.
             var other = unended.Operations.FirstOrDefault(task => conflict.Present is not WorkType.Rehearsal || task.Work.IsRehearsal());
-            if (other is not null && !(other.CancelRequested && conflict.Present is WorkType.Update or WorkType.Rehearsal))
+            var isCancelled = other is { CancelRequested: true } && conflict.Present is WorkType.Update or WorkType.Rehearsal;
+            if (other is not null && (countsCancelled || !isCancelled))
             {
-                return new(conflict.Refusal!, $"{conflict.Present} {other.Id} has not ended. Wait for it, or cancel it.");
+                var advice = isCancelled ? "Wait for it." : "Wait for it, or cancel it.";
+                return new(conflict.Refusal!, $"{conflict.Present} {other.Id} has not ended. {advice}");
             }
         }
 

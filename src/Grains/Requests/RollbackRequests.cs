@@ -52,9 +52,8 @@ public static class RollbackRequests
             return new Refusal("no-restore-point", $"{target.Guest!.Name} has no such snapshot or backup. List its restore points.");
         }
 
-        // The work that is in the way of a rollback may need the point.
         var inside = await grains.Inside(target);
-        if (await grains.ConflictOnGuest(WorkType.Rollback, target.Id, inside.Id) is { } conflict)
+        if (await grains.WorkOnRestorePoints(target.Id, inside.Id) is { } conflict)
         {
             return conflict;
         }

@@ -1,6 +1,7 @@
 using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Nodes;
+using NannyOrleans.Domain.Updates;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
@@ -13,6 +14,7 @@ public sealed class SnapshotClearingTests
     private const string InSnapshot = "its disk is in a snapshot";
     private const string Ours = "nanny-01JDMT2Q4N0000000000000001";
 
+    private static readonly JobId OfOurs = JobId.Parse(Ours["nanny-".Length..]);
     private static readonly CampaignOrder Keeping = new(PatchMode.Apply, "admin");
     private static readonly CampaignOrder Removing = Keeping with { RemoveSnapshots = true };
     private static readonly RouteWithoutSnapshots Freed = new([Ours], new Dictionary<NodeName, string>());
@@ -43,6 +45,7 @@ public sealed class SnapshotClearingTests
     [InlineData("probes overdue", "Its snapshots stay: its last update still waits for the second round of probes.")]
     [InlineData("ledger unread", "Its snapshots stay: it is not known whether its last update was good.")]
     [InlineData("release upgrade", "Its snapshots stay: one is for a release upgrade.")]
+    [InlineData("failed", "Its snapshots stay: one is the way back from an update that has failed or was cancelled.")]
     [InlineData("no memory", "not enough memory is left there")]
     [InlineData("drain shutdown", "It is shut down and started again.")]
     [InlineData("not asked for", InSnapshot)]
@@ -55,6 +58,7 @@ public sealed class SnapshotClearingTests
             "probes overdue" => Cluster(Pinned, Watched with { Since = Some.Noon.AddHours(-1), LookAt = Some.Noon.AddMinutes(-58) }),
             "ledger unread" => Cluster(Pinned) with { Watches = null },
             "release upgrade" => Cluster(WithSnapshot(Freed with { Obstacle = "one is for a release upgrade" })),
+            "failed" => Cluster(Pinned) with { OpenFailures = [OfOurs] },
             "no memory" => Cluster(Pinned with { MemoryBytes = 60L << 30 }),
             _ => Cluster(Pinned),
         };
@@ -69,6 +73,40 @@ public sealed class SnapshotClearingTests
 
         Assert.Equal(NodeWork.StopGuest, Assert.Single(node.Work).Kind);
         Assert.EndsWith(reason, Assert.Single(node.Guests!).Reason);
+    }
+
+    [Theory]
+    [InlineData("packages-failed", UpdateOutcome.Failed, true)]
+    [InlineData("cancelled", null, true)]
+    [InlineData(JobCode.RolledBack, null, false)]
+    [InlineData("packages-failed", UpdateOutcome.RolledBack, false)]
+    [InlineData("security-left-open", UpdateOutcome.Incomplete, false)]
+    public void The_snapshot_of_an_open_failure_stays_unless_it_was_rolled_back_to(string code, UpdateOutcome? outcome, bool stays)
+    {
+        var failure = new Refusal(code, "It went wrong.");
+        var summary = new PatchState(OfOurs, Some.Noon, null, null, null)
+        {
+            FailedInstall = new(OfOurs, failure),
+            Outcomes = outcome is { } known ? [new(OfOurs, known) { Failure = failure }] : null,
+        };
+        var picture = Cluster(Pinned) with { OpenFailures = [Some.Id(7), .. SnapshotClearing.OpenFailures(new(summary, null))] };
+
+        Assert.Equal(stays, SnapshotClearing.Removable(picture, Some.Pve1, Vm.Vmid) is null);
+    }
+
+    [Fact]
+    public void The_wait_for_a_removal_names_its_guest_and_does_not_begin_anew()
+    {
+        var picture = Cluster(Pinned);
+        var campaign = Look(Ready(Removing), picture);
+        var deadline = Some.Noon.AddMinutes(5);
+        var waiting = campaign.Current! with { Since = Some.Noon.AddMinutes(-1), Deadline = deadline };
+        campaign = Look(campaign with { Nodes = [waiting] }, picture);
+        Assert.Contains($"snapshots of 200 {Vm.Name}.", Assert.Single(campaign.Current!.WaitsFor!).Reason);
+
+        campaign = Look(CampaignMachine.Ended(campaign, campaign.Current.Work[0].Job, new(true, null)), picture);
+
+        Assert.Equal((NodeStep.Ready, 0, deadline), (campaign.Current!.Step, campaign.Current.Work.Count, campaign.Current.Deadline));
     }
 
     [Fact]
