@@ -101,11 +101,20 @@ trap_of_php_in_web_server() {
 block_usual_socket() {
     [ -z "$is_resumed" ] && [ "$(readlink -f /run/php/php-fpm.sock)" = "$1" ] && has_package 'nginx.*|apache2|caddy' || return 0
     in_use='nginx/(nginx[.]conf|conf[.]d/[^/]*[.]conf|sites-enabled/.*)|apache2/sites-enabled/.*[.]conf|caddy/Caddyfile'
-    web_lines "$1" | grep -E "^/etc/($in_use):" >"$work/sure" || return 0
+    if ! web_lines "$1" | grep -E "^/etc/($in_use):" >"$work/sure"; then
+        ! has_fpm_afterwards && web_lines '/run/php/php-fpm[.]sock' | grep -E "^/etc/($in_use):" >"$work/sure" || return 0
+        blocks php-socket "The upgrade removes PHP-FPM, and installs no new one. Its socket /run/php/php-fpm.sock is named in\
+ $(some_of "$work/sure"). Those sites would answer 502." 'Install php-fpm. That package brings the new version with the upgrade.'
+        return 0
+    fi
     blocks php-socket "The upgrade removes the socket $1. It is named in $(some_of "$work/sure"). Those sites would answer 502." \
         'Write /run/php/php-fpm.sock there, and reload the web server. That link follows the version. Install php-fpm if it is missing.'
     beyond "$work/sure" "$work/found" >"$work/unsure"
     mv "$work/unsure" "$work/found"
+}
+
+has_fpm_afterwards() {
+    { installed_like 'php[0-9.]+-fpm' && cut -f 1 "$work/packages"; } | beyond "$work/gone" - | grep -Eqx 'php[0-9.]+-fpm'
 }
 
 # An environment with a Python of its own, as uv installs one, goes on working.

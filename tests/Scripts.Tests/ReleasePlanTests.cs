@@ -210,7 +210,11 @@ public sealed class ReleasePlanTests
         const string Old = "php8.2-fpm, libapache2-mod-php8.2";
         await using var machine = await ReleaseMachine.Start(
             [new("nginx", "1"), new("php8.2-fpm", "1"), new("libapache2-mod-php8.2", "1"), new("php-common", "1")],
-            [new("php-common", "2") { Fields = $"Essential: yes\nBreaks: {Old}" }]);
+            [
+                new("php-common", "2") { Fields = $"Essential: yes\nBreaks: {Old}" },
+                new("php-fpm", "2") { Fields = "Depends: php8.4-fpm" },
+                new("php8.4-fpm", "1"),
+            ]);
         const string Pass = "fastcgi_pass unix:/run/php/php8.2-fpm.sock;\n";
         machine.Debian.Write("/etc/nginx/sites-available/shop", $"# {Pass}{Pass}fastcgi_pass unix:/run/php/php8.2-fpm-own.sock;\n");
         machine.Debian.Write("/etc/nginx/sites-available/unused", Pass);
@@ -225,6 +229,10 @@ public sealed class ReleasePlanTests
         var plan = (await machine.Run("--dry-run")).Succeeded();
         await machine.Debian.Succeed("sed -i 's/php8.2-fpm.sock/php-fpm.sock/' /etc/nginx/sites-available/shop");
         machine.Debian.Write("/etc/sysctl.d/local.conf", "net.ipv4.ip_forward=1");
+        var withoutFpm = (await machine.Run("--dry-run")).Succeeded();
+        const string Control = "Package: php-fpm\nVersion: 1\nArchitecture: all\nMaintainer: nobody\nDescription: PHP\n";
+        machine.Debian.Write("/srv/php-fpm/DEBIAN/control", Control);
+        await machine.Debian.Succeed("chmod -R 755 /srv/php-fpm && dpkg-deb -b /srv/php-fpm && dpkg -i /srv/php-fpm.deb");
         var cured = (await machine.Run("--dry-run")).Succeeded();
 
         Assert.Equal(["php-socket", "sysctl-forwarding"], Blocking(plan));
@@ -234,6 +242,8 @@ public sealed class ReleasePlanTests
             plan.Release!.Obstacles.Where(one => one.Code is "php-in-web-server"),
             pool => Assert.Contains("named in /etc/nginx/sites-enabled/shop:3. ", pool.Message, StringComparison.Ordinal),
             module => Assert.Contains("in /etc/apache2/mods-enabled/php8.2.load:1. ", module.Message, StringComparison.Ordinal));
+        Assert.Equal(["php-socket"], Blocking(withoutFpm));
+        Assert.StartsWith("Install php-fpm.", Of(withoutFpm, "php-socket").Cure, StringComparison.Ordinal);
         Assert.Empty(Blocking(cured));
         Assert.EndsWith("only there: vm.swappiness=1 (line 3).", Of(cured, "sysctl").Message, StringComparison.Ordinal);
         Assert.StartsWith("Before the upgrade", Of(cured, "sysctl").Cure, StringComparison.Ordinal);

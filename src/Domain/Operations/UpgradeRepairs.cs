@@ -21,7 +21,7 @@ public static class UpgradeRepairs
 
     /// <summary>True for a warning of something that may make the container worse, and whose cure needs the new release.</summary>
     public static bool IsCuredAfterwards(Obstacle obstacle) =>
-        obstacle is { Blocks: false, Code: "php" or "php-in-web-server" or "python" or "dovecot" or "rabbitmq" };
+        obstacle is { Blocks: false, Code: "php-in-web-server" or "python" or "dovecot" or "rabbitmq" };
 
     /// <summary>True for the failure of a release upgrade that was rolled back.</summary>
     public static bool IsNamedIn(Refusal failure) =>

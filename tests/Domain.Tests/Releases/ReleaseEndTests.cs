@@ -142,6 +142,7 @@ public sealed class ReleaseEndTests
     [Theory]
     [InlineData("python", PatchMode.DryRun, true)]
     [InlineData("php-in-web-server", PatchMode.DryRun, true)]
+    [InlineData("php", PatchMode.DryRun, false)] // each container with PHP has it, also one that is cured
     [InlineData("sysctl", PatchMode.DryRun, false)] // it is cured before
     [InlineData("python", PatchMode.Apply, false)] // it is too late to choose
     public void A_warning_that_is_cured_after_the_upgrade_names_the_choice_to_keep_it(string code, PatchMode mode, bool isNamed)
