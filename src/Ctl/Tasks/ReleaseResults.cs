@@ -13,7 +13,13 @@ internal static class ReleaseResults
     [
         new("machine", row => row.Name),
         new("upgrade_to") { Value = row => ReleaseLines.TargetOf(new(row.As<TaskView>())) },
-        new("result") { Value = row => Result(new(row.As<TaskView>())), IsState = true, Lines = 2 },
+        new("result")
+        {
+            Value = row => Result(new(row.As<TaskView>()), isForTable: false),
+            Words = row => Result(new(row.As<TaskView>()), isForTable: true),
+            IsState = true,
+            Lines = 2,
+        },
         new("installs") { Value = row => row.Value.Release?.Packages.Count, Words = row => Installs(row.Value), Rank = 2 },
         new("removes") { Value = row => row.Value.PackagesRemoved?.Count, Words = row => Known(row.Value.PackagesRemoved), Rank = 1 },
         new("download_bytes", row => row.Release!.DownloadBytes)
@@ -93,7 +99,7 @@ internal static class ReleaseResults
     private static bool IsHeld(TaskSeen task) => task is { IsGood: true, Updates: 0, Patch.PackagesHeld: [_, ..] };
 
     // Csv has these words too, so they do not follow the server's.
-    private static string Result(TaskSeen task)
+    private static string Result(TaskSeen task, bool isForTable)
     {
         var warnings = ReleaseLines.Warnings(task) is > 0 and var count ? $", {Wording.Count(count, "warning")}" : null;
         return task switch
@@ -108,7 +114,7 @@ internal static class ReleaseResults
             _ when !IsGood(task) => "no next release",
             { Patch.Mode: PatchMode.Apply } => "upgraded",
             _ when ReleaseLines.Took(task) is not null => $"worked on a copy{warnings}",
-            _ when ReleaseLines.MayNeedRepair(task) => $"may need repair{warnings}",
+            _ when isForTable && ReleaseLines.MayNeedRepair(task) => $"may need repair{warnings}",
             _ => $"ready{warnings}",
         };
     }

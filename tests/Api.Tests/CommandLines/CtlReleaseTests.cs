@@ -64,6 +64,11 @@ public sealed class CtlReleaseTests(SharedServer shared) : IDisposable
         Evidence worse = new() { Failed = [new("unit dovecot.service", "failed")] };
         Obstacle dovecot = new("dovecot", "It does not start.", "Convert it.", Blocks: false);
 
+        await using var csv = Start("plan", mail.Name, "-o", "csv");
+        await host.Report(PlayedUpgrades.Listed(await host.NextJob(), dovecot));
+        Assert.Equal(0, await csv.Exit());
+        Assert.Contains("\"ready, 1 warning\"", csv.Log);
+
         await using var first = Start("start", mail.Name, "--yes");
         await host.Report(PlayedUpgrades.Listed(await host.NextJob(), dovecot));
         var undone = await host.NextJob();
