@@ -55,6 +55,8 @@ public sealed class ReleaseUpgradeTests
     [InlineData("worked undone held", "Held", null)]
     [InlineData("worked undone plan", "Not tried on a copy", "2")]
     [InlineData("worked upgraded", "No plan yet", null)] // and rolled back by hand: it has Debian 11 again
+    [InlineData("upgraded held", "Held", null)]
+    [InlineData("held", "Held", null)]
     [InlineData("other-step", "No plan yet", null)]
     public void A_container_has_the_state_of_its_tasks_and_is_upgraded_only_by_the_plan_that_is_shown(
         string tasks, string state, string? heldTo)
@@ -62,7 +64,7 @@ public sealed class ReleaseUpgradeTests
         var story = UpgradeStory.Of(Shop, Tasks(tasks));
 
         Assert.Equal((state, heldTo), (story.State.Word, story.HeldTo));
-        Assert.Equal(tasks.EndsWith("undone", StringComparison.Ordinal) || tasks is "worked undone held", story.IsUndone);
+        Assert.Equal(tasks.Split(' ')[^1] is "undone" or "held" or "upgraded", story.CanTryAgain);
         Assert.Equal(state is "Worked on a copy", story.State.Mood is Mood.Good);
     }
 

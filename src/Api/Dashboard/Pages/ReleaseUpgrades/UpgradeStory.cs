@@ -56,8 +56,12 @@ public sealed record UpgradeStory(AgentRow Row)
     /// <summary>Whether the last plan has found the upgrade itself held, as it is after a rollback.</summary>
     public bool IsHeld => Latest is { Status: OperationStatus.Succeeded, Packages: [], PackagesHeld: [_, ..] };
 
-    /// <summary>Whether the last upgrade was rolled back, and no plan has got past its hold since.</summary>
-    public bool IsUndone => Upgrade?.Failure?.Code is JobCode.RolledBack && Plan is null;
+    /// <summary>Whether the container still lacks the release of its last upgrade. A rollback by hand is not among its tasks.</summary>
+    public bool IsUndone =>
+        Upgrade is { Failure.Code: JobCode.RolledBack } || (Upgrade?.Release is { } tried && UpgradeTask.TargetOf(tried) == Next);
+
+    /// <summary>Whether the upgrade is held, or may be: no plan has got past the hold of a rollback yet.</summary>
+    public bool CanTryAgain => IsHeld || (IsUndone && Plan is null);
 
     /// <summary>The task whose packages and obstacles are shown; null for none.</summary>
     public PatchView? Listed => IsHeld || Plan is null ? Latest : Plan;
