@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Text.Json.Serialization.Metadata;
 using System.Threading.Channels;
 using Microsoft.AspNetCore.Http.Connections;
@@ -16,6 +17,7 @@ internal sealed class HostPeer : IAsyncDisposable
 {
     public static readonly byte[] MembershipKey = Membership.KeyOf("the key of a lab"u8);
 
+    private readonly ConcurrentDictionary<JobId, bool> finished = [];
     private HubConnection? connection;
     private Channel<Job> jobs = Channel.CreateUnbounded<Job>();
     private Channel<Discover> asked = Channel.CreateUnbounded<Discover>();
@@ -73,6 +75,7 @@ internal sealed class HostPeer : IAsyncDisposable
     public async Task Connect(Uri server)
     {
         await Disconnect();
+        finished.Clear();
         var (received, wanted, ended) = (Channel.CreateUnbounded<Job>(), Channel.CreateUnbounded<Discover>(), new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
         (jobs, asked, closed) = (received, wanted, ended);
         var unwanted = cancels = Channel.CreateUnbounded<CancelJob>();
@@ -137,19 +140,26 @@ internal sealed class HostPeer : IAsyncDisposable
         await Waiting.Until(() => admin.Get($"/api/agents/{Id}"), row => row.Text("status") is "offline", "the host to be seen offline");
     }
 
-    public Task Report(JobReport report) => Call(AgentHub.ReportJob, report);
+    public async Task Report(JobReport report)
+    {
+        await Call(AgentHub.ReportJob, report);
+        if (report.Outcome.IsFinal())
+        {
+            finished[report.Id] = true;
+        }
+    }
 
     /// <summary>Says anything at all; returns when the server has answered, throws when it refused.</summary>
     public Task Call(string method, object? argument) => connection!.InvokeCoreAsync(method, [argument]).Within($"the answer to {method}");
 
-    public Task<Job> NextOfAnyKind() => jobs.Reader.ReadAsync().AsTask().Within($"a job for {Node}");
+    public Task<Job> NextOfAnyKind() => NextUnfinished().Within($"a job for {Node}");
 
     public Task<PatchGuest> NextJob() => NextJob<PatchGuest>();
 
     public async Task<T> NextJob<T>()
-        where T : Job => Assert.IsType<T>(await jobs.Reader.ReadAsync().AsTask().Within($"a job for {Node}"));
+        where T : Job => Assert.IsType<T>(await NextUnfinished().Within($"a job for {Node}"));
 
-    public async Task<PatchJob> NextPatch() => Assert.IsAssignableFrom<PatchJob>(await jobs.Reader.ReadAsync().AsTask().Within($"a patch for {Node}"));
+    public async Task<PatchJob> NextPatch() => Assert.IsAssignableFrom<PatchJob>(await NextUnfinished().Within($"a patch for {Node}"));
 
     public Task<CancelJob> NextCancel() => cancels.Reader.ReadAsync().AsTask().Within($"{Node} to be told to end a job");
 
@@ -159,4 +169,17 @@ internal sealed class HostPeer : IAsyncDisposable
     public bool HasNoJob() => jobs.Reader.Count is 0;
 
     public ValueTask DisposeAsync() => new(Disconnect());
+
+    // The server sends a job again while it has no report of it. On a slow machine such a repeat waits here after the job's end.
+    private async Task<Job> NextUnfinished()
+    {
+        var reader = jobs.Reader;
+        var job = await reader.ReadAsync();
+        while (finished.ContainsKey(job.Id))
+        {
+            job = await reader.ReadAsync();
+        }
+
+        return job;
+    }
 }
