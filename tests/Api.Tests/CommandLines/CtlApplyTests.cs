@@ -16,7 +16,7 @@ public sealed class CtlApplyTests(SharedServer shared) : IDisposable
 
     [Fact]
     [Long]
-    public async Task A_schedule_of_exploited_fixes_comes_back_as_one()
+    public async Task A_schedule_of_hosts_comes_back_with_its_options()
     {
         await using var host = await HostPeer.Register(shared.Admin, Some.Cluster());
         await host.ConnectWith(shared.Server.Url);
@@ -33,6 +33,17 @@ public sealed class CtlApplyTests(SharedServer shared) : IDisposable
         var exported = await Export(person);
         Assert.Contains("    options:\n      exploited_only: true\n", exported);
         Assert.Empty((await PlanOf(person, exported, prune: true))["changes"]!.AsArray());
+
+        (code, said) = await Run(shared.Server.Url, person, [], "schedule", "set", host.ClusterName, "--option", "remove_snapshots=true");
+        Assert.True(code is 0, said);
+        exported = await Export(person);
+        Assert.Contains("      exploited_only: true\n", exported);
+        Assert.Contains("      remove_snapshots: true\n", exported);
+        (await person.Send("DELETE", $"/api/schedules/{host.ClusterName}")).Is(204);
+
+        (code, said) = await Apply(shared.Server.Url, person, exported);
+        Assert.True(code is 0, said);
+        Assert.Equal(exported, await Export(person));
         (await person.Send("DELETE", $"/api/schedules/{host.ClusterName}")).Is(204);
     }
 

@@ -22,6 +22,9 @@ public sealed class SideBySideTests(SharedPostgres postgres) : IAsyncDisposable
         ("POST", "schedules", """
             {"name":"spare","action":"patch-guests","when":"0 0 29 2 *","names":["spare"],"options":{"protection":{"keep_backups":5}}}
             """, 201),
+        ("POST", "schedules", """
+            {"name":"spare-hosts","action":"campaign","when":"0 0 29 2 *","enabled":false,"options":{"remove_snapshots":true}}
+            """, 201),
         ("PUT", "notifications/targets/hook", """
             {"kind":"webhook","url":"https://hook.invalid/","secret":"0123456789abcdef","template":"{\"key\":\"{{secret}}\"}"}
             """, 200),
