@@ -71,7 +71,7 @@ check_processes() {
                 needs_person 'It runs containers or VMs of its own, which may not start again. Restart it yourself.'
                 ;;
             */user@*.service/init.scope/*) ;;
-            */user@*.service/*.scope/* | */user@*.service/*/run-*.service/*) check_work ;;
+            */user@*.service/*) check_work ;; # a user's unit may be the job of a timer, or need a login
             *) if name_process "$pid"; then check_role; else check_program_of_container; fi ;;
         esac
     done
@@ -93,7 +93,7 @@ check_role() {
     role=none service=
     case $roles in *" $pid="*) role=${roles#*" $pid="}; role=${role%% *}; service=${role#*/}; role=${role%%/*} ;; esac
     case $role in
-        first | part) ;;
+        first) ;;
         none) [ -n "$is_service" ] || check_work ;; # of a service, it has begun after the list was made
         apart) check_work ;;
         *)
@@ -215,19 +215,24 @@ check_containers_of() {
     done
     # shellcheck disable=SC2086 # a list of ids
     found=$(timeout 30 "$1" container inspect -f "$format" $ids) || return 1
-    starts_at_boot=1
-    case $(timeout 30 systemctl is-enabled "$2") in disabled | masked*) starts_at_boot= ;; esac
+    starts_at_boot=
+    [ "$(timeout 30 systemctl is-enabled "$2")" != enabled ] || starts_at_boot=1
+    if [ "$1" = docker ] && [ -d /run/openrc/started ] && [ -e /etc/runlevels/default/docker ]; then starts_at_boot=1; fi
     printf '%s\n' "$found" | tr -d '"' | while IFS='|' read -r container state policy swarm unit; do
         examined=${container#/}
         case $state in exited | created | dead | stopped) continue ;; esac
-        if [ -n "$swarm$unit" ] || is_named_by_owner; then continue; fi
-        case $policy:$starts_at_boot in
-            always:1 | unless-stopped:1) ;;
-            always: | unless-stopped:) comes_later "The container $examined would not start again, since $2 is not enabled." ;;
+        if [ -n "$swarm" ] || is_named_by_owner || is_active_unit "$unit"; then continue; fi
+        case $1:$policy in
+            *:always | docker:unless-stopped)
+                [ -n "$starts_at_boot" ] || comes_later "The container $examined would not start again, since $2 is not enabled."
+                ;;
             *) comes_later "The container $examined runs there, and has no restart policy that starts it at boot." ;;
         esac
     done
 }
+
+# podman-compose names a unit in each container, also where that unit was never made.
+is_active_unit() { [ -n "$1" ] && [ "$(timeout 30 systemctl is-active -- "$1" </dev/null)" = active ]; }
 
 # An encrypted disk comes back only with a key file, a TPM or a key server. A container sees the disks of its host.
 check_disks() {

@@ -13,6 +13,7 @@ public sealed class RestartCheckTests
         unit docker; run dockerd /system.slice/docker.service; run redis /system.slice/docker-1.scope
         printf '#!/bin/sh\ncat /containers\n' >/usr/local/bin/docker
         printf '%s\n' '/shop-web-1|running|unless-stopped|""|""' '/shop-migrate-1|exited|no|""|""' >/containers
+        echo 'case $1 in is-*) cat "/$1-$last" ;; esac' >>/usr/local/bin/systemctl; echo enabled >/is-enabled-docker.service
 
         """;
 
@@ -53,6 +54,25 @@ public sealed class RestartCheckTests
         ];
         Assert.All(expected, start => Assert.Contains(lines, line => line.StartsWith(start, StringComparison.Ordinal)));
         Assert.Equal(expected.Length, lines.Length);
+    }
+
+    [Fact]
+    public async Task Jobs_in_disguise_and_containers_that_nothing_is_known_to_start_are_obstacles()
+    {
+        await using var machine = await ServiceMachine.Start(Usual + """
+            run backup /user.slice/user@0.service/app.slice/backup.service; echo ActiveState=active >/units/user@0.service
+            unit cron; cp /usr/bin/sleep /usr/lib/pg_dump; /usr/lib/pg_dump infinity </dev/null >/dev/null 2>&1 &
+            mount --bind /run/cron.group /proc/$!/cgroup
+            unit quadlet; run conmon /system.slice/quadlet.service; echo active >/is-active-quadlet.service
+            echo enabled >/is-enabled-podman-restart.service; rm /is-enabled-docker.service
+            printf '#!/bin/sh\ncat /pods\n' >/usr/local/bin/podman
+            printf '%s\n' 'a|running|no|""|"quadlet.service"' 'b|running|no|""|"podman-compose@b.service"' >/pods
+            printf '%s\n' 'c|running|always|""|""' 'd|running|unless-stopped|""|""' >>/pods
+            """);
+
+        var named = (await Check(machine)).Select(line => Regex.Replace(line, @"^later\tThe \w+ (\S+) .*", "$1"));
+
+        Assert.Equal(["b", "backup", "begin", "d", "end", "pg_dump", "shop-web-1"], named.Order(StringComparer.Ordinal));
     }
 
     [Fact]
