@@ -13,7 +13,7 @@ public sealed class HoldPageTests
 {
     private static readonly StagedUpdate[] Updates =
     [
-        new("openssl", "3.5.1-1", "3.5.4-1", Security: true), new("nginx", "1.26.3-3", "1.26.3-4"), new("tzdata", "2025b-4", "2025c-1"),
+        new("curl", "8.14.1-1", "8.14.1-2", Security: true), new("nginx", "1.26.3-3", "1.26.3-4"), new("vim", "9.1.1-1", "9.1.2-1"),
     ];
 
     [Fact]
@@ -35,7 +35,7 @@ public sealed class HoldPageTests
         await Undo(staged, job);
         var words = new System.Text.RegularExpressions.Regex(@"Held\s+after the rollback of \d+ \w+, until a newer version appears");
         await Expect(Row(page, "nginx")).ToContainTextAsync(words, new() { UseInnerText = true });
-        await Button(page, "Release hold of tzdata").ClickAsync();
+        await Button(page, "Release hold of vim").ClickAsync();
         await Expect(page.GetByText("2 packages are held until newer versions appear")).ToBeVisibleAsync();
 
         await page.GetByRole(AriaRole.Link, new() { Name = "Overview", Exact = true }).ClickAsync();
@@ -56,15 +56,15 @@ public sealed class HoldPageTests
         await Stage(staged);
         await tab.Visit("/exceptions");
         await Button(page, "Hold packages…").ClickAsync();
-        await page.GetByLabel("Packages", new() { Exact = true }).FillAsync("ngin* tzdata postgresql-17");
+        await page.GetByLabel("Packages", new() { Exact = true }).FillAsync("ngin* vim postgresql-17");
         await page.GetByLabel("Machine", new() { Exact = true }).FillAsync("shop");
         await page.GetByLabel("Reason").FillAsync("Until the migration is done");
         await Inspect(tab, "hold-form");
         await Button(page, "Hold packages").ClickAsync();
-        await Expect(Row(page, "tzdata")).ToContainTextAsync("tzdata shop Held by admin, no end date", new() { UseInnerText = true });
+        await Expect(Row(page, "vim")).ToContainTextAsync("vim shop Held by admin, no end date", new() { UseInnerText = true });
         await Inspect(tab, "holds");
-        await Button(page, "Release hold of tzdata on shop").ClickAsync();
-        await Expect(Row(page, "tzdata")).ToHaveCountAsync(0);
+        await Button(page, "Release hold of vim on shop").ClickAsync();
+        await Expect(Row(page, "vim")).ToHaveCountAsync(0);
 
         await Row(page, "postgresql-17").GetByRole(AriaRole.Link, new() { Name = "shop" }).ClickAsync();
         await Button(page, "Release hold of nginx").ClickAsync();

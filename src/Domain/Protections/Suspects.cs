@@ -168,6 +168,6 @@ public static partial class Suspects
         public IReadOnlyList<string> Runs => Traits?.Runs ?? [];
 
         // A newer version may have the same fault. It counts as long as no update of the package has lasted.
-        public bool IsSameStep(Item earlier) => earlier.To == To || earlier.From == From;
+        public bool IsSameStep(Item earlier) => (To is not null && earlier.To == To) || (From is not null && earlier.From == From);
     }
 }

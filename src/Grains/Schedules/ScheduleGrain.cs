@@ -6,6 +6,7 @@ using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Domain.Sources;
 using NannyOrleans.Grains.Changes;
+using NannyOrleans.Grains.FeatureLevels;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.History;
@@ -317,7 +318,9 @@ internal sealed partial class ScheduleGrain(
         {
             var operations = await Workers.Operations(run);
             var ended = run.WithOpen(RunWork.Results(batch.Batch, operations));
-            if (!batch.Batch.Cancelled && SecondTries.AreDue(ended, operations))
+
+            // An older silo does not know that a second try is only for some packages.
+            if (!batch.Batch.Cancelled && SecondTries.AreDue(ended, operations) && !await GrainFactory.MustUpdatesWait())
             {
                 ended = await WithSecondTries(ended, operations, context);
             }
