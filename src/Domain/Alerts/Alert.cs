@@ -63,6 +63,13 @@ public sealed record Alert(string Kind, AlertLevel Severity, string Key, string 
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? Cves { get; init; }
 
+    /// <summary>
+    /// What it is about: machines, CVE numbers or the versions of an undone update. Another one is news. Null when these are too many or
+    /// not known, and then <see cref="Count"/> decides.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? Subjects { get; init; }
+
     /// <summary>The reason of the mute that holds for it; null for none.</summary>
     public string? Muted { get; init; }
 

@@ -1,3 +1,5 @@
+using NannyOrleans.Protocol.Jobs;
+
 namespace NannyOrleans.Domain.Alerts;
 
 /// <summary>What one search of the fleet has found.</summary>
@@ -15,6 +17,8 @@ public sealed record AlertChanges(
 /// <summary>Decides when alerts begin, end and are announced.</summary>
 public static class AlertMachine
 {
+    private const int MostSubjects = 500;
+
     /// <summary>An alert that is back within this time is the same one, and its end is announced only after it.</summary>
     public static readonly TimeSpan Quiet = TimeSpan.FromMinutes(15);
 
@@ -65,9 +69,23 @@ public static class AlertMachine
         }
     }
 
-    /// <summary>True when a finding has one more machine or another number than its alert. That is news.</summary>
-    internal static bool HasGrown(Alert alert, Alert found) =>
-        found.Count > alert.Count || (found.Cves ?? []).Except(alert.Cves ?? []).Any();
+    /// <summary>True when a finding has a machine, number or version that its alert lacks. That is news.</summary>
+    internal static bool HasGrown(Alert alert, Alert found)
+    {
+        if (alert.Subjects is not null && found.Subjects is not null)
+        {
+            return found.Subjects.Except(alert.Subjects).Any();
+        }
+
+        return found.Count > alert.Count || (found.Cves ?? []).Except(alert.Cves ?? []).Any();
+    }
+
+    /// <summary>Makes <see cref="Alert.Subjects"/>.</summary>
+    internal static string[]? Subjects(IEnumerable<string> all)
+    {
+        string[] subjects = [.. all.Distinct().Order(StringComparer.Ordinal)];
+        return subjects.Length is 0 or > MostSubjects ? null : subjects;
+    }
 
     private static Alert Next(Alert alert, Alert? found, bool isDue, AlertFindings findings, DateTimeOffset now)
     {
@@ -94,14 +112,27 @@ public static class AlertMachine
                 return alert;
             }
 
-            return latest with { EndedAt = null, Returns = alert.Returns + 1 };
+            latest = latest with { EndedAt = null, Returns = alert.Returns + 1 };
         }
 
         var announced = HasGrown(alert, found) ? null : alert.Announced;
+        latest = latest with { Subjects = SubjectsAfter(alert, found) };
 
         // Another list with the same numbers would make it another record, to be stored at each search.
         var cves = (found.Cves ?? []).SequenceEqual(alert.Cves ?? []) ? alert.Cves : found.Cves;
         return latest with { Severity = found.Severity, Text = found.Text, Count = found.Count, Cves = cves, Announced = announced };
+    }
+
+    // A hole seems closed between its installation and the report of old code. A second try has a part of its first try's packages.
+    private static IReadOnlyList<string>? SubjectsAfter(Alert alert, Alert found)
+    {
+        var subjects = found.Subjects;
+        if (subjects is not null && (alert.Kind is AlertKind.Exploited || alert.Code is JobCode.RolledBack))
+        {
+            subjects = Subjects(subjects.Concat(alert.Subjects ?? [])) ?? subjects;
+        }
+
+        return (subjects ?? []).SequenceEqual(alert.Subjects ?? []) ? alert.Subjects : subjects;
     }
 
     private static Alert NotFound(Alert alert, AlertFindings findings, DateTimeOffset now)

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Domain.Updates;
@@ -18,6 +19,10 @@ public sealed record FailedTask(
     string Operation, ClusterId Cluster, string Machine, string? Source, string Code, string Message, DateTimeOffset At)
 {
     private static readonly TimeSpan OlderNewsKept = TimeSpan.FromHours(1);
+
+    /// <summary>Of an undone update: its packages with their versions, or else its id. Null for other tasks.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? Undone { get; init; }
 
     /// <summary>The failure of an ended operation; null when it is no reason for an alert.</summary>
     public static FailedTask? Of(OperationRecord ended, DateTimeOffset now)
@@ -55,6 +60,18 @@ public sealed record FailedTask(
         }
 
         var source = isInstallation ? UpdateLedger.SourceOf(ended) : null;
-        return new(ended.Id.Value, ended.Cluster, ended.Target, source, failure.Code, failure.Message, ended.ReportedAt ?? now);
+        return new(ended.Id.Value, ended.Cluster, ended.Target, source, failure.Code, failure.Message, ended.ReportedAt ?? now)
+        {
+            Undone = failure.Code is JobCode.RolledBack ? VersionsOf(ended) : null,
+        };
+    }
+
+    private static string[] VersionsOf(OperationRecord update)
+    {
+        var planned = (update.Findings?.Traits ?? []).ToLookup(traits => traits.Name, traits => traits.Version);
+        var installed = (update.Findings?.Packages ?? []).OfType<PackageChange>().Select(package => $"{package.Name}={package.To}");
+        var failed = (update.Findings?.Failed ?? []).Select(name => $"{name}={planned[name].FirstOrDefault()}");
+        var versions = installed.Concat(failed).Select(version => Notifications.Message.Line(version, 150));
+        return AlertMachine.Subjects(versions) ?? [update.Id.Value];
     }
 }

@@ -1,6 +1,7 @@
 using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Compliance;
 using NannyOrleans.Domain.Operations;
+using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Domain.Alerts;
 
@@ -9,6 +10,9 @@ public sealed partial class FleetAlerts
 {
     // A mirror may be down for a whole day. A failed check is tried again every six hours.
     private const int MirrorDownMinutes = 36 * 60;
+
+    // After a start of the server, for agents to reconnect and checks to run.
+    private const int CheckedAgainMinutes = 60;
 
     private const string LeftToPerson = "person/";
 
@@ -32,20 +36,36 @@ public sealed partial class FleetAlerts
         var withOldCode = roster.Machines.Where(machine => machine.NotRestartedSince is not null).ToArray();
         var ofPersons = withOldCode.Select(machine => ForPerson(machine, cures, open)).OfType<Alert>().ToArray();
         var toldOf = ofPersons.Select(alert => alert.Machine).ToHashSet();
-        var awaited = withOldCode.Where(cures.WillRestart).Select(machine => machine.Id).ToHashSet();
         var late = updates.Where(pending => IsOverdue(pending, now)).ToArray();
-        var unscheduled = late.Where(pending => !cures.WillInstall(pending, Machines[pending.Machine].Groups, settings));
+        var failures = open.Where(alert => alert is { Kind: AlertKind.PatchFailed, Source: null or SourceName.Packages })
+            .ToLookup(alert => alert.Machine);
+        var withOwnHolds = roster.Holds.Where(hold => hold.Summary is null).Select(hold => hold.Machine).ToHashSet();
+        var openByKey = open.ToLookup(alert => alert.Key);
 
-        var due = Find(unscheduled, machine => toldOf.Contains(machine.Id) || awaited.Contains(machine.Id));
-        var lasting = Find(late, machine => toldOf.Contains(machine.Id)).Select(alert => alert.Key).ToHashSet();
-        return ofPersons.Concat(due).Concat(open.Where(alert => lasting.Contains(alert.Key))).DistinctBy(alert => alert.Key);
+        var due = late.Where(pending => !WillBeInstalled(pending) || IsInOpenAlert(pending.Machine, Overdue(pending.Security)));
+        var machines = roster.Machines.Select(machine => IsLeftOut(machine) ? machine with { NotRestartedSince = null } : machine);
+        var others = new FleetAlerts(cluster, roster with { Machines = [.. machines] }, settings);
+        return [.. ofPersons, .. OfUpdates(due, now), .. others.OfVerdicts(now)];
 
-        Alert[] Find(IEnumerable<OpenUpdates> pending, Func<RosterMachine, bool> isLeftOut)
+        // The alert of a failure stands for what has missed its window, until the next one. A rollback's holds may end on any day.
+        bool WillBeInstalled(OpenUpdates pending)
         {
-            var machines = roster.Machines.Select(machine => isLeftOut(machine) ? machine with { NotRestartedSince = null } : machine);
-            var others = new FleetAlerts(cluster, roster with { Machines = [.. machines] }, settings);
-            return [.. OfUpdates(pending, now), .. others.OfVerdicts(now)];
+            var failed = withOwnHolds.Contains(pending.Machine) ? [] : failures[pending.Machine];
+            var times = failed.Select(alert => alert.Code is JobCode.RolledBack ? now : alert.FailedAt ?? alert.BeganAt);
+            var since = times.Append(pending.Since).Max();
+            return cures.WillInstall(pending with { Since = since }, Machines[pending.Machine].Groups, settings);
         }
+
+        bool IsLeftOut(RosterMachine machine)
+        {
+            var found = VerdictAlerts.OfOldCode([machine]);
+            var alert = Of(found.Kind, found.Level, found.Text, found.Text);
+            return toldOf.Contains(machine.Id) || (cures.WillRestart(machine) && !IsInOpenAlert(machine.Id, alert));
+        }
+
+        // An alert that does not list its machines may be about any.
+        bool IsInOpenAlert(string machine, Alert alert) => openByKey[Together([Machines[machine]], alert).Single().Key]
+            .Any(known => known.Subjects?.Contains(machine) is not false);
     }
 
     // It stays as it is until the old code is gone, whatever later runs find.
@@ -67,9 +87,12 @@ public sealed partial class FleetAlerts
         };
     }
 
-    private int MinutesUnchecked(RosterMachine machine)
+    private int MinutesUnchecked(RosterMachine machine, DateTimeOffset now)
     {
         var failure = Ledgers.GetValueOrDefault(machine.Id)?.Patches?.Failure;
-        return FailureAdvice.Passes(failure?.Code) ? MirrorDownMinutes : UncheckedMinutes;
+        var minutes = FailureAdvice.Passes(failure?.Code) ? MirrorDownMinutes : UncheckedMinutes;
+
+        // The timers of alerts begin again with each start of the server.
+        return now - machine.UncheckedSince >= TimeSpan.FromMinutes(minutes) ? CheckedAgainMinutes : minutes;
     }
 }

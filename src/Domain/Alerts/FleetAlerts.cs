@@ -1,6 +1,7 @@
 using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Compliance;
+using NannyOrleans.Domain.Exceptions;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Notifications;
 using NannyOrleans.Domain.Operations;
@@ -119,20 +120,18 @@ public sealed partial class FleetAlerts(ClusterView cluster, Roster roster, Aler
         var late = open.Where(updates => IsOverdue(updates, now)).ToArray();
         var lateSecurity = late.Where(updates => updates.Security).Select(updates => Machines[updates.Machine]).Distinct();
         var lateOthers = late.Where(updates => !updates.Security).Select(updates => Machines[updates.Machine]).Distinct();
-        var notChecked = roster.Machines
-            .Where(machine => machine.Unchecked is not (null or Roster.NotRunning or Roster.NoAgent or Roster.OfImage or Roster.NoFixes))
-            .Where(machine => machine.Unchecked is not Roster.NoGuestAgent);
+        var notChecked = roster.Machines.Where(machine => machine.LacksCheck);
         var unknown = Of("unchecked", AlertLevel.Warning, string.Empty, "updates could not be checked");
         var ofApplications = Of("unchecked", AlertLevel.Warning, "applications", "images or applications could not be checked");
         return
         [
             .. notChecked.GroupBy(machine => string.Join(',', machine.Groups))
-                .SelectMany(alike => Together(alike, unknown with { AfterMinutes = alike.Min(MinutesUnchecked) })),
+                .SelectMany(alike => Together(alike, unknown with { AfterMinutes = alike.Min(machine => MinutesUnchecked(machine, now)) })),
             .. Together(
                 roster.Machines.Where(machine => machine.ApplicationsUnknown is not (null or ViewApplications.RegistriesOff)),
                 ofApplications with { AfterMinutes = UncheckedApplicationsMinutes }),
-            .. Together(lateSecurity, Of("overdue", AlertLevel.Warning, "security", "security updates are overdue")),
-            .. Together(lateOthers, Of("overdue", AlertLevel.Info, "other", "updates are overdue")),
+            .. Together(lateSecurity, Overdue(isForSecurity: true)),
+            .. Together(lateOthers, Overdue(isForSecurity: false)),
         ];
     }
 
@@ -142,17 +141,18 @@ public sealed partial class FleetAlerts(ClusterView cluster, Roster roster, Aler
         .Where(machine => OpenRollbacks(machine).Any());
 
     /// <summary>
-    /// Lists a machine's updates without those that the alert of an undone update stands for. One that was overdue before its rollback
-    /// stays, since its alert would otherwise end without a cause.
+    /// Lists a machine's updates without the held ones that the alert of an undone update stands for. One that was overdue before its
+    /// rollback stays, since its alert would otherwise end without a cause.
     /// </summary>
     public IEnumerable<OpenUpdates> BesideUndone(string machine, IEnumerable<PendingUpdate> pending)
     {
         var undoneAt = OpenRollbacks(machine).SelectMany(undone => undone.Missing!, (undone, item) => (item.Name, undone.Update.Time))
             .ToLookup(item => item.Name, item => item.Time);
+        string[] held = [.. roster.Holds.Where(hold => hold.Machine == machine).SelectMany(hold => hold.Packages)];
         foreach (var update in pending)
         {
             var open = new OpenUpdates(machine, update.Security, update.Since, 1);
-            if (undoneAt[update.Package].All(time => IsOverdue(open, time)))
+            if (!HoldChecks.Covers(held, update.Package) || undoneAt[update.Package].All(time => IsOverdue(open, time)))
             {
                 yield return open;
             }
@@ -171,7 +171,8 @@ public sealed partial class FleetAlerts(ClusterView cluster, Roster roster, Aler
         foreach (var found in findings)
         {
             var together = Together(found.Machines, Of(AlertKind.Exploited, AlertLevel.Error, found.Source, found.Text)).Single();
-            var alert = together with { Page = "/vulnerabilities", Count = found.Count, Cves = found.Cves };
+            var subjects = AlertMachine.Subjects(found.Machines.Select(machine => machine.Id).Concat(found.Cves));
+            var alert = together with { Page = "/vulnerabilities", Count = found.Count, Cves = found.Cves, Subjects = subjects };
             if (!IsPartial || !open.Any(known => known.Key == alert.Key && !AlertMachine.HasGrown(known, alert)))
             {
                 yield return alert;
@@ -215,6 +216,7 @@ public sealed partial class FleetAlerts(ClusterView cluster, Roster roster, Aler
             Operation = task.Operation,
             FailedAt = task.At,
             Source = task.Source,
+            Subjects = task.Undone,
         };
     }
 
@@ -278,6 +280,10 @@ public sealed partial class FleetAlerts(ClusterView cluster, Roster roster, Aler
         var alert = Of("approval", AlertLevel.Error, $"{campaign.Id}/{held.Node}/{held.State}", held.Text);
         return On(held.Node, alert) with { AfterMinutes = 1, Page = $"/campaigns/{cluster.Id}/{campaign.Id}" };
     }
+
+    private Alert Overdue(bool isForSecurity) => isForSecurity
+        ? Of("overdue", AlertLevel.Warning, "security", "security updates are overdue")
+        : Of("overdue", AlertLevel.Info, "other", "updates are overdue");
 
     private bool IsOverdue(OpenUpdates updates, DateTimeOffset now)
     {
@@ -382,6 +388,7 @@ public sealed partial class FleetAlerts(ClusterView cluster, Roster roster, Aler
 
     private IEnumerable<Alert> Together(IEnumerable<RosterMachine> machines, Alert alert)
     {
+        var mayWait = alert.Kind is "overdue" or VerdictAlerts.RestartNeeded;
         foreach (var alike in machines.GroupBy(machine => string.Join(',', machine.Groups)))
         {
             var names = alike.Select(machine => machine.Name).Order(StringComparer.Ordinal).ToArray();
@@ -392,6 +399,7 @@ public sealed partial class FleetAlerts(ClusterView cluster, Roster roster, Aler
                 Page = $"/compliance?cluster={cluster.Id}",
                 Groups = alike.First().Groups,
                 Count = alert.Kind is "unchecked" ? null : names.Length,
+                Subjects = mayWait ? AlertMachine.Subjects(alike.Select(machine => machine.Id)) : null,
             };
         }
     }

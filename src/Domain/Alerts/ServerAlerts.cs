@@ -113,8 +113,13 @@ public static class ServerAlerts
             return OfRun("schedule-missed", AlertLevel.Warning, "selected no machine. Check its choice of machines, groups and clusters");
         }
 
+        // Each installation that has failed has an alert of its own, unless its host has not reported the end.
+        var isToldByFailures = schedule is { Installs: true, Campaign: null }
+            && run.Failed > run.Skipped - run.Postponed && run is { Failed: > 0, Cause.Code: not "interrupted" };
+
         // A machine that such a schedule can't restart has an alert of its own, when the time for that has come.
-        if (run is { Reason: null, Succeeded: 0 } && (isOnce || (run.Total > run.Postponed && !schedule.RestartsOldCode)))
+        if (run is { Reason: null, Succeeded: 0 } && !isToldByFailures
+            && (isOnce || (run.Total > run.Postponed && !schedule.RestartsOldCode)))
         {
             var cause = ScheduleSight.Of(run.Cause)?.Message;
             return OfRun("schedule-missed", AlertLevel.Warning, $"succeeded on no machine: {run.Text}. {cause}".TrimEnd('.', ' '));

@@ -54,6 +54,10 @@ public sealed class SnapshotAlerts(ClusterView cluster, IReadOnlyDictionary<stri
         var isRollingBack = guest.Seen.Tags?.Contains(RestorePoint.RollingBackTag) is true;
         var isQcow2 = guest.Seen.Disks?.Any(disk => disk.Volume.EndsWith(".qcow2", StringComparison.Ordinal)) is true;
         var grace = isQcow2 ? Qcow2OverdueAfter : OverdueAfter;
+
+        // An old list keeps an alert open, and begins none: the agent may have removed the snapshot since.
+        var isListedLately = now - node.GuestsAt < TimeSpan.FromMinutes(SweepMinutes);
+        var minutes = isListedLately ? SweepMinutes : int.MaxValue;
         foreach (var snapshot in guest.Seen.Snapshots ?? [])
         {
             if (!snapshot.Kept && !isRollingBack)
@@ -61,7 +65,7 @@ public sealed class SnapshotAlerts(ClusterView cluster, IReadOnlyDictionary<stri
                 if (now - snapshot.Until > grace)
                 {
                     var text = $"snapshot {snapshot.Name} has expired, and still uses space";
-                    yield return Of(Overdue, AlertLevel.Warning, node, guest, snapshot.Name, text) with { AfterMinutes = SweepMinutes };
+                    yield return Of(Overdue, AlertLevel.Warning, node, guest, snapshot.Name, text) with { AfterMinutes = minutes };
                 }
             }
             else if (NearlyFullStorage(node, guest) is { } storage)

@@ -122,12 +122,18 @@ public sealed record Roster(
         return this with { Machines = [.. Machines.Select(machine => machine with { ExploitedDays = allowedDays(machine.Groups) })] };
     }
 
-    /// <summary>Takes over from an earlier roster since when old code runs. That goes on while nobody can see a machine.</summary>
+    /// <summary>Takes over from an earlier roster since when a check is missing and old code runs. Old code goes on unseen.</summary>
     public Roster After(Roster? before, DateTimeOffset now)
     {
         var known = (before?.Machines ?? []).Where(machine => machine.NotRestartedSince is not null)
             .DistinctBy(machine => machine.Id).ToDictionary(machine => machine.Id, machine => machine.NotRestartedSince);
-        return this with { Machines = [.. Machines.Select(machine => machine with { NotRestartedSince = SinceOf(machine) })] };
+        var lacking = (before?.Machines ?? []).ToLookup(machine => machine.Id, machine => machine.UncheckedSince);
+        var dated = Machines.Select(machine => machine with
+        {
+            NotRestartedSince = SinceOf(machine),
+            UncheckedSince = machine.LacksCheck ? lacking[machine.Id].FirstOrDefault() ?? now : null,
+        });
+        return this with { Machines = [.. dated] };
 
         DateTimeOffset? SinceOf(RosterMachine machine) => machine.Facets?.Restart switch
         {
@@ -288,6 +294,15 @@ public sealed record RosterMachine(string Id, string Name, IReadOnlyList<string>
     /// <summary>When the server first saw that old code runs, without a break since; null when none does.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DateTimeOffset? NotRestartedSince { get; init; }
+
+    /// <summary>True when its updates are not known although a check should tell them.</summary>
+    [JsonIgnore]
+    public bool LacksCheck =>
+        Unchecked is not (null or Roster.NotRunning or Roster.NoAgent or Roster.NoGuestAgent or Roster.OfImage or Roster.NoFixes);
+
+    /// <summary>When the server first saw that, without a break since; null when it lacks none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DateTimeOffset? UncheckedSince { get; init; }
 
     /// <summary>What was installed after this time may not be in effect; null when all is.</summary>
     [JsonIgnore]

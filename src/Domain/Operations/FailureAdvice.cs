@@ -228,7 +228,7 @@ public sealed partial record FailureAdvice(string Cause, string Cure, FailureHel
     public static FailureAdvice Of(string code) => All.GetValueOrDefault(code, Other);
 
     /// <summary>True for the code of a cause that usually ends by itself within hours, such as a mirror that is down.</summary>
-    public static bool Passes(string? code) => code is "repository-unreachable" or "repository-inconsistent" or "no-repositories"
+    public static bool Passes(string? code) => code is "repository-unreachable" or "repository-inconsistent"
         or "lock-timeout" or "registry-no-answer" or "registry-rate-limited" or JobCode.Locked or JobCode.HaMoving;
 
     /// <summary>The advice for a failure. Where its message is the cause in a few words, the advice names it.</summary>

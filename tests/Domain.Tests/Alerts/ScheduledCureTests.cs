@@ -87,12 +87,67 @@ public sealed class ScheduledCureTests
     {
         var open = Find(new(), days: 1);
 
-        Assert.Equal(Assert.Single(open), Assert.Single(Find(new() { Schedules = [Restarts] }, days: 2, open: open)));
+        Assert.Equivalent(open, Find(new() { Schedules = [Restarts] }, days: 2, open: open), strict: true);
+        Assert.Single(open);
+    }
+
+    [Fact]
+    public void An_open_alert_does_not_last_for_another_machine_that_waits_for_its_schedule()
+    {
+        var monthly = Weekly with { When = $"0 12 {Noon.AddDays(20).Day} * *" };
+        var book = new ScheduleBook { Schedules = [Restarts, monthly] };
+        var open = Find(new(), days: 8);
+
+        Assert.Equal(2, Find(book, days: 9, open: open).Length);
+        Assert.Empty(Find(book, days: 9, open: [.. open.Select(alert => alert with { Subjects = ["another"] })]));
+    }
+
+    [Theory]
+    [InlineData("repository-unreachable", 9, false)]
+    [InlineData("repository-unreachable", 14, true)] // the next window has not installed it either
+    [InlineData(JobCode.RolledBack, 14, false)]
+    public void The_alert_of_a_failure_stands_for_what_the_next_window_installs(string code, double days, bool isOverdue)
+    {
+        var failed = new FailedTask("1", Home.Id, Web, "packages", code, "Why.", Noon.AddDays(6).AddMinutes(1));
+        var failure = new FleetAlerts(Home, RosterOf(Home), new()).OfFailure(failed);
+
+        Assert.Equal(isOverdue, Find(new() { Schedules = [Weekly] }, days, open: [failure]).Any(alert => alert.Kind is "overdue"));
+    }
+
+    [Fact]
+    public void The_hours_without_a_check_count_across_a_start_of_the_server()
+    {
+        var view = With(new(Id(1), Noon, null, null, new("repository-unreachable", "Why.")));
+        var stored = RosterOf(view).After(null, Noon);
+
+        Assert.Equal([36 * 60, 60], [MinutesAfter(35), MinutesAfter(36)]);
+        Assert.All(RosterOf(Home).After(stored, Noon).Machines, machine => Assert.Null(machine.UncheckedSince));
+
+        int MinutesAfter(int hours)
+        {
+            var now = Noon.AddHours(hours);
+            return new FleetAlerts(view, RosterOf(view).After(stored, now), new()).OfUpdates([], now).Single().AfterMinutes;
+        }
+    }
+
+    [Fact]
+    public void An_exploited_hole_is_news_for_a_new_machine_and_not_for_one_that_was_out_of_sight()
+    {
+        var alerts = new FleetAlerts(Home, RosterOf(Home), new());
+
+        Assert.Equal([1, 0, 0, 1], Searches.News(On("a", "b"), On("a"), On("a", "b"), On("a", "c")));
+
+        Alert On(params string[] ids)
+        {
+            RosterMachine[] machines = [.. ids.Select(id => new RosterMachine(id, id, [], 7, 45, null))];
+            return alerts.OfExploited([new("openssl", "Install it", ["CVE-1"], machines, ids.Length)], []).Single();
+        }
     }
 
     [Theory]
     [InlineData("repository-unreachable", 36, AlertLevel.Info)]
     [InlineData("no-space", 6, AlertLevel.Warning)]
+    [InlineData("no-repositories", 6, AlertLevel.Warning)]
     public void A_cause_that_passes_gets_its_next_try_first(string code, int hoursUnchecked, AlertLevel ofDownload)
     {
         var failure = new Refusal(code, "Why.");

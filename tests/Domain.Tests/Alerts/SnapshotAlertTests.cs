@@ -32,6 +32,21 @@ public sealed class SnapshotAlertTests
         Assert.Equal(kind, Find(new(view.Overview with { Storages = [thin] }, view.Nodes)).SingleOrDefault()?.Kind);
     }
 
+    [Theory]
+    [InlineData(59, 1, 0)]
+    [InlineData(60, 1, 1)]
+    [InlineData(600, 600, 0)]
+    public void An_expired_snapshot_is_news_when_its_host_still_lists_it_after_an_hour(int minutes, int ageOfList, int news)
+    {
+        var snapshot = new RestorePoint(RestorePoint.NameFor(Some.Id(1)), Some.Noon.AddDays(-9)) { Until = Some.Noon.AddDays(-5) };
+        var inventory = Some.Inventory(Some.Container() with { Snapshots = [snapshot] });
+        var view = Some.View(Some.Lab((Some.Pve1, Some.Taken(Some.Pve1, inventory))));
+        var alert = Find(new(view.Overview, [view.Nodes[0] with { GuestsAt = Some.Noon.AddMinutes(-ageOfList) }])).Single();
+        var since = new Dictionary<string, DateTimeOffset> { [alert.Key] = Some.Noon.AddMinutes(-minutes) };
+
+        Assert.Equal(news, AlertMachine.Step([], since, new([alert], _ => false), [], Some.Noon, () => "1").News.Count);
+    }
+
     [Fact]
     public void A_hosts_notes_are_alerts_of_their_guests_with_a_cure()
     {

@@ -1,11 +1,13 @@
 using NannyOrleans.Domain.Alerts;
 using NannyOrleans.Domain.Clusters;
+using NannyOrleans.Domain.Compliance;
 using NannyOrleans.Domain.Exceptions;
 using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Schedules;
+using NannyOrleans.Domain.Tests.Alerts;
 using NannyOrleans.Domain.Tests.Schedules;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
@@ -114,6 +116,34 @@ public sealed class SuspectTests
             Operation = second.Id.Value,
         };
         Assert.Equal("Undone. 8 packages are held.", UndoneAlerts.WithHolds(alert, [HoldOf(first), hold], Noon).Text);
+    }
+
+    [Fact]
+    public void Packages_without_an_old_version_are_not_undone_twice_in_different_versions()
+    {
+        var first = Undone(BadGateway, Php, Curl);
+        first = first with { Findings = first.Findings! with { Packages = [], Failed = ["curl"] } };
+        var second = Undone(BadGateway, Php, Curl with { Version = "3" });
+        second = second with { Findings = second.Findings! with { Packages = [.. second.Findings.Packages.Select(AsNew)] } };
+
+        Assert.Equal(["php8.4-fpm"], HoldOf(second, first).PackageNames);
+
+        static PackageChange AsNew(PackageChange package) => package with { From = null };
+    }
+
+    [Fact]
+    public void Another_bad_update_is_news_while_the_alert_is_open_and_a_second_try_is_not()
+    {
+        var view = View(Lab((Pve1, Taken(Pve1, Inventory(Container())))));
+        var alerts = new FleetAlerts(view, new Roster(view.Id, [], [], [], []), new());
+
+        Assert.Equal([1, 0, 1], Searches.News(Of(Php, Curl), Of(Curl), Of(Nginx)));
+
+        Alert Of(params PackageTraits[] packages)
+        {
+            var update = Undone(BadGateway, packages) with { Failure = new(JobCode.RolledBack, "Undone.") };
+            return alerts.OfFailure(FailedTask.Of(update, Noon)!);
+        }
     }
 
     [Fact]

@@ -160,6 +160,18 @@ public sealed class StandstillTests
     public void A_run_that_selects_no_machine_is_a_warning_unless_none_needs_a_restart(ScheduleAction action, string kind) =>
         Assert.Equal(kind, ServerAlerts.Of(Daily with { Action = action }, RunSummary.Of(Ended(0)), Some.Noon)?.Kind);
 
+    [Theory]
+    [InlineData("repository-unreachable", 1, "schedule-ran")]
+    [InlineData("repository-unreachable", 2, "schedule-missed")]
+    [InlineData("interrupted", 1, "schedule-missed")]
+    public void A_run_is_no_warning_when_most_of_its_machines_have_their_own_alerts(string code, int skipped, string kind)
+    {
+        var failed = Web with { Status = TargetStatus.Failed, Reason = new(code, "Why.") };
+        var run = Ended(0, [failed, failed, .. Enumerable.Repeat(Web.Skip(new("too-late", "Late.")), skipped)]);
+
+        Assert.Equal(kind, ServerAlerts.Of(Daily, RunSummary.Of(run), Some.Noon)?.Kind);
+    }
+
     [Fact]
     public void A_run_that_skips_every_machine_names_the_reason_and_one_with_nothing_to_install_is_no_warning()
     {

@@ -286,16 +286,16 @@ public sealed class OneAnswerTests
         var undone = new RecordedOutcome(Id(1), UpdateOutcome.RolledBack)
         {
             Failure = new("rolled-back", "Undone."),
-            Missing = [new("shop", "2"), new("old", "2")],
+            Missing = [new("shop", "2"), new("old", "2"), new("released", "2")],
         };
         var view = With(Web, Checked with { Outcomes = [undone] });
-        var alerts = new FleetAlerts(view, RosterOf(view), new());
         var id = RowOf(view).Id;
+        var alerts = new FleetAlerts(view, RosterOf(view) with { Holds = [new(id, ["shop", "old"], "admin", null, null)] }, new());
         var at = undone.Update.Time;
 
         Assert.Equal([id], alerts.OverdueAndUndone([new(id, true, at, 1)], at.AddDays(8)));
-        var left = alerts.BesideUndone(id, [Pending("shop", 1), Pending("other", 2), Pending("old", 9)]);
-        Assert.Equal([at.AddDays(-2), at.AddDays(-9)], left.Select(updates => updates.Since));
+        var left = alerts.BesideUndone(id, [Pending("shop", 1), Pending("other", 2), Pending("old", 9), Pending("released", 3)]);
+        Assert.Equal([at.AddDays(-2), at.AddDays(-9), at.AddDays(-3)], left.Select(updates => updates.Since));
 
         Domain.Updates.PendingUpdate Pending(string name, int days) =>
             new(id, "web", view.Id, name, "1", "2", true, null, null, at.AddDays(-days), at);

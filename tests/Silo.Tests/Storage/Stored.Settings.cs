@@ -38,7 +38,9 @@ internal static partial class Stored
             Gathered =
             [
                 new(Whole.CreatedAt, Whole.CreatedAt, [new("load", AlertLevel.Warning, "key", "text", "/") { Cluster = Cluster }]),
-                new(Whole.CreatedAt, Whole.CreatedAt, [new("exploited", AlertLevel.Error, "key", "text", "/") { Cves = ["CVE-1"] }]),
+                new(
+                    Whole.CreatedAt, Whole.CreatedAt,
+                    [new("exploited", AlertLevel.Error, "key", "text", "/") { Cves = ["CVE-1"], Subjects = ["CVE-1", "web"] }]),
             ],
             Outbox = [new("1", AlertLevel.Info, "title", ["line"], "/", [])
             {

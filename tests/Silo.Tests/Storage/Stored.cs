@@ -403,6 +403,7 @@ internal static partial class Stored
             Order = new(PatchMode.Apply, ["nginx"], "admin")
             {
                 Rehearse = true,
+                ChecksRestart = true,
                 Download = true,
                 KeepDownloadUntil = Noon.AddDays(1),
                 Plan = new(Running.Id, new string('c', 64))
