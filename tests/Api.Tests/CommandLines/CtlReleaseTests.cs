@@ -87,7 +87,7 @@ public sealed class CtlReleaseTests(SharedServer shared) : IDisposable
         Assert.Contains($"release:debian released on {mail.Name}.", second.Log);
         Assert.Empty(plan.Exclusions);
         Assert.True(kept.Protection!.Policy is
-            { Rollback: RollbackRule.Never, Method: ProtectionMethod.SnapshotOrBackup, Need: ProtectionNeed.Required, KeepDays: 14 });
+        { Rollback: RollbackRule.Never, Method: ProtectionMethod.SnapshotOrBackup, Need: ProtectionNeed.Required, KeepDays: 14 });
 
         await using var holds = Program("hold", "--on", mail.Name);
         Assert.Equal(0, await holds.Exit());
