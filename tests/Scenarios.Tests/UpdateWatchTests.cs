@@ -110,7 +110,8 @@ public sealed class UpdateWatchTests : IAsyncLifetime
 
         var released = await AlertWhen(alert => alert.Text != held.Text, "the release in the alert");
         Assert.DoesNotMatch("held|release", $"{released.Text} {released.Cure}");
-        Assert.Equal(held with { Text = released.Text, Groups = released.Groups }, released);
+        Assert.Equal(held.Subjects, released.Subjects);
+        Assert.Equal(held with { Text = released.Text, Groups = released.Groups, Subjects = released.Subjects }, released);
 
         Task<Alert> AlertWhen(Func<Alert, bool> isSo, string what) =>
             fleet.Until(async () => Assert.Single(await fleet.OpenAlerts("patch-failed")), isSo, what);
