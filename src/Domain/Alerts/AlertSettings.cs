@@ -40,9 +40,15 @@ public sealed record AlertSettings
         return ofGroups ?? ofDefault ?? usual;
     }
 
-    /// <summary>True when a person has set a limit of a machine, for one of its groups or for all.</summary>
-    public bool IsSet(IReadOnlyList<string> groups, Func<AlertLimits, int?> which) => groups.Select(name => ProtectionScopes.Group + name)
-        .Append(ProtectionScopes.Default).Any(scope => Limits.TryGetValue(scope, out var limits) && which(limits) is not null);
+    /// <summary>
+    /// True when a person has chosen a limit of a machine: for one of its groups, or another than the usual one for all. Whoever changes
+    /// one default limit stores the usual values of the others with it.
+    /// </summary>
+    public bool IsSet(IReadOnlyList<string> groups, Func<AlertLimits, int?> which)
+    {
+        var ofGroups = groups.Select(name => Limits.GetValueOrDefault(ProtectionScopes.Group + name)).OfType<AlertLimits>();
+        return ofGroups.Any(limits => which(limits) is not null) || Limit([], which) != which(AlertLimits.Usual);
+    }
 
     /// <summary>The days that a security update, and another one, may be pending on a machine of some groups.</summary>
     public (int Security, int Other) AllowedDays(IReadOnlyList<string> groups) =>

@@ -26,6 +26,33 @@ public sealed partial class FleetAlerts
     /// <param name="open">The open alerts. A schedule ends none of them before it has done the work.</param>
     /// <param name="now">The server's clock.</param>
     public IEnumerable<Alert> OfUpdatesAndVerdicts(
+        IReadOnlyList<OpenUpdates> updates, ScheduledCures cures, IReadOnlyList<Alert> open, DateTimeOffset now) =>
+        BesideWorse(open).OfUnscheduled(updates, cures, open, now);
+
+    // The alert of a machine that is worse also stands for its failed check and its old code: nothing is done there before its repair.
+    private FleetAlerts BesideWorse(IReadOnlyList<Alert> open)
+    {
+        var worse = OfWorse().Select(alert => alert.Machine).ToHashSet();
+        if (worse.Count is 0)
+        {
+            return this;
+        }
+
+        var machines = roster.Machines.Select(machine => worse.Contains(machine.Id) ? WithoutNewAlerts(machine) : machine);
+        return new(cluster, roster with { Machines = [.. machines] }, settings);
+
+        // An alert that it has already goes on, or its end would be announced without a cause.
+        RosterMachine WithoutNewAlerts(RosterMachine machine) => machine with
+        {
+            Unchecked = MayBeInOpen("unchecked", machine) ? machine.Unchecked : null,
+            NotRestartedSince = MayBeInOpen(VerdictAlerts.RestartNeeded, machine) ? machine.NotRestartedSince : null,
+        };
+
+        bool MayBeInOpen(string kind, RosterMachine machine) => open.Any(alert =>
+            alert.Kind == kind && (alert.Machine ?? machine.Id) == machine.Id && alert.Subjects?.Contains(machine.Id) is not false);
+    }
+
+    private IEnumerable<Alert> OfUnscheduled(
         IReadOnlyList<OpenUpdates> updates, ScheduledCures cures, IReadOnlyList<Alert> open, DateTimeOffset now)
     {
         if (!DependsOnSchedules(updates, now))

@@ -31,7 +31,8 @@ public sealed class ScheduledCureTests
     [Theory]
     [InlineData(30, 29.9, null, false)]
     [InlineData(30, 30.2, null, true)] // its window has not installed it
-    [InlineData(30, 8, 7, true)] // a person has set the days
+    [InlineData(30, 8, 5, true)] // a person has set the days
+    [InlineData(30, 8, 7, false)] // the usual days were stored with another limit
     [InlineData(60, 8, null, true)]
     public void An_update_is_overdue_only_after_its_first_window(int windowInDays, double days, int? limit, bool isAlert)
     {
@@ -112,6 +113,27 @@ public sealed class ScheduledCureTests
         var failure = new FleetAlerts(Home, RosterOf(Home), new()).OfFailure(failed);
 
         Assert.Equal(isOverdue, Find(new() { Schedules = [Weekly] }, days, open: [failure]).Any(alert => alert.Kind is "overdue"));
+    }
+
+    [Fact]
+    public void A_machine_that_is_worse_gets_no_further_alert_and_keeps_those_that_it_has()
+    {
+        var failed = new PatchState(Id(1), Noon, null, null, new("broken-packages", "Why."));
+        var worse = failed with { Aftercare = new(Id(1), Noon, Noon, ["packages"]) { Problem = "lighttpd is half-configured" } };
+
+        var before = Alerts(failed, open: []);
+
+        Assert.Equal([VerdictAlerts.RestartNeeded, "unchecked"], before.Select(alert => alert.Kind).Order());
+        Assert.Empty(Alerts(worse, open: []));
+        Assert.Equal(before.Select(alert => alert.Key), Alerts(worse, open: before).Select(alert => alert.Key));
+
+        static Alert[] Alerts(PatchState state, Alert[] open)
+        {
+            var view = With(state);
+            var now = Noon.AddDays(1);
+            var cures = new ScheduledCures(new(), [], new Dictionary<JobId, ScheduleRun>(), now);
+            return [.. new FleetAlerts(view, RosterOf(view).After(null, Noon), new()).OfUpdatesAndVerdicts([], cures, open, now)];
+        }
     }
 
     [Fact]
