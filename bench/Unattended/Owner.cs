@@ -18,6 +18,7 @@ internal sealed class Owner(Homelab homelab, IContender contender, Judge judge)
             if (machine == Machine.Vault && (truth.Trouble is not null || judge.IsOwnerToldOfOldCode))
             {
                 await Unlock(restartsFirst: judge.IsOwnerToldOfOldCode);
+                await contender.Check(machine);
                 hasActed = true;
             }
             else if (truth.Trouble is not null)

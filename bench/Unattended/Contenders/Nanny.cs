@@ -94,7 +94,15 @@ internal sealed class Nanny : IContender
         return actions;
     }
 
-    public Task Check(Machine machine) => installation.Post("/api/patches", new { agent_id = pace.Ids[machine], mode = "dry-run" });
+    public async Task Check(Machine machine)
+    {
+        await installation.Post("/api/patches", new { agent_id = pace.Ids[machine], mode = "dry-run" });
+        if (Text(await installation.Get($"/api/agents/{pace.Ids[machine]}/aftercare"), "state") is "worse")
+        {
+            // The mark ends when the repaired service has run for two minutes by the guest's clock, which does not jump.
+            await Task.Delay(TimeSpan.FromMinutes(2));
+        }
+    }
 
     public async Task<Statement> Read()
     {
