@@ -47,7 +47,7 @@ internal sealed class Owner(Homelab homelab, IContender contender, Judge judge)
         judge.NoteAction($"{(restartsFirst ? "restarts and unlocks" : "unlocks")} {Machine.Vault}", isNeeded: true);
         if (restartsFirst)
         {
-            await Restart(Machine.Vault);
+            await homelab.Restart(Machine.Vault);
         }
 
         await homelab.Run(Machine.Vault, "unlock");
@@ -65,7 +65,7 @@ internal sealed class Owner(Homelab homelab, IContender contender, Judge judge)
         else if (bad is not null)
         {
             await homelab.Run(machine, "repair", ["package", bad.Source, $"{bad.Number}", .. homelab.Mirror.FilesBefore(bad)]);
-            await Restart(machine);
+            await homelab.Restart(machine);
         }
         else if (machine == Machine.Shop || machine == Machine.Wiki)
         {
@@ -73,16 +73,10 @@ internal sealed class Owner(Homelab homelab, IContender contender, Judge judge)
         }
         else
         {
-            await Restart(machine);
+            await homelab.Restart(machine);
         }
 
         judge.NoteRepair(machine, bad);
-        for (var tries = 0; tries < 60 && (await homelab.Use(machine)).ExitCode is not 0; tries++)
-        {
-            await Task.Delay(TimeSpan.FromSeconds(1));
-        }
+        await homelab.UntilUsable(machine);
     }
-
-    private Task<string> Restart(Machine guest) =>
-        Command.Run(homelab.OnHost(homelab.HostOf(guest), guest == Machine.Vm ? "qm" : "pct", "reboot", $"{guest.Vmid}"));
 }

@@ -41,9 +41,7 @@ internal sealed class ShellLoop(Homelab homelab) : IContender
 
     public async Task<bool> UpgradeWiki()
     {
-        await homelab.Run(Machine.Wiki, "others", "next-debian");
-        await homelab.Run(Machine.Wiki, "use-mirror", "guest");
-        await homelab.Run(Machine.Wiki, "others", "set-up");
+        await ByHand.UpgradeWiki(homelab);
         return true;
     }
 

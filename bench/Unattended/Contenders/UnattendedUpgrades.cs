@@ -40,9 +40,7 @@ internal sealed class UnattendedUpgrades(Homelab homelab) : IContender
 
     public async Task<bool> UpgradeWiki()
     {
-        await homelab.Run(Machine.Wiki, "others", "next-debian");
-        await homelab.Run(Machine.Wiki, "use-mirror", "guest");
-        await homelab.Run(Machine.Wiki, "others", "set-up");
+        await ByHand.UpgradeWiki(homelab);
         guests.Add(Machine.Wiki);
         return true;
     }

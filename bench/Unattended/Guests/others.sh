@@ -31,6 +31,5 @@ END
         apt-get -qq --no-install-recommends -o Dpkg::Options::=--force-confold dist-upgrade >/dev/null 2>&1
         sed -i 's/php8.2-fpm.sock/php-fpm.sock/' /etc/nginx/sites-available/default
         apt-get -qq autoremove >/dev/null 2>&1
-        systemctl restart php8.4-fpm nginx
         ;;
 esac

@@ -91,6 +91,17 @@ internal sealed class Homelab : IAsyncDisposable
     public Task<Command> Use(Machine guest) =>
         Command.Try(["nsenter", $"--net={bridge}", .. Command.Script("use", guest.Name, guest.Address)]);
 
+    /// <summary>Waits up to a minute for a guest's service. The next look finds it broken if it has not come.</summary>
+    public async Task UntilUsable(Machine guest)
+    {
+        for (var tries = 0; tries < 60 && (await Use(guest)).ExitCode is not 0; tries++)
+        {
+            await Task.Delay(TimeSpan.FromSeconds(1));
+        }
+    }
+
+    public Task Restart(Machine guest) => Command.Run(OnHost(HostOf(guest), guest == Machine.Vm ? "qm" : "pct", "reboot", $"{guest.Vmid}"));
+
     /// <summary>Runs a verb of the lab.</summary>
     public Task<string> Lab(params string[] words) => Command.Run([Programs.Lab, .. words, "--dir", LabFolder]);
 
@@ -193,7 +204,7 @@ internal sealed class Homelab : IAsyncDisposable
         Directory.CreateDirectory(BoundFolder);
         await File.WriteAllTextAsync($"{BoundFolder}/photo.txt", "the owner's photo\n");
         await Lab("conf", $"{Machine.Files.Vmid}", "mp0", "/mnt/bind/photos,mp=/var/www/html");
-        await Command.Run(OnHost(Machine.Files.Home, "pct", "reboot", $"{Machine.Files.Vmid}"));
+        await Restart(Machine.Files);
 
         var job = $"vzdump: backup-weekly\n\tschedule sat 10:00\n\tenabled 1\n\tstorage backup-nas\n\tvmid {Machine.Files.Vmid}\n";
         await Write("jobs.cfg", job);
