@@ -4,8 +4,12 @@ set -eu
 case $1 in
     set-up)
         apt-get -qq --no-install-recommends install needrestart unattended-upgrades >/dev/null
-        # shellcheck disable=SC2016 # Perl
-        echo '$nrconf{restart} = "a";' >/etc/needrestart/conf.d/automatic.conf
+        # The owner knows what must not be restarted: the server with the passphrase, and the job.
+        cat >/etc/needrestart/conf.d/automatic.conf <<'END'
+$nrconf{restart} = 'a';
+$nrconf{override_rc}{qr(^apache2)} = 0;
+$nrconf{override_rc}{qr(^import)} = 0;
+END
         cat >/etc/apt/apt.conf.d/52unattended-upgrades-local <<'END'
 Unattended-Upgrade::Origins-Pattern { "origin=Debian,codename=${distro_codename}-updates"; };
 Unattended-Upgrade::Mail "root";
