@@ -114,12 +114,13 @@ public sealed partial class FleetAlerts
         };
     }
 
-    private int MinutesUnchecked(RosterMachine machine, DateTimeOffset now)
+    // Each machine has its own hours, so the timer that they share begins no alert. That timer begins again with each start of the server.
+    private int MinutesUnchecked(IEnumerable<RosterMachine> machines, DateTimeOffset now) =>
+        machines.Any(machine => now - machine.UncheckedSince >= TimeForCheck(machine)) ? CheckedAgainMinutes : int.MaxValue;
+
+    private TimeSpan TimeForCheck(RosterMachine machine)
     {
         var failure = Ledgers.GetValueOrDefault(machine.Id)?.Patches?.Failure;
-        var minutes = FailureAdvice.Passes(failure?.Code) ? MirrorDownMinutes : UncheckedMinutes;
-
-        // The timers of alerts begin again with each start of the server.
-        return now - machine.UncheckedSince >= TimeSpan.FromMinutes(minutes) ? CheckedAgainMinutes : minutes;
+        return TimeSpan.FromMinutes(FailureAdvice.Passes(failure?.Code) ? MirrorDownMinutes : UncheckedMinutes);
     }
 }

@@ -126,7 +126,7 @@ public sealed partial class FleetAlerts(ClusterView cluster, Roster roster, Aler
         return
         [
             .. notChecked.GroupBy(machine => string.Join(',', machine.Groups))
-                .SelectMany(alike => Together(alike, unknown with { AfterMinutes = alike.Min(machine => MinutesUnchecked(machine, now)) })),
+                .SelectMany(alike => Together(alike, unknown with { AfterMinutes = MinutesUnchecked(alike, now) })),
             .. Together(
                 roster.Machines.Where(machine => machine.ApplicationsUnknown is not (null or ViewApplications.RegistriesOff)),
                 ofApplications with { AfterMinutes = UncheckedApplicationsMinutes }),

@@ -142,7 +142,7 @@ public sealed class ScheduledCureTests
         var view = With(new(Id(1), Noon, null, null, new("repository-unreachable", "Why.")));
         var stored = RosterOf(view).After(null, Noon);
 
-        Assert.Equal([36 * 60, 60], [MinutesAfter(35), MinutesAfter(36)]);
+        Assert.Equal([int.MaxValue, 60], [MinutesAfter(35), MinutesAfter(36)]);
         Assert.All(RosterOf(Home).After(stored, Noon).Machines, machine => Assert.Null(machine.UncheckedSince));
 
         int MinutesAfter(int hours)
@@ -176,10 +176,24 @@ public sealed class ScheduledCureTests
         var view = With(new(Id(1), Noon, null, null, failure));
         var download = new DownloadProgress(Id(2), Noon, Noon.AddHours(4)) { Failed = 1, Failures = [new(Web, "web-01", Id(3), failure)] };
 
-        var alert = Assert.Single(new FleetAlerts(view, RosterOf(view), new()).OfUpdates([], Noon));
+        var alerts = new FleetAlerts(view, RosterOf(view).After(null, Noon), new());
 
-        Assert.Equal(hoursUnchecked * 60, alert.AfterMinutes);
+        Assert.False(IsUncheckedAfter(alerts, hoursUnchecked - 0.1));
+        Assert.True(IsUncheckedAfter(alerts, hoursUnchecked));
         Assert.Equal(ofDownload, DownloadAlerts.Of(Weekly, download, Noon)!.Severity);
+    }
+
+    [Fact]
+    public void A_host_that_lacks_its_check_for_a_moment_does_not_shorten_the_hours_of_a_mirror_that_is_down()
+    {
+        var view = With(new(Id(1), Noon, null, null, new("repository-unreachable", "Why.")));
+        var stored = RosterOf(view).After(null, Noon);
+        var withSilentHost = stored with { Machines = [stored.Machines[0] with { Unchecked = "it is silent" }, stored.Machines[1]] };
+
+        var alerts = new FleetAlerts(view, withSilentHost.After(stored, Noon.AddHours(12)), new());
+
+        Assert.False(IsUncheckedAfter(alerts, hours: 12));
+        Assert.True(IsUncheckedAfter(alerts, hours: 18));
     }
 
     [Theory]
@@ -213,6 +227,10 @@ public sealed class ScheduledCureTests
         var alerts = new FleetAlerts(Home, RosterOf(Home).After(null, Noon), settings ?? new());
         return [.. alerts.OfUpdatesAndVerdicts([new(Web, Security: true, Noon, 1)], cures, open ?? [], now)];
     }
+
+    // The alert's timer runs since noon.
+    private static bool IsUncheckedAfter(FleetAlerts alerts, double hours) =>
+        alerts.OfUpdates([], Noon.AddHours(hours)).Single().AfterMinutes <= hours * 60;
 
     private static ClusterView With(PatchState found)
     {
