@@ -92,7 +92,8 @@ public static class OperationMachine
             (status, failure) = (OperationStatus.Failed, notPassed);
         }
 
-        if (findings is { Traits: not null } && evidence?.Failed is not [_, ..])
+        // Traits only serve to find suspects, now or after the second round of probes.
+        if (findings is { Traits: not null } && evidence is not ({ Failed: [_, ..] } or { Watched: [_, ..] }))
         {
             findings = findings with { Traits = null };
         }

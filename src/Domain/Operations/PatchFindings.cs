@@ -91,7 +91,7 @@ public sealed record PatchFindings(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public long? DownloadBytes { get; init; }
 
-    /// <summary>What an installation says of its packages; null when it says nothing. Only an update whose probes fail keeps it.</summary>
+    /// <summary>What an installation says of its packages; null for nothing. Only an update that is worse or watched keeps it.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<PackageTraits>? Traits { get; init; }
 

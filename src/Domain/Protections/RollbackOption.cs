@@ -62,7 +62,19 @@ public sealed record RollbackOption(RestorePoint Point, OperationRecord? Update,
                 IsDefault = isItsSnapshot,
                 IsOfWorseGuest = isLater,
                 MustPass = isLater ? mustPass : [],
+                Undone = [.. option.Undone.Select(WithProbesOfMark)],
             };
+        }
+
+        // An update that has failed only later has no failed probes of its own, and all its packages would be held.
+        OperationRecord WithProbesOfMark(OperationRecord undone)
+        {
+            if (undone.Id != update || undone.Evidence?.Failed is [_, ..])
+            {
+                return undone;
+            }
+
+            return Suspects.WithLateFailure(undone, [.. mark.Probes.Select(name => new ProbeResult(name, mark.Problem))]);
         }
     }
 

@@ -50,8 +50,8 @@ public static partial class Suspects
     }
 
     /// <summary>An update whose probes had passed, with those that a later look has found failing. Its suspects come from them.</summary>
-    public static OperationRecord WithLateFailure(OperationRecord update, Evidence look) =>
-        update with { Evidence = (update.Evidence ?? new()) with { Failed = look.StillFailing } };
+    public static OperationRecord WithLateFailure(OperationRecord update, IReadOnlyList<ProbeResult>? failing) =>
+        update with { Evidence = (update.Evidence ?? new()) with { Failed = failing } };
 
     /// <summary>Names the packages of an update that are security updates, also those that it has failed to install.</summary>
     public static IEnumerable<string> SecurityFixesOf(OperationRecord update) =>

@@ -129,7 +129,7 @@ internal sealed partial class NodeGrain
         var hasTurnedWorse = !known.IsWorse && next is { IsWorse: true };
         if (hasTurnedWorse && look.Evidence is { InDoubt: false } && await Operation(known.Update).Get() is { } update)
         {
-            await Hold(null, Suspects.WithLateFailure(update, look.Evidence), restoredAs: null);
+            await Hold(null, Suspects.WithLateFailure(update, look.Evidence.StillFailing), restoredAs: null);
         }
 
         // A hold that names its versions ends with newer ones. One of all packages would wait for a person whom no alert tells any more.

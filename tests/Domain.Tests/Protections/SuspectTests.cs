@@ -44,10 +44,20 @@ public sealed class SuspectTests
     }
 
     [Fact]
-    public void A_failure_in_the_second_round_has_suspects_too()
+    public void A_failure_in_the_second_round_has_suspects_too() =>
+        Assert.Equal("nginx", Held(Suspects.WithLateFailure(PassedAndWatched(), [new("tcp port 80", "gone")])));
+
+    [Fact]
+    public void A_rollback_by_hand_after_a_failure_in_the_second_round_holds_only_the_suspects()
     {
-        var passed = Undone(BadGateway, Nginx, Php) with { Evidence = new() { Before = Before, Failed = [] } };
-        Assert.Equal("nginx", Held(Suspects.WithLateFailure(passed, new() { StillFailing = [new("tcp port 80", "gone")] })));
+        var update = PassedAndWatched();
+        var mark = new UpdateWatch(update.Id, Noon, Noon, ["unit nginx.service"]) { Problem = "nginx.service has failed" };
+        var ledger = new MachineUpdates(new(update.Id, Noon, 0, false, null) { Aftercare = mark }, OtherSources: null);
+        var guest = Container() with { Snapshots = [new(RestorePoint.NameFor(update.Id), Noon)] };
+
+        var option = Assert.Single(RollbackOption.Marked(RollbackOption.All(guest, [update], []), ledger, update));
+
+        Assert.Equal("nginx", Held(Assert.Single(option.Undone)));
     }
 
     [Theory]
@@ -205,6 +215,22 @@ public sealed class SuspectTests
         RollbackHolds.Of(update, [update], [], Noon, earlier)!;
 
     private static string Held(OperationRecord update) => string.Join(' ', HoldOf(update).PackageNames);
+
+    // As the server stores it.
+    private static OperationRecord PassedAndWatched()
+    {
+        const string Packages = """
+            [{"name":"nginx","from":"1","to":"2"},{"name":"curl","from":"1","to":"2"},{"name":"libc6","from":"1","to":"2"}],
+            "package_traits":[{"name":"nginx","version":"2","source":"nginx","runs":["unit nginx.service"]}]
+            """;
+        var entry = Entry(1, PatchMode.Apply);
+        var report = new JobReport(entry.Job.Id, JobOutcome.Succeeded, null)
+        {
+            StandardOutput = Findings("apply", Packages.ReplaceLineEndings(string.Empty)),
+            Evidence = new() { Before = Before, Failed = [], Watched = ["unit nginx.service"] },
+        };
+        return OperationMachine.Report(entry.Operation, report, Noon);
+    }
 
     private OperationRecord Undone(ProbeResult failed, params PackageTraits[] others)
     {
