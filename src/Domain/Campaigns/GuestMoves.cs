@@ -156,17 +156,23 @@ public static class GuestMoves
         CampaignOrder order, NodePicture node, GuestPicture guest, ClusterPicture picture, MoveRoom room, DateTimeOffset now)
     {
         var isToMove = guest.HaManaged is true || order.Drain is DrainPolicy.Migrate;
-        if (!order.RemoveSnapshots || !isToMove || guest.Route?.WithoutOurSnapshots is not { } route
-            || Pinned(guest, node.Node, picture) is null)
+        if (!isToMove || guest.Route?.WithoutOurSnapshots is not { } route || Pinned(guest, node.Node, picture) is null)
         {
             return Decide(order, node, guest, picture, room, now);
         }
 
-        if (SnapshotClearing.WhyKept(picture, guest.Vmid, route, now) is { } why)
+        // A plan does not offer to remove snapshots that have an obstacle, so it must say why.
+        var why = order.RemoveSnapshots ? SnapshotClearing.WhyKept(picture, guest.Vmid, route, now) : route.Obstacle;
+        if (why is not null)
         {
             var kept = Decide(order, node, guest, picture, room, now);
             var reason = $"{kept.Move.Reason.TrimEnd('.')}. Its snapshots stay: {why}.";
             return kept with { Move = kept.Move with { Reason = reason } };
+        }
+
+        if (!order.RemoveSnapshots)
+        {
+            return Decide(order, node, guest, picture, room, now);
         }
 
         var freed = Decide(order, node, guest with { Route = route.For(guest.Vmid) }, picture, room, now);

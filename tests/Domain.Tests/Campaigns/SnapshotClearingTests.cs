@@ -44,6 +44,7 @@ public sealed class SnapshotClearingTests
     [InlineData("probes overdue", "Its snapshots stay: its last update still waits for the second round of probes.")]
     [InlineData("ledger unread", "Its snapshots stay: it is not known whether its last update was good.")]
     [InlineData("release upgrade", "Its snapshots stay: one is for a release upgrade.")]
+    [InlineData("release upgrade, not asked for", "Its snapshots stay: one is for a release upgrade.")]
     [InlineData("failed", "Its snapshots stay: one is the way back from an update that has failed or was cancelled.")]
     [InlineData("no memory", "not enough memory is left there")]
     [InlineData("drain shutdown", "It is shut down and started again.")]
@@ -56,7 +57,8 @@ public sealed class SnapshotClearingTests
             "watched for long" => Cluster(Pinned, Watched with { LookAt = Some.Noon.AddHours(1) }),
             "probes overdue" => Cluster(Pinned, Watched with { Since = Some.Noon.AddHours(-1), LookAt = Some.Noon.AddMinutes(-58) }),
             "ledger unread" => Cluster(Pinned) with { Watches = null },
-            "release upgrade" => Cluster(WithSnapshot(Freed with { Obstacle = "one is for a release upgrade" })),
+            "release upgrade" or "release upgrade, not asked for" =>
+                Cluster(WithSnapshot(Freed with { Obstacle = "one is for a release upgrade" })),
             "failed" => Cluster(Pinned) with { OpenFailures = [OfOurs] },
             "no memory" => Cluster(Pinned with { MemoryBytes = 60L << 30 }),
             _ => Cluster(Pinned),
@@ -64,7 +66,7 @@ public sealed class SnapshotClearingTests
         var order = cause switch
         {
             "drain shutdown" => Removing with { Drain = DrainPolicy.ShutDown },
-            "not asked for" => Keeping,
+            "not asked for" or "release upgrade, not asked for" => Keeping,
             _ => Removing,
         };
 
