@@ -83,6 +83,15 @@ public sealed class MachineVerdictTests
     }
 
     [Fact]
+    public void Updates_that_a_rollback_holds_are_shown_as_held_with_the_reason()
+    {
+        var facet = MachineVerdict.Of(Fine with { Packages = new(Pending: 3) { HeldAfterRollback = 2 } }, Today).Packages;
+
+        Assert.Equal("3 updates, 2 held", facet.Summary);
+        Assert.StartsWith("An update was rolled back, so 2 of them are not installed again.", facet.Reason, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_release_that_is_newer_than_the_table_is_fine_and_keeps_its_paid_support()
     {
         var facts = Fine with { Release = ReleaseTable.Of(new("debian", [], "14", null), null, null) };
