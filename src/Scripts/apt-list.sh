@@ -66,13 +66,18 @@ origin_functions='
         if (os["ID"] != "debian") gsub(/devuan|rpi/, "", revision)
         return revision ~ /[A-Za-z]/
     }
+    function words_of(version) { sub(/.*-/, "", version); gsub(/[^A-Za-z]+/, " ", version); return version }
+    # A word that the distribution has in its next version too is its own.
+    function has_own_words(name, version) {
+        return (name in newer_own) && words_of(version) == words_of(newer_own[name]) && release_in(version) == release_in(newer_own[name])
+    }
     function series_of(version) { return match(version, /^[0-9]+[.][0-9]+/) ? substr(version, 1, RLENGTH) : version }
 
     # The version that has a hole is the one that the archive has dropped. "?" leaves it to the maintainer of the next version.
     function judge_dropped(i,   name) {
         name = names[i]
         if (tolower(maintainer[i]) ~ /^proxmox|@proxmox[.]com/ || version[i] ~ /[-+~.](pve|pmx|pmg|pbs)[0-9]/) return "p"
-        if (has_foreign_mark(version[i])) return "o"
+        if (has_foreign_mark(version[i]) && !has_own_words(name, version[i])) return "o"
         if (own_number != "" && release_in(version[i]) == own_number && (base != "ubuntu" || maintainer[i] ~ of_distribution)) return "d"
         if (name in newer_own) return maintainer[i] ~ of_distribution ? "d" : "?"
         if (name in offered_by_proxmox) return "p"

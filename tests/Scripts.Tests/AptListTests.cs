@@ -25,6 +25,7 @@ public sealed class AptListTests
             new("a-dropped", "1:1.0-1", Team),
             new("a-of-a-person", "1.0-1"),
             new("a-fixed-before", $"1.0-1+deb{number}u1"),
+            new("a-with-a-word", "1.0-1+fix1", Team),
             new("a-not-built-any-more", "1:1.0-1", Team, "a-dropped"),
             new("a-held", "1.0-1", Status: "hold ok installed"),
             new("gone", "1.0-1", Status: "deinstall ok config-files"),
@@ -55,6 +56,7 @@ public sealed class AptListTests
             Archive.Security(release),
             new("a-dropped", "1:1.0-2"),
             new("a-of-a-person", "1.0-2"),
+            new("a-with-a-word", "1.0-1+fix2"),
             new("linux-image-amd64", "6.1.90-1"));
         var backports = new Archive("Debian Backports", "Debian Backports", "stable-backports", $"{release}-backports");
         Offer(machine, backports, [new("o-backport", $"2.0-1~bpo{number}+1")]);
@@ -67,7 +69,7 @@ public sealed class AptListTests
         Assert.Equal(new(PlatformFamily.Debian, "debian", $"{number}", release, false), list.System);
         var named = list.Packages.ToDictionary(package => package.Name);
         var ours = list.Packages.Where(package => package.Name[1] is '-').ToArray();
-        Assert.Equal(19, ours.Length);
+        Assert.Equal(20, ours.Length);
         Assert.All(ours, package => Assert.Equal((package.Name, OriginByName(package.Name)), (package.Name, package.Origin)));
         Assert.DoesNotContain("gone", named.Keys);
         Assert.Equal(
