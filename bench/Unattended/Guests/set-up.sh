@@ -40,6 +40,10 @@ END
     wiki-01)
         echo '<?php echo "wiki ", 6 * 7;' >/var/www/html/index.php
         php_site /run/php/php8.2-fpm.sock
+        # So that its upgrade brings the year's security fixes, as one from Debian's own archive does.
+        mirror=http://10.99.255.254/mirror key=/etc/apt/keyrings/mirror.gpg
+        curl -fsS -o "$key" "$mirror/key.gpg"
+        echo "deb [signed-by=$key] $mirror/security.example.invalid/debian-security bookworm-security main" >>/etc/apt/sources.list
         ;;
     dns-01)
         cat >/etc/unbound/unbound.conf.d/home.conf <<'END'

@@ -11,6 +11,7 @@ internal sealed class Mirror(string directory)
     private static readonly Suite Updates = Stable with { Name = "trixie-updates" };
     private static readonly Suite Security =
         new("security.example.invalid/debian-security", "trixie-security", "main", "Debian", "Debian-Security");
+    private static readonly Suite OldSecurity = Security with { Name = "bookworm-security" };
     private static readonly Suite Proxmox =
         new("download.proxmox.com/debian/pve", "trixie", "pve-no-subscription", "Proxmox", "Proxmox Debian Repository");
 
@@ -114,7 +115,7 @@ internal sealed class Mirror(string directory)
 
     private async Task WriteIndexes()
     {
-        foreach (var suite in new[] { Stable, Updates, Security, Proxmox })
+        foreach (var suite in new[] { Stable, Updates, Security, OldSecurity, Proxmox })
         {
             var newest = packages.Where(package => package.Suite == suite).Reverse().DistinctBy(package => package.Name);
             var index = Encoding.UTF8.GetBytes(string.Concat(newest.Select(package => package.Entry)));
