@@ -5,10 +5,12 @@ case $1 in
     set-up)
         apt-get -qq --no-install-recommends install needrestart unattended-upgrades >/dev/null
         # The owner knows what must not be restarted: the server with the passphrase, and the job.
+        # The registry stands for one on the internet.
         cat >/etc/needrestart/conf.d/automatic.conf <<'END'
 $nrconf{restart} = 'a';
 $nrconf{override_rc}{qr(^apache2)} = 0;
 $nrconf{override_rc}{qr(^import)} = 0;
+$nrconf{override_rc}{qr(^docker-registry)} = 0;
 END
         cat >/etc/apt/apt.conf.d/52unattended-upgrades-local <<'END'
 Unattended-Upgrade::Origins-Pattern { "origin=Debian,codename=${distro_codename}-updates"; };
