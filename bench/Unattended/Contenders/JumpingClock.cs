@@ -26,8 +26,8 @@ internal sealed class JumpingClock(Homelab homelab)
     {
         secondsAhead = Math.Max(secondsAhead, (long)Math.Ceiling((time - DateTimeOffset.UtcNow).TotalSeconds));
         var seconds = secondsAhead.ToString(CultureInfo.InvariantCulture);
-        await homelab.Lab("clock", seconds);
         await File.WriteAllTextAsync($"{ClockFile}.new", $"+{seconds}\n");
         File.Move($"{ClockFile}.new", ClockFile, overwrite: true);
+        await homelab.Lab("clock", seconds);
     }
 }

@@ -10,6 +10,9 @@ internal sealed class Nanny : IContender
     // The page's other commands sign in, connect a host, or try something once.
     private static readonly string[] NoSettings = ["login", "host", "status", "install", "notification", "rolling-update"];
 
+    // From the last window with news to the end of the week after it.
+    private static readonly TimeSpan FirstQuietWeek = TimeSpan.FromDays(9);
+
     private readonly Homelab homelab;
     private readonly Programs programs;
     private readonly JumpingClock clock;
@@ -17,8 +20,11 @@ internal sealed class Nanny : IContender
     private readonly Installation installation;
     private readonly Pace pace;
     private readonly Dictionary<DateTimeOffset, Moment> moments = [];
+    private readonly HashSet<(string Schedule, DateTimeOffset Start)> windows = [];
     private readonly HashSet<DateTimeOffset> downloads = [];
     private readonly HashSet<string> knownAlerts = [];
+    private DateTimeOffset hadNewsAt;
+    private bool showsAllAsFine;
 
     public Nanny(Homelab homelab, Programs programs)
     {
@@ -51,23 +57,47 @@ internal sealed class Nanny : IContender
         await Pass(now);
     }
 
-    // A download without news is left out: it would find nothing.
-    public Moment? NextMoment(DateTimeOffset now, bool hasNews) => moments.Values
-        .Concat(hasNews ? downloads.Select(at => new Moment(at, [])) : [])
-        .Where(moment => moment.At > now).MinBy(moment => moment.At);
+    // A download without news is left out: it would find nothing. So are quiet weeks, but the first while a machine is not fine.
+    public Moment? NextMoment(DateTimeOffset now, bool hasNews)
+    {
+        var coming = moments.Values.Concat(hasNews ? downloads.Select(at => new Moment(at, [])) : []);
+        var next = coming.Where(moment => moment.At > now).MinBy(moment => moment.At);
+        if (hasNews)
+        {
+            hadNewsAt = now;
+            return next;
+        }
+
+        return showsAllAsFine || next?.At > hadNewsAt + FirstQuietWeek ? null : next;
+    }
 
     public async Task Act(Moment moment)
     {
+        showsAllAsFine = false;
+
         // The daily checks that are due come first, as they would have.
         await pace.Jump(moment.At.AddSeconds(-15));
         await clock.Set(moment.At);
         await Task.Delay(TimeSpan.FromSeconds(1));
+        foreach (var (schedule, start) in windows.Where(window => window.Start == moment.At))
+        {
+            await Until($"the run of {schedule}", () => HasBegun(schedule, start));
+        }
+
         await Pass(moment.At);
     }
 
     public async Task Pass(DateTimeOffset until)
     {
-        await pace.Jump(until);
+        if (moments.Keys.Any(at => at > clock.Now && at < until))
+        {
+            await LeaveOutWindows(until);
+        }
+        else
+        {
+            await pace.Jump(until);
+        }
+
         foreach (var schedule in (await installation.Get("/api/schedules")).EnumerateArray())
         {
             NoteMoments(schedule);
@@ -81,13 +111,13 @@ internal sealed class Nanny : IContender
         foreach (var asking in schedules.Where(schedule => Text(schedule, "current", "status") is "awaiting-approval"))
         {
             actions.Add($"approves the run of {Text(asking, "name")}");
-            await Command.Run(installation.Shell($"nannyctl schedule approve {Text(asking, "name")} --yes"));
+            await Ctl($"schedule approve {Text(asking, "name")} --yes");
         }
 
         if ((await installation.Get("/api/campaigns")).EnumerateArray().Any(campaign => Text(campaign, "status") is "halted"))
         {
             actions.Add("ends a rolling update that has halted");
-            await Command.Run(installation.Shell("nannyctl rolling-update end lab --yes"));
+            await Ctl("rolling-update end lab --yes");
             await pace.Jump(clock.Now.AddMinutes(1));
         }
 
@@ -106,6 +136,8 @@ internal sealed class Nanny : IContender
 
     public async Task<Statement> Read()
     {
+        await pace.UntilSearched();
+
         // Messages are collected for up to five minutes. Only a new alert is worth that wait.
         knownAlerts.UnionWith(outside.Received.SelectMany(body => MessageOf(body).Alerts));
         var open = (await installation.Get("/api/alerts")).EnumerateArray().Where(alert => Text(alert, "severity") is not "info");
@@ -128,7 +160,8 @@ internal sealed class Nanny : IContender
 
         var rows = (await installation.Get("/api/agents?fields=name,verdict,facets")).EnumerateArray()
             .ToDictionary(row => Text(row, "name"));
-        var notFine = Machine.All.Where(machine => Text(rows[machine.Name], "verdict") is not "fine");
+        var notFine = Machine.All.Where(machine => Text(rows[machine.Name], "verdict") is not "fine").ToList();
+        showsAllAsFine = notFine is [];
         return new(notFine.ToDictionary(machine => machine, machine => WhyNotFine(rows[machine.Name])), messages);
     }
 
@@ -158,6 +191,30 @@ internal sealed class Nanny : IContender
         .Where(line => line.Split(' ') is ["nannyctl", var verb, ..] && !NoSettings.Contains(verb))
         .Select(line => line.Split(" #")[0].TrimEnd());
 
+    // Else the server would report them as missed, or the schedules as switched off for too long.
+    private async Task LeaveOutWindows(DateTimeOffset until)
+    {
+        var names = (await installation.Get("/api/schedules")).EnumerateArray().Select(schedule => Text(schedule, "name")).ToList();
+        await Ctl($"mute set quiet-weeks --kind schedule-stopped --until {until.AddHours(1).UtcDateTime:s}Z --reason 'Quiet weeks'");
+        await Ctl(names.Select(name => $"schedule set {name} --disable"));
+        await pace.Jump(until);
+        await Ctl(names.Select(name => $"schedule set {name} --enable"));
+    }
+
+    private async Task Ctl(params IEnumerable<string> commands)
+    {
+        foreach (var command in commands)
+        {
+            await Command.Run(installation.Shell($"nannyctl {command}"));
+        }
+    }
+
+    private async Task<bool> HasBegun(string schedule, DateTimeOffset window)
+    {
+        var shown = (await installation.Get("/api/schedules")).EnumerateArray().Single(one => Text(one, "name") == schedule);
+        return Pace.Time(Text(shown, "current", "start")) == window || Pace.Time(Text(shown, "last", "start")) == window;
+    }
+
     private void NoteMoments(JsonElement schedule)
     {
         var start = Pace.Time(Text(schedule, "next", "start"));
@@ -168,6 +225,7 @@ internal sealed class Nanny : IContender
             return;
         }
 
+        windows.Add((Text(schedule, "name"), start));
         moments[start] = new(start, [.. installs.Union(moments.GetValueOrDefault(start)?.Installs ?? [])]);
         if (int.TryParse(Text(schedule, "spec", "approval_hours"), out var approvalHours))
         {

@@ -12,8 +12,6 @@ internal sealed class Pace(Installation installation, JumpingClock clock)
     private static readonly TimeSpan AfterJob = TimeSpan.FromMilliseconds(400);
     private static readonly TimeSpan ServersTick = TimeSpan.FromMilliseconds(1100);
 
-    private DateTimeOffset searchedAt;
-
     /// <summary>The id that the server has for each machine.</summary>
     public Dictionary<Machine, string> Ids { get; } = [];
 
@@ -30,8 +28,8 @@ internal sealed class Pace(Installation installation, JumpingClock clock)
         var isLong = to - clock.Now > TimeSpan.FromHours(5);
         if (to - clock.Now > Unnoticed)
         {
-            // A host that was silent only because of the last jump must be seen well first, by a search that began after that.
-            await UntilSearched(after: searchedAt);
+            // The hosts must be seen well since the last jump. And a search that is under way would date their next silence back.
+            await UntilSearched();
         }
 
         await SetClock(to);
@@ -45,11 +43,18 @@ internal sealed class Pace(Installation installation, JumpingClock clock)
         await Settle();
     }
 
+    /// <summary>Waits for the end of a search for alerts that begins from now on.</summary>
+    public Task UntilSearched()
+    {
+        var from = clock.Now;
+        return Until("a search for alerts", async () => Time(Text(await installation.Get("/api/alerts/search"), "succeeded_at")) > from);
+    }
+
     /// <summary>Waits for the second search for alerts from now on: the messages that are due have gone out then.</summary>
     public async Task UntilMessagesAreSent()
     {
-        await UntilSearched(after: clock.Now);
-        await UntilSearched(after: searchedAt);
+        await UntilSearched();
+        await UntilSearched();
     }
 
     /// <summary>Goes on minute by minute while something waits for the clock, such as a run or a second round of probes.</summary>
@@ -76,8 +81,6 @@ internal sealed class Pace(Installation installation, JumpingClock clock)
                 await SetClock(clock.Now + Step);
             }
         }
-
-        await UntilSearched(after: clock.Now);
     }
 
     // The agents start again after a jump: their timers would not notice it, and their connections would time out.
@@ -126,8 +129,7 @@ internal sealed class Pace(Installation installation, JumpingClock clock)
         {
             var status = Text(schedule, "current", "status");
             var isWaiting = status is "awaiting-approval" or "ready" && Time(Text(schedule, "current", "start")) > clock.Now;
-            var isDue = status is "" && Text(schedule, "next", "start") is { Length: > 0 } next && Time(next) <= clock.Now;
-            if ((status.Length > 0 && !isWaiting) || isDue || Text(schedule, "download", "waiting") is not ("" or "0"))
+            if ((status.Length > 0 && !isWaiting) || Text(schedule, "download", "waiting") is not ("" or "0"))
             {
                 return true;
             }
@@ -146,12 +148,6 @@ internal sealed class Pace(Installation installation, JumpingClock clock)
         }
 
         return Ids.Count == Machine.All.Count && Machine.Hosts.All(host => Time(Text(rows[host.Name].First(), "last_seen")) > since);
-    });
-
-    private Task UntilSearched(DateTimeOffset after) => Until("a search for alerts", async () =>
-    {
-        searchedAt = Time(Text(await installation.Get("/api/alerts/search"), "succeeded_at"));
-        return searchedAt > after;
     });
 
     /// <summary>Reads a time of the API; the earliest one for none.</summary>
