@@ -197,8 +197,7 @@ internal sealed class Nanny : IContender
         var names = (await installation.Get("/api/schedules")).EnumerateArray().Select(schedule => Text(schedule, "name")).ToList();
         await Ctl($"mute set quiet-weeks --kind schedule-stopped --until {until.AddHours(1).UtcDateTime:s}Z --reason 'Quiet weeks'");
         await Ctl(names.Select(name => $"schedule set {name} --disable"));
-        await pace.Jump(until);
-        await Ctl(names.Select(name => $"schedule set {name} --enable"));
+        await pace.Jump(until, beforeAgentsStart: () => Ctl(names.Select(name => $"schedule set {name} --enable")));
     }
 
     private async Task Ctl(params IEnumerable<string> commands)

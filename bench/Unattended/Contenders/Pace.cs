@@ -12,6 +12,9 @@ internal sealed class Pace(Installation installation, JumpingClock clock)
     private static readonly TimeSpan AfterJob = TimeSpan.FromMilliseconds(400);
     private static readonly TimeSpan ServersTick = TimeSpan.FromMilliseconds(1100);
 
+    // The server puts a check off while its host has other work. A long jump must not pass over that check.
+    private static readonly TimeSpan LongestPauseOfChecks = TimeSpan.FromMinutes(65);
+
     /// <summary>The id that the server has for each machine.</summary>
     public Dictionary<Machine, string> Ids { get; } = [];
 
@@ -23,16 +26,23 @@ internal sealed class Pace(Installation installation, JumpingClock clock)
     }
 
     /// <summary>Lets the time pass until a moment, and then the work that is due.</summary>
-    public async Task Jump(DateTimeOffset to)
+    /// <param name="to">The moment.</param>
+    /// <param name="beforeAgentsStart">What is to be done at that moment before any other work.</param>
+    public async Task Jump(DateTimeOffset to, Func<Task>? beforeAgentsStart = null)
     {
         var isLong = to - clock.Now > TimeSpan.FromHours(5);
+        if (isLong && await HasUncheckedMachine())
+        {
+            await Jump(clock.Now + LongestPauseOfChecks);
+        }
+
         if (to - clock.Now > Unnoticed)
         {
             // The hosts must be seen well since the last jump. And a search that is under way would date their next silence back.
             await UntilSearched();
         }
 
-        await SetClock(to);
+        await SetClock(to, beforeAgentsStart);
         if (isLong)
         {
             // The server's daily download of advisories has a timer that does not notice a jump.
@@ -85,7 +95,7 @@ internal sealed class Pace(Installation installation, JumpingClock clock)
 
     // The agents start again after a jump: their timers would not notice it, and their connections would time out.
     // Not before it, or the server would take them for silent all that time.
-    private async Task SetClock(DateTimeOffset to)
+    private async Task SetClock(DateTimeOffset to, Func<Task>? beforeAgentsStart = null)
     {
         var isNoticed = to - clock.Now > Unnoticed;
         await clock.Set(to);
@@ -95,6 +105,11 @@ internal sealed class Pace(Installation installation, JumpingClock clock)
         }
 
         await installation.StopAgents();
+        if (beforeAgentsStart is not null)
+        {
+            await beforeAgentsStart();
+        }
+
         var stoppedAt = clock.Now;
         installation.StartAgents();
         await installation.RenewToken();
@@ -137,6 +152,12 @@ internal sealed class Pace(Installation installation, JumpingClock clock)
 
         var watches = await Task.WhenAll(Machine.Guests.Select(guest => installation.Get($"/api/agents/{Ids[guest]}/aftercare")));
         return watches.Any(watch => Text(watch, "state") is "watched");
+    }
+
+    private async Task<bool> HasUncheckedMachine()
+    {
+        var rows = (await installation.Get("/api/agents?fields=name,facets")).EnumerateArray();
+        return rows.Any(row => Text(row, "facets", "packages", "state") is "unknown");
     }
 
     private Task UntilHostsReport(DateTimeOffset since) => Until("the hosts' reports", async () =>
