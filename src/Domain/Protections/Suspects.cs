@@ -84,6 +84,9 @@ public static partial class Suspects
 
         // A web server answers with such a status for the application behind it.
         ProbeResult[] failed = [.. evidence.Failed!.Where(probe => IsOfUnit(probe) || !ServerError().IsMatch(probe.Problem ?? ""))];
+        var webServers = evidence.Failed!.Except(failed).SelectMany(probe => ServicesOf(probe, evidence.Before ?? [])).ToHashSet();
+        var ofWebServers = WithSameSource(items, item => item.Runs.Any(webServers.Contains)).ToHashSet();
+        var likely = items.Except(ofBase).Except(ofWebServers).ToHashSet();
         var services = failed.SelectMany(probe => ServicesOf(probe, evidence.Before ?? [])).ToHashSet();
         var isOfForwarding = failed.Any(probe => probe.Name.Contains("forward", StringComparison.OrdinalIgnoreCase));
         var isOfTls = failed.Any(probe => Tls().IsMatch(probe.Problem ?? ""));
@@ -93,8 +96,9 @@ public static partial class Suspects
         yield return (item => item.Runs.Any(services.Contains), "are the packages of the service that has failed");
         yield return (item => isOfForwarding && item.Traits is { SetsKernel: true }, "are the packages that change kernel settings");
         yield return (item => isOfTls && HoldChecks.Covers(BasePackages[0], item.Name), "is OpenSSL, since the error is about TLS");
-        yield return (item => item.Runs.Count > 0 && !ofBase.Contains(item), "are the packages that run a service");
-        yield return (item => !item.Security && !ofBase.Contains(item), "are the updates that are not for security");
+        yield return (item => item.Runs.Count > 0 && likely.Contains(item), "are the packages that run a service");
+        yield return (item => !item.Security && likely.Contains(item), "are the updates that are not for security");
+        yield return (ofWebServers.Contains, "are the packages of the web server");
         yield return (item => !ofBase.Contains(item), AllButBase);
         foreach (var names in BasePackages)
         {

@@ -40,7 +40,14 @@ public sealed class SuspectTests
     public void A_site_that_answers_502_blames_what_runs_a_service_with_all_of_its_source()
     {
         Assert.Equal("php8.4-fpm php8.4-cli", Held(Undone(BadGateway, Php, Fix("php8.4-cli", "php8.4"), Curl, Plain("vim"))));
-        Assert.Equal("nginx php8.4-fpm", Held(Undone(BadGateway, Nginx, Php)));
+    }
+
+    [Fact]
+    public void The_web_server_that_answers_502_is_suspected_only_when_nothing_behind_it_is()
+    {
+        Assert.Equal("php8.4-fpm", Held(Undone(BadGateway, Nginx, Fix("nginx-common", "nginx"), Php)));
+        Assert.Equal("wordpress", Held(Undone(BadGateway, Nginx, Plain("wordpress"))));
+        Assert.Equal("nginx", Held(Undone(BadGateway, Nginx, Curl)));
     }
 
     [Fact]
