@@ -8,8 +8,11 @@ namespace NannyOrleans.Domain.Updates;
 // The lists of all installed packages.
 public static partial class UpdateLedger
 {
+    // An agent reports old code some time after the installation that has replaced it.
+    private static readonly TimeSpan OldCodeSeenWithin = TimeSpan.FromHours(1);
+
     // Gives the known lists themselves when the operation says nothing about them.
-    private static InstalledLists? InstalledAfter(InstalledLists? known, OperationRecord ended, DateTimeOffset? bootedAt)
+    private static InstalledLists? InstalledAfter(InstalledLists? known, OperationRecord ended, HostSeen? host)
     {
         if (HasReplacedPackages(ended))
         {
@@ -37,7 +40,7 @@ public static partial class UpdateLedger
             return lists;
         }
 
-        var inEffect = RunsNoOldCode(ended) ? [lists.Seen[^1]] : StillInEffect(lists.Seen, bootedAt);
+        var inEffect = RunsNoOldCode(ended) ? [lists.Seen[^1]] : StillInEffect(lists.Seen, InEffectUntil(host, ended));
         return inEffect.Length == lists.Seen.Count ? lists : lists with { Seen = inEffect };
     }
 
@@ -88,19 +91,27 @@ public static partial class UpdateLedger
         return hasOwnKernel ? found.RebootRequired is false : found.RebootRequired is not true;
     }
 
-    // Code that started under a list which goes for lack of room is taken for that of the oldest one. Its vulnerabilities then stay open.
-    private static ListSeen[] StillInEffect(IReadOnlyList<ListSeen> seen, DateTimeOffset? bootedAt)
+    // All that was installed before this time is in effect. Else a later kernel would bring back each vulnerability since the boot.
+    private static DateTimeOffset? InEffectUntil(HostSeen? host, OperationRecord ended)
     {
-        var replacedBeforeBoot = seen.Skip(1).TakeWhile(next => next.Since <= bootedAt).Count();
-        ListSeen[] sinceBoot = [.. seen.Skip(replacedBeforeBoot)];
-        if (sinceBoot.Length <= InstalledLists.MostKept)
+        var isAllInEffect = host is { RebootRequired: false, OldCode: { Services: [], Others: [], Problem: null } };
+        DateTimeOffset?[] times = [host?.BootedAt, isAllInEffect ? ended.CompletedAt - OldCodeSeenWithin : null];
+        return times.Max();
+    }
+
+    // Code that started under a list which goes for lack of room is taken for that of the oldest one. Its vulnerabilities then stay open.
+    private static ListSeen[] StillInEffect(IReadOnlyList<ListSeen> seen, DateTimeOffset? inEffectUntil)
+    {
+        var replaced = seen.Skip(1).TakeWhile(next => next.Since <= inEffectUntil).Count();
+        ListSeen[] left = [.. seen.Skip(replaced)];
+        if (left.Length <= InstalledLists.MostKept)
         {
-            return sinceBoot;
+            return left;
         }
 
-        var between = sinceBoot[1..^1];
+        var between = left[1..^1];
         var going = between.FirstOrDefault(list => !list.WasUpdated) ?? between[0];
-        return [.. sinceBoot.Where(list => !ReferenceEquals(list, going))];
+        return [.. left.Where(list => !ReferenceEquals(list, going))];
     }
 
     // For an end that changes no other figure: a check of security updates, a restart, a rollback that has failed.

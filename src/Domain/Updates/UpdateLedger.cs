@@ -1,6 +1,7 @@
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.UpdateSourceKinds;
+using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Domain.Updates;
@@ -15,10 +16,10 @@ public static partial class UpdateLedger
     private const string Unhealthy = "unhealthy";
 
     /// <summary>Takes an ended operation. Gives <paramref name="known"/> itself when that is no news, as for a repeated report.</summary>
-    public static MachineUpdates Take(MachineUpdates known, OperationRecord ended) => Take(known, ended, bootedAt: null);
+    public static MachineUpdates Take(MachineUpdates known, OperationRecord ended) => Take(known, ended, host: null);
 
-    /// <summary>The same for a machine whose agent says when it last started. No code from before that time runs.</summary>
-    public static MachineUpdates Take(MachineUpdates known, OperationRecord ended, DateTimeOffset? bootedAt)
+    /// <summary>The same for a machine whose agent says when it last started, and whether old code runs.</summary>
+    public static MachineUpdates Take(MachineUpdates known, OperationRecord ended, HostSeen? host)
     {
         if (AboutMachine(ended) is not { } aboutMachine)
         {
@@ -39,7 +40,7 @@ public static partial class UpdateLedger
         {
             var isRemoved = MachineSources.IsRemoved(known, source);
             var before = isRemoved ? MachineSources.WithoutItems(known.Of(source)!) : known.Of(source);
-            if (Summarize(before, ended, source, bootedAt) is { } summary)
+            if (Summarize(before, ended, source, host) is { } summary)
             {
                 var wasSeen = UpdateSourceKind.Of(source).IsFoundByCheck && MachineSources.IsSeen(known, source);
                 updates = updates.With(summary with { Source = source, WasSeen = wasSeen });
@@ -57,7 +58,7 @@ public static partial class UpdateLedger
         {
             // Its host has another clock. And the update that it undoes may end after it, with an earlier time.
             var byOwnClock = rollback with { CompletedAt = MarkOf(before).EndedAt };
-            if (Summarize(before, byOwnClock, before.Source, bootedAt: null) is { } summary)
+            if (Summarize(before, byOwnClock, before.Source, host: null) is { } summary)
             {
                 updates = updates.With(summary with { Source = before.Source, WasSeen = before.WasSeen });
             }
@@ -105,7 +106,7 @@ public static partial class UpdateLedger
     private static LedgerMark MarkOf(OperationRecord ended) =>
         new(ended.Id, ended.CompletedAt!.Value, ended.ReportedAt ?? ended.CompletedAt.Value);
 
-    private static PatchState? Summarize(PatchState? known, OperationRecord ended, string source, DateTimeOffset? bootedAt)
+    private static PatchState? Summarize(PatchState? known, OperationRecord ended, string source, HostSeen? host)
     {
         var last = known is null ? null : MarkOf(known);
         if (ended.CompletedAt is null || (last is not null && (last.Operation == ended.Id || EndedBefore(ended, last))))
@@ -131,7 +132,7 @@ public static partial class UpdateLedger
             summary ??= known ?? Unknown(ended) with { Failure = null };
         }
 
-        var installed = UpdateSourceKind.Of(source).ListsInstalledPackages ? InstalledAfter(known?.Installed, ended, bootedAt) : null;
+        var installed = UpdateSourceKind.Of(source).ListsInstalledPackages ? InstalledAfter(known?.Installed, ended, host) : null;
         if (summary is null)
         {
             return WithOnlyInstalled(known, installed, ended);

@@ -88,7 +88,7 @@ internal sealed partial class NodeGrain
     private async Task RecordPatch(OperationRecord operation)
     {
         var known = Latest.Updates;
-        var updates = UpdateLedger.Take(known, operation, Latest.Report?.Host?.BootedAt);
+        var updates = UpdateLedger.Take(known, operation, Latest.Report?.Host);
         if (ReferenceEquals(updates, known))
         {
             return;

@@ -129,7 +129,27 @@ public sealed class InstalledListsTests
     {
         var known = Ledger(Run(1, "a"), Run(2, "b"), Run(4, "c"));
 
-        Assert.Equal("b c d", Ids(UpdateLedger.Take(known, Run(5, "d"), bootedAt: Minute(3)).Patches!.Installed!));
+        Assert.Equal("b c d", Ids(UpdateLedger.Take(known, Run(5, "d"), new HostSeen { BootedAt = Minute(3) }).Patches!.Installed!));
+    }
+
+    [Theory]
+    [InlineData("none", 62, "b")]
+    [InlineData("none", 61, "a b")] // its agent may not have looked since the installation
+    [InlineData("a service", 62, "a b")]
+    [InlineData("a kernel", 62, "a b")]
+    [InlineData("not known", 62, "a b")]
+    public void Earlier_lists_of_a_host_go_when_its_agent_sees_no_old_code(string oldCode, int minute, string lists)
+    {
+        var host = new HostSeen
+        {
+            BootedAt = Noon,
+            RebootRequired = oldCode is "a kernel",
+            OldCode = new(oldCode is "a service" ? ["pveproxy"] : [], []) { Problem = oldCode is "not known" ? "no time" : null },
+        };
+
+        var ledger = UpdateLedger.Take(Ledger(Run(1, "a"), Install(2, "b")), Run(minute, "b"), host);
+
+        Assert.Equal(lists, Ids(ledger.Patches!.Installed!));
     }
 
     private static string Ids(InstalledLists lists) => string.Join(' ', lists.Seen.Select(list => list.Id));
