@@ -51,6 +51,12 @@ internal sealed class Pace(Installation installation, JumpingClock clock)
         }
 
         await Settle();
+
+        // An agent passes over the snapshots of a guest that is being checked. Its next try is on a timer, or at its next start.
+        if (isLong && await HasExpiredSnapshot())
+        {
+            await Jump(clock.Now + Step);
+        }
     }
 
     /// <summary>Waits for the end of a search for alerts that begins from now on.</summary>
@@ -158,6 +164,13 @@ internal sealed class Pace(Installation installation, JumpingClock clock)
     {
         var rows = (await installation.Get("/api/agents?fields=name,facets")).EnumerateArray();
         return rows.Any(row => Text(row, "facets", "packages", "state") is "unknown");
+    }
+
+    private async Task<bool> HasExpiredSnapshot()
+    {
+        var lists = await Task.WhenAll(Machine.Guests.Select(guest => installation.Get($"/api/agents/{Ids[guest]}/restore-points")));
+        return lists.SelectMany(points => points.EnumerateArray())
+            .Any(point => Text(point, "kind") is "snapshot" && Time(Text(point, "until")) < clock.Now);
     }
 
     private Task UntilHostsReport(DateTimeOffset since) => Until("the hosts' reports", async () =>
