@@ -7,6 +7,9 @@ namespace NannyOrleans.Bench.Unattended.Contenders;
 /// <summary>Moves the clock only while the agents have no job, so that all work takes its real time. It judges nothing.</summary>
 internal sealed class Pace(Installation installation, JumpingClock clock)
 {
+    // One for each guest of a host. A snapshot that is still there then is left to the judge.
+    private const int MostStartsForSnapshots = 3;
+
     private static readonly TimeSpan Step = TimeSpan.FromSeconds(65);
     private static readonly TimeSpan Unnoticed = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan AfterJob = TimeSpan.FromMilliseconds(400);
@@ -53,7 +56,7 @@ internal sealed class Pace(Installation installation, JumpingClock clock)
         await Settle();
 
         // An agent passes over the snapshots of a guest that is being checked. Its next try is on a timer, or at its next start.
-        if (isLong && await HasExpiredSnapshot())
+        for (var starts = 0; isLong && starts < MostStartsForSnapshots && await HasExpiredSnapshot(); starts++)
         {
             await Jump(clock.Now + Step);
         }
