@@ -77,7 +77,9 @@ internal sealed class Nanny : IContender
 
         // The daily checks that are due come first, as they would have.
         await pace.Jump(moment.At.AddSeconds(-15));
-        await clock.Set(moment.At);
+
+        // A schedule looks for its download once a minute.
+        await pace.Walk(downloads.Contains(moment.At) ? moment.At.AddMinutes(1) : moment.At);
         await Task.Delay(TimeSpan.FromSeconds(1));
         foreach (var (schedule, start) in windows.Where(window => window.Start == moment.At))
         {
@@ -126,12 +128,16 @@ internal sealed class Nanny : IContender
 
     public async Task Check(Machine machine)
     {
-        await installation.Post("/api/patches", new { agent_id = pace.Ids[machine], mode = "dry-run" });
         if (Text(await installation.Get($"/api/agents/{pace.Ids[machine]}/aftercare"), "state") is "worse")
         {
-            // The mark ends when the repaired service has run for two minutes by the guest's clock, which does not jump.
-            await Task.Delay(TimeSpan.FromMinutes(2));
+            // The mark ends when the repaired service has run for this time by the guest's clock, which does not jump.
+            await Ctl($"protection set {machine} --look-again 1");
+            await Task.Delay(TimeSpan.FromSeconds(2));
+            await Command.Try(installation.Shell($"nannyctl probe {machine}"));
+            await Ctl($"protection delete {machine} --yes");
         }
+
+        await installation.Post("/api/patches", new { agent_id = pace.Ids[machine], mode = "dry-run" });
     }
 
     public async Task<Statement> Read()

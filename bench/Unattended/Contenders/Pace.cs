@@ -43,6 +43,7 @@ internal sealed class Pace(Installation installation, JumpingClock clock)
         {
             // The hosts must be seen well since the last jump. And a search that is under way would date their next silence back.
             await UntilSearched();
+            await UntilIdle(TimeSpan.Zero);
         }
 
         await SetClock(to, beforeAgentsStart);
@@ -62,6 +63,18 @@ internal sealed class Pace(Installation installation, JumpingClock clock)
         }
     }
 
+    /// <summary>Goes on to a near moment in steps that the agents do not notice, so that work may begin on the way.</summary>
+    public async Task Walk(DateTimeOffset to)
+    {
+        while (to - clock.Now > Unnoticed)
+        {
+            await clock.Set(clock.Now + Unnoticed);
+            await Task.WhenAll(Machine.Hosts.Select(Discover));
+        }
+
+        await clock.Set(to);
+    }
+
     /// <summary>Waits for the end of a search for alerts that begins from now on.</summary>
     public Task UntilSearched()
     {
@@ -76,7 +89,7 @@ internal sealed class Pace(Installation installation, JumpingClock clock)
         await UntilSearched();
     }
 
-    /// <summary>Goes on minute by minute while something waits for the clock, such as a run or a second round of probes.</summary>
+    /// <summary>Goes on in steps while something waits for the clock, such as a run or a second round of probes.</summary>
     private async Task Settle()
     {
         while (true)
@@ -89,7 +102,7 @@ internal sealed class Pace(Installation installation, JumpingClock clock)
                 continue;
             }
 
-            if (!await HasOpenWork())
+            if (await NextStop() is not { } stop)
             {
                 break;
             }
@@ -97,7 +110,7 @@ internal sealed class Pace(Installation installation, JumpingClock clock)
             await UntilIdle(ServersTick);
             if (installation.JobsDone == done)
             {
-                await SetClock(clock.Now + Step);
+                await SetClock(stop);
             }
         }
     }
@@ -147,20 +160,23 @@ internal sealed class Pace(Installation installation, JumpingClock clock)
         });
     }
 
-    private async Task<bool> HasOpenWork()
+    // Null when nothing waits for the clock.
+    private async Task<DateTimeOffset?> NextStop()
     {
+        var afterStep = clock.Now + Step;
         foreach (var schedule in (await installation.Get("/api/schedules")).EnumerateArray())
         {
             var status = Text(schedule, "current", "status");
             var isWaiting = status is "awaiting-approval" or "ready" && Time(Text(schedule, "current", "start")) > clock.Now;
             if ((status.Length > 0 && !isWaiting) || Text(schedule, "download", "waiting") is not ("" or "0"))
             {
-                return true;
+                return afterStep;
             }
         }
 
         var watches = await Task.WhenAll(Machine.Guests.Select(guest => installation.Get($"/api/agents/{Ids[guest]}/aftercare")));
-        return watches.Any(watch => Text(watch, "state") is "watched");
+        var looks = watches.Where(watch => Text(watch, "state") is "watched").Select(watch => Time(Text(watch, "next_look_at"))).ToList();
+        return looks is [] ? null : looks.Append(afterStep).Max();
     }
 
     private async Task<bool> HasUncheckedMachine()
