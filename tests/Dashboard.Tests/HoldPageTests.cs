@@ -93,6 +93,53 @@ public sealed class HoldPageTests
         Assert.Empty(tab.Complaints);
     }
 
+    [Fact]
+    [Long] // SecondTryTests has the rule
+    public async Task A_run_shows_the_second_try_of_a_guest_whose_update_was_undone()
+    {
+        await using var staged = await StagedServer.Start();
+        var (tab, page) = (staged.Tab, staged.Tab.Page);
+        await Stage(staged);
+        await staged.Fleet.Send("POST", "/api/schedules", """{"name":"guests","action":"patch-guests","when":"0 0 29 2 *"}""");
+        await staged.Fleet.Send("POST", "/api/schedules/guests/runs", "{}");
+
+        await Undo(staged, await staged.Fleet["pve1"].NextPatch(), suspect: "nginx");
+        var again = await staged.Fleet["pve1"].NextPatch();
+
+        await tab.Visit("/schedules/guests");
+        await Expect(Row(page, "shop")).ToContainTextAsync("A second try installs the security fixes that are not held: curl.");
+        await Inspect(tab, "second-try");
+        var run = (await staged.Admin.Get("/api/schedules/guests")).Json.GetProperty("current").GetProperty("id");
+        var targets = (await staged.Admin.Get($"/api/schedules/guests/runs/{run}")).Json.GetProperty("targets");
+        var second = Assert.Single(targets.EnumerateArray()).GetProperty("second_try");
+        Assert.Equal(($"{again.Id}", """["curl"]"""), ($"{second.GetProperty("operation_id")}", $"{second.GetProperty("packages")}"));
+        await page.GetByRole(AriaRole.Link, new() { Name = "Second try" }).ClickAsync();
+        await Expect(page).ToHaveURLAsync($"/operations/{again.Id}");
+        Assert.Empty(tab.Complaints);
+    }
+
+    [Fact]
+    [Long] // ProtectionTests has the route
+    public async Task A_snapshot_is_removed_after_a_question()
+    {
+        await using var staged = await StagedServer.Start();
+        var (tab, page) = (staged.Tab, staged.Tab.Page);
+        RestorePoint point = new("nanny-01JDMT2Q4N0000000000000001", DateTimeOffset.UtcNow.AddHours(-3));
+        var shop = new StagedGuest("shop") { Differs = guest => guest with { Snapshots = [point] } };
+        await staged.Fleet.AddCluster("home", new StagedHost("pve1", shop));
+
+        await tab.Visit("/agents/shop");
+        await Button(page, "Remove…").ClickAsync();
+        await Expect(page.GetByRole(AriaRole.Dialog)).ToContainTextAsync("can then no longer be undone");
+        await Inspect(tab, "remove-snapshot");
+        await Button(page, "Remove").ClickAsync();
+
+        var job = await staged.Fleet["pve1"].NextJob<RemoveRestorePoints>();
+        Assert.Equal([point.Name], job.Names);
+        await Expect(page).ToHaveURLAsync($"/operations/{job.Id}");
+        Assert.Empty(tab.Complaints);
+    }
+
     private static ILocator Button(IPage page, string name) => page.GetByRole(AriaRole.Button, new() { Name = name, Exact = true });
 
     private static ILocator Row(IPage page, string name) => page.GetByRole(AriaRole.Row, new() { Name = name });
@@ -109,16 +156,28 @@ public sealed class HoldPageTests
         await staged.Fleet.Send("PUT", "/api/protections/default", """{"method":"snapshot"}""");
     }
 
-    private static Task Undo(StagedServer staged, PatchJob job)
+    private static Task Undo(StagedServer staged, PatchJob job, string? suspect = null)
     {
         string[] none = [];
-        var findings = new { mode = "apply", packages = Updates, kept_back = none, held = none, removed = none, failed = none };
+        string[] service = [$"unit {suspect}.service"];
+        var traits = Updates.Select(
+            update => new { update.Name, version = update.To, source = update.Name, runs = update.Name == suspect ? service : none });
+        var findings = new
+        {
+            mode = "apply",
+            packages = Updates,
+            package_traits = suspect is null ? null : traits,
+            kept_back = none,
+            held = none,
+            removed = none,
+            failed = none,
+        };
         return staged.Fleet["pve1"].Report(new(job.Id, JobOutcome.Failed, "Update undone: port 8080 stopped answering.")
         {
             Code = JobCode.RolledBack,
             ExitCode = 0,
             StandardOutput = JsonSerializer.Serialize(findings, JsonSerializerOptions.Web),
-            Evidence = new Evidence { Failed = [new("tcp port 8080", "gone")], RolledBack = true },
+            Evidence = new Evidence { Failed = [new("tcp port 8080", "gone")], RolledBack = true, StillFailing = [] },
             StartedAt = DateTimeOffset.UtcNow,
             CompletedAt = DateTimeOffset.UtcNow,
         });

@@ -27,6 +27,7 @@ public sealed class RollingUpdatePageTests : IAsyncLifetime
     private readonly List<string> faults = [];
     private StagedServer staged = null!;
     private volatile Pve1 pve1;
+    private volatile TakeDownSeen? answerOfPve1;
     private volatile bool isOver;
 
     private enum Pve1
@@ -95,6 +96,29 @@ public sealed class RollingUpdatePageTests : IAsyncLifetime
         await staged.Tab.Visit(address);
         await Confirm("I am done, go on…", "Go on");
         await Expect(Main).ToContainTextAsync("Moving the guests back to pve3");
+        faults.AddRange(staged.Tab.Complaints);
+        Assert.True(faults is [], string.Join('\n', faults));
+    }
+
+    [Fact]
+    public async Task A_plan_offers_to_remove_the_snapshots_that_keep_a_VM_from_moving()
+    {
+        Dictionary<NodeName, string> none = [];
+        var barred = Names[1..].ToDictionary(name => NodeName.Parse(name), _ => "its disk is in a snapshot");
+        var vm = new GuestRoute(new(106), barred) { WithoutOurSnapshots = new(["nanny-01JDMT2Q4N0000000000000001"], none) };
+        answerOfPve1 = new([vm, new(new(101), none), new(new(102), none), new(new(103), none), new(new(107), none)]);
+        await Stage();
+
+        await staged.Tab.Visit("/campaigns/new");
+        await Expect(Main).ToContainTextAsync("Only snapshots of NannyOrleans keep homeassistant from moving.");
+        await Expect(Main).ToContainTextAsync("2 guests are down for the whole restart.");
+        await Inspect("snapshot-offer");
+        await Click("Remove the snapshots of this guest, and move it");
+        await Expect(Main).ToContainTextAsync("NannyOrleans removes its snapshots of homeassistant just before the move");
+        await Expect(Main).ToContainTextAsync("1 VM keeps running.");
+        await Inspect("snapshot-offer-taken");
+        await Click("Keep the snapshots");
+        await Expect(Main).ToContainTextAsync("2 guests are down for the whole restart.");
         faults.AddRange(staged.Tab.Complaints);
         Assert.True(faults is [], string.Join('\n', faults));
     }
@@ -235,11 +259,13 @@ public sealed class RollingUpdatePageTests : IAsyncLifetime
             [.. Names.Select(member => new MemberSeen(NodeName.Parse(member), member is not "pve1" || pve1 is not Pve1.Down, 1))];
         var host = report.Host! with { Os = Debian, PendingUpdates = 2, RebootRequired = stage is Pve1.Updated };
         host = host with { HasUnfinishedPackages = false };
+        var answer = name is "pve1" ? answerOfPve1 : null;
         await hosts[name].ReportInventory(report with
         {
             BootId = stage is Pve1.Restarted ? "boot-2" : "boot-1",
             Cluster = report.Cluster! with { Members = members, Clustered = true },
-            Capabilities = [Capability.Protection],
+            Capabilities = answer is null ? [Capability.Protection] : [Capability.Protection, Capability.TakeDown],
+            TakeDown = answer,
             Host = stage switch
             {
                 Pve1.Updated => host with { KernelNewest = NewKernel, RebootReason = $"{NewKernel} is installed" },

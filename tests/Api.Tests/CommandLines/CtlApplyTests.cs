@@ -48,6 +48,27 @@ public sealed class CtlApplyTests(SharedServer shared) : IDisposable
     }
 
     [Fact]
+    [Long]
+    public async Task A_schedule_of_restarts_comes_back_with_its_option()
+    {
+        await using var host = await HostPeer.Register(shared.Admin, Some.Cluster());
+        await host.ConnectWith(shared.Server.Url);
+        var person = await shared.SignIn(("operator", host.Cluster.Value));
+        var yaml = $$"""
+            schedules:
+              - {name: {{host.ClusterName}}, action: reboot, when: daily 1:00, time_zone: UTC, enabled: no, options: {old_code: yes} }
+            """;
+
+        var (code, said) = await Apply(shared.Server.Url, person, yaml);
+
+        Assert.True(code is 0, said);
+        var exported = await Export(person);
+        Assert.Contains("    options:\n      old_code: true\n", exported);
+        Assert.Empty((await PlanOf(person, exported, prune: true))["changes"]!.AsArray());
+        (await person.Send("DELETE", $"/api/schedules/{host.ClusterName}")).Is(204);
+    }
+
+    [Fact]
     public async Task The_operator_of_a_cluster_applies_a_file_once_and_gets_it_back()
     {
         await using var host = await HostPeer.Register(shared.Admin, Some.Cluster());
