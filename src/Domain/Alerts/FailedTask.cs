@@ -33,8 +33,9 @@ public sealed record FailedTask(
             return null;
         }
 
-        // Its run lists it as skipped, and the next run tries again.
-        if (ended is { Work: WorkKind.Restart, Origin: OperationOrigin.Schedule } && RunWork.IsUntried(ended))
+        // A run lists it as skipped, and the next run tries again. A rolling update tries again too, or halts with its own alert.
+        var isTriedAgain = ended is { Origin: OperationOrigin.Schedule } or { Origin: OperationOrigin.Campaign, IsOfHost: true };
+        if (ended.Work is WorkKind.Restart && isTriedAgain && RunWork.IsUntried(ended))
         {
             return null;
         }

@@ -2,6 +2,8 @@ using NannyOrleans.Domain.Alerts;
 using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Compliance;
 using NannyOrleans.Domain.Notifications;
+using NannyOrleans.Domain.Operations;
+using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Domain.Tests.Alerts;
 
@@ -65,6 +67,19 @@ public sealed class AlertTests
         Assert.Equal(isPartial, fleet.CannotResolve(fleet.OfFailure(task)));
         Assert.Equal(isPartial, fleet.CannotResolve(Load with { Kind = "overdue" }));
         Assert.False(fleet.CannotResolve(Load with { Kind = "campaign-halted" }));
+    }
+
+    [Theory]
+    [InlineData(OperationOrigin.Campaign, JobCode.TooLate, false)]
+    [InlineData(OperationOrigin.Schedule, JobCode.TooLate, false)]
+    [InlineData(OperationOrigin.Person, JobCode.TooLate, true)]
+    [InlineData(OperationOrigin.Campaign, JobCode.Timeout, true)]
+    public void A_restart_of_a_host_that_never_began_is_no_news_where_it_is_tried_again(OperationOrigin origin, string code, bool isNews)
+    {
+        var restart = Some.Operation() with { Kind = OperationKind.Reboot, Mode = null, Vmid = null, Type = null, Origin = origin };
+        var failed = restart with { Status = OperationStatus.Failed, Failure = new(code, "Why."), ReportedAt = Some.Noon };
+
+        Assert.Equal(isNews, FailedTask.Of(failed, Some.Noon) is not null);
     }
 
     [Theory]
