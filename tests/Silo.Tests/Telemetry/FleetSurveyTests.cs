@@ -53,7 +53,7 @@ public sealed class FleetSurveyTests
         Assert.Equal(0, figures["nanny.nodes online"]);
         Assert.Equal(0, figures["nanny.clusters lost"]);
 
-        clock.Late = TimeSpan.FromMinutes(1);
+        clock.Late = TimeSpan.FromDays(1); // the figures of a slow look stand longer
         Assert.Empty(Read(instruments));
     }
 
