@@ -5,13 +5,15 @@ using NannyOrleans.Lab.Cluster;
 namespace NannyOrleans.Lab.Commands;
 
 /// <summary>
-/// `ceph` on a lab host, and the same through `pvesh`: one monitor and one OSD on each host that has Ceph, as all of them are on or not.
+/// A made-up `ceph` for quick tests: one monitor, manager and OSD on each host that has Ceph, which are up as long as that host is.
+/// Its answers are a part of those of Ceph 18.2.7.
 /// </summary>
 internal sealed class Ceph(LabHost host)
 {
     private const int Invalid = 22; // EINVAL
     private const int Busy = 16; // EBUSY
     private const int PlacementGroups = 129;
+    private const string Release = "reef";
 
     private readonly CephState? state = CephState.Read(host.Directory, host.Plan);
     private readonly List<string> all = host.Plan.Hosts.Select(h => h.Name).Where(n => host.Plan.Ceph?.IsOn(n) is true).ToList();
@@ -24,9 +26,7 @@ internal sealed class Ceph(LabHost host)
 
     private List<string> Here => host.All.Where(h => Membership.Reaches(host.State, h)).Select(h => h.Name).Where(all.Contains).ToList();
 
-    /// <summary>
-    /// `ceph status`, `health`, `node ls`, `osd set unset dump ls-tree` and `ok-to-stop` of `mon` and `osd`, most as JSON or not.
-    /// </summary>
+    /// <summary>`ceph status`, `node ls`, `mon stat`, `osd dump set unset set-group unset-group` and `ok-to-stop`.</summary>
     public Answer Run(string[] words)
     {
         if (!host.State.IsOn) { return host.Unusable()!; }
@@ -40,19 +40,21 @@ internal sealed class Ceph(LabHost host)
         if (!HasMonitors) { return Answer.Dies(1, "[errno 110] RADOS timed out (error connecting to the cluster)"); }
         return plain switch
         {
-            ["status"] or ["-s"] => format is null ? Answer.Says($"  cluster:\n    id:     {Id}\n    health: {Health}\n") : Json(Status(), format),
-            ["health"] => format is null ? Answer.Says($"{Health}\n") : Json(HealthRow(), format),
-            ["osd", "dump"] => format is null ? Answer.Says($"epoch 100\nfsid {Id}\nflags {string.Join(',', AllFlags)}\n") : Json(Dump(), format),
+            ["status"] or ["-s"] => Json(Status(), format),
+            ["node", "ls"] => Json(Daemons(), format),
+            ["mon", "stat"] => Json(Monitors(), format),
+            ["osd", "dump"] => Json(Dump(), format),
             ["osd", "set" or "unset", var flag] => Set(flag, plain[1] is "set"),
-            ["node", "ls"] => Json(Daemons(), format ?? "json-pretty"),
-            ["osd", "ls-tree", var name] => OsdsOf(name, format),
-            ["mon" or "osd", "ok-to-stop", .. { Length: > 0 } ids] => Stop(plain[0], ids, format),
+            ["osd", "set-group" or "unset-group", "noout", .. { Length: > 0 } osds] => SetNoOut(osds, plain[1] is "set-group"),
+            ["mon", "ok-to-stop", .. { Length: > 0 } names] => StopMonitors(names),
+            ["osd", "ok-to-stop", .. { Length: > 0 } ids] => StopOsds(ids),
+            ["mds", "ok-to-stop", .. { Length: > 0 } names] => Remark($"should be safe to stop [{string.Join(',', names)}]"),
             _ => Answer.Dies(Invalid, $"nanny-lab: `ceph {string.Join(' ', words)}` is not in this lab"),
         };
     }
 
     /// <summary>Sets or takes a flag, as `ceph osd set` and `unset` do; repeating it changes nothing and says the same.</summary>
-    public Answer Set(string flag, bool isSet)
+    private Answer Set(string flag, bool isSet)
     {
         if (!CephState.KnownFlags.Contains(flag))
         {
@@ -61,74 +63,73 @@ internal sealed class Ceph(LabHost host)
         }
 
         CephState.Change(host.Directory, host.Plan, now => now with { Flags = isSet ? [.. now.Flags, flag] : [.. now.Flags.Where(f => f != flag)] });
-        return new Answer.Ends(0, "", $"{flag} is {(isSet ? "set" : "unset")}\n");
+        return Remark($"{flag} is {(isSet ? "set" : "unset")}");
     }
 
-    /// <summary>What Ceph says of stopping monitors (by name) or OSDs (by number): the message, and whether they may stop.</summary>
-    public (string Message, bool IsSafe) MayStop(string kind, IReadOnlyList<string> ids)
+    /// <summary>An OSD that does not exist gets a remark, and is no failure.</summary>
+    private Answer SetNoOut(string[] osds, bool isSet)
     {
-        if (kind is "mon")
+        var known = osds.Intersect(all.Select(name => $"osd.{Osd(name)}")).ToList();
+        CephState.Change(
+            host.Directory, host.Plan, now => now with { NoOut = isSet ? [.. now.NoOut, .. known] : [.. now.NoOut.Except(known)] });
+        var remarks = string.Concat(osds.Except(known).Select(osd => $"{osd} does not exist. "));
+        return remarks.Length is 0 ? new Answer.Ends(0) : Remark(remarks);
+    }
+
+    private Answer StopMonitors(string[] names)
+    {
+        if (names.Except(all).ToList() is { Count: > 0 } unknown)
         {
-            var left = Here.Except(ids).ToList();
-            var (rest, stopped) = (string.Join(',', left), string.Join(',', ids));
-            return left.Count * 2 > all.Count
-                ? ($"quorum should be preserved ({rest}) after stopping [{stopped}]", true)
-                : ($"not enough monitors would be available ({rest}) after stopping mons [{stopped}]", false);
+            return Remark($"invalid mon(s) specified: [{string.Join(',', unknown)}]");
         }
 
-        var offline = Offline(ids);
-        return offline is 0 ? ("", true) : ($"unsafe to stop osd(s) at this time ({offline} PGs are or would become offline)", false);
+        var left = Here.Except(names).ToList();
+        var (rest, stopped) = (string.Join(',', left), string.Join(',', names));
+        return left.Count * 2 > all.Count
+            ? Remark($"quorum should be preserved ({rest}) after stopping [{stopped}]")
+            : Answer.Dies(Busy, $"Error EBUSY: not enough monitors would be available ({rest}) after stopping mons [{stopped}]");
+    }
+
+    /// <summary>There is a report on standard output, whatever the verdict is.</summary>
+    private Answer StopOsds(string[] ids)
+    {
+        if (ids.FirstOrDefault(id => !int.TryParse(id, CultureInfo.InvariantCulture, out _)) is { } wrong)
+        {
+            return Answer.Dies(Invalid, $"Error EINVAL: invalid osd id '{wrong}'");
+        }
+
+        var holdData = Here.Exists(name => ids.Contains($"{Osd(name)}"));
+        var offline = holdData ? Offline(ids) : 0;
+        var osds = new JsonArray([.. ids.Select(id => (JsonNode)int.Parse(id, CultureInfo.InvariantCulture))]);
+        var report = PerlJson.Line(PerlJson.Object(
+            ("num_not_ok_pgs", offline),
+            ("num_ok_pgs", holdData ? PlacementGroups - offline : 0),
+            ("ok_to_stop", offline is 0),
+            ("osds", osds)));
+        var refusal = $"Error EBUSY: unsafe to stop osd(s) at this time ({offline} PGs are or would become offline)\n";
+        return offline is 0 ? Answer.Says(report) : new Answer.Ends(Busy, report, refusal);
     }
 
     /// <summary>Placement groups that would have fewer copies than a pool needs. Each three OSDs have some in common.</summary>
     private int Offline(IReadOnlyList<string> ids)
     {
-        var copies = Math.Min(3, all.Count);
         var away = all.Count - Here.Count(name => !ids.Contains($"{Osd(name)}"));
-        if (copies - away >= Math.Min(host.Plan.Ceph!.MinSize, copies)) { return 0; }
+        if (Size - away >= MinSize) { return 0; }
         return PlacementGroups * Math.Min(away, all.Count) / all.Count;
-    }
-
-    /// <summary>Both say what they think on standard error; of OSDs there is a report, too, whatever they think.</summary>
-    private Answer Stop(string kind, string[] ids, string? format)
-    {
-        var unknown = ids.FirstOrDefault(id => !all.Any(name => id == (kind is "mon" ? name : $"{Osd(name)}")));
-        if (kind is "osd" && unknown is not null) { return Answer.Dies(Invalid, $"Error EINVAL: osd.{unknown} does not exist"); }
-        var (message, isSafe) = MayStop(kind, ids);
-        var report = "";
-        if (kind is "osd")
-        {
-            var offline = Offline(ids);
-            var osds = new JsonArray([.. ids.Select(id => (JsonNode)int.Parse(id, CultureInfo.InvariantCulture))]);
-            var row = PerlJson.Object(
-                ("num_not_ok_pgs", offline), ("num_ok_pgs", PlacementGroups - offline), ("ok_to_stop", isSafe), ("osds", osds));
-            report = format is null or "json" ? PerlJson.Line(row) : PerlJson.Pretty(row);
-        }
-
-        return new Answer.Ends(isSafe ? 0 : Busy, report, message.Length is 0 ? "" : $"{(isSafe ? "" : "Error EBUSY: ")}{message}\n");
     }
 
     /// <summary>What runs on which host, also of those that are off.</summary>
     private JsonObject Daemons()
     {
         JsonObject By(Func<string, JsonNode> id) => new(all.Select(name => KeyValuePair.Create(name, (JsonNode?)new JsonArray(id(name)))));
-        return PerlJson.Object(("mds", new JsonObject()), ("mgr", By(name => name)), ("mon", By(name => name)), ("osd", By(name => Osd(name))));
+        return PerlJson.Object(("mgr", By(name => name)), ("mon", By(name => name)), ("osd", By(name => Osd(name))));
     }
 
-    private Answer OsdsOf(string name, string? format)
-    {
-        if (!all.Contains(name)) { return Answer.Dies(2, $"Error ENOENT: \"{name}\" does not exist"); }
-        return format is null ? Answer.Says($"{Osd(name)}\n") : Json(new JsonArray(Osd(name)), format);
-    }
+    private JsonObject Monitors() => PerlJson.Object(
+        ("epoch", 1), ("leader", Here[0]), ("min_mon_release_name", Release), ("num_mons", all.Count),
+        ("quorum", new JsonArray([.. Here.Select(name => PerlJson.Object(("name", name), ("rank", all.IndexOf(name))))])));
 
     private int Osd(string name) => host.Plan.Hosts.Single(h => h.Name == name).Id - 1;
-
-    /// <summary>/cluster/ceph/flags.</summary>
-    public JsonArray Flags() => new([.. CephState.KnownFlags.Where(f => f is not "full" and not "nosnaptrim").Order(StringComparer.Ordinal)
-        .Select(f => (JsonNode)PerlJson.Object(("description", $"Flag {f} of the OSD map."), ("name", f), ("value", IsSet(f) ? 1 : 0)))]);
-
-    /// <summary>Whether a flag is set.</summary>
-    public bool IsSet(string flag) => state!.Flags.Contains(flag);
 
     /// <summary>`ceph status --format json`, which is also /cluster/ceph/status.</summary>
     public JsonObject Status()
@@ -139,6 +140,7 @@ internal sealed class Ceph(LabHost host)
             : new JsonArray(PerlJson.Object(("count", PlacementGroups), ("state_name", "active+undersized+degraded")));
         return PerlJson.Object(
             ("fsid", Id), ("health", HealthRow()),
+            ("monmap", PerlJson.Object(("epoch", 1), ("min_mon_release_name", Release), ("num_mons", total))),
             ("osdmap", PerlJson.Object(
                 ("epoch", 100), ("num_in_osds", total), ("num_osds", total), ("num_remapped_pgs", 0), ("num_up_osds", up))),
             ("pgmap", PerlJson.Object(
@@ -147,6 +149,10 @@ internal sealed class Ceph(LabHost host)
     }
 
     private static string Id => "00000000-1111-2222-3333-444444444444";
+
+    private int Size => Math.Min(3, all.Count);
+
+    private int MinSize => Math.Min(host.Plan.Ceph!.MinSize, Size);
 
     private string Health => state!.Health is "HEALTH_ERR" ? "HEALTH_ERR" : Checks().Count > 0 ? "HEALTH_WARN" : "HEALTH_OK";
 
@@ -160,6 +166,11 @@ internal sealed class Ceph(LabHost host)
         var checks = new JsonObject();
         if (state!.Health is not "HEALTH_OK") { Add("OSD_NEARFULL", 1, "1 nearfull osd(s)", state.Health); }
         if (state.Flags.Count > 0) { Add("OSDMAP_FLAGS", state.Flags.Count, $"{string.Join(',', state.Flags)} flag(s) set"); }
+        if (state.NoOut.Count is > 0 and var flagged)
+        {
+            Add("OSD_FLAGS", flagged, $"{flagged} OSDs or CRUSH {{nodes, device-classes}} have {{NOUP,NODOWN,NOIN,NOOUT}} flags set");
+        }
+
         if (up == total) { return checks; }
         Add("MON_DOWN", total - up, $"{total - up}/{total} mons down, quorum {string.Join(',', Here)}");
         Add("OSD_DOWN", total - up, $"{total - up} osds down");
@@ -172,11 +183,28 @@ internal sealed class Ceph(LabHost host)
     }
 
     private JsonObject Dump() => PerlJson.Object(
-        ("epoch", 100), ("fsid", Id), ("flags", string.Join(',', AllFlags)), ("flags_set", new JsonArray([.. AllFlags.Order(StringComparer.Ordinal).Select(f => (JsonNode)f)])),
-        ("osds", new JsonArray([.. all.Select(name => PerlJson.Object(("in", 1), ("osd", Osd(name)), ("up", Here.Contains(name) ? 1 : 0)))])));
+        ("epoch", 100), ("fsid", Id), ("flags", string.Join(',', AllFlags)),
+        ("flags_set", Words(AllFlags.Order(StringComparer.Ordinal))),
+        ("crush_node_flags", new JsonObject()), ("device_class_flags", new JsonObject()),
+        ("pools", new JsonArray(PerlJson.Object(("min_size", MinSize), ("pool", 1), ("pool_name", "vms"), ("size", Size)))),
+        ("osds", new JsonArray([.. all.Select(OsdRow)])));
 
-    /// <summary>Ceph's own JSON begins with an empty line.</summary>
-    private static Answer Json(JsonNode node, string format) => Answer.Says("\n" + (format is "json" ? PerlJson.Line(node) : PerlJson.Pretty(node)));
+    private JsonObject OsdRow(string name)
+    {
+        List<string> states = ["exists"];
+        if (state!.NoOut.Contains($"osd.{Osd(name)}")) { states.Add("noout"); }
+        if (Here.Contains(name)) { states.Add("up"); }
+        return PerlJson.Object(("in", 1), ("osd", Osd(name)), ("state", Words(states)), ("up", Here.Contains(name) ? 1 : 0));
+    }
+
+    private static JsonArray Words(IEnumerable<string> words) => new([.. words.Select(word => (JsonNode)word)]);
+
+    /// <summary>Ceph says on standard error also what went well.</summary>
+    private static Answer Remark(string text) => new Answer.Ends(0, "", text + "\n");
+
+    /// <summary>Ceph's own JSON begins with an empty line. Its tables are not made up.</summary>
+    private static Answer Json(JsonNode node, string? format) =>
+        Answer.Says("\n" + (format is "json" ? PerlJson.Line(node) : PerlJson.Pretty(node)));
 
     private static (string[] Plain, string? Format, Answer? Wrong) Format(string[] words)
     {

@@ -70,9 +70,7 @@ internal sealed class Pvesh(LabHost host)
             ["cluster", "ha", "resources"] => Say(Rows(new HaView(host).Resources.Select(HaResource))),
             ["cluster", "ha", "status", "current"] => Say(new HaView(host).Current()),
             ["cluster", "ha", "status", "manager_status"] => Say(new HaView(host).State()),
-            ["cluster", "ceph", "status"] => OfCeph(ceph => ceph.Status()),
-            ["cluster", "ceph", "flags"] => OfCeph(ceph => ceph.Flags()),
-            ["cluster", "ceph", "flags", var flag] when CephState.KnownFlags.Contains(flag) => OfCeph(ceph => ceph.IsSet(flag) ? 1 : 0),
+            ["cluster", "ceph", "status"] => CephStatus(),
             _ => Unknown(path),
         };
     }
@@ -281,15 +279,15 @@ internal sealed class Pvesh(LabHost host)
         ("name", node.Name), ("node", node.Name), ("nodeid", node.Id.ToString(CultureInfo.InvariantCulture)), ("quorum_votes", node.Votes.ToString(CultureInfo.InvariantCulture)),
         ("ring0_addr", node.Ip));
 
-    private Result OfCeph(Func<Ceph, JsonNode> say)
+    private Result CephStatus()
     {
         var ceph = new Ceph(host);
         return !ceph.IsThere ? Dies(2, "binary not installed: /usr/bin/ceph-mon")
             : !ceph.HasMonitors ? Dies(255, "got timeout")
-            : Say(say(ceph));
+            : Say(ceph.Status());
     }
 
-    /// <summary>`pvesh set /cluster/ceph/flags/FLAG --value 0|1`, and a snapshot's `--description`.</summary>
+    /// <summary>`pvesh set` of a snapshot's `--description`, and of a backup's `--protected`.</summary>
     private Answer Set(IReadOnlyList<string> words)
     {
         if (words is [_, var config, "--description" or "-description", var description]
@@ -305,12 +303,7 @@ internal sealed class Pvesh(LabHost host)
             return new Backups(host).Protect(volume, isProtected is "1");
         }
 
-        if (words is not [_, var path, "--value" or "-value", "0" or "1"] || path.Split('/', StringSplitOptions.RemoveEmptyEntries) is not ["cluster", "ceph", "flags", var flag])
-        {
-            return Answer.Dies(255, $"nanny-lab: `pvesh {string.Join(' ', words)}` is not in this lab");
-        }
-
-        return OfCeph(ceph => ceph.Flags()).Failure ?? (new Ceph(host).Set(flag, words[3] is "1") is Answer.Ends { Code: not 0 } wrong ? wrong : new Answer.Ends(0));
+        return Answer.Dies(255, $"nanny-lab: `pvesh {string.Join(' ', words)}` is not in this lab");
     }
 
     private JsonObject Node(string name) => ApiRows.Node(name, IsHeard(name), IsHeard(name) ? host.Status.Machine : null);
