@@ -167,6 +167,7 @@ install_test_packages() {
     local packages=()
     # mmdebstrap and busybox: the patch scripts' tests. clang and zlib1g-dev: native programs. lxc, dpkg-dev, gpg, gpg-agent: the lab.
     if has Agent Chaos Dashboard Demo EndToEnd Lab Scripts; then packages+=(mmdebstrap busybox lxc dpkg-dev gpg gpg-agent); fi
+    if has Agent; then packages+=(dosfstools mtools); fi # they make and fill boot partitions
     if has Demo; then packages+=(curl jq); fi
     if has Domain; then packages+=(distro-info-data systemd); fi # they judge the table of releases, and calendar events
     if has Silo; then packages+=(xz-utils); fi # packs files of advisories

@@ -226,6 +226,14 @@ public sealed class GoldenTests
         {
             Host = new() { DueBackup = "the backup job nightly is due at 01:00 UTC" },
         }),
+        ["inventory.zfs-root.json"] = (typeof(Inventory), new Inventory(Noon, "0.1.0", "pve1", null, null, null, null, [])
+        {
+            Host = new()
+            {
+                BootPartitions = new(400_000_000, null),
+                ZfsPools = new Dictionary<string, string> { ["rpool"] = "DEGRADED", ["BigTank"] = "ONLINE" },
+            },
+        }),
         ["inventory.ostree.json"] = (typeof(Inventory), new Inventory(Noon, "0.1.0", "box", null, null, null, null, [])
         {
             Host = new() { Os = new("fedora", [], "42", "Fedora Linux 42.20250410.0 (Silverblue)") { Ostree = true } },

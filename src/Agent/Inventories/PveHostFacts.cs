@@ -19,6 +19,7 @@ internal sealed class PveHostFacts(Host host, PveCalls calls, TimeProvider clock
     private readonly PackageRepositories repositories = new(host);
     private readonly PendingUpdates pending = new(host, calls, clock);
     private readonly UnfinishedPackages unfinished = new(host);
+    private readonly BootPartitionSpace bootPartitions = new(host, clock);
     private readonly HostTexts texts = new(host);
     private readonly DiskSpace disks = new(DiskLimit);
 
@@ -42,6 +43,8 @@ internal sealed class PveHostFacts(Host host, PveCalls calls, TimeProvider clock
                 .Take(MostTasks).ToArray() is [_, ..] recent ? recent : null,
             RootFreeBytes = Free(space[0]),
             BootFreeBytes = Free(space[1]),
+            BootPartitions = await bootPartitions.Read(cancellationToken),
+            ZfsPools = ZfsPools.Read(host, texts, problems),
             KernelNewest = next,
             KernelPinnedOnce = kernels.IsPinnedOnce(),
             RebootRequired = required,

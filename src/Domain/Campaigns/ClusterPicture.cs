@@ -121,6 +121,14 @@ public sealed record NodePicture
     /// <summary>Bytes free for <c>/boot</c>; where that is no file system of its own, those of <c>/</c>.</summary>
     public long? BootFreeBytes { get; init; }
 
+    /// <inheritdoc cref="HostSeen.BootPartitions"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public BootPartitions? BootPartitions { get; init; }
+
+    /// <inheritdoc cref="HostSeen.ZfsPools"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyDictionary<string, string>? ZfsPools { get; init; }
+
     /// <summary>Memory no guest and no program of its own needs, bytes.</summary>
     public long? MemoryFreeBytes { get; init; }
 

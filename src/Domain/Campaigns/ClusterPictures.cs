@@ -71,6 +71,8 @@ public static class ClusterPictures
             DueBackup = report.Host?.DueBackup,
             RootFreeBytes = report.Host?.RootFreeBytes,
             BootFreeBytes = report.Host?.BootFreeBytes,
+            BootPartitions = report.Host?.BootPartitions,
+            ZfsPools = report.Host?.ZfsPools,
             MemoryBytes = memory?.TotalBytes,
             MemoryFreeBytes = memory is null ? null : memory.TotalBytes - memory.UsedBytes,
             PveRelease = release,

@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Protocol.Inventories;
 
 namespace NannyOrleans.Domain.Clusters;
 
@@ -96,6 +97,11 @@ public sealed record ClusterAlert(AlertLevel Level, string Code, string Text)
             yield return new(ceph.Health is "HEALTH_ERR" ? AlertLevel.Error : AlertLevel.Warning, "ceph", $"Ceph: {string.Join("; ", ceph.Checks is [] ? [ceph.Problem ?? ceph.Health ?? "its health is not known"] : ceph.Checks)}");
         }
 
+        foreach (var alert in nodes.Where(node => node.IsReporting).SelectMany(node => OfPools(node, cluster)))
+        {
+            yield return alert;
+        }
+
         foreach (var storage in cluster.Storages.Where(storage => storage.Status is not "disabled"))
         {
             var where = storage.Node is { } node ? $" on {node}" : string.Empty;
@@ -117,6 +123,26 @@ public sealed record ClusterAlert(AlertLevel Level, string Code, string Text)
             if (storage is { UsedBytes: { } used, TotalBytes: > 0 and var total } && used >= AlmostFull * total)
             {
                 yield return new(AlertLevel.Warning, "storage-full", $"Storage {storage.Name}{where} is {100.0 * used / total:0} % full");
+            }
+        }
+    }
+
+    private static IEnumerable<ClusterAlert> OfPools(NodeView node, ClusterOverview cluster)
+    {
+        var damaged = node.Host?.ZfsPools?.Where(pool => pool.Value is not ("ONLINE" or HostSeen.UnknownPoolState)) ?? [];
+        foreach (var alike in damaged.GroupBy(pool => pool.Value, pool => pool.Key))
+        {
+            // A storage does not name its pool. If only one pool has the storage's state, the storage's alert is about that pool.
+            var storages = cluster.Storages.Where(storage => storage.Node == node.Name && storage.Status is not "disabled");
+            if (alike.Count() is 1 && storages.Any(storage => storage.Health == alike.Key))
+            {
+                continue;
+            }
+
+            foreach (var pool in alike)
+            {
+                var text = $"ZFS pool {pool} on {node.Name} is {alike.Key}";
+                yield return new(AlertLevel.Error, "storage-health", text) { Node = node.Name, About = $"pool {pool}" };
             }
         }
     }

@@ -23,6 +23,7 @@ public static class NodeTroubles
             report?.Problems.Count,
             .. cluster?.Ha?.ServicesInError ?? [],
             .. storages.Select(storage => $"{storage.Name} {storage.Status} {storage.Health}"),
+            .. report?.Host?.ZfsPools?.Where(pool => pool.Value is not "ONLINE").Select(pool => $"{pool.Key} {pool.Value}") ?? [],
         ];
         return string.Join('\n', facts);
     }

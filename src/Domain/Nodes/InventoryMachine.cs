@@ -270,6 +270,8 @@ public static class InventoryMachine
         host.Cores is < 0 || host.MemoryBytes is < 0 || host.SwapBytes is < 0 || host.PendingUpdates is < 0
             || AnyLong(host.KernelRunning, host.KernelNewest, host.RebootReason, host.PrimaryAddress, host.SmbiosUuid, host.PendingUpdatesProblem, host.Subscription)
             || IsLong(host.PveContainerVersion)
+            || host.BootPartitions?.FreeBytes is < 0 || IsLong(host.BootPartitions?.Problem)
+            || host.ZfsPools?.Count > Inventory.MaxItems || host.ZfsPools?.Any(pool => AnyLong(pool.Key, pool.Value)) is true
             || IsLong(host.Os) || AnyLong(host.Addresses) || AnyLong(host.Macs) || AnyLong(host.RepositoryProblems) ? "The host's facts have a text too long or a number below zero."
         : null;
 

@@ -10,6 +10,9 @@ public sealed record HostSeen
     /// <summary>The <see cref="PendingUpdatesProblem"/> of a machine outside Proxmox VE. Released agents send these words.</summary>
     public const string KeepsNoCount = "pending updates are only counted on Proxmox VE hosts";
 
+    /// <summary>The state in <see cref="ZfsPools"/> of a pool whose state could not be read.</summary>
+    public const string UnknownPoolState = "unknown";
+
     /// <summary>What its <c>/etc/os-release</c> says.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public OsRelease? Os { get; init; }
@@ -124,6 +127,17 @@ public sealed record HostSeen
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public long? BootFreeBytes { get; init; }
 
+    /// <summary>The partitions to which kernels are copied; null for a host without them, and from an older agent.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public BootPartitions? BootPartitions { get; init; }
+
+    /// <summary>
+    /// The state of each imported ZFS pool, such as <c>ONLINE</c> or <see cref="UnknownPoolState"/>. A pool without a storage is among
+    /// them. Null without ZFS, and from an older agent.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyDictionary<string, string>? ZfsPools { get; init; }
+
     /// <summary>What runs old code on it, without its guests; null from an agent that does not look.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public OldCode? OldCode { get; init; }
@@ -141,11 +155,17 @@ public sealed record HostSeen
     public IReadOnlyList<RepositoryGap>? RepositoryGaps { get; init; }
 
     internal bool HasGaps() => (GuestTasks?.Any(one => one is null) ?? false) || OldCode?.HasGaps() is true
+        || (ZfsPools?.Values.Any(state => state is null) ?? false)
         || (RepositoryGaps?.Any(gap => gap is not { Code: not null, Message: not null }) ?? false)
         || (ProtectionNotes?.Any(note => note is not { Kind: not null, About: not null, Text: not null }) ?? false)
         || (Addresses?.Any(one => one is null) ?? false) || (Macs?.Any(one => one is null) ?? false)
         || (RepositoryProblems?.Any(one => one is null) ?? false) || (Os?.IdLike.Any(one => one is null) ?? false) || (RunningTasks?.Any(one => one is null) ?? false);
 }
+
+/// <summary>The partitions of <c>proxmox-boot-tool</c>. A host with ZFS as its root boots from copies of its kernels on them.</summary>
+/// <param name="FreeBytes">Bytes free on the fullest of them; null when that is not known.</param>
+/// <param name="Problem">Why it is not known, in a person's words.</param>
+public sealed record BootPartitions(long? FreeBytes, string? Problem);
 
 /// <summary>A task of Proxmox VE on a guest.</summary>
 /// <param name="Vmid">The guest.</param>

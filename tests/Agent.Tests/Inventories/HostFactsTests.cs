@@ -37,6 +37,21 @@ public sealed class HostFactsTests : IDisposable
     private string At(string path) => host.Host.At(path);
 
     [Fact]
+    public async Task Each_imported_pool_is_reported_with_its_state()
+    {
+        Assert.Null((await Read()).ZfsPools);
+
+        host.Write("proc/spl/kstat/zfs/arcstats", string.Empty);
+        host.Write("proc/spl/kstat/zfs/rpool/state", "DEGRADED\n");
+        host.Write("proc/spl/kstat/zfs/tank/state", "ONLINE\n");
+        host.Write("proc/spl/kstat/zfs/usb/state", string.Empty);
+        host.Write("proc/spl/kstat/zfs/$import/state", "TRANSITIONING\n");
+
+        var pools = (await Read()).ZfsPools!;
+        Assert.Equal(["rpool DEGRADED", "tank ONLINE", "usb unknown"], pools.Select(pool => $"{pool.Key} {pool.Value}"));
+    }
+
+    [Fact]
     public void A_machine_says_what_it_is()
     {
         host.Write("boot/vmlinuz-6.17.4-1-pve", string.Empty);

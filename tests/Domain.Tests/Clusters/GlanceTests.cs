@@ -120,6 +120,25 @@ public sealed class GlanceTests
     }
 
     [Fact]
+    public void A_damaged_pool_has_an_alert_also_without_a_storage_and_only_one_with_a_storage()
+    {
+        var healthy = View(Lab((Pve1, Taken(Pve1, Inventory())))).Overview;
+        var withStorage = healthy with { Storages = [Storage() with { Name = "vms", Health = "DEGRADED" }] };
+        var oneDamaged = WithPools(new() { ["rpool"] = "DEGRADED", ["tank"] = "ONLINE", ["usb"] = "unknown" });
+        var twoDamaged = WithPools(new() { ["rpool"] = "DEGRADED", ["tank"] = "DEGRADED" });
+
+        Assert.Equal(["ZFS pool rpool on pve1 is DEGRADED"], Texts(healthy, oneDamaged));
+        Assert.Equal(["Storage vms on pve1 is DEGRADED"], Texts(withStorage, oneDamaged));
+        Assert.Contains("ZFS pool rpool on pve1 is DEGRADED", Texts(withStorage, twoDamaged));
+        Assert.Empty(Texts(healthy, oneDamaged with { Status = NodeStatus.Offline }));
+
+        static NodeView WithPools(Dictionary<string, string> pools) => Node() with { Host = new() { ZfsPools = pools } };
+
+        static IEnumerable<string> Texts(ClusterOverview cluster, NodeView node) =>
+            ClusterAlert.Of(cluster, [node]).Where(alert => alert.Code is "storage-health").Select(alert => alert.Text);
+    }
+
+    [Fact]
     public void Votes_that_are_all_needed_are_no_news_and_nor_is_a_disabled_storage()
     {
         var healthy = View(Lab((Pve1, Taken(Pve1, Inventory())))).Overview;

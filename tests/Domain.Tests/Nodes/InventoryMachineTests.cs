@@ -120,6 +120,9 @@ public sealed class InventoryMachineTests
         { "memory below zero", Inventory(Container() with { MemoryBytes = -1 }) },
         { "a disk below zero", Inventory(Container() with { Disks = [new("rootfs", "local:1", -1, "/")] }) },
         { "a storage below zero", Inventory() with { Storages = [new("local", "dir", [], false, "available", -1, 1, null)] } },
+        { "boot space below zero", Inventory() with { Host = new() { BootPartitions = new(-1, null) } } },
+        { "a pool without a state", WithPool("rpool", null!) },
+        { "a pool's name too long", WithPool(new string('a', 100_000), "ONLINE") },
         { "host memory below zero", Inventory() with { Host = new() { MemoryBytes = -1 } } },
         { "updates below zero", Inventory() with { Host = new() { PendingUpdates = -1 } } },
         { "a name without end", Inventory(Container(name: Long)) },
@@ -173,4 +176,7 @@ public sealed class InventoryMachineTests
     }
 
     private static string? Refused(NodeInventory known, Inventory report) => InventoryMachine.Take(known, Key, report, Noon).Refusal?.Code;
+
+    private static Inventory WithPool(string name, string state) =>
+        Inventory() with { Host = new() { ZfsPools = new Dictionary<string, string> { [name] = state } } };
 }

@@ -62,6 +62,8 @@ internal static partial class Stored
         BackupServerVersion = "4.1.0-1",
         PveContainerVersion = "6.1.10",
         HasUnfinishedPackages = true,
+        BootPartitions = new(400_000_000, null),
+        ZfsPools = new Dictionary<string, string> { ["rpool"] = "ONLINE" },
         RepositoryGaps = [new("proxmox-ve-missing", "Install it.")],
         KernelRunning = "6.17.2-1-pve",
         KernelNewest = "6.17.4-1-pve",
