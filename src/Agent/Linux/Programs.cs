@@ -62,8 +62,8 @@ internal sealed class Programs(Host host)
     }
 
     /// <summary>
-    /// Runs a program that changes the host: where systemd runs, in a unit of its own, since what the agent's unit is kept from would reach
-    /// it otherwise. A storage that it mounts would be seen by the agent alone.
+    /// Runs a program that changes the host or needs its devices: where systemd runs, in a unit of its own, since what the agent's unit is
+    /// kept from would reach it otherwise. A storage that it mounts would be seen by the agent alone.
     /// </summary>
     public Task<ProgramEnd> RunApart(
         string name, IReadOnlyList<string> arguments, TimeSpan limit, int outputLimit, CancellationToken cancellationToken,

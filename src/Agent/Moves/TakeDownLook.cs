@@ -149,7 +149,8 @@ internal sealed class TakeDownLook(Host host, NodeName node, BoundedReads reads,
             return null;
         }
 
-        var end = await programs.Run("zfs", ZfsList.Arguments(datasets), CallLimit, OutputLimit, cancellationToken, "zfs list");
+        // The agent's own unit has no /dev/zfs.
+        var end = await programs.RunApart("zfs", ZfsList.Arguments(datasets), CallLimit, OutputLimit, cancellationToken, "zfs list");
         if (end.Problem is { } problem)
         {
             throw new UnreadableException($"its ZFS snapshots cannot be listed: {problem}");

@@ -116,6 +116,16 @@ public sealed class TakeDownLookTests : IDisposable
     }
 
     [Fact]
+    public async Task ZFS_is_asked_outside_the_agents_unit_which_has_no_devices()
+    {
+        PutVmOnZfs("[ -e $root/apart ] || { echo '/dev/zfs and /proc/self/mounts are required.' >&2; exit 1; }");
+        host.Write("run/systemd/system/any", string.Empty);
+        host.Command("systemd-run", """while [ "$1" != -- ]; do shift; done; shift; : > $root/apart; exec "$@" """);
+
+        Assert.Null((await Vm()).Problem);
+    }
+
+    [Fact]
     public async Task An_answer_holds_while_nothing_has_changed_and_it_is_not_old()
     {
         await Read();
