@@ -137,6 +137,7 @@ build_tests() {
     if has EndToEnd Lab Scripts; then systems+=(dnf zypper pacman); fi
     if has EndToEnd; then systems+=(systemd docker); fi
     if has EndToEnd Lab; then systems+=(debian12-small); fi
+    if has EndToEnd || { has Lab && [[ $size == long ]]; }; then systems+=(ceph); fi
     if has EndToEnd && [[ $size == long ]]; then systems+=(services debian12-services); fi
     if has Scripts; then systems+=(bookworm); fi
     if needs_thin_pool; then systems+=(thin-pool guest-agent); fi

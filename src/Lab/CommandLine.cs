@@ -38,6 +38,7 @@ internal static class CommandLine
         root.Subcommands.Add(Qdevice());
         root.Subcommands.Add(Network());
         root.Subcommands.Add(Ceph());
+        foreach (var command in CephCommands.All()) { root.Subcommands.Add(command); }
         root.Subcommands.Add(Clock());
         root.Subcommands.Add(Referee());
         root.Subcommands.Add(Env());
@@ -69,7 +70,7 @@ internal static class CommandLine
         {
             Description = "Hosts and guests from a file instead of counts: lines `host ID NAME IP [RELEASE] [votes=N]`, "
                 + "`guest VMID lxc|qemu HOST on|off NAME [family=apt|dnf|zypper|pacman] [systemd|docker|podman] "
-                + "[image|bare-image] [packages=A,B+C]`, `ha VMID`, `qdevice IP`, `ceph HEALTH_OK|HEALTH_WARN|HEALTH_ERR`.",
+                + "[image|bare-image] [packages=A,B+C]`, `ha VMID`, `qdevice IP`, `ceph HEALTH_OK|HEALTH_WARN|HEALTH_ERR|real`.",
             HelpName = "FILE",
         };
         var families = new Option<string[]>("--family")
@@ -230,7 +231,7 @@ internal static class CommandLine
     {
         var health = new Argument<string>("HEALTH_OK|HEALTH_WARN|HEALTH_ERR");
         health.AcceptOnlyFromAmong(CephState.Healths);
-        var command = new Command("ceph", "Set the health of Ceph; flags and hosts that are off make it worse by themselves.") { health };
+        var command = new Command("ceph", "Set the health of a made-up Ceph; flags and hosts that are off make it worse.") { health };
         command.SetAction((parsed, _) => Guarded(() =>
         {
             Verbs(parsed).Ceph(parsed.GetValue(health)!);

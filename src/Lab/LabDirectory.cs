@@ -55,6 +55,12 @@ internal sealed class LabDirectory(string path)
     /// <summary>Health and flags of Ceph, once somebody changed them.</summary>
     public string CephFile => $"{Path}/state/ceph";
 
+    /// <summary>All of a real Ceph.</summary>
+    public string Ceph => $"{Path}/ceph";
+
+    /// <summary>There once a real Ceph has come through its first start.</summary>
+    public string CephMadeMark => $"{Ceph}/made";
+
     /// <summary>The seconds by which the hosts' clocks are ahead of this machine's; without the file they are not.</summary>
     public string ClockFile => $"{Path}/state/clock";
 
@@ -67,7 +73,8 @@ internal sealed class LabDirectory(string path)
 
     /// <summary>Whether a lab would have something of this name.</summary>
     public static bool IsOwnName(string name) =>
-        name is "control.lock" or "referee.log" or "state.lock" or "state" or "hosts" or "lxc" or "roots" or "shifted" or "guests" or "simulated" or "vms" || name.StartsWith("lab.conf", StringComparison.Ordinal);
+        name is "control.lock" or "referee.log" or "state.lock" or "state" or "hosts" or "lxc" or "roots" or "shifted" or "guests"
+            or "simulated" or "vms" or "ceph" || name.StartsWith("lab.conf", StringComparison.Ordinal);
 
     public string Host(string name) => $"{Path}/hosts/{name}";
     public string StateFile(string name) => $"{Path}/state/{name}";

@@ -168,6 +168,9 @@ public sealed record LabPlan(
     /// <summary>Null when no host has Ceph.</summary>
     public PlannedCeph? Ceph { get; init; }
 
+    /// <summary>True when Ceph's own daemons run.</summary>
+    public bool HasRealCeph => Ceph is { IsReal: true };
+
     /// <summary>The vmids that HA manages from the start.</summary>
     public IReadOnlyList<int> HaVmids { get; init; } = [];
 

@@ -2,7 +2,7 @@ using System.Text.Json.Nodes;
 
 namespace NannyOrleans.Lab.Tests;
 
-/// <summary>Ceph's health follows from what is set, from flags, and from the hosts.</summary>
+/// <summary>The made-up Ceph's health follows from what is set, from flags, and from the hosts.</summary>
 [NotQuick]
 public sealed class CephTests
 {
@@ -53,7 +53,9 @@ public sealed class CephTests
     {
         await using var lab = await LabUnderTest.Up("--simulated", "--hosts", "1", "--containers", "0");
         Assert.Contains("this lab has no Ceph", (await lab.Verb("ceph", "HEALTH_WARN")).StandardError, StringComparison.Ordinal);
-        Assert.Contains("binary not installed", (await lab.Run("pve1", "pvesh get /cluster/ceph/status --output-format json")).StandardError, StringComparison.Ordinal);
+        Assert.Contains("this lab has no real Ceph", (await lab.Verb("ceph-judge")).StandardError, StringComparison.Ordinal);
+        var status = await lab.Run("pve1", "pvesh get /cluster/ceph/status --output-format json");
+        Assert.Contains("binary not installed", status.StandardError, StringComparison.Ordinal);
         Assert.Equal(1, (await lab.Run("pve1", "ceph status")).ExitCode); // the program itself comes with Proxmox VE
     }
 

@@ -18,6 +18,9 @@ internal sealed class BaseSystems(string cache, string? mirror, Action<string> s
     /// <summary>Debian with Postfix and ntfy, which receive notifications.</summary>
     private const string Receivers = "receivers";
 
+    /// <summary>Debian with Ceph's daemons and its client.</summary>
+    public const string Ceph = "ceph";
+
     private const string Host = "host-";
 
     /// <summary>What can be asked for: plain Debian by release, and what stands on it.</summary>
@@ -32,6 +35,7 @@ internal sealed class BaseSystems(string cache, string? mirror, Action<string> s
         ThinPool,
         GuestAgent,
         Receivers,
+        Ceph,
         .. DebianSystem.Releases,
     ];
 
@@ -43,7 +47,7 @@ internal sealed class BaseSystems(string cache, string? mirror, Action<string> s
         var debian = new DebianSystem(systems, mirror);
         if (DebianSystem.Releases.Contains(name)) { return await debian.Ready(name, cancellationToken); }
         if (Debian12Layer.All.FirstOrDefault(layer => layer.Name == name) is { } old) { return old.Ready(cache, mirror).Layers; }
-        if (name is Systemd or Receivers)
+        if (name is Systemd or Receivers or Ceph)
         {
             var below = await debian.Ready(BaseRootfs.Release, cancellationToken);
             string[] arguments = [mirror ?? DebianSystem.Mirror(), BaseRootfs.Release];

@@ -30,6 +30,7 @@ internal sealed record CephState(string Health, IReadOnlyList<string> Flags, IRe
     /// <summary>Changes it under the lock of the hosts' states.</summary>
     public static void Change(LabDirectory directory, LabPlan plan, Func<CephState, CephState> change)
     {
+        if (plan.HasRealCeph) { throw new LabFailure("this lab's Ceph is real: its health is its own"); }
         using var held = directory.State();
         var now = Read(directory, plan) ?? throw new LabFailure("this lab has no Ceph: a plan's line `ceph HEALTH_OK` gives it one");
         var wanted = change(now);

@@ -1,12 +1,13 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
 using NannyOrleans.Lab.Cluster;
+using NannyOrleans.Lab.RealCeph;
 
 namespace NannyOrleans.Lab.Commands;
 
 /// <summary>
-/// A made-up `ceph` for quick tests: one monitor, manager and OSD on each host that has Ceph, which are up as long as that host is.
-/// Its answers are a part of those of Ceph 18.2.7.
+/// `ceph` on a lab host: the real client, or a made-up one for quick tests. That has a monitor, a manager and an OSD on each host with
+/// Ceph, which are up as long as their host is. Its answers are a part of those of Ceph 18.2.7.
 /// </summary>
 internal sealed class Ceph(LabHost host)
 {
@@ -35,6 +36,7 @@ internal sealed class Ceph(LabHost host)
             return Answer.Dies(1, "Error initializing cluster client: ObjectNotFound('RADOS object not found (error calling conf_read_file)')");
         }
 
+        if (host.Plan.HasRealCeph) { return new CephSystem(host.Directory).Become(["ceph", .. words]); }
         var (plain, format, wrong) = Format(words);
         if (wrong is not null) { return wrong; }
         if (!HasMonitors) { return Answer.Dies(1, "[errno 110] RADOS timed out (error connecting to the cluster)"); }
@@ -139,7 +141,7 @@ internal sealed class Ceph(LabHost host)
             ? new JsonArray(PerlJson.Object(("count", PlacementGroups), ("state_name", "active+clean")))
             : new JsonArray(PerlJson.Object(("count", PlacementGroups), ("state_name", "active+undersized+degraded")));
         return PerlJson.Object(
-            ("fsid", Id), ("health", HealthRow()),
+            ("fsid", CephCluster.Id), ("health", HealthRow()),
             ("monmap", PerlJson.Object(("epoch", 1), ("min_mon_release_name", Release), ("num_mons", total))),
             ("osdmap", PerlJson.Object(
                 ("epoch", 100), ("num_in_osds", total), ("num_osds", total), ("num_remapped_pgs", 0), ("num_up_osds", up))),
@@ -148,9 +150,7 @@ internal sealed class Ceph(LabHost host)
             ("quorum_names", new JsonArray([.. Here.Select(name => (JsonNode)name)])));
     }
 
-    private static string Id => "00000000-1111-2222-3333-444444444444";
-
-    private int Size => Math.Min(3, all.Count);
+    private int Size => Math.Min(host.Plan.Ceph!.Size, all.Count);
 
     private int MinSize => Math.Min(host.Plan.Ceph!.MinSize, Size);
 
@@ -183,7 +183,7 @@ internal sealed class Ceph(LabHost host)
     }
 
     private JsonObject Dump() => PerlJson.Object(
-        ("epoch", 100), ("fsid", Id), ("flags", string.Join(',', AllFlags)),
+        ("epoch", 100), ("fsid", CephCluster.Id), ("flags", string.Join(',', AllFlags)),
         ("flags_set", Words(AllFlags.Order(StringComparer.Ordinal))),
         ("crush_node_flags", new JsonObject()), ("device_class_flags", new JsonObject()),
         ("pools", new JsonArray(PerlJson.Object(("min_size", MinSize), ("pool", 1), ("pool_name", "vms"), ("size", Size)))),

@@ -29,11 +29,15 @@ internal sealed class HostTask
     /// <param name="type"><c>vzmigrate</c>, <c>qmigrate</c>, <c>vzdump</c>, ...</param>
     /// <param name="vmid">Of the guest it works on.</param>
     /// <param name="process">The process that does it; this one unless given.</param>
-    public static HostTask Begin(LabDirectory directory, string host, string type, int vmid, int? process = null)
+    public static HostTask Begin(LabDirectory directory, string host, string type, int vmid, int? process = null) =>
+        Begin(directory, host, type, $"{vmid}", process);
+
+    /// <summary>Lists one that works on something else than a guest.</summary>
+    public static HostTask Begin(LabDirectory directory, string host, string type, string id, int? process = null)
     {
         var pid = process ?? Environment.ProcessId;
         var upid = string.Create(CultureInfo.InvariantCulture,
-            $"UPID:{host}:{pid:X8}:{Processes.StartTicks(pid) ?? 0:X8}:{directory.Now.ToUnixTimeSeconds():X8}:{type}:{vmid}:root@pam:");
+            $"UPID:{host}:{pid:X8}:{Processes.StartTicks(pid) ?? 0:X8}:{directory.Now.ToUnixTimeSeconds():X8}:{type}:{id}:root@pam:");
         var task = new HostTask(directory, host, upid);
         Directory.CreateDirectory(Path.GetDirectoryName(task.LogFile)!);
         File.WriteAllText(task.LogFile, "");

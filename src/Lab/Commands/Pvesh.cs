@@ -21,6 +21,12 @@ internal sealed class Pvesh(LabHost host)
     {
         if (words.Count is 0) { return new Answer.Ends(255, "", "ERROR: no command specified\nUSAGE: pvesh <COMMAND> [ARGS] [OPTIONS]\n"); }
         if (words[0] is "set") { return Set(words); }
+        if (words is ["create", var route, ..] && route.Split('/') is ["", "nodes", var node, "ceph", var action]
+            && (node == host.Name || node is "localhost") && host.Plan.HasRealCeph)
+        {
+            return new Ceph(host).IsThere ? new CephApi(host).Create(route, action, [.. words.Skip(2)]) : NoCeph.Failure!;
+        }
+
         if (words[0] is not "get") { return Answer.Dies(255, $"nanny-lab: `pvesh {words[0]}` is not in this lab"); }
         var options = Get.Options.ToList();
         if (words.Contains("/cluster/resources")) { options.Add(CommandOption.Text("type")); }
@@ -114,6 +120,7 @@ internal sealed class Pvesh(LabHost host)
         ["disks", "lvmthin"] => Say(Rows(Storages.ReadFile(at.EtcPve).Where(s => s.Type is "lvmthin").Select(s => PerlJson.Object(
             ("lv", s["thinpool"]), ("vg", s["vgname"]), ("metadata_size", 100 << 20),
             ("metadata_used", Storages.Bytes(s["lab-metadata"] ?? "2M")))))),
+        ["ceph"] when at.Plan.HasRealCeph => Say(new CephApi(at).Index()),
         ["apt", "update"] => Say(new HostUpdates(at.Directory, at.Plan, at.Name).Read()),
         ["subscription"] => Say(PerlJson.Object(
             ("message", "There is no subscription key"), ("serverid", null), ("status", "notfound"),
@@ -282,10 +289,12 @@ internal sealed class Pvesh(LabHost host)
     private Result CephStatus()
     {
         var ceph = new Ceph(host);
-        return !ceph.IsThere ? Dies(2, "binary not installed: /usr/bin/ceph-mon")
-            : !ceph.HasMonitors ? Dies(255, "got timeout")
-            : Say(ceph.Status());
+        if (!ceph.IsThere) { return NoCeph; }
+        if (!host.Plan.HasRealCeph) { return ceph.HasMonitors ? Say(ceph.Status()) : Dies(255, "got timeout"); }
+        return new CephApi(host).Ask("status") is { } status ? Say(status) : Dies(255, "got timeout");
     }
+
+    private static Result NoCeph => Dies(2, "binary not installed: /usr/bin/ceph-mon");
 
     /// <summary>`pvesh set` of a snapshot's `--description`, and of a backup's `--protected`.</summary>
     private Answer Set(IReadOnlyList<string> words)

@@ -1,11 +1,14 @@
+using NannyOrleans.Lab.RealCeph;
 using NannyOrleans.Lab.Verbs;
 
 namespace NannyOrleans.Lab.Commands;
 
-/// <summary>`systemctl` on a lab host: reboot, and the questions about units that a host has.</summary>
+/// <summary>`systemctl` on a lab host: reboot, the daemons of a real Ceph, and the questions about units that a host has.</summary>
 internal sealed class Systemctl(LabHost host)
 {
     private static readonly string[] Always = ["corosync", "pvestatd", "pveproxy", "pvedaemon", "pve-ha-lrm", "pve-ha-crm", "pvescheduler", "pve-firewall", "ssh", "cron", "lxcfs", "watchdog-mux"];
+
+    private readonly CephServices ceph = new(host.Directory, host.Plan);
 
     public Answer Run(IReadOnlyList<string> words)
     {
@@ -21,6 +24,10 @@ internal sealed class Systemctl(LabHost host)
                 var active = units.Select(IsActive).ToList();
                 var told = words.Contains("--quiet") || words.Contains("-q") ? "" : string.Concat(active.Select(a => a ? "active\n" : "inactive\n"));
                 return new Answer.Ends(active.Contains(true) ? 0 : 3, told);
+            case [("start" or "stop" or "restart" or "kill") and var action, var unit] when CephDaemonOf(unit) is { } daemon:
+                if (action is not "start") { ceph.Stop([daemon], isClean: action is not "kill"); }
+                if (action is "start" or "restart") { ceph.Start(daemon); }
+                return new Answer.Ends(0);
             case ["list-jobs"]:
                 return Answer.Says("No jobs running.\n");
             default:
@@ -35,7 +42,10 @@ internal sealed class Systemctl(LabHost host)
         {
             "pve-cluster" => host.State.HasPmxcfs,
             "corosync" => host.Plan.IsClustered && host.State.HasCorosync,
-            _ => Always.Contains(name),
+            _ => CephDaemonOf(unit) is { } daemon ? ceph.IsRunning(daemon) : Always.Contains(name),
         };
     }
+
+    private CephDaemon? CephDaemonOf(string unit) =>
+        ceph.On(host.Name).Find(daemon => unit == daemon.Unit || unit == $"{daemon.Unit}.service");
 }

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using NannyOrleans.Lab.Commands;
+using NannyOrleans.Lab.RealCeph;
 
 namespace NannyOrleans.Lab.Hosts;
 
@@ -24,7 +25,12 @@ internal static class HostRoot
 
         MachineLinks.Lay(directory, plan, root);
         HostFiles.Lay(root, host);
-        if (plan.Ceph?.IsOn(host.Name) is true)
+        foreach (var daemon in CephDaemon.Of(plan).Where(daemon => daemon.Host == host))
+        {
+            Directory.CreateDirectory(root + daemon.Folder);
+        }
+
+        if (plan.Ceph is { IsReal: false } ceph && ceph.IsOn(host.Name))
         {
             Directory.CreateDirectory($"{root}/var/lib/ceph/mon/ceph-{host.Name}");
             Directory.CreateDirectory($"{root}/var/lib/ceph/osd/ceph-{host.Id - 1}");

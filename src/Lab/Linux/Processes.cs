@@ -30,6 +30,21 @@ internal static class Processes
     /// <summary>The words a process was started with; one empty word when it has gone.</summary>
     public static string[] CommandLine(int pid) => string.Join('\n', Lines($"/proc/{pid}/cmdline")).TrimEnd('\0').Split('\0');
 
+    /// <summary>The environment that a process was started with, each variable as <c>NAME=VALUE</c>.</summary>
+    public static string[] Variables(int pid) => string.Join('\n', Lines($"/proc/{pid}/environ")).Split('\0');
+
+    /// <summary>Waits until the last thread of a process has ended, and its locks are free. False when time runs out.</summary>
+    public static bool AwaitEnd(int pid, TimeSpan patience)
+    {
+        for (var began = Environment.TickCount64; Environment.TickCount64 - began < patience.TotalMilliseconds; Thread.Sleep(20))
+        {
+            var threads = Lines($"/proc/{pid}/status").FirstOrDefault(line => line.StartsWith("Threads:", StringComparison.Ordinal));
+            if (StartTicks(pid) is null && threads is null or "Threads:\t1") { return true; }
+        }
+
+        return false;
+    }
+
     /// <summary>When it started, in the kernel's ticks since boot: with the pid, what tells it from a later one. Null when it has gone.</summary>
     public static long? StartTicks(int pid)
     {

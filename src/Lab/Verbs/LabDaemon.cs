@@ -1,6 +1,7 @@
 using NannyOrleans.Lab.Commands;
 using NannyOrleans.Lab.Hosts;
 using NannyOrleans.Lab.Linux;
+using NannyOrleans.Lab.RealCeph;
 
 namespace NannyOrleans.Lab.Verbs;
 
@@ -40,6 +41,7 @@ internal sealed class LabDaemon(LabDirectory directory)
             {
                 var plan = directory.ReadPlan();
                 if (directory.ReadHosts(plan).Any(h => h.IsDueBack(DateTimeOffset.UtcNow))) { verbs.BringBack(); }
+                new CephServices(directory, plan).StartDue();
                 if (plan.IsClustered) { rounds.Turn(plan); }
                 look = plan.IsClustered && plan.HaRound < Look ? plan.HaRound : Look;
             }

@@ -7,6 +7,7 @@ using NannyOrleans.Lab.Guests;
 using NannyOrleans.Lab.Ha;
 using NannyOrleans.Lab.Hosts;
 using NannyOrleans.Lab.Linux;
+using NannyOrleans.Lab.RealCeph;
 
 namespace NannyOrleans.Lab.Verbs;
 
@@ -63,6 +64,8 @@ internal sealed class LabVerbs(LabDirectory directory, Action<string> say)
             throw new LabFailure($"{directory.Path} is a lab of another shape: `nanny-lab down` it first");
         }
 
+        if (CephDaemon.Of(plan).Count > 0 && !Native.IsRoot) { throw new LabFailure("a real Ceph cannot be simulated: it needs root"); }
+
         // The plan makes the directory a lab: from here on `down` may remove it.
         LabDirectory.Replace(directory.PlanFile, plan.Format(), LabDirectory.Readable);
         plan = directory.WithoutForgotten(plan);
@@ -104,7 +107,10 @@ internal sealed class LabVerbs(LabDirectory directory, Action<string> say)
         say($"hosts: {string.Join(' ', hosts.Select(h => h.Name))}");
         StartAll(plan, Wanted(plan));
         foreach (var guest in plan.Guests.Where(g => plan.HaVmids.Contains(g.Vmid))) { GuestVerbs.WriteHa(directory, plan, plan.Hosts[0].Name, guest.Vmid, guest.Kind, managed: true); }
-        if (plan.IsClustered) { LabDaemon.Ensure(directory, plan); }
+        if (plan.IsClustered || plan.HasRealCeph) { LabDaemon.Ensure(directory, plan); }
+        if (!plan.HasRealCeph) { return; }
+        new CephCluster(directory, plan).Up(await new BaseSystems(ask.Cache, ask.Mirror, say).Ready(BaseSystems.Ceph, cancellationToken));
+        say($"ceph: {string.Join(' ', CephDaemon.Of(plan).Select(daemon => daemon.Name))}");
     }
 
     /// <summary>Removes the lab, whatever state it is in. The cache stays.</summary>
@@ -120,6 +126,7 @@ internal sealed class LabVerbs(LabDirectory directory, Action<string> say)
         using var held = directory.Control(say);
         // First what could go on making things: the daemon, and reboots under way.
         Processes.KillAll(() => Processes.Find(words => LabDaemon.IsOf(directory, words)));
+        new CephSystem(directory).KillAll();
         if (Native.IsRoot) { new Containers(directory).Clear(); }
         Processes.KillAll(() => Placeholder.Find(directory.Path));
         Mounts.Clear(directory.Path);
@@ -215,6 +222,8 @@ internal sealed class LabVerbs(LabDirectory directory, Action<string> say)
         // Twice: a `pct start` that looked before the power went may come to its end just now.
         new HostSystems(directory, plan).Kill(name);
         HostTask.KillAll(directory, name);
+        var ceph = new CephServices(directory, plan);
+        ceph.Stop(ceph.On(name), isClean: false);
         for (var look = 0; look < 2; look++) { Parallel.ForEach(guests.Running().Where(vmid => guests.On(name, vmid) is not null), AFewAtOnce, guests.Kill); }
         new ClusterFiles(directory, plan).Publish();
     }
@@ -249,6 +258,7 @@ internal sealed class LabVerbs(LabDirectory directory, Action<string> say)
         });
         foreach (var vmid in guests.Machines.Running().Where(vmid => guests.On(name, vmid) is { Kind: "qemu" })) { guests.Machines.Kill(vmid); }
         new HostSystems(directory, plan).Kill(name);
+        new CephServices(directory, plan).ShutDown(name);
         var way = RebootWay.Read(directory, name);
         // What is due stands in the host's state: the daemon brings it back, also one that was started anew.
         Change(plan, host => host.Name == name ? Off(host) with { BackAt = way.BackAt(DateTimeOffset.UtcNow) } : host, "reboot");
@@ -516,7 +526,8 @@ internal sealed class LabVerbs(LabDirectory directory, Action<string> say)
     }
 
     private static string CephConf(LabPlan plan) =>
-        $"[global]\n\tauth_cluster_required = cephx\n\tfsid = 00000000-1111-2222-3333-444444444444\n\tmon_host = {string.Join(' ', plan.Hosts.Select(h => h.Ip))}\n\tpublic_network = 10.99.0.0/16\n";
+        $"[global]\n\tauth_cluster_required = cephx\n\tfsid = {CephCluster.Id}\n"
+        + $"\tmon_host = {string.Join(' ', plan.Hosts.Select(h => h.Ip))}\n\tpublic_network = 10.99.0.0/16\n";
 
     private static string? WhySimulated(bool asked) =>
         asked ? "asked for with --simulated"
