@@ -7,6 +7,7 @@ namespace NannyOrleans.Agent.Metrics;
 internal sealed class HostMeter(Host host)
 {
     private readonly FileBytes file = new();
+    private readonly HostMemory hostMemory = new(host);
     private readonly string stat = host.At("/proc/stat");
     private readonly string meminfo = host.At("/proc/meminfo");
     private readonly string loadavg = host.At("/proc/loadavg");
@@ -30,7 +31,7 @@ internal sealed class HostMeter(Host host)
         Usage? memory = null, swap = null;
         if (Reads(meminfo, problems))
         {
-            (memory, swap) = (ProcFiles.Memory(file.Content), ProcFiles.Swap(file.Content));
+            (memory, swap) = (hostMemory.Of(file.Content), ProcFiles.Swap(file.Content));
             Say(memory is null, meminfo, "no MemTotal or no MemAvailable", problems);
             Say(swap is null, meminfo, "no SwapTotal or no SwapFree", problems);
         }

@@ -31,7 +31,7 @@ internal static class ReleaseObstacles
                 ?? throw new StepException($"container {guest.Vmid} is not on this host any more");
             var files = await node.Read(() => PveFiles.Read(node.Host, node.Name));
             var figures = Storages.Read(files, node.Name, new(node.Host), []) ?? [];
-            return Of(guest.Vmid, file.Text, await node.Storages(), figures, AvailableMemory(node.Host), policy);
+            return Of(guest.Vmid, file.Text, await node.Storages(), figures, HostMemory.Available(node.Host), policy);
         }
         catch (Exception e) when (e is StepException or UnreadableException)
         {
@@ -83,12 +83,6 @@ internal static class ReleaseObstacles
     {
         var blocking = obstacles.Where(obstacle => obstacle.Blocks).Select(obstacle => $"{obstacle.Message} {obstacle.Cure}").ToArray();
         return blocking is [] ? null : new(JobCode.UpgradeBlocked, $"Nothing was changed. {string.Join(' ', blocking)}");
-    }
-
-    private static long? AvailableMemory(Host host)
-    {
-        var path = host.At("/proc/meminfo");
-        return File.Exists(path) ? Words.Value(File.ReadAllBytes(path), "MemAvailable:"u8) * 1024 : null;
     }
 
     // Features of a running container change only at its next start, and wait in a section of their own until then.

@@ -163,12 +163,8 @@ internal sealed class CopyMaking(PveGuest original, PatchGuest job, JobSteps ste
         return await original.Command("snapshot", copy.Mark.Snapshot, "--description", copy.Mark.Description);
     }
 
-    private long AvailableMemory()
-    {
-        var meminfo = File.ReadAllBytes(node.Host.At("/proc/meminfo"));
-        var kibibytes = Metrics.Words.Value(meminfo, "MemAvailable:"u8);
-        return kibibytes << 10 ?? throw new StepException("the host does not say how much memory is available");
-    }
+    private long AvailableMemory() =>
+        Metrics.HostMemory.Available(node.Host) ?? throw new StepException("the host does not say how much memory is available");
 
     // A number that was free is not reserved.
     private async Task<string> Clone()
