@@ -188,7 +188,8 @@ internal sealed class GuestSaving(PveGuest guest, JobId update, ProtectionOrder 
         }
 
         using var wanted = CancellationTokenSource.CreateLinkedTokenSource(node.Stopping, progress.Cancelled);
-        await room.UntilEnough(node, file.Storages, cost, progress.WaitsFor, wanted.Token);
+        var sizes = await ZfsSize.Ask(new(node.Host), cost.ZfsVolumes, wanted.Token);
+        await room.UntilEnough(node, file.Storages, cost with { ZfsSizes = sizes }, progress.WaitsFor, wanted.Token);
         await new GuestThaw(guest).UntilOthersHaveThawed(progress.WaitsFor, wanted.Token);
         await owners.LetJobBegin(progress.WaitsFor, wanted.Token);
         ThrowIfNotWanted(progress);

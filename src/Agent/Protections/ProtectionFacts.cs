@@ -22,7 +22,8 @@ internal sealed class ProtectionFacts(Host host, TimeProvider clock)
     {
         var all = files.Values.SelectMany(file => Datasets(file, storages)).ToHashSet();
         var withOurs = files.Values.Where(file => file.Ours() is not []).SelectMany(file => Datasets(file, storages)).ToHashSet();
-        await zfs.Look(all, withOurs, cancellationToken);
+        var ofVms = files.Values.SelectMany(file => new SnapshotCost(file.Type, file.Conf, storages).ZfsVolumes).ToHashSet();
+        await zfs.Look(all, withOurs, ofVms, cancellationToken);
         return [.. guests.Select(guest => Complete(guest, files.GetValueOrDefault(guest.Vmid), storages, figures))];
     }
 
@@ -37,7 +38,7 @@ internal sealed class ProtectionFacts(Host host, TimeProvider clock)
             return guest;
         }
 
-        var cost = new SnapshotCost(file.Type, file.Conf, storages);
+        var cost = new SnapshotCost(file.Type, file.Conf, storages) { ZfsSizes = zfs.Sizes };
         var datasets = Datasets(file, storages);
         var ours = Array.ConvertAll(file.Ours(storages), point => zfs.WithObstacle(point, datasets));
         var obstacle = GuestSnapshots.Obstacle(file.Conf, storages);

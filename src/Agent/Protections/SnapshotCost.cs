@@ -5,7 +5,7 @@ using static NannyOrleans.Agent.Protections.StorageRoom;
 
 namespace NannyOrleans.Agent.Protections;
 
-/// <summary>What a snapshot costs a guest and its storages in room and time, from their configurations alone.</summary>
+/// <summary>What a snapshot costs a guest and its storages in room and time, from their configurations and what ZFS says.</summary>
 /// <param name="Type">CT or VM.</param>
 /// <param name="Conf">The guest's configuration.</param>
 /// <param name="Storages">The storages of its node; null when they are not known.</param>
@@ -15,6 +15,12 @@ internal sealed record SnapshotCost(GuestType Type, GuestConf Conf, IReadOnlyLis
 
     /// <summary>Whether the snapshot of a VM includes its memory.</summary>
     public bool WithMemory { get; init; }
+
+    /// <summary>What ZFS says of <see cref="ZfsVolumes"/>. A thick volume that is missing here counts with its whole size.</summary>
+    public IReadOnlyDictionary<string, ZfsSize>? ZfsSizes { get; init; }
+
+    /// <summary>The datasets of a VM's disks on a ZFS pool of this node.</summary>
+    public string[] ZfsVolumes => [.. Conf.Disks.Where(IsZfsVolume).Select(DatasetOf).OfType<string>()];
 
     /// <summary>The disks whose snapshots are inside their qcow2 file. A running VM stands still while one is made or removed.</summary>
     public GuestDisk[] PausingDisks => [.. Conf.Disks.Where(disk => IsQcow2(disk) && !IsChain(disk))];
@@ -60,7 +66,7 @@ internal sealed record SnapshotCost(GuestType Type, GuestConf Conf, IReadOnlyLis
     /// <summary>The bytes that must be free on a storage before the snapshot.</summary>
     public long Needed(string storage, long total)
     {
-        var takenAtOnce = SizeOf(DisksOn(storage).Where(IsThick)) + MemoryBytes;
+        var takenAtOnce = DisksOn(storage).Sum(TakenAtOnce) + MemoryBytes;
         var usual = Math.Max(SmallestReserve, total / 10) + Growth;
 
         // A snapshot can't grow beyond its guest. Even then the storage must not be so short that the sweep removes it.
@@ -100,6 +106,16 @@ internal sealed record SnapshotCost(GuestType Type, GuestConf Conf, IReadOnlyLis
     private static bool IsQcow2(GuestDisk disk) => disk.Volume.EndsWith(".qcow2", StringComparison.Ordinal);
 
     private static long SizeOf(IEnumerable<GuestDisk> disks) => disks.Sum(disk => disk.SizeBytes ?? 0);
+
+    private long TakenAtOnce(GuestDisk disk)
+    {
+        if (DatasetOf(disk) is { } dataset && ZfsSizes?.GetValueOrDefault(dataset) is { } size)
+        {
+            return size.SnapshotBytes;
+        }
+
+        return IsThick(disk) ? disk.SizeBytes ?? 0 : 0;
+    }
 
     // Thick LVM makes a new volume of the disk's size. ZFS reserves again all that a volume holds.
     private bool IsThick(GuestDisk disk) => StorageOf(disk) is { Type: "lvm" } || (IsZfsVolume(disk) && !StorageOf(disk)!.Sparse);

@@ -10,29 +10,39 @@ namespace NannyOrleans.Agent.Protections;
 /// </summary>
 internal sealed class ZfsSnapshots(Host host, TimeProvider clock)
 {
+    // A day with its time, or seconds since 1970. A person seldom writes more than the day.
+    private const int DigitsOfTimeStamp = 10;
+
     private static readonly TimeSpan ListAllEvery = TimeSpan.FromHours(1);
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan WaitInRound = TimeSpan.FromSeconds(10);
 
     private readonly Dictionary<string, (long At, string[] Names)> known = [];
-    private (string[] Datasets, Task<ProgramEnd> End)? asking;
+    private readonly Dictionary<string, ZfsSize> sizes = [];
+    private (string[] Datasets, Task<Answer> End)? asking;
 
-    /// <summary>Asks ZFS with one command. A pool that hangs holds up no report: what was known stays until it answers.</summary>
+    /// <summary>The sizes of VMs' volumes, as of their last listing.</summary>
+    public IReadOnlyDictionary<string, ZfsSize> Sizes => sizes;
+
+    /// <summary>Asks ZFS about all at once. A pool that hangs holds up no report: what was known stays until it answers.</summary>
     /// <param name="datasets">The volumes of all guests, which are listed once an hour.</param>
     /// <param name="withOurs">Those with a snapshot of ours, which are listed each time.</param>
+    /// <param name="ofVms">Those whose sizes are asked for too.</param>
     /// <param name="cancellationToken">Ends the waiting.</param>
-    public async Task Look(IReadOnlySet<string> datasets, IReadOnlySet<string> withOurs, CancellationToken cancellationToken)
+    public async Task Look(
+        IReadOnlySet<string> datasets, IReadOnlySet<string> withOurs, IReadOnlySet<string> ofVms, CancellationToken cancellationToken)
     {
         foreach (var gone in known.Keys.Except(datasets).ToArray())
         {
             known.Remove(gone);
+            sizes.Remove(gone);
         }
 
         string[] due = [.. datasets.Where(dataset => withOurs.Contains(dataset) || IsOld(dataset))];
         var programs = new Programs(host);
         if (asking is null && due is not [] && programs.Find("zfs") is not null)
         {
-            asking = (due, programs.RunApart("zfs", ZfsList.Arguments(due), Limit, 16 << 20, CancellationToken.None, "zfs list"));
+            asking = (due, Ask(programs, due, [.. due.Where(ofVms.Contains)]));
         }
 
         if (asking is not var (asked, answer))
@@ -92,12 +102,28 @@ internal sealed class ZfsSnapshots(Host host, TimeProvider clock)
             + "Use backups, or exclude this volume in that tool.";
     }
 
+    private static async Task<Answer> Ask(Programs programs, string[] datasets, string[] ofVms)
+    {
+        var snapshots = await programs.RunApart("zfs", ZfsList.Arguments(datasets), Limit, 16 << 20, CancellationToken.None, "zfs list");
+        return new(snapshots, await ZfsSize.Ask(programs, ofVms, CancellationToken.None));
+    }
+
+    // A tool that asks Proxmox VE for its snapshots, such as cv4pve-autosnap, has them in the guest's file as a person has.
     private static bool IsOfAnotherTool(string name, GuestSnapshots file) =>
-        ZfsList.IsSomebodys(name) && RestorePoint.UpdateOf(name) is null && !file.Lists(name);
+        ZfsList.IsSomebodys(name) && RestorePoint.UpdateOf(name) is null && (!file.Lists(name) || HasTimeStamp(name));
+
+    private static bool HasTimeStamp(string name) =>
+        name.Count(char.IsAsciiDigit) >= DigitsOfTimeStamp && !name.StartsWith(CopyMark.SnapshotPrefix, StringComparison.Ordinal);
 
     // With exit code 1 some dataset is gone, and the others are listed.
-    private void Take(string[] asked, ProgramEnd end)
+    private void Take(string[] asked, Answer answer)
     {
+        var end = answer.Snapshots;
+        foreach (var (dataset, size) in answer.Sizes)
+        {
+            sizes[dataset] = size;
+        }
+
         if (end.ExitCode is not 0 && end.Output is "")
         {
             return;
@@ -113,4 +139,6 @@ internal sealed class ZfsSnapshots(Host host, TimeProvider clock)
     private bool IsOld(string dataset) => !known.TryGetValue(dataset, out var listed) || clock.GetElapsedTime(listed.At) > ListAllEvery;
 
     private string[] NamesOf(string dataset) => known.GetValueOrDefault(dataset).Names ?? [];
+
+    private sealed record Answer(ProgramEnd Snapshots, IReadOnlyDictionary<string, ZfsSize> Sizes);
 }

@@ -12,7 +12,7 @@ namespace NannyOrleans.Agent.Proxmox;
 internal sealed record CopyMark(Vmid Original, Vmid Copy, JobId Job)
 {
     // Not the name of a restore point: nobody is offered a rollback to it.
-    private const string SnapshotPrefix = "nanny-copy-";
+    public const string SnapshotPrefix = "nanny-copy-";
     private const string Product = "NannyOrleans";
 
     /// <summary>The name of the original's snapshot.</summary>

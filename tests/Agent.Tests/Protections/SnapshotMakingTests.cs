@@ -117,6 +117,24 @@ public sealed class SnapshotMakingTests : IDisposable
     }
 
     [Theory]
+    [InlineData("zfs", 20, 193, null)]
+    [InlineData("zfs", 150, 193, 252)]
+    [InlineData("zfs", 150, 0, null)] // it was made while the storage was sparse
+    [InlineData("sparse", 150, 193, 252)]
+    public async Task A_ZFS_volume_with_a_reservation_needs_room_for_what_it_holds(string storage, long held, long reserved, int? needed)
+    {
+        host.Vm($"scsi0: {storage}:vm-100-disk-0,size=190G\n");
+        host.Free(storage, 200, 1000);
+        host.Files.Command(
+            "zfs", $"""for last; do :; done; [ $2 != -Hp ] || printf '%s\t{held << 30}\t{reserved << 30}\t1\t1\n' $last""");
+
+        var (seen, made) = (await host.Seen(), await host.Save());
+
+        Assert.Equal(needed is null ? null : $"storage {storage} has less than the 252 GiB free that a snapshot needs", seen.NoSnapshot);
+        Assert.Equal(needed is null ? null : $"storage {storage} has 200 GiB free, and a snapshot needs {needed} GiB", made.Unprotected);
+    }
+
+    [Theory]
     [InlineData(10, false)]
     [InlineData(199, true)]
     public async Task A_snapshot_that_took_more_than_was_known_is_removed_again(int freeAfterwards, bool stays)
@@ -165,6 +183,19 @@ public sealed class SnapshotMakingTests : IDisposable
         var seen = await host.Seen();
         Assert.Equal(warns, seen.SnapshotWarning?.StartsWith("Another tool makes ZFS snapshots", StringComparison.Ordinal) is true);
         Assert.Equal(obstacle, Assert.Single(seen.Snapshots!).Obstacle?.Split(", and ")[1]);
+    }
+
+    [Theory]
+    [InlineData("autodaily261229030001", true)]
+    [InlineData("autohourly_2026_12_29T03_00_01", true)]
+    [InlineData("before_2026_12_29", false)]
+    [InlineData("nanny-copy-01JDMT2Q4N0000000000000009", false)]
+    public async Task A_snapshot_in_the_guests_file_is_a_tools_if_its_name_has_a_time_stamp(string name, bool warns)
+    {
+        host.Container($"parent: {name}\n{OnZfs}\n[{name}]\nsnaptime: 2000\n");
+        host.Files.Command("zfs", $"echo tank/guests/subvol-100-disk-0@{name}");
+        var warning = (await host.Seen()).SnapshotWarning;
+        Assert.Equal(warns, warning?.StartsWith("Another tool makes ZFS snapshots", StringComparison.Ordinal) is true);
     }
 
     public void Dispose() => host.Dispose();
