@@ -234,6 +234,16 @@ public sealed class GoldenTests
                 ZfsPools = new Dictionary<string, string> { ["rpool"] = "DEGRADED", ["BigTank"] = "ONLINE" },
             },
         }),
+        ["inventory.replicas.json"] = (typeof(Inventory), new Inventory(Noon, "0.1.0", "pve1", null, null, null, null, [])
+        {
+            TakeDown = new(
+            [
+                new(new(100), new Dictionary<NodeName, string>())
+                {
+                    Replicas = new([NodeName.Parse("pve3")], new Dictionary<string, long> { ["tank"] = 1024 }),
+                },
+            ]),
+        }),
         ["inventory.ostree.json"] = (typeof(Inventory), new Inventory(Noon, "0.1.0", "box", null, null, null, null, [])
         {
             Host = new() { Os = new("fedora", [], "42", "Fedora Linux 42.20250410.0 (Silverblue)") { Ostree = true } },

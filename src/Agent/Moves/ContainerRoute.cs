@@ -21,7 +21,7 @@ internal static class ContainerRoute
     public static GuestRoute Read(Vmid vmid, string text, MoveRules rules, string? others, string[]? without = null)
     {
         var everywhere = new List<string>();
-        var copied = new Dictionary<string, long>();
+        var copied = new List<CopiedVolume>();
         var volumes = ContainerVolume.Of(text).Where(volume => volume.Snapshot is not { } name || without?.Contains(name) is not true)
             .ToArray();
         if (GuestConf.Parse(GuestType.Lxc, text).Pins.Reason(null, null) is { } pinned)
@@ -61,9 +61,11 @@ internal static class ContainerRoute
                 everywhere.Add($"snapshot {snapshot} of {volume.Key} cannot leave storage {volume.Storage}");
             }
 
-            if (volume is { Snapshot: null, SizeBytes: { } size })
+            if (volume.Snapshot is null)
             {
-                copied[volume.Storage] = copied.GetValueOrDefault(volume.Storage) + size;
+                // On ZFS the size is only a quota.
+                var held = DatasetOf(volume, rules) is { } dataset ? rules.ZfsSizes?.GetValueOrDefault(dataset)?.CopyBytes : null;
+                copied.Add(new(volume.Storage, held ?? volume.SizeBytes ?? 0, volume.MayBeReplicated && storage.Type is "zfspool"));
             }
         }
 
@@ -75,4 +77,10 @@ internal static class ContainerRoute
 
         string? There(NodeName node) => used.Select(storage => rules.Missing(storage, node)).FirstOrDefault(why => why is not null);
     }
+
+    /// <summary>The names in ZFS of the volumes of a container's file that are on a local pool.</summary>
+    public static IEnumerable<string> Datasets(string text, MoveRules rules) =>
+        ContainerVolume.Of(text).Select(volume => DatasetOf(volume, rules)).OfType<string>();
+
+    private static string? DatasetOf(ContainerVolume volume, MoveRules rules) => rules.Storage(volume.Storage)?.DatasetOf(volume.Name);
 }

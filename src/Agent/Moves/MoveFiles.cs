@@ -37,7 +37,10 @@ internal sealed record MoveFiles(IReadOnlyList<GuestFile>? Guests, MoveRules Rul
                 StorageCfg.Parse(files.Storage ?? string.Empty),
                 ConfigSection.Parse(replications),
                 ha,
-                new(haRules, files.HaGroups, files.HaResources));
+                new(haRules, files.HaGroups, files.HaResources))
+            {
+                Synced = ReplicationState.Read(host),
+            };
 
             // Where the other guests are matters only to HA's rules about them.
             string[] around =

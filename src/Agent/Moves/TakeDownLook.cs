@@ -63,6 +63,9 @@ internal sealed class TakeDownLook(Host host, NodeName node, BoundedReads reads,
         }
 
         var (containers, vms) = (running.Containers(), running.Vms());
+        var datasets = guests.Where(guest => guest.Type is GuestType.Lxc)
+            .SelectMany(guest => ContainerRoute.Datasets(guest.Text ?? string.Empty, files.Rules)).ToHashSet();
+        files = files with { Rules = files.Rules with { ZfsSizes = await ZfsSize.Ask(programs, datasets, cancellationToken) } };
         var routes = new GuestRoute?[guests.Count];
         using var time = new CancellationTokenSource(RoundLimit, clock);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(time.Token, cancellationToken);
@@ -136,7 +139,15 @@ internal sealed class TakeDownLook(Host host, NodeName node, BoundedReads reads,
             return route;
         }
 
-        return route with { WithoutOurSnapshots = new(names, freed.Barred) { CopiedBytes = freed.CopiedBytes, Obstacle = obstacle } };
+        return route with
+        {
+            WithoutOurSnapshots = new(names, freed.Barred)
+            {
+                CopiedBytes = freed.CopiedBytes,
+                Replicas = freed.Replicas,
+                Obstacle = obstacle,
+            },
+        };
     }
 
     // Asked each time: a snapshot of another tool changes no file of Proxmox VE.

@@ -30,7 +30,7 @@ internal static class VmRoute
 
         // HA moves a replicated VM anywhere, by force; others go only where their replicas are.
         var (replicas, isForced) = (rules.ReplicatedTo(vmid), rules.Ha.Manages(GuestType.Qemu, vmid) is true);
-        var (everywhere, unlessReplicated, copied) = (new List<string>(), new List<string>(), new Dictionary<string, long>());
+        var (everywhere, unlessReplicated, copied) = (new List<string>(), new List<string>(), new List<CopiedVolume>());
         if (LenientJson.Texts(LenientJson.Property(root, "local_resources")) is { Count: > 0 } resources)
         {
             everywhere.Add($"it uses what only this host has: {string.Join(", ", resources)}");
@@ -86,10 +86,7 @@ internal static class VmRoute
                 everywhere.Add(loss);
             }
 
-            if ((!isReplicated || isForced) && LenientJson.Number(disk, "size") is > 0 and var size)
-            {
-                copied[storage] = copied.GetValueOrDefault(storage) + size;
-            }
+            copied.Add(new(storage, LenientJson.Number(disk, "size") ?? 0, isReplicated));
         }
 
         string? There(NodeName node)

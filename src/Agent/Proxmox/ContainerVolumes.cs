@@ -8,6 +8,9 @@ namespace NannyOrleans.Agent.Proxmox;
 /// <param name="Snapshot">The snapshot that needs it; null for the container as it is.</param>
 internal sealed record ContainerVolume(string Key, string Storage, string Name, long? SizeBytes, string? Snapshot)
 {
+    /// <summary>False when its line keeps it out of replication.</summary>
+    public bool MayBeReplicated { get; private init; }
+
     /// <summary>Whether it is a clone that needs the volume it was made from.</summary>
     public bool IsLinkedClone => Name.Split('/')[..^1].Any(part => part.StartsWith("base-", StringComparison.Ordinal) || part.StartsWith("basevol-", StringComparison.Ordinal));
 
@@ -27,7 +30,12 @@ internal sealed record ContainerVolume(string Key, string Storage, string Name, 
                 && SubKeys.Get(line[(colon + 1)..].Trim(), "volume", bare: true) is not ['/', ..] and var volume && volume.IndexOf(':') is > 0 and var end
                 && !volume[(end + 1)..].Trim("0123456789.").IsEmpty) // else one that is yet to be made: its size stands there
             {
-                found.Add(new(line[..colon].ToString(), volume[..end].ToString(), volume[(end + 1)..].ToString(), SubKeys.Bytes(SubKeys.Get(line[(colon + 1)..], "size")), snapshot));
+                var options = line[(colon + 1)..];
+                var size = SubKeys.Bytes(SubKeys.Get(options, "size"));
+                found.Add(new(line[..colon].ToString(), volume[..end].ToString(), volume[(end + 1)..].ToString(), size, snapshot)
+                {
+                    MayBeReplicated = SubKeys.Get(options, "replicate") is not ("0" or "no" or "off" or "false"),
+                });
             }
         }
 

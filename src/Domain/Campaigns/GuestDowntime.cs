@@ -39,7 +39,7 @@ public enum DowntimeKind
 /// <param name="Text">Both for a person.</param>
 public sealed record GuestDowntime(Vmid Vmid, GuestType Type, string Name, DowntimeKind Kind, int? Seconds, string Text)
 {
-    /// <summary>Minutes that a container is taken to be down for one move.</summary>
+    /// <summary>Minutes that a container is taken to be down for one move, beside the copying of its disks.</summary>
     public const int MoveMinutes = 1;
 
     /// <summary>Minutes that a node is taken to need for its restart.</summary>
@@ -49,9 +49,9 @@ public sealed record GuestDowntime(Vmid Vmid, GuestType Type, string Name, Downt
     /// <param name="move">What becomes of it.</param>
     /// <param name="comesBack">False when HA leaves it where it has moved it.</param>
     /// <param name="isDecided">False while a condition for its move does not hold.</param>
-    public static GuestDowntime Of(GuestMove move, bool comesBack, bool isDecided)
+    /// <param name="copy">What its move copies; null when that is not known.</param>
+    public static GuestDowntime Of(GuestMove move, bool comesBack, bool isDecided, MoveCopy? copy)
     {
-        const string Copied = "longer if disks are copied";
         if (!isDecided)
         {
             return Is(DowntimeKind.Unknown, null, $"Downtime not known. {move.Reason}");
@@ -67,18 +67,30 @@ public sealed record GuestDowntime(Vmid Vmid, GuestType Type, string Name, Downt
             return Is(DowntimeKind.None, 0, "Live migration, no downtime.");
         }
 
+        var each = MoveMinutes + (copy?.Minutes ?? 0);
         if (!comesBack)
         {
-            return Is(DowntimeKind.MovedOnce, MoveMinutes, $"Stopped and moved once, about {MoveMinutes} min ({Copied}).");
+            return Is(DowntimeKind.MovedOnce, each, $"Stopped and moved once, about {each} min{Copying(copy)}.");
         }
 
-        return Is(DowntimeKind.MovedTwice, 2 * MoveMinutes, $"Stopped and moved twice, about {MoveMinutes} min each time ({Copied}).");
+        return Is(DowntimeKind.MovedTwice, 2 * each, $"Stopped and moved twice, about {each} min each time{Copying(copy)}.");
 
         GuestDowntime Is(DowntimeKind kind, int? minutes, string text)
         {
             var removal = move.RemovesSnapshots ? " Its snapshots are removed first." : string.Empty;
             return new(move.Vmid, move.Type, move.Name, kind, minutes * 60, text + removal);
         }
+    }
+
+    /// <summary>The same with a warning if its disks can't be copied in the time that a host has to be emptied.</summary>
+    internal GuestDowntime Within(int drainSeconds, MoveCopy? copy)
+    {
+        if (Kind is DowntimeKind.Unknown or DowntimeKind.WholeRestart || copy is null || copy.Minutes * 60 <= drainSeconds)
+        {
+            return this;
+        }
+
+        return this with { Text = $"{Text} Copying its disks may take {copy.Minutes} min. Raise drain_seconds, which is {drainSeconds}." };
     }
 
     /// <summary>The same when a person upgrades its node, which may take any time.</summary>
@@ -100,6 +112,22 @@ public sealed record GuestDowntime(Vmid Vmid, GuestType Type, string Name, Downt
 
         var sentences = guests.CountBy(guest => guest.Kind).OrderBy(count => count.Key).Select(count => Sentence(count.Key, count.Value));
         return string.Join(' ', sentences);
+    }
+
+    private static string Copying(MoveCopy? copy)
+    {
+        if (copy is null)
+        {
+            return " (longer if disks are copied)";
+        }
+
+        if (copy.Bytes is 0)
+        {
+            return copy.IsToReplica ? " (it goes to its replica)" : string.Empty;
+        }
+
+        var bytes = Wording.Bytes(copy.Bytes);
+        return $" (up to {bytes} are copied, at an assumed {MoveCopy.MebibytesPerSecond} MiB/s)";
     }
 
     private static string Sentence(DowntimeKind kind, int count) => (kind, count) switch

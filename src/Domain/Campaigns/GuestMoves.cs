@@ -20,9 +20,9 @@ public static class GuestMoves
     public const int StorageReserve = 20;
 
     /// <summary>
-    /// What becomes of each running guest of a node. Those outside HA go, greatest first, where most memory is left, of the nodes to which
-    /// Proxmox VE would let them; what fits nowhere, and what cannot move, is shut down: it goes down with its node either way, and shut
-    /// down before it goes down in order.
+    /// What becomes of each running guest of a node. Those outside HA go, greatest first, to their replica or where most memory is left,
+    /// of the nodes to which Proxmox VE would let them; what fits nowhere, and what cannot move, is shut down: it goes down with its node
+    /// either way, and shut down before it goes down in order.
     /// </summary>
     /// <param name="order">What was asked for.</param>
     /// <param name="node">The node.</param>

@@ -52,10 +52,17 @@ public sealed record HostForecast(
         }
 
         var guests = plan.Guests?
-            .Select(move => GuestDowntime.Of(move, !staying.Contains(move.Vmid), !undecided.Contains(move.Vmid)))
+            .Select(DowntimeOf)
             .Select(guest => order.ByHand ? guest.WhilePersonWorks() : guest)
             .OrderBy(guest => guest.Kind).ThenBy(guest => guest.Vmid).ToArray();
         return new(listed, restart, guests, GuestDowntime.Summary(guests));
+
+        GuestDowntime DowntimeOf(GuestMove move)
+        {
+            var copy = MoveCopy.Of(move, plan.Node, picture);
+            var downtime = GuestDowntime.Of(move, !staying.Contains(move.Vmid), !undecided.Contains(move.Vmid), copy);
+            return downtime.Within(order.Limits.DrainSeconds, copy);
+        }
     }
 
     private static bool IsInstalled(CampaignOrder order, PendingUpdate update)

@@ -11,7 +11,7 @@ internal sealed class MoveRoom(NodeName from, ClusterPicture picture, DateTimeOf
 
     private readonly Dictionary<(NodeName Node, string Storage), long> copied = [];
 
-    /// <summary>Finds a guest the node on which most memory is left, and takes what it needs there.</summary>
+    /// <summary>Finds a guest a node, and takes what it needs there: one with its replica, else that with most memory left.</summary>
     /// <param name="guest">The guest; its memory is known.</param>
     /// <param name="refused">Nodes to which it was to move before and did not.</param>
     public MovePlace Take(GuestPicture guest, IReadOnlyList<NodeName> refused)
@@ -21,6 +21,7 @@ internal sealed class MoveRoom(NodeName from, ClusterPicture picture, DateTimeOf
         // From a newer release it could not come back.
         var best = fits.Where(fit => fit is { Against: null, Unknown: null })
             .OrderBy(fit => ReleaseMoves.Against(picture, fit.Node, from) is not null)
+            .ThenByDescending(fit => guest.Route?.HasReplicaOn(fit.Node) is true)
             .ThenByDescending(fit => memory[fit.Node])
             .ThenBy(fit => fit.Node.Value, StringComparer.Ordinal)
             .FirstOrDefault();
@@ -34,7 +35,7 @@ internal sealed class MoveRoom(NodeName from, ClusterPicture picture, DateTimeOf
         }
 
         memory[best.Node] -= guest.MemoryBytes!.Value;
-        foreach (var (storage, bytes) in guest.Route?.CopiedBytes ?? new Dictionary<string, long>())
+        foreach (var (storage, bytes) in guest.Route?.CopiedTo(best.Node) ?? new Dictionary<string, long>())
         {
             copied[(best.Node, storage)] = copied.GetValueOrDefault((best.Node, storage)) + bytes;
         }
@@ -82,7 +83,7 @@ internal sealed class MoveRoom(NodeName from, ClusterPicture picture, DateTimeOf
 
         return free < guest.MemoryBytes
             ? new(node.Node, "not enough memory is left there", null)
-            : Storages(node, guest.Route?.CopiedBytes);
+            : Storages(node, guest.Route?.CopiedTo(node.Node));
     }
 
     private Fit Storages(NodePicture node, IReadOnlyDictionary<string, long>? needed)

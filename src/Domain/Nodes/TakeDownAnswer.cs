@@ -52,10 +52,16 @@ internal static class TakeDownAnswer
         answer.Guests.DistinctBy(guest => guest.Vmid).Count() < answer.Guests.Count ? "It is said twice where a guest could go."
         : answer.Guests.Any(guest => guest.Barred.Count > InventoryMachine.MaxMembers || guest.CopiedBytes?.Count > Inventory.MaxItems)
             ? "Where a guest could go has a list too long."
+        : answer.Guests.Any(guest => guest.Replicas is { } replicas && IsOutOfBounds(replicas))
+            ? "What was said of a guest's replicas is out of bounds."
         : answer.Guests.Any(guest => guest.CopiedBytes?.Any(copied => copied.Value < 0) is true) ? "A size to copy is below zero."
         : InventoryMachine.IsLongSentence(answer.CephProblem) || answer.Guests.Any(HasLongText)
             ? "What was said of taking the host down has a text too long."
         : null;
+
+    private static bool IsOutOfBounds(ReplicaRoute replicas) =>
+        replicas.Nodes.Count > InventoryMachine.MaxMembers || replicas.CopiedBytes.Count > Inventory.MaxItems
+            || replicas.CopiedBytes.Values.Any(bytes => bytes < 0);
 
     private static bool HasLongText(GuestRoute guest) =>
         InventoryMachine.IsLongSentence(guest.Problem) || guest.Barred.Values.Any(InventoryMachine.IsLongSentence)

@@ -26,6 +26,10 @@ public sealed record GuestRoute(Vmid Vmid, IReadOnlyDictionary<NodeName, string>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyDictionary<string, long>? CopiedBytes { get; init; }
 
+    /// <summary>The members that have replicas of its volumes; null when none has, and from an older agent.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ReplicaRoute? Replicas { get; init; }
+
     /// <summary>Why it is not known where it could go; null when it is.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Problem { get; init; }
@@ -38,8 +42,19 @@ public sealed record GuestRoute(Vmid Vmid, IReadOnlyDictionary<NodeName, string>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public RouteWithoutSnapshots? WithoutOurSnapshots { get; init; }
 
+    /// <summary>Whether a member has replicas of its volumes.</summary>
+    public bool HasReplicaOn(NodeName node) => Replicas?.Nodes.Contains(node) is true;
+
+    /// <summary>Bytes that a move to this member would copy, by storage; null or empty when nothing is copied.</summary>
+    public IReadOnlyDictionary<string, long>? CopiedTo(NodeName node) => HasReplicaOn(node) ? Replicas!.CopiedBytes : CopiedBytes;
+
     internal bool HasGaps() => Barred.Any(node => node.Value is null) || WithoutOurSnapshots?.HasGaps() is true;
 }
+
+/// <summary>The way of a guest to the members that have replicas of its volumes. Of those, only the changes are sent.</summary>
+/// <param name="Nodes">The members.</param>
+/// <param name="CopiedBytes">Bytes of the volumes that are not replicated, by storage.</param>
+public sealed record ReplicaRoute(IReadOnlyList<NodeName> Nodes, IReadOnlyDictionary<string, long> CopiedBytes);
 
 /// <summary>Where a running guest could go once our snapshots of it are removed.</summary>
 /// <param name="Snapshots">Their names.</param>
@@ -50,12 +65,16 @@ public sealed record RouteWithoutSnapshots(IReadOnlyList<string> Snapshots, IRea
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyDictionary<string, long>? CopiedBytes { get; init; }
 
+    /// <inheritdoc cref="GuestRoute.Replicas"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ReplicaRoute? Replicas { get; init; }
+
     /// <summary>Why the agent would not remove them for a move; null when it would.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Obstacle { get; init; }
 
     /// <summary>The guest's route then.</summary>
-    public GuestRoute For(Vmid vmid) => new(vmid, Barred) { CopiedBytes = CopiedBytes };
+    public GuestRoute For(Vmid vmid) => new(vmid, Barred) { CopiedBytes = CopiedBytes, Replicas = Replicas };
 
     internal bool HasGaps() => Snapshots.Any(name => name is null) || Barred.Any(node => node.Value is null);
 }

@@ -59,12 +59,24 @@ public sealed class RouteTests
 
     [Theory]
     [InlineData("", "pve3: it is replicated to pve2 and moves only there while it runs")]
-    [InlineData("vm: 200\n", "pve3: everywhere:vm-200-disk-0 is in a snapshot (s) and cannot be copied while the VM runs | everywhere 7")] // HA forces it, but for that
+    [InlineData("vm: 200\n", "pve3: everywhere:vm-200-disk-0 is in a snapshot (s) and cannot be copied while the VM runs")] // HA forces it, but for that
     public void A_replicated_VM_goes_where_its_replica_is(string resources, string expected) => Assert.Equal(expected, Said(VmRoute.Read(
         new(200),
         $$"""{{{Allowed}},"local_disks":[{"volid":"everywhere:vm-200-disk-0","size":7,"replicate":1,"referenced_in_snapshot":{"s":1} }]}""",
         GuestConf.Parse(GuestType.Qemu, ""),
-        Rules(resources, replications: "local: 200-0\n\ttarget pve2\n\nlocal: 2000-0\n\ttarget pve3\n"))));
+        Rules(resources, replications: "local: 200-0\n\ttarget pve2\n\nlocal: 2000-0\n\ttarget pve3\n") with
+        {
+            Synced = ReplicationState.Parse("""{"200":{"local/pve2":{"last_sync":1}}}"""),
+        })));
+
+    [Fact]
+    public void A_VM_whose_job_has_never_run_needs_room_for_its_disk()
+    {
+        const string Answer = $$"""{{{Allowed}},"local_disks":[{"volid":"everywhere:vm-200-disk-0","size":7,"replicate":1}]}""";
+        var rules = Rules(replications: "local: 200-0\n\ttarget pve2\n");
+        var route = VmRoute.Read(new(200), Answer, GuestConf.Parse(GuestType.Qemu, ""), rules);
+        Assert.Equal(7, route.CopiedTo(NodeName.Parse("pve2"))!["everywhere"]);
+    }
 
     [Theory]
     [InlineData("{}")]

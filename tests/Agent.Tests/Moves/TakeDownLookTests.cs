@@ -115,6 +115,32 @@ public sealed class TakeDownLookTests : IDisposable
         Assert.StartsWith("its ZFS snapshots cannot be listed: zfs list", (await Vm()).Problem);
     }
 
+    [Theory]
+    [InlineData("", """{"last_sync":1,"fail_count":0}""", 500)]
+    [InlineData("", """{"last_sync":1,"fail_count":2}""", 500)] // its target has just restarted
+    [InlineData("", """{"last_sync":1,"fail_count":3}""", 7500)]
+    [InlineData("", """{"last_sync":0}""", 7500)]
+    [InlineData("", "torn", 7500)]
+    [InlineData("disable", """{"last_sync":1}""", 7500)]
+    [InlineData("remove_job full", """{"last_sync":1}""", 7500)]
+    public async Task A_container_copies_what_ZFS_holds_of_volumes_without_a_working_replica(string option, string state, long copied)
+    {
+        host.Write("etc/pve/storage.cfg", "zfspool: tank\n\tpool rpool/data\n");
+        host.Write("etc/pve/nodes/pve1/lxc/100.conf", """
+            rootfs: tank:subvol-100-disk-0,size=8G
+            mp0: tank:subvol-100-disk-1,mp=/cache,replicate=0,size=8G
+            mp1: tank:subvol-100-disk-2,mp=/unlisted,replicate=0,size=1K
+            """);
+        host.Write("etc/pve/replication.cfg", $"local: 100-0\n\ttarget pve2\n\t{option}\n");
+        host.Write("var/lib/pve-manager/pve-replication-state.json", $$"""{"100":{"local/pve2":{{state}} } }""");
+        host.Command("zfs", @"printf 'rpool/data/subvol-100-disk-%s\t1\t0\t%s\t%s\n' 0 3000 7000 1 500 400; exit 1");
+
+        var route = (await Read()).Guests[0];
+
+        var pve2 = NodeName.Parse("pve2");
+        Assert.Equal((copied is 500, copied + 1024), (route.HasReplicaOn(pve2), route.CopiedTo(pve2)!["tank"]));
+    }
+
     [Fact]
     public async Task ZFS_is_asked_outside_the_agents_unit_which_has_no_devices()
     {

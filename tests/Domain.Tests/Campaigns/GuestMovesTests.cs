@@ -47,6 +47,26 @@ public sealed class GuestMovesTests
     }
 
     [Theory]
+    [InlineData(10, 0, "pve3")]
+    [InlineData(60, 0, "pve3")] // no host has room for a whole copy
+    [InlineData(60, 38, null)] // nor for the volume that is not replicated
+    public void The_host_of_a_replica_comes_first_and_needs_no_room_for_it(long used, long notReplicated, string? target)
+    {
+        StorageSeen[] storages = [new("tank", "zfspool", ["rootdir"], false, "available", used << 30, 100L << 30, "ONLINE")];
+        var route = Web.Barred().Route! with
+        {
+            CopiedBytes = new Dictionary<string, long> { ["tank"] = 40L << 30 },
+            Replicas = new([Some.Pve3], new Dictionary<string, long> { ["tank"] = notReplicated << 30 }),
+        };
+        var picture = Seen.Cluster(1, 1, 1)
+            .With("pve2", host => host with { Storages = storages, MemoryFreeBytes = 60L << 30 })
+            .With("pve3", host => host with { Storages = storages });
+
+        Assert.Equal(target, Move(picture, Web with { Route = route }).Target?.Value);
+        Assert.Equal(used is 10 ? "pve2" : null, Move(Full(picture, "pve3"), Web with { Route = route }).Target?.Value);
+    }
+
+    [Theory]
     [InlineData(100, 10, "pve2")]
     [InlineData(100, 88, null)]    // 12 are free, 5 of them stay so, and 10 would be copied
     [InlineData(null, null, "?")]  // nobody has measured: that is awaited

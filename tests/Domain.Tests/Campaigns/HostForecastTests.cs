@@ -54,6 +54,31 @@ public sealed class HostForecastTests
             Of(Order, picture.With("pve1", node => node with { Guests = null }), [Kernel]).Downtime);
     }
 
+    [Theory]
+    [InlineData(false, false, false, 960, "8 min each time (up to 40.0 GiB are copied, at an assumed 100 MiB/s)")]
+    [InlineData(false, true, false, 120, "1 min each time (it goes to its replica)")]
+    [InlineData(true, true, false, 960, "8 min each time (up to 40.0 GiB are copied, at an assumed 100 MiB/s)")] // HA may choose pve2
+    [InlineData(true, true, true, 120, "1 min each time (it goes to its replica)")]
+    public void A_containers_downtime_follows_from_what_is_copied(bool isHa, bool hasReplica, bool isKeptFromPve2, int seconds, string text)
+    {
+        var guest = isKeptFromPve2 ? Seen.Guest(100).Barred(("pve2", "HA's rules")) : Seen.Guest(100).Barred();
+        var route = guest.Route! with
+        {
+            CopiedBytes = new Dictionary<string, long> { ["tank"] = 40L << 30 },
+            Replicas = hasReplica ? new([Some.Pve3], new Dictionary<string, long>()) : null,
+        };
+        StorageSeen[] storages = [new("tank", "zfspool", ["rootdir"], false, "available", 0, 100L << 30, "ONLINE")];
+        var picture = Cluster().With("pve2", node => node with { Storages = storages })
+            .With("pve3", node => node with { Storages = storages })
+            .Answering("pve1", guest with { Route = route, HaManaged = isHa });
+
+        var downtime = Assert.Single(Of(Order, picture, [Kernel]).Guests!);
+
+        Assert.Equal((seconds, $"Stopped and moved twice, about {text}."), (downtime.Seconds, downtime.Text));
+        var hurried = Of(Order with { Limits = new() { DrainSeconds = 300 } }, picture, [Kernel]).Guests![0];
+        Assert.Equal(seconds is 960, hurried.Text.EndsWith("may take 7 min. Raise drain_seconds, which is 300.", StringComparison.Ordinal));
+    }
+
     private static ClusterPicture Cluster(params GuestPicture[] guests) =>
         Seen.Cluster(1, 1, 1).With("pve1", node => node with { PendingUpdates = 2, Guests = guests });
 

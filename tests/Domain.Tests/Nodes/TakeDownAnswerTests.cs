@@ -49,7 +49,9 @@ public sealed class TakeDownAnswerTests
     {
         var twice = Answer with { Guests = [Answer.Guests[0], Answer.Guests[0]] };
         var negative = Answer with { Guests = [Answer.Guests[0] with { CopiedBytes = new Dictionary<string, long> { ["local"] = -1 } }] };
-        Assert.All([twice, negative], answer =>
+        var replicas = new ReplicaRoute([Some.Pve2], new Dictionary<string, long> { ["local"] = -1 });
+        var negativeToReplica = Answer with { Guests = [Answer.Guests[0] with { Replicas = replicas }] };
+        Assert.All([twice, negative, negativeToReplica], answer =>
             Assert.Equal("bad-inventory", InventoryMachine.Take(new(), Key, Report with { TakeDown = answer }, Some.Noon).Refusal?.Code));
     }
 
