@@ -27,9 +27,21 @@ internal sealed class CephApi(LabHost host)
         return new([.. names.Select(name => PerlJson.Object(("name", name)))]);
     }
 
-    /// <summary>Ceph's answer to a command; null when it gives none in time, or refuses.</summary>
-    public JsonNode? Ask(params string[] words) =>
-        Ceph([.. words, "--format", "json"]) is (0, var json) ? JsonNode.Parse(json) : null;
+    /// <summary>/cluster/ceph/status; null when Ceph does not answer in time.</summary>
+    /// <remarks>
+    /// Agents ask every few seconds, and each start of <c>ceph</c> costs a quarter of a second of processor time. The lab's client asks
+    /// twice a second over a connection that stays: its next answer is taken, if that comes soon.
+    /// </remarks>
+    public JsonNode? Status()
+    {
+        var (file, asked) = ($"{system.Shared}/status.json", DateTime.UtcNow);
+        for (; DateTime.UtcNow - asked < TimeSpan.FromSeconds(2); Thread.Sleep(50))
+        {
+            if (File.GetLastWriteTimeUtc(file) >= asked) { return JsonNode.Parse(File.ReadAllText(file)); }
+        }
+
+        return Ask("status");
+    }
 
     /// <summary>`pvesh create /nodes/NODE/ceph/ROUTE`, with the words after the path.</summary>
     public Answer Create(string path, string route, IReadOnlyList<string> words)
@@ -142,6 +154,8 @@ internal sealed class CephApi(LabHost host)
 
         return true;
     }
+
+    private JsonNode? Ask(params string[] words) => Ceph([.. words, "--format", "json"]) is (0, var json) ? JsonNode.Parse(json) : null;
 
     private (int Code, string Out) Ceph(params string[] words)
     {

@@ -291,7 +291,7 @@ internal sealed class Pvesh(LabHost host)
         var ceph = new Ceph(host);
         if (!ceph.IsThere) { return NoCeph; }
         if (!host.Plan.HasRealCeph) { return ceph.HasMonitors ? Say(ceph.Status()) : Dies(255, "got timeout"); }
-        return new CephApi(host).Ask("status") is { } status ? Say(status) : Dies(255, "got timeout");
+        return new CephApi(host).Status() is { } status ? Say(status) : Dies(255, "got timeout");
     }
 
     private static Result NoCeph => Dies(2, "binary not installed: /usr/bin/ceph-mon");

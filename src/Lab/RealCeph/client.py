@@ -126,6 +126,14 @@ def describe_status(status):
     }
 
 
+def share(status, asked):
+    """For pvesh. The file's time is that of the question."""
+    with open("/lab/status.new", "w") as file:
+        json.dump(status, file)
+    os.utime("/lab/status.new", (asked, asked))
+    os.replace("/lab/status.new", "/lab/status.json")
+
+
 def keep_watching():
     """Notes each change. The monitors keep the old maps of the OSDs, so none of those is missed."""
     cluster, last = connect(), {}
@@ -138,7 +146,9 @@ def keep_watching():
     epoch = ask(cluster, "osd dump")["epoch"]
     while True:
         try:
+            asked = time.time()
             status = ask(cluster, "status")
+            share(status, asked)
             while epoch <= status["osdmap"]["epoch"]:
                 changed("osdmap", describe_map(ask(cluster, "osd dump", epoch=epoch)))
                 epoch += 1
