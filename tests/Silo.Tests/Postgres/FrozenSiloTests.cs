@@ -42,10 +42,10 @@ public sealed class FrozenSiloTests(SharedPostgres postgres) : IDisposable
         var members = await Waiting.Until(() => silos.GetHosts(onlyActive: true), hosts => hosts.Count is 3, "three silos");
         var there = members.Keys.Single(silo => silo.Endpoint.Port == port);
 
-        // An outbox on the silo that is about to freeze.
+        // An outbox on the silo that is about to freeze. The first call to silos that have just joined is asked again, as an agent does.
         var node = grains.GetGrain<INodeGrain>($"{Cluster}/pve1");
         RequestContext.Set(IPlacementDirector.PlacementHintKey, there);
-        await node.Enrol(new(Agent, "pve1", "lab"));
+        await Waiting.Until(() => Failure(node.Enrol(new(Agent, "pve1", "lab"))), failure => failure is null, "the enrolment");
         RequestContext.Clear();
         Assert.Equal(there, await silos.GetActivationAddress(node));
         var agent = new ConnectedAgent();
