@@ -23,6 +23,7 @@ namespace NannyOrleans.Protocol;
 [JsonSerializable(typeof(Diagnose))]
 [JsonSerializable(typeof(SetMaintenance))]
 [JsonSerializable(typeof(SetCephFlag))]
+[JsonSerializable(typeof(RestartCeph))]
 [JsonSerializable(typeof(MigrateGuest))]
 [JsonSerializable(typeof(PowerGuest))]
 [JsonSerializable(typeof(UpgradeAgent))]

@@ -75,6 +75,8 @@ public sealed class GoldenTests
         ["job.set-maintenance.json"] = (typeof(Job), new SetMaintenance(Id, 300, NodeName.Parse("pve2"), On: true)),
         ["job.set-maintenance.campaign.json"] = (typeof(Job), new SetMaintenance(Id, 300, NodeName.Parse("pve2"), On: false) { Campaign = JobId.Parse("01M83HW1FS84TGPXTCYJ45S8GA") }),
         ["job.set-ceph-flag.json"] = (typeof(Job), new SetCephFlag(Id, 300, SetCephFlag.Allowed, On: false)),
+        ["job.set-ceph-flag.osds.json"] = (typeof(Job), new SetCephFlag(Id, 300, SetCephFlag.Allowed, On: true) { Osds = ["osd.0"] }),
+        ["job.restart-ceph.json"] = (typeof(Job), new RestartCeph(Id, 7200, "mon.pve1")),
         ["job.migrate-guest.json"] = (typeof(Job), new MigrateGuest(Id, 1800, new(100), NodeName.Parse("pve2")) { StartBy = Noon }),
         ["job.power-guest.json"] = (typeof(Job), new PowerGuest(Id, 1800, new(201), On: true)),
         ["job.power-guest.through-ha.json"] = (typeof(Job), new PowerGuest(Id, 1800, new(101), On: false) { ThroughHa = true }),
@@ -214,6 +216,15 @@ public sealed class GoldenTests
             ])
             {
                 CephProblem = "not enough monitors would be available (pve2) after stopping mons [pve1]",
+            },
+        }),
+        ["inventory.ceph.json"] = (typeof(Inventory), new Inventory(Noon, "0.1.0", "pve1", null, null, null, null, [])
+        {
+            Cluster = new("lab", true, []) { Ceph = new("HEALTH_OK", [], null) { Flags = [new("noup", "osd.1")], MonitorRelease = 18 } },
+            Host = new() { OldCephDaemons = ["osd.0"], CephRelease = 19 },
+            TakeDown = new([])
+            {
+                Ceph = new([new("osd.0", true) { HasNoOut = true }]) { IsProblemLasting = true, SingleCopyPools = ["vms"] },
             },
         }),
         ["inventory.pool.json"] = (typeof(Inventory), new Inventory(

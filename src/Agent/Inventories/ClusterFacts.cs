@@ -10,6 +10,7 @@ namespace NannyOrleans.Agent.Inventories;
 internal sealed class ClusterFacts(Host host, PveCalls calls)
 {
     private readonly Programs programs = new(host);
+    private (long Epoch, IReadOnlyList<CephFlag> Flags)? osdFlags;
 
     /// <summary>Whether this node had Ceph when it was last read.</summary>
     public bool HasCeph { get; private set; } = true;
@@ -96,11 +97,24 @@ internal sealed class ClusterFacts(Host host, PveCalls calls)
 
         try
         {
-            return CephStatus.Parse(end.Output);
+            var seen = CephStatus.Parse(end.Output);
+            if (CephStatus.EpochOfOsdFlags(end.Output) is not { } epoch)
+            {
+                return seen;
+            }
+
+            if (osdFlags?.Epoch != epoch)
+            {
+                osdFlags = (epoch, (await new CephClient(programs).OsdMap(cancellationToken)).Flags);
+            }
+
+            // Should there be too many, only the harmless ones are cut off.
+            var ofOsds = osdFlags.Value.Flags.OrderBy(flag => flag.Name is "noout");
+            return seen with { Flags = [.. seen.Flags!.Concat(ofOsds).Take(Inventory.MaxItems)] };
         }
-        catch (JsonException e)
+        catch (Exception e) when (e is JsonException or UnreadableException)
         {
-            return new(null, [], e.Message);
+            return new(null, [], PlainText.Of(e.Message));
         }
     }
 

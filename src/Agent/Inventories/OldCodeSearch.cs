@@ -56,7 +56,9 @@ internal sealed class OldCodeSearch(Host host, TimeSpan interval, TimeProvider c
         }
 
         var reasons = RestartReasons.Of(pass.OldVms, pass.OldMonitors, pass.Host.Services, microcode.NewerThan(seen.BootedAt));
-        return RestartReasons.Add(seen with { OldCode = pass.Host.Report(seen.BootedAt) }, reasons, pass.RestartProblem);
+        var found = RestartReasons.Add(seen with { OldCode = pass.Host.Report(seen.BootedAt) }, reasons, pass.RestartProblem);
+        var hasOneReason = seen.RebootRequired is false && pass.RestartProblem is null && reasons.Count is 1;
+        return RestartReasons.WithCephDaemons(found, pass.Host.Services, hasOneReason);
     }
 
     /// <summary>The same for a machine outside Proxmox VE. There only microcode is a reason for a restart.</summary>

@@ -103,6 +103,18 @@ internal sealed class PackageRepositories(Host host)
         return gaps.Count > 0 ? gaps : null;
     }
 
+    /// <summary>The newest release of Ceph that is installed, offered by a source, or pending; null without Ceph's daemons.</summary>
+    public int? CephRelease(string? subscription, int? pending)
+    {
+        if (Installed()?.Ceph is not { } installedRelease)
+        {
+            return null;
+        }
+
+        var sources = Enabled([])?.ConvertAll(entry => entry.Source) ?? [];
+        return new[] { installedRelease, pending, RepositoryGaps.OfferedCeph(sources, Codename(), subscription) }.Max();
+    }
+
     /// <summary>The installed version of <c>pve-container</c>; null when it can't be read.</summary>
     public string? ContainerVersion() => Installed()?.Container is { } version ? PlainText.Of(version, 40) : null;
 

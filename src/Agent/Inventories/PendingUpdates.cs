@@ -13,6 +13,9 @@ internal sealed class PendingUpdates(Host host, PveCalls calls, TimeProvider clo
     private readonly FileBytes file = new();
     private Known? known;
 
+    /// <summary>The release of Ceph that the last list would install; null when it has none. A mirror's address may not name it.</summary>
+    public int? CephRelease { get; private set; }
+
     /// <summary>When a package was last installed or removed; null without dpkg's status.</summary>
     public DateTimeOffset? PackagesChangedAt() => ChangedAt(DpkgStatus);
 
@@ -38,6 +41,7 @@ internal sealed class PendingUpdates(Host host, PveCalls calls, TimeProvider clo
         if (now.List is { } list && now.Cache <= list && now.Dpkg <= list
             && file.Read(host.At("/var/lib/pve-manager/pkgupdates")) is 0 && AptUpdates.Count(file.Content) is { } kept)
         {
+            CephRelease = AptUpdates.CephRelease(System.Text.Encoding.UTF8.GetString(file.Content));
             return Remember(now, kept, null);
         }
 
@@ -47,6 +51,7 @@ internal sealed class PendingUpdates(Host host, PveCalls calls, TimeProvider clo
             return (null, "pending updates have not been asked for yet: other commands came first in this round");
         }
 
+        CephRelease = AptUpdates.CephRelease(end.Output);
         return (end.Problem, AptUpdates.Count(System.Text.Encoding.UTF8.GetBytes(end.Output))) switch
         {
             ({ } problem, _) => Remember(now, null, problem),

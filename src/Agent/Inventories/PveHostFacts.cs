@@ -56,6 +56,7 @@ internal sealed class PveHostFacts(Host host, PveCalls calls, TimeProvider clock
             HasUnfinishedPackages = unfinished.Read(),
             RepositoryProblems = wrong,
             RepositoryGaps = repositories.Gaps(subscription),
+            CephRelease = repositories.CephRelease(subscription, pending.CephRelease),
             Subscription = subscription,
             PveContainerVersion = repositories.ContainerVersion(),
         };

@@ -40,6 +40,13 @@ internal static class RepositoryGaps
         return gaps;
     }
 
+    /// <summary>The newest release of Ceph that a usable source names in its address; null when none names one.</summary>
+    public static int? OfferedCeph(IReadOnlyList<AptSource> sources, string? codename, string? subscription) =>
+        AnsweringForCeph(sources, subscription).Where(source => source.Suites.Any(suite => Fits(source, suite, codename))).Max(CephNumber);
+
+    private static List<AptSource> AnsweringForCeph(IReadOnlyList<AptSource> sources, string? subscription) =>
+        [.. sources.Where(source => IsOfCeph(source) && (!source.IsEnterprise || subscription is null or "active"))];
+
     private static RepositoryGap? OfSources(IReadOnlyList<AptSource> sources, string? codename, string? subscription)
     {
         var ofProxmox = sources.Where(IsOfProxmoxVe).ToList();
@@ -74,7 +81,7 @@ internal static class RepositoryGaps
     {
         const string Cure =
             "Under Updates, Repositories, add that of the installed Ceph: No-Subscription, or Enterprise with a subscription.";
-        var answering = sources.Where(source => IsOfCeph(source) && (!source.IsEnterprise || subscription is null or "active")).ToList();
+        var answering = AnsweringForCeph(sources, subscription);
         var fitting = answering.FindAll(source => source.Suites.Any(suite => Fits(source, suite, codename)));
         if (fitting.Exists(source => CephNumber(source) is not { } number || number >= installed))
         {

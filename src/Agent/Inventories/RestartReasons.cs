@@ -59,6 +59,36 @@ internal static class RestartReasons
         return seen;
     }
 
+    /// <summary>Ceph's name for a service that can be restarted safely, such as <c>osd.3</c>; null for any other service.</summary>
+    public static string? CephDaemonOf(string service)
+    {
+        const string Start = "ceph-";
+        var name = IsCeph(service) ? service[Start.Length..].Replace('@', '.') : null;
+        return CephDaemon.IsName(name) ? name : null;
+    }
+
+    /// <summary>The host's facts with Ceph's daemons that run old code.</summary>
+    /// <param name="seen">Its facts, with their reasons.</param>
+    /// <param name="services">The host's services that run old code.</param>
+    /// <param name="hasOneReason">True when it is known to have no second reason for a restart.</param>
+    public static HostSeen WithCephDaemons(HostSeen seen, IReadOnlyCollection<string> services, bool hasOneReason)
+    {
+        string[] daemons = [.. services.Select(CephDaemonOf).OfType<string>()];
+        if (daemons is [])
+        {
+            return seen;
+        }
+
+        seen = seen with { OldCephDaemons = daemons };
+        if (!hasOneReason || daemons.Length < services.Count(IsCeph))
+        {
+            return seen;
+        }
+
+        const string Cure = "a rolling update or Proxmox's restart-bulk restarts only these daemons";
+        return seen with { NeedsOnlyCeph = true, RebootReason = $"{seen.RebootReason}; {Cure}" };
+    }
+
     private static bool IsCeph(string service) =>
         service.Split('@') is ["ceph-mon" or "ceph-mgr" or "ceph-osd" or "ceph-mds" or "ceph-radosgw", _];
 

@@ -30,7 +30,7 @@ internal sealed class MaintenanceCommand(Host host, BoundedReads reads, TimeProv
     }
 }
 
-/// <summary>Sets a flag of Ceph's OSD map, or takes it off.</summary>
+/// <summary>Sets a flag of the whole Ceph cluster, or takes it off. It is asked for only beside an older agent or server.</summary>
 internal sealed class CephFlagCommand(Host host, SetCephFlag job) : IHostCommand
 {
     /// <inheritdoc/>

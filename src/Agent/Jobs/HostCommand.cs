@@ -30,6 +30,9 @@ internal enum ExitCodeMeaning
 
     /// <summary>0 and a world that is as asked are done; any other code is a failure, wherever it has got to.</summary>
     Required,
+
+    /// <summary>Only that its work is over: <c>pvesh create</c> waits for its task, and ends with 0 also when that has failed.</summary>
+    Ended,
 }
 
 /// <summary>One look at the world.</summary>
@@ -70,6 +73,9 @@ internal static class HostCommandVerdict
         {
             case { ExitCode: 0 } when world.AsAsked is true || command.Meaning is ExitCodeMeaning.Done:
                 return new(JobOutcome.Succeeded, null);
+            case { ExitCode: 0 } when command.Meaning is ExitCodeMeaning.Ended && world.AsAsked is false:
+                var said = CommandWords.Of(seen.Output, seen.Error);
+                return SeenEnd.Of(new Cause(JobCode.CommandFailed, $"{command.Name} had no effect: {said}"));
             case { ExitCode: 0 }:
                 return seen.IsLate ? Late($"{command.Name} succeeded, but {still}") : null;
             case { ExitCode: { } code }:

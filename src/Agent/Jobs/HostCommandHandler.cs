@@ -6,6 +6,7 @@ using NannyOrleans.Agent.Journal;
 using NannyOrleans.Agent.Linux;
 using NannyOrleans.Agent.Proxmox;
 using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Agent.Jobs;
@@ -148,6 +149,9 @@ internal sealed partial class HostCommandHandler(Host host, NodeName? node, Boun
         { Target: { Value: < Vmid.Smallest or > Vmid.Largest } vmid } => Cause.Invalid($"{vmid} is not a vmid"),
         SetCephFlag { Flag: not SetCephFlag.Allowed } ceph =>
             Cause.Invalid($"'{PlainText.Of(ceph.Flag ?? string.Empty, 40)}' is no flag that may be changed: only {SetCephFlag.Allowed} is"),
+        SetCephFlag { Osds: { } osds } when !osds.All(name => CephDaemon.IsName(name) && CephDaemon.IsOsd(name)) =>
+            Cause.Invalid("a name of an OSD is none"),
+        RestartCeph restart when !CephDaemon.IsName(restart.Daemon) => Cause.Invalid("the name of the daemon is none"),
         MigrateGuest move when move.To == node => Cause.Invalid($"{move.To} is this host itself"),
         _ => null,
     };
@@ -155,7 +159,9 @@ internal sealed partial class HostCommandHandler(Host host, NodeName? node, Boun
     private IHostCommand Of(Job job) => job switch
     {
         SetMaintenance maintenance => new MaintenanceCommand(host, reads, clock, maintenance),
-        SetCephFlag flag => new CephFlagCommand(host, flag),
+        SetCephFlag { Osds: null } flag => new CephFlagCommand(host, flag),
+        SetCephFlag flag => new OsdFlagCommand(host, flag),
+        RestartCeph restart => new CephRestartCommand(host, node!.Value, restart),
         MigrateGuest move => new MigrateCommand(host, node!.Value, reads, move),
         MailRoot mail => new MailCommand(mail),
         UpgradeAgent upgrade => new UpgradeCommand(upgrade),

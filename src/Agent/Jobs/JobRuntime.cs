@@ -434,7 +434,8 @@ internal sealed partial class JobRuntime(JobJournal journal, PatchHandler patche
         PatchVm vm when Vms is not null => Vms.Run(vm, entry, Progress(entry, cancelled), stopping),
         RebootGuest reboot when GuestReboots is not null => GuestReboots.Run(reboot, entry, Progress(entry, cancelled), stopping),
         RebootHost reboot when HostReboots is not null => HostReboots.Run(reboot, entry, Progress(entry, cancelled), stopping),
-        SetMaintenance or SetCephFlag or MigrateGuest or PowerGuest or UpgradeAgent or MailRoot when HostCommands is not null =>
+        SetMaintenance or SetCephFlag or RestartCeph or MigrateGuest or PowerGuest or UpgradeAgent or MailRoot
+            when HostCommands is not null =>
             HostCommands.Run(job, entry, Progress(entry, cancelled), stopping),
         Diagnose diagnose when Diagnoses is not null => Diagnoses.Run(diagnose, entry, Progress(entry, cancelled), stopping),
         _ => Refuse(entry, job),

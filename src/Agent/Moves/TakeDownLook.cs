@@ -46,12 +46,14 @@ internal sealed class TakeDownLook(Host host, NodeName node, BoundedReads reads,
             return null;
         }
 
-        var ceph = hasCeph ? new CephStop(programs, node).Problem(cancellationToken) : Task.FromResult<string?>(null);
+        var asking = hasCeph ? new CephStop(new(programs), node).Look(cancellationToken) : null;
         var routes = await Routes(files, guests, cancellationToken);
         var busy = await new ContainerBackupServers(host, Probe, clock).Obstacles(cancellationToken);
+        var ceph = asking is null ? default : await asking;
         return new([.. routes.Select(route => route with { BackupServerProblem = busy.GetValueOrDefault(route.Vmid) })])
         {
-            CephProblem = await ceph,
+            CephProblem = ceph.Problem,
+            Ceph = ceph.Seen,
         };
     }
 

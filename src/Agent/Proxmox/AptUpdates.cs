@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.Json;
 
 namespace NannyOrleans.Agent.Proxmox;
@@ -5,6 +6,19 @@ namespace NannyOrleans.Agent.Proxmox;
 /// <summary>Proxmox VE's list of pending updates: a JSON array, an object for each package. Held packages are left out of it.</summary>
 internal static class AptUpdates
 {
+    /// <summary>The release that the list has for Ceph's daemons; null when it has none, or is not that list.</summary>
+    public static int? CephRelease(string json)
+    {
+        try
+        {
+            return LenientJson.ReadList(json, "the list of updates", root => LenientJson.Items(root).Max(CephReleaseOf));
+        }
+        catch (JsonException)
+        {
+            return null; // the count says that it is not known
+        }
+    }
+
     /// <summary>How many there are; null when it is not that list.</summary>
     public static int? Count(ReadOnlySpan<byte> json)
     {
@@ -42,5 +56,12 @@ internal static class AptUpdates
         {
             return null;
         }
+    }
+
+    private static int? CephReleaseOf(JsonElement update)
+    {
+        var isDaemon = LenientJson.Text(update, "Package") is "ceph-mon" or "ceph-osd" or "ceph-mds";
+        var first = LenientJson.Text(update, "Version")?.Split('.')[0];
+        return isDaemon && int.TryParse(first, CultureInfo.InvariantCulture, out var release) ? release : null;
     }
 }

@@ -49,13 +49,20 @@ internal static class LenientJson
 
     /// <summary>Parses a document that should be an object, and reads from it.</summary>
     /// <exception cref="JsonException">It is none, or <paramref name="read"/> found what it could not use; the message names <paramref name="what"/>.</exception>
-    public static T Read<T>(string text, string what, Func<JsonElement, T> read)
-        where T : class
+    public static T Read<T>(string text, string what, Func<JsonElement, T> read) => Read(text, what, JsonValueKind.Object, read);
+
+    /// <summary>The same for a document that should be a list.</summary>
+    /// <exception cref="JsonException">It is none.</exception>
+    public static T ReadList<T>(string text, string what, Func<JsonElement, T> read) => Read(text, what, JsonValueKind.Array, read);
+
+    private static T Read<T>(string text, string what, JsonValueKind kind, Func<JsonElement, T> read)
     {
         try
         {
             using var document = JsonDocument.Parse(text);
-            return document.RootElement.ValueKind is JsonValueKind.Object ? read(document.RootElement) : throw new JsonException("is not a JSON object");
+            return document.RootElement.ValueKind == kind
+                ? read(document.RootElement)
+                : throw new JsonException($"is not a JSON {(kind is JsonValueKind.Array ? "list" : "object")}");
         }
         catch (Exception e) when (e is JsonException or ArgumentException or InvalidOperationException) // the latter two: half a surrogate pair
         {

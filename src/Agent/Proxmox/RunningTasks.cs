@@ -20,7 +20,7 @@ internal sealed record RunningTask(string Type, string Id, string User, int Pid)
     public bool WorksOnGuests => Type is "vzdump" or "qmigrate" or "vzmigrate" or "hamigrate" or "migrateall" or "startall" or "stopall" or "suspendall"
         or "qmcreate" or "vzcreate" or "qmrestore" or "vzrestore" or "qmclone" or "vzclone" or "qmtemplate" or "vztemplate" or "qmdestroy" or "vzdestroy"
         or "qmmove" or "move_volume" or "resize" or "imgcopy" or "imgdel" or "download" or "upload"
-        or "qmsnapshot" or "vzsnapshot" or "qmrollback" or "vzrollback" or "qmdelsnapshot" or "vzdelsnapshot"
+        or "qmsnapshot" or "vzsnapshot" or "qmrollback" or "vzrollback" or "qmdelsnapshot" or "vzdelsnapshot" or "srvrestart"
         || Type.StartsWith("bulk-", StringComparison.Ordinal) || Type.StartsWith("cephcreate", StringComparison.Ordinal) || Type.StartsWith("cephdestroy", StringComparison.Ordinal);
 }
 

@@ -57,6 +57,9 @@ public static class Capability
     /// <summary>Removing a snapshot or backup by its name.</summary>
     public const string PointRemoval = "restore-point-removal";
 
+    /// <summary>Naming and restarting its host's daemons of Ceph, and setting <c>noout</c> on single OSDs.</summary>
+    public const string CephDaemons = "ceph-daemons";
+
     /// <summary>The most names in one list.</summary>
     public const int MaxCount = 200;
 
@@ -64,7 +67,7 @@ public static class Capability
     public static IReadOnlyList<string> All { get; } =
     [
         Protection, Mail, TakeDown, Aftercare, Rollbacks, ServiceRestarts, Applications, ReleaseUpgrades, Rehearsals, UpgradeCheck,
-        Downloads, BackupRetention, PointRemoval, RestartChecks, RestartProbes, AnswerProbes,
+        Downloads, BackupRetention, PointRemoval, RestartChecks, RestartProbes, AnswerProbes, CephDaemons,
     ];
 
     /// <summary>True when the agent of an inventory can do something. Older agents say that in two flags.</summary>

@@ -40,7 +40,7 @@ public sealed record ClusterSeen(string Name, bool Quorate, IReadOnlyList<Member
 
     internal bool HasGaps() => Members.Any(member => member is null)
         || (Ha?.HasGaps() ?? false)
-        || (Ceph?.Checks.Any(check => check is null) ?? false)
+        || (Ceph?.HasGaps() ?? false)
         || (GuestsByNode?.Any(node => node.Value is null) ?? false);
 }
 
@@ -99,12 +99,6 @@ public sealed record HaSeen(
 /// <param name="State"><c>wait_for_agent_lock</c>, <c>active</c>, <c>maintenance</c> or <c>lost_agent_lock</c>.</param>
 /// <param name="Alive">Whether it wrote that in the last minute, by the reporting host's clock.</param>
 public sealed record LrmSeen(string Mode, string State, bool Alive);
-
-/// <summary>Ceph's health.</summary>
-/// <param name="Health"><c>HEALTH_OK</c>, <c>HEALTH_WARN</c>, <c>HEALTH_ERR</c>; null when it is configured and did not answer.</param>
-/// <param name="Checks">The codes and messages of what is wrong; empty when nothing is.</param>
-/// <param name="Problem">Why it did not answer; null when it did.</param>
-public sealed record CephSeen(string? Health, IReadOnlyList<string> Checks, string? Problem);
 
 /// <summary>A storage as its host sees it.</summary>
 /// <param name="Name">Its name in storage.cfg.</param>

@@ -142,6 +142,18 @@ public sealed record HostSeen
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public OldCode? OldCode { get; init; }
 
+    /// <summary>Ceph's daemons that run old code; null when none does, and from an older agent.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? OldCephDaemons { get; init; }
+
+    /// <summary>Whether the restart of <see cref="OldCephDaemons"/> is all that it needs.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool NeedsOnlyCeph { get; init; }
+
+    /// <summary>The newest release of Ceph that it has or would get, such as 19; null without Ceph's daemons.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public int? CephRelease { get; init; }
+
     /// <summary>The version of Proxmox Backup Server on it, such as <c>4.1.0-1</c>; null without one.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? BackupServerVersion { get; init; }
@@ -156,6 +168,7 @@ public sealed record HostSeen
 
     internal bool HasGaps() => (GuestTasks?.Any(one => one is null) ?? false) || OldCode?.HasGaps() is true
         || (ZfsPools?.Values.Any(state => state is null) ?? false)
+        || OldCephDaemons?.Count > OldCode.MaxNames || OldCephDaemons?.All(CephDaemon.IsName) is false
         || (RepositoryGaps?.Any(gap => gap is not { Code: not null, Message: not null }) ?? false)
         || (ProtectionNotes?.Any(note => note is not { Kind: not null, About: not null, Text: not null }) ?? false)
         || (Addresses?.Any(one => one is null) ?? false) || (Macs?.Any(one => one is null) ?? false)

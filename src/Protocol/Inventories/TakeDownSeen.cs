@@ -8,13 +8,17 @@ namespace NannyOrleans.Protocol.Inventories;
 public sealed record TakeDownSeen(IReadOnlyList<GuestRoute> Guests)
 {
     /// <summary>
-    /// Why this host's monitors or OSDs may not stop now (<c>ceph mon ok-to-stop</c>, <c>ceph osd ok-to-stop</c>), or why that could not be asked;
-    /// null when they may, and without any.
+    /// Why this host's daemons of Ceph may not stop now (<c>ok-to-stop</c>), or why that could not be asked; null when they may, and
+    /// without any.
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? CephProblem { get; init; }
 
-    internal bool HasGaps() => Guests.Any(guest => guest is null || guest.HasGaps());
+    /// <summary>Ceph on this host; null without Ceph, when it did not answer, and from an older agent.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public CephHostSeen? Ceph { get; init; }
+
+    internal bool HasGaps() => Guests.Any(guest => guest is null || guest.HasGaps()) || Ceph?.HasGaps() is true;
 }
 
 /// <summary>Where a running guest could go.</summary>

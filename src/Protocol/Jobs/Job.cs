@@ -17,6 +17,7 @@ namespace NannyOrleans.Protocol.Jobs;
 [JsonDerivedType(typeof(Diagnose), "diagnose")]
 [JsonDerivedType(typeof(SetMaintenance), "set-maintenance")]
 [JsonDerivedType(typeof(SetCephFlag), "set-ceph-flag")]
+[JsonDerivedType(typeof(RestartCeph), "restart-ceph")]
 [JsonDerivedType(typeof(MigrateGuest), "migrate-guest")]
 [JsonDerivedType(typeof(PowerGuest), "power-guest")]
 [JsonDerivedType(typeof(UpgradeAgent), "upgrade-agent")]
@@ -324,7 +325,22 @@ public sealed record SetCephFlag(JobId Id, int TimeoutSeconds, string Flag, bool
 {
     /// <summary>A down OSD is not marked out, so no data moves while a node reboots.</summary>
     public const string Allowed = "noout";
+
+    /// <summary>
+    /// The OSDs that get or lose it, such as <c>osd.3</c>; null for the whole cluster. An older agent would change the cluster's, so this
+    /// needs <see cref="Inventories.Capability.CephDaemons"/>.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? Osds { get; init; }
 }
+
+/// <summary>
+/// Restarts a daemon of Ceph on this host, if it runs old code and Ceph agrees. Proxmox VE may restart all OSDs of the host for one.
+/// </summary>
+/// <param name="Id">The job.</param>
+/// <param name="TimeoutSeconds">How long it may run, 1 to 86400.</param>
+/// <param name="Daemon">Such as <c>mon.pve1</c> or <c>osd.3</c>.</param>
+public sealed record RestartCeph(JobId Id, int TimeoutSeconds, string Daemon) : Job(Id, TimeoutSeconds);
 
 /// <summary>
 /// Moves a running guest to another node: a VM while it runs, with its local disks; a container is shut down, moved and started there. Done when

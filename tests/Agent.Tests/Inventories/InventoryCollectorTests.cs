@@ -431,6 +431,30 @@ public sealed class InventoryCollectorTests : IDisposable
         Assert.Contains(hostile.Problems, problem => problem.Contains("corosync-quorumtool", StringComparison.Ordinal));
     }
 
+    [Fact]
+    public async Task Cephs_flags_are_named_also_where_their_checks_are_muted()
+    {
+        host.Write("etc/pve/ceph.conf", "[global]\n");
+        host.AddCeph();
+        host.ChangeCeph("osd-dump", "\"crush_node_flags\":{}", "\"crush_node_flags\":{\"pve2\":[\"noup\"]}");
+        host.Write("status", """
+            {"health":{"status":"HEALTH_OK","checks":{"OSD_FLAGS":{"muted":true},
+            "OSDMAP_FLAGS":{"muted":true,"summary":{"message":"noin,norecover flag(s) set"}}}},
+            "monmap":{"min_mon_release_name":"reef"},"osdmap":{"epoch":7}}
+            """);
+        host.Command("pvesh", "cat $root/status");
+
+        await Collect();
+        var ceph = (await Collect()).Cluster!.Ceph!;
+
+        Assert.Equal([new("noin", null), new("norecover", null), new("noup", "pve2"), new CephFlag("noout", "osd.3")], ceph.Flags);
+        Assert.Equal((18, 1), (ceph.MonitorRelease, host.CephCalls("dump").Length)); // once for each epoch
+
+        host.ChangeCeph("status", "7", "8");
+        host.Write("osd-dump", "nothing");
+        Assert.Null((await Collect()).Cluster!.Ceph!.Health);
+    }
+
     [Theory]
     [InlineData("binary not installed: /usr/bin/ceph-mon", false)]
     [InlineData("pveceph configuration not initialized - missing '/etc/pve/ceph'", false)]

@@ -219,8 +219,7 @@ public sealed class OldCodeSearchTests : IDisposable
 
     [Theory]
     [InlineData("/qemu.slice/200.scope", "QEMU runs old code (VM 200)", "")]
-    [InlineData("/system.slice/system-ceph\\x2dosd.slice/ceph-osd@3.service", "Ceph runs old code (ceph-osd@3)", "ceph-osd@3")]
-    [InlineData("/system.slice/system-ceph\\x2dmon.slice/ceph-mon@pve1.service", "Ceph runs old code (ceph-mon@pve1)", "ceph-mon@pve1")]
+    [InlineData("/system.slice/ceph-radosgw@a.service", "Ceph runs old code (ceph-radosgw@a)", "ceph-radosgw@a")]
     [InlineData("/lxc.monitor/101", "LXC runs old code (CT 101)", "")]
     [InlineData("/system.slice/lxcfs.service", "LXC runs old code (lxcfs)", "lxcfs")]
     [InlineData("/system.slice/ceph-crash.service", null, "ceph-crash")]
@@ -232,6 +231,31 @@ public sealed class OldCodeSearchTests : IDisposable
         processes.Add(group, "x", Old);
         var seen = await Look();
         Assert.Equal((reason is not null, reason, (services, "")), (seen.RebootRequired, seen.RebootReason, Names(seen.OldCode)));
+    }
+
+    [Theory]
+    [InlineData(false, null, true)]
+    [InlineData(false, "/system.slice/chrony.service", true)]
+    [InlineData(false, "/qemu.slice/200.scope", false)]
+    [InlineData(false, "/system.slice/ceph-radosgw@a.service", false)] // Ceph can't say whether it may stop
+    [InlineData(true, null, false)]
+    [InlineData(null, null, false)]
+    public async Task The_restart_of_Cephs_daemons_is_enough_only_without_another_reason(bool? isRequired, string? other, bool isEnough)
+    {
+        before = before with { RebootRequired = isRequired, RebootReason = isRequired is false ? null : "a kernel" };
+        processes.Add("/system.slice/system-ceph\\x2dosd.slice/ceph-osd@3.service", "x", Old);
+        processes.Add("/system.slice/system-ceph\\x2dmon.slice/ceph-mon@pve1.service", "x", Old);
+        if (other is not null)
+        {
+            processes.Add(other, "x", Old);
+        }
+
+        var seen = await Look();
+
+        Assert.Equal(["mon.pve1", "osd.3"], seen.OldCephDaemons);
+        Assert.Contains("Ceph runs old code (ceph-mon@pve1, ceph-osd@3", seen.RebootReason);
+        Assert.Equal((true, isEnough), (seen.RebootRequired, seen.NeedsOnlyCeph));
+        Assert.Equal(isEnough, seen.RebootReason!.Contains("restart-bulk", StringComparison.Ordinal));
     }
 
     [Theory]

@@ -60,6 +60,20 @@ public sealed class RepositoryGapTests : IDisposable
         Assert.Equal(code, new PackageRepositories(host.Host).Gaps("notfound")?.Single().Code);
     }
 
+    [Theory]
+    [InlineData("ceph-osd", "http://download.proxmox.com/debian/ceph-reef bookworm no-subscription", null, 18)]
+    [InlineData("ceph-osd", "http://download.proxmox.com/debian/ceph-squid bookworm no-subscription", null, 19)]
+    [InlineData("ceph-osd", "https://enterprise.proxmox.com/debian/ceph-squid bookworm enterprise", null, 18)] // it does not answer
+    [InlineData("ceph-osd", "file:///mnt/mirror/storage bookworm enterprise", 19, 19)]
+    [InlineData("ceph-common", "http://download.proxmox.com/debian/ceph-squid bookworm no-subscription", null, null)]
+    public void The_release_of_Ceph_is_the_newest_that_the_host_would_get(string package, string source, int? pending, int? release)
+    {
+        host.Write("etc/apt/sources.list.d/ceph.list", $"deb {source}\n");
+        host.Write("var/lib/dpkg/status", $"Package: {package}\nStatus: install ok installed\nVersion: 18.2.7-pve1\n");
+
+        Assert.Equal(release, new PackageRepositories(host.Host).CephRelease("notfound", pending));
+    }
+
     [Fact]
     public void Sources_that_cannot_be_read_are_not_in_order()
     {

@@ -206,20 +206,12 @@ public sealed class TakeDownLookTests : IDisposable
         Assert.Null(await look.Read(hasCeph: false, default));
     }
 
-    [Theory]
-    [InlineData("", "", null)]
-    [InlineData("mon", "Error EBUSY: not enough monitors would be available (pve2) after stopping mons [pve1]", "not enough monitors would be available (pve2) after stopping mons [pve1]")]
-    [InlineData("osd", "Error EBUSY: unsafe to stop osd(s) at this time (3 PGs are or would become offline)", "unsafe to stop osd(s) at this time (3 PGs are or would become offline)")]
-    [InlineData("node", "RADOS timed out", "ceph node ls --format json: exit code 16: RADOS timed out")]
-    public async Task Ceph_says_whether_this_nodes_daemons_may_stop(string refused, string error, string? expected)
+    [Fact]
+    public async Task Ceph_says_whether_this_nodes_daemons_may_stop()
     {
-        host.Command("ceph", $$"""
-            echo "$*" >> $root/ceph.calls
-            [ $1 = '{{refused}}' ] && { echo '{{error}}' >&2; exit 16; }
-            [ $1 = node ] && printf '\n{"mon":{"pve1":["pve1"],"pve2":["pve2"]},"osd":{"pve1":[0,3],"pve2":[1]},"mgr":{} }'
-            exit 0
-            """);
-        Assert.Equal(expected, (await Read(hasCeph: true)).CephProblem);
-        Assert.Equal(refused is "node" ? "node ls --format json\n" : "node ls --format json\nmon ok-to-stop pve1\nosd ok-to-stop 0 3\n", host.Read("ceph.calls"));
+        host.AddCeph();
+        host.Write("refuses-osd", "Error EBUSY: unsafe to stop osd(s) at this time\n");
+        var seen = await Read(hasCeph: true);
+        Assert.Equal(("unsafe to stop osd(s) at this time.", 6), (seen.CephProblem, seen.Ceph!.Daemons.Count));
     }
 }

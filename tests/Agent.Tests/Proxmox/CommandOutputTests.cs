@@ -30,6 +30,13 @@ public sealed class CommandOutputTests
     }
 
     [Theory]
+    [InlineData("""[{"Package":"ceph-common","Version":"20.2.0-pve1"},{"Package":"ceph-osd","Version":"19.2.3-pve2"}]""", 19)]
+    [InlineData("""[{"Package":"ceph-common","Version":"20.2.0-pve1"},7]""", null)] // every host has that package
+    [InlineData("{}", null)]
+    public void Pending_updates_say_which_release_Cephs_daemons_would_get(string json, int? release) =>
+        Assert.Equal(release, AptUpdates.CephRelease(json));
+
+    [Theory]
     [InlineData("")]
     [InlineData("null")]
     [InlineData("{}")]
