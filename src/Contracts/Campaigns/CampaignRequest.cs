@@ -46,6 +46,9 @@ public record CampaignRequest(string? Mode) : IAudited
     /// <summary>Whether nodes are rebooted: <c>if-needed</c> (the usual), <c>always</c>, <c>never</c>.</summary>
     public string? Reboot { get; init; }
 
+    /// <summary>Whether Ceph's daemons that run old code are restarted one by one also with <c>reboot</c> <c>never</c>.</summary>
+    public bool RestartCeph { get; init; }
+
     /// <summary>When a node fails: <c>stop</c> (the usual), <c>skip-node</c>.</summary>
     public string? OnFailure { get; init; }
 
@@ -66,6 +69,12 @@ public record CampaignRequest(string? Mode) : IAudited
 
     /// <summary>Whether nodes are patched though something is wrong with their package repositories.</summary>
     public bool AcceptRepositoryProblems { get; init; }
+
+    /// <summary>
+    /// Warnings that stop nothing: checks of Ceph such as <c>OSD_NEARFULL</c>, its flags such as <c>nosnaptrim</c>, ZFS pools that are not
+    /// online such as <c>pool:rpool</c>, and <c>boot-partitions</c>. At most 100.
+    /// </summary>
+    public IReadOnlyList<string?>? AcceptWarnings { get; init; }
 
     /// <summary>When no further node may be begun: a time (in the server's zone unless it names one), or a length such as 4h.</summary>
     public string? WindowEnd { get; init; }
@@ -116,10 +125,12 @@ public record CampaignRequest(string? Mode) : IAudited
             OnFailure = Choice<FailurePolicy>(errors, "on_failure", OnFailure, FailurePolicy.Stop),
             WithoutQuorum = Choice<Domain.Campaigns.WithoutQuorum>(errors, "without_quorum", WithoutQuorum, Domain.Campaigns.WithoutQuorum.Stop),
             RemoveSnapshots = RemoveSnapshots,
+            RestartCeph = RestartCeph,
             ApproveReboots = ApproveReboots,
             ByHand = ByHand,
             CephFlags = CephFlags ?? true,
             AcceptRepositoryProblems = AcceptRepositoryProblems,
+            AcceptWarnings = ReadAcceptedWarnings(errors),
             WindowEnd = ReadWindowEnd(errors, WindowEnd, now),
             Exclusions = ReadExclusions(errors),
             SecurityOnly = SecurityOnly,
@@ -177,6 +188,7 @@ public record CampaignRequest(string? Mode) : IAudited
             ("guests", order.Guests is not GuestsFirst.None),
             ("reboot", Reboot is not null && order.Reboot is not RebootPolicy.Never),
             ("without_quorum", order.WithoutQuorum is not Domain.Campaigns.WithoutQuorum.Stop),
+            ("restart_ceph", RestartCeph),
             ("approve_reboots", ApproveReboots),
             ("window_end", WindowEnd is not null),
             ("exclusions", Exclusions is [_, ..]),
@@ -204,6 +216,30 @@ public record CampaignRequest(string? Mode) : IAudited
         }
 
         return plans;
+    }
+
+    private string[]? ReadAcceptedWarnings(Dictionary<string, string[]> errors)
+    {
+        if (AcceptWarnings is not { Count: > 0 } names)
+        {
+            return null;
+        }
+
+        if (names.Count > AcceptedWarnings.MaxCount)
+        {
+            errors["accept_warnings"] = [$"There may be {AcceptedWarnings.MaxCount} at most."];
+            return null;
+        }
+
+        foreach (var (index, name) in names.Index())
+        {
+            if (AcceptedWarnings.Problem(name?.Trim()) is { } problem)
+            {
+                errors[$"accept_warnings[{index}]"] = [problem];
+            }
+        }
+
+        return [.. names.OfType<string>().Select(name => name.Trim()).Distinct()];
     }
 
     private string[] ReadExclusions(Dictionary<string, string[]> errors)

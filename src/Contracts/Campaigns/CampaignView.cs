@@ -20,6 +20,9 @@ public sealed record CampaignView(
     JobId Id, ClusterId Cluster, CampaignStatus Status, string? Reason, NodeName? Current, DateTimeOffset StartedAt, DateTimeOffset? EndedAt,
     IReadOnlyList<NodeProgress> Nodes, IReadOnlyList<string> CephFlags, CampaignOrder Order)
 {
+    /// <summary>The OSDs that have its <see cref="CephFlags"/>; null without flags, and when they are the whole cluster's.</summary>
+    public IReadOnlyList<string>? CephOsds { get; init; }
+
     /// <summary>The guests at which it has halted, each of which can be skipped; empty otherwise.</summary>
     public IReadOnlyList<FailedGuest> HaltedAt { get; init; } = [];
 
@@ -40,6 +43,7 @@ public sealed record CampaignView(
         campaign.Id!.Value, cluster, campaign.Status, campaign.Reason, campaign.IsOver ? null : campaign.Current?.Node, campaign.StartedAt, campaign.EndedAt,
         campaign.Nodes, campaign.CephFlags, campaign.Order!)
     {
+        CephOsds = campaign.CephOsds,
         HeldHost = HeldHost.Of(campaign),
         HaltedAt = GuestSkips.HaltedAt(campaign),
         HaltedHost = campaign is { Status: CampaignStatus.Halted, Current: { } node } ? new(node.Node, HostSkips.Obstacle(campaign)) : null,

@@ -29,6 +29,7 @@ internal static class CampaignWords
         NodeStep.Patch => "update host",
         NodeStep.CephFlagsOn or NodeStep.MaintenanceOn or NodeStep.Drain => "move guests",
         NodeStep.Reboot or NodeStep.Back => "restart",
+        NodeStep.CephRestart => "restart Ceph",
         NodeStep.MaintenanceOff or NodeStep.CephFlagsOff or NodeStep.GuestsHome => "move back",
         NodeStep.Settle => "verify",
         _ => null,

@@ -27,6 +27,8 @@ internal sealed class OrderOptions : BodyOptions
         Flag("--remove-snapshots", "Remove the snapshots of NannyOrleans that keep a guest from moving, just before its move.", true,
             nameof(CampaignRequest.RemoveSnapshots));
         Text("--reboot", "When hosts restart: if-needed (default), always, never.", "WHEN", nameof(CampaignRequest.Reboot));
+        Flag("--restart-ceph", "With --reboot never: restart Ceph's daemons that run old code, one by one.", true,
+            nameof(CampaignRequest.RestartCeph));
         Text("--on-failure", "When a host fails: stop (default), or skip-node.", "WHAT", nameof(CampaignRequest.OnFailure));
         Text("--without-quorum", "A host without which the rest would lose quorum: stop (default), or patch-only.", "WHAT",
             nameof(CampaignRequest.WithoutQuorum));
@@ -40,6 +42,8 @@ internal sealed class OrderOptions : BodyOptions
             true, nameof(CampaignRequest.RestartServices));
         Flag("--accept-repository-problems", "Update hosts even if their package repositories have problems.", true,
             nameof(CampaignRequest.AcceptRepositoryProblems));
+        List("--accept", "A warning that stops nothing: a check or flag of Ceph, pool:NAME or boot-partitions; may be repeated.", "NAME",
+            nameof(CampaignRequest.AcceptWarnings));
         WindowEnd = Time(new("--window-end", "When no further host may begin", MomentRole.Start), nameof(CampaignRequest.WindowEnd));
         List("--exclude", "A package or pattern to skip; may be repeated.", "PACKAGE", nameof(CampaignRequest.Exclusions));
         (string Option, string Description, string Field)[] limits =

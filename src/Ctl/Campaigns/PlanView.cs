@@ -60,6 +60,11 @@ internal sealed class PlanView
             Add(0, $"Only guests with the tag {plan.Order.GuestTag} are updated. For all, use --guests all.");
         }
 
+        foreach (var note in plan.StorageNotes ?? [])
+        {
+            Add(0, note, Color.Yellow);
+        }
+
         foreach (var freeze in plan.Freezes ?? [])
         {
             Add(0, freeze.Text, Color.Yellow);

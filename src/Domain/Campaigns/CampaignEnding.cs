@@ -42,7 +42,11 @@ internal static class CampaignEnding
             left.Add($"To end its maintenance mode: ha-manager crm-command node-maintenance disable {node.Node}.");
         }
 
-        left.AddRange(campaign.CephFlags.Select(flag => $"To remove Ceph's flag: ceph osd unset {flag}."));
+        if (campaign.CephFlags.Count > 0)
+        {
+            left.Add(CephSteps.FlagRemoval(campaign));
+        }
+
         if (node.Guests is [_, ..] guests)
         {
             left.Add($"These guests ran there: {guests.Select(move => move.Vmid).Order().ToArray().Listed()}.");
@@ -56,12 +60,19 @@ internal static class CampaignEnding
         CampaignState campaign, NodeProgress node, ClusterPicture picture, DateTimeOffset now)
     {
         var ofPerson = HandOver.NodeOf(campaign) is null ? [] : HandOverGates.BeforeEnding(campaign, node, picture, now);
+        var isOnWayBack = node.Step is NodeStep.Reboot or NodeStep.CephRestart or NodeStep.Back && now < node.Deadline;
+        if (isOnWayBack && campaign.CephOsds is not null && CephSteps.Away(campaign, node, picture.Find(node.Node), now) is { } away)
+        {
+            return [new(CephGates.Gate, GateVerdict.Wait, away)];
+        }
+
         return [.. ofPerson, .. ReleaseMoves.BeforeFailback(campaign, node, picture, now)];
     }
 
     private static CampaignState PutBack(CampaignState campaign, NodeProgress node, ClusterPicture picture, DateTimeOffset now, Func<JobId> next)
     {
-        var back = CampaignSteps.PutBack(campaign, node with { Failed = true, Note = campaign.Reason }, picture, "What was changed is put back.", now, next);
+        node = node with { Failed = true, Note = campaign.Reason, MissesDaemons = false };
+        var back = CampaignSteps.PutBack(campaign, node, picture, "What was changed is put back.", now, next);
         return back.Current is { Step: NodeStep.Settle or NodeStep.Back } ? End(back, now) : back;
     }
 
@@ -97,6 +108,12 @@ internal static class CampaignEnding
         if (note is null && campaign.Current is { Guests: { } moves } last && moves.Any(move => MoveWords.DidNotComeHome(move, last.Node)))
         {
             note = $"Not all guests are back on {last.Node}: its note says where they are.";
+        }
+
+        // It was ended while the guests came home without Ceph's daemons.
+        if (campaign is { Current.MissesDaemons: true, CephFlags.Count: > 0 })
+        {
+            note = $"{note} {CephSteps.FlagRemoval(campaign)}".TrimStart();
         }
 
         var ended = GuestProbes.AtTheirEnd(campaign, campaign.Current, now) with

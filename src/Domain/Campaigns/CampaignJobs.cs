@@ -28,9 +28,10 @@ public static class CampaignJobs
         var startBy = StartBy(campaign);
         var (job, says) = work.Kind is NodeWork.RemoveSnapshots
             ? Removal(work, order, picture, seconds)
-            : Job(work, node.Node, seconds, throughHa: move?.ThroughHa is true);
+            : Job(work, campaign, seconds, throughHa: move?.ThroughHa is true);
+        var isRestart = work.Kind is NodeWork.Reboot or NodeWork.RestartCeph;
         return new(
-            job with { StartBy = work.Kind is NodeWork.Reboot && now + RebootWithin < startBy ? now + RebootWithin : startBy },
+            job with { StartBy = isRestart && now + RebootWithin < startBy ? now + RebootWithin : startBy },
             new()
             {
                 Id = work.Job,
@@ -153,14 +154,15 @@ public static class CampaignJobs
         return (job, "Removal of the snapshots");
     }
 
-    private static (Job Job, string Says) Job(CampaignWork work, NodeName node, int seconds, bool throughHa) => work.Kind switch
+    private static (Job Job, string Says) Job(CampaignWork work, CampaignState campaign, int seconds, bool throughHa) => work.Kind switch
     {
         NodeWork.CephFlagsOn or NodeWork.CephFlagsOff => (
-            new SetCephFlag(work.Job, seconds, SetCephFlag.Allowed, work.Kind is NodeWork.CephFlagsOn),
+            new SetCephFlag(work.Job, seconds, SetCephFlag.Allowed, work.Kind is NodeWork.CephFlagsOn) { Osds = campaign.CephOsds },
             $"Ceph's flag {SetCephFlag.Allowed} {(work.Kind is NodeWork.CephFlagsOn ? "on" : "off")}"),
+        NodeWork.RestartCeph => (new RestartCeph(work.Job, seconds, work.Daemon!), $"Restart of Ceph's {work.Daemon}"),
         NodeWork.MaintenanceOn or NodeWork.MaintenanceOff => (
-            new SetMaintenance(work.Job, seconds, node, work.Kind is NodeWork.MaintenanceOn),
-            $"Maintenance mode of {node} {(work.Kind is NodeWork.MaintenanceOn ? "on" : "off")}"),
+            new SetMaintenance(work.Job, seconds, campaign.Current!.Node, work.Kind is NodeWork.MaintenanceOn),
+            $"Maintenance mode of {campaign.Current.Node} {(work.Kind is NodeWork.MaintenanceOn ? "on" : "off")}"),
         NodeWork.MoveGuest => (new MigrateGuest(work.Job, seconds, work.Vmid!.Value, work.Target!.Value), $"Migration to {work.Target}"),
         NodeWork.StopGuest or NodeWork.StartGuest => (
             new PowerGuest(work.Job, seconds, work.Vmid!.Value, work.Kind is NodeWork.StartGuest) { ThroughHa = throughHa },

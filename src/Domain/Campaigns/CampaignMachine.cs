@@ -55,9 +55,9 @@ public static class CampaignMachine
 
         CampaignWork[] all = [.. node.Work.Select(work => work.Job == job ? work with { End = end } : work)];
         var isInPart = node.PartlyUpdated || all.Any(work => HostSkips.MayLeavePart(campaign.Order!, work));
-        if (all.Any(Draining.HasSetNoFlag))
+        if (all.Any(CephSteps.HasSetNoFlag))
         {
-            campaign = campaign with { CephFlags = [] };
+            campaign = campaign.WithoutFlag();
         }
 
         return campaign.With(node with { Work = all, PartlyUpdated = isInPart });
@@ -205,6 +205,7 @@ public static class CampaignMachine
     internal static TimeSpan Limit(CampaignOrder order, NodeStep step) => TimeSpan.FromSeconds(step switch
     {
         NodeStep.PatchGuests or NodeStep.Patch => order.Limits.PatchSeconds,
+        NodeStep.CephRestart => order.Limits.PatchSeconds, // Proxmox VE may restart all OSDs of the node in one task
         NodeStep.Drain or NodeStep.GuestsHome => order.Limits.DrainSeconds,
         NodeStep.Back when order.ByHand => order.Limits.GateSeconds, // the person has restarted it already
         NodeStep.Reboot or NodeStep.Back => order.Limits.RebootSeconds,
@@ -216,7 +217,7 @@ public static class CampaignMachine
     internal static NodeStep Retry(NodeProgress node) => node.Step switch
     {
         NodeStep.PatchGuests or NodeStep.Patch => NodeStep.Preflight,
-        NodeStep.CephFlagsOn or NodeStep.MaintenanceOn or NodeStep.Drain or NodeStep.Reboot => NodeStep.Ready,
+        NodeStep.CephFlagsOn or NodeStep.MaintenanceOn or NodeStep.Drain or NodeStep.Reboot or NodeStep.CephRestart => NodeStep.Ready,
         NodeStep.MaintenanceOff or NodeStep.CephFlagsOff or NodeStep.GuestsHome => NodeStep.Back,
         var step => step,
     };

@@ -46,6 +46,10 @@ public sealed record CampaignOrder(PatchMode Mode, string RequestedBy) : PatchOp
     /// <summary>Whether nodes are rebooted.</summary>
     public RebootPolicy Reboot { get; init; }
 
+    /// <summary>Whether Ceph's daemons that run old code are restarted although no node is.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool RestartCeph { get; init; }
+
     /// <summary>What happens when a node fails.</summary>
     public FailurePolicy OnFailure { get; init; }
 
@@ -60,6 +64,10 @@ public sealed record CampaignOrder(PatchMode Mode, string RequestedBy) : PatchOp
 
     /// <summary>Whether a node is patched though something is wrong with its package repositories, such as an enterprise one without a subscription.</summary>
     public bool AcceptRepositoryProblems { get; init; }
+
+    /// <summary>The warnings that stop nothing, by the names of <see cref="AcceptedWarnings"/>; null for none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? AcceptWarnings { get; init; }
 
     /// <summary>When no further node may be begun, by the server's clock; null for no end.</summary>
     public DateTimeOffset? WindowEnd { get; init => field = StoredWork.WindowEnd(value); }
@@ -103,6 +111,9 @@ public sealed record CampaignOrder(PatchMode Mode, string RequestedBy) : PatchOp
 
     /// <summary>True when nodes may be emptied, for a restart by the campaign or by a person.</summary>
     public bool TakesDown() => Mode is PatchMode.Apply && (ByHand || Reboot is not RebootPolicy.Never);
+
+    /// <summary>True when daemons of Ceph may stop, with their node or alone.</summary>
+    public bool MayStopCeph() => TakesDown() || (Mode is PatchMode.Apply && RestartCeph);
 }
 
 /// <summary>A node that a schedule has selected.</summary>

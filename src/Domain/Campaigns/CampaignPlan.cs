@@ -21,6 +21,10 @@ public sealed record CampaignPlan(CampaignOrder Order, IReadOnlyList<NodePlan> N
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? MixedReleases { get; init; }
 
+    /// <summary>What a person should know of the storage although it stops nothing; absent when there is nothing.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? StorageNotes { get; init; }
+
     /// <summary>The plan for a cluster.</summary>
     /// <param name="order">What was asked for.</param>
     /// <param name="picture">The cluster.</param>
@@ -51,9 +55,13 @@ public sealed record CampaignPlan(CampaignOrder Order, IReadOnlyList<NodePlan> N
         }
 
         var nodes = Ordered(order, picture, serverOn, now).Select(node => NodePlan.Of(order, node, picture, count, now)).ToArray();
+        string[] notes = order.Mode is PatchMode.DryRun
+            ? []
+            : [.. CephGates.Notes(order, picture, now), .. BootGates.Notes(order, picture)];
         return new(order, nodes, count.Value?.View(), WouldLoseQuorum(order, nodes, count) ?? WouldHalt(order, nodes, count))
         {
             MixedReleases = ReleaseMoves.Describe(picture),
+            StorageNotes = notes is [] ? null : notes,
         };
 
         CampaignPlan Refused(string code, string message) => new(order, [], count.Value?.View(), new(code, message));
@@ -97,8 +105,12 @@ public sealed record CampaignPlan(CampaignOrder Order, IReadOnlyList<NodePlan> N
     private static bool KeepsQuorum(NodePlan node, Outcome<QuorumCount> count) => count.Value?.CouldSurviveLossOf(node.Node) is true;
 
     private static bool IsSure(CampaignOrder order, NodePlan node, GateResult gate) =>
-        order.Reboot is RebootPolicy.Always || order.ByHand
-            || (order.Reboot is RebootPolicy.IfNeeded && node.RebootRequired is true && gate.Name is Campaigns.Gates.HaPinned);
+        order.Reboot is RebootPolicy.Always || order.ByHand || gate.Name is CephGates.ReleaseGate
+            || (order.Reboot is RebootPolicy.IfNeeded && node.RebootRequired is true && StopsEachRestart(node, gate));
+
+    // A node that needs only the restart of Ceph's daemons is not emptied, unless its update brings more.
+    private static bool StopsEachRestart(NodePlan node, GateResult gate) =>
+        gate.Name is CephGates.Gate || (gate.Name is Campaigns.Gates.HaPinned && !node.NeedsOnlyCeph);
 
     // The canary first. Then those with the fewest running guests; last the one that leads HA, and after it the one this server runs on, so
     // that both move as late and as seldom as can be.
@@ -146,6 +158,10 @@ public sealed record NodePlan(
     /// <summary>Why it needs a restart already, such as a new kernel or an old QEMU; null when it is not known to need one.</summary>
     public string? RebootReason { get; init; }
 
+    /// <summary>Whether the restart of Ceph's daemons is all that it needs so far.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool NeedsOnlyCeph { get; init; }
+
     /// <summary>Its packages, whether it restarts, and the downtime of its guests; absent in a plan of an earlier release.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public HostForecast? Forecast { get; init; }
@@ -162,6 +178,11 @@ public sealed record NodePlan(
         var moves = !takeDown ? [] : seen?.Guests is null ? null : GuestMoves.Of(order, node, picture, now);
         var beforePatch = order.ByHand ? [] : Campaigns.Gates.BeforePatch(campaign, node, picture, count, now);
         var beforeTakeDown = takeDown ? Campaigns.Gates.BeforeTakeDown(campaign, node, picture, count, now) : [];
+        if (!takeDown && order.MayStopCeph())
+        {
+            beforeTakeDown = [CephGates.BeforeRestart(order, seen, picture, now)];
+        }
+
         GateResult[] gates = [.. beforePatch.Concat(beforeTakeDown).DistinctBy(gate => (gate.Name, gate.Reason))];
         var keepsQuorum = count.Value?.CouldSurviveLossOf(node) is true;
         var pinned = takeDown ? GuestMoves.PinnedBySnapshots(order, node, picture, now) : [];
@@ -177,6 +198,7 @@ public sealed record NodePlan(
             Targets = GuestMoves.Targets(node, moves ?? [], picture, now),
             PinnedBySnapshots = pinned is [] ? null : pinned,
             FallbackKernel = takeDown && !order.ByHand ? seen?.KernelRunning : null,
+            NeedsOnlyCeph = seen is { NeedsOnlyCeph: true } && CephSteps.AgentsKnowDaemons(picture),
             RebootReason = seen is { RebootRequired: true } ? seen.RebootReason : null,
         };
     }

@@ -49,8 +49,10 @@ public static class CampaignReports
         {
             NodeStep.Approval => campaign.Order!.ByHand ? Pace : null,
             NodeStep.Settle => now + Pace < node.Deadline ? null : Pace,
+            NodeStep.Ready when node.RestartedDaemons is not null => Awaiting, // Ceph recovers from each restart within seconds
             NodeStep.Pending or NodeStep.Preflight or NodeStep.Ready or NodeStep.LastLook => Pace,
             _ when CampaignSteps.IsBusy(node) => due ? Pace : null,
+            NodeStep.CephRestart => Awaiting,
             NodeStep.Assess or NodeStep.MaintenanceOn or NodeStep.Drain or NodeStep.Reboot or NodeStep.Back or NodeStep.MaintenanceOff or NodeStep.GuestsHome => Awaiting,
             _ => null,
         };
@@ -81,7 +83,10 @@ public static class CampaignReports
             NodeStep.Ready => true,
             NodeStep.LastLook => node.Sees?.Ceph is not null,
             NodeStep.Approval => campaign.Order!.ByHand && node.Sees?.Ceph is not null,
-            NodeStep.CephFlagsOn or NodeStep.MaintenanceOn or NodeStep.Drain or NodeStep.Reboot => due && node.Sees?.Ceph is not null,
+            NodeStep.Reboot or NodeStep.CephRestart or NodeStep.Back or NodeStep.Settle when !CampaignSteps.IsBusy(current) =>
+                current.CephDaemons is not null,
+            NodeStep.CephFlagsOn or NodeStep.MaintenanceOn or NodeStep.Drain or NodeStep.Reboot or NodeStep.CephRestart =>
+                due && node.Sees?.Ceph is not null,
             _ => false,
         };
 }

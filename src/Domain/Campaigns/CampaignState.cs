@@ -32,6 +32,10 @@ public sealed record CampaignState
     /// <summary>Ceph's flags that the campaign sets, stored before it does, until they are off again.</summary>
     public IReadOnlyList<string> CephFlags { get; init; } = [];
 
+    /// <summary>The OSDs that have those flags from it; null without flags, and when they are the whole cluster's.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? CephOsds { get; init; }
+
     /// <summary>The cluster's votes as they were counted last, those online null when nobody could tell then; null before the first count.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public VotesView? Votes { get; init; }
@@ -139,6 +143,18 @@ public sealed record NodeProgress(NodeName Node, NodeStep Step)
     /// <summary>The guests whose snapshots were removed for their move; null until that was tried.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<Vmid>? SnapshotsRemoved { get; init; }
+
+    /// <summary>Its daemons of Ceph that were up before any was stopped; null before, and where they are not known.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? CephDaemons { get; init; }
+
+    /// <summary>Where daemons of Ceph are restarted in place of the node: those that have been. Null for any other node.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? RestartedDaemons { get; init; }
+
+    /// <summary>Whether daemons of Ceph have not come back in time. The guests then come home, and <c>noout</c> stays.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool MissesDaemons { get; init; }
 }
 
 /// <summary>Something that was asked of an agent or of the control plane, or is to be; its id makes asking twice harmless.</summary>
@@ -152,6 +168,10 @@ public sealed record CampaignWork(JobId Job, NodeWork Kind, NodeName Via)
 
     /// <summary>Where the guest moves to; null when it does not move.</summary>
     public NodeName? Target { get; init; }
+
+    /// <summary>The daemon of Ceph that it restarts; null for other work.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Daemon { get; init; }
 
     /// <summary>True for the setting of Ceph's flag when no earlier try of this campaign can have left it set.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
@@ -234,6 +254,10 @@ public enum NodeWork
     /// <summary>Remove our snapshots of a guest, so that it can move.</summary>
     [JsonStringEnumMemberName("remove-snapshots")]
     RemoveSnapshots,
+
+    /// <summary>Restart a daemon of Ceph.</summary>
+    [JsonStringEnumMemberName("restart-ceph")]
+    RestartCeph,
 }
 
 /// <summary>What becomes of a guest that ran on a node when it was to be drained.</summary>
@@ -393,7 +417,11 @@ public enum NodeStep
     [JsonStringEnumMemberName("reboot")]
     Reboot,
 
-    /// <summary>It is awaited: another boot, the expected kernel, quorum.</summary>
+    /// <summary>One of its daemons of Ceph restarts, in place of all from maintenance mode to the reboot.</summary>
+    [JsonStringEnumMemberName("ceph-restart")]
+    CephRestart,
+
+    /// <summary>It is awaited: another boot, the expected kernel, quorum, its daemons of Ceph.</summary>
     [JsonStringEnumMemberName("back")]
     Back,
 

@@ -24,6 +24,11 @@ internal static partial class CampaignSteps
             NodeStep.Approval when node.Approved => campaign.Go(node, NodeStep.Ready, $"The restart of {node.Node} is approved.", now),
             NodeStep.Approval => campaign,
             NodeStep.Ready when GuestProbes.AreAwaited(campaign) => GuestProbes.Await(campaign, node, now),
+            // An earlier answer may be from before the last daemon's restart, or show a noout that was ours.
+            NodeStep.Ready when node.Work is [] && seen is { KnowsCephDaemons: true } && Gates.IsToAnswerAgain(node, seen, now) => campaign,
+            NodeStep.Ready when node.RestartedDaemons is not null =>
+                AtGates(campaign, node, Gates.BeforeTakeDown(campaign, node.Node, picture, now), now,
+                    () => CephSteps.BeginRestart(campaign, node, picture, now, next)),
             NodeStep.Ready when GuestProbes.AreWanted(campaign, node, picture, now) && !WasRebooted(node, seen, now)
                 && Gates.BeforeTakeDown(campaign, node.Node, picture, now).Hold() =>
                 GuestProbes.Begin(campaign, node, picture, next(), now),
@@ -50,17 +55,20 @@ internal static partial class CampaignSteps
             NodeStep.Reboot when now < node.Deadline && node.Work.Any(work => work.End is { WrongKernel: true }) => campaign,
             NodeStep.Reboot => AfterWork(campaign, node, now,
                 () => AfterDeadline(campaign, node, $"{node.Node} has not reported since its restart.", now)),
+            NodeStep.CephRestart => AfterWork(campaign, node, now, () => CephSteps.Restarted(campaign, node, now)),
             NodeStep.Back when ReleaseMoves.BeforeFailback(campaign, node, picture, now) is [_, ..] down =>
                 now < node.Deadline
                     ? Waiting(campaign, node, down, now)
                     : Halt(campaign.With(node with { WaitsFor = down }), node, down.Reasons(), now, down),
             NodeStep.Back => NotBack(campaign, node, seen, picture, now) is { } reason
                 ? AfterDeadline(campaign, node, reason, now, mustHalt: true)
-                : PutBack(campaign, WithReasonLeft(WithKernel(node, seen!), seen!), picture, $"{node.Node} is back.", now, next),
+                : Back(campaign, node, seen!, picture, now, next),
             NodeStep.MaintenanceOff => AfterWork(campaign, node, now, () => IsOutOfMaintenance(node, picture, now)
                 ? FlagsOff(campaign, node with { Maintenance = false }, picture, now, next)
                 : AfterDeadline(campaign, node, $"HA has not taken {node.Node} out of maintenance mode.", now)),
-            NodeStep.CephFlagsOff => AfterWork(campaign, node, now, () => Homecoming.Begin(campaign with { CephFlags = [] }, node, now)),
+            NodeStep.CephFlagsOff when !IsBusy(node) && Undone(node) is { } failure && node.Anew < MostAnew + MostRemovals =>
+                FlagsOff(campaign.Tell(node.Node, $"Retrying: {failure}", now), node with { Anew = node.Anew + 1 }, picture, now, next),
+            NodeStep.CephFlagsOff => AfterWork(campaign, node, now, () => Homecoming.Begin(campaign.WithoutFlag(), node, now)),
             NodeStep.GuestsHome => Homecoming.Look(campaign, node, picture, now, next),
             NodeStep.Settle when campaign.Probing?.HaltsFor is not null => GuestProbes.Halt(campaign, node, now),
             NodeStep.Settle when now < node.Deadline => campaign,
@@ -121,9 +129,16 @@ internal static partial class CampaignSteps
         };
     }
 
-    private static CampaignState LeaveForNextTime(CampaignState campaign, NodeProgress node, DateTimeOffset now) => node.Guests is null
-        ? campaign.Go(node, NodeStep.Skipped, node.Note!, now)
-        : campaign.Go(node with { Failed = true }, NodeStep.Back, $"{node.Note} Its guests move back.", now);
+    private static CampaignState LeaveForNextTime(CampaignState campaign, NodeProgress node, DateTimeOffset now)
+    {
+        if (node.Guests is null && campaign.CephFlags.Count is 0)
+        {
+            return campaign.Go(node, NodeStep.Skipped, node.Note!, now);
+        }
+
+        var text = node.Guests is [_, ..] ? $"{node.Note} Its guests move back." : node.Note!;
+        return campaign.Go(node with { Failed = true }, NodeStep.Back, text, now);
+    }
 
     private static CampaignState AtGates(CampaignState campaign, NodeProgress node, IReadOnlyList<GateResult> gates, DateTimeOffset now, Func<CampaignState> pass)
     {
@@ -196,6 +211,7 @@ internal static partial class CampaignSteps
         NodeStep.PatchGuests => "The update of its guests",
         NodeStep.Patch => "Its update",
         NodeStep.Reboot => "Its restart",
+        NodeStep.CephRestart => "The restart of its daemon of Ceph",
         NodeStep.Drain or NodeStep.GuestsHome => "The move of its guests",
         NodeStep.CephFlagsOn or NodeStep.CephFlagsOff => "The change of Ceph's noout flag",
         _ => "The change of its maintenance mode",
@@ -227,7 +243,7 @@ internal static partial class CampaignSteps
 
         // A host whose fix is held or not offered would be restarted night after night.
         var lacksItsFix = node.Unchanged && order.Fixes?.GetValueOrDefault(node.Node)?.Any(fix => fix.AwaitsRestart) is false;
-        if (order.Reboot is RebootPolicy.Never || lacksItsFix)
+        if (!order.MayStopCeph() || lacksItsFix)
         {
             return Leave(campaign, node, now);
         }
@@ -241,7 +257,13 @@ internal static partial class CampaignSteps
                 ?? $"{node.Node} has not said since its update whether it needs a restart.", now);
         }
 
-        if (order.Reboot is RebootPolicy.IfNeeded && seen.RebootRequired is false)
+        if (CephSteps.RestartsDaemons(campaign, seen, picture))
+        {
+            var first = order.ApproveReboots ? NodeStep.Approval : NodeStep.Ready;
+            return campaign.Go(node with { RestartedDaemons = [] }, first, $"Daemons of Ceph run old code on {node.Node}.", now);
+        }
+
+        if (order.Reboot is RebootPolicy.Never || (order.Reboot is RebootPolicy.IfNeeded && seen.RebootRequired is false))
         {
             return Leave(campaign, node, now);
         }
@@ -267,9 +289,59 @@ internal static partial class CampaignSteps
     private static CampaignState Return(CampaignState campaign, NodeProgress node, DateTimeOffset now) =>
         campaign.Go(node with { Rebooted = true }, NodeStep.Back, $"{node.Node} has restarted.", now);
 
-    private static CampaignState FlagsOff(CampaignState campaign, NodeProgress node, ClusterPicture picture, DateTimeOffset now, Func<JobId> next) => campaign.CephFlags.Count > 0
-        ? Ask(campaign, node, NodeStep.CephFlagsOff, [new(next(), NodeWork.CephFlagsOff, Via(node, picture, now))], "Removing Ceph's flags.", now)
-        : Homecoming.Begin(campaign, node, now);
+    // The node itself is up and has quorum.
+    private static CampaignState Back(
+        CampaignState campaign, NodeProgress node, NodePicture seen, ClusterPicture picture, DateTimeOffset now, Func<JobId> next)
+    {
+        if (CephSteps.Away(campaign, node, seen, now) is { } away)
+        {
+            return now < node.Deadline
+                ? Waiting(campaign, node, [new(CephGates.Gate, GateVerdict.Wait, away)], now)
+                : WithoutDaemons(campaign, node, away, picture, now, next);
+        }
+
+        node = node with { MissesDaemons = false };
+        if (node is { Failed: false, Halts: false } && CephSteps.NextDaemon(node, seen) is not null)
+        {
+            return campaign.Go(node, NodeStep.Ready, $"The daemons of Ceph on {node.Node} are up.", now);
+        }
+
+        return PutBack(campaign, WithReasonLeft(WithKernel(node, seen), seen), picture, $"{node.Node} is back.", now, next);
+    }
+
+    // No guest stays down for a disk that does not start, as long as Ceph serves its data. Without noout, Ceph would move that data.
+    private static CampaignState WithoutDaemons(
+        CampaignState campaign, NodeProgress node, string away, ClusterPicture picture, DateTimeOffset now, Func<JobId> next)
+    {
+        var flag = campaign.CephFlags.Count > 0 ? " Ceph's noout flag stays set until then." : string.Empty;
+        var reason = $"{away} Start them and resume, or end the rolling update.{flag}";
+        if (CephGates.BeforeInstallation(campaign.Order!, picture, now).Verdict is not GateVerdict.Pass)
+        {
+            return Halt(campaign, node, reason, now);
+        }
+
+        node = node with { MissesDaemons = true, Halts = true, Note = reason };
+        return PutBack(campaign.Tell(node.Node, reason, now), node, picture, $"{node.Node} itself is back.", now, next);
+    }
+
+    private static CampaignState FlagsOff(
+        CampaignState campaign, NodeProgress node, ClusterPicture picture, DateTimeOffset now, Func<JobId> next)
+    {
+        if (campaign.CephFlags.Count is 0 || node.MissesDaemons)
+        {
+            return Homecoming.Begin(campaign, node, now);
+        }
+
+        // After a failure the next host tries: one that has just booted may be too busy to reach Ceph in time.
+        var via = Via(node, picture, now);
+        if (node.Work is [{ Kind: NodeWork.CephFlagsOff } failed] && QuorumCount.Of(picture, now).Value is { } count)
+        {
+            var able = picture.Nodes.Where(one => one.Sees?.Ceph is not null && count.IsUp(one.Node)).Select(one => one.Node).ToList();
+            via = able is [] ? via : able[(able.IndexOf(failed.Via) + 1) % able.Count];
+        }
+
+        return Ask(campaign, node, NodeStep.CephFlagsOff, [new(next(), NodeWork.CephFlagsOff, via)], "Removing Ceph's flags.", now);
+    }
 
     /// <summary>
     /// All that was changed for a node is put back: the next one's turn comes, or the campaign halts for what had failed before.
@@ -284,7 +356,8 @@ internal static partial class CampaignSteps
 
         // Tried again from here, with all that is known then.
         var again = CampaignMachine.Enter(campaign, node with { Halts = false, Note = null, Guests = null }, NodeStep.Ready, now);
-        return Halt(campaign.With(again), again, $"{node.Note} What was changed for {node.Node} is put back.", now);
+        var putBack = node.MissesDaemons ? "All else is put back." : $"What was changed for {node.Node} is put back.";
+        return Halt(campaign.With(again), again, $"{node.Note} {putBack}", now);
     }
 
     private static CampaignState Settle(CampaignState campaign, NodeProgress node, DateTimeOffset now) =>
@@ -293,6 +366,13 @@ internal static partial class CampaignSteps
     private static CampaignState Settled(CampaignState campaign, NodeProgress node, ClusterPicture picture, DateTimeOffset now)
     {
         var gates = Gates.Settled(campaign, node.Node, picture, now);
+
+        // Ceph lists a manager or metadata server for half a minute after it has crashed at its start.
+        if (node.CephDaemons is not null && CephSteps.Away(campaign, node, picture.Find(node.Node), now) is { } away)
+        {
+            gates = [.. gates, new(CephGates.Gate, GateVerdict.Wait, away)];
+        }
+
         return gates.Hold()
             ? campaign.Go(node, node.Failed ? NodeStep.Failed : NodeStep.Done, node.Note ?? "Done.", now).Noting(node.Node, gates)
             : now >= node.Deadline + CampaignMachine.Limit(campaign.Order!, NodeStep.Preflight) ? Halt(campaign, node, gates.Reasons(), now, gates)
@@ -317,6 +397,7 @@ internal static partial class CampaignSteps
     {
         var isChanged = node.Maintenance || campaign.CephFlags.Count > 0 || node.Guests is { Count: > 0 };
         var isUp = node.Step is NodeStep.Ready or NodeStep.CephFlagsOn or NodeStep.MaintenanceOn or NodeStep.Drain or NodeStep.LastLook
+            || (node.Step is NodeStep.CephRestart && !IsBusy(node))
             || (node.Step is NodeStep.Reboot && node.Work.All(work => work.End is { NeverRan: true }));
         return isChanged && isUp
             ? campaign.With(CampaignMachine.Enter(campaign, node with { Halts = true, Note = reason }, NodeStep.Back, now))
@@ -391,10 +472,21 @@ internal static partial class CampaignSteps
         };
 
     // A second restart would not help, and the other nodes need theirs: it is said, and the campaign goes on.
-    private static NodeProgress WithReasonLeft(NodeProgress node, NodePicture seen) =>
-        node is { Rebooted: true, Note: null } && seen is { RebootRequired: true, RebootReason: { } reason }
-            ? node with { Note = $"{node.Node} was restarted, and still needs a restart: {reason}." }
-            : node;
+    private static NodeProgress WithReasonLeft(NodeProgress node, NodePicture seen)
+    {
+        if (node.Note is not null || seen is not { RebootRequired: true, RebootReason: { } reason })
+        {
+            return node;
+        }
+
+        return node switch
+        {
+            { Rebooted: true } => node with { Note = $"{node.Node} was restarted, and still needs a restart: {reason}." },
+            { RestartedDaemons: not null } =>
+                node with { Note = $"Only Ceph was restarted, and {node.Node} still needs a restart: {reason}." },
+            _ => node,
+        };
+    }
 
     /// <summary>A kernel's release as a text that sorts by age.</summary>
     public static string Sortable(string? kernel) => string.Concat($"{kernel}".Split('.', '-').Select(part => part.PadLeft(8, '0')));
@@ -409,4 +501,5 @@ internal static partial class CampaignSteps
     private static partial Regex Number();
 
     private const int MostAnew = 3;
+    private const int MostRemovals = 3;
 }

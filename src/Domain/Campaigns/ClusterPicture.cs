@@ -165,6 +165,26 @@ public sealed record NodePicture
     /// <inheritdoc cref="TakeDownSeen.CephProblem"/>
     public string? CephProblem { get; init; }
 
+    /// <inheritdoc cref="TakeDownSeen.Ceph"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public CephHostSeen? Ceph { get; init; }
+
+    /// <summary>Whether its agent has <see cref="Capability.CephDaemons"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool KnowsCephDaemons { get; init; }
+
+    /// <inheritdoc cref="HostSeen.OldCephDaemons"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? OldCephDaemons { get; init; }
+
+    /// <inheritdoc cref="HostSeen.NeedsOnlyCeph"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool NeedsOnlyCeph { get; init; }
+
+    /// <inheritdoc cref="HostSeen.CephRelease"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public int? CephRelease { get; init; }
+
     /// <summary>Whether its word stands for the present: not older than twice its interval.</summary>
     public bool IsFresh(DateTimeOffset now) => IsFresh(At, now);
 

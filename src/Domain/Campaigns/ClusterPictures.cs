@@ -87,6 +87,11 @@ public static class ClusterPictures
             AnswersTakeDown = Capability.Has(report, Capability.TakeDown),
             TakeDownAt = inventory.TakeDownAt,
             CephProblem = report.TakeDown?.CephProblem,
+            Ceph = report.TakeDown?.Ceph,
+            KnowsCephDaemons = Capability.Has(report, Capability.CephDaemons),
+            OldCephDaemons = report.Host?.OldCephDaemons,
+            NeedsOnlyCeph = report.Host?.NeedsOnlyCeph is true,
+            CephRelease = report.Host?.CephRelease,
         };
     }
 

@@ -15,20 +15,9 @@ internal static class Draining
     {
         // What was decided at a first try stands: it says who is to come home.
         node = node.Guests is null ? node with { Guests = GuestMoves.Of(campaign.OrderAt(node.Node), node.Node, picture, now) } : node;
-        if (!campaign.Order!.CephFlags || picture.Find(node.Node)?.Sees?.Ceph is null)
-        {
-            return Maintain(campaign, node, picture, now, next);
-        }
-
-        var setting = new CampaignWork(next(), NodeWork.CephFlagsOn, node.Node) { IsFirstTry = campaign.CephFlags.Count is 0 };
-        return Ask(
-            campaign with { CephFlags = ["noout"] }, node, NodeStep.CephFlagsOn, [setting],
-            "Setting Ceph's noout flag: no data moves while a host is away.", now);
+        node = CephSteps.WithDaemons(campaign, node, picture);
+        return CephSteps.SetNoOut(campaign, node, picture, now, next) ?? Maintain(campaign, node, picture, now, next);
     }
-
-    /// <summary>True when this work was to set Ceph's flag and certainly did not. A flag that is set is then the owner's.</summary>
-    public static bool HasSetNoFlag(CampaignWork work) =>
-        work is { Kind: NodeWork.CephFlagsOn, IsFirstTry: true, End: { ChangedNothing: true } or { NeverRan: true } };
 
     /// <summary>Goes on once Ceph's flag is set.</summary>
     public static CampaignState AfterFlags(
@@ -39,7 +28,9 @@ internal static class Draining
             campaign = campaign.Tell(node.Node, "Ceph's noout flag was set already. It stays set.", now);
         }
 
-        return Maintain(campaign, node, picture, now, next);
+        return node.RestartedDaemons is null
+            ? Maintain(campaign, node, picture, now, next)
+            : CephSteps.Restart(campaign, node, picture, now, next);
     }
 
     /// <summary>Puts the node into maintenance mode where HA has anything to do; what HA cannot move it stops before.</summary>
@@ -168,7 +159,7 @@ internal static class Draining
             .Join(unmoved, move => move.Vmid, work => work.Vmid!.Value, (move, work) => move with { Failure = Why(work) })
             .Select(move => (Move: move, Why: move.Failure!))
             .ToArray();
-        var instead = GuestMoves.Instead(node.Node, refused, picture, now);
+        var instead = GuestMoves.Instead(campaign.Order!, node.Node, refused, picture, now);
         var texts = refused.Select(one => $"Moving {one.Move.Vmid} {one.Move.Name} to {one.Move.Target} failed: {one.Why}.");
         if (instead.Awaited is not [])
         {

@@ -42,7 +42,9 @@ public static class Gates
     public static IReadOnlyList<GateResult> Settled(CampaignState campaign, NodeName node, ClusterPicture picture, DateTimeOffset now)
     {
         var count = QuorumCount.Of(picture, now);
-        return [Quorum(picture, count, now), Nodes(picture, count, now), Ha(campaign, node, picture, now), Ceph(campaign, picture, now)];
+        var wasDown = campaign.Nodes.Any(progress => progress.Node == node && (progress.Guests is not null || progress.Rebooted));
+        var ceph = wasDown ? CephGates.Healthy(campaign.Order!, picture, now) : CephGates.BeforeInstallation(campaign.Order!, picture, now);
+        return [Quorum(picture, count, now), Nodes(picture, count, now), Ha(campaign, node, picture, now), ceph];
     }
 
     /// <summary>
@@ -79,20 +81,24 @@ public static class Gates
             return [Report(picture, seen, node, now), Agent(seen, node)];
         }
 
+        // The restart of Ceph's daemons costs no vote and stops no guest.
+        var restartsHost = takesDown && !campaign.Nodes.Any(progress => progress.Node == node && progress.RestartedDaemons is not null);
         List<GateResult> gates =
         [
             Report(picture, seen, node, now),
             Quorum(picture, count, now),
             Nodes(picture, count, now),
             Ha(campaign, node, picture, now),
-            takesDown ? CephWithout(campaign, seen, picture, now) : Ceph(campaign, picture, now),
-            takesDown ? TasksAndDueBackup(campaign, seen, node) : Tasks(seen, node),
+            takesDown ? CephGates.BeforeRestart(order, seen, picture, now) : CephGates.BeforeInstallation(order, picture, now),
+            restartsHost ? TasksAndDueBackup(campaign, seen, node) : Tasks(seen, node),
             Agent(seen, node),
             Window(campaign, now, takesDown),
+            .. order.ByHand ? [] : CephGates.SameRelease(seen),
         ];
-        if (takesDown)
+        if (restartsHost)
         {
             gates.Insert(2, Votes(picture, count, node, now));
+            gates.AddRange(BootGates.BeforeRestart(order, seen));
             gates.AddRange(Guests(campaign, node, picture, now));
             gates.AddRange(DutyGates.OfContainers(campaign, seen));
             gates.AddRange(picture.Duties?.For(node) ?? []);
@@ -101,9 +107,9 @@ public static class Gates
                 gates.Add(HandOverGates.Packages(seen, node));
             }
         }
-        else
+        else if (!takesDown)
         {
-            gates.AddRange([Space(seen, node), Repositories(order, seen, node)]);
+            gates.AddRange([Space(seen, node), .. BootGates.BeforeInstallation(order, seen), Repositories(order, seen, node)]);
         }
 
         return gates;
@@ -254,48 +260,6 @@ public static class Gates
         .. picture.Nodes.Where(node => node.IsFresh(now)).SelectMany(node => node.Guests ?? []).Where(guest => guest.IsMovedByHa)
             .OrderBy(guest => guest.Vmid).Select(guest => $"{guest.Vmid} {guest.Name}"),
     ];
-
-    private static GateResult Ceph(CampaignState campaign, ClusterPicture picture, DateTimeOffset now)
-    {
-        foreach (var voice in picture.Nodes.Where(one => one.IsFresh(now)))
-        {
-            if (voice.Sees?.Ceph is not { } ceph)
-            {
-                continue;
-            }
-
-            if (ceph.Health is null)
-            {
-                return Wait("ceph", $"Ceph did not answer {voice.Node}: {ceph.Problem}");
-            }
-
-            // Flags that are set turn its health to a warning; those of the campaign are no trouble.
-            var trouble = ceph.Checks.Where(check => campaign.CephFlags.Count is 0 || !check.StartsWith("OSDMAP_FLAGS", StringComparison.Ordinal)).ToArray();
-            if (ceph.Health is not "HEALTH_OK" && (ceph.Health is not "HEALTH_WARN" || trouble.Length > 0 || ceph.Checks.Count is 0))
-            {
-                return Wait("ceph", $"Ceph is {ceph.Health} as {voice.Node} sees it: {(trouble.Length > 0 ? trouble[0] : "it does not say why")}.");
-            }
-        }
-
-        return Pass("ceph", "Ceph is healthy, or not used.");
-    }
-
-    // Healthy is not enough: two monitors, or pools that need all their copies, stop when one host does. Ceph itself says whether its
-    // daemons may stop.
-    internal static GateResult CephWithout(CampaignState campaign, NodePicture? seen, ClusterPicture picture, DateTimeOffset now)
-    {
-        var health = Ceph(campaign, picture, now);
-        return seen switch
-        {
-            null or { Sees.Ceph: null } or { Sees: null } => health,
-            _ when health.Verdict is not GateVerdict.Pass => health,
-            { AnswersTakeDown: false } =>
-                Pass("ceph", $"Ceph is healthy. Whether it can do without {seen.Node} is not known: the agent there is too old to ask."),
-            _ when !seen.HasAnswered(now) => Wait("ceph", $"{seen.Node} has not said yet whether Ceph's monitors and OSDs there may stop."),
-            { CephProblem: { } problem } => Wait("ceph", $"Ceph cannot do without {seen.Node} now: {problem}"),
-            _ => health,
-        };
-    }
 
     internal static GateResult Tasks(NodePicture? seen, NodeName node) => seen?.RunningTasks switch
     {

@@ -26,7 +26,7 @@ public sealed record GroupedGuests(IReadOnlyDictionary<Vmid, IReadOnlyList<Group
         }
 
         var isNext = (campaign.Status, node.Step) is (CampaignStatus.Running, NodeStep.Ready)
-            && picture.Find(node.Node)?.Guests is not null;
+            && node.RestartedDaemons is null && picture.Find(node.Node)?.Guests is not null;
         var moves = node.Guests ?? (isNext ? GuestMoves.Of(campaign.OrderAt(node.Node), node.Node, picture, now) : []);
         string[] groups = [.. Down(moves).Select(group => group.Name).Order(StringComparer.Ordinal)];
         return groups is []

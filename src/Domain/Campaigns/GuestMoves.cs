@@ -73,19 +73,20 @@ public static class GuestMoves
     /// What becomes of guests that did not move where they were to: each goes to the next node that can have it, or is shut down when none
     /// can.
     /// </summary>
+    /// <param name="order">What was asked for.</param>
     /// <param name="node">The node that they are to leave.</param>
     /// <param name="unmoved">What was to become of them, and why each did not move.</param>
     /// <param name="picture">The cluster.</param>
     /// <param name="now">The server's clock.</param>
     internal static Rerouting Instead(
-        NodeName node, IReadOnlyList<(GuestMove Move, string Why)> unmoved, ClusterPicture picture, DateTimeOffset now)
+        CampaignOrder order, NodeName node, IReadOnlyList<(GuestMove Move, string Why)> unmoved, ClusterPicture picture, DateTimeOffset now)
     {
         if (picture.Find(node) is not { Guests: { } guests } seen || !seen.IsFresh(now))
         {
             return new([], [$"which guests {node} has"]);
         }
 
-        var (room, moves, awaited) = (new MoveRoom(node, picture, now), new List<GuestMove>(), new List<string>());
+        var (room, moves, awaited) = (new MoveRoom(order, node, picture, now), new List<GuestMove>(), new List<string>());
         foreach (var (move, why) in unmoved)
         {
             NodeName[] barred = [.. move.Barred ?? [], .. move.Target is { } target ? new[] { target } : []];
@@ -144,7 +145,7 @@ public static class GuestMoves
 
     private static IEnumerable<Decision> Decide(CampaignOrder order, NodeName node, ClusterPicture picture, DateTimeOffset now)
     {
-        var room = new MoveRoom(node, picture, now);
+        var room = new MoveRoom(order, node, picture, now);
         return picture.Find(node) is not { Guests: { } guests } seen ? [] : guests
             .Where(guest => guest is { Template: false, Status: not GuestStatus.Stopped })
             .OrderByDescending(guest => guest.MemoryBytes ?? long.MaxValue)

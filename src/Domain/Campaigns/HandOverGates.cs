@@ -35,7 +35,8 @@ internal static class HandOverGates
             return gates;
         }
 
-        gates.AddRange([Gates.CephWithout(campaign, seen, picture, now), Gates.Tasks(seen, node.Node), Empty(node, seen)]);
+        gates.AddRange([CephGates.BeforeRestart(campaign.Order!, seen, picture, now), Gates.Tasks(seen, node.Node), Empty(node, seen)]);
+        gates.AddRange(BootGates.BeforeRestart(campaign.Order!, seen));
         return gates;
     }
 
@@ -48,6 +49,10 @@ internal static class HandOverGates
         {
             gates.AddRange(Gates.Settled(campaign, node.Node, picture, now));
             gates.AddRange(ReleaseMoves.BeforeFailback(campaign, node, picture, now));
+            if (CephSteps.Away(campaign, node, seen, now) is { } away)
+            {
+                gates.Add(Wait(CephGates.Gate, away));
+            }
         }
 
         return gates;

@@ -89,7 +89,7 @@ public static class HostSkips
             return $"Its upgrade may be half done, and guests of the next host could move there. Remove the cause. {ResumeOrEnd}";
         }
 
-        if (node.Step is NodeStep.Reboot or NodeStep.Back)
+        if (node.Step is NodeStep.Reboot or NodeStep.CephRestart or NodeStep.Back || node.MissesDaemons)
         {
             return $"It is not known to be back, and the next restart could cost quorum. Bring it up. {ResumeOrEnd}";
         }

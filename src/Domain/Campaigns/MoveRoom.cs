@@ -3,7 +3,7 @@ using NannyOrleans.Protocol.Ids;
 namespace NannyOrleans.Domain.Campaigns;
 
 /// <summary>What the other nodes have left for the guests of one, less what each guest takes that was given a place.</summary>
-internal sealed class MoveRoom(NodeName from, ClusterPicture picture, DateTimeOffset now)
+internal sealed class MoveRoom(CampaignOrder order, NodeName from, ClusterPicture picture, DateTimeOffset now)
 {
     private readonly Dictionary<NodeName, long> memory = picture.Nodes
         .Where(node => node.Node != from && node.IsFresh(now) && node is { MemoryFreeBytes: not null, MemoryBytes: not null })
@@ -94,6 +94,11 @@ internal sealed class MoveRoom(NodeName from, ClusterPicture picture, DateTimeOf
             if (node.Storages is not null && storage is null or { Status: "disabled" })
             {
                 return new(node.Node, $"storage {name} is not there", null);
+            }
+
+            if (storage is not null && BootGates.IsDamaged(order, node, storage))
+            {
+                return new(node.Node, $"the pool of storage {name} is {storage.Health} there", null);
             }
 
             if (storage is not { UsedBytes: { } used, TotalBytes: { } total })

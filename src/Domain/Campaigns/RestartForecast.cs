@@ -35,6 +35,8 @@ public enum RestartOutlook
 /// <param name="Text">Both for a person, such as "Restart expected (new kernel)".</param>
 public sealed record RestartForecast(RestartOutlook Outlook, IReadOnlyList<string> Reasons, string Text)
 {
+    private const string NewCeph = "new Ceph";
+
     /// <summary>Foresees the restart of a node.</summary>
     /// <param name="order">What was asked for.</param>
     /// <param name="plan">The node's plan.</param>
@@ -51,7 +53,9 @@ public sealed record RestartForecast(RestartOutlook Outlook, IReadOnlyList<strin
 
         if (order.Mode is PatchMode.DryRun || order.Reboot is RebootPolicy.Never)
         {
-            return new(RestartOutlook.None, [], "No restart");
+            return order.MayStopCeph()
+                ? Said(RestartOutlook.None, "No restart", ["Ceph's daemons restart one by one if they run old code"])
+                : new(RestartOutlook.None, [], "No restart");
         }
 
         if (plan.Gates.Any(gate => gate is { Name: "votes", Verdict: GateVerdict.Never }))
@@ -60,7 +64,9 @@ public sealed record RestartForecast(RestartOutlook Outlook, IReadOnlyList<strin
         }
 
         var reasons = packages.Select(package => ReasonOf(package, seen)).OfType<string>().Distinct().ToList();
-        if (plan.RebootRequired is true)
+        var spareHost = order.Reboot is RebootPolicy.IfNeeded && seen is { KnowsCephDaemons: true };
+        var restartsCeph = spareHost && (reasons.Remove(NewCeph) || plan.NeedsOnlyCeph);
+        if (plan.RebootRequired is true && !(spareHost && plan.NeedsOnlyCeph))
         {
             reasons.Add(plan.RebootReason ?? "it needs one already");
         }
@@ -85,12 +91,15 @@ public sealed record RestartForecast(RestartOutlook Outlook, IReadOnlyList<strin
             return Said(RestartOutlook.Unknown, "Restart not known", ["check the host for updates first"]);
         }
 
+        string[] daemons = restartsCeph ? ["Ceph's daemons restart one by one"] : [];
         if (packages.Any(package => package.StartsWith("lib", StringComparison.Ordinal)))
         {
-            return Said(RestartOutlook.Possible, "Restart possible", ["if QEMU, LXC or Ceph use an updated library"]);
+            return Said(RestartOutlook.Possible, "Restart possible", ["if QEMU or LXC use an updated library", .. daemons]);
         }
 
-        return new(RestartOutlook.NotExpected, [], "No restart expected");
+        return restartsCeph
+            ? Said(RestartOutlook.NotExpected, "No restart expected", daemons)
+            : new(RestartOutlook.NotExpected, [], "No restart expected");
     }
 
     private static RestartForecast Said(RestartOutlook outlook, string words, IReadOnlyList<string> reasons) =>
@@ -109,7 +118,8 @@ public sealed record RestartForecast(RestartOutlook Outlook, IReadOnlyList<strin
             "dbus" => "new D-Bus",
             "lxc-pve" or "lxcfs" or "pve-lxc-syscalld" => "new LXC",
             "pve-qemu-kvm" when mayRunVms => "new QEMU",
-            "ceph-mon" or "ceph-mgr" or "ceph-osd" or "ceph-mds" when seen?.Sees?.Ceph is not null => "new Ceph",
+            "librbd1" or "librados2" when mayRunVms => "QEMU uses Ceph's libraries",
+            "ceph-mon" or "ceph-mgr" or "ceph-osd" or "ceph-mds" when seen?.Sees?.Ceph is not null => NewCeph,
             _ => null,
         };
     }

@@ -14,7 +14,11 @@ public static class RestartGates
     /// <summary>How long after a look at the conditions a restart may begin.</summary>
     public static readonly TimeSpan Life = CampaignJobs.RebootWithin;
 
-    private static readonly string[] OfCluster = ["report", "quorum", "votes", "nodes", "ha", "ceph", "tasks"];
+    /// <summary>The order by which a single restart is judged.</summary>
+    internal static readonly CampaignOrder Order = new(PatchMode.Apply, string.Empty) { Reboot = RebootPolicy.Always };
+
+    private static readonly string[] OfCluster =
+        ["report", "quorum", "votes", "nodes", "ha", CephGates.Gate, "tasks", BootGates.Pools, BootGates.Partitions];
 
     /// <summary>Whether there is anybody whom the restart of one of its hosts could harm.</summary>
     public static bool Apply(ClusterPicture picture) => picture.Nodes.Count > 1;
@@ -33,10 +37,14 @@ public static class RestartGates
     /// <param name="now">The server's clock.</param>
     public static IReadOnlyList<GateResult> Of(NodeName node, ClusterPicture picture, GateResult others, DateTimeOffset now)
     {
-        var campaign = new CampaignState { Order = new(PatchMode.Apply, string.Empty) { Reboot = RebootPolicy.Always } };
+        var campaign = new CampaignState { Order = Order };
         var ofCluster = Gates.BeforeTakeDown(campaign, node, Fresh(picture), now).Where(gate => OfCluster.Contains(gate.Name));
         return [.. ofCluster, .. ReleaseMoves.BeforeRestart(node, picture), others];
     }
+
+    /// <summary>The conditions that a host without a cluster does not meet by its last report: it may not come back.</summary>
+    public static IReadOnlyList<GateResult> OfSingleHost(ClusterPicture picture) =>
+        [.. picture.Nodes.SelectMany(host => BootGates.BeforeRestart(Order, host)).Where(gate => gate.Verdict is not GateVerdict.Pass)];
 
     /// <summary>Another host's restart that stands in the way of this one, a campaign's among them; null when there is none.</summary>
     /// <param name="node">The host.</param>
@@ -54,6 +62,12 @@ public static class RestartGates
     public static GateResult Others(OperationRecord? other) => other is null
         ? new("restarts", GateVerdict.Pass, "No other host is being restarted.")
         : new("restarts", GateVerdict.Wait, $"{other.Node} is being restarted (operation {other.Id}).");
+
+    /// <summary>The same condition while a campaign restarts daemons of Ceph, which is healthy between two; else null.</summary>
+    public static GateResult? DaemonRestarts(CampaignState campaign) =>
+        campaign is { IsOver: false, Current: { RestartedDaemons: not null, Guests: not null, Step: < NodeStep.CephFlagsOff } node }
+            ? new("restarts", GateVerdict.Wait, $"Rolling update {campaign.Id} restarts the daemons of Ceph on {node.Node}.")
+            : null;
 
     /// <summary>Why it is not restarted now, with what can be done about it; null when the conditions hold.</summary>
     public static Refusal? Refusal(NodeName node, IReadOnlyList<GateResult> gates) => Refusal(node.Value, gates);

@@ -39,6 +39,7 @@ public static class InventoryMachine
                     ? HostSeen.KeepsNoCount
                     : $"task {operation} has ended, and the host has not been checked since",
                 RebootRequired = null,
+                NeedsOnlyCeph = false,
                 RebootReason = $"task {operation} has ended, and the host has not been checked since",
             },
         },
@@ -279,6 +280,7 @@ public static class InventoryMachine
         cluster.Members.Any(member => IsNoVote(member.Votes)) || IsNoVote(cluster.QDevice?.Votes) ? "A number of votes is out of bounds."
         : cluster.Members.DistinctBy(member => member.Node).Count() < cluster.Members.Count ? "A member is there twice."
         : AnyLong(cluster.Name, cluster.QDevice?.Model, cluster.QDevice?.Host, cluster.QDevice?.Algorithm, cluster.Ceph?.Health)
+            || cluster.Ceph?.Flags?.Count > Inventory.MaxItems || cluster.Ceph?.Flags?.Any(flag => AnyLong(flag.Name, flag.On)) is true
             || (cluster.Ceph is { } ceph && (ceph.Checks.Count > Inventory.MaxItems || ceph.Checks.Append(ceph.Problem).Any(IsLongSentence))) || AnyLong(cluster.Ha?.ServicesInError)
             || (cluster.Ha is { } ha && (ha.Nodes.Count > Inventory.MaxItems || ha.Nodes.Any(node => IsLong(node.Key) || IsLong(node.Value)))) ? "The cluster's facts have a text or a list too long."
         : null;

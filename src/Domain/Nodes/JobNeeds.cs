@@ -26,6 +26,8 @@ public static class JobNeeds
         new(Capability.Applications, "commands before and after an update", JobCode.UnsupportedJob, HasCommands),
         new(Capability.UpgradeCheck, "the upgrade check", JobCode.UnsupportedJob, job => job is Diagnose { UpgradeCheck: true }),
         new(Capability.RestartChecks, "the check before a restart", JobCode.UnsupportedJob, job => job.RestartCheck is not null),
+        new(Capability.CephDaemons, "single daemons of Ceph", JobCode.UnsupportedJob,
+            job => job is RestartCeph or SetCephFlag { Osds: not null }),
         new(Capability.Mail, "mail", JobCode.NoProtection, job => job is MailRoot),
         new(Capability.Aftercare, "probes some time after an update", JobCode.UnsupportedJob,
             job => job is SettleSnapshots || job.Protection?.Look is not null),

@@ -265,7 +265,7 @@ public static class NodeMachine
             else if (entry.Job.Target is not { } vmid)
             {
                 // A campaign's switches touch no container, and their step is shorter than an upgrade check may take.
-                var mustWait = entry.Job is SetCephFlag or SetMaintenance ? isBehindWork : anyBefore;
+                var mustWait = entry.Job is SetCephFlag or RestartCeph or SetMaintenance ? isBehindWork : anyBefore;
                 var isCheck = entry.Job is Diagnose { UpgradeCheck: true };
                 if (!mustWait && !entry.IsHeld && !(isCheck && isRollingBack))
                 {

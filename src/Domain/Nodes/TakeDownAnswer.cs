@@ -41,9 +41,18 @@ internal static class TakeDownAnswer
             return "What was said of a guest's snapshots is too long.";
         }
 
+        if (answer.Ceph is { } ceph && IsUnsound(ceph))
+        {
+            return "What was said of Ceph has a list too long, or a name that is none.";
+        }
+
         var freed = answer.Guests.Select(guest => guest.WithoutOurSnapshots?.For(guest.Vmid)).OfType<GuestRoute>();
         return ProblemOfRoutes(answer) ?? ProblemOfRoutes(new([.. freed]));
     }
+
+    private static bool IsUnsound(CephHostSeen ceph) =>
+        ceph.Daemons.Count > Inventory.MaxItems || !ceph.Daemons.All(daemon => CephDaemon.IsName(daemon.Name))
+        || ceph.SingleCopyPools?.Count > Inventory.MaxItems || ceph.SingleCopyPools?.Any(InventoryMachine.IsLongSentence) is true;
 
     private static bool IsOversized(RouteWithoutSnapshots route) =>
         route.Snapshots.Count > Inventory.MaxItems || route.Snapshots.Append(route.Obstacle).Any(InventoryMachine.IsLongSentence);

@@ -84,7 +84,7 @@ internal sealed class CampaignWorkers(ClusterId cluster, IGrainFactory grains, P
             case NodeWork.RemoveSnapshots:
                 await RemoveSnapshots(campaign, work, picture, now);
                 break;
-            case NodeWork.Reboot when await HasConflict(WorkType.Restart, work):
+            case NodeWork.Reboot or NodeWork.RestartCeph when await HasConflict(WorkType.Restart, work):
                 break; // a person restarts another host, which for some seconds still seems to be well
             default:
                 Take(work, (await grains.Queue(CampaignJobs.Of(cluster, campaign, work, picture, now))).Refusal);

@@ -62,7 +62,7 @@ internal sealed partial class ClusterPatchOrchestrator(
 
     public async Task<CampaignPlan> Plan(CampaignOrder order)
     {
-        var seen = order.TakesDown() ? await GrainFactory.PictureForTakeDown(Id, order.Nodes, clock) : await Cluster.Picture(pace: null);
+        var seen = order.MayStopCeph() ? await GrainFactory.PictureForTakeDown(Id, order.Nodes, clock) : await Cluster.Picture(pace: null);
         var picture = await Groups.WithWatches(await Groups.Into(seen.Picture));
         var plan = CampaignPlan.Of(order, picture, seen.ServerOn, clock.GetUtcNow());
         plan = plan with { Nodes = await Task.WhenAll(plan.Nodes.Select(node => WithForecast(order, node, picture))) };

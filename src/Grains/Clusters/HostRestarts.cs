@@ -3,6 +3,7 @@ using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Operations;
+using NannyOrleans.Grains.Campaigns;
 using NannyOrleans.Grains.Nodes;
 using NannyOrleans.Grains.Operations;
 using NannyOrleans.Protocol.Ids;
@@ -78,6 +79,12 @@ public static class HostRestarts
     /// <summary>The condition that no other host of the cluster is being restarted.</summary>
     public static async Task<GateResult> LookForOtherRestarts(this IGrainFactory grains, NodeKey host, JobId restart, TimeProvider clock)
     {
+        var campaign = await grains.GetGrain<IClusterPatchOrchestrator>(host.Cluster.Value).Get();
+        if (RestartGates.DaemonRestarts(campaign) is { } daemons)
+        {
+            return daemons;
+        }
+
         var unended = new OperationQuery(OperationKind.Reboot, 0, Most) { Cluster = host.Cluster.Value, Statuses = [OperationStatus.Pending, OperationStatus.Running] };
         for (var began = clock.GetUtcNow(); ; await Task.Delay(Between, clock))
         {
@@ -130,12 +137,18 @@ public static class HostRestarts
         }
 
         var picture = (await grains.GetGrain<IClusterGrain>(restart.Cluster.Value).Picture(pace: null)).Picture;
-        if (!RestartGates.Apply(picture))
+        var isSingle = !RestartGates.Apply(picture);
+        if (isSingle && RestartGates.OfSingleHost(picture) is [])
         {
             return [];
         }
 
         picture = await grains.AwaitReports(restart.Cluster, picture, picture.Nodes, restart.Node, clock);
+        if (isSingle)
+        {
+            return RestartGates.OfSingleHost(picture); // a person may have repaired it since that report
+        }
+
         var others = await grains.LookForOtherRestarts(new(restart.Cluster, restart.Node), restart.Id, clock);
         return RestartGates.Of(restart.Node, picture, others, clock.GetUtcNow());
     }

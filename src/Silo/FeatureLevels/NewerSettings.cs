@@ -18,9 +18,14 @@ public static class NewerSettings
     public static async Task<Refusal?> RefusedByOlderRelease(this IGrainFactory grains, Protection? protection) =>
         protection?.KeepBackups is null ? null : await grains.RefusedByOlderRelease("Setting keep_backups");
 
-    /// <summary>Asks the gate for a rolling update with <c>remove_snapshots</c>.</summary>
-    public static async Task<Refusal?> RefusedByOlderRelease(this IGrainFactory grains, CampaignOrder? order) =>
-        order is { RemoveSnapshots: true } ? await grains.RefusedByOlderRelease("Setting remove_snapshots") : null;
+    /// <summary>Asks the gate for a rolling update with <c>remove_snapshots</c>, <c>accept_warnings</c> or <c>restart_ceph</c>.</summary>
+    public static async Task<Refusal?> RefusedByOlderRelease(this IGrainFactory grains, CampaignOrder? order) => order switch
+    {
+        { RemoveSnapshots: true } => await grains.RefusedByOlderRelease("Setting remove_snapshots"),
+        { AcceptWarnings: not null } => await grains.RefusedByOlderRelease("Setting accept_warnings"),
+        { RestartCeph: true } => await grains.RefusedByOlderRelease("Setting restart_ceph"),
+        _ => null,
+    };
 
     /// <summary>Asks the gate for guest settings with <c>ask_registries</c>.</summary>
     public static async Task<Refusal?> RefusedByOlderRelease(this IGrainFactory grains, GuestSettings settings) =>

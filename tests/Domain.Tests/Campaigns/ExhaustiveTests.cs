@@ -53,6 +53,8 @@ public sealed class ExhaustiveTests(ITestOutputHelper output)
         ["HA is to stop a guest that it could move to an older release"] =
             Away with { Releases = [9, 8, 9], Order = Away.Order with { HaPinned = HaPinned.Stop } },
         ["a person upgrades a node or not, and HA may take its guest to a newer release"] = ByHand,
+        ["a node's OSD comes back late, and something goes wrong"] = new(1) { Faults = 2, Osds = CephUpdate.Reboot },
+        ["a node's OSD runs old code, and something goes wrong"] = new(1) { Faults = 2, Osds = CephUpdate.OldCode, SkipsHosts = true },
         ["four nodes"] = new(4) { Faults = 1 },
         ["HA takes a guest away for good"] = Away with { HaGuest = HaGuest.MovesForGood },
     };
@@ -63,6 +65,8 @@ public sealed class ExhaustiveTests(ITestOutputHelper output)
         ["two nodes and a quorum device"] = new(2) { Faults = 1, Device = 1 },
         ["three nodes"] = new(3) { Faults = 1 },
         ["two nodes of which one is enough"] = new(2) { Faults = 0, TwoNode = true, Guest = true, Answers = true },
+        ["OSDs come back late"] = new(2) { Faults = 0, Device = 1, Osds = CephUpdate.Reboot },
+        ["OSDs run old code"] = new(2) { Faults = 0, Device = 1, Osds = CephUpdate.OldCode, Guest = true },
         ["kernels are pinned for one boot"] = new(3) { Faults = 0, PinnedOnce = true },
         ["a guest that HA ignores may go to one node, which refuses it"] = Outside with { Ha = true, Barred = 2, Refused = 4 },
         ["a guest is refused by one node and goes to the other"] = Outside with { Ceph = true, Refused = 2 },

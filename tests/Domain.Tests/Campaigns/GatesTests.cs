@@ -190,7 +190,8 @@ public sealed class GatesTests
             .WithHa(Ha with { Nodes = new Dictionary<string, string> { ["pve1"] = "maintenance", ["pve2"] = "online" }, MaintenanceRequested = ["pve1"] })
             .With("pve2", one => one with { Sees = one.Sees! with { Ceph = new("HEALTH_WARN", ["OSDMAP_FLAGS: noout flag(s) set"], null) } });
         Assert.Empty(Gates.BeforeTakeDown(own, Some.Pve1, picture, Some.Noon).Reasons());
-        Assert.Equal(2, Gates.BeforeTakeDown(Campaign, Some.Pve1, picture, Some.Noon).Count(gate => gate.Verdict is not GateVerdict.Pass));
+        var ofAnother = Gates.BeforeTakeDown(Campaign, Some.Pve1, picture, Some.Noon);
+        Assert.Equal("ha", Assert.Single(ofAnother, gate => gate.Verdict is not GateVerdict.Pass).Name); // noout is harmless
     }
 
     [Fact]

@@ -212,7 +212,8 @@ public sealed class GuestMovesTests
     }
 
     private static Rerouting Instead(ClusterPicture picture, params GuestMove[] moves) =>
-        GuestMoves.Instead(Some.Pve1, [.. moves.Select(move => (move, "it has no bridge vmbr5"))], picture, Some.Noon);
+        GuestMoves.Instead(
+            new(PatchMode.Apply, "admin"), Some.Pve1, [.. moves.Select(move => (move, "it has no bridge vmbr5"))], picture, Some.Noon);
 
     private static (GuestWay, string?, string) Decided(ClusterPicture picture, GuestPicture guest) =>
         Move(picture, guest) is var move

@@ -15,7 +15,7 @@ public sealed class HostForecastTests
     [InlineData($"{Kernel} mc", "Restart expected (new kernel)")]
     [InlineData("libc6:amd64 intel-microcode", "Restart expected (new C library, new microcode)")]
     [InlineData("proxmox-kernel-helper pve-qemu-kvm", "No restart expected")] // no VM runs
-    [InlineData("libssl3 mc", "Restart possible (if QEMU, LXC or Ceph use an updated library)")]
+    [InlineData("libssl3 mc", "Restart possible (if QEMU or LXC use an updated library)")]
     [InlineData("mc", "Restart not known (check the host for updates first)")] // the host counts two
     [InlineData(Kernel, "Restart expected (new kernel)")]
     [InlineData(null, "Restart not known (check the host for updates first)")]

@@ -450,6 +450,8 @@ internal static partial class Stored
                 ApproveReboots = true,
                 ByHand = true,
                 AcceptRepositoryProblems = true,
+                RestartCeph = true,
+                AcceptWarnings = ["OSD_NEARFULL"],
                 SecurityOnly = true,
                 WindowEnd = Noon.AddHours(6),
                 Exclusions = ["nginx"],
@@ -494,10 +496,14 @@ internal static partial class Stored
                     Halts = true,
                     PartlyUpdated = true,
                     SnapshotsRemoved = [new(100)],
+                    CephDaemons = ["mon.pve1", "osd.0"],
+                    RestartedDaemons = ["mon.pve1"],
+                    MissesDaemons = true,
                     Kernel = "6.17.4-1-pve",
                 },
             ],
             CephFlags = ["noout"],
+            CephOsds = ["osd.0"],
             Probing = new()
             {
                 Stage = ProbingStage.After,

@@ -16,6 +16,7 @@ internal static class Laws
     public static void MayAsk(World world, CampaignWork work)
     {
         MayDisturb(world, work);
+        MayTouchCeph(world, work);
         if (world.Model.Order.ByHand && work.Kind is NodeWork.PatchGuests or NodeWork.PatchNode or NodeWork.Reboot)
         {
             throw new BrokenLaw($"{work.Kind} is asked for, which a person was to do.");
@@ -90,7 +91,7 @@ internal static class Laws
     /// <summary>A node that is skipped is as the campaign found it, or wholly updated, and nothing more happens to it.</summary>
     public static void MaySkip(World world, NodeName node)
     {
-        if (world.Maintenance is not 0 || world.CephFlag)
+        if (world.Maintenance is not 0 || world.CephFlag || world.OsdFlags is not 0)
         {
             throw new BrokenLaw($"{node} may be skipped, and maintenance mode or a Ceph flag would be left behind.");
         }
@@ -111,6 +112,31 @@ internal static class Laws
         if (world.Model.Guest && !hasWorkFailed && !(world.GuestAt is 0 && world.GuestRuns))
         {
             throw new BrokenLaw($"{node} may be skipped, and the guest does not run at home.");
+        }
+    }
+
+    // A power cut may come after the last look, and whoever ends a campaign lets Ceph move the data.
+    private static void MayTouchCeph(World world, CampaignWork work)
+    {
+        if (world.Model.Osds is CephUpdate.None || world.Faults < world.Model.Faults || world.Jobs.ContainsKey(work.Job))
+        {
+            return;
+        }
+
+        var own = 1 << World.Index(world.Campaign.Current!.Node);
+        if (work.Kind is NodeWork.Reboot or NodeWork.RestartCeph && (world.OsdsDown is not 0 || world.OsdFlags != own))
+        {
+            throw new BrokenLaw($"{work.Kind} is asked for while an OSD is down, or noout is not on this node's OSD alone.");
+        }
+
+        if (work.Kind is NodeWork.CephFlagsOff && world.OsdsDown is not 0 && world.Campaign.Status is not CampaignStatus.Aborting)
+        {
+            throw new BrokenLaw("noout comes off while its OSD is down.");
+        }
+
+        if (world.Model.Osds is CephUpdate.OldCode && work.Kind is NodeWork.Reboot or NodeWork.MoveGuest or NodeWork.StopGuest)
+        {
+            throw new BrokenLaw($"{work.Kind} is asked for, where the restart of an OSD is enough.");
         }
     }
 
@@ -202,7 +228,8 @@ internal static class Laws
             throw new BrokenLaw("Two nodes are down for the campaign at the same time.");
         }
 
-        if (world.Campaign.IsOver && (world.Maintenance is not 0 || world.CephFlag))
+        var isFlagUntold = world.OsdFlags is not 0 && world.Campaign.Reason?.Contains("unset-group", StringComparison.Ordinal) is not true;
+        if (world.Campaign.IsOver && (world.Maintenance is not 0 || world.CephFlag || isFlagUntold))
         {
             throw new BrokenLaw("It is over, and maintenance mode or a Ceph flag was left behind.");
         }

@@ -12,6 +12,7 @@ public sealed record Model(int Nodes)
     public int Faults { get; init; } = 1;
     public bool Ha { get; init; }
     public bool Ceph { get; init; }
+    public CephUpdate Osds { get; init; }
 
     /// <summary>
     /// Whether the first node has a container. HA does not manage it, or ignores it, unless <see cref="HaGuest"/> says otherwise.

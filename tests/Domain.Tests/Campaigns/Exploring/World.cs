@@ -66,7 +66,8 @@ internal sealed partial record World(
         var world = new World(model, new(), [.. nodes], NoJobs, Noon, model.Faults).Report();
         var plan = CampaignPlan.Of(model.Order, world.Picture(), null, world.Now);
         var start = CampaignMachine.Start(new(), Id(900_000), plan, world.Now);
-        return start.IsRefused ? throw new InvalidOperationException(start.Refusal.Message) : world with { Campaign = start.Value };
+        var campaign = start.Value ?? throw new InvalidOperationException(start.Refusal!.Message);
+        return world with { Campaign = campaign with { Probing = world.HasOsds ? new() : null } };
     }
 
     public int OnlineVotes => Enumerable.Range(0, Nodes.Length).Where(node => Nodes[node].Up).Sum(node => Model.Votes[node]) + Model.Device;
@@ -90,7 +91,7 @@ internal sealed partial record World(
             yield return ("the agents are answered by Proxmox VE", false, () => (this with { Answered = true }).Report());
         }
 
-        foreach (var (name, next) in HaWorks().Concat(PersonWorks()))
+        foreach (var (name, next) in HaWorks().Concat(PersonWorks()).Concat(CephWorks()))
         {
             yield return (name, false, next);
         }
@@ -191,6 +192,7 @@ internal sealed partial record World(
         var (campaign, ids, picture) = (Campaign, Ids, Picture());
         for (var steps = 0; ; steps++)
         {
+            campaign = GuestProbes.Due(campaign) is null ? campaign : GuestProbes.Take(campaign, [], Now); // nobody probes here
             var next = steps < 100 ? CampaignMachine.Look(campaign, picture, Now, () => Id(++ids)) : throw new BrokenLaw("It looks for ever.");
             if (ReferenceEquals(next, campaign))
             {
@@ -249,12 +251,14 @@ internal sealed partial record World(
 
     private World Effect(CampaignWork work, int node) => work.Kind switch
     {
+        NodeWork.PatchNode when Model.Osds is CephUpdate.OldCode =>
+            With(node, Nodes[node] with { Patched = Nodes[node].Patched + 1 }) with { OldOsds = OldOsds | (1 << node) },
+        NodeWork.RestartCeph => StopOsd(node),
         NodeWork.PatchNode => With(node, Nodes[node] with { Patched = Nodes[node].Patched + 1, NeedsReboot = true }),
         // Without quorum /etc/pve can't be written; then the command fails, which the failing branch shows.
         NodeWork.MaintenanceOn => this with { Maintenance = Maintenance | (1 << Index(Campaign.Current!.Node)) },
         NodeWork.MaintenanceOff => AfterMaintenance(Index(Campaign.Current!.Node)),
-        NodeWork.CephFlagsOn => this with { CephFlag = true },
-        NodeWork.CephFlagsOff => this with { CephFlag = false },
+        NodeWork.CephFlagsOn or NodeWork.CephFlagsOff => Flag(isSet: work.Kind is NodeWork.CephFlagsOn),
         NodeWork.StopGuest when GuestAt == node => this with { GuestRuns = false, HaIsToStop = IsHas, Answered = false },
         NodeWork.StartGuest when GuestAt == node => this with { GuestRuns = true, HaIsToStop = false, Answered = false },
         NodeWork.MoveGuest when GuestAt == node => MoveGuest(Index(work.Target!.Value)) with { Answered = false },
@@ -263,7 +267,7 @@ internal sealed partial record World(
 
     private World Down(
         int node) =>
-        With(node, Nodes[node] with { Up = false }) with
+        StopOsd(node).With(node, Nodes[node] with { Up = false }) with
         {
             GuestRuns = GuestRuns && GuestAt != node,
             HaMoves = HaMoves && GuestAt != node,
@@ -304,7 +308,7 @@ internal sealed partial record World(
             Now = at,
             Nodes = [.. Nodes.Select((node, index) => !node.Up || node.Silent ? node : node with
             {
-                Heard = new()
+                Heard = WithOsd(new()
                 {
                     Node = Model.Name(index),
                     At = at,
@@ -327,9 +331,9 @@ internal sealed partial record World(
                     Guests = Model.Guest && index == GuestAt ? [Guest()] : [],
                     AnswersTakeDown = Model.Answers,
                     TakeDownAt = Answered ? at : null,
-                },
+                }, index),
                 HeardText = (
-                    $"{common}{(index != GuestAt ? '-' : GuestRuns ? 'g' : 'h')}{HaKey}",
+                    $"{common}{(index != GuestAt ? '-' : GuestRuns ? 'g' : 'h')}{HaKey}{CephKey}",
                     $"{node.Boot}{(node.NeedsReboot ? 'r' : '-')}{UpgradeKey(node)}"),
             })],
         };
@@ -369,6 +373,7 @@ internal sealed partial record World(
             .Append(Answered ? 'a' : '-')
             .Append(HaKey)
             .Append(PersonKey)
+            .Append(CephKey)
             .Append('|')
             .Append(Faults)
             .Append('|');
@@ -388,7 +393,8 @@ internal sealed partial record World(
                 .Append(node.Failed ? 'x' : '-')
                     .Append(node.Halts ? 'h' : '-')
                     .Append(Model.SkipsHosts && node.PartlyUpdated ? 'i' : '-')
-                    .Append(node.Anew)
+                    .Append(node.MissesDaemons ? 'c' : '-').Append(node.CephDaemons?.Count).Append('/').Append(node.RestartedDaemons?.Count)
+                    .Append('/').Append(node.Anew)
                     .Append(node.BootId ?? "-")
                     .Append(node.Kernel);
             foreach (var move in node.Guests ?? [])

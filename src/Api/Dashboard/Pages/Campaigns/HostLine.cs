@@ -151,15 +151,16 @@ public sealed record HostLine(
         NodeStep.Patch or NodeStep.Assess => HostPhase.UpdateHost,
         NodeStep.Approval or NodeStep.Ready or NodeStep.CephFlagsOn or NodeStep.MaintenanceOn or NodeStep.Drain or NodeStep.LastLook =>
             HostPhase.MoveGuests,
-        NodeStep.Reboot or NodeStep.Back => HostPhase.Restart,
+        NodeStep.Reboot or NodeStep.CephRestart or NodeStep.Back => HostPhase.Restart,
         NodeStep.MaintenanceOff or NodeStep.CephFlagsOff or NodeStep.GuestsHome => HostPhase.MoveBack,
         NodeStep.Settle => HostPhase.Verify,
         _ => null,
     };
 
-    /// <summary>The same in this rolling update: the wait for a person's work takes the place of the restart.</summary>
+    /// <summary>The same for this host: a person's work, or the restart of Ceph's daemons, takes the place of the restart.</summary>
     private HostPhase? Phase(NodeStep step) => step switch
     {
+        >= NodeStep.Approval and <= NodeStep.GuestsHome when Host.RestartedDaemons is not null => HostPhase.Restart,
         NodeStep.Approval when Campaign.Order.ByHand => HostPhase.Restart,
         NodeStep.Ready when Campaign.Order.ByHand => HostPhase.Check,
         _ => PhaseOf(step),
@@ -171,6 +172,7 @@ public sealed record HostLine(
         HostPhase.Check or HostPhase.UpdateHost => true,
         HostPhase.UpdateGuests => Campaign.Order.Guests is not GuestsFirst.None,
         HostPhase.Verify => Campaign.Order.Mode is PatchMode.Apply,
+        HostPhase.Restart => Campaign.Order.MayStopCeph(),
         _ => Campaign.Order.TakesDown(),
     };
 
@@ -267,6 +269,7 @@ public sealed record HostLine(
         (HostPhase.UpdateGuests, _) => "Update guests",
         (HostPhase.UpdateHost, _) => "Update host",
         (HostPhase.Restart, _) when Campaign.Order.ByHand => "Your work",
+        (HostPhase.Restart, _) when Host.RestartedDaemons is not null => "Restart Ceph",
         (HostPhase.MoveGuests, _) => "Move guests",
         (HostPhase.MoveBack, _) => "Move back",
         _ => phase.ToString(),
@@ -277,6 +280,7 @@ public sealed record HostLine(
         HostPhase.UpdateGuests when Guests is not null => CampaignWords.Guests([Guests], Campaign.Order.Mode),
         HostPhase.UpdateHost when Host.Unchanged => "no updates",
         HostPhase.MoveGuests or HostPhase.MoveBack when Host.Guests is { } moves => Show.Count(moves.Count, "guest"),
+        HostPhase.Restart when Host.RestartedDaemons is { } daemons => string.Join(", ", daemons),
         HostPhase.Restart when Host.Kernel is not null && Plan?.FallbackKernel is { } before && before != Host.Kernel => "new kernel",
         _ => null,
     };
@@ -293,6 +297,7 @@ public sealed record HostLine(
                 Show.Count(first.Count(guest => guest.Reason is null), "guest"),
             (HostPhase.UpdateHost, _) when (forecast?.Packages?.Count ?? Plan?.PendingUpdates) is { } count => Show.Count(count, "update"),
             (HostPhase.Restart, _) when Campaign.Order.ByHand => "no time limit",
+            (HostPhase.MoveBack, _) when Host.RestartedDaemons is not null => "not needed",
             (HostPhase.Restart, RestartOutlook.Expected) when forecast?.Restart.Reasons is ["new kernel", ..] => "for a new kernel",
             (HostPhase.Restart, RestartOutlook.Expected) => "expected",
             (HostPhase.Restart, RestartOutlook.Possible) => "possible",

@@ -14,7 +14,7 @@ public sealed class OrderForm
     private static readonly string[] NotByHand =
     [
         "reboot", "approve_reboots", "security_only", "guests", "guest_tag", "restart_services", "exclusions", "window_end",
-        "without_quorum", "accept_repository_problems", "limits.patch_seconds", "limits.reboot_seconds",
+        "without_quorum", "restart_ceph", "accept_repository_problems", "limits.patch_seconds", "limits.reboot_seconds",
     ];
 
     /// <summary>True when each host is only emptied for a person.</summary>
@@ -195,6 +195,11 @@ public sealed class OrderForm
         {
             Choices = [("true", "set it while a host restarts"), ("false", "leave it alone")],
         },
+        new("restart_ceph", "Ceph's old code, if hosts never restart", "false", OrderFieldKind.Switch, "No guest moves for it.")
+        {
+            Choices = [("false", "leave it"), ("true", "restart the daemons")],
+        },
+        new("accept_warnings", "Accept these warnings", "", OrderFieldKind.Names, "Of Ceph, ZFS or boot partitions. The plan names them."),
         new("accept_repository_problems", "Hosts with repository problems", "false", OrderFieldKind.Switch,
             "Such as a missing subscription.")
         {

@@ -1,0 +1,91 @@
+using NannyOrleans.Protocol.Inventories;
+
+namespace NannyOrleans.Domain.Campaigns;
+
+/// <summary>The conditions under which a host is expected to come back from its restart. A host without such parts has none.</summary>
+internal static class BootGates
+{
+    /// <summary>The condition that all ZFS pools are online.</summary>
+    public const string Pools = "pools";
+
+    /// <summary>The condition that the boot partitions have room.</summary>
+    public const string Partitions = AcceptedWarnings.BootPartitions;
+
+    // A kernel and its initramfs. proxmox-boot-tool copies the new ones before it removes old ones.
+    private const long KernelBytes = 128L << 20;
+
+    // With less, the last copy may have been cut off. After an update a partition of 512 MiB may well have less than a kernel needs.
+    private const long FullBelowBytes = 8L << 20;
+
+    /// <summary>Before an installation, which may bring a kernel.</summary>
+    public static IEnumerable<GateResult> BeforeInstallation(CampaignOrder order, NodePicture? seen) =>
+        OfPartitions(order, seen, KernelBytes);
+
+    /// <summary>Before a restart.</summary>
+    public static IEnumerable<GateResult> BeforeRestart(CampaignOrder order, NodePicture? seen) =>
+        OfPools(order, seen).Concat(OfPartitions(order, seen, FullBelowBytes));
+
+    /// <summary>True when a storage is on a pool that is not online. It does not name its pool, so all such must be accepted.</summary>
+    public static bool IsDamaged(CampaignOrder order, NodePicture node, StorageSeen storage)
+    {
+        var isAccepted = Damaged(node).Any() && Damaged(node).All(pool => order.Accepts(AcceptedWarnings.Pool(pool.Key)));
+        return storage.Health is not (null or "ONLINE") && !isAccepted;
+    }
+
+    /// <summary>What a plan says of the pools that a person has accepted.</summary>
+    public static IEnumerable<string> Notes(CampaignOrder order, ClusterPicture picture) =>
+        picture.Nodes.SelectMany(node => Damaged(node)
+            .Where(pool => order.Accepts(AcceptedWarnings.Pool(pool.Key)))
+            .Select(pool => $"{Describe(node, pool)} You have accepted that."));
+
+    private static IEnumerable<GateResult> OfPools(CampaignOrder order, NodePicture? seen)
+    {
+        if (seen?.ZfsPools is null)
+        {
+            return [];
+        }
+
+        var damaged = Damaged(seen).Where(pool => !order.Accepts(AcceptedWarnings.Pool(pool.Key))).ToArray();
+        if (damaged is [])
+        {
+            return [new(Pools, GateVerdict.Pass, $"The ZFS pools of {seen.Node} are online, or accepted.")];
+        }
+
+        var causes = string.Join(' ', damaged.Select(pool => Describe(seen, pool)));
+        var accept = order.HowToAccept(damaged.Select(pool => AcceptedWarnings.Pool(pool.Key)));
+        return [Wait(Pools, $"{causes} The host may not come back from a restart. See zpool status there. {accept}")];
+    }
+
+    private static IEnumerable<GateResult> OfPartitions(CampaignOrder order, NodePicture? seen, long needed)
+    {
+        if (seen?.BootPartitions is not { } partitions || order.Accepts(Partitions))
+        {
+            return [];
+        }
+
+        var accept = order.HowToAccept([Partitions]);
+        if (partitions.FreeBytes is not { } free)
+        {
+            var unknown = $"The room on the boot partitions of {seen.Node} is not known: {partitions.Problem?.TrimEnd('.')}.";
+            return [Wait(Partitions, $"{unknown} See proxmox-boot-tool status there. {accept}")];
+        }
+
+        var room = $"A boot partition of {seen.Node} has {free >> 20} MiB free";
+        if (free >= needed)
+        {
+            return [new(Partitions, GateVerdict.Pass, $"{room}, and none has less.")];
+        }
+
+        var cure = "Remove old kernels with apt, then run proxmox-boot-tool refresh.";
+        return [Wait(Partitions, $"{room}; {needed >> 20} are needed. {cure} {accept}")];
+    }
+
+    private static IEnumerable<KeyValuePair<string, string>> Damaged(NodePicture node) =>
+        node.ZfsPools?.Where(pool => pool.Value is not "ONLINE") ?? [];
+
+    private static string Describe(NodePicture node, KeyValuePair<string, string> pool) => pool.Value is HostSeen.UnknownPoolState
+        ? $"The state of the ZFS pool {pool.Key} of {node.Node} is not known."
+        : $"The ZFS pool {pool.Key} of {node.Node} is {pool.Value}.";
+
+    private static GateResult Wait(string name, string reason) => new(name, GateVerdict.Wait, reason.TrimEnd());
+}
