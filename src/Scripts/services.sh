@@ -179,15 +179,15 @@ prepare_naming() {
     note_openrc_processes
 }
 
-# read_group PID: sets group to its control group, below that of this system.
+# read_group PID: sets group to its control group, below that of this system. A kernel may list both version 2 and systemd's
+# hierarchy of version 1. The one that is not in use says less.
 read_group() {
     group=
     {
         while IFS=: read -r _ controllers path; do
             case $controllers:$path in
                 name=openrc:/?*) group=/openrc.${path#/}; break ;;
-                name=systemd:*) group=$path; break ;;
-                :*) group=$path ;;
+                name=systemd:* | :*) [ "${#path}" -le "${#group}" ] || group=$path ;;
             esac
         done <"/proc/$1/cgroup"
     } 2>/dev/null

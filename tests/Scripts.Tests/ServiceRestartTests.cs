@@ -29,6 +29,17 @@ public sealed class ServiceRestartTests
         """;
 
     [Fact]
+    public async Task Of_two_hierarchies_of_control_groups_the_one_that_is_in_use_names_the_service()
+    {
+        await using var machine = await ServiceMachine.Start("""
+            unit web; printf '1:name=systemd:/\n0::/system.slice/web.service\n' >/run/web.group
+            unit db; printf '1:name=systemd:/system.slice/db.service\n0::/\n' >/run/db.group
+            """);
+
+        Assert.Equal("db web", (await machine.PatchWith(After))["services_restarted"]);
+    }
+
+    [Fact]
     public async Task Only_replaced_code_of_this_system_is_named_and_nothing_is_restarted_unasked()
     {
         await using var machine = await ServiceMachine.Start("""
