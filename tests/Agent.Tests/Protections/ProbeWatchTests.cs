@@ -113,6 +113,18 @@ public sealed class ProbeWatchTests
         Assert.Equal([Shop], restarted.Outcome.Restarted);
     }
 
+    // A timer, a socket, another unit or a watchdog may start it again, and a look does not show all of these.
+    [Theory]
+    [InlineData("exit-code")]
+    [InlineData("start-limit-hit")]
+    public void A_service_at_its_start_limit_gets_its_tries_and_is_well_if_something_starts_it_again(string result)
+    {
+        var givenUp = Unit("failed", result, restarts: 5);
+        var revived = Watch(Old, seconds => seconds < 50 ? givenUp : Unit(run: "newer", age: seconds - 50) + Port(8080));
+        Assert.Equal("well", Verdict(revived.Outcome));
+        Assert.Equal((8, "evidence"), Summary(Watch(Old, _ => givenUp, new() { Tries = 3 })));
+    }
+
     [Fact]
     public void A_service_that_would_not_start_stays_worse_until_it_has_started_anew_or_is_stopped()
     {
