@@ -10,6 +10,9 @@ namespace NannyOrleans.Agent.Protections;
 /// </summary>
 internal sealed class GuestSnapshots(GuestType type, string text, GuestConf? parsed = null)
 {
+    /// <summary>Ends the description of a snapshot that stays after the agent's removal. It is still ours, for the next agent.</summary>
+    public const string WithoutAgent = ". But the agent was uninstalled. Until it is installed again, only you can remove this snapshot.";
+
     private const string Mark = "NannyOrleans removes this snapshot after ";
 
     // It does not begin as the other does, so that an agent of an earlier release leaves the snapshot alone.
@@ -215,7 +218,7 @@ internal sealed class GuestSnapshots(GuestType type, string text, GuestConf? par
             return null;
         }
 
-        var description = Uri.UnescapeDataString(comments[0][1..]);
+        var description = Uri.UnescapeDataString(comments[0][1..]).Replace(WithoutAgent, string.Empty, StringComparison.Ordinal);
         var isKept = description.StartsWith(KeptMark, StringComparison.Ordinal);
         var parts = description.Split([isKept ? KeptMark : Mark, OwnerMark], 3, StringSplitOptions.None);
         if (parts is not ["", var end, var owner])

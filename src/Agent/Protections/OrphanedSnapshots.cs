@@ -164,6 +164,14 @@ internal sealed class OrphanedSnapshots(PveNode node, IReadOnlyList<JournalEntry
         var program = file.Type is GuestType.Lxc ? "pct" : "qm";
         say($"Guest {file.Vmid} keeps snapshots that are no longer removed automatically. {reason} When the guest works, remove them:");
         staying.ForEach(snapshot => say($"  {program} delsnapshot {file.Vmid} {snapshot.Name}"));
+        try
+        {
+            await new PveGuest(node, file.Vmid).NoteThatAgentIsGone();
+        }
+        catch (StepException failure)
+        {
+            say($"Guest {file.Vmid}: their descriptions may still promise a removal. They cannot be changed: {failure.Message}.");
+        }
     }
 
     // Gives the reason for which some stay, should any stay.

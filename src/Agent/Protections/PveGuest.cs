@@ -160,6 +160,17 @@ internal sealed record PveGuest(PveNode Node, Vmid Vmid)
         !snapshot.Kept && !file.IsRollingBack && file.Ours().Contains(snapshot)
         && !Node.Notes.Has(Vmid, ProtectionNotes.ToKeep, snapshot.Name);
 
+    /// <summary>Adds to our snapshots' descriptions that no agent removes them. Proxmox VE refuses while the guest is locked.</summary>
+    public async Task NoteThatAgentIsGone()
+    {
+        var file = await Read();
+        foreach (var point in file.Ours())
+        {
+            var description = GuestSnapshots.Description(point.Until!.Value, point.Owner!, point.Kept);
+            await SetDescription(file.Type, point.Name, description + GuestSnapshots.WithoutAgent);
+        }
+    }
+
     private async Task Describe(string snapshot, bool kept)
     {
         var file = await Read();
@@ -169,8 +180,12 @@ internal sealed record PveGuest(PveNode Node, Vmid Vmid)
             return;
         }
 
-        var kind = file.Type is GuestType.Lxc ? "lxc" : "qemu";
-        var description = GuestSnapshots.Description(point.Until!.Value, point.Owner!, kept);
+        await SetDescription(file.Type, snapshot, GuestSnapshots.Description(point.Until!.Value, point.Owner!, kept));
+    }
+
+    private async Task SetDescription(GuestType type, string snapshot, string description)
+    {
+        var kind = type is GuestType.Lxc ? "lxc" : "qemu";
         await Node.Run("pvesh", "set", $"/nodes/{Node.Name}/{kind}/{Vmid}/snapshot/{snapshot}/config", "--description", description);
     }
 

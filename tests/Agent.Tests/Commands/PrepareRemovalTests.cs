@@ -4,6 +4,7 @@ using NannyOrleans.Agent.Journal;
 using NannyOrleans.Agent.Protections;
 using NannyOrleans.Agent.Tests.Support;
 using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Protocol.Protections;
 
@@ -84,6 +85,27 @@ public sealed class PrepareRemovalTests : IDisposable
         Assert.Equal(0, host.Calls("pct"));
         Assert.Contains(reason, output.ToString(), StringComparison.Ordinal);
         Assert.Contains($"\n  pct delsnapshot 100 {Name}\n", output.ToString(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_snapshot_that_stays_says_that_nothing_removes_it_and_is_still_ours_for_the_next_agent()
+    {
+        host.Container(100, $"hostname: web\n{Snapshot}");
+        journal.Add(Update).Fail(new(JobCode.ProbeFailed, "unit shop.service: gone"));
+        host.Command("pvesh", """if [ "$1" = set ]; then printf '%s\n%s' "$2" "$4" >$root/described; else echo '[]'; fi""");
+        Assert.Equal(0, await Run());
+
+        var described = host.Read("described").Split('\n');
+        Assert.Equal($"/nodes/pve1/lxc/100/snapshot/{Name}/config", described[0]);
+        Assert.EndsWith("only you can remove this snapshot.", described[1], StringComparison.Ordinal);
+        Assert.Equal(Ours(Description), Ours(described[1]));
+
+        host.Command("pvesh", "echo 'CT is locked (backup)' >&2; exit 255");
+        Assert.Equal(0, await Run());
+        Assert.Matches("may still promise a removal.*CT is locked", output.ToString());
+
+        static RestorePoint Ours(string description) =>
+            Assert.Single(new GuestSnapshots(GuestType.Lxc, $"hostname: web\n\n[{Name}]\n#{description}\nsnaptime: 1000\n").Ours());
     }
 
     [Fact]
