@@ -80,6 +80,10 @@ public static class AlertMachine
         return found.Count > alert.Count || (found.Cves ?? []).Except(alert.Cves ?? []).Any();
     }
 
+    /// <summary>True when targets hear of an alert's end, once it is settled.</summary>
+    internal static bool AnnouncesEnd(Alert alert) =>
+        alert is { Muted: null, Announced: not null, Kind: not "approval" } && !AlertKind.Of(alert.Kind).IsEvent;
+
     /// <summary>Makes <see cref="Alert.Subjects"/>.</summary>
     internal static string[]? Subjects(IEnumerable<string> all)
     {
@@ -162,6 +166,6 @@ public static class AlertMachine
             return alert.Announced is null || alert.Severity > alert.Announced;
         }
 
-        return alert is { IsSettled: true, Announced: not null, Kind: not "approval" } && !AlertKind.Of(alert.Kind).IsEvent;
+        return alert.IsSettled && AnnouncesEnd(alert);
     }
 }

@@ -82,22 +82,40 @@ public sealed record Delivery
         return this with { Cursor = notices[^1].Number, Gathered = gathered };
     }
 
-    /// <summary>Makes messages of what has waited long enough.</summary>
-    public Delivery Flush(DateTimeOffset now, Func<string> newId)
+    /// <summary>
+    /// Makes messages of what has waited long enough. An alert that has ended while it waited goes on waiting: it is sent if it comes
+    /// back, and else only its end is.
+    /// </summary>
+    /// <param name="now">When.</param>
+    /// <param name="newId">Makes the id of a message.</param>
+    /// <param name="unsettled">The alerts that are not settled, as they were before the notices were read.</param>
+    public Delivery Flush(DateTimeOffset now, Func<string> newId, IReadOnlyList<Alert>? unsettled = null)
     {
+        var endsToSend = Gathered.SelectMany(gathering => gathering.Alerts).Where(IsEnd).ToLookup(alert => alert.Id);
+        var endsToCome = (unsettled ?? []).Where(alert => IsEnd(alert) && AlertMachine.AnnouncesEnd(alert)).ToLookup(alert => alert.Id);
+        var gathered = Gathered.Select(gathering => gathering.Without(endsToSend)).Where(gathering => gathering.Alerts is not []).ToList();
+
         // An end takes its beginning along, which would else come after it.
-        var dueKeys = Gathered.Where(IsDue).SelectMany(gathering => gathering.Alerts).Select(alert => alert.Key).ToHashSet();
+        var dueKeys = gathered.Where(IsDue).SelectMany(gathering => gathering.Alerts).Select(alert => alert.Key).ToHashSet();
         var waiting = new List<Gathering>();
         var messages = new List<Message>();
-        foreach (var gathering in Gathered)
+        foreach (var gathering in gathered)
         {
-            if (gathering.Alerts.Any(alert => dueKeys.Contains(alert.Key)))
-            {
-                messages.Add(Message.Of(newId(), gathering.Alerts));
-            }
-            else
+            if (!gathering.Alerts.Any(alert => dueKeys.Contains(alert.Key)))
             {
                 waiting.Add(gathering);
+                continue;
+            }
+
+            var toSend = IsOverdue(gathering) ? gathering.Alerts : gathering.Without(endsToCome).Alerts;
+            if (toSend is not [])
+            {
+                messages.Add(Message.Of(newId(), toSend));
+            }
+
+            if (toSend.Count < gathering.Alerts.Count)
+            {
+                waiting.Add(gathering with { Alerts = [.. gathering.Alerts.Except(toSend)] });
             }
         }
 
@@ -108,8 +126,11 @@ public sealed record Delivery
 
         return this with { Gathered = [.. waiting], Outbox = [.. Outbox, .. messages] };
 
-        bool IsDue(Gathering gathering) =>
-            gathering.Due <= now || now - gathering.Since >= LongestWait || gathering.Alerts.Count >= MostTogether;
+        bool IsDue(Gathering gathering) => gathering.Due <= now || IsOverdue(gathering) || gathering.Alerts.Count >= MostTogether;
+
+        bool IsOverdue(Gathering gathering) => now - gathering.Since >= LongestWait;
+
+        static bool IsEnd(Alert alert) => alert.EndedAt is not null;
     }
 
     /// <summary>Takes note of the target's fields. If they were saved since the last try, the tries start again.</summary>
@@ -245,6 +266,15 @@ public sealed record Delivery
 /// <param name="Alerts">The alerts.</param>
 public sealed record Gathering(DateTimeOffset Since, DateTimeOffset Due, IReadOnlyList<Alert> Alerts)
 {
+    /// <summary>Leaves out the beginnings of alerts that had ended before these were due.</summary>
+    /// <param name="ends">Ended alerts by their ids.</param>
+    internal Gathering Without(ILookup<string, Alert> ends)
+    {
+        return this with { Alerts = [.. Alerts.Where(alert => !HasEnded(alert))] };
+
+        bool HasEnded(Alert alert) => alert.EndedAt is null && ends[alert.Id].Any(end => end.Key == alert.Key && end.EndedAt < Due);
+    }
+
     // An approval goes alone, for its link.
     internal bool Takes(Alert alert)
     {

@@ -158,8 +158,11 @@ internal sealed partial class DeliveryGrain(
         }
 
         var now = clock.GetUtcNow();
+
+        // In this order: an alert that is settled by now has its end among the notices.
+        var unsettled = State.Gathered is [] ? [] : await log.Unsettled();
         var notices = await log.After(Math.Max(State.Cursor, target.From), Delivery.MostTogether);
-        await Store(state => state.Read(notices, [.. rules.Values]).Flush(now, NewId));
+        await Store(state => state.Read(notices, [.. rules.Values]).Flush(now, NewId, unsettled));
         await Send(target);
         foreach (var (name, rule) in rules.Where(named => named.Value.Digest is not null))
         {

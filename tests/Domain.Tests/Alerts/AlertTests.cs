@@ -129,9 +129,35 @@ public sealed class AlertTests
     public void An_end_is_not_sent_before_its_beginning()
     {
         var failed = Load with { Kind = AlertKind.PatchFailed };
-        var read = new Delivery().Read([new(1, Some.Noon, failed), new(2, Some.Noon, failed with { EndedAt = Some.Noon })], [new()]);
-        Assert.Equal(
-            ["load is high", "Resolved: load is high"], read.Flush(Some.Noon.AddMinutes(1), () => "1").Outbox.Select(m => m.Title));
+        var end = Some.Noon.AddMinutes(6);
+        var read = new Delivery().Read([new(1, Some.Noon, failed), new(2, end, failed with { EndedAt = end })], [new()]);
+        Assert.Equal(["load is high", "Resolved: load is high"], read.Flush(end.AddMinutes(1), () => "1").Outbox.Select(m => m.Title));
+    }
+
+    [Fact]
+    public void An_alert_that_ends_while_it_is_collected_is_sent_only_as_resolved_unless_it_comes_back()
+    {
+        var files = Load with { Id = "1", Key = "files", Text = "files", Kind = AlertKind.PatchFailed, Announced = AlertLevel.Warning };
+        var shop = files with { Id = "2", Key = "shop", Text = "shop" };
+        var restored = files with { EndedAt = Some.Noon.AddMinutes(3) };
+        var read = new Delivery().Read([new(1, Some.Noon, files), new(2, Some.Noon, shop)], [new()]);
+
+        var due = read.Flush(Some.Noon.AddMinutes(5), () => "1", [restored, shop]);
+        Assert.Equal(["shop"], due.Outbox.Select(message => message.Title));
+        Assert.Same(due, due.Flush(Some.Noon.AddMinutes(17), () => "2", [restored, shop]));
+
+        var settled = due.Read([new(3, Some.Noon.AddMinutes(18), restored with { IsSettled = true })], [new()]);
+        Assert.Equal(["shop"], Sent(settled, 18));
+        Assert.Equal(["shop", "Resolved: files"], Sent(settled, 19));
+        Assert.Empty(settled.Flush(Some.Noon.AddMinutes(19), () => "2").Gathered);
+
+        // It is back; its end is not certain after half an hour; its end will not be announced.
+        Assert.Equal(["shop", "files"], Sent(due, 6, files with { Returns = 1 }));
+        Assert.Equal(["shop", "files"], Sent(due, 30, restored));
+        Assert.Equal(["shop", "files"], Sent(due, 6, restored with { Muted = "known" }));
+
+        static IEnumerable<string> Sent(Delivery delivery, int minutes, params Alert[] unsettled) =>
+            delivery.Flush(Some.Noon.AddMinutes(minutes), () => "2", unsettled).Outbox.Select(message => message.Title);
     }
 
     [Theory]
