@@ -80,7 +80,7 @@ internal static class DeviceEndpoints
         {
             await refusals.Note(new(Audited.Actor(approver), "approve-agent", asked.GetClaim(AgentClaims.Node)!, Audited.Address(http), "forbidden"));
             return IsCommandLine(http)
-                ? Results.Forbid(null, [TokenMemory.SchemeName])
+                ? Forbid(http, "Only an administrator of all clusters can approve or deny a host.")
                 : await Page(http, Code(ticket), asked, "Only an administrator can approve a host.", HttpStatusCode.Forbidden);
         }
 
@@ -122,10 +122,24 @@ internal static class DeviceEndpoints
             return (null, Results.Challenge(null, [TokenMemory.SchemeName]));
         }
 
+        if (caller.FindFirst(AgentClaims.Node) is not null)
+        {
+            return (null, Forbid(http, MissingRight.OfAgent));
+        }
+
         // What it approves may do all that the person may, so a token that is good for less is not enough.
-        return caller.FindFirst(AgentClaims.Node) is null && caller.HasScope(TokenSetup.ApiScope)
-            ? (caller, null)
-            : (null, Results.Forbid(null, [TokenMemory.SchemeName]));
+        if (!caller.HasScope(TokenSetup.ApiScope))
+        {
+            return (null, Forbid(http, $"{MissingRight.OfProgram} Use nannyctl login without NANNY_TOKEN, or open {Path} in a browser."));
+        }
+
+        return (caller, null);
+    }
+
+    private static IResult Forbid(HttpContext http, string why)
+    {
+        http.Features.Set(new MissingRight(why));
+        return Results.Forbid(null, [TokenMemory.SchemeName]);
     }
 
     private static async Task<(ClaimsPrincipal? Approver, IResult? Refusal)> SignIn(

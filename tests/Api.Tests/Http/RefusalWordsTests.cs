@@ -39,6 +39,19 @@ public sealed class RefusalWordsTests(SharedServer shared)
     }
 
     [Fact]
+    public async Task Who_may_not_approve_a_host_is_told_what_it_takes()
+    {
+        var asked = (await HostPeer.AskForCode(shared.Anonymous, Some.Cluster().Value, "pve7", "pve7.lan", "home")).Is(200);
+        var program = await TokenFor("view", "operate", "approve", "administer", "force");
+        Assert.Contains("A token for programs is not accepted. Use nannyctl login", await Approve(program), StringComparison.Ordinal);
+        Assert.Equal(
+            "Only an administrator of all clusters can approve or deny a host.", await Approve(await shared.SignIn(("operator", null))));
+
+        Task<string?> Approve(Caller caller) =>
+            Refused(caller.PostForm("/device", ("user_code", asked.Text("user_code")), ("decision", "approve")));
+    }
+
+    [Fact]
     public async Task Agents_and_people_are_told_that_they_are_at_the_others_door()
     {
         var agent = shared.Anonymous.With((await HostPeer.Register(shared.Admin, Some.Cluster())).AccessToken);
