@@ -64,7 +64,7 @@ internal static class RollbackCommand
         var snapshots = Array.FindAll(points, point => point.Value.Kind is "snapshot");
         if (snapshots is [])
         {
-            throw new CtlFailure($"{guest} has no snapshot. --list shows what it has.");
+            throw new CtlFailure(WithoutSnapshot(guest, points));
         }
 
         // An older server proposes none, and lists the newest first.
@@ -90,6 +90,14 @@ internal static class RollbackCommand
 
         return lines.Select(line => Safe.Line(line));
     }
+
+    // Of several backups, the newest may be from after the breakage. So the person chooses.
+    private static string WithoutSnapshot(string guest, Answer<RestorePointView>[] backups) => backups switch
+    {
+        [] => $"{guest} has no snapshot. --list shows what it has.",
+        [var only] => $"{guest} has no snapshot, but a backup. To restore it: nannyctl rollback {guest} --to {only.Value.Name}",
+        _ => $"{guest} has no snapshot, but {backups.Length} backups. Choose one from --list, and run: nannyctl rollback {guest} --to NAME",
+    };
 
     private static string UndoneInShort(RestorePointView point)
     {

@@ -41,6 +41,17 @@ public sealed class CtlRollbackTests
     }
 
     [Theory]
+    [InlineData(0, "files has no snapshot. --list shows what it has.")]
+    [InlineData(1, "but a backup. To restore it: nannyctl rollback files --to local:backup/1.tar.zst")]
+    [InlineData(2, "but 2 backups. Choose one from --list, and run: nannyctl rollback files --to NAME")]
+    public void A_guest_with_only_backups_gets_the_command_that_restores_one(int count, string said)
+    {
+        var backups = Enumerable.Range(1, count)
+            .Select(number => new Answer<RestorePointView>(new() { ["name"] = $"local:backup/{number}.tar.zst", ["kind"] = "backup" }));
+        Assert.EndsWith(said, Assert.Throws<CtlFailure>(() => RollbackCommand.Choose("files", [.. backups], named: null)).Message);
+    }
+
+    [Theory]
     [InlineData("fil*", null, "lxc-105")]
     [InlineData("103", "lxc-103", "lxc-103")]
     public void A_spare_guest_is_meant_only_by_its_own_number(string typed, string? id, string meant)
