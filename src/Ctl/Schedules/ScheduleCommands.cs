@@ -209,12 +209,20 @@ internal static class ScheduleCommands
         return Schedules.About("show", "Show the newest run, machine by machine.", async (call, name, path) =>
         {
             var listing = Listing.For(call.Parsed);
-            if (listing.IsTable && call.Parsed.GetValue(id) is null)
+            var wanted = call.Parsed.GetValue(id);
+
+            // A program that asks for another form gets a run, or a failure.
+            if (listing.IsTable && wanted is null)
             {
                 SayDownload(listing, (await call.Get<ScheduleView>(path)).Value);
+                wanted = await NewestRun(call, path);
+                if (wanted is null)
+                {
+                    return NoRun(name);
+                }
             }
 
-            var run = await Run(call, name, path, call.Parsed.GetValue(id));
+            var run = await Run(call, name, path, wanted);
             if (!listing.Write(run))
             {
                 var summary = run.Value.Run;
@@ -261,19 +269,19 @@ internal static class ScheduleCommands
 
     private static async Task<Answer<RunView>> Run(Invocation call, string name, string path, string? id)
     {
+        id ??= await NewestRun(call, path);
         if (id is null)
         {
-            var runs = await call.List<RunSummary>($"{path}/runs");
-            id = runs.FirstOrDefault()?.Value.Id.Value;
-        }
-
-        if (id is null)
-        {
-            throw new CtlFailure($"{name} has no run yet. nannyctl schedule preview shows what is coming.");
+            throw new CtlFailure(NoRun(name));
         }
 
         return await call.Get<RunView>($"{path}/runs/{Uri.EscapeDataString(id)}");
     }
+
+    private static async Task<string?> NewestRun(Invocation call, string path) =>
+        (await call.List<RunSummary>($"{path}/runs")).FirstOrDefault()?.Value.Id.Value;
+
+    private static string NoRun(string name) => $"{name} has no run yet. nannyctl schedule preview shows what is coming.";
 
     private static string Next(Answer<ScheduleView> schedule)
     {
