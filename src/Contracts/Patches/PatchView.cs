@@ -5,6 +5,7 @@ using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Domain.Targets;
+using NannyOrleans.Domain.Updates;
 using NannyOrleans.Protocol.Applications;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Protocol.Protections;
@@ -98,6 +99,10 @@ public sealed record PatchView : PatchOptions
 
     /// <summary>Packages that a person or an exclusion holds back; null when not known.</summary>
     public required IReadOnlyList<string>? PackagesHeld { get; init; }
+
+    /// <summary>Those of <c>packages_held</c> that nothing holds: they are only not among <c>only_packages</c>. Absent for none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? PackagesNotAskedFor { get; init; }
 
     /// <summary>What would be, or was, installed; null when not known.</summary>
     public required IReadOnlyList<PackageChange>? Packages { get; init; }
@@ -255,6 +260,7 @@ public sealed record PatchView : PatchOptions
             TotalCount = dryRun ? found?.Packages.Count : null,
             PackagesUpgraded = dryRun ? null : found?.Packages.Where(_ => !isUndone).Select(package => package.Name).ToArray(),
             PackagesHeld = found is null ? null : [.. found.Held.Select(held => held.Name)],
+            PackagesNotAskedFor = found is null ? null : WantedUpdates.NotAskedFor(operation),
             Packages = isUndone ? changed : found?.Packages,
             Evidence = operation.Evidence,
             Commands = operation.Commands,
@@ -295,6 +301,9 @@ public sealed record PatchView : PatchOptions
             Diagnosis = OperationTarget.ChecksAfter(operation)?.Value,
         };
     }
+
+    /// <summary>Lists those of <see cref="PackagesHeld"/> that are held or skipped.</summary>
+    public IReadOnlyList<string> HeldOrSkipped() => [.. (PackagesHeld ?? []).Except(PackagesNotAskedFor ?? [])];
 
     private static string? Unprotected(OperationRecord operation) => operation switch
     {

@@ -155,6 +155,11 @@ internal static class PatchCommands
                 listing.Say($"To see the output of {failed.Subject}: nannyctl task {failed.Id}");
             }
 
+            if (TaskNotes.OfSecondRound(ended) is { } secondRound)
+            {
+                listing.Say(secondRound);
+            }
+
             if (all.Any(task => !task.IsOver))
             {
                 listing.Say("To see their progress: nannyctl task --running");
@@ -208,7 +213,7 @@ internal static class PatchCommands
         }
 
         var checks = await batch.ToItsEnd(progress, what, cancellation, withSteps: rehearses);
-        return [.. checks, .. silent];
+        return [.. await NamedUpdates.RefuseMissing(server, checks, cancellation), .. silent];
     }
 
     private static bool IsDone(TaskSeen task) => task is { IsGood: true, LeavesOpen: false } && !ReleaseLines.IsPartlyTried(task);
@@ -256,8 +261,8 @@ internal static class PatchCommands
         { Source: not null, Patch: { NotChecked: [_, ..] } or { Gaps: [_, ..] } } => "not all checked",
         { Source: not null } => "nothing to install",
         { Patch.Gaps: [_, ..] } => "not checked: fixes can't arrive",
-        { Patch.PackagesHeld: [_, ..] } => "nothing to install but held updates",
-        { RunsOldCode: true } => "nothing to install",
+        _ when check.Patch.HeldOrSkipped() is [_, ..] => "nothing to install but held updates",
+        { RunsOldCode: true } or { Patch.PackagesNotAskedFor: [_, ..] } => "nothing to install",
         _ => "up to date",
     };
 

@@ -25,7 +25,7 @@ internal sealed class PatchOptions
 
     private readonly Option<string[]> only = new("--only")
     {
-        Description = "Only this package and what it needs; may be repeated. The last check must list it, or it must have a fix.",
+        Description = "Only this package and what it needs; may be repeated. A machine without an update of it is skipped.",
         HelpName = "PACKAGE",
     };
 

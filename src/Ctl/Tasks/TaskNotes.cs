@@ -79,6 +79,20 @@ internal static class TaskNotes
         }
     }
 
+    /// <summary>Says of updates that have just ended which ones are probed again; null when none is.</summary>
+    public static string? OfSecondRound(IEnumerable<TaskSeen> ended)
+    {
+        var watched = ended.Where(task => task is { IsGood: true, View.Evidence.Watched: [_, ..] });
+        string[] names = [.. watched.Select(task => task.Name).Distinct()];
+        if (names is [])
+        {
+            return null;
+        }
+
+        return $"A second round of probes follows the update of {Sentences.Some(names)}. "
+            + "A machine that fails it is marked as worse. To see that later: nannyctl status";
+    }
+
     private static string CureOfOldCode(TaskSeen task)
     {
         if (task.Patch.OnHost)

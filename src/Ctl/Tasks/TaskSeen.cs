@@ -117,8 +117,8 @@ internal sealed class TaskSeen(Answer<TaskView> answer)
         {
             (string Fate, IReadOnlyList<string>? Names)[] lists =
             [
-                ("removed", Patch.PackagesRemoved), ("held", Patch.PackagesHeld), ("kept back", Patch.PackagesKeptBack),
-                ("failed", Patch.PackagesFailed),
+                ("removed", Patch.PackagesRemoved), ("held", Patch.HeldOrSkipped()), ("kept back", Patch.PackagesKeptBack),
+                ("failed", Patch.PackagesFailed), ("not asked for", Patch.PackagesNotAskedFor),
             ];
             var parts = lists.Where(list => list.Names is [_, ..]).Select(list => $"{list.Fate}: {Sentences.All(list.Names)}");
             return string.Join("; ", parts) is { Length: > 0 } all ? all : null;
@@ -180,6 +180,18 @@ internal sealed class TaskSeen(Answer<TaskView> answer)
     /// <summary>A task that was not begun, because it would wait for an agent that does not report.</summary>
     public static TaskSeen Silent(Machine machine) =>
         Refused(machine.Id, machine.Name, Body.Of(new Refusal("agent-offline", SilentAgent)).Document);
+
+    /// <summary>This machine and source, as if the server had refused its task.</summary>
+    public TaskSeen AsRefused(Refusal refusal)
+    {
+        var row = RowOf(View.AgentId, Name, Body.Of(refusal).Document, "refused");
+        if (Source is not null)
+        {
+            new Body<PatchView>(row)[patch => patch.Source] = Source;
+        }
+
+        return new(row);
+    }
 
     /// <summary>Tasks by their ids. While a list is read page by page it grows, and the same one comes twice.</summary>
     public static IReadOnlyDictionary<string, TaskSeen> ById(IEnumerable<Answer<TaskView>> rows) =>

@@ -39,14 +39,15 @@ public static class JobExclusions
 
     internal static bool IsNamed(string exclusion) => exclusion.StartsWith(Mark, StringComparison.Ordinal);
 
+    /// <summary>True for a list that is for many machines. A job gets a part of it, to leave room for its machine's holds.</summary>
+    internal static bool IsLong(IReadOnlyList<string> packages) => packages.Count > PackagePattern.MaxCount / 2;
+
     /// <summary>Limits an order to those of its <see cref="PatchOrder.Packages"/> that a job has room for.</summary>
     /// <param name="order">The order.</param>
     /// <param name="pending">Those of its packages that the target's last check lists, or that have a fix.</param>
     internal static Outcome<PatchOrder> Narrow(PatchOrder order, IEnumerable<string> pending)
     {
-        // A long list is for many machines. It must leave room for this one's holds.
-        var isLong = order.Packages!.Count > PackagePattern.MaxCount / 2;
-        var names = isLong ? pending : order.Packages;
+        var names = IsLong(order.Packages!) ? pending : order.Packages!;
         Func<string, bool> isValid = order.Source is SourceName.Packages ? PackagePattern.IsValid : PackagePattern.IsOfAnySource;
         string[] only = [.. names.Where(name => isValid(Mark + name)).Distinct()];
         if (only is [] || order.Exclusions.Count + only.Length > PackagePattern.MaxCount)

@@ -129,6 +129,7 @@ public static partial class UpdateLedger
             SecurityUnknown = package.SecurityUnknown,
             Origin = StorableText.Of(package.Origin),
         });
+        var notAskedFor = (WantedUpdates.NotAskedFor(check) ?? []).ToHashSet();
         var held = found.Held.Select(package => row with
         {
             Package = StorableText.Of(package.Name),
@@ -136,7 +137,7 @@ public static partial class UpdateLedger
             Available = StorableText.Of(package.To),
             Security = package.Security,
             SecurityUnknown = package.SecurityUnknown,
-            Held = StorableText.Of(package.Reason) ?? KeptBack,
+            Held = notAskedFor.Contains(package.Name) ? null : StorableText.Of(package.Reason) ?? KeptBack,
         });
         var keptBack = found.KeptBack.Select(
             name => row with { Package = StorableText.Of(name), Security = waiting.Contains(name), Held = KeptBack });

@@ -1,3 +1,4 @@
+using NannyOrleans.Domain.Exceptions;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Protocol.Jobs;
 
@@ -18,7 +19,7 @@ public static class WantedUpdates
 
         // An advisory may be newer than the last check. Our script looks at the repositories itself.
         var fixes = script.Signer is ScriptSigner.Catalogue ? WantedFixes.PackagesOf(order.Fixes ?? []) : [];
-        if (!isWanted[true].Any() && fixes is [])
+        if (!isWanted[true].Any() && fixes is [] && !AsksRepositories(order, script))
         {
             return new Refusal("not-pending", $"The last check of {name} lists none of these packages. Check it for updates first.");
         }
@@ -34,5 +35,30 @@ public static class WantedUpdates
         return exclusions.Length > PackagePattern.MaxCount
             ? new Refusal("too-many-exclusions", $"{name} lacks more than {PackagePattern.MaxCount} other updates. Install all of them.")
             : order with { Exclusions = exclusions };
+    }
+
+    /// <summary>Lists the updates that a task has left alone only because it is limited to others; null for none.</summary>
+    public static IReadOnlyList<string>? NotAskedFor(OperationRecord task)
+    {
+        if (task.Only is null || task.Findings is not { Error: null } found)
+        {
+            return null;
+        }
+
+        var holds = (task.Exceptions ?? []).SelectMany(hold => hold.PackageNames);
+        string[] patterns = [.. task.Only, .. task.Exclusions, .. holds];
+        string[] names = [.. found.Held.Where(held => held.Reason is "excluded" && !IsCovered(held.Name)).Select(held => held.Name)];
+        return names is [] ? null : names;
+
+        // A name without an architecture means libc6:i386 too.
+        bool IsCovered(string name) => HoldChecks.Covers(patterns, name) || HoldChecks.Covers(patterns, name.Split(':')[0]);
+    }
+
+    // A person's check is there to find what the last one has not. Only our script can be given names, and a long list is cut to those
+    // of the last check.
+    private static bool AsksRepositories(PatchOrder order, ScriptReference script)
+    {
+        var isCheckOfPerson = order is { Mode: PatchMode.DryRun, Origin: OperationOrigin.Person };
+        return isCheckOfPerson && script.Signer is ScriptSigner.Catalogue && !JobExclusions.IsLong(order.Packages!);
     }
 }

@@ -181,6 +181,44 @@ public sealed class CtlCommandTests(SharedServer shared) : IDisposable
     }
 
     [Fact]
+    public async Task A_named_package_is_installed_though_no_check_has_listed_it_and_one_without_an_update_is_not_done()
+    {
+        var web = Some.Container();
+        await using var host = await HostPeer.Register(shared.Admin, Some.Cluster());
+        await host.ConnectWith(shared.Server.Url, web);
+
+        var install = Ctl("install", web.Name, "--only", "nginx", "--yes");
+        await host.Report(Some.Success(await host.NextJob()));
+        var installation = await host.NextJob();
+        Assert.Equal((PatchMode.Apply, "only::nginx"), (installation.Mode, Assert.Single(installation.Exclusions)));
+        await host.Report(Some.Success(installation));
+        var (code, said) = await install;
+        Assert.Equal(0, code);
+        Assert.Contains("not asked for: mysql-server", said, StringComparison.Ordinal);
+
+        install = Ctl("install", web.Name, "--only", "vim", "--yes");
+        const string Nothing = """
+            {"mode":"dry-run","packages":[],"kept_back":[],"held":[],"removed":[],"failed":[],"reboot_required":false,"warnings":[]}
+            """;
+        await host.Report(Some.Success(await host.NextJob()) with { StandardOutput = Nothing });
+        (code, said) = await install;
+        Assert.Equal(1, code);
+        Assert.Matches("(?s)not-pending.*The check has found no update of vim", said);
+    }
+
+    [Fact]
+    public async Task A_schedule_without_a_run_is_shown_and_only_a_program_that_wants_the_run_gets_a_failure()
+    {
+        var name = $"new{Some.Vmid()}";
+        await Ctl("schedule", "set", name, "--action", "patch-guests", "--when", "0 0 29 2 *", "--tag", name);
+        var (shown, json) = (await Ctl("schedule", "show", name), await Ctl("schedule", "show", name, "-o", "json"));
+        await Ctl("schedule", "delete", name, "--yes");
+
+        Assert.Contains($"{name} has no run yet.", shown.Said, StringComparison.Ordinal);
+        Assert.Equal((0, 1), (shown.Code, json.Code));
+    }
+
+    [Fact]
     public async Task A_host_is_approved_by_its_code_and_a_sign_in_never()
     {
         var (cluster, name) = (Some.Cluster(), "pve7");

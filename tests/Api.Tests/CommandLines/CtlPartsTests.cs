@@ -43,6 +43,22 @@ public sealed class CtlPartsTests
     }
 
     [Fact]
+    public void An_installation_names_the_machines_that_get_a_second_round_of_probes()
+    {
+        var watched = new TaskSeen(Read<TaskView>("""{"name":"shop","status":"succeeded","evidence":{"watched":["unit shop.service"]}}"""));
+        var other = new TaskSeen(Read<TaskView>("""{"name":"files","status":"succeeded","evidence":{}}"""));
+        Assert.StartsWith("A second round of probes follows the update of shop. ", TaskNotes.OfSecondRound([other, watched]));
+        Assert.Null(TaskNotes.OfSecondRound([other]));
+    }
+
+    [Fact]
+    public void Updates_that_were_not_asked_for_are_not_called_held()
+    {
+        var task = new TaskSeen(Read<TaskView>("""{"packages_held":["db","mc"],"packages_not_asked_for":["db"]}"""));
+        Assert.Equal("held: mc; not asked for: db", task.Others);
+    }
+
+    [Fact]
     public void A_task_says_how_its_commands_have_ended()
     {
         const string Row = """

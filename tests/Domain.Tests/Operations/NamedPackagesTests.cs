@@ -36,6 +36,41 @@ public sealed class NamedPackagesTests
         Assert.Equal("too-many-exclusions", (Order with { Packages = [name] }).Narrow("web", Pending(name), Script).Refusal?.Code);
     }
 
+    [Fact]
+    public void A_persons_check_asks_the_repositories_for_what_the_last_check_does_not_list()
+    {
+        var check = new PatchOrder(PatchMode.DryRun, [], "admin") { Packages = ["late"] };
+        Assert.Equal(["only::late"], JobExclusions.Of(check.Narrow("web", Pending("db"), Script).Value!));
+
+        Assert.Equal("not-pending", Refused(Order, Script));
+        Assert.Equal("not-pending", Refused(check with { Origin = OperationOrigin.Schedule }, Script));
+        Assert.Equal("not-pending", Refused(check with { Packages = Names(256) }, Script));
+        Assert.Equal("not-pending", Refused(check, Script with { Signer = ScriptSigner.Custom }));
+
+        static string? Refused(PatchOrder order, ScriptReference script) => order.Narrow("web", Pending("db"), script).Refusal?.Code;
+    }
+
+    [Fact]
+    public void An_update_that_was_only_not_named_is_told_from_one_that_is_held_or_skipped()
+    {
+        HeldPackage[] held =
+        [
+            new("db", "excluded"), new("mc", "excluded"), new("late", "excluded"), new("vim:i386", "excluded"), new("php", "held-before"),
+        ];
+        var task = Operation() with
+        {
+            Exclusions = ["mc"],
+            Only = ["tls", "late"],
+            Exceptions = [new("1", ["vim"], null)],
+            Findings = new(PatchMode.DryRun, [], [], held, [], [], false, [], null),
+        };
+
+        Assert.Equal(["db"], WantedUpdates.NotAskedFor(task));
+        Assert.Null(WantedUpdates.NotAskedFor(task with { Only = null }));
+        var pending = UpdateLedger.TakeList(new([], []), task, Noon).Pending;
+        Assert.Equal(["db"], pending.Where(update => update.Held is null).Select(update => update.Package));
+    }
+
     private static string[] Names(int count) => [.. Enumerable.Range(0, count).Select(number => $"lib{number}")];
 
     private static PendingUpdate[] Pending(params string[] names) =>
