@@ -107,7 +107,9 @@ public sealed class CloneTests : IClassFixture<CloneLab>
 
         await Refused("pct clone 7202 7213", "CT is locked (disk)");
         await Refused("pct destroy 7212", "CT is locked (create)");
-        await Must("pct unlock 7212; pct destroy 7212");
+        var set = await lab.Run("pve1", "pct unlock 7212; pct set 7212 --protection 0");
+        Assert.Equal((2, "missing 'rootfs' configuration\n"), (set.ExitCode, set.StandardError));
+        await Must($"grep -x 'protection: 0' {ConfFile(7212)}; pct destroy 7212");
         Assert.False(File.Exists(ConfFile(7212)));
     }
 
@@ -128,6 +130,14 @@ public sealed class CloneTests : IClassFixture<CloneLab>
         Assert.Equal((255, "startup for container '7203' failed\n"), (refused.ExitCode, refused.StandardError));
         Assert.Contains("unsupported debian version '13.1'", refused.StandardOutput, StringComparison.Ordinal);
         await Must($"{SetContainerVersion("6.0.10")}; pct start 7203");
+    }
+
+    [Fact]
+    public async Task A_new_container_has_other_minutes_in_its_cron_files_than_their_packages()
+    {
+        var seen = await Must("pct exec 7203 -- sh -c 'cd /etc/cron.d; stat -c %U:%a e2scrub_all; cut -d \" \" -f 1,2 e2scrub_all'");
+
+        Assert.Matches(@"^root:644\n(?!30 )\d+ 3\n(?!10 )\d+ 3\n$", seen);
     }
 
     private string SetContainerVersion(string version) =>

@@ -241,7 +241,10 @@ internal sealed class Pct(LabHost host)
                 }
             }
 
-            return host.Save(folder, vmid, conf, warnings);
+            // The change is written before LXC's own file is made from it, which needs the rootfs.
+            var saved = host.Save(folder, vmid, conf, warnings);
+            var lacksRoot = folder is Folder && conf["rootfs"] is null && host.IsQuorate;
+            return lacksRoot ? new Answer.Ends(2, "", $"{warnings}missing 'rootfs' configuration\n") : saved;
         }
     }
 

@@ -153,6 +153,7 @@ internal sealed class Containers(LabDirectory directory) : IGuests
             below = new DebianLayer(engine).Over(baseDirectory);
         }
 
+        if (isNew) { CronMinutes.Scatter($"{container}/upper", below.Split(':'), guest.IsPrivileged ? 0u : ShiftedLayers.FirstId); }
         if (guest.IsOnBridge) { File.WriteAllText($"{container}/{Bridge.Mark}", ""); }
         LabDirectory.Replace($"{container}/base", below);
     }
