@@ -191,16 +191,39 @@ internal sealed class CopyRemoval(GuestCopy copy)
     }
 
     // The original's hookscript would run at the stop of a copy that somebody has started before its isolation.
-    private async Task PrepareDestruction(string text)
+    private static string[] OptionsForDestruction(string text)
     {
         var present = CopyMark.Sections(text)[0];
         if (present.Any(line => line.StartsWith("hookscript:", StringComparison.Ordinal)))
         {
-            await copy.Guest.Run("set", "--protection", "0", "--delete", "hookscript");
+            return ["--protection", "0", "--delete", "hookscript"];
         }
-        else if (present.Any(line => line.StartsWith("protection:", StringComparison.Ordinal) && line is not "protection: 0"))
+
+        var isProtected = present.Any(line => line.StartsWith("protection:", StringComparison.Ordinal) && line is not "protection: 0");
+        return isProtected ? ["--protection", "0"] : [];
+    }
+
+    // For a half-made copy without its rootfs, pct set writes the change and then fails.
+    private async Task Set(string[] options)
+    {
+        try
         {
-            await copy.Guest.Run("set", "--protection", "0");
+            await copy.Guest.Run("set", options);
+        }
+        catch (StepException)
+        {
+            if (await copy.Read() is not { } text || OptionsForDestruction(text) is not [])
+            {
+                throw;
+            }
+        }
+    }
+
+    private async Task PrepareDestruction(string text)
+    {
+        if (OptionsForDestruction(text) is [_, ..] options)
+        {
+            await Set(options);
         }
 
         try

@@ -30,6 +30,7 @@ public sealed class CopyMarkTests : IDisposable
             case $1 in
               unlock) sed -i /^lock:/d $conf ;;
               stop) sed -i "\|/$2/command|d" $root/proc/net/unix; echo "CT $2 not running" >&2; exit 255 ;;
+              set) [ -e $root/refuses ] || sed -i '/^protection:/s/1/0/; /^hookscript:/d' $conf; grep -q ^rootfs: $conf ;;
               destroy) rm $conf ;;
               delsnapshot) sed -i "/^\[$3\]/,\$d" $conf ;;
             esac
@@ -97,6 +98,23 @@ public sealed class CopyMarkTests : IDisposable
                 $"delsnapshot 100 {Mark.Snapshot}",
             ],
             host.Calls);
+    }
+
+    [Theory]
+    [InlineData("protection: 1", true)]
+    [InlineData("hookscript: local:snippets/x", true)]
+    [InlineData("hookscript: local:snippets/x", false)]
+    public async Task A_copy_without_rootfs_is_destroyed_if_the_failed_command_has_written_its_change(string line, bool isWritten)
+    {
+        host.Container($"lock: disk\n{Snapshot}");
+        host.Files.Container(101, $"#{Mark.Description}\nlock: create\n{line}\n");
+        if (!isWritten)
+        {
+            host.Files.Write("refuses", string.Empty);
+        }
+
+        Assert.Equal(isWritten, await Sweep());
+        Assert.Equal(isWritten, host.Calls.Contains("destroy 101"));
     }
 
     [Fact]
