@@ -24,6 +24,9 @@ internal static class ProbeScript
     /// <summary>The probes that a guest routes. Each is there only while its forwarding is on.</summary>
     public const string Forwarding = "IPv4 forwarding", Forwarding6 = "IPv6 forwarding";
 
+    /// <summary>The script for a guest whose links are down. A question to its name server would only wait for the timeout.</summary>
+    public const string WithoutNetwork = "has_no_network=1\n" + Text;
+
     // It prints a line for each probe: its name and, after a tab, its problem. A line that begins with @ has facts, which GuestLook reads.
     // Left out is what comes and goes by itself: units of one connection, of a login or of one command, and ports of the usual ephemeral
     // range, of DHCP clients and of forwarded displays. The arguments are the configured commands.
@@ -55,6 +58,7 @@ internal static class ProbeScript
         ! grep -qx '[1-9]' /proc/sys/net/ipv6/conf/all/forwarding || echo 'IPv6 forwarding'
         name=$(grep -rhE '^[^#]*https?://' /etc/apt/sources.list* /etc/yum.repos.d /etc/zypp/repos.d /etc/pacman.d/mirrorlist \
             /etc/apk/repositories | sed -n 's|.*://\([^/@]*@\)\{0,1\}\([A-Za-z][A-Za-z0-9.-]*\).*|\2|p' | head -n 1)
+        [ -z "$has_no_network" ] || name=
         [ -z "$name" ] || printf '@dns\t%s\t%s\t%s\n' "$(timeout 5 getent hosts "$name" >/dev/null || echo "$name is not resolved")" \
             "$(grep -hE '^(nameserver|hosts:)' /etc/resolv.conf /etc/nsswitch.conf | sort | md5sum | cut -c 1-8)" \
             "$(awk '$1 == "nameserver" { print $2; exit }' /etc/resolv.conf)"

@@ -20,6 +20,9 @@ internal sealed class Prober(Host host, PveGuest? guest, ProtectionOrder order, 
     private readonly IReadOnlyList<Probe> configured = order.Policy.Probes ?? [];
     private readonly GuestChannel? channel = guest is null ? null : new(host, guest.Vmid, clock);
 
+    /// <summary>True for the copy of a rehearsal.</summary>
+    public bool HasNoNetwork { get; init; }
+
     // A VM that another's backup has frozen has had no time to become well.
     private TimeSpan Frozen => channel?.Frozen ?? TimeSpan.Zero;
 
@@ -167,7 +170,8 @@ internal sealed class Prober(Host host, PveGuest? guest, ProtectionOrder order, 
     {
         Probe[] commands = [.. configured.Where(probe => probe.Command is not null)];
         var seconds = 130 + (11 * commands.Length);
-        string[] script = ["sh", "-c", ProbeScript.Text, "probes", .. commands.Select(probe => probe.Command!)];
+        var text = HasNoNetwork ? ProbeScript.WithoutNetwork : ProbeScript.Text;
+        string[] script = ["sh", "-c", text, "probes", .. commands.Select(probe => probe.Command!)];
         return GuestLook.Parse(await RunInside(type, script, seconds), commands);
     }
 

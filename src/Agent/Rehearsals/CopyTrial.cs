@@ -19,7 +19,7 @@ internal sealed class CopyTrial(GuestCopy copy, PatchGuest job, JournalEntry ent
     /// <param name="wanted">Ends the probes.</param>
     public async Task<(Cause? Failure, RehearsalReport Report, string? Warning)> Run(CancellationToken wanted)
     {
-        var prober = new Prober(node.Host, copy.Guest, order, node.Clock, wanted);
+        var prober = new Prober(node.Host, copy.Guest, order, node.Clock, wanted) { HasNoNetwork = true };
         reporter.Begin(RehearsalSteps.Start);
         var original = (await steps.Once("original", () => LookAtOriginal(wanted))).Before!;
         var before = (await steps.Once("before", () => StartAndLook(prober, original))).Before!;

@@ -11,6 +11,7 @@ public sealed class RehearsalTests(RehearsalLab lab) : IClassFixture<RehearsalLa
     public async Task Packages_are_installed_on_a_copy_that_is_not_heard_and_then_gone()
     {
         await lab.Begin();
+        await lab.Pct("exec", $"{Original}", "--", "sh", "-c", NoteQuestions);
         var job = lab.Job() with { Source = null, HasStages = false, Script = lab.RealScript("apt-update.sh") };
 
         await lab.SendUntil(job, $"{Copy}-stop");
@@ -19,6 +20,8 @@ public sealed class RehearsalTests(RehearsalLab lab) : IClassFixture<RehearsalLa
         await lab.Pct("exec", $"{Original}", "--", "perl", "-MIO::Socket::INET", "-e", Shout);
         await lab.Pct("exec", $"{Copy}", "--", "perl", "-MIO::Socket::INET", "-e", Shout);
         Assert.DoesNotContain("nanny-copy", lab.Conf);
+        Assert.Contains("asked-dns", await lab.Pct("exec", $"{Original}", "--", "ls", "/"));
+        Assert.DoesNotContain("asked-dns", await lab.Pct("exec", $"{Copy}", "--", "ls", "/"));
         lab.Release();
         var end = await lab.End(job);
 
@@ -176,6 +179,13 @@ public sealed class RehearsalTests(RehearsalLab lab) : IClassFixture<RehearsalLa
         await lab.Pct("destroy", $"{Copy}");
         await lab.AssertNothingStays();
     }
+
+    // The probes take the name to resolve from apt's sources. apt does not read a file with this ending.
+    private const string NoteQuestions = """
+        echo 'deb http://deb.example.org/debian trixie main' >/etc/apt/sources.list.old
+        printf '#!/bin/sh\n[ "$1" = hosts ] || exec /usr/bin/getent "$@"\ntouch /asked-dns\n' >/usr/local/bin/getent
+        chmod +x /usr/local/bin/getent
+        """;
 
     // To the bridge's own address.
     private const string Shout = "IO::Socket::INET->new(PeerAddr => q(10.99.255.254:80), Timeout => 0.2)";
