@@ -76,6 +76,7 @@ has_failed_before() {
 # it asks whether it may begin: until then a request to stop is followed at once.
 apply_plan() {
     note_programs
+    note_cron_files
     if [ -n "${has_kept:-}" ]; then
         find_archives
         lend_kept "$archives"
@@ -250,6 +251,36 @@ what_takes_room() {
 # dpkg and ucf know their configuration files, so no directory is searched. A file that a person has removed, or has made the same as the
 # new version, needs nobody.
 find_new_configs() {
+    list_new_configs | while IFS= read -r new_config; do
+        has_only_other_minutes "${new_config%.dpkg-dist}" || printf '%s\n' "$new_config"
+    done
+}
+
+# "pct create" gives random minutes to root's lines in these files, so dpkg takes them for changed. Such a file is known by its sum: with
+# the minutes of the new version it is that version, or one that a package had before.
+has_only_other_minutes() {
+    case $1 in /etc/crontab | /etc/cron.d/*) ;; *) return 1 ;; esac
+    { [ -f "$1.dpkg-dist" ] && is_container; } || return 1
+    cron_sum=$(LC_ALL=C awk '
+        { is_of_root = /^[0-9]+[ \t]/ && $6 == "root" && NF > 6 }
+        FILENAME == ARGV[1] { if (is_of_root) minutes[++known] = $1; next }
+        is_of_root && ++met <= known { sub(/^[0-9]+/, minutes[met]) }
+        { print }' "$1.dpkg-dist" "$1" | md5sum)
+    [ "$cron_sum" = "$(md5sum <"$1.dpkg-dist")" ] || grep -qxF "${cron_sum%% *} $1" "$cron_sums"
+}
+
+# Keeps dpkg's sums of the cron files that differ from their packages'. dpkg forgets each when it installs a new version.
+note_cron_files() {
+    is_container 2>/dev/null || return 0
+    awk '/^ \/etc\/(crontab|cron[.]d\/[^ ]+) [0-9a-f]+$/ { print $2, $1 }' /var/lib/dpkg/status | while read -r cron_sum cron_file; do
+        [ -f "$cron_file" ] && [ "$(md5sum <"$cron_file")" != "$cron_sum  -" ] || continue
+        grep -qxF "$cron_sum $cron_file" "$cron_sums" || { mkdir -p "${cron_sums%/*}" && echo "$cron_sum $cron_file" >>"$cron_sums"; }
+    done 2>/dev/null || :
+}
+
+cron_sums=/var/lib/nanny-patch/cron-sums
+
+list_new_configs() {
     LC_ALL=C awk '
         function text_of(file,   line, text, result) {
             while ((result = (getline line <file)) > 0) text = text line "\n"

@@ -10,6 +10,7 @@ main() {
     wait_for_dpkg
     look_before
     refuse_unfinished_upgrade
+    forget_release_download
     need_whole_database
     wished=0
     [ ! -s "$work/patterns" ] || wished=$(wc -l <"$work/patterns")
@@ -71,8 +72,17 @@ refuse_unfinished_upgrade() {
     is_upgraded_by_hand || fail release-mismatch "The upgrade to Debian $next_release is not finished. Nothing was installed.\
  Run the release upgrade again, or roll the container back. If you have repaired it by hand, remove $unfinished_upgrade."
     [ "$mode" = apply ] || return 0
-    rm -f "$unfinished_upgrade/step" "$release_cache/ready"
-    rm -rf "$unfinished_upgrade" "$release_cache"
+    rm -f "$unfinished_upgrade/step"
+    rm -rf "$unfinished_upgrade"
+}
+
+# The snapshot of a release upgrade has its download, so each rollback brings that back. An upgrade or rehearsal is one task, and no other
+# runs in its container meanwhile: outside of it, only an unfinished upgrade needs the download.
+forget_release_download() {
+    [ -d "$release_cache" ] && [ ! -e "$unfinished_upgrade/step" ] || return 0
+    rm -f "$release_cache/ready" # first: what a kill leaves must not pass for a download
+    rm -rf "$release_cache"
+    rmdir "${release_cache%/*}" 2>/dev/null || :
 }
 
 # Whether the system has the new release, dpkg has finished, and no package of the upgrade's plan has its old version without a hold.

@@ -23,6 +23,7 @@ install_upgrade() {
     progress "$download_end" 'Changing the sources'
     go_on
     sources_are_as_planned || fail plan-changed "apt's sources or pins have changed since the download. Nothing was done."
+    note_cron_files
     stop_mariadb
     begin_upgrade
     switch_sources

@@ -52,6 +52,21 @@ public sealed class AptLeftoverTests
     }
 
     [Fact]
+    public async Task A_cron_file_whose_only_change_is_its_minutes_is_not_listed_in_a_container()
+    {
+        await using var machine = await DebianMachine.Start();
+        var jobs = new Package("jobs", "1.0") { Configuration = "30 3 * * 0 root old\n", ConfigurationPath = "/etc/cron.d/jobs" };
+        await machine.Install(jobs);
+        await machine.Publish(jobs with { Version = "2.0", Configuration = "30 3 * * 0 root new\n" });
+        machine.Write("/etc/cron.d/jobs", "7 3 * * 0 root old\n");
+
+        Assert.Empty((await machine.Patch()).Succeeded().NewConfigFiles ?? []);
+
+        machine.Write("/etc/cron.d/jobs", "7 4 * * 0 root old\n");
+        Assert.Equal(["/etc/cron.d/jobs.dpkg-dist"], (await machine.Patch("--dry-run")).Succeeded().NewConfigFiles);
+    }
+
+    [Fact]
     public async Task New_versions_of_changed_configuration_files_are_listed_until_somebody_has_seen_to_them()
     {
         await using var machine = await DebianMachine.Start();

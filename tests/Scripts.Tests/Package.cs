@@ -17,6 +17,9 @@ internal sealed record Package(string Name, string Version)
     /// <summary>The content of its configuration file <c>/etc/NAME.conf</c>; null when it has none.</summary>
     public string? Configuration { get; init; }
 
+    /// <summary>The path of that file, if it is another.</summary>
+    public string? ConfigurationPath { get; init; }
+
     /// <summary>The path of a file that any other package may have, too, such as <c>/usr/share/app/ca.qm</c>; null when it has none.</summary>
     public string? Ships { get; init; }
 
@@ -43,9 +46,10 @@ internal sealed record Package(string Name, string Version)
             File.WriteAllText($"{tree}/usr/share/{Name}/version.{Architecture}", Version);
             if (Configuration is not null)
             {
-                Directory.CreateDirectory($"{tree}/etc");
-                File.WriteAllText($"{tree}/etc/{Name}.conf", Configuration);
-                File.WriteAllText($"{tree}/DEBIAN/conffiles", $"/etc/{Name}.conf\n");
+                var path = ConfigurationPath ?? $"/etc/{Name}.conf";
+                Directory.CreateDirectory(Path.GetDirectoryName(tree + path)!);
+                File.WriteAllText(tree + path, Configuration);
+                File.WriteAllText($"{tree}/DEBIAN/conffiles", $"{path}\n");
             }
 
             if (Ships is not null)

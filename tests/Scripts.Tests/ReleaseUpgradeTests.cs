@@ -67,6 +67,46 @@ public sealed class ReleaseUpgradeTests
         await AssertFinished(machine);
     }
 
+    [Fact]
+    [Trait(TestSize.Trait, TestSize.Long)]
+    public async Task The_next_check_removes_the_download_that_a_rollback_has_brought_back()
+    {
+        await using var machine = await Start();
+        await machine.Publish("debian", "Debian", "bookworm", new Package("unused", "1"));
+        (await machine.Run("NANNY_STAGE=fetch")).Succeeded(); // the snapshot is made now
+        Assert.NotEmpty(await machine.Debian.Succeed($"ls {ReleaseMachine.Download}/archives"));
+
+        (await machine.Debian.Patch("--dry-run")).Succeeded();
+
+        Assert.Equal("", await machine.Debian.Succeed("find /var/cache -name '*nanny*'"));
+    }
+
+    [Fact]
+    [Trait(TestSize.Trait, TestSize.Long)]
+    public async Task Cron_files_with_the_random_minutes_of_pct_create_are_not_called_changed()
+    {
+        const string Old = "PATH=/bin\n17 *\t* * *\troot\thourly\n25 6\t* * *\troot\tdaily\n";
+        const string Scattered = "PATH=/bin\n40 *\t* * *\troot\thourly\n3 6\t* * *\troot\tdaily\n";
+        await using var machine = await ReleaseMachine.Start(Jobs("1", Old), Jobs("2", Old.Replace("/bin", "/usr/bin")));
+        machine.Debian.Write("/etc/crontab", Scattered);
+        machine.Debian.Write("/etc/cron.d/edited", Scattered.Replace("3 6", "3 7"));
+        machine.Debian.Write("/etc/other.conf", Scattered);
+        string[] changed = ["/etc/cron.d/edited.dpkg-dist", "/etc/other.conf.dpkg-dist"];
+
+        Assert.Equal(changed, (await machine.Run()).Succeeded().NewConfigFiles.Order());
+        Assert.Equal(changed, (await machine.Debian.Patch("--dry-run")).Succeeded().NewConfigFiles.Order());
+
+        machine.Debian.Write("/etc/crontab", Scattered + "0 4 * * * root mine\n");
+        Assert.Contains("/etc/crontab.dpkg-dist", (await machine.Debian.Patch("--dry-run")).Succeeded().NewConfigFiles);
+
+        static Package[] Jobs(string version, string text) =>
+        [
+            new("edited", version) { Configuration = text, ConfigurationPath = "/etc/cron.d/edited" },
+            new("other", version) { Configuration = text },
+            new("untouched", version) { Configuration = text, ConfigurationPath = "/etc/crontab" },
+        ];
+    }
+
     [Theory]
     [Trait(TestSize.Trait, TestSize.Long)]
     [InlineData("echo '# a note' >>/etc/apt/sources.list")]
@@ -177,6 +217,7 @@ public sealed class ReleaseUpgradeTests
         var message = (await machine.Debian.Patch()).Failed("release-mismatch").Error!.Message;
         Assert.True(FailureAdvice.HasOwnCure("release-mismatch", message), message);
         Assert.Equal("1 installed", await machine.Debian.Version("web"));
+        Assert.NotEmpty(await machine.Debian.Succeed($"ls {ReleaseMachine.Download}/archives"));
 
         await machine.Debian.Succeed("apt-get -y -o Dpkg::Options::=--force-confold dist-upgrade");
         (await machine.Debian.Patch()).Succeeded();

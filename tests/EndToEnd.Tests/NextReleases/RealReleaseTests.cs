@@ -50,6 +50,7 @@ public sealed class RealReleaseTests(ITestOutputHelper output) : IAsyncLifetime
 
         var rehearsal = await Timed("rehearsal", old.Ends(old.Rehearse(), null));
         Assert.Contains("PostgreSQL", $"{rehearsal["release"]!["obstacles"]}");
+        Assert.DoesNotContain("/etc/cron", $"{rehearsal["rehearsal"]!["new_config_files"]}");
         Assert.Equal("12 bookworm", await old.Release());
         Assert.Empty(old.Leftovers());
         await old.WasHeardAndNoCopy();
