@@ -178,6 +178,25 @@ public sealed class ReleaseUpgradePageTests
         Assert.Empty(staged.Tab.Complaints);
     }
 
+    [Fact]
+    [Long]
+    public async Task The_rehearsal_of_a_container_under_HA_asks_for_the_pause()
+    {
+        await using var staged = await StagedServer.Start();
+        var web = PlayedUpgrades.Container("web") with { HaManaged = true };
+        await using var host = await Connect(staged, web);
+        var page = staged.Tab.Page;
+        await staged.Tab.Visit($"/release-upgrades/{Some.GuestId(host, web)}");
+
+        await Click(page, "Try it on a copy");
+        await Expect(page.GetByText("HA manages web.")).ToBeVisibleAsync();
+        Assert.True(host.HasNoJob());
+        await Click(page, "Pause HA and try it");
+
+        Assert.True(await host.NextJob() is { Rehearse: true, PauseHa: true, IsOfRelease: true });
+        Assert.Empty(staged.Tab.Complaints);
+    }
+
     private static async Task<HostPeer> Connect(StagedServer staged, params GuestSeen[] guests)
     {
         var host = await HostPeer.Register(staged.Admin, Some.Cluster(), "pve1", "home");

@@ -122,6 +122,12 @@ public sealed class GoldenTests
             Source = "release",
             Rehearse = true,
         }),
+        ["job.patch-guest.pause-ha.json"] = (typeof(Job), new PatchGuest(Id, 14400, new(100), PatchMode.DryRun, [], Script)
+        {
+            Source = "release",
+            Rehearse = true,
+            PauseHa = true,
+        }),
         ["job.patch-guest.release-plan.json"] = (typeof(Job), new PatchGuest(Id, 3600, new(100), PatchMode.DryRun, [], Script)
         {
             Source = "release",

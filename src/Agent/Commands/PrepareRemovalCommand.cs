@@ -101,6 +101,12 @@ internal static class PrepareRemovalCommand
                 terminal.Output.WriteLine($"  pct delsnapshot {mark.Original} {mark.Snapshot}");
             }
         }
+
+        foreach (var pause in HaPause.All(node))
+        {
+            terminal.Output.WriteLine($"A rehearsal has paused HA for guest {pause.Guest.Vmid}. Check its lock, and end the pause:");
+            terminal.Output.WriteLine($"  {pause.Cure}");
+        }
     }
 
     // Without quorum, the other hosts would leave the mail about a dead server to this one.

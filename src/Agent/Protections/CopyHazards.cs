@@ -6,12 +6,14 @@ namespace NannyOrleans.Agent.Protections;
 internal static class CopyHazards
 {
     /// <summary>Says why no copy may be made; null when the cluster has nothing against it.</summary>
-    public static async Task<Obstacle?> Find(PveGuest original)
+    /// <param name="original">The container.</param>
+    /// <param name="mayPauseHa">See <see cref="PatchGuest.PauseHa"/>.</param>
+    public static async Task<Obstacle?> Find(PveGuest original, bool mayPauseHa = false)
     {
         var node = original.Node;
         var conf = (await original.Read()).Conf;
         var isLinked = CopyRules.IsLinked(conf, await node.Storages());
-        return CopyRules.OfHa(original.Vmid, (await original.Placement()).HaAsked, isLinked)
+        return CopyRules.OfHa((await original.Placement()).HaAsked, isLinked, mayPauseHa)
             ?? CopyRules.OfSdn(conf, await node.Text("/etc/pve/sdn/vnets.cfg"), await node.Text("/etc/pve/sdn/zones.cfg"));
     }
 }

@@ -1,5 +1,4 @@
 using NannyOrleans.Agent.Proxmox;
-using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
 
@@ -42,22 +41,33 @@ internal static class CopyRules
         conf.Disks.All(disk => GuestSnapshots.TypeOf(disk, storages) is "lvmthin");
 
     /// <summary>
-    /// Refuses a full clone of a container that HA manages. The original has the lock <c>disk</c> all that time, and HA does not remove
-    /// that lock when it recovers a guest of a failed host.
+    /// Refuses a full clone of a container that HA manages, unless HA may be paused for it. The original has the lock <c>disk</c> all that
+    /// time, and HA does not remove that lock when it recovers a guest of a failed host.
     /// </summary>
-    /// <param name="vmid">The container.</param>
     /// <param name="haAsked">The state that HA is asked to have it in; null when it is none of its resources.</param>
     /// <param name="isLinked">See <see cref="IsLinked"/>.</param>
-    public static Obstacle? OfHa(Vmid vmid, string? haAsked, bool isLinked)
+    /// <param name="mayPause">See <see cref="PatchGuest.PauseHa"/>.</param>
+    public static Obstacle? OfHa(string? haAsked, bool isLinked, bool mayPause)
     {
         if (isLinked || haAsked is null or "ignored")
         {
             return null;
         }
 
+        if (haAsked is not "started")
+        {
+            return No($"HA is asked to have the container {haAsked}", $"Start it through HA. {WithoutRehearsal}");
+        }
+
+        if (mayPause)
+        {
+            return null;
+        }
+
         return No(
             "HA manages the container, and could not start it on another host if this one fails during the copying",
-            $"If you accept that, run: ha-manager set ct:{vmid} --state ignored. Set the state back afterwards. {WithoutRehearsal}");
+            "If you accept that, let the rehearsal pause HA for that time. The dashboard asks for it. "
+            + $"In nannyctl add --pause-ha, and in the API pause_ha. {WithoutRehearsal}");
     }
 
     /// <summary>

@@ -41,7 +41,7 @@ internal static class ReleaseObstacles
     }
 
     /// <summary>Lists the obstacles of a plan or a rehearsal: also what the cluster has against a copy.</summary>
-    public static async Task<Obstacle[]> FindForPlan(PveGuest guest, Protection? policy)
+    public static async Task<Obstacle[]> FindForPlan(PveGuest guest, Protection? policy, bool mayPauseHa = false)
     {
         var found = await Find(guest, policy);
         if (found.Any(obstacle => obstacle.Code is Obstacle.NoCopy or JobCode.StateUnknown))
@@ -51,7 +51,7 @@ internal static class ReleaseObstacles
 
         try
         {
-            var hazard = await CopyHazards.Find(guest);
+            var hazard = await CopyHazards.Find(guest, mayPauseHa);
             return hazard is null ? found : [.. found, hazard];
         }
         catch (Exception e) when (e is StepException or UnreadableException)

@@ -78,6 +78,13 @@ internal static class RunningTasks
             ? new GuestTask(vmid, PlainText.Of(type, 40), PlainText.Of(user, 100), DateTimeOffset.FromUnixTimeSeconds(seconds))
             : null).OfType<GuestTask>();
 
+    /// <summary>Whether a stop of all guests has begun since a time, as at the host's shutdown.</summary>
+    public static bool HasStoppedAll(Host host, DateTimeOffset since) =>
+        (HaFiles.Text(host, "/var/log/pve/tasks/active") ?? string.Empty).Split('\n').Any(line =>
+            line.Split(':', 9) is ["UPID", _, _, _, var time, "stopall", ..]
+            && uint.TryParse(time, NumberStyles.HexNumber, CultureInfo.InvariantCulture, out var seconds)
+            && seconds >= since.ToUnixTimeSeconds());
+
     /// <summary>
     /// The guests that are being replicated, by pvesr's own state (<c>/var/lib/pve-manager/pve-replication-state.json</c>): vmid, target, and in it
     /// the process while there is one. An empty file, which a power loss leaves, is no state.

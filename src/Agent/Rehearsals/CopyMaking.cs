@@ -12,6 +12,7 @@ namespace NannyOrleans.Agent.Rehearsals;
 internal sealed class CopyMaking(PveGuest original, PatchGuest job, JobSteps steps, StorageRoom room, JobProgress progress)
 {
     private const int MostNumbers = 3;
+    private const string HaStep = "ha-pause";
 
     // Arguments: the container's file, and the snapshot's name. The new file replaces the old one at once, as in Proxmox VE.
     private const string DropOnBoot = """
@@ -30,6 +31,9 @@ internal sealed class CopyMaking(PveGuest original, PatchGuest job, JobSteps ste
 
     private readonly PveNode node = original.Node;
     private readonly OwnersBackups owners = new(original);
+
+    /// <summary>Whether HA was asked to ignore the original.</summary>
+    public bool HasPausedHa => steps.HasBegun(HaStep);
 
     /// <summary>The copy with the number that was chosen last; null while none was.</summary>
     public async Task<GuestCopy?> Chosen()
@@ -50,6 +54,15 @@ internal sealed class CopyMaking(PveGuest original, PatchGuest job, JobSteps ste
     {
         await steps.Once("snapshot-made", Snapshot);
         await steps.Once("clone-made", Clone);
+        try
+        {
+            await ResumeHa();
+        }
+        catch (StepException)
+        {
+            // The cleanup tries again, and says so then.
+        }
+
         var copy = (await Chosen())!;
         await steps.Once("isolated", async () =>
         {
@@ -57,6 +70,14 @@ internal sealed class CopyMaking(PveGuest original, PatchGuest job, JobSteps ste
             return string.Empty;
         });
         return copy;
+    }
+
+    /// <summary>Gives the original back to HA, if it was taken from there.</summary>
+    public async Task ResumeHa()
+    {
+        // The command of an earlier agent may not have set the state yet.
+        await steps.Command(HaStep, _ => Task.FromResult<string[]?>(null));
+        await new HaPause(original, job.Id).End();
     }
 
     private async Task<GuestCopy> Choose(int attempt)
@@ -150,7 +171,7 @@ internal sealed class CopyMaking(PveGuest original, PatchGuest job, JobSteps ste
         }
 
         var text = await copy.FileOf(original.Vmid) ?? string.Empty;
-        var obstacle = CopyRules.WhyNot(text, storages, figures, AvailableMemory()) ?? await CopyHazards.Find(original);
+        var obstacle = CopyRules.WhyNot(text, storages, figures, AvailableMemory()) ?? await CopyHazards.Find(original, job.PauseHa);
         if (obstacle is not null)
         {
             throw new NoCopyException(obstacle);
@@ -219,10 +240,30 @@ internal sealed class CopyMaking(PveGuest original, PatchGuest job, JobSteps ste
 
         await KeepFromStartingWithHost(copy);
         await ThrowIfBackupIsNear(OwnersBackups.Margin);
+        var isLinked = CopyRules.IsLinked((await original.Read()).Conf, await node.Storages());
+        if (!isLinked)
+        {
+            await KeepFromHa();
+            progress.Cancelled.ThrowIfCancellationRequested();
+        }
+
         DurableFile.Write(copy.Proof, []);
-        var full = CopyRules.IsLinked((await original.Read()).Conf, await node.Storages()) ? "0" : "1";
-        string[] options = ["--snapname", mark.Snapshot, "--full", full, "--description", mark.Description];
+        string[] options = ["--snapname", mark.Snapshot, "--full", isLinked ? "0" : "1", "--description", mark.Description];
         return await original.Command("clone", [$"{mark.Copy}", .. options]);
+    }
+
+    // As late as possible: HA removes the lock of a snapshot by itself. Its manager reads the state before each act.
+    private async Task KeepFromHa()
+    {
+        if (job.PauseHa && await steps.Command(HaStep, _ => new HaPause(original, job.Id).Prepare()) is { } problem)
+        {
+            throw new StepException($"HA cannot be paused: {problem}");
+        }
+
+        if ((await original.Placement()).HaAsked is not (null or "ignored"))
+        {
+            throw new StepException("the container's state in HA was changed during the rehearsal. Try again");
+        }
     }
 
     // A clone has the settings of its snapshot, and pct clone takes no others. With onboot, a power cut before the isolation would start

@@ -9,8 +9,8 @@ using NannyOrleans.Protocol.Jobs;
 namespace NannyOrleans.Agent.Rehearsals;
 
 /// <summary>
-/// Removes the copies, locks and snapshots of rehearsals that no job looks after any more, with or without a server. Its first round is
-/// at the agent's start.
+/// Removes the copies, locks and snapshots of rehearsals that no job looks after any more, and ends their pauses of HA, with or without a
+/// server. Its first round is at the agent's start.
 /// </summary>
 internal sealed partial class CopySweep(PveNode node, JobJournal journal, JobRuntime jobs, ILogger logger)
 {
@@ -59,7 +59,7 @@ internal sealed partial class CopySweep(PveNode node, JobJournal journal, JobRun
         var isClean = await Try(async () => left = await Left());
         if (left is [])
         {
-            return isClean;
+            return await ResumeHa() && isClean;
         }
 
         foreach (var mark in left)
@@ -68,6 +68,7 @@ internal sealed partial class CopySweep(PveNode node, JobJournal journal, JobRun
             var removal = new CopyRemoval(new(node, mark));
             var isRemoved = await Try(() => removal.Destroy());
             await Try(removal.Unlock);
+            await ResumeHa();
             if (isRemoved)
             {
                 LogRemoved(mark.Original, mark.Job);
@@ -76,13 +77,33 @@ internal sealed partial class CopySweep(PveNode node, JobJournal journal, JobRun
             await jobs.WhenIdle(mark.Original, () => Try(removal.RemoveSnapshot));
         }
 
-        return await Try(async () => left = await Left()) && left is [];
+        return await ResumeHa() && await Try(async () => left = await Left()) && left is [];
     }
+
+    // True when no pause is left. Not during a job: a rollback takes the state ignored for the owner's, and relies on it.
+    private async Task<bool> ResumeHa()
+    {
+        List<HaPause> left = [];
+        var isKnown = await Try(async () =>
+        {
+            foreach (var pause in LeftPauses())
+            {
+                await jobs.WhenIdle(pause.Guest.Vmid, () => Try(pause.End));
+            }
+
+            left = LeftPauses();
+        });
+        return isKnown && left is [];
+    }
+
+    private List<HaPause> LeftPauses() => HaPause.All(node).FindAll(pause => HasEnded(pause.Job));
+
+    private bool HasEnded(JobId job) => journal.Find(job)?.Outcome is not (JobOutcome.Accepted or JobOutcome.Running);
 
     private async Task<List<CopyMark>> Left()
     {
         var marks = await node.Read(() => Marks(node));
-        return marks.FindAll(mark => journal.Find(mark.Job)?.Outcome is not (JobOutcome.Accepted or JobOutcome.Running));
+        return marks.FindAll(mark => HasEnded(mark.Job));
     }
 
     private async Task<bool> Try(Func<Task> work)

@@ -56,7 +56,6 @@ internal sealed class Rehearsal(RehearsalHandler handler, PatchGuest job, Journa
         JobEnd end;
         try
         {
-            reporter.Begin(RehearsalSteps.Download);
             obstacles = JsonSerializer.Deserialize(await steps.Once("obstacles", Check), AgentJson.Default.ObstacleArray)!;
             end = await Plan(runs, obstacles) ?? await TryOnCopy(runs);
         }
@@ -82,15 +81,21 @@ internal sealed class Rehearsal(RehearsalHandler handler, PatchGuest job, Journa
     // Of all that stands in the way of a release, only the lack of a copy is about an update of packages.
     private async Task<string> Check()
     {
-        var all = await ReleaseObstacles.FindForPlan(original, job.UpgradeProtection);
+        var all = await ReleaseObstacles.FindForPlan(original, job.UpgradeProtection, job.PauseHa);
         var counted = Array.FindAll(all, obstacle => job.IsOfRelease || obstacle.Code is Obstacle.NoCopy);
         return JsonSerializer.Serialize(counted, AgentJson.Default.ObstacleArray);
     }
 
-    // Null when a copy is to be made. Where the host is against one, the plan is made without its download.
+    // Null when a copy is to be made. Where the host blocks the upgrade, the plan is made without its download, to name all obstacles.
     private async Task<JobEnd?> Plan(UpdateRuns runs, IReadOnlyList<Obstacle> obstacles)
     {
-        var fetches = !obstacles.Any(obstacle => obstacle.Blocks || obstacle.Code is Obstacle.NoCopy);
+        if (RehearsalPlan.RefusalOfHost(obstacles) is { } ofHost)
+        {
+            return EndOf(ofHost);
+        }
+
+        reporter.Begin(RehearsalSteps.Download);
+        var fetches = !obstacles.Any(obstacle => obstacle.Blocks);
         if (fetches)
         {
             await steps.Once("downloads", string.Empty);
@@ -129,6 +134,11 @@ internal sealed class Rehearsal(RehearsalHandler handler, PatchGuest job, Journa
         }
 
         var copy = await Making.Run();
+        if (Making.HasPausedHa)
+        {
+            runs.Log.Heading(RehearsalSteps.Copy);
+            runs.Log.Add($"Container {original.Vmid}: HA was paused for the copying\n");
+        }
 
         // Both are tried again at the end.
         await Attempt(new CopyRemoval(copy).RemoveSnapshot);
@@ -165,8 +175,12 @@ internal sealed class Rehearsal(RehearsalHandler handler, PatchGuest job, Journa
         {
             reporter.Begin(RehearsalSteps.Remove);
             var removal = new CopyRemoval(copy);
+
+            // HA waits for the copy's removal only where the original is still locked.
+            await Attempt(Making.ResumeHa);
             problems.Add(await Attempt(() => Destroy(copy, removal)));
             problems.Add(await Attempt(removal.Unlock));
+            problems.Add(await Attempt(Making.ResumeHa));
             problems.Add(await Attempt(removal.RemoveSnapshot));
         }
 

@@ -26,6 +26,23 @@ internal sealed record RehearsalPlan(int Changes, bool IsFetched, string? Blocke
         }
     }
 
+    /// <summary>Refuses a rehearsal before its plan, where the host's files are against a copy; null where they are not.</summary>
+    public static Cause? RefusalOfHost(IReadOnlyList<Obstacle> obstacles)
+    {
+        if (obstacles.FirstOrDefault(obstacle => obstacle.Code is Obstacle.NoCopy) is not { } noCopy)
+        {
+            return null;
+        }
+
+        // The advice to go on without a rehearsal would be wrong.
+        if (obstacles.FirstOrDefault(obstacle => obstacle.Blocks) is { } blocking)
+        {
+            return new(JobCode.UpgradeBlocked, blocking.Message);
+        }
+
+        return NoCopy(noCopy);
+    }
+
     /// <summary>Says why no copy is made after a dry run that has succeeded; null when one is made, or nothing is pending.</summary>
     /// <param name="plan">Its document.</param>
     /// <param name="obstacles">What the host sees in the way.</param>
@@ -44,11 +61,6 @@ internal sealed record RehearsalPlan(int Changes, bool IsFetched, string? Blocke
         if ((obstacles.FirstOrDefault(obstacle => obstacle.Blocks)?.Message ?? plan.Blocker) is { } blocker)
         {
             return new(JobCode.UpgradeBlocked, blocker);
-        }
-
-        if (obstacles.FirstOrDefault(obstacle => obstacle.Code is Obstacle.NoCopy) is { } noCopy)
-        {
-            return NoCopy(noCopy);
         }
 
         return plan.IsFetched ? null : new(JobCode.NoCopy, "the script has not downloaded the update, and a copy has no network");

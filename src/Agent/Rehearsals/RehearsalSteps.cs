@@ -19,5 +19,5 @@ internal static class RehearsalSteps
 
     /// <summary>The job as one run of its script: a dry run in the original, without the commands around an update.</summary>
     public static PatchGuest OneRun(PatchGuest job) =>
-        job with { Rehearse = false, StartStopped = false, HasStages = false, CommandBefore = null, CommandAfter = null };
+        job with { Rehearse = false, PauseHa = false, StartStopped = false, HasStages = false, CommandBefore = null, CommandAfter = null };
 }

@@ -85,6 +85,11 @@ public sealed record PatchRequest(string? AgentId = null, [property: Required] s
     /// <summary>With mode <c>dry-run</c>: also try the update on a copy of the container, whose network is down.</summary>
     public bool Rehearse { get; init; }
 
+    /// <summary>
+    /// With <c>rehearse</c>: HA may ignore the container while it is copied. If its host fails then, HA does not start it elsewhere.
+    /// </summary>
+    public bool PauseHa { get; init; }
+
     /// <summary>With mode <c>dry-run</c>: also download the updates. The machine keeps them for a week, for an installation.</summary>
     public bool Download { get; init; }
 
@@ -166,6 +171,7 @@ public sealed record PatchRequest(string? AgentId = null, [property: Required] s
             SecurityOnly = SecurityOnly ?? run?.SecurityOnly ?? false,
             Autoremove = Autoremove ?? run?.Autoremove ?? false,
             StartStopped = StartStopped,
+            PauseHa = PauseHa,
             RestartServices = RestartServices ?? run?.RestartServices ?? false,
             RestartsNoService = !RestartServices ?? run?.RestartsNoService ?? false,
             Protection = Protection ?? run?.Protection,
@@ -326,6 +332,11 @@ public sealed record PatchRequest(string? AgentId = null, [property: Required] s
         if (Rehearse && RehearsalRequests.Problem(ModeOf(Mode), [.. chosen.Select(source => source.Name)], StartStopped) is { } problem)
         {
             errors["rehearse"] = [problem];
+        }
+
+        if (PauseHa && !Rehearse)
+        {
+            errors["pause_ha"] = ["HA is paused only for the copy of a rehearsal. Add rehearse, or remove this option."];
         }
 
         string[] names = [.. chosen.Select(source => source.Name)];

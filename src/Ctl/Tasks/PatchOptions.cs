@@ -59,6 +59,8 @@ internal sealed class PatchOptions
         Arity = ArgumentArity.Zero,
     };
 
+    private readonly PauseHaOption pauseHa = new();
+
     private readonly Option<bool> download = new("--download")
     {
         Description = "Also download the updates. Each machine keeps them for a week, for an installation.",
@@ -96,6 +98,7 @@ internal sealed class PatchOptions
         command.Options.Add(protect);
         command.Options.Add(source);
         command.Options.Add(rehearse);
+        command.Options.Add(pauseHa);
         return command;
     }
 
@@ -131,6 +134,7 @@ internal sealed class PatchOptions
             StartStopped = areContainers && parsed.GetValue(startStopped),
             RestartServices = WishForServices(parsed),
             Rehearse = parsed.GetValue(rehearse),
+            PauseHa = pauseHa.Read(parsed, parsed.GetValue(rehearse)),
             Download = parsed.GetResult(download) is { Implicit: false },
         });
         AddSources(check, parsed.GetValue(source) ?? [], isOneMachine);

@@ -61,11 +61,18 @@ internal static class ReleaseCommands
     {
         var machines = new MachineOptions(isNeeded: true);
         var command = machines.AddTo(new(name, description));
+        var pauseHa = new PauseHaOption();
+        if (rehearse)
+        {
+            command.Options.Add(pauseHa);
+        }
+
         command.Options.Add(Listing.Option);
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
             var chosen = await machines.Read(parsed, server, cancellation);
-            var plans = await MakePlans(new(server, parsed, cancellation), TaskWait.OnStandardError(), chosen, rehearse);
+            var pausesHa = rehearse && parsed.GetValue(pauseHa);
+            var plans = await MakePlans(new(server, parsed, cancellation), TaskWait.OnStandardError(), chosen, rehearse, pausesHa);
             ReleaseResults.Write(Listing.For(parsed), plans);
             return ReleaseResults.ExitCode(plans, ReleaseResults.IsGood);
         }));
@@ -80,6 +87,7 @@ internal static class ReleaseCommands
             Description = "Try it on a copy first, and upgrade only where that has worked.",
             Arity = ArgumentArity.Zero,
         };
+        var pauseHa = new PauseHaOption();
         var wait = new Option<bool>("--wait")
         {
             Description = "Wait for the end and show each result. With false, return once all have started or wait for their groups.",
@@ -98,7 +106,7 @@ internal static class ReleaseCommands
         var later = LaterCommands.At("Upgrade at a later time, within 30 days");
         var command = machines.AddTo(new("start", $"Make the plan, show it, ask, and upgrade after a snapshot or backup. {Codes}"));
         command.Aliases.Add("upgrade");
-        foreach (var option in new Option[] { rehearse, keep, again, later, TimeOption.Zone(), wait, Consent.Yes, Listing.Option })
+        foreach (var option in new Option[] { rehearse, pauseHa, keep, again, later, TimeOption.Zone(), wait, Consent.Yes, Listing.Option })
         {
             command.Options.Add(option);
         }
@@ -109,6 +117,7 @@ internal static class ReleaseCommands
             var call = new Invocation(server, parsed, cancellation);
             var progress = TaskWait.OnStandardError();
             var start = later.Read(parsed);
+            var pausesHa = pauseHa.Read(parsed, parsed.GetValue(rehearse));
             var chosen = await machines.Read(parsed, server, cancellation);
             if (parsed.GetValue(again))
             {
@@ -116,7 +125,7 @@ internal static class ReleaseCommands
             }
 
             var isKept = parsed.GetValue(keep);
-            var plans = await MakePlans(call, progress, chosen, parsed.GetValue(rehearse));
+            var plans = await MakePlans(call, progress, chosen, parsed.GetValue(rehearse), pausesHa);
             var ready = plans.Where(ReleaseResults.IsGood).ToArray();
             IReadOnlyList<TaskSeen> started = [];
             if (ready is not [])
@@ -158,7 +167,7 @@ internal static class ReleaseCommands
     private static bool HasNext(Machine machine) => machine.Guest?.UpgradeTo is not null;
 
     private static async Task<IReadOnlyList<TaskSeen>> MakePlans(
-        Invocation call, TaskWait progress, IReadOnlyList<Machine> chosen, bool rehearse)
+        Invocation call, TaskWait progress, IReadOnlyList<Machine> chosen, bool rehearse, bool pausesHa)
     {
         // A pattern takes in machines that nobody means. Where none has a next release, the server says why for each.
         if (chosen.Any(HasNext) && !chosen.All(HasNext))
@@ -177,6 +186,7 @@ internal static class ReleaseCommands
                 AgentIds = [.. names.Keys],
                 Source = SourceName.Release,
                 Rehearse = rehearse,
+                PauseHa = pausesHa,
             });
             var batch = await TaskBatch.Start(call.Server, order, names, call.Cancellation);
             var what = $"{(rehearse ? "Rehearsing" : "Planning")} the upgrade of {Wording.Count(names.Count, "container")}";

@@ -38,6 +38,10 @@ public record PatchOptions
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool RestartsNoService { get; init; }
 
+    /// <summary>For a rehearsal: whether HA may ignore the container while it is copied.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool PauseHa { get; init; }
+
     /// <summary>Whether only the fixes of exploited vulnerabilities are installed. A machine without chosen fixes gets nothing.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool ExploitedOnly
@@ -102,7 +106,7 @@ public record PatchOptions
     {
         if (job is PatchGuest guest)
         {
-            job = guest with { StartStopped = StartStopped, Rehearse = work.IsRehearsal() };
+            job = guest with { StartStopped = StartStopped, Rehearse = work.IsRehearsal(), PauseHa = PauseHa };
         }
 
         return job with { SecurityOnly = SecurityOnly, Autoremove = Autoremove, Versions = Versions };

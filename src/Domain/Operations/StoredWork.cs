@@ -86,6 +86,11 @@ public static class StoredWork
             return "A restart of services";
         }
 
+        if (order.PauseHa)
+        {
+            return "A rehearsal that pauses HA";
+        }
+
         if (order.ExploitedOnly || order.Packages is not null || order.Only is not null)
         {
             return "An update of single packages";

@@ -209,6 +209,12 @@ public sealed record PatchGuest(JobId Id, int TimeoutSeconds, Vmid Vmid, PatchMo
     public bool Rehearse { get; init; }
 
     /// <summary>
+    /// For a rehearsal: whether HA may ignore the container while it is cloned. An older agent skips this, and refuses the clone.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool PauseHa { get; init; }
+
+    /// <summary>
     /// For the plan or rehearsal of a release upgrade: the method and storage of the upgrade's protection. Null for any other job.
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]

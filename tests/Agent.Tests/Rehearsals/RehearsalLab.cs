@@ -70,6 +70,7 @@ public class RehearsalLab : IAsyncLifetime
         await Verb("up", "--plan", $"{directory}/plan");
         await Verb("conf", $"{Original}", "rootfs", $"local-lvm:vm-{Original}-disk-0,size=4G");
         await Pct("set", $"{Original}", "--protection", "1");
+        await Prepare();
         confAtFirst = Conf;
 
         Directory.CreateDirectory(Host.At("/etc/nannyagent"));
@@ -218,7 +219,10 @@ public class RehearsalLab : IAsyncLifetime
         }
     }
 
-    private static async Task<string> Run(string program, string[] arguments)
+    /// <summary>Changes the original before the first test.</summary>
+    protected virtual Task Prepare() => Task.CompletedTask;
+
+    protected static async Task<string> Run(string program, string[] arguments)
     {
         var end = await Cli.Wrap(program).WithArguments(arguments).WithValidation(CommandResultValidation.None).ExecuteBufferedAsync();
         Assert.True(end.ExitCode is 0, end.StandardOutput + end.StandardError);

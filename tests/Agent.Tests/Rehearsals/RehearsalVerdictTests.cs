@@ -13,19 +13,30 @@ public sealed class RehearsalVerdictTests
 
     [Theory]
     [InlineData("""{"packages":[{}],"fetched":true}""", null, null)]
-    [InlineData("""{"packages":[]}""", false, null)] // nothing to try
+    [InlineData("""{"packages":[]}""", true, null)] // nothing to try
     [InlineData("""{"packages":[],"removed":["a"]}""", null, JobCode.NoCopy)]
     [InlineData("""{"packages":[{}],"fetched":"true"}""", null, JobCode.NoCopy)]
-    [InlineData("""{"packages":[{}],"fetched":true}""", false, JobCode.NoCopy)]
+    [InlineData("""{"packages":[{}],"fetched":true}""", false, null)]
     [InlineData("""{"packages":[{}]}""", true, JobCode.UpgradeBlocked)]
     [InlineData("""{"packages":[{}],"release":{"obstacles":[{"blocks":false},{"blocks":true}]}}""", false, JobCode.UpgradeBlocked)]
     [InlineData("""{"fetched":true}""", null, JobCode.ScriptFailed)]
     [InlineData("done", null, JobCode.ScriptFailed)]
     public void A_copy_is_made_only_of_a_whole_download(string document, bool? hostBlocks, string? code)
     {
-        Obstacle[] obstacles = hostBlocks is { } blocks ? [new(blocks ? "nesting-missing" : Obstacle.NoCopy, "So.", "Do.", blocks)] : [];
+        Obstacle[] obstacles = hostBlocks is { } blocks ? [new(blocks ? "nesting-missing" : "no-snapshot", "So.", "Do.", blocks)] : [];
 
         Assert.Equal(code, RehearsalPlan.Refusal(RehearsalPlan.Of(document), obstacles)?.Code);
+    }
+
+    [Fact]
+    public void Only_the_lack_of_a_copy_is_refused_before_the_plan()
+    {
+        Obstacle noCopy = new(Obstacle.NoCopy, "So.", "Do.", Blocks: false);
+        Obstacle nesting = new("nesting-missing", "No nesting.", "Set it.", Blocks: true);
+
+        Assert.Equal(new(JobCode.NoCopy, "So. Do."), RehearsalPlan.RefusalOfHost([noCopy]));
+        Assert.Equal(JobCode.UpgradeBlocked, RehearsalPlan.RefusalOfHost([noCopy, nesting])?.Code);
+        Assert.Null(RehearsalPlan.RefusalOfHost([nesting]));
     }
 
     [Theory]

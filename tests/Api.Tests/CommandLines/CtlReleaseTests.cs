@@ -190,6 +190,27 @@ public sealed class CtlReleaseTests(SharedServer shared) : IDisposable
         Assert.Contains("nannyctl release-upgrade", install.Log);
     }
 
+    [Theory]
+    [Long]
+    [InlineData("check", "--rehearse")]
+    [InlineData("release-upgrade", "rehearse")]
+    [InlineData("release-upgrade", "start", "--rehearse", "--yes")]
+    public async Task Each_rehearsal_can_pause_HA(params string[] command)
+    {
+        var web = PlayedUpgrades.Container($"web-{Some.Vmid()}");
+        await using var host = await Connect(web);
+        await using var rehearsal = Program([.. command, web.Name, "--pause-ha"]);
+        var job = await host.NextJob();
+        await host.Report(new(job.Id, JobOutcome.Failed, "No copy can be made.") { Code = JobCode.NoCopy });
+
+        Assert.True(job is { Rehearse: true, PauseHa: true });
+        Assert.Equal(1, await rehearsal.Exit());
+        Assert.Contains("No copy can be made.", rehearsal.Log);
+
+        await using var check = Program("check", web.Name, "--pause-ha");
+        Assert.Equal(2, await check.Exit());
+    }
+
     private async Task<HostPeer> Connect(params Protocol.Inventories.GuestSeen[] guests)
     {
         var host = await HostPeer.Register(shared.Admin, Some.Cluster());

@@ -65,6 +65,7 @@ public sealed class ScheduledCallTests
     [InlineData(ScheduleAction.PatchGuests, """{"rehearse":true}""", "rehearse", "Use mode dry-run")]
     [InlineData(ScheduleAction.Check, """{"rehearse":true,"source":"compose"}""", "rehearse", "packages or release")]
     [InlineData(ScheduleAction.Check, """{"rehearse":true,"start_stopped":true}""", "rehearse", "running containers")]
+    [InlineData(ScheduleAction.Check, """{"pause_ha":true}""", "pause_ha", "Add rehearse")]
     public void Sources_that_can_not_be_are_refused_with_words(ScheduleAction action, string options, string field, string words)
     {
         Dictionary<string, string[]> errors = [];

@@ -155,6 +155,19 @@ public sealed class ReleaseRulesTests
     }
 
     [Fact]
+    public void The_pause_of_HA_reaches_the_agent_waits_for_older_silos_and_is_no_part_of_the_plan()
+    {
+        var order = new PatchOrder(WorkKind.ReleaseRehearsal, "admin") { PauseHa = true };
+        var entry = order.At(Some.Id(1), Some.Cluster, new(Some.Pve1, new(101), "web", PlatformFamily.Debian), Some.Script, Some.Noon);
+        Assert.True(entry is { Job: PatchGuest { PauseHa: true }, Operation.PauseHa: true });
+        Assert.NotNull(StoredWork.NewerThanOlderSilo(order));
+        Assert.Null(StoredWork.NewerThanOlderSilo(order with { PauseHa = false }));
+
+        var passed = End(entry, Report(PatchMode.DryRun) with { Rehearsal = new(1, [], [], []) });
+        Assert.False(new PatchOrder(WorkKind.ReleaseUpgrade, "admin").HeldTo(passed.Id, passed, passed.Target).Value!.PauseHa);
+    }
+
+    [Fact]
     public void An_older_agent_gets_neither()
     {
         var older = Some.Inventory() with { Capabilities = [Capability.Protection, Capability.Applications] };

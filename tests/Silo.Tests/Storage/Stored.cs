@@ -389,6 +389,7 @@ internal static partial class Stored
             },
             Commands = [new(CommandMoment.After, Succeeded: false) { ExitCode = 1, Problem = "exit code 1" }],
             Rehearse = true,
+            PauseHa = true,
             Download = true,
             Obstacles = [new("nesting-missing", "Nesting is off.", "Switch it on.", Blocks: true)],
             Rehearsal = new(40, [new("unit dovecot.service", "failed")], [new("default route", "no network")], ["/etc/a.dpkg-dist"]),
@@ -405,6 +406,7 @@ internal static partial class Stored
             Order = new(PatchMode.Apply, ["nginx"], "admin")
             {
                 Rehearse = true,
+                PauseHa = true,
                 ChecksRestart = true,
                 Download = true,
                 KeepDownloadUntil = Noon.AddDays(1),

@@ -183,8 +183,14 @@ public partial class AgentDetails
         }
     }
 
-    private async Task Rehearse() =>
-        await Follow(await Client.Send(HttpMethod.Post, "/api/patches", selection.Choice.BodyOfRehearsal(row!.Id)), InstallDialog.PageOf);
+    private async Task Rehearse()
+    {
+        if (await HaPauseQuestion.Ask(Dialogs, [row!]) is { } pausesHa)
+        {
+            var order = selection.Choice.BodyOfRehearsal(row!.Id, pausesHa);
+            await Follow(await Client.Send(HttpMethod.Post, "/api/patches", order), InstallDialog.PageOf);
+        }
+    }
 
     private async Task Install()
     {

@@ -56,8 +56,8 @@ public sealed record InstallChoice(IReadOnlyList<string> Exclusions, bool Securi
     }
 
     /// <summary>The body of the request that tries these updates on a copy of a container.</summary>
-    public Dictionary<string, object?> BodyOfRehearsal(string container) =>
-        new(Body("agent_id", container, "dry-run")) { ["rehearse"] = true };
+    public Dictionary<string, object?> BodyOfRehearsal(string container, bool pausesHa) =>
+        new(Body("agent_id", container, "dry-run")) { ["rehearse"] = true, ["pause_ha"] = pausesHa };
 
     /// <summary>The body of the request that downloads these updates, and installs nothing.</summary>
     public Dictionary<string, object?> BodyOfDownload(string machine) => new(Body("agent_id", machine, "dry-run")) { ["download"] = true };

@@ -3,6 +3,7 @@ using MudBlazor;
 using NannyOrleans.Api.Batches;
 using NannyOrleans.Api.Dashboard.Calls;
 using NannyOrleans.Api.Dashboard.Pages.Exceptions;
+using NannyOrleans.Api.Dashboard.Pages.Patching;
 using NannyOrleans.Api.Dashboard.Shell;
 using NannyOrleans.Contracts.Batches;
 using NannyOrleans.Contracts.PackageHolds;
@@ -81,7 +82,7 @@ public abstract class UpgradesPage : LivePage
         return own?.StartAt is { } start ? (start, $"/operations?batch={own.Id}") : null;
     }
 
-    /// <summary>Has plans made, or the upgrade tried on copies. Neither changes a container, so nobody is asked.</summary>
+    /// <summary>Has plans made, or the upgrade tried on copies. Neither changes a container, so only a pause of HA is asked for.</summary>
     protected async Task StartPlans(IEnumerable<UpgradeStory> stories, bool rehearse)
     {
         if (IsSending)
@@ -92,8 +93,19 @@ public abstract class UpgradesPage : LivePage
         IsSending = true;
         try
         {
-            string[] ids = [.. stories.Select(story => story.Row.Id)];
-            var order = new PatchRequest(Mode: "dry-run") { AgentIds = [.. ids], Source = SourceName.Release, Rehearse = rehearse };
+            AgentRow[] rows = [.. stories.Select(story => story.Row)];
+            if (await HaPauseQuestion.Ask(Dialogs, rehearse ? rows : []) is not { } pausesHa)
+            {
+                return;
+            }
+
+            var order = new PatchRequest(Mode: "dry-run")
+            {
+                AgentIds = [.. rows.Select(row => row.Id)],
+                Source = SourceName.Release,
+                Rehearse = rehearse,
+                PauseHa = pausesHa,
+            };
             if (await Do(HttpMethod.Post, "/api/patches", order) is { IsOk: true } answer)
             {
                 Follow(answer.Read<BatchView>().Id);
