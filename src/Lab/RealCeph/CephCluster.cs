@@ -137,6 +137,11 @@ internal sealed class CephCluster(LabDirectory directory, LabPlan plan)
         mon_warn_older_version_delay = 0
         mon_data_avail_warn = 1
         mon_data_avail_crit = 0
+        # One stall of a busy machine would leave these warnings for minutes, or for a day.
+        mon_clock_drift_allowed = 4
+        mon_warn_on_slow_ping_time = 60000
+        bluestore_slow_ops_warn_threshold = 1000
+        bdev_stalled_read_warn_threshold = 1000
         paxos_propose_interval = 0.1
         bluestore_block_size = 2147483648
         osd_op_queue = wpq
