@@ -2,8 +2,11 @@ using System.Text.Json.Nodes;
 
 namespace NannyOrleans.EndToEnd.Tests;
 
-/// <summary>A campaign over five hosts of a lab in which something goes wrong at each of them, one after the other: a lab takes long to make.</summary>
-[Collection("campaigns that meet trouble")]
+/// <summary>
+/// A campaign over five hosts of a lab in which something goes wrong at each of them, one after the other: a lab takes long to make.
+/// The first three have a real Ceph with everyday warnings, whose client writes all the while.
+/// </summary>
+[Collection(nameof(CampaignFaultTests))]
 public sealed class CampaignFaultTests
 {
     private static readonly string[] Five = ["pve1", "pve2", "pve3", "pve4", "pve5"];
@@ -23,18 +26,21 @@ public sealed class CampaignFaultTests
         guest 102 lxc pve3 on cache-server
         guest 103 lxc pve4 on monitoring
         ha 101
+        ceph real on=pve1,pve2,pve3
 
         """;
 
     [Fact]
-    public async Task Hosts_of_five_are_walked_with_quorum_all_the_while_whatever_fails_on_the_way_and_nothing_is_done_twice()
+    public async Task Hosts_are_walked_with_quorum_and_real_Ceph_serving_all_the_while_whatever_fails_and_nothing_is_done_twice()
     {
         Cluster.NeedContainers();
         await using var lab = await CampaignLab.Up(Five, Plan, containers: 4);
         var (where, boots) = (await lab.Containers(), await lab.Boots());
-        await lab.Lab.InHost("pve1", BreakUpgrade);
+        var ceph = new LabCeph(lab.Lab);
+        await Task.WhenAll(ceph.MakeEverydayWarnings(), lab.Lab.InHost("pve1", BreakUpgrade));
         await lab.Lab.Verb("migration-takes", "3");
         await lab.Lab.Verb("reboot-as", "pve2", "never");
+        await lab.Lab.Verb("ceph-starts", "pve1", "20", "osd"); // long after its agent has told of the boot
         var id = await lab.Start(new()
         {
             ["mode"] = "apply",
@@ -49,6 +55,9 @@ public sealed class CampaignFaultTests
 
         var ended = await lab.Ends(id);
         Assert.True((string?)ended["status"] is "completed", $"{ended}\n{await lab.Timeline(id)}");
+        await ceph.AssertNoClientWasHarmed();
+        await ceph.AssertNoOutCovered("0", "1", "2");
+        await ceph.AssertOwnersFlagsStayed();
         var referee = await lab.Lab.Verb("referee");
         Assert.Contains("minimum online votes: 3 of 5, 3 needed\nquorum held", referee, StringComparison.Ordinal);
         Assert.Equal(where, await lab.Containers());
@@ -82,8 +91,7 @@ public sealed class CampaignFaultTests
         var target = (string?)(await lab.Get(id))["nodes"]![0]!["guests"]![0]!["target"];
         string[] cut = [.. ((string[])["pve2", "pve4", "pve5"]).Where(host => host != target).Take(2)]; // not pve3, which HA would fence
         await lab.Lab.Verb(["network", "cut", .. cut]);
-        var waiting = await lab.Waits(id, "pve1");
-        Assert.Contains("Only 2 votes would stay online without pve1; 3 are needed.", waiting, StringComparison.Ordinal);
+        var waiting = await lab.WaitsFor(id, "pve1", "Only 2 votes would stay online without pve1; 3 are needed.");
         Assert.Contains($"{cut[0]} is not known to be part of the quorum.", waiting, StringComparison.Ordinal);
         Assert.Equal(boots["pve1"], await lab.Lab.BootId("pve1"));
         await lab.Lab.Verb("migration-takes", "0");
@@ -98,7 +106,7 @@ public sealed class CampaignFaultTests
         await lab.Lab.KillAgent("pve5");
         await lab.Lab.Verb("host", "pve5", "off");
         await lab.Lab.Verb("host", "pve2", "on"); // it only took long
-        Assert.Contains("pve5", await lab.Waits(id, "pve2"), StringComparison.Ordinal);
+        await lab.WaitsFor(id, "pve2", "pve5");
         Assert.Equal("pending", (string?)(await lab.Get(id))["nodes"]![2]!["step"]);
         Assert.NotEqual(boots["pve2"], await lab.Lab.BootId("pve2"));
         await lab.Lab.Verb("host", "pve5", "on");

@@ -108,6 +108,9 @@ public sealed class CampaignTests
 /// <summary>A lab with a server of its own.</summary>
 internal sealed class CampaignLab(DataDirectory directory, LabCluster lab, Server server, string[] hosts, string cluster) : IAsyncDisposable
 {
+    /// <summary>For one wait. A host's restart may lie in it, with the election of Ceph's monitors and the recovery of its data.</summary>
+    public static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
+
     public LabCluster Lab => lab;
 
     public Server Server => server;
@@ -174,26 +177,36 @@ internal sealed class CampaignLab(DataDirectory directory, LabCluster lab, Serve
         Assert.True(status is 200 or 202, $"{status}: {body}");
     }
 
+    /// <summary>Ends a campaign, and waits until all is put back.</summary>
+    public async Task Abort(string id)
+    {
+        var (status, body) = await server.Send(HttpMethod.Post, $"/api/clusters/{cluster}/campaigns/{id}/abort");
+        Assert.True(status is 200 or 202, $"{status}: {body}");
+        await Until(id, campaign => (string?)campaign["status"] is "aborted", "the campaign to be aborted");
+    }
+
     /// <summary>The campaign once it is as awaited.</summary>
-    public Task<JsonNode> Until(string id, Func<JsonNode, bool> isThere, string waitedFor) => server.Until(() => Get(id), isThere, waitedFor);
+    public Task<JsonNode> Until(string id, Func<JsonNode, bool> isThere, string waitedFor) =>
+        server.Until(() => Get(id), isThere, waitedFor, Patience);
 
     /// <summary>Waits until a host is at a step.</summary>
     public Task At(string id, string host, string step) => Until(id, campaign => (string?)Node(campaign, host)["step"] == step, $"{host} to be at {step}");
 
-    /// <summary>What the campaign says that it waits for at a host, once it waits.</summary>
-    public async Task<string> Waits(string id, string host)
+    /// <summary>Waits until the campaign waits at a host, with these words among its reasons; gives all reasons.</summary>
+    public async Task<string> WaitsFor(string id, string host, string words)
     {
-        var campaign = await Until(id, campaign => Node(campaign, host)["waits_for"] is JsonArray, $"the campaign to wait at {host}");
-        return string.Join(' ', Node(campaign, host)["waits_for"]!.AsArray().Select(gate => (string?)gate!["reason"]));
+        string Reasons(JsonNode campaign) =>
+            string.Join(' ', (Node(campaign, host)["waits_for"] as JsonArray ?? []).Select(gate => (string?)gate!["reason"]));
+        return Reasons(await Until(id, campaign => Reasons(campaign).Contains(words, StringComparison.Ordinal), $"a wait for: {words}"));
     }
 
     /// <summary>The campaign once it runs no more. It is at it for minutes; the steps' own limits end one that gets nowhere.</summary>
-    public async Task<JsonNode> Ends(string id)
+    public async Task<JsonNode> Ends(string id, TimeSpan? atMost = null)
     {
         for (var waited = Environment.TickCount64; ; await Task.Delay(200, CancellationToken.None))
         {
             var campaign = await Get(id);
-            if ((string?)campaign["status"] is not "running" || Environment.TickCount64 - waited > 300_000)
+            if ((string?)campaign["status"] is not "running" || Environment.TickCount64 - waited > (atMost ?? Patience).TotalMilliseconds)
             {
                 return campaign;
             }

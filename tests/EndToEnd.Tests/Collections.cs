@@ -20,7 +20,8 @@ public sealed class GuestLabUsers : ICollectionFixture<GuestLab>;
 /// <summary>The tests of a collection run one after the other. If a long one began last, all would wait for it alone.</summary>
 public sealed class LongestFirst : ITestCollectionOrderer
 {
-    private static readonly string[] Longest = [nameof(Cluster), nameof(PackageTests), nameof(ProtectionLab), nameof(GuestLab)];
+    private static readonly string[] Longest =
+        [nameof(CampaignFaultTests), nameof(Cluster), nameof(PackageTests), nameof(ProtectionLab), nameof(GuestLab)];
 
     public IReadOnlyCollection<T> OrderTestCollections<T>(IReadOnlyCollection<T> testCollections)
         where T : ITestCollection => [.. testCollections.OrderBy(collection => Rank(collection.TestCollectionDisplayName))];

@@ -33,6 +33,10 @@ internal sealed partial class LabCluster(string directory) : IAsyncDisposable
     public async Task<string> OnHost(string host, string command, params string[] arguments) =>
         (await Run($"{RootOf(host)}/usr/sbin/{command}", arguments)).StandardOutput;
 
+    /// <summary>Runs a line of a shell with the host's own commands.</summary>
+    public async Task<string> Shell(string host, string line) =>
+        (await Run("sh", ["-c", $"PATH={RootOf(host)}/usr/sbin:{RootOf(host)}/usr/bin:$PATH; {line}"])).StandardOutput;
+
     /// <summary>Runs a script in the host's own system, beside the agent: there its jobs run, and its dpkg and apt are.</summary>
     public async Task<string> InHost(string host, string script) => (await Run(
         $"{RootOf(host)}/usr/bin/env",

@@ -127,7 +127,8 @@ internal sealed class Server : IAsyncDisposable
         "all hosts and their running containers' systems");
 
     /// <summary>Asks until the answer is the awaited one.</summary>
-    public Task<T> Until<T>(Func<Task<T>> ask, Func<T, bool> isThere, string waitedFor) => process.Program.WithLog(Waiting.Until(ask, isThere, waitedFor));
+    public Task<T> Until<T>(Func<Task<T>> ask, Func<T, bool> isThere, string waitedFor, TimeSpan? atMost = null) =>
+        process.Program.WithLog(Waiting.Until(ask, isThere, waitedFor, atMost));
 
     public ValueTask DisposeAsync()
     {
