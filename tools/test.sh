@@ -140,7 +140,7 @@ build_tests() {
     if has EndToEnd || { has Lab && [[ $size == long ]]; }; then systems+=(ceph); fi
     if has EndToEnd && [[ $size == long ]]; then systems+=(services debian12-services); fi
     if has Scripts; then systems+=(bookworm); fi
-    if needs_thin_pool; then systems+=(thin-pool guest-agent); fi
+    if needs_thin_pool; then systems+=(thin-pool zfs guest-agent); fi
     if [[ ${#systems[@]} -gt 0 ]]; then
         find_lab
         {

@@ -12,6 +12,9 @@ internal sealed class BaseSystems(string cache, string? mirror, Action<string> s
     /// <summary>A kernel and an initramfs with LVM, for QEMU: a directory with <c>vmlinuz</c> and <c>initrd</c>.</summary>
     private const string ThinPool = "thin-pool";
 
+    /// <summary>The same with OpenZFS and sanoid. Its kernel module is a layer of its own, which takes many minutes to build.</summary>
+    private const string Zfs = "zfs";
+
     /// <summary>A VM with the QEMU guest agent: a directory with <c>vmlinuz</c>, <c>initrd</c> and <c>disk</c>.</summary>
     private const string GuestAgent = "guest-agent";
 
@@ -33,6 +36,7 @@ internal sealed class BaseSystems(string cache, string? mirror, Action<string> s
         .. DebianLayer.All.Select(layer => layer.Name),
         .. Debian12Layer.All.Select(layer => layer.Name),
         ThinPool,
+        Zfs,
         GuestAgent,
         Receivers,
         Ceph,
@@ -60,6 +64,14 @@ internal sealed class BaseSystems(string cache, string? mirror, Action<string> s
             var below = await debian.Ready(BaseRootfs.Release, cancellationToken);
             string[] arguments = [mirror ?? DebianSystem.Mirror(), BaseRootfs.Release];
             return $"{new Layer(cache, below, say).Ready(ThinPool, Resource.Text("layer/thin-pool.sh"), arguments)}/own";
+        }
+
+        if (name is Zfs)
+        {
+            var below = await debian.Ready(BaseRootfs.Release, cancellationToken);
+            string[] arguments = [mirror ?? DebianSystem.Mirror(), BaseRootfs.Release];
+            var module = new Layer(cache, below, say).Ready("zfs-module", Resource.Text("layer/zfs-module.sh"), arguments);
+            return $"{new Layer(cache, $"{module}/upper:{below}", say).Ready(Zfs, Resource.Text("layer/zfs.sh"), arguments)}/own";
         }
 
         var lab = await new BaseRootfs(systems, mirror).Ready(cancellationToken);

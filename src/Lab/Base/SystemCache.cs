@@ -13,7 +13,8 @@ internal sealed class SystemCache(string path, Action<string> say)
     /// <summary>The cache of all labs that name no other.</summary>
     public const string Usual = "/var/cache/nanny-lab";
 
-    private static readonly TimeSpan LockTimeout = TimeSpan.FromMinutes(15);
+    // The slowest to make is ZFS's kernel module.
+    private static readonly TimeSpan LockTimeout = TimeSpan.FromHours(1);
 
     /// <summary>Where a finished system is; made first when it is not there.</summary>
     /// <param name="name">One is made at a time of a name.</param>
@@ -25,7 +26,7 @@ internal sealed class SystemCache(string path, Action<string> say)
         if (Directory.Exists(finished)) { return finished; }
         Directory.CreateDirectory(path);
         using var held = LockFile.Take($"{path}/{name}.lock", LockTimeout, () => say($"waiting for another nanny-lab that makes {name}"))
-            ?? throw new LabFailure($"another nanny-lab has been making {name} in {path} for a quarter of an hour");
+            ?? throw new LabFailure($"another nanny-lab has been making {name} in {path} for an hour");
         if (Directory.Exists(finished)) { return finished; }
         var building = $"{path}/{name}.building";
         RemoveUnfinished(name, building);
@@ -64,7 +65,7 @@ internal sealed class SystemCache(string path, Action<string> say)
     {
         void Waiting() => say($"waiting for what a killed nanny-lab started to make {name}");
         using var ended = LockFile.Take(BuilderLock(name), LockTimeout, Waiting)
-            ?? throw new LabFailure($"what a killed nanny-lab started to make {name} has not ended for a quarter of an hour");
+            ?? throw new LabFailure($"what a killed nanny-lab started to make {name} has not ended for an hour");
         if (!Directory.Exists(building)) { return; }
         say($"removing {building}, which was never finished");
         Mounts.Clear(building);
