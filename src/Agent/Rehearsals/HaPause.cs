@@ -103,24 +103,25 @@ internal sealed record HaPause(PveGuest Guest, JobId Job)
             throw new StepException("its host has no quorum");
         }
 
-        if (place.HaAsked is not "ignored")
+        // Only a person takes an ignored container to another host. The state is theirs from then on.
+        if (place.HaAsked is not "ignored" || place.Conf is null)
         {
             return;
         }
 
         // HA could not start it, and would give it up.
-        if (place.Conf?.Lock is "disk" or "rollback")
+        if (place.Conf.Lock is "disk" or "rollback")
         {
             throw new StepException($"it has the lock {place.Conf.Lock}");
         }
 
-        if (place.Conf?.Tags.Contains(GuestRollback.Tag) is true)
+        if (place.Conf.Tags.Contains(GuestRollback.Tag))
         {
             throw new StepException("its rollback has not finished");
         }
 
         var state = "started";
-        if (place.Conf is not null && await Guest.IsStopped())
+        if (await Guest.IsStopped())
         {
             state = await StateOfStopped();
         }

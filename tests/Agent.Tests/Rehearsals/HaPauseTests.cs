@@ -159,6 +159,19 @@ public sealed class HaPauseTests : IDisposable
         Assert.Empty(host.Calls);
     }
 
+    [Fact]
+    public async Task The_state_of_a_container_that_a_person_has_taken_away_is_theirs()
+    {
+        await Pause();
+        File.Delete(host.Files.Host.At("/etc/pve/nodes/pve1/lxc/100.conf"));
+        host.Files.Write("etc/pve/.vmlist", """{"version":2,"ids":{"100":{"node":"pve2","type":"lxc","version":2}}}""");
+
+        await new HaPause(host.Guest, Job.Id).End();
+
+        Assert.Empty(host.Calls);
+        Assert.Empty(HaPause.All(host.Node));
+    }
+
     private void SetState(string state) => host.Files.Write(Resources, $"ct: 100\n\tstate {state}\n");
 
     private async Task Pause()

@@ -19,11 +19,16 @@ internal static class HaPauseQuestion
             return false;
         }
 
+        return await Confirm(dialogs, managed) ? true : null;
+    }
+
+    /// <summary>Asks whether HA may be paused for these containers.</summary>
+    public static Task<bool> Confirm(IDialogService dialogs, string[] managed)
+    {
         var text = $"HA manages {Wording.FirstOf(managed, MostNamed)}. A container is locked while it is copied, so HA must ignore it "
             + "for that time. It keeps running, and HA gets it back as soon as the copy exists.\n"
             + "If its host fails during the copying, HA does not start it on another host. It starts when its host is back.\n"
             + "On LVM-thin the copying takes seconds, and HA is not paused.";
-        var isAccepted = await dialogs.Confirm("Pause HA during the copying?", text, "Pause HA and try it", dangerous: true);
-        return isAccepted ? true : null;
+        return dialogs.Confirm("Pause HA during the copying?", text, "Pause HA and try it", dangerous: true);
     }
 }
