@@ -88,6 +88,7 @@ public sealed partial class FleetAlerts(ClusterView cluster, Roster roster, Aler
         ProtectionAlerts.Kind => IsPartial,
         "ceph" or "ha-disarmed" or "ha-manager" or "ha-service" => cluster.Overview.ReportedBy is null,
         "disk" or "storage-health" when IsOfUnknownStorage(alert) => true,
+        "storage-health" when IsOfPoolThatIsNotOnline(alert) => true,
         _ when alert.Node is not null => cluster.Nodes.Any(node => node.Name == alert.Node && node is { Agent: not null, Metrics: null }),
         _ => cluster.Nodes.All(node => node.Status is NodeStatus.Offline or NodeStatus.NoAgent),
     };
@@ -322,6 +323,13 @@ public sealed partial class FleetAlerts(ClusterView cluster, Roster roster, Aler
         }
 
         return UpdateLedger.HasEnded(known, failure.Code, failedAt);
+    }
+
+    // Its state may have become unreadable, or the alert of its storage may have taken its place.
+    private bool IsOfPoolThatIsNotOnline(Alert alert)
+    {
+        var pools = cluster.Nodes.FirstOrDefault(node => node.Name == alert.Node)?.Host?.ZfsPools;
+        return pools?.Any(pool => pool.Value is not "ONLINE" && alert.Key.EndsWith($"/pool {pool.Key}", StringComparison.Ordinal)) is true;
     }
 
     private bool IsOfUnknownStorage(Alert alert) =>

@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using NannyOrleans.Domain.Alerts;
+using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Domain.Notifications;
 
@@ -272,7 +273,9 @@ public sealed record Gathering(DateTimeOffset Since, DateTimeOffset Due, IReadOn
     {
         return this with { Alerts = [.. Alerts.Where(alert => !HasEnded(alert))] };
 
-        bool HasEnded(Alert alert) => alert.EndedAt is null && ends[alert.Id].Any(end => end.Key == alert.Key && end.EndedAt < Due);
+        // What a rollback has taken from a guest does not come back with the alert's end.
+        bool HasEnded(Alert alert) => alert is { EndedAt: null, Code: not JobCode.RolledBack }
+            && ends[alert.Id].Any(end => end.Key == alert.Key && end.EndedAt < Due);
     }
 
     // An approval goes alone, for its link.

@@ -58,6 +58,23 @@ public sealed class AlertTests
     }
 
     [Theory]
+    [InlineData("unknown", true)]
+    [InlineData("ONLINE", false)]
+    public void The_alert_of_a_pool_lasts_until_that_is_online(string state, bool lasts)
+    {
+        var view = Some.View(Some.Lab((Some.Pve1, Some.Taken(Some.Pve1, Some.Inventory()))));
+        var alert = With("DEGRADED").OfState(false).Single(one => one.Kind is "storage-health");
+
+        Assert.Equal(lasts, With(state).CannotResolve(alert));
+
+        FleetAlerts With(string poolState)
+        {
+            var pools = new Dictionary<string, string> { ["rpool"] = poolState };
+            return Of(new(view.Overview, [view.Nodes[0] with { Metrics = Some.Sample(), Host = new() { ZfsPools = pools } }]));
+        }
+    }
+
+    [Theory]
     [InlineData(true)]
     [InlineData(false)]
     public void While_a_node_is_unread_the_alerts_of_its_guests_last_and_others_end(bool isPartial)
@@ -150,6 +167,9 @@ public sealed class AlertTests
         Assert.Equal(["shop"], Sent(settled, 18));
         Assert.Equal(["shop", "Resolved: files"], Sent(settled, 19));
         Assert.Empty(settled.Flush(Some.Noon.AddMinutes(19), () => "2").Gathered);
+
+        var undone = new Delivery().Read([new(1, Some.Noon, files with { Code = JobCode.RolledBack })], [new()]);
+        Assert.Equal(["files"], Sent(undone, 5, restored));
 
         // It is back; its end is not certain after half an hour; its end will not be announced.
         Assert.Equal(["shop", "files"], Sent(due, 6, files with { Returns = 1 }));
