@@ -76,8 +76,9 @@ internal sealed class BootPartitionSpace(Host host, TimeProvider clock)
         return known is not null && known.Of == now ? known.Result : Unknown("they are still being measured");
     }
 
+    // Whoever makes room with proxmox-boot-tool changes none of the stamps.
     private bool IsOld(Measurement measurement) =>
-        clock.GetElapsedTime(measurement.At) > (measurement.Result.Problem is null ? Lasts : RetryAfter);
+        clock.GetElapsedTime(measurement.At) > (measurement.Result.FreeBytes >= BootPartitions.KernelBytes ? Lasts : RetryAfter);
 
     private async Task<Measurement> Measure(Stamps stamps)
     {

@@ -11,15 +11,12 @@ internal static class BootGates
     /// <summary>The condition that the boot partitions have room.</summary>
     public const string Partitions = AcceptedWarnings.BootPartitions;
 
-    // A kernel and its initramfs. proxmox-boot-tool copies the new ones before it removes old ones.
-    private const long KernelBytes = 128L << 20;
-
     // With less, the last copy may have been cut off. After an update a partition of 512 MiB may well have less than a kernel needs.
     private const long FullBelowBytes = 8L << 20;
 
     /// <summary>Before an installation, which may bring a kernel.</summary>
     public static IEnumerable<GateResult> BeforeInstallation(CampaignOrder order, NodePicture? seen) =>
-        OfPartitions(order, seen, KernelBytes);
+        OfPartitions(order, seen, BootPartitions.KernelBytes);
 
     /// <summary>Before a restart.</summary>
     public static IEnumerable<GateResult> BeforeRestart(CampaignOrder order, NodePicture? seen) =>

@@ -178,7 +178,11 @@ public sealed record HostSeen
 /// <summary>The partitions of <c>proxmox-boot-tool</c>. A host with ZFS as its root boots from copies of its kernels on them.</summary>
 /// <param name="FreeBytes">Bytes free on the fullest of them; null when that is not known.</param>
 /// <param name="Problem">Why it is not known, in a person's words.</param>
-public sealed record BootPartitions(long? FreeBytes, string? Problem);
+public sealed record BootPartitions(long? FreeBytes, string? Problem)
+{
+    /// <summary>The room for a kernel and its initramfs. New ones are copied before old ones are removed.</summary>
+    public const long KernelBytes = 128L << 20;
+}
 
 /// <summary>A task of Proxmox VE on a guest.</summary>
 /// <param name="Vmid">The guest.</param>
