@@ -53,6 +53,9 @@ public sealed record PatchRequest(string? AgentId = null, [property: Required] s
     /// <summary>Only these packages, by name, and what they need. Absent: as the plan, or all.</summary>
     public IReadOnlyList<string?>? Packages { get; init; }
 
+    /// <summary>With <c>dry-run</c>: look for <c>packages</c> that the last check does not list, in place of <c>not-pending</c>.</summary>
+    public bool AskRepositories { get; init; }
+
     /// <summary>When a batch starts, within 30 days. A target that can't begin within four hours after that is left alone.</summary>
     public string? StartAt { get; init; }
 
@@ -180,6 +183,7 @@ public sealed record PatchRequest(string? AgentId = null, [property: Required] s
             Plan = plan,
             Versions = run?.Versions,
             Packages = Packages?.OfType<string>().ToArray(),
+            AskRepositories = AskRepositories,
         };
         return order.Sources is null ? order.For(order.Source) : order;
     }

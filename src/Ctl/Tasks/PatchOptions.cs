@@ -130,6 +130,7 @@ internal sealed class PatchOptions
             SecurityOnly = parsed.GetValue(security),
             Exclusions = parsed.GetValue(exclusions) ?? [],
             Packages = parsed.GetValue(only) is [_, ..] packages ? packages : null,
+            AskRepositories = parsed.GetValue(only) is [_, ..],
             Autoremove = parsed.GetValue(autoremove),
             StartStopped = areContainers && parsed.GetValue(startStopped),
             RestartServices = WishForServices(parsed),

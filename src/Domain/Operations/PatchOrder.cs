@@ -126,6 +126,10 @@ public sealed record PatchOrder : PatchOptions
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? Packages { get; init; }
 
+    /// <summary>Whether a dry run looks for <see cref="Packages"/> that the last check does not list, and is not refused.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool AskRepositories { get; init; }
+
     /// <summary>The fixes that its named packages must reach. Only a schedule's are set before the machine is looked at.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<WantedFix>? Fixes { get; init; }

@@ -54,11 +54,9 @@ public static class WantedUpdates
         bool IsCovered(string name) => HoldChecks.Covers(patterns, name) || HoldChecks.Covers(patterns, name.Split(':')[0]);
     }
 
-    // A person's check is there to find what the last one has not. Only our script can be given names, and a long list is cut to those
-    // of the last check.
-    private static bool AsksRepositories(PatchOrder order, ScriptReference script)
-    {
-        var isCheckOfPerson = order is { Mode: PatchMode.DryRun, Origin: OperationOrigin.Person };
-        return isCheckOfPerson && script.Signer is ScriptSigner.Catalogue && !JobExclusions.IsLong(order.Packages!);
-    }
+    // Only on request: earlier clients take a check that has found nothing for "up to date". Only our script can be given names, and a
+    // long list is cut to those of the last check.
+    private static bool AsksRepositories(PatchOrder order, ScriptReference script) =>
+        order is { Mode: PatchMode.DryRun, AskRepositories: true } && script.Signer is ScriptSigner.Catalogue
+        && !JobExclusions.IsLong(order.Packages!);
 }

@@ -39,11 +39,11 @@ public sealed class NamedPackagesTests
     [Fact]
     public void A_persons_check_asks_the_repositories_for_what_the_last_check_does_not_list()
     {
-        var check = new PatchOrder(PatchMode.DryRun, [], "admin") { Packages = ["late"] };
+        var check = new PatchOrder(PatchMode.DryRun, [], "admin") { Packages = ["late"], AskRepositories = true };
         Assert.Equal(["only::late"], JobExclusions.Of(check.Narrow("web", Pending("db"), Script).Value!));
 
-        Assert.Equal("not-pending", Refused(Order, Script));
-        Assert.Equal("not-pending", Refused(check with { Origin = OperationOrigin.Schedule }, Script));
+        Assert.Equal("not-pending", Refused(check with { Mode = PatchMode.Apply }, Script));
+        Assert.Equal("not-pending", Refused(check with { AskRepositories = false }, Script)); // as earlier clients expect
         Assert.Equal("not-pending", Refused(check with { Packages = Names(256) }, Script));
         Assert.Equal("not-pending", Refused(check, Script with { Signer = ScriptSigner.Custom }));
 
