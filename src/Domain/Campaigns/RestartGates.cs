@@ -64,8 +64,11 @@ public static class RestartGates
         : new("restarts", GateVerdict.Wait, $"{other.Node} is being restarted (operation {other.Id}).");
 
     /// <summary>The same condition while a campaign restarts daemons of Ceph, which is healthy between two; else null.</summary>
-    public static GateResult? DaemonRestarts(CampaignState campaign) =>
+    /// <param name="campaign">The cluster's last campaign.</param>
+    /// <param name="restart">The restart that is to begin. The campaign's own is not in its way.</param>
+    public static GateResult? DaemonRestarts(CampaignState campaign, JobId restart) =>
         campaign is { IsOver: false, Current: { RestartedDaemons: not null, Guests: not null, Step: < NodeStep.CephFlagsOff } node }
+        && node.Work.All(work => work.Job != restart)
             ? new("restarts", GateVerdict.Wait, $"Rolling update {campaign.Id} restarts the daemons of Ceph on {node.Node}.")
             : null;
 

@@ -80,7 +80,7 @@ public static class HostRestarts
     public static async Task<GateResult> LookForOtherRestarts(this IGrainFactory grains, NodeKey host, JobId restart, TimeProvider clock)
     {
         var campaign = await grains.GetGrain<IClusterPatchOrchestrator>(host.Cluster.Value).Get();
-        if (RestartGates.DaemonRestarts(campaign) is { } daemons)
+        if (RestartGates.DaemonRestarts(campaign, restart) is { } daemons)
         {
             return daemons;
         }

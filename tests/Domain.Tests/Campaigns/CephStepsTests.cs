@@ -165,13 +165,17 @@ public sealed class CephStepsTests
     }
 
     [Fact]
-    public void No_single_host_restarts_between_two_daemons()
+    public void No_single_host_restarts_between_two_daemons_but_the_next_daemon_does()
     {
         var campaign = At(NodeStep.Ready);
         var between = campaign with { Nodes = [campaign.Nodes[0] with { Guests = [], RestartedDaemons = ["mon.pve1"] }] };
+        var (own, other) = (JobId.Parse("01JDMT2Q4N0000000000000001"), JobId.Parse("01JDMT2Q4N0000000000000002"));
+        var during = between with { Nodes = [between.Nodes[0] with { Work = [new(own, NodeWork.RestartCeph, Some.Pve1)] }] };
 
-        Assert.Null(RestartGates.DaemonRestarts(campaign));
-        Assert.Equal(GateVerdict.Wait, RestartGates.DaemonRestarts(between)?.Verdict);
+        Assert.Null(RestartGates.DaemonRestarts(campaign, other));
+        Assert.Equal(GateVerdict.Wait, RestartGates.DaemonRestarts(between, other)?.Verdict);
+        Assert.Equal(GateVerdict.Wait, RestartGates.DaemonRestarts(during, other)?.Verdict);
+        Assert.Null(RestartGates.DaemonRestarts(during, own));
     }
 
     [Fact]
