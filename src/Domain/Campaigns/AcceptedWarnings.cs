@@ -33,13 +33,13 @@ public static partial class AcceptedWarnings
     }
 
     /// <summary>Whether a person has accepted a warning.</summary>
-    internal static bool Accepts(this CampaignOrder order, string name) =>
+    internal static bool Allows(this CampaignOrder order, string name) =>
         order.AcceptWarnings?.Contains(name, StringComparer.OrdinalIgnoreCase) is true;
 
     /// <summary>The sentence that says how warnings are accepted; empty for a single restart, which is forced instead.</summary>
     internal static string HowToAccept(this CampaignOrder order, IEnumerable<string> names) => order == RestartGates.Order
         ? string.Empty
-        : $"To go on all the same, start a rolling update with accept_warnings: {string.Join(", ", names.Distinct())}.";
+        : $"To go on anyway, start a rolling update with accept_warnings: {string.Join(", ", names.Distinct())}.";
 
     [GeneratedRegex(@"\A(pool:[A-Za-z][A-Za-z0-9_.:-]{0,199}|[A-Za-z][A-Za-z0-9_-]{0,99})\z")]
     private static partial Regex Name();

@@ -25,14 +25,14 @@ internal static class BootGates
     /// <summary>True when a storage is on a pool that is not online. It does not name its pool, so all such must be accepted.</summary>
     public static bool IsDamaged(CampaignOrder order, NodePicture node, StorageSeen storage)
     {
-        var isAccepted = Damaged(node).Any() && Damaged(node).All(pool => order.Accepts(AcceptedWarnings.Pool(pool.Key)));
+        var isAccepted = Damaged(node).Any() && Damaged(node).All(pool => order.Allows(AcceptedWarnings.Pool(pool.Key)));
         return storage.Health is not (null or "ONLINE") && !isAccepted;
     }
 
     /// <summary>What a plan says of the pools that a person has accepted.</summary>
     public static IEnumerable<string> Notes(CampaignOrder order, ClusterPicture picture) =>
         picture.Nodes.SelectMany(node => Damaged(node)
-            .Where(pool => order.Accepts(AcceptedWarnings.Pool(pool.Key)))
+            .Where(pool => order.Allows(AcceptedWarnings.Pool(pool.Key)))
             .Select(pool => $"{Describe(node, pool)} You have accepted that."));
 
     private static IEnumerable<GateResult> OfPools(CampaignOrder order, NodePicture? seen)
@@ -42,7 +42,7 @@ internal static class BootGates
             return [];
         }
 
-        var damaged = Damaged(seen).Where(pool => !order.Accepts(AcceptedWarnings.Pool(pool.Key))).ToArray();
+        var damaged = Damaged(seen).Where(pool => !order.Allows(AcceptedWarnings.Pool(pool.Key))).ToArray();
         if (damaged is [])
         {
             return [new(Pools, GateVerdict.Pass, $"The ZFS pools of {seen.Node} are online, or accepted.")];
@@ -55,7 +55,7 @@ internal static class BootGates
 
     private static IEnumerable<GateResult> OfPartitions(CampaignOrder order, NodePicture? seen, long needed)
     {
-        if (seen?.BootPartitions is not { } partitions || order.Accepts(Partitions))
+        if (seen?.BootPartitions is not { } partitions || order.Allows(Partitions))
         {
             return [];
         }

@@ -82,7 +82,7 @@ internal static class CephGates
     {
         Func<CephWarning, bool> stops = order.MayStopCeph() ? CephHealth.StopsRestart : CephHealth.StopsInstallation;
         var warnings = Voices(picture, now).Take(1).SelectMany(voice => CephHealth.Warnings(voice.Sees!.Ceph!));
-        string[] passed = [.. warnings.Where(warning => !stops(warning) || order.Accepts(warning.Name)).Select(warning => warning.Text)];
+        string[] passed = [.. warnings.Where(warning => !stops(warning) || order.Allows(warning.Name)).Select(warning => warning.Text)];
         if (passed is not [])
         {
             yield return $"These warnings of Ceph do not stop it. {string.Join(". ", passed)}.";
@@ -128,7 +128,7 @@ internal static class CephGates
             return $"{state} {Causes(warnings)} An error can't be accepted.";
         }
 
-        CephWarning[] stopping = [.. warnings.Where(warning => stops(warning) && !order.Accepts(warning.Name))];
+        CephWarning[] stopping = [.. warnings.Where(warning => stops(warning) && !order.Allows(warning.Name))];
         if (stopping is [])
         {
             return null;

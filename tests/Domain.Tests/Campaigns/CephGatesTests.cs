@@ -51,7 +51,7 @@ public sealed class CephGatesTests
             "Ceph is HEALTH_WARN as pve1 sees it. OSD_DOWN: 1 osds down. Start or replace the OSDs that are down. "
             + "The flag norecover is set. Remove it with ceph osd unset norecover. "
             + "The flag noup is set on osd.1, pve3. Remove it with ceph osd unset-group noup osd.1 pve3. "
-            + "To go on all the same, start a rolling update with accept_warnings: OSD_DOWN, norecover, noup.",
+            + "To go on anyway, start a rolling update with accept_warnings: OSD_DOWN, norecover, noup.",
             Restart(With(ceph)).Reason);
         Assert.Equal(GateVerdict.Wait, Restart(With(new("HEALTH_OK", [], null) { Flags = [new("noup", null)] })).Verdict);
     }
