@@ -16,9 +16,9 @@ public sealed class OpenApiTests(SharedServer shared)
         Assert.Equal(["mode"], request.GetProperty("required").EnumerateArray().Select(field => field.GetString()));
         var fields = request.GetProperty("properties");
         Assert.Equal(
-            ["agent_id", "agent_ids", "autoremove", "download", "exclusions", "filter", "mode", "packages", "pause_ha", "plan", "plans",
-                "protection", "rehearse", "restart_services", "security_only", "source", "sources", "start_at", "start_stopped",
-                "timeout_seconds", "wait_seconds"],
+            ["agent_id", "agent_ids", "ask_repositories", "autoremove", "download", "exclusions", "filter", "mode", "packages", "pause_ha",
+                "plan", "plans", "protection", "rehearse", "restart_services", "security_only", "source", "sources", "start_at",
+                "start_stopped", "timeout_seconds", "wait_seconds"],
                 fields.EnumerateObject().Select(field => field.Name).Order(StringComparer.Ordinal));
     }
 
