@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Http.Headers;
 using System.Net.Http.Json;
 using System.Text.Json.Nodes;
@@ -40,6 +41,12 @@ internal sealed class RestoredRelease : IAsyncDisposable
         await SignIn(password);
         Assert.Contains("was restored from its backup", $"{(await Get("pause"))["notice"]}");
         (await Client.DeleteAsync("/api/pause")).EnsureSuccessStatusCode();
+
+        // On a busy machine the first request does not find all hosts read. An unknown name gets 503 until they are.
+        await Waiting.Until(
+            async () => (await Client.GetAsync("/api/agents/nobody-of-this-name")).StatusCode,
+            status => status is HttpStatusCode.NotFound,
+            "the reports of all hosts to be read");
     }
 
     public async Task<JsonNode> Get(string route) => (await Client.GetFromJsonAsync<JsonNode>($"/api/{route}"))!;
