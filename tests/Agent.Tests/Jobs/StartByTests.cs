@@ -83,7 +83,7 @@ public sealed class StartByTests : IAsyncLifetime
         var jobs = Runtime();
         jobs.Resume(stopping.Token);
         clock.Hurried = true;
-        jobs.Receive(Job(kind) with { StartBy = clock.GetUtcNow().AddMinutes(30) });
+        jobs.Receive(Job(kind) with { StartBy = clock.GetUtcNow().AddMinutes(3) });
         await EndsLate(jobs);
     }
 
