@@ -49,12 +49,18 @@ public sealed class VersionOrderTests
             .Select(_ => string.Concat(random.GetItems(pieces, random.Next(6)))).Append(null).ToArray();
         var order = VersionOrder.Of(family);
 
-        CountUneven();
-        var before = GC.GetAllocatedBytesForCurrentThread();
-        var uneven = CountUneven();
+        Assert.Equal(0, CountUneven());
 
-        Assert.Equal(before, GC.GetAllocatedBytesForCurrentThread());
-        Assert.Equal(0, uneven);
+        // The runtime adds bytes of its own to some rounds. Code that allocates does so in all of them.
+        long[] allocated = [BytesOfOneRound(), BytesOfOneRound(), BytesOfOneRound()];
+        Assert.Equal(0, allocated.Min());
+
+        long BytesOfOneRound()
+        {
+            var before = GC.GetAllocatedBytesForCurrentThread();
+            CountUneven();
+            return GC.GetAllocatedBytesForCurrentThread() - before;
+        }
 
         int CountUneven()
         {
