@@ -27,6 +27,9 @@ public sealed partial class FleetAlerts(ClusterView cluster, Roster roster, Aler
     // A registry that is silent gets a second try first.
     private const int UncheckedApplicationsMinutes = 8 * 60;
 
+    // After a repair by hand, the list of updates is old until the check that follows has ended.
+    private const int OverdueMinutes = 15;
+
     /// <summary>How long alerts and digests wait for an unread node: without its guests' groups, rules and mutes miss them.</summary>
     public static readonly TimeSpan WaitForUnread = TimeSpan.FromMinutes(2);
 
@@ -131,8 +134,8 @@ public sealed partial class FleetAlerts(ClusterView cluster, Roster roster, Aler
             .. Together(
                 roster.Machines.Where(machine => machine.ApplicationsUnknown is not (null or ViewApplications.RegistriesOff)),
                 ofApplications with { AfterMinutes = UncheckedApplicationsMinutes }),
-            .. Together(lateSecurity, Overdue(isForSecurity: true)),
-            .. Together(lateOthers, Overdue(isForSecurity: false)),
+            .. Together(lateSecurity, Overdue(isForSecurity: true) with { AfterMinutes = OverdueMinutes }),
+            .. Together(lateOthers, Overdue(isForSecurity: false) with { AfterMinutes = OverdueMinutes }),
         ];
     }
 

@@ -115,6 +115,20 @@ public sealed class ScheduledCureTests
         Assert.Equal(isOverdue, Find(new() { Schedules = [Weekly] }, days, open: [failure]).Any(alert => alert.Kind is "overdue"));
     }
 
+    [Theory]
+    [InlineData(0, false)] // the check after a repair has not ended
+    [InlineData(15, true)]
+    public void Updates_that_are_overdue_for_a_moment_send_no_message(int minutes, bool isSent)
+    {
+        var overdue = Find(new(), days: 8).Single(alert => alert.Kind is "overdue");
+        var foundAt = Noon.AddDays(8);
+        var waiting = new Dictionary<string, DateTimeOffset> { [overdue.Key] = foundAt };
+
+        var changes = AlertMachine.Step([], waiting, new([overdue], _ => false), [], foundAt.AddMinutes(minutes), () => "1");
+
+        Assert.Equal(isSent, changes.News.Count > 0);
+    }
+
     [Fact]
     public void A_machine_that_is_worse_gets_no_further_alert_and_keeps_those_that_it_has()
     {
