@@ -63,7 +63,7 @@ internal sealed class BaseSystems(string cache, string? mirror, Action<string> s
         {
             var below = await debian.Ready(BaseRootfs.Release, cancellationToken);
             string[] arguments = [mirror ?? DebianSystem.Mirror(), BaseRootfs.Release];
-            return $"{new Layer(cache, below, say).Ready(ThinPool, Resource.Text("layer/thin-pool.sh"), arguments)}/own";
+            return $"{new Layer(cache, below, say).Ready(ThinPool, WithInitramfs(ThinPool), arguments)}/own";
         }
 
         if (name is Zfs)
@@ -71,7 +71,7 @@ internal sealed class BaseSystems(string cache, string? mirror, Action<string> s
             var below = await debian.Ready(BaseRootfs.Release, cancellationToken);
             string[] arguments = [mirror ?? DebianSystem.Mirror(), BaseRootfs.Release];
             var module = new Layer(cache, below, say).Ready("zfs-module", Resource.Text("layer/zfs-module.sh"), arguments);
-            return $"{new Layer(cache, $"{module}/upper:{below}", say).Ready(Zfs, Resource.Text("layer/zfs.sh"), arguments)}/own";
+            return $"{new Layer(cache, $"{module}/upper:{below}", say).Ready(Zfs, WithInitramfs(Zfs), arguments)}/own";
         }
 
         var lab = await new BaseRootfs(systems, mirror).Ready(cancellationToken);
@@ -88,4 +88,6 @@ internal sealed class BaseSystems(string cache, string? mirror, Action<string> s
             : new FamilyLayer(lab).Ready(name);
         return $"{above}/upper:{lab}";
     }
+
+    private static string WithInitramfs(string name) => Resource.Text("layer/initramfs.sh") + Resource.Text($"layer/{name}.sh");
 }

@@ -1,6 +1,6 @@
 #!/bin/sh
 # Makes Debian's kernel and an initramfs with LVM, for QEMU, of the Debian it runs in: thin-pool.sh MIRROR RELEASE
-# They come out as /own/vmlinuz and /own/initrd. The machine runs each line that it reads from its second serial port as a command.
+# They come out as /own/vmlinuz and /own/initrd. It uses the functions of initramfs.sh.
 set -eu
 echo "deb [trusted=yes lang=none] $1 $2 main" >/etc/apt/sources.list
 apt-get -q update
@@ -17,46 +17,17 @@ depmod -b /kernel "$release"
 cp "boot/vmlinuz-$release" /own/vmlinuz
 
 cd /small
-mkdir -p usr/bin usr/sbin usr/lib usr/lib64 dev proc sys run tmp etc/lvm modules
-for folder in bin sbin lib lib64; do ln -s "usr/$folder" "$folder"; done
-for program in /usr/bin/busybox /usr/sbin/lvm /usr/sbin/dmsetup /usr/sbin/thin_check; do
-    for file in "$program" $(ldd "$program" | grep -o '/[^ ]*'); do
-        mkdir -p ".$(dirname "$file")"
-        cp -L "$file" ".$file"
-    done
-done
+add_programs /usr/sbin/lvm /usr/sbin/dmsetup /usr/sbin/thin_check
 for name in pvcreate vgcreate lvcreate lvremove lvchange lvextend lvs; do ln -s lvm "usr/sbin/$name"; done
-ln -s busybox usr/bin/sh
-modprobe -d /kernel -S "$release" --show-depends -a virtio_pci virtio_blk dm-thin-pool dm-snapshot |
-    awk '$1 == "insmod" && !seen[$2]++ { print $2 }' | while read -r module; do
-    busybox xzcat "$module" >"modules/$(basename "$module" .xz)"
-    basename "$module" .xz >>modules/order
-done
+add_modules virtio_pci virtio_blk dm-thin-pool dm-snapshot
 
 # There is neither udev nor dmeventd.
+mkdir -p etc/lvm
 cat >etc/lvm/lvm.conf <<'END'
 devices { obtain_device_list_from_udev = 0 }
 activation { udev_sync = 0 udev_rules = 0 monitoring = 0 }
 END
-cat >init <<'END'
-#!/bin/sh
-export PATH=/usr/sbin:/usr/bin
-/usr/bin/busybox --install -s /usr/bin
-mount -t proc proc /proc
-mount -t sysfs sys /sys
-mount -t devtmpfs dev /dev
-# One for a processor that is not emulated fails, and is not needed.
-for module in $(cat /modules/order); do insmod "/modules/$module"; done
-exec </dev/ttyS1 >/dev/ttyS1
-stty raw -echo
-echo "#exit 0"
-while read -r line; do
-    sh -c "$line" </dev/null 2>&1
-    echo "#exit $?"
-done
-END
-chmod +x init
-find . | busybox cpio -o -H newc >/own/initrd
+pack_initramfs
 
 cd /
 rm -rf /kernel /small /etc/apt/sources.list /var/lib/apt/lists/* /var/cache/apt/*
