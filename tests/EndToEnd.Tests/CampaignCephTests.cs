@@ -62,11 +62,14 @@ public sealed class CampaignCephTests
         }
 
         var order = Order("if-needed", hosts);
+        var withoutRestartOfHost = Order("never", "pve2");
+        withoutRestartOfHost["restart_ceph"] = true;
         var plan = await Planned(lab, order, plan => plan["storage_notes"] is not null && Nodes(plan).All(NeedsOnlyCeph));
         Assert.Contains("DAEMON_OLD_VERSION", $"{plan["storage_notes"]}", StringComparison.Ordinal);
         var (boots, started, before) = (await lab.Boots(), await lab.Lab.Start(100), (await ceph.Log()).Length);
 
-        await Completes(lab, await lab.Start(order));
+        await Completes(lab, await lab.Start(Order("if-needed", "pve1")));
+        await Completes(lab, await lab.Start(withoutRestartOfHost));
 
         await ceph.AssertNoClientWasHarmed();
         string[] daemons = ["mon.pve1", "mgr.pve1", "osd.0", "osd.3", "mds.pve1", "mon.pve2", "mgr.pve2", "osd.1", "osd.4", "mds.pve2"];

@@ -25,6 +25,24 @@ public sealed class CtlTests(SharedServer shared)
     }
 
     [Fact]
+    public async Task A_pool_that_is_not_online_is_accepted_by_the_name_that_the_plan_gives()
+    {
+        await using var host = await HostPeer.Register(shared.Admin, Some.Cluster());
+        await host.Connect(shared.Server.Url);
+        var report = Some.Healthy(host);
+        var pools = new Dictionary<string, string> { ["rpool"] = "DEGRADED" };
+        await host.ReportInventory(report with { Host = report.Host! with { ZfsPools = pools } });
+        string[] plan = ["rolling-update", "plan", host.Cluster.Value, "--mode", "apply", "--reboot", "always"];
+
+        var refused = await Ctl(plan);
+        var accepted = await Ctl([.. plan, "--accept", "pool:rpool"]);
+
+        Assert.Contains("pool:rpool", refused.Said, StringComparison.Ordinal);
+        Assert.Contains("DEGRADED. You have accepted that.", accepted.Said, StringComparison.Ordinal);
+        Assert.DoesNotContain("pool:rpool", accepted.Said, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_host_is_emptied_for_a_person_who_is_told_the_command_that_goes_on()
     {
         await using var host = await HostPeer.Register(shared.Admin, Some.Cluster());
