@@ -29,11 +29,24 @@ internal static class BootGates
         return storage.Health is not (null or "ONLINE") && !isAccepted;
     }
 
-    /// <summary>What a plan says of the pools that a person has accepted.</summary>
-    public static IEnumerable<string> Notes(CampaignOrder order, ClusterPicture picture) =>
-        picture.Nodes.SelectMany(node => Damaged(node)
-            .Where(pool => order.Allows(AcceptedWarnings.Pool(pool.Key)))
-            .Select(pool => $"{Describe(node, pool)} You have accepted that."));
+    /// <summary>What a plan says of pools that stop no restart: a person has accepted them, or nobody has looked at them.</summary>
+    public static IEnumerable<string> Notes(CampaignOrder order, ClusterPicture picture)
+    {
+        foreach (var node in picture.Nodes)
+        {
+            foreach (var pool in Damaged(node).Where(pool => order.Allows(AcceptedWarnings.Pool(pool.Key))))
+            {
+                yield return $"{Describe(node, pool)} You have accepted that.";
+            }
+
+            var hasZfs = node.Storages?.Any(storage => storage is { Type: "zfspool", Health: not null }) is true;
+            if (hasZfs && node.ZfsPools is null && order.TakesDown())
+            {
+                yield return $"The agent of {node.Node} is too old to check ZFS pools and boot partitions before a restart. "
+                    + "Upgrade it, or see zpool status there.";
+            }
+        }
+    }
 
     private static IEnumerable<GateResult> OfPools(CampaignOrder order, NodePicture? seen)
     {

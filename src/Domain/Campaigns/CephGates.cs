@@ -85,7 +85,7 @@ internal static class CephGates
         string[] passed = [.. warnings.Where(warning => !stops(warning) || order.Allows(warning.Name)).Select(warning => warning.Text)];
         if (passed is not [])
         {
-            yield return $"These warnings of Ceph do not stop it. {string.Join(". ", passed)}.";
+            yield return $"The rolling update goes on with these warnings of Ceph. {string.Join(". ", passed)}.";
         }
 
         string[] pools = [.. picture.Nodes.SelectMany(node => node.Ceph?.SingleCopyPools ?? []).Distinct()];
@@ -98,7 +98,13 @@ internal static class CephGates
 
     private static GateResult Health(CampaignOrder order, ClusterPicture picture, Func<CephWarning, bool> stops, DateTimeOffset now)
     {
-        foreach (var voice in Voices(picture, now))
+        var voices = Voices(picture, now).ToArray();
+        if (voices is [] && picture.Nodes.Any(node => node.Sees?.Ceph is not null))
+        {
+            return Wait("Ceph's health is not known: no host with Ceph has a current report.");
+        }
+
+        foreach (var voice in voices)
         {
             if (Obstacle(order, voice.Node, voice.Sees!.Ceph!, stops) is { } obstacle)
             {

@@ -156,7 +156,9 @@ internal static class CephSteps
             return $"Ceph does not answer: {ceph.Problem}";
         }
 
-        var down = CephHealth.Warnings(ceph).FirstOrDefault(one => one.Name is "MON_DOWN" or "OSD_DOWN" && !order.Allows(one.Name));
+        var down = CephHealth.Warnings(ceph)
+            .Where(warning => warning.Name is "MON_DOWN" or "OSD_DOWN")
+            .FirstOrDefault(warning => !order.Allows(warning.Name));
         return down is null ? null : $"Not all daemons of Ceph are up again ({down.Text}).";
     }
 

@@ -34,6 +34,21 @@ public sealed class BootGatesTests
     }
 
     [Theory]
+    [InlineData(RebootPolicy.IfNeeded, true)]
+    [InlineData(RebootPolicy.Never, false)]
+    public void The_plan_says_that_an_older_agent_does_not_check_its_pools(RebootPolicy reboot, bool isSaid)
+    {
+        var picture = Seen.Cluster(1, 1, 1).With("pve1", node => node with
+        {
+            Storages = [new("local-zfs", "zfspool", [], false, "available", 0, 100L << 30, "ONLINE")],
+        });
+
+        var notes = CampaignPlan.Of(Order with { Reboot = reboot }, picture, null, Some.Noon).StorageNotes ?? [];
+
+        Assert.Equal(isSaid, notes.Any(note => note.StartsWith("The agent of pve1 is too old", StringComparison.Ordinal)));
+    }
+
+    [Theory]
     [InlineData(200, null, true, true)]
     [InlineData(100, null, false, true)] // four kernels on 512 MiB: they are whole, and a fifth would not be
     [InlineData(0, null, false, false)]

@@ -40,6 +40,15 @@ public sealed class CephGatesTests
     }
 
     [Fact]
+    public void A_health_that_only_old_reports_tell_is_not_known()
+    {
+        var gate = CephGates.BeforeInstallation(Order, With(new("HEALTH_OK", [], null)), Some.Noon.AddHours(1));
+
+        Assert.Equal(GateVerdict.Wait, gate.Verdict);
+        Assert.StartsWith("Ceph's health is not known", gate.Reason);
+    }
+
+    [Fact]
     public void A_refusal_names_every_cause_with_its_cure_also_a_muted_flag()
     {
         var ceph = new CephSeen("HEALTH_WARN", ["OSD_DOWN: 1 osds down", "OSD_FLAGS: 2 OSDs", "RECENT_CRASH: 1"], null)
@@ -67,7 +76,7 @@ public sealed class CephGatesTests
         Assert.All(plan.Nodes, node => Assert.Empty(node.Gates.Reasons()));
         Assert.Collection(
             plan.StorageNotes!,
-            note => Assert.EndsWith("do not stop it. OSD_NEARFULL: 1 nearfull osd(s). RECENT_CRASH: 1 crashed.", note),
+            note => Assert.EndsWith("warnings of Ceph. OSD_NEARFULL: 1 nearfull osd(s). RECENT_CRASH: 1 crashed.", note),
             note => Assert.Contains("only one copy while a host restarts: vms.", note));
     }
 
