@@ -118,7 +118,11 @@ list_neighbours() {
 
 # Ends the update of a project. A restart can change an address too, so proxies come last. Addresses only go down, so this comes to an end.
 settle_project() {
-    [ -n "$failure" ] || is_half_done=
+    if [ -n "$is_half_done" ] && has_failed "$migrated_project"; then
+        effect=broken # old code may run on what a job has converted
+    else
+        is_half_done=
+    fi
     wait_for_services
     : >"$work/restarted"
     while [ -s "$work/misled" ]; do

@@ -6,6 +6,8 @@
 #           "waits-for" its end, "restarts-with" it, or "can-lack" it
 #   homes   name, user, home directory: the services whose files say what runs only with the variables of that user
 #   shares  name, name: the first has the network, the processes or the volumes of the second, and is bound to its container
+#
+# The file "same-files" in $state has project, service, a hash of Compose, and the sum of what the files said then: see recall_hashes.
 
 leave_alone() { printf '%s\t%s\t%s\n' "$1" "$2" "$3" >>"$work/alone"; }
 
@@ -176,19 +178,59 @@ compare_files() {
         compose ask "$files" --profile '*' config --hash '*' </dev/null >>"$work/hashes"
         different=$(different_services)
     fi
+    sum_services
+    if [ -n "$different" ]; then
+        recall_hashes >>"$work/hashes"
+        different=$(different_services)
+    fi
     if [ -z "$different" ]; then
+        remember_hashes
         cat "$work/new-facts" >>"$work/facts"
         return
     fi
     go_on
     difference="The files of $project differ from what runs, for: $different. An update would apply that change too."
+    read -r its_version <"$work/differing-versions"
     case $compose_version in
-        "$made_by"*) ;;
-        *) difference="$difference The cause may be that Compose was $made_by then, and is $compose_version now." ;;
+        "$its_version"*) ;;
+        *) difference="$difference The cause may be that Compose was $its_version then, and is $compose_version now." ;;
     esac
     difference="$difference Run \"docker compose up -d\" in $directory, or undo the change."
     difference="$difference Variables from a shell belong into the file .env."
     return 1
+}
+
+# Writes sums: each service with a sum of what its files and variables say. What versions of Compose print differently is left out.
+sum_services() {
+    awk '
+        /^[^ ]/ { in_services = /^services:/; next }
+        !in_services || /^        (bind|volume):( [{][}])?$/ || /^          create_host_path: true$/ { next }
+        { gsub(/\047/, "\"") }
+        /^  [^ ]/ { close("sha256sum"); service = $1; gsub(/[":]/, "", service); printf "%s ", service; fflush() }
+        service != "" { print | "sha256sum" }
+        END { close("sha256sum") }' "$work/resolved" | grep -E '^[^ ]+ [0-9a-f]{64} ' >"$work/sums"
+    need_room
+}
+
+# Compose's hash of the same files changes between its versions. Prints the hashes that were right when the files last said the same as now.
+recall_hashes() {
+    [ -f "$state/same-files" ] || return 0
+    project=$project awk 'FILENAME ~ /\/sums$/ { sum[$1] = $2; next }
+        $1 == ENVIRON["project"] && $2 in sum && $4 == sum[$2] { print $2, $3 }' "$work/sums" "$state/same-files"
+}
+
+# The hashes that the files have had before stay, as long as those say the same: the next container may get any of them.
+remember_hashes() {
+    recall_hashes >>"$work/hashes"
+    cat "$state/same-files" >"$work/known-files" 2>/dev/null
+    project=$project awk '
+        FILENAME ~ /\/chosen$/ { is_chosen[$1] = 1; next }
+        FILENAME ~ /\/sums$/ { if ($1 in is_chosen) sum[$1] = $2; next }
+        FILENAME ~ /\/hashes$/ { if ($1 in sum && NF == 2) print ENVIRON["project"], $1, $2, sum[$1]; next }
+        $1 != ENVIRON["project"] || !($2 in sum)' "$work/chosen" "$work/sums" "$work/hashes" "$work/known-files" \
+        | LC_ALL=C sort -u >"$work/same-files"
+    cmp -s "$work/same-files" "$work/known-files" && return
+    (mkdir -p "$state" && umask 077 && keep same-files <"$work/same-files") 2>/dev/null || : # a sum would confirm a guessed password
 }
 
 hash_input() { compose ask - --profile '*' config --no-consistency --no-normalize --hash '*'; }
@@ -242,7 +284,7 @@ read_rendered() {
 # Prints those of the chosen services that have a container which is not what the files say. No hash covers the name of a volume: with
 # another one, the service would start without its data. The hash of a job that was bound to a container has the id which that had then.
 different_services() {
-    project=$project awk -F '\t' "$container_fields"'
+    project=$project awk -F '\t' -v versions="$work/differing-versions" "$container_fields"'
         FILENAME ~ /\/chosen$/ { chosen[$0] = 1; next }
         FILENAME ~ /\/hashes$/ { is_hash[$0] = 1; next }
         FILENAME ~ /\/new-facts$/ { if ($2 == "uses") wants[$1] = wants[$1] " " $3; next }
@@ -252,6 +294,7 @@ different_services() {
         {
             differs = !((service " " hash) in is_hash)
             for (i = split(wants[item], wanted, " "); i > 0; i--) if (!index(" " uses, " " wanted[i] " ")) differs = 1
+            if (differs) print version > versions
             if (differs && !said[service]++) printf "%s%s", count++ ? ", " : "", service
         }' "$work/chosen" "$work/hashes" "$work/new-facts" "$work/new-jobs" "$work/containers"
 }

@@ -4,6 +4,7 @@
 # What one stage leaves for the next, or for the run after a kill, is in the directory $state. A rollback takes it back with all else.
 #   unused   ids of images that were replaced, or that were pulled for an update: see tidy
 #   refused  the lines of "refused" that the stage "fetch" has found
+#   unpulled the lines of "unpulled" that the stage "fetch" has found
 #   begun    the lines of "containers" of the services that are being made again: see recall_unfinished
 #   lent     a tag, the image that it names for a moment, and the image that it gets back
 #   unsettled  names of updated services whose old address another service may still have: see remember_addresses
@@ -38,12 +39,15 @@ fetch_images() {
     : >"$work/same"
     while IFS=$tab read -r planned _ digest _ <&4; do
         take_service "$planned"
+        ! is_left_out || continue
         find_repository
         note_image_download "$repository@$digest"
         if [ -z "$(image_id "$repository@$digest")" ]; then
-            [ "$stage" != install ] || fail image-gone \
-                "The image $repository@$digest was pulled for this update, and is gone. Start the update again."
-            pull_image
+            if [ "$stage" = install ]; then
+                leave_out image-gone "The image $repository@$digest was pulled for this update, and is gone. Start the update again."
+                continue
+            fi
+            pull_image || continue
         fi
         pulled=$(image_id "$repository@$digest") || fail_of_engine
         if [ "$pulled" != "$images" ] || grep -qxF "$name" "$work/unfinished"; then continue; fi
@@ -54,12 +58,16 @@ fetch_images() {
         printf '%s\n' "$name" >>"$work/same"
     done 4<"$work/plan"
     beyond "$work/same" "$work/plan" >"$work/rest" && mv "$work/rest" "$work/plan"
+    drop_unpulled_projects
     need_room
+
+    # A download before a window has no later stage that could say it.
+    if [ -n "$keep_until" ] && IFS=$tab read -r _ its_code its_message <"$work/unpulled"; then fail "$its_code" "$its_message"; fi
 }
 
 pull_image() {
     describe_image "${images%% *}"
-    require_room_for_image
+    has_room_for_image || return
     printf 'nanny-patch: pulling %s for %s\n' "$repository@$digest" "$name" >&2
     if logged end docker pull ${platform:+--platform "$platform"} -- "$repository@$digest"; then
         [ -n "$keep_until" ] || may_go "$(image_id "$repository@$digest")" || fail_of_state
@@ -73,11 +81,12 @@ pull_image() {
         image-gone) cure='The registry no longer has this image. Check for updates again.' ;;
         *) cure= ;;
     esac
-    fail "$cause" "$reference cannot be pulled for $name. Nothing was installed. $because${cure:+ $cure}"
+    leave_out "$cause" "$reference cannot be pulled for $name, so the project $project is not updated. $because${cure:+ $cure}"
+    return 1
 }
 
 # The new image is taken to be as large as the old one. Its packed layers take half as much again until they are unpacked.
-require_room_for_image() {
+has_room_for_image() {
     store=$(engine_says info --format '{{.Driver}} {{.DockerRootDir}}') || fail_of_engine
     case $store in overlayfs\ *) [ ! -d /var/lib/containerd ] || store='containerd /var/lib/containerd' ;; esac
     store=${store#* }
@@ -85,8 +94,9 @@ require_room_for_image() {
     case $free in '' | *[!0-9]*) fail compose-failed "df cannot say how much space is free in $store." ;; esac
     needed=$((size * 3 / 2048 + reserve))
     [ "$free" -lt "$needed" ] || return 0
-    fail no-space "$store has $((free / 1024)) MiB free; about $((needed / 1024)) are needed for $reference. \
+    leave_out no-space "$store has $((free / 1024)) MiB free; about $((needed / 1024)) are needed for $reference. \
 \"docker system df\" shows what takes the space."
+    return 1
 }
 
 # A run that was killed may have left a service between two containers, which looks as if a person had stopped it. The services of that run
@@ -152,8 +162,8 @@ is_related() {
         $1 == name && (what == "" || $2 == what) && $NF in names { found = 1 } END { exit !found }' "$3" "$work/$1"
 }
 
-# One service at a time: two may have the same tag and get different images. After a failure, and when told to stop, only those go on that
-# are bound to a container which is gone.
+# One service at a time: two may have the same tag and get different images. In a project that has failed, and when told to stop, only those
+# go on that are bound to a container which is gone.
 install_services() {
     order_services
     for list in made watched tried misled; do : >"$work/$list"; done
@@ -189,20 +199,18 @@ install_services() {
         fi
     done 4<"$work/order"
     settle_project
-    [ -z "$is_half_done" ] || effect=broken # old code may run on what a job has converted
     rm -f "$state/begun"
 
     # What was not tried has not failed, and is not to be held.
     among "$work/tried" "$work/plan" >"$work/rest" && mv "$work/rest" "$work/plan"
+    list_traits
 }
 
 # After a job, the old services may not fit their data any more. So a cancel does not stop that project.
 is_cancelled() { [ -n "$stopping" ] && [ "$project" != "$migrated_project" ]; }
 
-may_begin_service() { [ -z "$failure" ] && ! is_cancelled; }
-
-# note_failure CODE MESSAGE: the first one is the run's.
-note_failure() { [ -n "$failure" ] || failure=$1 failure_message=$2; }
+# Projects that come together to the stage "install" share a snapshot. Once one is broken, the rollback would take all further ones back.
+may_begin_service() { ! has_failed "$project" && ! is_cancelled && [ "$stage $effect" != 'install broken' ]; }
 
 # containers_now: prints number, id and status of the containers that the service has now.
 containers_now() {
@@ -352,7 +360,10 @@ watch_service() {
 
 # Waits until each watched container is healthy. One without a health check, or that has restarted, must run for some seconds on end.
 wait_for_services() {
-    [ -s "$work/watched" ] && [ -z "$failure" ] || return 0
+    awk -F '\t' "$project_functions"'
+        FILENAME ~ /\/failed-projects$/ { has_failed[$0] = 1; next }
+        !(project_of($1) in has_failed)' "$work/failed-projects" "$work/watched" >"$work/rest" && mv "$work/rest" "$work/watched"
+    [ -s "$work/watched" ] || return 0
     printf 'nanny-patch: waiting for %s\n' "$(names_in "$work/watched")" >&2
     seconds
     began=$now
@@ -366,7 +377,8 @@ wait_for_services() {
             good) break ;;
             bad)
                 effect=broken
-                note_failure unhealthy "$culprit $words"
+                its_project=${culprit#compose:}
+                note_failure unhealthy "$culprit $words" "${its_project%%/*}"
                 break
                 ;;
         esac

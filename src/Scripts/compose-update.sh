@@ -23,7 +23,7 @@ main() {
     if cut -f 2 "$work/wanted" | grep -qvE '^sha256:[0-9a-f]{64}$'; then
         fail invalid-argument 'A version of an image is not a sha256: digest.' 2
     fi
-    for list in newest refused services; do : >"$work/$list"; done
+    for list in newest refused services unpulled failed-projects; do : >"$work/$list"; done
 
     # The stage "fetch" has compared the plan with the approved one, and has asked the registries.
     case $stage in install | tidy) wanted_plan='' lists_items='' ;; esac
@@ -50,25 +50,32 @@ main() {
     [ "$mode" = apply ] || note_stopped
     make_plan
     if [ "$mode" != apply ]; then
+        find_shares
+        tell_of_shares
         settle_image_downloads
         end_run
     fi
 
     find_refused
+    [ "$stage" != install ] || [ ! -f "$state/unpulled" ] || cat "$state/unpulled" >"$work/unpulled"
     fetch_images
     if [ "$stage" = fetch ] && [ -s "$work/plan" ]; then
         keep refused <"$work/refused" || fail_of_state
+        keep unpulled <"$work/unpulled" || fail_of_state
+        find_shares
+        list_projects
         end_run
     fi
     if [ "$stage" != fetch ]; then
         return_tag follow job
         [ ! -s "$work/plan" ] || install_services
-        rm -f "$state/refused"
+        rm -f "$state/refused" "$state/unpulled"
         drop_downloaded_images
     fi
     if [ -z "$stage$failure$stopping" ]; then tidy; fi
+    fail_for_unpulled
     if [ -s "$work/refused" ]; then
-        note_failure files-differ \
+        note_run_failure files-differ \
             "Not updated: $(names_in "$work/refused"). $(cut -f 2 "$work/refused" | uniq | head -n 3 | tr '\n' ' ' | sed 's/ $//')"
     fi
     end_run

@@ -9,7 +9,7 @@ public sealed partial class ComposeTests
     private const string Migrate = "compose:shop/migrate";
 
     // Files are named after a service: "exit" has a job's code, "address" its address, "next" that of its next start, "kind" what it runs.
-    // "refuse" fails its start. It kills the script at the call that the file "kill" names.
+    // "refuse" fails its start, and "dies" stops it after that. It kills the script at the call that the file "kill" names.
     private const string ProjectDocker = """
         #!/bin/sh
         cd "${0%/*}"; echo "$*" >>calls; for last; do :; done
@@ -26,9 +26,10 @@ public sealed partial class ComposeTests
                 ;;
             'container inspect'*.IPAddress*) echo "net $(cat "address.$service")" ;;
             'container inspect'*.ExposedPorts*) cat "kind.$service" ;;
+            'container inspect'*.RW*) cat mounts || echo ;;
             'container inspect'*) cat containers ;;
-            'compose version'*) echo 2.26.1 ;;
-            compose*--hash*) sed -n 's/^  \([a-z]*\):$/\1 same/p' rendered ;;
+            'compose version'*) cat version || echo 2.26.1 ;;
+            compose*--hash*) sed -n "s/^  \([a-z]*\):$/\1 $(cat hash || echo same)/p" rendered ;;
             compose*config*) cat rendered ;;
             compose*' up '* | restart*)
                 [ ! -e "refuse.$service" ] || exit 1
@@ -36,10 +37,14 @@ public sealed partial class ComposeTests
                 [ ! -e "exit.$service" ] || mv "exit.$service" "code.$service"
                 [ "$1" = compose ] || exit 0
                 sed -i "/^id-shop-$service/s/sha256:running/$(cat tag 2>/dev/null || echo sha256:running)/" containers
+                [ ! -e "dies.$service" ] || sed -i "/^id-shop-$service/s/running/exited/" containers
                 ;;
+            info*) echo "overlay2 $PWD" ;;
+            pull*) echo 'error pulling image configuration: unknown blob'; exit 1 ;;
             logs*) echo 'no such column' >&2 ;;
             tag*) echo "$3" >tag ;;
             'image inspect'*.Os*) echo 'linux/amd64 1000 shop@sha256:old' ;;
+            'image inspect'*lost@*) exit 1 ;;
             'image inspect'*@*) echo sha256:new ;;
             'image inspect'*gone:1) exit 1 ;;
             'image inspect'*) echo sha256:running ;;

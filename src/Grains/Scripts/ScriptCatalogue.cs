@@ -36,7 +36,8 @@ public static class ScriptCatalogue
         "compose-update.sh" =>
         [
             "common.sh", "applications.sh", "registry.sh", "image-downloads.sh",
-            "compose-containers.sh", "compose-files.sh", "compose-jobs.sh", "compose-addresses.sh", "compose-install.sh", name,
+            "compose-containers.sh", "compose-files.sh", "compose-jobs.sh", "compose-addresses.sh", "compose-projects.sh",
+            "compose-install.sh", name,
         ],
         "podman-update.sh" => ["common.sh", "applications.sh", "registry.sh", "image-downloads.sh", name],
         "application-update.sh" => ["common.sh", "applications.sh", "helper-script.sh", name],
