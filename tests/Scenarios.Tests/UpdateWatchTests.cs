@@ -85,6 +85,21 @@ public sealed class UpdateWatchTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_guest_that_is_still_wrong_after_its_rollback_is_left_alone_and_keeps_its_hold_when_it_is_accepted()
+    {
+        failing = Dead;
+        afterUpdate = new() { Before = Before, Failed = [new("tcp port 8080", ProbeResult.Gone)], RolledBack = true, StillFailing = Dead };
+        await fleet.End(await fleet.Install("web"));
+        var web = await fleet.Until(() => fleet.Machine("web"), found => FollowUpProbes.WatchOf(found) is { IsWorse: true }, "the mark");
+        Assert.Equal(["web still-worse"], (await fleet.RunNow(await fleet.Add(fleet.Nightly()))).Ends());
+
+        Assert.Null((await fleet.Grains.Accept(fleet.NewId(), web, web, "admin", fleet.Now)).Refusal);
+
+        Assert.Null(FollowUpProbes.WatchOf(await fleet.Machine("web")));
+        Assert.Equal(["shop"], await Held());
+    }
+
+    [Fact]
     public async Task An_update_that_the_rollback_clears_or_that_is_in_doubt_holds_nothing()
     {
         afterUpdate = new() { Before = Before, Failed = Dead, RolledBack = true, StillFailing = Dead };

@@ -26,6 +26,9 @@ internal sealed class JobSteps(Host host, JournalEntry entry, TimeProvider clock
     /// <summary>Whether an earlier agent had begun with the steps.</summary>
     public bool IsResumed { get; } = entry.HasSteps;
 
+    /// <summary>The journal of a part of the job that has steps of its own.</summary>
+    public JobSteps Of(JournalEntry part) => new(host, part, clock, stopping);
+
     public bool Has(string step) => File.Exists(At(step));
 
     /// <summary>Whether the command of a step was started, by this agent or an earlier one.</summary>

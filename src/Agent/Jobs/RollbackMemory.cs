@@ -43,7 +43,8 @@ internal sealed class RollbackMemory(Host host)
             return new(job.Id, back.Vmid, back.Undoes) { RestoredAs = evidence.RestoredAs };
         }
 
-        if (job is not PatchJob || !LeavesHold(end))
+        var ofProjects = job is PatchJob { HasStages: true } ? VersionsOfUndoneProjects(end.StandardOutput) : [];
+        if (job is not PatchJob || (!LeavesHold(end) && ofProjects.Count is 0))
         {
             return null;
         }
@@ -54,7 +55,7 @@ internal sealed class RollbackMemory(Host host)
             PatchVm => GuestType.Qemu,
             _ => null,
         };
-        var versions = VersionsIn(end.StandardOutput);
+        var versions = ofProjects.Count > 0 ? ofProjects : VersionsIn(end.StandardOutput);
         var named = versions.Count <= UndonePackages.MaxNamed ? versions : null;
         return new(job.Id, job.Target, new(ExceptionId.Parse(job.Id.Value), type, named)) { StayedWorse = end.Code is JobCode.ProbeFailed };
     }
@@ -104,6 +105,37 @@ internal sealed class RollbackMemory(Host host)
         {
             return null;
         }
+    }
+
+    // Empty unless some projects were rolled back while others keep their updates. This agent has written such a document.
+    private static Dictionary<string, string> VersionsOfUndoneProjects(string output)
+    {
+        var versions = new Dictionary<string, string>();
+        try
+        {
+            using var document = JsonDocument.Parse(output);
+            var root = document.RootElement;
+            if (LenientJson.Property(root, "error") is not { } error || LenientJson.Text(error, "code") is not JobCode.ProjectRolledBack)
+            {
+                return versions;
+            }
+
+            foreach (var traits in LenientJson.Items(LenientJson.Property(root, "package_traits")))
+            {
+                var (name, version) = (LenientJson.Text(traits, "name"), LenientJson.Text(traits, "version"));
+                var isBlamed = LenientJson.Property(traits, "half_installed") is { ValueKind: JsonValueKind.True };
+                if (isBlamed && UndonePackages.CanName(name, version))
+                {
+                    versions.TryAdd(name!, version!);
+                }
+            }
+        }
+        catch (Exception e) when (e is JsonException or ArgumentException or InvalidOperationException)
+        {
+            // It is a script's document, which may be anything.
+        }
+
+        return versions;
     }
 
     // The script does not say the version of a package that failed to install.

@@ -227,7 +227,10 @@ internal sealed class JournalEntry(JobId id, string directory, TimeProvider cloc
     /// </summary>
     public JournalEntry Within(string name) => new(id.Derive(name), Path.Combine(Steps, $"{id}-{name}"), clock, isStep: true);
 
-    /// <summary>Makes the directory of an entry from <see cref="Within"/>, and puts its job there.</summary>
+    /// <summary>The entry of a part of this job that has steps, runs and an end of its own, as a job has.</summary>
+    public JournalEntry Turn(string name) => new(id.Derive(name), Path.Combine(Steps, $"{id}-{name}"), clock);
+
+    /// <summary>Makes the directory of an entry from <see cref="Within"/> or <see cref="Turn"/>, and puts its job there.</summary>
     /// <param name="job">What it runs.</param>
     /// <param name="script">Its <see cref="OwnScript"/>; null for a script of the server.</param>
     public void Open(Job job, byte[]? script)

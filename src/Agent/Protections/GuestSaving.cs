@@ -15,7 +15,14 @@ internal sealed class GuestSaving(PveGuest guest, JobId update, ProtectionOrder 
     private readonly PveNode node = guest.Node;
     private readonly Protection policy = order.Policy;
     private readonly OwnersBackups owners = new(guest);
-    private readonly string name = RestorePoint.NameFor(update);
+    private string name = RestorePoint.NameFor(update);
+
+    /// <summary>The saving before one project of this update.</summary>
+    /// <param name="ofProject">Its protection.</param>
+    /// <param name="journal">The journal of its turn.</param>
+    /// <param name="namesake">The job after which its snapshot is named.</param>
+    public GuestSaving Of(Protection ofProject, JobSteps journal, JobId namesake) =>
+        new(guest, update, order with { Policy = ofProject }, journal, room) { name = RestorePoint.NameFor(namesake) };
 
     public async Task<Evidence> Save(JobProgress progress)
     {

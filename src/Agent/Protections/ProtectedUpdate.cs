@@ -1,5 +1,7 @@
+using System.Globalization;
 using NannyOrleans.Agent.Jobs;
 using NannyOrleans.Agent.Journal;
+using NannyOrleans.Agent.Linux;
 using NannyOrleans.Protocol.Applications;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Protocol.Protections;
@@ -39,10 +41,13 @@ internal sealed class ProtectedUpdate(
 
     public JobProgress Progress => progress;
 
-    public bool IsCancelled => entry.IsCancelled;
+    /// <summary>For the turn of one project, the update of all of them; null for any other update.</summary>
+    public ProtectedUpdate? Whole { get; init; }
+
+    public bool IsCancelled => Whole?.IsCancelled ?? entry.IsCancelled;
 
     /// <summary>True for a container that was stopped, and runs only for this update.</summary>
-    public bool IsStartedForIt => entry.WasStopped || Installation.WasStopped;
+    public bool IsStartedForIt => Whole?.IsStartedForIt ?? (entry.WasStopped || Installation.WasStopped);
 
     /// <summary>The journal of the installation itself. It has an end once that has run, or was refused.</summary>
     public JournalEntry Installation { get; } = entry.AsStep();
@@ -67,6 +72,9 @@ internal sealed class ProtectedUpdate(
 
     /// <summary>What was downloaded, as <c>name=version</c>; null for an update without stages.</summary>
     public IReadOnlyList<string>? Fetched { get; set; }
+
+    /// <summary>The projects of what was downloaded; empty for an update without stages.</summary>
+    public IReadOnlyList<ProjectPlan> Projects { get; set; } = [];
 
     /// <summary>How the commands have ended so far.</summary>
     public List<CommandRun> Commands { get; } = [];
@@ -95,11 +103,23 @@ internal sealed class ProtectedUpdate(
     public async Task Run(PatchHandler patches, CancellationToken stopping)
     {
         runs.StartAfterBoot = StartAfterBoot;
-        IUpdateStep[] preparation =
-        [
-            new ProbeBefore(patches), new CheckHost(), new Fetch(), new DownloadFirst(), new BetweenCommands("before", new CommandBefore()),
-        ];
-        await Run(job.Part?.Step is UpdateStep.Install ? [new TakeOver()] : preparation, stopping);
+        if (job.Part?.Step is UpdateStep.Install)
+        {
+            await Run([new TakeOver()], stopping);
+        }
+        else
+        {
+            await Run([new ProbeBefore(patches), new CheckHost(), new Fetch(), new DownloadFirst()], stopping);
+            var turns = new ProjectTurns(this, entry, patches);
+            if (turns.AreDue())
+            {
+                await Conclude(await Settle(await turns.Run(stopping), stopping), patches, stopping);
+                return;
+            }
+
+            await Run([new CheckShares(), new BetweenCommands("before", new CommandBefore())], stopping);
+        }
+
         if (job.Part?.Step is UpdateStep.Prepare && GoesOn)
         {
             runs.Log.Save();
@@ -121,23 +141,7 @@ internal sealed class ProtectedUpdate(
             await Run([new CommandAfter(), new ProbeAfter(), new Judge(), new Tidy()], stopping);
         }
 
-        var end = WithCommandAfter(Installation.End!);
-        if (Evidence.Verdict() is var (code, message))
-        {
-            end = end with { Outcome = JobOutcome.Failed, Code = code, Detail = message };
-        }
-
-        var failures = Commands.Where(run => run.When is not CommandMoment.Before).Select(run => run.Failure()).OfType<string>();
-        warnings.AddRange(failures.Where(failure => end.Detail?.Contains(failure, StringComparison.Ordinal) is not true));
-        warnings.Add(await patches.Stopped.StopAgain(job, entry, stopping));
-        if (Evidence.Snapshot is { } snapshot && guest is not null)
-        {
-            warnings.Add(new OwnersBackups(guest).FailedAt(snapshot.At, "snapshot", "snapshot-delete", "rollback"));
-        }
-
-        runs.Log.Save();
-        var saysNothing = (HasNoProtection || job.Part?.Step is UpdateStep.Prepare) && Evidence.Failed is null;
-        Finish(end with { Evidence = saysNothing ? null : Evidence });
+        await Conclude(WithCommandAfter(Installation.End!), patches, stopping);
     }
 
     /// <summary>Reports the step of a release upgrade that begins. One that has ended early stays at the step where it did.</summary>
@@ -231,6 +235,59 @@ internal sealed class ProtectedUpdate(
                 Refuse(new(JobCode.TooLate, late.Message));
             }
         }
+    }
+
+    // Each turn has had its commands, probes and rollback. What is left are the task's snapshot and the cleanup.
+    private async Task<JobEnd> Settle(JoinedProjects joined, CancellationToken stopping)
+    {
+        if (Installation.End is null)
+        {
+            if (joined.Document() is { } document)
+            {
+                DurableFile.Write(Installation.Run.StandardOutput, document);
+            }
+
+            Installation.Finish(joined.End());
+        }
+
+        Evidence = joined.EvidenceSince(Evidence.Before);
+        if (Evidence.Failed is null or [])
+        {
+            await Run([new Judge(), new Tidy()], stopping);
+        }
+        else if (Evidence.LeavesWorse() && Evidence.Snapshot is not null)
+        {
+            await Warn(() => guest!.Keep(RestorePoint.NameFor(job.Id)));
+        }
+
+        Commands.AddRange(joined.Commands);
+        warnings.AddRange(joined.Warnings);
+        return Installation.End!;
+    }
+
+    private async Task Conclude(JobEnd end, PatchHandler patches, CancellationToken stopping)
+    {
+        if (Evidence.Verdict() is var (code, message))
+        {
+            end = end with { Outcome = JobOutcome.Failed, Code = code, Detail = message };
+        }
+
+        var failures = Commands.Where(run => run.When is not CommandMoment.Before).Select(run => run.Failure()).OfType<string>();
+        warnings.AddRange(failures.Where(failure => end.Detail?.Contains(failure, StringComparison.Ordinal) is not true));
+        warnings.Add(await patches.Stopped.StopAgain(job, entry, stopping));
+        if (Evidence.Snapshot is { } snapshot && guest is not null && Whole is null)
+        {
+            warnings.Add(new OwnersBackups(guest).FailedAt(snapshot.At, "snapshot", "snapshot-delete", "rollback"));
+        }
+
+        runs.Log.Save();
+        if (Whole is not null)
+        {
+            await journal.Once(ProjectTurns.LogLength, runs.Log.Length.ToString(CultureInfo.InvariantCulture));
+        }
+
+        var saysNothing = (HasNoProtection || job.Part?.Step is UpdateStep.Prepare) && Evidence.Failed is null;
+        Finish(end with { Evidence = saysNothing ? null : Evidence });
     }
 
     private JobEnd WithCommandAfter(JobEnd end)

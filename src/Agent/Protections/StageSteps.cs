@@ -11,7 +11,7 @@ internal sealed class Fetch : IUpdateStep
 {
     public async Task Run(ProtectedUpdate update, CancellationToken stopping)
     {
-        if (!update.HasStages || !update.GoesOn)
+        if (!update.HasStages || !update.GoesOn || update.Whole is not null)
         {
             return;
         }
@@ -43,6 +43,7 @@ internal sealed class Fetch : IUpdateStep
         else
         {
             update.Fetched = plan;
+            update.Projects = ProjectPlan.Read(document, plan);
         }
     }
 
@@ -74,12 +75,26 @@ internal sealed class Fetch : IUpdateStep
     }
 }
 
+/// <summary>Forbids the automatic rollback of projects whose data is not in the snapshot. The old program may refuse that data.</summary>
+internal sealed class CheckShares : IUpdateStep
+{
+    public Task Run(ProtectedUpdate update, CancellationToken stopping)
+    {
+        if (update.GoesOn && ProjectPlan.WhyNoRollback(update.Projects, update.Policy) is { } reason)
+        {
+            update.Evidence = update.Evidence with { NoRollback = reason };
+        }
+
+        return Task.CompletedTask;
+    }
+}
+
 /// <summary>Removes what a good update has replaced. The snapshot still has it.</summary>
 internal sealed class Tidy : IUpdateStep
 {
     public async Task Run(ProtectedUpdate update, CancellationToken stopping)
     {
-        if (!update.HasStages || !UpdateVerdict.MayTidy(update.Evidence, update.Effect, update.Outcome))
+        if (!update.HasStages || update.Whole is not null || !UpdateVerdict.MayTidy(update.Evidence, update.Effect, update.Outcome))
         {
             return;
         }

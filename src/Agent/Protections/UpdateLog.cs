@@ -23,6 +23,9 @@ internal sealed class UpdateLog(JournalEntry job, JobProgress progress)
     /// <summary>True while nothing is in it.</summary>
     public bool IsEmpty => texts is [];
 
+    /// <summary>How many bytes were printed. Fewer may be kept.</summary>
+    public long Length => length;
+
     /// <summary>Adds the line that says which run follows.</summary>
     public void Heading(string title)
     {
@@ -85,6 +88,18 @@ internal sealed class UpdateLog(JournalEntry job, JobProgress progress)
         var limit = run.Id == job.Id ? KeptOfInstallation : KeptOfRun;
         texts.Add(KeptOutput.Read(file.FullName, limit, encodedLimit: 3 * limit).Text);
         length += file.Length;
+    }
+
+    /// <summary>Adds the saved log of a part of the job, which has sent its pieces through <see cref="Next"/>.</summary>
+    /// <param name="part">The part.</param>
+    /// <param name="partLength">The <see cref="Length"/> of its log.</param>
+    public void TakeLog(JournalEntry part, long partLength)
+    {
+        if (File.Exists(part.Log))
+        {
+            texts.Add(KeptOutput.Read(part.Log, KeptOfInstallation, encodedLimit: 3 * KeptOfInstallation).Text);
+            length += partLength;
+        }
     }
 
     /// <summary>Puts it where the job's report takes it from.</summary>

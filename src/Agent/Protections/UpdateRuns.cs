@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using NannyOrleans.Agent.Jobs;
 using NannyOrleans.Agent.Journal;
 using NannyOrleans.Protocol.Applications;
+using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Agent.Protections;
@@ -21,6 +22,9 @@ internal sealed class UpdateRuns(
     private static readonly TimeSpan BetweenAttempts = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan CleanUpLimit = TimeSpan.FromSeconds(30);
 
+    // The task, as the commands are told.
+    private JobId? taskId;
+
     /// <summary>What all runs have printed.</summary>
     public UpdateLog Log { get; } = new(entry, progress);
 
@@ -37,6 +41,10 @@ internal sealed class UpdateRuns(
     public static bool NeverBegan(JobEnd end) => end is { StartedAt: null }
         or { Code: JobCode.NotStarted or JobCode.NeverRan or JobCode.ContainerNotRunning or JobCode.NoShell or JobCode.NotOnNode }
         or { Code: JobCode.VmNotRunning or JobCode.GuestAgentSilent or JobCode.ScriptRefused };
+
+    /// <summary>The runs of a part of the job that has steps of its own.</summary>
+    public UpdateRuns Of(JournalEntry part, JobSteps ofPart, JobProgress progressOfPart) =>
+        new(part, ofPart, patches, vms, progressOfPart, clock, stopping) { taskId = entry.Id };
 
     /// <summary>Runs the installation, whose standard output is the job's.</summary>
     public async Task Install(PatchJob job, JournalEntry installation, bool hasOtherRuns, bool runsToItsEnd)
@@ -136,6 +144,21 @@ internal sealed class UpdateRuns(
         };
     }
 
+    /// <summary>Removes what a run that has ended has left in its VM.</summary>
+    public async Task CleanUp(JournalEntry run)
+    {
+        if (!run.IsInVm)
+        {
+            return;
+        }
+
+        // What is left then goes with the leftovers of last week.
+        using var limit = new CancellationTokenSource(CleanUpLimit, clock);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(stopping, limit.Token);
+        await vms.CleanUp(run, either.Token);
+        run.IsInVm = false;
+    }
+
     private async Task<JournalEntry> Repeated(string step, Func<string, Task<JournalEntry>> attempt, bool waitsForVm)
     {
         var interruptions = 0;
@@ -173,7 +196,7 @@ internal sealed class UpdateRuns(
     {
         // One that has begun needs no script any more.
         var hostRestarted = entry.Within(name).Started is null && entry.Within(name).End is null && await StartAfterBoot();
-        var script = CommandScript.Of(command, job.Part?.Update ?? job.Id, job.Source, result, boots || hostRestarted);
+        var script = CommandScript.Of(command, job.Part?.Update ?? taskId ?? job.Id, job.Source, result, boots || hostRestarted);
         var alone = job with
         {
             Script = new("command.sh", Convert.ToHexStringLower(SHA256.HashData(script))),
@@ -210,15 +233,7 @@ internal sealed class UpdateRuns(
 
         await Run(job, run, Log.Next(showsDocument: false) with { Cancelled = cancelled, Running = running ?? progress.Running });
         Log.Take(run);
-        if (run.IsInVm)
-        {
-            // What is left then goes with the leftovers of last week.
-            using var limit = new CancellationTokenSource(CleanUpLimit, clock);
-            using var either = CancellationTokenSource.CreateLinkedTokenSource(stopping, limit.Token);
-            await vms.CleanUp(run, either.Token);
-            run.IsInVm = false;
-        }
-
+        await CleanUp(run);
         return run;
     }
 

@@ -85,6 +85,7 @@ internal sealed class Save : IUpdateStep
             await update.Journal.Once("stale", snapshot.Name);
         }
 
+        made = made with { NoRollback = made.NoRollback ?? update.Evidence.NoRollback };
         update.Evidence = UpdateVerdict.Saved(made, before, isSnapshotStale: update.Journal.Has("stale"));
         if (UpdateVerdict.NotProtected(update.Evidence, update.Policy) is { } cause)
         {
@@ -206,12 +207,12 @@ internal sealed class Judge : IUpdateStep
             return;
         }
 
-        if (sequel is not PostUpdateAction.Keep && update is { Guest: { } guest, Job.Protection.KeepsEarlier: true })
+        if (sequel is not PostUpdateAction.Keep && update is { Whole: null, Guest: { } guest, Job.Protection.KeepsEarlier: true })
         {
             await update.Warn(() => ThrowIfStillWorse(guest));
         }
 
-        if (sequel is PostUpdateAction.Prune)
+        if (sequel is PostUpdateAction.Prune && update.Whole is null)
         {
             await update.Warn(() => update.Saving!.Prune(changed: effect is not (PatchEffect.Nothing or PatchEffect.Restarted)));
         }

@@ -41,6 +41,9 @@ public static class OperationMachine
     /// <summary>Whether nothing more will come.</summary>
     public static bool IsFinal(this OperationStatus status) => status is not (OperationStatus.Pending or OperationStatus.Running);
 
+    /// <summary>True for an update of which some projects were rolled back, while others keep their updates.</summary>
+    public static bool HasUndoneProject(this OperationRecord operation) => operation.Findings?.Error?.Code is JobCode.ProjectRolledBack;
+
     /// <summary>
     /// Takes what the agent says. A final operation keeps its status for ever; of a restart that the server gave up waiting for, what comes
     /// late is noted beside it. Repeating a report changes nothing.
@@ -93,7 +96,8 @@ public static class OperationMachine
         }
 
         // Traits only serve to find suspects, now or after the second round of probes.
-        if (findings is { Traits: not null } && evidence is not ({ Failed: [_, ..] } or { Watched: [_, ..] }))
+        if (findings is { Traits: not null, Error: not { Code: JobCode.ProjectRolledBack } }
+            && evidence is not ({ Failed: [_, ..] } or { Watched: [_, ..] }))
         {
             findings = findings with { Traits = null };
         }

@@ -5,7 +5,7 @@ namespace NannyOrleans.Domain.Operations;
 /// <summary>What an installation says of a package of its plan, so that a failure can be laid to some packages and not to all.</summary>
 /// <param name="Name">The package.</param>
 /// <param name="Version">The version that was planned.</param>
-/// <param name="Source">Its source package.</param>
+/// <param name="Source">Its source package, or its project.</param>
 public sealed record PackageTraits(string Name, string Version, string Source)
 {
     /// <summary>Whether it is known to be a security update.</summary>
@@ -20,7 +20,7 @@ public sealed record PackageTraits(string Name, string Version, string Source)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool SetsKernel { get; init; }
 
-    /// <summary>True when its own installation has failed in the middle.</summary>
+    /// <summary>True when its own installation has failed in the middle. For an image: when its project has failed.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool HalfInstalled { get; init; }
 }

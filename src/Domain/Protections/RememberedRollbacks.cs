@@ -74,7 +74,8 @@ public static class RememberedRollbacks
     /// <param name="operation">The job's operation; null when there is none.</param>
     /// <param name="entry">The job in the outbox; null when it is not there.</param>
     public static bool WasReported(OperationRecord? operation, OutboxEntry? entry) =>
-        operation?.Evidence is { RolledBack: true } or { Failed: [_, ..] } || entry?.Vm?.Failed is not null;
+        operation?.Evidence is { RolledBack: true } or { Failed: [_, ..] } || operation?.HasUndoneProject() is true
+        || entry?.Vm?.Failed is not null;
 
     /// <summary>The operation that a remembered rollback was, as far as holds and settings need it.</summary>
     /// <param name="rollback">What the agent remembers.</param>

@@ -30,10 +30,13 @@ public static class RollbackHolds
         OperationRecord by, IReadOnlyList<OperationRecord> undone, IReadOnlyList<PendingUpdate> pending, DateTimeOffset now,
         IReadOnlyList<OperationRecord>? earlier = null)
     {
-        var suspicions = undone.Select(update => Suspects.Of(update, earlier ?? [])).ToArray();
+        var suspicions = undone.Select(SuspectsOf).ToArray();
         var suspects = VersionsOf(undone, pending)
             .Where(item => item.Key is ReleaseStep.Item || suspicions.Any(suspicion => suspicion.Names.Contains(item.Key)));
         return Holding(suspects.ToDictionary(), by, undone, suspicions is [var only] ? only.Why : null, now);
+
+        Suspicion SuspectsOf(OperationRecord update) =>
+            update.Id == by.Id && update.HasUndoneProject() ? Suspects.OfUndoneProjects(update) : Suspects.Of(update, earlier ?? []);
     }
 
     /// <summary>The hold for all packages of an update. Agents remember this one: a restored server may lack earlier updates.</summary>
@@ -115,7 +118,7 @@ public static class RollbackHolds
             return null;
         }
 
-        var isUndone = by.Work is WorkKind.Rollback || by.Evidence is { RolledBack: true };
+        var isUndone = by.Work is WorkKind.Rollback || by.Evidence is { RolledBack: true } || by.HasUndoneProject();
 
         // The container has the new release and keeps it. A hold would only stand in the way of the release after that.
         if (!isUndone && by.Work is WorkKind.ReleaseUpgrade && UpdateLedger.InstalledBy(by) is not null)

@@ -49,11 +49,15 @@ public sealed record RollbackOption(RestorePoint Point, OperationRecord? Update,
         var mark = ledger.Watch!;
         var before = cause?.Evidence?.Before ?? [.. mark.Probes.Select(name => new ProbeResult(name))];
         ProbeResult[] mustPass = [.. before.Where(probe => probe.Problem is null)];
+
+        // An update of several projects names the snapshot from before the one that has failed.
+        var named = options.FirstOrDefault(option => option.Point.Name == cause?.Evidence?.Snapshot?.Name);
+        var lastGood = named?.Point.Name ?? RestorePoint.NameFor(update);
         return [.. options.Select(Mark)];
 
         RollbackOption Mark(RollbackOption option)
         {
-            var isItsSnapshot = RestorePoint.UpdateOf(option.Point.Name) == update;
+            var isItsSnapshot = option.Point.Name == lastGood;
             var isLastGood = isItsSnapshot || option.Point.Name == cause?.Evidence?.Backup?.Name;
             var isLater = !isLastGood && option.Point.At >= (cause?.StartedAt ?? mark.Since);
             return option with
@@ -153,7 +157,8 @@ public sealed record RollbackOption(RestorePoint Point, OperationRecord? Update,
     private static RollbackOption Of(RestorePoint point, IReadOnlyList<OperationRecord> updates)
     {
         var updateId = RestorePoint.UpdateOf(point.Name);
-        var own = updates.LastOrDefault(update => update.Id == updateId || update.Evidence?.Backup?.Name == point.Name);
+        var own = updates.LastOrDefault(update =>
+            update.Id == updateId || update.Evidence?.Backup?.Name == point.Name || update.Evidence?.Snapshot?.Name == point.Name);
         var since = updates.Where(update => update.Id == own?.Id || update.StartedAt >= point.At).ToArray();
         return new(point, own ?? since.LastOrDefault(), [.. since.Where(update => update.Evidence is not { RolledBack: true })]);
     }

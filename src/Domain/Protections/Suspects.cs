@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
 using NannyOrleans.Domain.Exceptions;
 using NannyOrleans.Domain.Operations;
+using NannyOrleans.Domain.UpdateSourceKinds;
 using NannyOrleans.Protocol.Protections;
 
 namespace NannyOrleans.Domain.Protections;
@@ -16,6 +17,8 @@ public sealed record Suspicion(IReadOnlySet<string> Names, string? Why);
 /// </summary>
 public static partial class Suspects
 {
+    private const string FailedProject = "are the images of the project that has failed";
+
     // Nearly all machines have these, so a fault of theirs seldom reaches a release. The one that is suspected first comes first.
     private static readonly string[][] BasePackages =
     [
@@ -40,7 +43,8 @@ public static partial class Suspects
         var blamed = earlier.Where(other => other.Id != update.Id && other.Evidence?.BlamesUpdate() is true);
         var undoneBefore = blamed.SelectMany(ItemsOf).ToLookup(item => item.Name);
         var repeated = WithSameSource(items, item => undoneBefore[item.Name].Any(item.IsSameStep));
-        var (suspects, why) = BySigns(items, evidence);
+        var hasProjects = UpdateSourceKind.Of(update.Source).HasProjects;
+        var (suspects, why) = BySigns(items, hasProjects ? SignsOfProjects(evidence) : Signs(items, evidence));
         if (repeated is not [])
         {
             return new(NamesOf(suspects.Union(repeated)), "are all packages that were part of a bad update twice");
@@ -48,6 +52,10 @@ public static partial class Suspects
 
         return new(NamesOf(suspects), suspects.Length < items.Length ? why : null);
     }
+
+    /// <summary>Finds the images of the projects that were rolled back, or have failed, while the others keep their updates.</summary>
+    public static Suspicion OfUndoneProjects(OperationRecord update) =>
+        new(NamesOf(ItemsOf(update).Where(IsOfFailedProject)), FailedProject);
 
     /// <summary>An update whose probes had passed, with those that a later look has found failing. Its suspects come from them.</summary>
     public static OperationRecord WithLateFailure(OperationRecord update, IReadOnlyList<ProbeResult>? failing) =>
@@ -57,9 +65,9 @@ public static partial class Suspects
     public static IEnumerable<string> SecurityFixesOf(OperationRecord update) =>
         ItemsOf(update).Where(item => item.Security).Select(item => item.Name);
 
-    private static (Item[] Suspects, string? Why) BySigns(Item[] items, Evidence evidence)
+    private static (Item[] Suspects, string? Why) BySigns(Item[] items, IEnumerable<(Func<Item, bool> Fits, string Why)> signs)
     {
-        foreach (var (fits, why) in Signs(items, evidence))
+        foreach (var (fits, why) in signs)
         {
             if (WithSameSource(items, fits) is [_, ..] suspects)
             {
@@ -69,6 +77,15 @@ public static partial class Suspects
 
         return (items, null);
     }
+
+    private static IEnumerable<(Func<Item, bool> Fits, string Why)> SignsOfProjects(Evidence evidence)
+    {
+        var failed = evidence.Failed!.Select(probe => probe.Name).ToHashSet();
+        yield return (IsOfFailedProject, FailedProject);
+        yield return (item => item.Runs.Any(failed.Contains), FailedProject);
+    }
+
+    private static bool IsOfFailedProject(Item item) => item.Traits is { HalfInstalled: true };
 
     private static IEnumerable<(Func<Item, bool> Fits, string Why)> Signs(Item[] items, Evidence evidence)
     {

@@ -1,6 +1,7 @@
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Updates;
+using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Domain.Schedules;
 
@@ -15,7 +16,7 @@ public sealed record RingRejection(string Machine, PackageVersion Version)
     /// <summary>Lists the updates of a ledger that speak against their versions.</summary>
     public static IEnumerable<RecordedOutcome> In(MachineUpdates ledger) => UpdateLedger.LaterOutcomes(ledger)
         .DistinctBy(recorded => recorded.Update)
-        .Where(recorded => recorded.Outcome is UpdateOutcome.RolledBack or UpdateOutcome.Worse);
+        .Where(recorded => recorded.Outcome is UpdateOutcome.RolledBack or UpdateOutcome.Worse || IsOfSomeProjects(recorded));
 
     /// <summary>Lists the versions of such an update. One that the machine has got again since is not among them.</summary>
     /// <param name="update">The update.</param>
@@ -23,6 +24,13 @@ public sealed record RingRejection(string Machine, PackageVersion Version)
     /// <param name="system">See <see cref="RunTarget.System"/>.</param>
     public static IEnumerable<RingRejection> Of(OperationRecord update, RecordedOutcome recorded, string system)
     {
+        if (IsOfSomeProjects(recorded))
+        {
+            var blamed = (update.Findings?.Traits ?? []).Where(traits => traits.HalfInstalled);
+            var undone = blamed.Select(traits => new PackageChange(traits.Name, null, traits.Version, Security: false, Origin: null));
+            return RingVersions.Of(undone, update, system).Select(version => new RingRejection(update.Target, version));
+        }
+
         var failed = (update.Findings?.Failed ?? []).Select(name =>
         {
             var version = recorded.FailedVersions?.FirstOrDefault(item => item.Name == name)?.Version;
@@ -31,4 +39,7 @@ public sealed record RingRejection(string Machine, PackageVersion Version)
         var items = (update.Findings?.Packages ?? []).Concat(failed).Where(item => recorded.Reinstalled?.Contains(item.Name) is not true);
         return RingVersions.Of(items, update, system).Select(version => new RingRejection(update.Target, version));
     }
+
+    private static bool IsOfSomeProjects(RecordedOutcome recorded) =>
+        recorded is { Outcome: UpdateOutcome.Failed, Failure.Code: JobCode.ProjectRolledBack };
 }

@@ -29,6 +29,11 @@ public static class WatchLedger
         var now = ended.ReportedAt ?? ended.CompletedAt!.Value;
         if (ended is { Kind: OperationKind.Patch, Mode: PatchMode.Apply, StartedAt: not null })
         {
+            if (ended.Evidence?.IsStillWrong() is true)
+            {
+                return AfterProbes(known, ended, ended.Evidence.StillFailing, now);
+            }
+
             var failed = ended.Evidence?.LeavesWorse() is true ? ended.Evidence.Failed : null;
             return AfterProbes(known, ended, failed, now);
         }

@@ -138,13 +138,14 @@ internal sealed partial class NodeGrain
     // Before the operation shows its end: whoever tries again at once must not get the same versions.
     private async Task HoldRolledBack(OutboxEntry entry, JobReport report)
     {
-        if (report.Evidence is not ({ RolledBack: true } or { Failed: [_, ..] }) || !report.Outcome.IsFinal())
+        var mayBlame = report.Evidence is { RolledBack: true } or { Failed: [_, ..] } || report.Code is JobCode.ProjectRolledBack;
+        if (!mayBlame || !report.Outcome.IsFinal())
         {
             return;
         }
 
         var ended = OperationMachine.Report(await Operation(report.Id).Get() ?? entry.Operation, report, clock.GetUtcNow());
-        if (ended.Evidence is { } evidence && evidence.BlamesUpdate())
+        if (ended.Evidence is { } evidence && (evidence.BlamesUpdate() || ended.HasUndoneProject()))
         {
             await Hold(entry.Hold, ended, evidence.RestoredAs);
         }

@@ -24,7 +24,8 @@ internal sealed partial class NodeGrain
     {
         // The hold of an undone update stays: its machine is well only without those versions.
         var update = acceptance.Operation.Follows!.Value;
-        if (UpdateLedger.LastGoodBefore(await LedgerOf(acceptance.Operation)) == update)
+        var isUndone = await Operation(update).Get() is { } task && (task.Evidence is { RolledBack: true } || task.HasUndoneProject());
+        if (!isUndone && UpdateLedger.LastGoodBefore(await LedgerOf(acceptance.Operation)) == update)
         {
             await GrainFactory.GetGrain<IPackageExceptionsGrain>(0).Remove(ExceptionId.Parse(update.Value));
         }

@@ -111,6 +111,9 @@ public static class JobCode
     /// <summary>The update made the guest worse, and the guest is as before again.</summary>
     public const string RolledBack = "rolled-back";
 
+    /// <summary>The update of one project made the guest worse, and was undone. Other projects keep their updates.</summary>
+    public const string ProjectRolledBack = "project-rolled-back";
+
     /// <summary>The update made the guest worse, and the guest was not rolled back.</summary>
     public const string ProbeFailed = "probe-failed";
 

@@ -86,6 +86,9 @@ public sealed record Evidence
         static string Seen(ProbeResult probe) => ProbeResult.UnitOfStart(probe.Name) ?? probe.Name;
     }
 
+    /// <summary>True when the guest was rolled back, and is wrong in another way now.</summary>
+    public bool IsStillWrong() => RolledBack && StillFailing is [_, ..] && !IsCleared();
+
     /// <summary>True when the update has made its guest worse, and the guest has stayed so.</summary>
     public bool LeavesWorse() => Failed is [_, ..] && !RolledBack;
 

@@ -39,11 +39,11 @@ internal sealed class UpgradeHost : IAsyncDisposable
               *) exec "$@" ;;
             esac ;;
           snapshot)
-            step snapshot; mkdir $root/saved; cp $root/release $root/download $root/saved
+            step snapshot; mkdir $root/saved-$3; cp $root/release $root/download $root/saved-$3
             printf '\n[%s]\n#%s\nsnaptime: %s\n' "$3" "$5" $(($(date +%s) - 1)) >>$conf ;;
           delsnapshot) step delsnapshot; sed -i "/^\[$3\]/,/^\$/d" $conf ;;
           set) sed -i '/^tags:/d' $conf; [ $3 = --delete ] || sed -i "1i tags: $4" $conf ;;
-          rollback) step rollback; cp $root/stopped $root/proc/net/unix; cp $root/saved/* $root; sed -i '/^tags:/d' $conf ;;
+          rollback) step rollback; cp $root/stopped $root/proc/net/unix; cp $root/saved-$3/* $root; sed -i '/^tags:/d' $conf ;;
           shutdown) step shutdown; runs || fail "CT 100 not running"; cp $root/stopped $root/proc/net/unix ;;
           start) step start; ! runs || fail "CT 100 already running"; cp $root/running $root/proc/net/unix ;;
         esac
@@ -121,6 +121,13 @@ internal sealed class UpgradeHost : IAsyncDisposable
         $"@unit\t{name}.service\tsimple\t{state}\t\texit-code\tenabled\t\t0\t0\t{run}\t1\t60\tno\n";
 
     public static string Port(int port, string unit) => $"@port\ttcp\t{port:X4}\t{unit}\t0::/system.slice/{unit}.service\t1\n";
+
+    /// <summary>The job for another source with stages. Its script has the variable root and the function step.</summary>
+    public PatchGuest JobOf(string source, string script) => Job with
+    {
+        Source = source,
+        Script = server.Script($"{source}-update.sh", $"echo 'nanny-patch: started' >&2\nroot={Files.Directory}\n{Step}\n{script}"),
+    };
 
     /// <summary>Lets its snapshot fail, so that a backup is made.</summary>
     public void HasOnlyBackups()

@@ -132,6 +132,34 @@ public sealed class ComposeTests(ProtectionLab lab) : IClassFixture<ProtectionLa
 
     [Fact]
     [Long]
+    public async Task Of_three_projects_one_is_updated_one_is_rolled_back_and_held_and_one_can_not_be_pulled()
+    {
+        await Begin(7, Shop, """
+            docker compose up -d
+            for name in books lost; do
+                lab-image $name:1 one; mkdir ../$name; sed s/shop:1/$name:1/ compose.yml >../$name/compose.yml
+                (cd ../$name; docker compose up -d)
+            done
+            """);
+        await Shell("""
+            lab-image books:1 two 'echo converted >/data/schema'; lab-image lost:1 lost
+            rm -r /var/lib/docker-registry/docker/registry/v2/repositories/lost/_layers
+            """);
+        var bad = await Push("bad", "echo lost >/data/orders");
+
+        var ended = await Run("apply", "project-rolled-back");
+
+        await Runs();
+        Assert.Equal("one", await Versions("web-1"));
+        Assert.Equal("two\nconverted", await Shell("docker exec books-web-1 busybox cat /version /data/schema"));
+        Assert.Contains("the project lost is not updated", $"{ended["warnings"]}");
+        var holds = $"{await lab.Server.Get("/api/packages/exceptions")}";
+        Assert.Contains(bad, holds);
+        Assert.DoesNotMatch("compose:(books|lost)", holds);
+    }
+
+    [Fact]
+    [Long]
     public async Task An_image_without_a_health_check_that_keeps_restarting_is_rolled_back()
     {
         await Begin(3, """services: {web: {image: "127.0.0.1:5000/shop:1", network_mode: none, restart: always}}""",
