@@ -121,7 +121,9 @@ public sealed class UpdateStepsTests : IAsyncLifetime
         await machine.Reaches(step);
         await cancel.CancelAsync();
 
-        Assert.Equal((JobOutcome.Cancelled, trace), ((await running).Outcome, machine.Trace));
+        // This script dies without a document, so its application may be half updated.
+        var outcome = step is "install" ? JobOutcome.Failed : JobOutcome.Cancelled;
+        Assert.Equal((outcome, trace), ((await running).Outcome, machine.Trace));
     }
 
     [Fact]
