@@ -6,6 +6,9 @@ namespace NannyOrleans.Readers;
 /// <summary>Reads the number of a vulnerability as people type and paste it.</summary>
 public static partial class CveNumbers
 {
+    /// <summary>The beginning of the id of software that gets no more updates. Its risk is accepted as that of a vulnerability is.</summary>
+    public const string NoUpdates = "NO-UPDATES-";
+
     private const int LongestText = 2000;
     private const string Cure = "Write it like CVE-2024-3094.";
 
@@ -68,6 +71,6 @@ public static partial class CveNumbers
     [GeneratedRegex(@"\A(?<year>(19|20)[0-9]{2})[ _-]+(?<serial>[0-9]{4,19})\z")]
     private static partial Regex BareNumber();
 
-    [GeneratedRegex(@"\A(?!CVE)(?=.{4,64}\z)(?=.*[0-9]|GHSA-)[A-Z][A-Z0-9]+(-[A-Z0-9][A-Z0-9:._]*)+\z")]
+    [GeneratedRegex(@"\A(?!CVE)(?=.{4,64}\z)(?=.*[0-9]|GHSA-|NO-UPDATES-)[A-Z][A-Z0-9]+(-[A-Z0-9][A-Z0-9:._]*)+\z")]
     private static partial Regex OtherId();
 }

@@ -72,7 +72,7 @@ internal static class AcceptedRiskEndpoints
             return refused;
         }
 
-        var isUnknown = book.Feeds.Count > 0 && await advisories.Describe(risk.Cve) is [];
+        var isUnknown = book.Feeds.Count > 0 && !UnmaintainedSoftware.IsId(risk.Cve) && await advisories.Describe(risk.Cve) is [];
         var stored = await advisories.Accept(risk);
         if (stored.IsRefused)
         {

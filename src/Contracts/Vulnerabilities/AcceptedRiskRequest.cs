@@ -3,7 +3,7 @@ namespace NannyOrleans.Contracts.Vulnerabilities;
 /// <summary>What <c>POST /api/accepted-risks</c> takes.</summary>
 public sealed record AcceptedRiskRequest : IAudited
 {
-    /// <summary>The number of the vulnerability, such as CVE-2024-3094.</summary>
+    /// <summary>The number of the vulnerability, such as CVE-2024-3094, or the id of software that gets no more updates.</summary>
     public string? Cve { get; init; }
 
     /// <summary>The machine, by its id or a short form that matches only one. Without it: all machines, also later ones.</summary>

@@ -55,6 +55,9 @@ internal sealed record FleetStatus(
     /// <summary>Names of the other machines with a vulnerability that has a fix.</summary>
     public IReadOnlyList<string> Vulnerable { get; init; } = [];
 
+    /// <summary>Names of the other machines that run software that gets no more updates.</summary>
+    public IReadOnlyList<string> Unmaintained { get; init; } = [];
+
     /// <summary>Names of machines whose vulnerabilities are not known, although advisories are on.</summary>
     public IReadOnlyList<string> VulnerabilitiesUnknown { get; init; } = [];
 
@@ -97,6 +100,7 @@ internal sealed record FleetStatus(
             ApplicationsUnknown = [.. notFine.Where(HasUnknownApplications).Select(machine => machine.Name)],
             Exploited = Having(facets => facets.Vulnerabilities, FacetCode.Exploited),
             Vulnerable = Having(facets => facets.Vulnerabilities, FacetCode.Fixable),
+            Unmaintained = Having(facets => facets.Vulnerabilities, FacetCode.NoUpdates),
             VulnerabilitiesUnknown = [.. notFine.Where(HasUnknownVulnerabilities).Select(machine => machine.Name)],
         };
 

@@ -97,8 +97,9 @@ internal static class StatusCommand
 
         Some("Vulnerabilities known to be exploited: ", status.Exploited);
         Some("Vulnerabilities with a fix: ", status.Vulnerable);
+        Some("Runs software that gets no more updates: ", status.Unmaintained);
         Some("Vulnerabilities not checked: ", status.VulnerabilitiesUnknown);
-        if (status.Exploited.Count + status.Vulnerable.Count + status.VulnerabilitiesUnknown.Count > 0)
+        if (status.Exploited.Count + status.Vulnerable.Count + status.Unmaintained.Count + status.VulnerabilitiesUnknown.Count > 0)
         {
             listing.Say("  To see them: nannyctl vulnerabilities");
         }

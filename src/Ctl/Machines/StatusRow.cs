@@ -58,4 +58,6 @@ internal sealed class StatusRow(FleetStatus status, FailedInstallations failures
     public long? MachinesNotChecked => status.MachinesNotChecked;
 
     public IReadOnlyList<string> NotLookedAt => status.NotLookedAt;
+
+    public IReadOnlyList<string> Unmaintained => status.Unmaintained;
 }

@@ -41,7 +41,7 @@ internal static class RiskCommands
     {
         var numbers = CommandLine.WithoutOptions(new("CVE")
         {
-            Description = "One or more numbers, such as CVE-2024-3094.",
+            Description = "One or more numbers, such as CVE-2024-3094, or ids such as NO-UPDATES-KERNEL-6.8.",
             HelpName = "CVE",
             Arity = ArgumentArity.OneOrMore,
         });

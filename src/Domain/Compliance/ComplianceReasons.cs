@@ -20,6 +20,11 @@ internal static class ComplianceReasons
             yield return $"{machine.Os ?? "Its release"} gets no more updates.";
         }
 
+        if (machine.Unmaintained is { } unmaintained)
+        {
+            yield return unmaintained;
+        }
+
         foreach (var late in findings.Where(finding => finding.Overdue).GroupBy(finding => finding.State))
         {
             string[] numbers = [.. late.Select(finding => finding.Cve).Distinct()];

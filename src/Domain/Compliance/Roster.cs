@@ -105,9 +105,16 @@ public sealed record Roster(
                 ApplicationsUnknown = why is null ? judged?.ApplicationsUnknown : null,
                 ApplicationsRemark = judged?.ApplicationsRemark,
                 HasUncoveredPackages = judged?.HasUncoveredPackages is true,
+                Unmaintained = UnmaintainedOf(judged),
                 OldCodeStartedAt = judged?.OldSince,
                 VulnerabilitiesUnknown = judged?.Facets.Vulnerabilities.NeedsWork is true ? judged.Holes?.WhyUnknown : null,
             };
+        }
+
+        static string? UnmaintainedOf(MachineStatus? judged)
+        {
+            var open = judged?.Holes?.OpenUnmaintained() ?? [];
+            return open is [] ? null : string.Join(' ', open.Select(software => software.Reason));
         }
     }
 
@@ -154,6 +161,7 @@ public sealed record Roster(
             ApplicationsRemark = null,
             VulnerabilitiesUnknown = null,
             HasUncoveredPackages = false,
+            Unmaintained = null,
         })],
     };
 
@@ -247,6 +255,10 @@ public sealed record RosterMachine(string Id, string Name, IReadOnlyList<string>
     /// <summary>Why it may have more vulnerabilities than the open ones of its facet; else null.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? VulnerabilitiesUnknown { get; init; }
+
+    /// <summary>The software that runs and gets no more updates, in whole sentences; null for none, and where that is accepted.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Unmaintained { get; init; }
 
     /// <summary>See <see cref="MachineStatus.HasUncoveredPackages"/>.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]

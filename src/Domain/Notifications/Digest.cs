@@ -123,6 +123,7 @@ public static class Digest
         [
             ("Vulnerabilities that are known to be exploited are open", machine => CodeOf(machine) is FacetCode.Exploited),
             ("Vulnerabilities with a fix are open", machine => CodeOf(machine) is FacetCode.Fixable or FacetCode.OldCode),
+            ("Software that gets no more updates runs", machine => machine.Unmaintained is not null),
             ("Vulnerabilities are not checked", machine => machine is { Unchecked: null, WhyHolesUnknown: not null, HasNoFeed: false }),
             ("No advisories cover the system", machine => machine is { Unchecked: null, HasNoFeed: true }),
         ];

@@ -42,6 +42,9 @@ public static class FacetCode
     /// <summary>A vulnerability is open that has a fix.</summary>
     public const string Fixable = "fixable";
 
+    /// <summary>A kernel or a service runs that gets no more updates.</summary>
+    public const string NoUpdates = "no-updates";
+
     /// <summary>No vulnerability is open that has a fix.</summary>
     public const string AllFixed = "all-fixed";
 

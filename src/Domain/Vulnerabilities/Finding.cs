@@ -82,6 +82,13 @@ public sealed record FindingCounts(int Fixable, int OldCode, int NoFix, int Acce
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? WhyUnknown { get; init; }
 
+    /// <summary>The kernel and the services that run and get no more updates, also accepted ones; null for none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<UnmaintainedSoftware>? Unmaintained { get; init; }
+
     /// <summary>Changes when its vulnerabilities with a fix, its exploited vulnerabilities, their states or their acceptances do.</summary>
     public string Mark { get; init; } = string.Empty;
+
+    /// <summary>Lists the software that gets no more updates, and whose risk is not accepted.</summary>
+    public UnmaintainedSoftware[] OpenUnmaintained() => [.. (Unmaintained ?? []).Where(software => software.Accepted is null)];
 }

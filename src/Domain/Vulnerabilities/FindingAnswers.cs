@@ -43,6 +43,9 @@ public sealed record ClusterHoles(IReadOnlyList<FindingGroup> Groups, IReadOnlyL
 
     /// <summary>How many machines have packages that no feed speaks for.</summary>
     public int PartlyCovered { get; init; }
+
+    /// <summary>The software that runs and gets no more updates, except where that is accepted.</summary>
+    public IReadOnlyList<UnmaintainedOnMachine> Unmaintained { get; init => field = value ?? field; } = [];
 }
 
 /// <summary>Holes of one source package that some machines have alike.</summary>

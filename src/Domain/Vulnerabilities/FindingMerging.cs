@@ -17,7 +17,7 @@ public static class FindingMerging
     /// <summary>The machines that each update may name.</summary>
     public const int FewestMachines = 10;
 
-    /// <summary>The most unknown machines that are named.</summary>
+    /// <summary>The most unknown machines that are named, and the most entries of software that gets no more updates.</summary>
     public const int MostUnknown = 1000;
 
     /// <summary>The open vulnerabilities of some clusters, grouped by the update that closes them.</summary>
@@ -32,11 +32,14 @@ public static class FindingMerging
             .ThenBy(fix => fix.Source, StringComparer.Ordinal).ThenBy(fix => fix.Release, StringComparer.Ordinal)
             .ToArray();
         var unknown = clusters.SelectMany(cluster => cluster.Unknown).OrderBy(machine => machine.Machine, ByName).ToArray();
+        var unmaintained = clusters.SelectMany(cluster => cluster.Unmaintained).OrderBy(found => found.Machine, ByName).ToArray();
         return new(
             book.IsOn, FeedFreshness.DateOf(book), Bounded(updates), Unfixed(clusters), [.. unknown.Take(MostUnknown)], Totals(clusters))
         {
             MoreFixes = Math.Max(0, updates.Length - MostFixes),
             MoreUnknown = Math.Max(0, unknown.Length - MostUnknown),
+            Unmaintained = [.. unmaintained.Take(MostUnknown)],
+            MoreUnmaintained = Math.Max(0, unmaintained.Length - MostUnknown),
             WhyUnknown = FeedFreshness.Of(book, now),
         };
     }

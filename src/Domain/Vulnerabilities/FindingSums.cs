@@ -21,8 +21,11 @@ public static class FindingSums
                 source.SelectMany(alike => alike).DistinctBy(machine => machine.AgentId).Count()));
         var unknown = machines.Where(machine => machine.Holes.Doubt is not null)
             .Select(machine => new UnknownMachine(machine.Name, machine.Holes.Doubt!.Reason));
+        var unmaintained = machines.SelectMany(
+            machine => machine.Holes.Counts.OpenUnmaintained(), (machine, software) => new UnmaintainedOnMachine(machine.Name, software));
         return new([.. groups], [.. unknown], machines.Count)
         {
+            Unmaintained = [.. unmaintained],
             Unfixed = [.. unfixed],
             PartlyCovered = machines.Count(machine => machine.Holes.Counts.NotCovered > 0),
         };

@@ -17,6 +17,12 @@ public sealed record FleetFindings(
     /// <summary>How many machines are left out of <see cref="Unknown"/>.</summary>
     public int MoreUnknown { get; init; }
 
+    /// <summary>The software that runs and gets no more updates, except where that is accepted.</summary>
+    public IReadOnlyList<UnmaintainedOnMachine> Unmaintained { get; init => field = value ?? field; } = [];
+
+    /// <summary>How many entries are left out of <see cref="Unmaintained"/>.</summary>
+    public int MoreUnmaintained { get; init; }
+
     /// <summary>Why the advisories do not count now, in whole sentences with the cure; null when they do.</summary>
     public string? WhyUnknown { get; init; }
 }

@@ -38,6 +38,26 @@ internal static class Kernels
             .Prepend(newest.Name).Distinct().Take(MostNames),
     ];
 
+    /// <summary>Finds that the kernel that runs gets no more updates; null when it gets them, or when that is not known.</summary>
+    public static UnmaintainedSoftware? Unmaintained(RunningSoftware machine, InstalledCode code)
+    {
+        if (!machine.HasKernel || code.Kernel is not { Origin: not PackageOrigin.Distribution } kernel)
+        {
+            return null;
+        }
+
+        if (code.Current.Packages.Any(package => package.Repository is not null && AreOfOneSeries(kernel, package)))
+        {
+            return null;
+        }
+
+        var series = string.Join('.', machine.Kernel!.Split('.', '-').Take(2));
+        return new(
+            UnmaintainedSoftware.IdOf($"kernel-{series}"),
+            $"It runs the kernel {machine.Kernel}, which gets no more updates.",
+            "Start a kernel that its repositories offer.");
+    }
+
     private static bool IsPart(InstalledPackage package)
     {
         if (package.Kernel is not null || IsSource(package.Source) || SeriesOf(package) is not null)

@@ -15,7 +15,8 @@ public sealed class MachineFindings
         new(DoubtKind.NotChecked, "Old code runs on it, and its versions are not known. Restart its services or the machine.");
 
     private MachineFindings(
-        InstalledCode? code, FeedCoverage? cover, UnknownReason? doubt, IReadOnlyList<FindingSet> sets, string? looseKernel)
+        InstalledCode? code, FeedCoverage? cover, UnknownReason? doubt, IReadOnlyList<FindingSet> sets, string? looseKernel,
+        UnmaintainedSoftware[] unmaintained)
     {
         Code = code;
         Cover = cover;
@@ -23,7 +24,7 @@ public sealed class MachineFindings
         Sets = sets;
         LooseKernel = looseKernel;
         Uncovered = [.. FindUncovered()];
-        Counts = Count();
+        Counts = Count() with { Unmaintained = unmaintained is [] ? null : unmaintained };
     }
 
     /// <summary>Their sums.</summary>
@@ -51,7 +52,7 @@ public sealed class MachineFindings
     private string? LooseKernel { get; }
 
     /// <summary>Those of a machine of which nothing is known.</summary>
-    public static MachineFindings Unknown(UnknownReason doubt) => new(null, null, doubt, [], null);
+    public static MachineFindings Unknown(UnknownReason doubt) => new(null, null, doubt, [], null, []);
 
     /// <summary>Matches a machine.</summary>
     /// <param name="machine">The machine.</param>
@@ -105,7 +106,9 @@ public sealed class MachineFindings
 
         var looseKernel = machine.HasKernel && kernel is null ? machine.Kernel : null;
         FindingSet[] open = [.. risks.Count is 0 ? sets : sets.Select(set => data.WithAccepted(set, risks))];
-        return new(code, cover, doubt, open, looseKernel);
+        var unmaintained = FindUnmaintained(machine, code).DistinctBy(software => software.Id).Select(
+            software => software with { Accepted = risks.Where(risk => risk.Cve == software.Id).MaxBy(risk => risk.Until) });
+        return new(code, cover, doubt, open, looseKernel, [.. unmaintained]);
     }
 
     /// <summary>The vulnerabilities: exploited ones first, then by state.</summary>
@@ -140,6 +143,14 @@ public sealed class MachineFindings
         return packages;
 
         bool IsLeftOut(InstalledPackage package) => !isCovered || package.Origin is not PackageOrigin.Distribution;
+    }
+
+    private static IEnumerable<UnmaintainedSoftware> FindUnmaintained(RunningSoftware machine, InstalledCode code)
+    {
+        if (Kernels.Unmaintained(machine, code) is { } kernel)
+        {
+            yield return kernel;
+        }
     }
 
     // A package may have been replaced by one of the same kernel release, or removed, since that kernel started.

@@ -23,6 +23,7 @@ internal static class FindingWords
         FacetCode.Exploited => "exploited vulnerability",
         FacetCode.Fixable => "vulnerabilities with a fix",
         FacetCode.OldCode => "vulnerable until a restart",
+        FacetCode.NoUpdates => "software without updates",
         FacetCode.NotCovered => "vulnerabilities not covered",
         _ => "vulnerabilities not checked",
     };
@@ -31,8 +32,9 @@ internal static class FindingWords
     public static string NoneMissing(bool hasAccepted) =>
         hasAccepted ? "No known fix is missing, except for accepted risks." : "No known fix is missing.";
 
-    /// <summary>The page of a number.</summary>
-    public static string PageOf(string cve) => $"/vulnerabilities/{Uri.EscapeDataString(cve)}";
+    /// <summary>The page of a number. Software that gets no more updates has no page of its own.</summary>
+    public static string PageOf(string cve) =>
+        UnmaintainedSoftware.IsId(cve) ? "/vulnerabilities" : $"/vulnerabilities/{Uri.EscapeDataString(cve)}";
 
     /// <summary>The page of a machine.</summary>
     public static string PageOf(MachineName machine) => $"/agents/{Uri.EscapeDataString(machine.AgentId)}";
