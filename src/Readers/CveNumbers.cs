@@ -6,7 +6,7 @@ namespace NannyOrleans.Readers;
 /// <summary>Reads the number of a vulnerability as people type and paste it.</summary>
 public static partial class CveNumbers
 {
-    /// <summary>The beginning of the id of software that gets no more updates. Its risk is accepted as that of a vulnerability is.</summary>
+    /// <summary>The beginning of the id under which the risk of software without updates is accepted.</summary>
     public const string NoUpdates = "NO-UPDATES-";
 
     private const int LongestText = 2000;

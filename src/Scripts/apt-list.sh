@@ -1,5 +1,5 @@
 # shellcheck shell=sh disable=SC2016,SC2034,SC2154 # awk's own text; common.sh and apt-update.sh set and ask for variables
-# All packages of dpkg, whose they are, and what Proxmox's changelogs say that newer ones close. Part of apt-update.sh.
+# All packages of dpkg, whose they are, and what Proxmox's changelogs say of them and of newer ones. Part of apt-update.sh.
 
 # A check that has asked for all versions already does not ask again.
 list_packages() {
@@ -15,6 +15,7 @@ list_packages() {
     export work # for awk's own call of apt-cache
     awk -F '\t' -v OFS='\t' -v native="$native" -v running="$running" -v tables="$tables" \
         "$system_functions$origin_functions$apt_list" "$work/archive-list" "$tables" "$work/held" "$work/query" || return 1
+    [ ! -s "$work/own-changelogs" ] || read_own_changelogs || return 1
     [ ! -s "$work/changelogs" ] || read_changelogs
 }
 
@@ -106,6 +107,7 @@ origin_functions='
 
 # Prints the packages, and writes changelogs, with a line for each source of Proxmox that has a newer version:
 #   rank, the package to ask for, its version, "installed" or "pending", the version in use, the packages that get its numbers
+# It writes own-changelogs too, with a line for each package of Proxmox: its source, the version of that, its name
 apt_list='
     function kernel_of(name) {
         if (name ~ /^(proxmox|pve)-kernel-[0-9].*-pve(-signed)?$/) { gsub(/^[a-z]*-kernel-|-signed$/, "", name); return name }
@@ -139,6 +141,32 @@ apt_list='
             if (kernel[i] != "" && version[i] != in_use) print 0, names[i], version[i], "installed", in_use, owner > changelogs
             if (kernel[i] != "" || !(names[i] in pending) || series_of(version[i]) != series_of(running)) continue
             print 1, names[i], pending[names[i]], "pending", in_use, owner > changelogs
+        }
+    }
+    # Each series of the kernel was built from the source pve-kernel once, so that name does not tell whose entries they are.
+    function want_own_changelogs(   i) {
+        for (i = 1; i <= count; i++) {
+            if (origin[i] != "p" || source[i] == "pve-kernel" || (kernel_series(source[i]) != "" && kernel[i] == "")) continue
+            print source[i], source_version[i], names[i] > (work "/own-changelogs")
+        }
+    }
+    # True of a package that is a kernel of the same series as the kernel i, or brings one. Makers name their metapackages as they like.
+    function brings_kernel(j, i,   offer) {
+        offer = newest_offer[names[j]]; sub(/^[0-9]+:/, "", offer)
+        if (series_of(offer) != series_of(kernel[i])) return 0
+        if (origin[i] == "p") return kernel_series(names[j]) != ""
+        return names[j] ~ /^linux-image/ || (names[j] ~ /^linux-/ && origin[j] != "d" && maintainer[j] == maintainer[i])
+    }
+    # No advisory speaks for these kernels, so it matters whether updates still come for them.
+    function print_kernel_offers(   i, j, found) {
+        for (i = 1; i <= count; i++) {
+            if (kernel[i] == "" || origin[i] == "d") continue
+            found = 0
+            for (j = 1; j <= count; j++) {
+                if (!(names[j] in newest_offer) || (j != i && !brings_kernel(j, i))) continue
+                print "k", series_of(kernel[i]), newest_offer[names[j]]; found = 1
+            }
+            if (!found) print "k", series_of(kernel[i]), ""
         }
     }
     # Those that guests and the network can reach come first.
@@ -201,6 +229,7 @@ apt_list='
             split(offers[row], word, "\t"); name = word[1]; offer = word[2] ""; list = word[4]
             if (!(name in place)) continue
             i = place[name]; kind = list in whose ? whose[list] : "o"
+            if (!(name in newest_offer)) newest_offer[name] = offer
             if (kind == "d") {
                 own_version[name] = offer; own_series[source[i]] = own_series[source[i], series_of(offer)] = 1
                 if (word[3]) newer_own[name] = offer
@@ -237,10 +266,71 @@ apt_list='
             if (name in is_pinned) is_held[i] = 1
             print "p", name, version[i], origin[i], repository[i], source[i], source_version[i], kernel[i], is_held[i]
         }
+        print_kernel_offers()
+        want_own_changelogs()
         want_kernel_changelogs()
         want_other_changelogs()
     }
 '
+
+# Prints the entries of the changelogs that are on the disk: of one package for each version of a source.
+read_own_changelogs() {
+    sort -o "$work/own-changelogs" "$work/own-changelogs" || return 1
+    last_read=
+    while IFS='	' read -r source version name; do
+        [ "$last_read" != "$source $version" ] || continue
+        file=/usr/share/doc/${name%:*}/changelog.Debian.gz
+        [ -f "$file" ] || file=/usr/share/doc/${name%:*}/changelog.gz
+        [ -f "$file" ] || continue
+        gzip -dc "$file" 2>/dev/null | print_entries "$source"
+        last_read="$source $version"
+    done <"$work/own-changelogs"
+    return 0
+}
+
+# Prints the entries of the changelog on standard input that name numbers or the kernel of Ubuntu that they update to, and the first entry
+# of a kernel for its day. Some entries only pick commits from a tag of Ubuntu, so the words before the tag count. A tag such as 28.28i3
+# comes after 28.28.
+print_entries() {
+    head -c 1048576 | awk -v source="$1" '
+        function end_item(   tag, is_update) {
+            if (built_on == "" && is_kernel && match(item, /Ubuntu[- ](hwe-[0-9.]+-)?[0-9]+[.][0-9]+[.]0-[0-9]+[.][0-9]+/)) {
+                tag = substr(item, RSTART, RLENGTH); item = tolower(substr(item, 1, RSTART - 1))
+                sub(/^Ubuntu.(hwe-[0-9.]+-)?/, "", tag)
+                is_update = item ~ /^ *[*] +(update|rebase)/ && item !~ /pick|backport|from|since|revert/
+                if (is_update && index(tag, series ".") == 1) built_on = tag
+            }
+            item = ""
+        }
+        function end_entry() {
+            end_item()
+            if (version != "" && (cves != "" || built_on != "" || (is_kernel && entries == 1))) {
+                print "c\t" source "\t" version "\t" day "\t" built_on "\t" substr(cves, 2)
+            }
+            cves = built_on = day = ""
+        }
+        BEGIN { is_kernel = source ~ /^proxmox-kernel-[0-9]/; series = substr(source, 16) }
+        /^[a-z0-9][^ ]* \([0-9][0-9A-Za-z.+:~-]*\) / {
+            end_entry()
+            entries++; version = substr($2, 2, length($2) - 2)
+            if ($1 ~ /-signed/ && version !~ /-/) sub(/[+]/, "-", version)
+            next
+        }
+        /^ -- / {
+            month = NF > 5 ? index("JanFebMarAprMayJunJulAugSepOctNovDec", $(NF - 3)) : 0
+            if (month % 3 == 1) day = sprintf("%04d-%02d-%02d", $(NF - 2), (month + 2) / 3, $(NF - 4))
+            next
+        }
+        /^ *[*-] / { end_item() }
+        {
+            item = item $0
+            for (line = toupper($0); match(line, /CVE-[0-9][0-9][0-9][0-9]-[0-9][0-9][0-9][0-9]+/); line = substr(line, RSTART + RLENGTH)) {
+                cve = substr(line, RSTART, RLENGTH)
+                if (!index(cves " ", " " cve " ") && ++found <= 2000) cves = cves " " cve
+            }
+        }
+        END { end_entry() }'
+}
 
 # Prints the fixes that the wanted changelogs name. apt fetches a changelog from where the Release file says, and asks nobody where that
 # says nothing. A server that is silent or has none costs a check little: 12 changelogs, 10 seconds each, 30 in all, and 2 failures.
@@ -261,6 +351,7 @@ read_changelogs() {
             | head -c 1048576 >"$work/changelog"
         if [ -s "$work/changelog" ]; then
             name_fixes <"$work/changelog"
+            case $name in proxmox-kernel-[0-9]*) print_entries "$name" <"$work/changelog" ;; esac
             continue
         fi
         printf 'nanny-patch: the changelog of %s %s could not be fetched\n' "$name" "$version" >&2

@@ -4,6 +4,8 @@
 # A package manager's part has list_packages, which prints these lines in any order. Tabs part their fields.
 #   p, NAME, VERSION, ORIGIN, REPOSITORY, SOURCE, SOURCE VERSION, KERNEL, IS HELD    for each package of "after" that has files on disk
 #   f, NAME, VERSION, SEVERITY, CVE                                                  a version that closes a hole
+#   c, SOURCE, VERSION, DAY, UBUNTU'S KERNEL, CVES                                   an entry of a changelog of Proxmox
+#   k, SERIES, VERSION                                                               an offer for a kernel that is not the distribution's
 #   a                                                                                the repositories' advisories were read
 # ORIGIN is d (the distribution's), p (Proxmox's) or o (other). It runs in a shell of its own, and fails rather than prints a part.
 
@@ -83,6 +85,8 @@ list_text='
         if (key == fix) { cves = cves " " $5; next }
         put_fix(); fix = key; cves = $5
     }
+    $1 == "c" && $2 != "" && $3 != "" { put("c\t" plain($2) "\t" plain($3) "\t" plain($4) "\t" plain($5) "\t" $6) }
+    $1 == "k" && $2 != "" { put_fix(); put("k\t" plain($2) "\t" plain($3)) }
     $1 == "p" && $2 != "" && $3 != "" && $4 ~ /^[dpo]$/ {
         put_fix()
         delete missing[$2, $3]

@@ -187,9 +187,55 @@ public sealed class AptListTests
         Assert.Contains(
             new(Running, "6.8.12-1", "proxmox-kernel-6.8", "6.8.12-1", PackageOrigin.Proxmox) { Kernel = "6.8.12-1-pve" },
             found.List.Packages);
+        Assert.Equal(["6.8.12-0", "6.8.12-1", "6.8.12-2", "6.8.12-3"], found.List.Changelogs.Select(entry => entry.Version));
 
         await machine.Succeed("rm -r /srv/changelogs");
         Assert.Equal([$"{Running} 6.8.12-2 CVE-2026-1002"], (await Check(machine)).Fixes);
+    }
+
+    [Long]
+    [Fact]
+    public async Task The_list_says_which_kernels_are_still_offered_and_what_the_installed_changelogs_name()
+    {
+        const string Pinned = "proxmox-kernel-6.8.12-13-pve-signed";
+        const string Newest = "proxmox-kernel-6.17.13-21-pve-signed";
+        const string Vendor = "Vendor <vendor@example.org>";
+        static string Change(string source, string version, string day, string text) =>
+            $"{source} ({version}) stable; urgency=medium\n\n  * {text}\n\n -- {Proxmox}  Tue, {day} 12:28:50 +0200\n\n";
+        await using var machine = await DebianMachine.Start(release: "trixie");
+        Pretend(
+            machine,
+            new(Pinned, "6.8.12-13", Proxmox, "proxmox-kernel-signed-6.8 (6.8.12+13)"),
+            new("proxmox-kernel-6.8", "6.8.12-13", Proxmox),
+            new(Newest, "6.17.13-21", Proxmox, "proxmox-kernel-signed-6.17 (6.17.13+21)"),
+            new("proxmox-kernel-6.17", "6.17.13-21", Proxmox),
+            new("pve-manager", "9.0.3", Proxmox),
+            new("linux-image-6.9.1-fast", "6.9.1-1fast", Vendor),
+            new("linux-image-6.10.1-fast", "6.10.1-1fast", Vendor),
+            new("linux-fast", "6.10.1-1fast", Vendor));
+        Offer(machine, Archive.Proxmox("trixie"), new("proxmox-kernel-6.17", "6.17.13-21"), new("pve-manager", "9.0.3"));
+        Offer(machine, Archive.Docker("trixie"), [new("linux-fast", "6.10.2-1fast", Vendor)]);
+        machine.Write(
+            $"/usr/share/doc/{Newest}/changelog.Debian",
+            Change("proxmox-kernel-signed-6.17", "6.17.13+21", "28 Jul 2026", "pick relevant commits from Ubuntu-6.17.0-45.45 tag")
+            + Change("proxmox-kernel-6.17", "6.17.13-20", "7 Jul 2026", "update sources to\n    Ubuntu-hwe-6.17-6.17.0-42.42i1")
+            + Change("proxmox-kernel-6.17", "6.17.13-19", "01 Jul 2026", "update ZFS")
+            + Change("proxmox-kernel-6.17", "6.17.13-5", "30 Apr 2026", "fix CVE-2026-1005\n    - CVE-2026-1005, CVE-2026-1006")
+            + Change("proxmox-kernel-6.14", "6.14.11-3", "22 Sep 2025", "update kernel to Ubuntu-6.14.0-34.34."));
+        machine.Write("/usr/share/doc/pve-manager/changelog", Change("pve-manager", "9.0.2", "01 Aug 2025", "fix CVE-2025-1000"));
+        await machine.Succeed($"gzip /usr/share/doc/{Newest}/changelog.Debian /usr/share/doc/pve-manager/changelog");
+
+        var list = (await Check(machine)).List;
+
+        Assert.Equal(
+            [new("6.10", "6.10.2-1fast"), new("6.17", "6.17.13-21"), new("6.8", null), new KernelOffer("6.9", null)], list.KernelOffers);
+        Assert.Equal(
+            [
+                "proxmox-kernel-6.17 6.17.13-20 2026-07-07 6.17.0-42.42 ", "proxmox-kernel-6.17 6.17.13-21 2026-07-28  ",
+                "proxmox-kernel-6.17 6.17.13-5 2026-04-30  CVE-2026-1005 CVE-2026-1006", "pve-manager 9.0.2 2025-08-01  CVE-2025-1000",
+            ],
+            list.Changelogs.Select(
+                entry => $"{entry.Source} {entry.Version} {entry.Day:O} {entry.UbuntuBase} {string.Join(' ', entry.Cves)}"));
     }
 
     [Fact]

@@ -83,7 +83,7 @@ internal sealed record PatchDocument(string Family, string Mode)
             var list = PackageListText.Read(Installed.Text);
             Assert.True(list is not null, Installed.Text);
             Assert.Equal(list.Id, Installed.Id);
-            Assert.Equal(PackageListText.Write(list.System, list.Packages, list.Fixes), Installed.Text);
+            Assert.Equal(PackageListText.Write(list), Installed.Text);
             return list;
         }
     }

@@ -38,7 +38,12 @@ internal static class CveText
             lines.Add($"{Machines(doubts.Skip(MostDoubts))} with other reasons. To list them, add -o csv.");
         }
 
-        lines.AddRange([report.Answers is [] ? null : string.Empty, FindingWords.DataDate(report.DataAt)]);
+        foreach (var answer in report.Explained.Take(MostDoubts))
+        {
+            lines.AddRange([string.Empty, Heading(answer), $"  {answer.Reason}"]);
+        }
+
+        lines.AddRange([report is { Answers: [], Explained: [] } ? null : string.Empty, FindingWords.DataDate(report.DataAt)]);
         return lines.OfType<string>();
     }
 
@@ -68,9 +73,12 @@ internal static class CveText
             FindingState.OldCode => "The fix is installed, but old code runs",
             FindingState.NoFix => "There is no fix yet",
             FindingState.NotCovered => "Not covered",
+            FindingState.NotAffected => "Not affected",
             _ => "Not known",
         };
-        return $"{state}: {Sentences.Some([.. answer.Machines.Select(machine => machine.Name)])}";
+        var containers = answer.Machines.Sum(machine => machine.Containers);
+        var beside = containers > 0 ? $", with {Wording.Count(containers, "container")}" : null;
+        return $"{state}: {Sentences.Some([.. answer.Machines.Select(machine => machine.Name)])}{beside}";
     }
 
     private static IEnumerable<string> Details(Finding hole)

@@ -22,7 +22,7 @@ public readonly struct ViewFindings(DateTimeOffset now, TimeSpan standsFor)
         var seen = new HashSet<string>();
         foreach (var node in nodes)
         {
-            var id = node.Agent?.Value ?? $"{cluster}/{node.Name}";
+            var id = IdOf(cluster, node);
             if (IsWanted(id))
             {
                 var restart = ViewVerdicts.RestartOf(node, cluster.IsMachine, now, standsFor);
@@ -44,6 +44,21 @@ public readonly struct ViewFindings(DateTimeOffset now, TimeSpan standsFor)
         bool IsWanted(string id) => wanted?.Contains(id) is not false && seen.Add(id);
     }
 
+    /// <summary>Finds the id of each container's host, by the container's id.</summary>
+    public static Dictionary<string, string> HostsOfContainers(ClusterId cluster, IReadOnlyList<NodeView> nodes)
+    {
+        var hosts = new Dictionary<string, string>();
+        foreach (var node in nodes)
+        {
+            foreach (var guest in (node.Guests ?? []).Where(guest => guest.Type is GuestType.Lxc))
+            {
+                hosts.TryAdd(guest.Id, IdOf(cluster, node));
+            }
+        }
+
+        return hosts;
+    }
+
     /// <summary>That of a host, or of a machine with an agent of its own.</summary>
     internal RunningSoftware Of(NodeView node, RestartFacts restart)
     {
@@ -63,6 +78,8 @@ public readonly struct ViewFindings(DateTimeOffset now, TimeSpan standsFor)
         var code = Of(guest.Id, guest.Patches, why, restart);
         return guest.Type is GuestType.Lxc ? code : code with { HasKernel = true, Kernel = guest.Seen.Os?.Kernel?.Split(' ')[0] };
     }
+
+    private static string IdOf(ClusterId cluster, NodeView node) => node.Agent?.Value ?? $"{cluster}/{node.Name}";
 
     private static RunningSoftware Of(string id, PatchState? known, string? whyUnknown, RestartFacts restart)
     {

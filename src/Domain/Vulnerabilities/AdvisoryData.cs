@@ -28,6 +28,9 @@ public sealed class AdvisoryData(IEnumerable<CveText> exploited)
     /// <summary>Takes all advisories of a source package, also when it has none.</summary>
     public void Add(string release, string source, IReadOnlyList<Advisory> all) => advisories.TryAdd((release, source), all);
 
+    /// <summary>All advisories of a source package; null when they have not been added.</summary>
+    public IReadOnlyList<Advisory>? Of(string release, string source) => advisories.GetValueOrDefault((release, source));
+
     /// <summary>True when a feed has an advisory with this number for the source package.</summary>
     internal bool Names(string release, string source, string cve) =>
         advisories.TryGetValue((release, source), out var all) && all.Any(advisory => advisory.Cve == cve);

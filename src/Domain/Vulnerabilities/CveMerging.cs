@@ -10,6 +10,7 @@ public static class CveMerging
         return new(cve, ofDistributions is [] ? null : [.. ofDistributions.SelectMany(text => text.Sources).Distinct()])
         {
             Releases = [.. ofDistributions.SelectMany(text => text.Releases ?? []).Distinct()],
+            IsOfUbuntuKernels = ofDistributions.Any(IsOfUbuntuKernels),
         };
     }
 
@@ -24,12 +25,7 @@ public static class CveMerging
         string cve, AdvisoryBook book, IReadOnlyList<CveText> texts, IReadOnlyList<CveAnswers> clusters, HeldFixes holds,
         DateTimeOffset now)
     {
-        var answers = clusters.SelectMany(cluster => cluster.Answers).SelectMany(holds.Apply).GroupBy(Likeness)
-            .Select(
-                alike => alike.First() with { Machines = [.. alike.SelectMany(answer => answer.Machines).Order(FindingMerging.ByName)] })
-            .OrderBy(answer => answer.State).ThenBy(answer => answer.Holes.All(finding => finding.Accepted is not null))
-            .ThenByDescending(answer => answer.Machines.Count).ThenBy(answer => answer.Machines[0], FindingMerging.ByName)
-            .ToArray();
+        var answers = Merged(clusters.SelectMany(cluster => cluster.Answers).SelectMany(holds.Apply));
         var findings = answers.SelectMany(answer => answer.Holes).ToArray();
         var notAffected = clusters.Sum(cluster => cluster.NotAffected);
         var why = FeedFreshness.Of(book, now) ?? WhyNotKnown(cve, texts);
@@ -42,6 +38,7 @@ public static class CveMerging
         return new(cve, VerdictOf(answers, why), FeedFreshness.DateOf(book), answers, notAffected)
         {
             Summary = texts.OrderBy(text => text.ExploitedSince is not null).Select(text => text.Summary).OfType<string>().FirstOrDefault(),
+            Explained = why is null ? Merged(clusters.SelectMany(cluster => cluster.Explained)) : [],
             ExploitedSince = exploitedSince,
             IsKnown = texts.Count > 0 || findings.Length > 0,
             WhyUnknown = why,
@@ -54,6 +51,20 @@ public static class CveMerging
         Verdict = CveVerdict.Unknown,
         WhyUnknown = "Some hosts' reports can't be read at the moment. Try again in a minute.",
     };
+
+    // A record may name only flavours, such as linux-aws.
+    private static bool IsOfUbuntuKernels(CveText text) =>
+        text.Releases?.Any(release => release.StartsWith("ubuntu/", StringComparison.Ordinal)) is true
+        && text.Sources.Any(source => source is "linux" or "linux-aws" || source.StartsWith("linux-hwe", StringComparison.Ordinal));
+
+    private static CveAnswer[] Merged(IEnumerable<CveAnswer> answers) =>
+    [
+        .. answers.GroupBy(Likeness)
+            .Select(
+                alike => alike.First() with { Machines = [.. alike.SelectMany(answer => answer.Machines).Order(FindingMerging.ByName)] })
+            .OrderBy(answer => answer.State).ThenBy(answer => answer.Holes.All(finding => finding.Accepted is not null))
+            .ThenByDescending(answer => answer.Machines.Count).ThenBy(answer => answer.Machines[0], FindingMerging.ByName),
+    ];
 
     private static string VerdictOf(CveAnswer[] answers, string? whyUnknown)
     {

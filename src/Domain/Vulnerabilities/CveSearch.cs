@@ -24,26 +24,38 @@ public sealed class CveSearch(CveQuery query, AdvisoryData data)
     private readonly Dictionary<string, bool> related = [];
     private readonly bool isOfKernel = query.Sources?.Any(Kernels.IsSource) is true;
 
+    /// <summary>The id of each container's host, by the container's id.</summary>
+    public IReadOnlyDictionary<string, string> Hosts { get; init; } = new Dictionary<string, string>();
+
+    /// <summary>Names the advisories that only a search needs. They have to be added to the data where a feed has their release.</summary>
+    public IEnumerable<(string Release, string Source)> Needs(IEnumerable<MachineFindings> machines) =>
+        isOfKernel ? machines.SelectMany(machine => ProxmoxKernel.Of(machine)?.Needs() ?? []).Distinct() : [];
+
     /// <summary>Answers for all machines, alike ones together.</summary>
     public CveAnswers Of(IEnumerable<(MachineName Name, MachineFindings Holes)> machines)
     {
-        var answers = new Dictionary<string, (CveAnswer Answer, List<MachineName> Machines)>();
-        var notAffected = 0;
-        foreach (var (name, findings) in machines)
-        {
-            if (AnswerOf(findings) is not { } answer)
-            {
-                notAffected++;
-                continue;
-            }
+        var found = machines.Select(machine => (machine.Name, Answer: AnswerOf(machine.Holes) ?? Explained(machine.Holes))).ToArray();
+        var isClear = found.ToLookup(machine => machine.Answer is null or { State: FindingState.NotAffected }, machine => machine.Name);
 
-            var key = answer.Reason ?? string.Join('\n', answer.Holes.Select(KeyOf));
-            answers.TryAdd(key, (answer, []));
-            answers[key].Machines.Add(name);
+        // A container runs its host's kernel. It is not counted as not affected unless its host is.
+        var open = isClear[false].Select(machine => machine.AgentId).ToHashSet();
+        var sharing = isClear[true].Select(machine => Hosts.GetValueOrDefault(machine.AgentId)).OfType<string>()
+            .Where(host => isOfKernel && open.Contains(host)).CountBy(host => host).ToDictionary();
+
+        var answers = new Dictionary<string, (CveAnswer Answer, List<MachineName> Machines)>();
+        foreach (var (name, answer) in found)
+        {
+            if (answer is not null)
+            {
+                var key = answer.Reason ?? string.Join('\n', answer.Holes.Select(KeyOf));
+                answers.TryAdd(key, (answer, []));
+                answers[key].Machines.Add(name with { Containers = sharing.GetValueOrDefault(name.AgentId) });
+            }
         }
 
-        var all = answers.Values.Select(alike => alike.Answer with { Machines = alike.Machines });
-        return new([.. all.OrderBy(answer => answer.State)], notAffected);
+        var all = answers.Values.Select(alike => alike.Answer with { Machines = alike.Machines }).OrderBy(answer => answer.State)
+            .ToLookup(answer => answer.State is FindingState.NotAffected);
+        return new([.. all[false]], isClear[true].Count() - sharing.Values.Sum()) { Explained = [.. all[true]] };
     }
 
     private static string KeyOf(Finding finding) =>
@@ -79,11 +91,10 @@ public sealed class CveSearch(CveQuery query, AdvisoryData data)
             return new(FindingState.Unknown, [], reason, []);
         }
 
-        var others = machine.Uncovered.Where(IsRelated).ToArray();
+        var others = machine.Uncovered.Where(package => IsRelated(package) && WhyNotIn(package, machine) is null).ToArray();
         if (others is not [])
         {
-            var names = string.Join(", ", others.Select(package => package.Name).Take(MostNames));
-            return NotCovered($"It may be in {names}. That is not the distribution's build, so ask its makers.");
+            return NotCovered(WhyNotCovered(others, machine));
         }
 
         if (machine.Code!.Current.System.Family is PlatformFamily.Alpine && Unnamed(machine.Code, release) is { } source)
@@ -92,7 +103,7 @@ public sealed class CveSearch(CveQuery query, AdvisoryData data)
         }
 
         var isInItsFeed = query.Releases?.Contains(release) is not false;
-        var hasItsKernel = isOfKernel && machine.Code.Kernel is not null;
+        var hasItsKernel = isOfKernel && machine.Code.Kernel is { Origin: PackageOrigin.Distribution };
         if (!isInItsFeed && (hasItsKernel || machine.Code.Current.Packages.Any(package => package.Kernel is null && IsRelated(package))))
         {
             var reason = $"The advisories for {machine.Cover.Name} do not have this number yet. Those of another distribution have it.";
@@ -107,6 +118,60 @@ public sealed class CveSearch(CveQuery query, AdvisoryData data)
         }
 
         return null;
+    }
+
+    // For a machine that is not affected, although it has a package of Proxmox that the number may be about.
+    private CveAnswer? Explained(MachineFindings machine)
+    {
+        var reasons = machine.Uncovered.Where(IsRelated).Select(package => WhyNotIn(package, machine)).Distinct().ToArray();
+        return reasons is [] ? null : new(FindingState.NotAffected, [], string.Join(' ', reasons), []);
+    }
+
+    // Null when nothing shows that the package does not have the vulnerability.
+    private string? WhyNotIn(InstalledPackage package, MachineFindings machine)
+    {
+        if (package.Origin is not PackageOrigin.Proxmox)
+        {
+            return null;
+        }
+
+        if (package.Kernel is not null)
+        {
+            return ProxmoxKernel.Of(machine)?.WhyNotAffected(query, data);
+        }
+
+        // One changelog speaks for all packages with a like name: pve-qemu-kvm has QEMU, and qemu-server only starts it.
+        var code = machine.Code!;
+        var named = code.Current.Changelogs.Where(entry => !Kernels.IsOfProxmox(entry.Source) && entry.Cves.Contains(query.Cve)).ToArray();
+        var order = VersionOrder.Of(code.Current.System.Family);
+        var mayRun = code.Current.Packages.Concat(code.Earlier?.Packages ?? []).Where(other => other.Origin is PackageOrigin.Proxmox);
+        var isInEffect = named.All(
+            entry => mayRun.All(other => other.Source != entry.Source || order.Compare(other.SourceVersion, entry.Version) >= 0));
+        if (named is [] || !isInEffect || machine.RunsUnlistedCode)
+        {
+            return null;
+        }
+
+        var last = named.MaxBy(entry => entry.Version, order)!;
+        return $"Proxmox has fixed it in {last.Source} {last.Version}.";
+    }
+
+    private string WhyNotCovered(InstalledPackage[] packages, MachineFindings machine)
+    {
+        var isKernel = packages.ToLookup(package => package is { Kernel: not null, Origin: PackageOrigin.Proxmox });
+        var sentences = new List<string>();
+        if (isKernel[false].Any())
+        {
+            var names = string.Join(", ", isKernel[false].Select(package => package.Name).Take(MostNames));
+            sentences.Add($"It may be in {names}. That is not the distribution's build, so ask its makers.");
+        }
+
+        if (isKernel[true].Any())
+        {
+            sentences.Add(ProxmoxKernel.Of(machine)!.Facts(query, data));
+        }
+
+        return string.Join(' ', sentences);
     }
 
     private string? Unnamed(InstalledCode code, string release)

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using NannyOrleans.Protocol.Ids;
 
 namespace NannyOrleans.Domain.Vulnerabilities;
@@ -7,7 +8,12 @@ namespace NannyOrleans.Domain.Vulnerabilities;
 /// <param name="Name">Its name.</param>
 /// <param name="Cluster">Its cluster.</param>
 /// <param name="IsHost">True for a Proxmox VE host.</param>
-public sealed record MachineName(string AgentId, string Name, ClusterId Cluster, bool IsHost);
+public sealed record MachineName(string AgentId, string Name, ClusterId Cluster, bool IsHost)
+{
+    /// <summary>In a search for a vulnerability of the kernel: the containers that share this host's answer.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int Containers { get; init; }
+}
 
 /// <summary>Which vulnerabilities are asked for.</summary>
 public sealed record HoleQuery
@@ -76,6 +82,9 @@ public sealed record CveQuery(string Cve, IReadOnlyList<string>? Sources)
     /// <summary>The releases of the feeds that know the number; null when that is not known.</summary>
     public IReadOnlyList<string>? Releases { get; init; }
 
+    /// <summary>True when Ubuntu has the number for any of its kernels. One that it leaves out is not affected then.</summary>
+    public bool IsOfUbuntuKernels { get; init; }
+
     /// <summary>The revision of the book that all this is from. An answer from an older one would miss the newest findings.</summary>
     public long Revision { get; init; }
 }
@@ -83,12 +92,16 @@ public sealed record CveQuery(string Cve, IReadOnlyList<string>? Sources)
 /// <summary>How the machines of a cluster stand with one number.</summary>
 /// <param name="Answers">Those that are affected, or of which that is not known.</param>
 /// <param name="NotAffected">How many others there are.</param>
-public sealed record CveAnswers(IReadOnlyList<CveAnswer> Answers, int NotAffected);
+public sealed record CveAnswers(IReadOnlyList<CveAnswer> Answers, int NotAffected)
+{
+    /// <summary>Those of the others for which there is a reason to tell.</summary>
+    public IReadOnlyList<CveAnswer> Explained { get; init => field = value ?? field; } = [];
+}
 
 /// <summary>How some machines stand with one number, all alike.</summary>
 /// <param name="State">The answer; that of the worst vulnerability.</param>
 /// <param name="Holes">The vulnerability in each source package; empty unless it is open.</param>
-/// <param name="Reason">Why it is unknown or not covered, in whole sentences; else null.</param>
+/// <param name="Reason">Why it is unknown, not covered or not affected, in whole sentences; else null.</param>
 /// <param name="Machines">The machines.</param>
 public sealed record CveAnswer(FindingState State, IReadOnlyList<Finding> Holes, string? Reason, IReadOnlyList<MachineName> Machines);
 

@@ -74,9 +74,12 @@ public sealed record VulnerabilityName(string Cve, string? Severity, DateOnly? E
 /// <param name="Verdict"><c>affected</c> when one machine is; else <c>unknown</c> when one may be; else <c>not-affected</c>.</param>
 /// <param name="DataAt">The date of the oldest feed; null without one.</param>
 /// <param name="Answers">The machines that are affected or may be, the worst first.</param>
-/// <param name="NotAffected">How many others there are.</param>
+/// <param name="NotAffected">How many others there are, without the containers that share their host's answer.</param>
 public sealed record CveReport(string Cve, string Verdict, DateTimeOffset? DataAt, IReadOnlyList<CveAnswer> Answers, int NotAffected)
 {
+    /// <summary>Those of the machines that are not affected for which there is a reason to tell, such as hosts.</summary>
+    public IReadOnlyList<CveAnswer> Explained { get; init => field = value ?? field; } = [];
+
     /// <summary>What it is about; null when no feed says.</summary>
     public string? Summary { get; init; }
 

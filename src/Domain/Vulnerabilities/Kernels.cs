@@ -1,9 +1,14 @@
+using System.Globalization;
+
 namespace NannyOrleans.Domain.Vulnerabilities;
 
 /// <summary>Tells the packages of kernels from all others. Only the kernel that runs has vulnerabilities that count.</summary>
 internal static class Kernels
 {
     private const int MostNames = 20;
+
+    // Proxmox leaves a series in its repository when it ends it, and announces no date.
+    private const int MostDaysBehind = 180;
 
     private static readonly string[] Parts = ["-image", "-headers-", "-modules-", "-tools-", "-libc-dev", "-buildinfo-", "-source-"];
 
@@ -41,21 +46,48 @@ internal static class Kernels
     /// <summary>Finds that the kernel that runs gets no more updates; null when it gets them, or when that is not known.</summary>
     public static UnmaintainedSoftware? Unmaintained(RunningSoftware machine, InstalledCode code)
     {
-        if (!machine.HasKernel || code.Kernel is not { Origin: not PackageOrigin.Distribution } kernel)
+        var list = code.Current;
+        if (machine is not { HasKernel: true, Kernel: { } release } || list.KernelOffers is [] || HasAdvisories(code))
         {
             return null;
         }
 
-        if (code.Current.Packages.Any(package => package.Repository is not null && AreOfOneSeries(kernel, package)))
+        var series = SeriesIn(release);
+        var order = VersionOrder.Of(list.System.Family);
+        var newest = list.KernelOffers.Where(offer => offer.Series == series).Select(offer => offer.Version).OfType<string>().Max(order);
+        var id = UnmaintainedSoftware.IdOf($"kernel-{series}");
+        var reason = $"It runs the kernel {release}, which gets no more updates.";
+        if (newest is null || (code.Kernel is { } kernel && order.Compare(newest, kernel.Version) < 0))
         {
-            return null;
+            return new(id, reason, "Its repositories offer neither it nor a newer one of its series. Start a kernel that they offer.");
         }
 
-        var series = string.Join('.', machine.Kernel!.Split('.', '-').Take(2));
-        return new(
-            UnmaintainedSoftware.IdOf($"kernel-{series}"),
-            $"It runs the kernel {machine.Kernel}, which gets no more updates.",
-            "Start a kernel that its repositories offer.");
+        var last = list.Changelogs.FirstOrDefault(entry => entry.Source == code.Kernel?.Source && entry.Version == newest)?.Day;
+        var lastOfAll = list.Changelogs.Where(entry => IsOfProxmox(entry.Source)).Max(entry => entry.Day);
+        if (last is { } day && lastOfAll?.DayNumber - day.DayNumber > MostDaysBehind)
+        {
+            var date = day.ToString("yyyy-MM-dd", CultureInfo.InvariantCulture);
+            return new(id, reason, $"The last update of its series is from {date}. Start the newest kernel.");
+        }
+
+        return null;
+    }
+
+    /// <summary>Cuts the series out of a kernel's version or release: <c>6.8</c> out of <c>6.8.12-13-pve</c>.</summary>
+    public static string SeriesIn(string version)
+    {
+        var numbers = version.Split('.').Take(2).Select(part => string.Concat(part.TakeWhile(char.IsAsciiDigit)));
+        return string.Join('.', numbers);
+    }
+
+    /// <summary>True for the source package of a series of Proxmox's kernel, such as <c>proxmox-kernel-6.8</c>.</summary>
+    public static bool IsOfProxmox(string source) => source.Split('-') is ["proxmox", "kernel", [>= '0' and <= '9', ..]];
+
+    // A kernel that no package has may be the distribution's where that has installed others. Such a machine is not checked.
+    private static bool HasAdvisories(InstalledCode code)
+    {
+        IEnumerable<InstalledPackage> kernels = code.Kernel is { } running ? [running] : code.Current.Packages;
+        return kernels.Any(package => package is { Kernel: not null, Origin: PackageOrigin.Distribution });
     }
 
     private static bool IsPart(InstalledPackage package)

@@ -10,6 +10,12 @@ namespace NannyOrleans.Domain.Vulnerabilities;
 /// <param name="Fixes">The numbers that repositories and changelogs name for newer versions of them.</param>
 public sealed record PackageList(string Id, PackageSystem System, IReadOnlyList<InstalledPackage> Packages, IReadOnlyList<NamedFix> Fixes)
 {
+    /// <summary>The entries of Proxmox's changelogs, up to the installed versions. Those of a kernel go on to a pending version.</summary>
+    public IReadOnlyList<ChangelogEntry> Changelogs { get; init; } = [];
+
+    /// <summary>The offers for the installed kernels that are not the distribution's. Empty when the list does not say.</summary>
+    public IReadOnlyList<KernelOffer> KernelOffers { get; init; } = [];
+
     /// <summary>True when a package is installed in a version, or in a later one.</summary>
     public bool HasAtLeast(string name, string version) =>
         Packages.Any(package => package.Name == name && VersionOrder.Of(System.Family).Compare(package.Version, version) >= 0);
@@ -64,3 +70,16 @@ public enum PackageOrigin
 /// <param name="Cve">Its number.</param>
 /// <param name="Severity">The distribution's word; null when it has none.</param>
 public sealed record NamedFix(string Package, string Version, string Cve, string? Severity);
+
+/// <summary>An entry of a changelog of Proxmox.</summary>
+/// <param name="Source">The source package whose changelog has it. That of a kernel also has the entries of earlier series.</param>
+/// <param name="Version">Its version.</param>
+/// <param name="Day">Its date; null when that is not understood.</param>
+/// <param name="UbuntuBase">The version of Ubuntu's kernel that it updates to, such as <c>6.8.0-60.63</c>; null when it names none.</param>
+/// <param name="Cves">The numbers that it names.</param>
+public sealed record ChangelogEntry(string Source, string Version, DateOnly? Day, string? UbuntuBase, IReadOnlyList<string> Cves);
+
+/// <summary>A kernel that a machine's repositories offer.</summary>
+/// <param name="Series">The series of an installed kernel, such as <c>6.8</c>.</param>
+/// <param name="Version">The newest version of an installed package of that series; null when they offer none.</param>
+public sealed record KernelOffer(string Series, string? Version);

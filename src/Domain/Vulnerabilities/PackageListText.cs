@@ -12,7 +12,9 @@ namespace NannyOrleans.Domain.Vulnerabilities;
 /// The lines between the first and the last are sorted by their bytes, each once, so that equal machines have equal texts.
 /// <code>
 /// packages-1  MANAGER  ADVISORIES  ID  VERSION_ID  VERSION_CODENAME
+/// c           SOURCE  VERSION  DAY  UBUNTU_BASE  CVES
 /// f           PACKAGE  VERSION  SEVERITY  CVES
+/// k           SERIES  VERSION
 /// p           NAME  VERSION  FLAGS  REPOSITORY  SOURCE  SOURCE_VERSION  KERNEL
 /// end         COUNT
 /// </code>
@@ -35,6 +37,7 @@ public static class PackageListText
     public const int MaxFieldLength = 200;
 
     private const string Head = "packages-1";
+    private const string DayForm = "yyyy-MM-dd";
 
     private static readonly (string Name, PlatformFamily Family)[] Managers =
     [
@@ -71,6 +74,8 @@ public static class PackageListText
 
         var packages = new List<InstalledPackage>(Math.Min(rest.Count('\n'), MaxPackages));
         var fixes = new List<NamedFix>();
+        var entries = new List<ChangelogEntry>();
+        var offers = new List<KernelOffer>();
         var words = new HashSet<string>(StringComparer.Ordinal);
         for (var count = 0; !rest.IsEmpty; count++)
         {
@@ -84,16 +89,18 @@ public static class PackageListText
                     return null;
                 }
 
-                return new PackageList(IdOf(text), system, packages, fixes);
+                return new PackageList(IdOf(text), system, packages, fixes) { Changelogs = entries, KernelOffers = offers };
             }
 
             var isRead = kind switch
             {
                 "p" => AddPackage(line, packages, words),
                 "f" => AddFixes(line, fixes, words),
+                "c" => AddEntry(line, entries, words),
+                "k" => AddOffer(line, offers),
                 _ => false,
             };
-            if (!isRead || packages.Count > MaxPackages || fixes.Count > MaxFixes)
+            if (!isRead || packages.Count > MaxPackages || entries.Count + offers.Count > MaxPackages || fixes.Count > MaxFixes)
             {
                 return null;
             }
@@ -103,10 +110,17 @@ public static class PackageListText
     }
 
     /// <summary>The text that a script writes for this. <see cref="Read"/> gives the packages and fixes back in the text's order.</summary>
-    public static string Write(PackageSystem system, IEnumerable<InstalledPackage> packages, IEnumerable<NamedFix> fixes)
+    public static string Write(PackageSystem system, IEnumerable<InstalledPackage> packages, IEnumerable<NamedFix> fixes) =>
+        Write(new PackageList(string.Empty, system, [.. packages], [.. fixes]));
+
+    /// <summary>The text that a script writes for a list, whatever its id is.</summary>
+    public static string Write(PackageList list)
     {
-        var lines = new SortedSet<string>(packages.Select(LineOf), StringComparer.Ordinal);
-        foreach (var same in fixes.GroupBy(fix => (fix.Package, fix.Version, fix.Severity)))
+        var system = list.System;
+        var lines = new SortedSet<string>(list.Packages.Select(LineOf), StringComparer.Ordinal);
+        lines.UnionWith(list.Changelogs.Select(LineOf));
+        lines.UnionWith(list.KernelOffers.Select(offer => Line("k", offer.Series, offer.Version)));
+        foreach (var same in list.Fixes.GroupBy(fix => (fix.Package, fix.Version, fix.Severity)))
         {
             var cves = string.Join(' ', same.Select(fix => fix.Cve).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal));
             lines.Add(Line("f", same.Key.Package, same.Key.Version, same.Key.Severity, cves));
@@ -135,6 +149,12 @@ public static class PackageListText
         var source = package.Source == package.Name ? null : package.Source;
         var sourceVersion = package.SourceVersion == package.Version ? null : package.SourceVersion;
         return Line("p", package.Name, package.Version, flags, package.Repository, source, sourceVersion, package.Kernel);
+    }
+
+    private static string LineOf(ChangelogEntry entry)
+    {
+        var day = entry.Day?.ToString(DayForm, CultureInfo.InvariantCulture);
+        return Line("c", entry.Source, entry.Version, day, entry.UbuntuBase, string.Join(' ', entry.Cves));
     }
 
     private static string Line(params string?[] fields) => string.Join('\t', fields).TrimEnd('\t');
@@ -220,6 +240,45 @@ public static class PackageListText
             }
         }
 
+        return true;
+    }
+
+    private static bool AddEntry(ReadOnlySpan<char> line, List<ChangelogEntry> entries, HashSet<string> words)
+    {
+        var source = Shared(Take(ref line, '\t'), words);
+        var version = OrNull(Take(ref line, '\t'));
+        var hasDay = DateOnly.TryParseExact(Take(ref line, '\t'), DayForm, CultureInfo.InvariantCulture, DateTimeStyles.None, out var day);
+        var ubuntuBase = OrNull(Take(ref line, '\t'));
+        var cves = Take(ref line, '\t').ToString().Split(' ').Where(word => IsCve(word));
+        if (source is not { Length: <= MaxFieldLength } || version is not { Length: <= MaxFieldLength })
+        {
+            return false;
+        }
+
+        if (ubuntuBase is { Length: > MaxFieldLength } || !line.IsEmpty)
+        {
+            return false;
+        }
+
+        entries.Add(new ChangelogEntry(source, version, hasDay ? day : null, ubuntuBase, [.. cves]));
+        return true;
+    }
+
+    private static bool AddOffer(ReadOnlySpan<char> line, List<KernelOffer> offers)
+    {
+        if (HasLongField(line))
+        {
+            return false;
+        }
+
+        var series = OrNull(Take(ref line, '\t'));
+        var version = OrNull(Take(ref line, '\t'));
+        if (series is null || !line.IsEmpty)
+        {
+            return false;
+        }
+
+        offers.Add(new KernelOffer(series, version));
         return true;
     }
 

@@ -82,6 +82,19 @@ public sealed class AdvisoryCache(IAdvisoryStore store, IPackageLists texts)
         }
     }
 
+    /// <summary>Adds to the data the advisories of some source packages, as far as a feed has their releases.</summary>
+    public async Task Add(AdvisoryData data, AdvisoryBook book, IEnumerable<(string Release, string Source)> wanted)
+    {
+        foreach (var (release, source) in wanted)
+        {
+            if (data.Of(release, source) is null && book.Feeds.FirstOrDefault(feed => feed.Releases.Contains(release)) is { } own)
+            {
+                var read = await store.Read(own.Generation, release, [source]);
+                data.Add(release, source, read.GetValueOrDefault(source) ?? []);
+            }
+        }
+    }
+
     private static T? Alive<T>(ConcurrentDictionary<string, WeakReference<T>> all, string key)
         where T : class =>
         all.TryGetValue(key, out var kept) && kept.TryGetTarget(out var value) ? value : null;

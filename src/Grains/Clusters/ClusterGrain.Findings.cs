@@ -64,7 +64,14 @@ internal sealed partial class ClusterGrain
             matched = [.. matched.Select(machine => (machine.Name, FindingMatcher.NotRead))];
         }
 
-        return new CveSearch(query, shown.Holes?.Data ?? new([])).Of(matched);
+        var matcher = shown.Holes;
+        var search = new CveSearch(query, matcher?.Data ?? new([])) { Hosts = ViewFindings.HostsOfContainers(Id, Shown().Views) };
+        if (matcher is { Book: { } book })
+        {
+            await Advisories.Add(matcher.Data, book, search.Needs(matched.Select(machine => machine.Holes)));
+        }
+
+        return search.Of(matched);
     }
 
     public async Task<PackageAnswers> FindPackages(PackageQuery query, IReadOnlyList<MachineLink> machines)

@@ -33,6 +33,7 @@ public sealed class VulnerabilitiesDrawnTests
         [
             (Clean with { IsOn = false }, "An administrator can switch them on"),
             (Clean with { Unknown = [new(Shop, "It is stopped.")] }, "It is stopped."),
+            (Clean with { Unmaintained = [new(Shop, new("NO-UPDATES-KERNEL-6.8", "It runs 6.8.", "Start 7.0."))] }, "It runs 6.8."),
             (Clean with { WhyUnknown = "The data is old." }, "The data is old."),
             (Clean with { Totals = Clean.Totals with { Machines = 0 } }, "There are no machines yet"),
         ];
@@ -102,6 +103,22 @@ public sealed class VulnerabilitiesDrawnTests
         Assert.Contains("https://security-tracker.debian.org/tracker/CVE-2099-1001", page, StringComparison.Ordinal);
         Assert.DoesNotContain(Green, page, StringComparison.Ordinal);
         Assert.DoesNotContain("<script>", page, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_answer_about_a_kernel_names_the_containers_of_a_host_and_why_another_is_not_affected()
+    {
+        var host = new MachineName("01JBBBBBBBBBBBBBBBBBBBBBBB", "pve1", Home, IsHost: true);
+        CveAnswer open = new(FindingState.NotCovered, [], "It may be in the kernel.", [host with { Containers = 8 }]);
+        CveAnswer clear = new(FindingState.NotAffected, [], "Proxmox has fixed it.", [host with { AgentId = "01JC", Name = "pve2" }]);
+        var report = new CveReport("CVE-2099-1001", CveVerdict.Unknown, Day, [open], NotAffected: 1) { Explained = [clear] };
+        await using var pages = DrawnPages.With(ClientWith(report));
+
+        var page = await pages.Draw<CvePage>(new Dictionary<string, object?> { ["Cve"] = report.Cve });
+        var text = string.Join('\n', Ctl.Vulnerabilities.CveText.Lines(report, new([])));
+
+        Assert.Matches("(?s)pve1.*with 8 containers.*Not affected, and why.*Proxmox has fixed it.*pve2", page);
+        Assert.Matches("(?s)Not covered: pve1, with 8 containers\n.*Not affected: pve2\n  Proxmox has fixed it", text);
     }
 
     [Fact]

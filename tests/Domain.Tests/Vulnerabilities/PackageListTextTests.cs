@@ -34,6 +34,23 @@ public sealed class PackageListTextTests
     }
 
     [Fact]
+    public void Entries_of_changelogs_and_offers_of_kernels_are_read_and_written_again()
+    {
+        const string Text = Head
+            + "c\tproxmox-kernel-6.8\t6.8.12-9\t2025-03-16\t6.8.0-58.60\nc\tqemu\t9.0-1\t\t\tCVE-2026-2000 CVE-2026-1000\n"
+            + "k\t6.5\nk\t6.8\t6.8.12-9\np\ttool\t1\to\nend\t5\n";
+
+        var list = PackageListText.Read(Text)!;
+
+        Assert.Equal((new DateOnly(2025, 3, 16), "6.8.0-58.60"), (list.Changelogs[0].Day!.Value, list.Changelogs[0].UbuntuBase));
+        Assert.Equal(["CVE-2026-2000", "CVE-2026-1000"], list.Changelogs[1].Cves);
+        Assert.Equal([new("6.5", null), new KernelOffer("6.8", "6.8.12-9")], list.KernelOffers);
+        Assert.Equal(Text, PackageListText.Write(list));
+        Assert.Null(PackageListText.Read(Text.Replace("c\tqemu", "c\t", StringComparison.Ordinal)));
+        Assert.Null(PackageListText.Read(Text.Replace("k\t6.5", "k", StringComparison.Ordinal)));
+    }
+
+    [Fact]
     public void A_text_that_is_cut_off_or_lacks_a_line_is_no_list()
     {
         Assert.All(Enumerable.Range(0, Whole.Length), length => Assert.Null(PackageListText.Read(Whole[..length])));
