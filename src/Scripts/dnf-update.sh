@@ -271,6 +271,9 @@ find_advisories() {
     if [ -z "$1" ] && is_up_to_date; then : >"$work/advisories"; else ask_for_advisories aside; fi
 }
 
+# For rpm_list. yum 3 has no repoquery, and fails.
+offered_versions() { (planned_manager -q --cacheonly "$everything" repoquery --queryformat '%{evr}\n' "$1") 2>/dev/null; }
+
 is_up_to_date() {
     awk -F '\t' "$version_functions"'
         FILENAME ~ /\/sorted$/ {

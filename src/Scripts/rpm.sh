@@ -286,7 +286,20 @@ rpm_list() {
     ! grep -qsi baseos "$work/silent" || advised= # those of EPEL say nothing of the system itself
     : >>"$work/fixes"
     awk -F '\t' -v OFS='\t' -v running="$running" -v advised="$advised" -v release_packages="$release_packages" \
-        "$version_functions$rpm_list" "$work/kernels" "$work/architectures" "$work/held" "$work/sorted" "$work/advisories" "$work/fixes"
+        -v others="$work/other-kernels" "$version_functions$rpm_list" \
+        "$work/kernels" "$work/architectures" "$work/held" "$work/sorted" "$work/advisories" "$work/fixes" || return 1
+    [ ! -s "$work/other-kernels" ] || print_kernel_offers
+}
+
+# Prints what the repositories offer for the kernels of other makers: for all, or for none where the family's offered_versions fails.
+print_kernel_offers() {
+    : >"$work/kernel-offers"
+    while IFS='	' read -r name series; do
+        offered_versions "$name" </dev/null >"$work/offered" || return 0
+        awk -v series="$series" '$0 != "" { print "k\t" series "\t" $0; found = 1 } END { if (!found) print "k\t" series }' \
+            "$work/offered" >>"$work/kernel-offers" || return 0
+    done <"$work/other-kernels"
+    cat "$work/kernel-offers"
 }
 
 # Security advisories that name no CVE at all, as Fedora's, say nothing of holes: while one of them is pending, the holes are not known.
@@ -311,6 +324,7 @@ rpm_list='
             source = $1
         }
         front[++count] = "p" OFS name OFS $3; maker[count] = maker_of($8)
+        if ((($1, $3) in kernel) && match(kernel[$1, $3], /^[0-9]+[.][0-9]+/)) image[count] = $1 OFS substr(kernel[$1, $3], 1, RLENGTH)
         back[count] = OFS source OFS source_version OFS (($1, $3) in kernel ? kernel[$1, $3] : "") OFS ($1 in held)
         next
     }
@@ -325,6 +339,7 @@ rpm_list='
     END {
         if (advised) print "a"
         for (i = 1; i <= count; i++) print front[i], (maker[i] in own ? "d" : "o"), back[i]
+        for (i in image) if (!(maker[i] in own)) print image[i] > others
     }
 '
 

@@ -237,6 +237,13 @@ find_advisories() {
     read_conflicts >/dev/null
 }
 
+# For rpm_list. An installed version that no repository has is in one of its own.
+offered_versions() {
+    (planned_zypper "$work/nolocks" --no-refresh --xmlout search --details --match-exact --type package "$1") >"$work/log" 2>&1 || return 1
+    LC_ALL=C awk -v RS='<' "$xml_functions"'/^solvable / && attribute("repository") !~ /^[(@]System/ { print attribute("edition") }' \
+        "$work/log"
+}
+
 # attributes ELEMENT NAME=VALUE ATTRIBUTE: the attribute of each element that has this value, out of XML on standard input.
 attributes() {
     LC_ALL=C awk -v RS='<' -v element="$1" -v name="${2%%=*}" -v value="${2#*=}" -v wanted="$3" "$xml_functions"'

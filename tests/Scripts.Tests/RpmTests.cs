@@ -153,6 +153,25 @@ public sealed class RpmTests(FamilyLab lab)
         Assert.Equal(["kernel-core 2-1 CVE-2026-1002 critical"], found.Fixes);
     }
 
+    [Long]
+    [Theory]
+    [InlineData("dnf")]
+    [InlineData("zypper")]
+    public async Task The_list_says_whether_a_kernel_of_other_makers_is_offered(string family)
+    {
+        var container = await lab.Container(family);
+        await container.Run($$"""
+            {{Pack}}
+            kernel() { pack "$1" "$2" "$3" 'Vendor: Somebody' "/lib/modules/$3-1.noarch/vmlinuz"; }
+            kernel /tmp/old kernel-gone 6.1.5; kernel /tmp/old kernel-ml 6.9.1; kernel /srv/repo kernel-ml 6.10.2
+            rpm -i /tmp/old/*.rpm; rm -r /srv/repo/repodata; createrepo_c -q /srv/repo
+            """);
+
+        var list = (await container.Patch("--dry-run")).Succeeded().List;
+
+        Assert.Equal([new("6.1", null), new KernelOffer("6.9", "6.10.2-1")], list.KernelOffers);
+    }
+
     [Fact]
     public async Task A_database_that_lost_packages_is_not_replaced_by_a_smaller_one()
     {

@@ -81,5 +81,5 @@ public sealed record ChangelogEntry(string Source, string Version, DateOnly? Day
 
 /// <summary>A kernel that a machine's repositories offer.</summary>
 /// <param name="Series">The series of an installed kernel, such as <c>6.8</c>.</param>
-/// <param name="Version">The newest version of an installed package of that series; null when they offer none.</param>
+/// <param name="Version">A version of a package that is or brings that kernel or its update; null when they offer none.</param>
 public sealed record KernelOffer(string Series, string? Version);
