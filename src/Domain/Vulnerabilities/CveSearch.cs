@@ -22,7 +22,7 @@ public sealed class CveSearch(CveQuery query, AdvisoryData data)
     };
 
     private readonly Dictionary<string, bool> related = [];
-    private readonly bool isOfKernel = query.Sources?.Any(Kernels.IsSource) is true;
+    private readonly bool isOfKernel = query.IsOfUbuntuKernels || query.Sources?.Any(Kernels.IsSource) is true;
 
     /// <summary>The id of each container's host, by the container's id.</summary>
     public IReadOnlyDictionary<string, string> Hosts { get; init; } = new Dictionary<string, string>();
