@@ -36,10 +36,11 @@ public sealed class HostKernelTests
             KernelOffers = [new("6.17", null)],
         });
         await fleet.Batch(PatchMode.DryRun);
+        await fleet.Install("pve1");
         await fleet.Grains.PutFeed(FeedName.Debian, fleet.Now, FeedEntry("linux", Cve, "6.1.150-1"));
         await fleet.Grains.PutExploited(fleet.Now, Cve);
 
-        var unknown = await Search();
+        var unknown = await fleet.Until(Search, found => found.Answers is [{ State: FindingState.NotCovered }], "the host's list");
         var answer = Assert.Single(unknown.Answers);
         Assert.Equal((0, 2), (unknown.NotAffected, Assert.Single(answer.Machines).Containers));
         Assert.Contains("The kernel of Debian 12 has the fix from 6.1.150-1 on.", answer.Reason);
