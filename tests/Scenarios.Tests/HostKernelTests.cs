@@ -36,7 +36,16 @@ public sealed class HostKernelTests
             KernelOffers = [new("6.17", null)],
         });
         await fleet.Batch(PatchMode.DryRun);
-        await fleet.Install("pve1");
+        await fleet.End(await fleet.Install("pve1"));
+        fleet.Watches = true;
+
+        // That needs no advisories, and they are still off.
+        var late = await fleet.Until(Report, report => report.Totals.Overdue is 1, "an overdue host");
+        Assert.Equal("It runs the kernel 6.17.4-1-pve, which gets no more updates.", late.Machines[0].Reason);
+        Assert.Null(late.Vulnerabilities);
+        Assert.Empty(await cluster.ListHoles(new(), []));
+        Assert.Equal("pve1", Assert.Single((await cluster.SumHoles([])).Unmaintained).Machine.Name);
+
         await fleet.Grains.PutFeed(FeedName.Debian, fleet.Now, FeedEntry("linux", Cve, "6.1.150-1"));
         await fleet.Grains.PutExploited(fleet.Now, Cve);
 
@@ -50,9 +59,7 @@ public sealed class HostKernelTests
         Assert.Equal(3, known.NotAffected);
         Assert.Contains("built on Ubuntu's 6.17.0-9.9", Assert.Single(known.Explained).Reason);
 
-        fleet.Watches = true;
-        var late = await fleet.Until(Report, report => report.Totals.Overdue is 1, "an overdue host");
-        Assert.Equal("It runs the kernel 6.17.4-1-pve, which gets no more updates.", late.Machines[0].Reason);
+        Assert.Equal(1, (await Report()).Totals.Overdue);
         await advisories.Accept(new("1", "NO-UPDATES-KERNEL-6.17", null, "The GPU needs it", fleet.Now.AddDays(1), "anna", fleet.Now));
         await fleet.Until(Report, report => report.Totals.Overdue is 0, "the acceptance");
 

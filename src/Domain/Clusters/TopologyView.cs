@@ -82,7 +82,7 @@ public static class TopologyView
     /// <param name="agents">The agents inside the cluster's VMs.</param>
     /// <param name="freshness">What of it stands for the present.</param>
     /// <param name="access">The guest settings; null where there are none.</param>
-    /// <param name="findings">The advisories; null while they are off.</param>
+    /// <param name="findings">The advisories; null to judge no vulnerabilities.</param>
     /// <param name="earlier">The node as it was shown when only its sample was another. Its machines keep their statuses.</param>
     public static NodeView Node(
         ClusterId cluster, ClusterIndex index, Member member, IReadOnlyDictionary<Vmid, AgentId> agents, Freshness freshness,

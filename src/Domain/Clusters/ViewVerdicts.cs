@@ -22,7 +22,7 @@ public static class ViewVerdicts
     /// <param name="isMachine">True outside Proxmox VE.</param>
     /// <param name="now">The server's clock.</param>
     /// <param name="standsFor">For how long what a check has seen stands.</param>
-    /// <param name="findings">The advisories; null while they are off.</param>
+    /// <param name="findings">The advisories; null to judge no vulnerabilities.</param>
     public static NodeView Judge(NodeView node, bool isMachine, DateTimeOffset now, TimeSpan standsFor, FindingMatcher? findings = null)
     {
         if (UpdateStatuses.Of(node, now, standsFor) is not { } found)
@@ -56,7 +56,7 @@ public static class ViewVerdicts
     /// <param name="guest">The guest.</param>
     /// <param name="now">The server's clock.</param>
     /// <param name="standsFor">For how long what a check has seen stands.</param>
-    /// <param name="findings">The advisories; null while they are off.</param>
+    /// <param name="findings">The advisories; null to judge no vulnerabilities.</param>
     public static GuestView Judge(GuestView guest, DateTimeOffset now, TimeSpan standsFor, FindingMatcher? findings = null)
     {
         if (UpdateStatuses.Of(guest, now, standsFor) is not { } found)

@@ -105,23 +105,18 @@ public sealed record Roster(
                 ApplicationsUnknown = why is null ? judged?.ApplicationsUnknown : null,
                 ApplicationsRemark = judged?.ApplicationsRemark,
                 HasUncoveredPackages = judged?.HasUncoveredPackages is true,
-                Unmaintained = UnmaintainedOf(judged),
+                Unmaintained = judged?.Unmaintained,
                 OldCodeStartedAt = judged?.OldSince,
                 VulnerabilitiesUnknown = judged?.Facets.Vulnerabilities.NeedsWork is true ? judged.Holes?.WhyUnknown : null,
             };
-        }
-
-        static string? UnmaintainedOf(MachineStatus? judged)
-        {
-            var open = judged?.Holes?.OpenUnmaintained() ?? [];
-            return open is [] ? null : string.Join(' ', open.Select(software => software.Reason));
         }
     }
 
     /// <summary>Adds the limit for exploited vulnerabilities, unless advisories are off.</summary>
     public Roster WithExploitedDays(Func<IReadOnlyList<string>, int> allowedDays)
     {
-        if (!Machines.Any(machine => machine.Facets?.Vulnerabilities.State > FacetState.Off))
+        // Software that gets no more updates is found without advisories too.
+        if (!Machines.Any(machine => machine.Facets?.Vulnerabilities is { State: > FacetState.Off, Code: not FacetCode.NoUpdates }))
         {
             return this;
         }
@@ -256,7 +251,7 @@ public sealed record RosterMachine(string Id, string Name, IReadOnlyList<string>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? VulnerabilitiesUnknown { get; init; }
 
-    /// <summary>The software that runs and gets no more updates, in whole sentences; null for none, and where that is accepted.</summary>
+    /// <summary>See <see cref="MachineStatus.Unmaintained"/>.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Unmaintained { get; init; }
 

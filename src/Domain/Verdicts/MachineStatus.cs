@@ -39,6 +39,10 @@ public sealed record MachineStatus(Facets Facets)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public FindingCounts? Holes { get; init; }
 
+    /// <summary>The software that runs and gets no more updates, in whole sentences; null for none, and where that is accepted.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Unmaintained { get; init; }
+
     /// <summary>True when an empty list of updates is no answer: fixes can't arrive, or none are published any more.</summary>
     [JsonIgnore]
     public bool IsCutOff => Gaps is not null || Facets.Release.Code is FacetCode.ReleaseEnded;
@@ -63,7 +67,11 @@ public sealed record MachineStatus(Facets Facets)
         OldSince = facts.Restart.OldSince,
         Gaps = facts.Packages.Gaps is [] ? null : [.. facts.Packages.Gaps.Select(gap => gap.Code)],
         ApplicationsUnknown = ApplicationVerdict.WhyUnknown(facts.Applications),
-        Holes = facts.Holes?.Counts,
+        Holes = facts.Holes is { AreAdvisoriesOff: false } ? facts.Holes.Counts : null,
+        Unmaintained = UnmaintainedIn(facts.Holes?.Counts.OpenUnmaintained() ?? []),
         ApplicationsRemark = ApplicationVerdict.Remark(facts.Applications),
     };
+
+    private static string? UnmaintainedIn(UnmaintainedSoftware[] open) =>
+        open is [] ? null : string.Join(' ', open.Select(software => software.Reason));
 }

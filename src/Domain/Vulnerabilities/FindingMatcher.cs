@@ -52,6 +52,11 @@ public sealed class FindingMatcher(AdvisoryBook? book, AdvisoryData data)
 
         AcceptedRisk[] risks = [.. accepted[null].Concat(accepted[machine.Id]).Where(risk => Counts(risk, hour))];
         var findings = MachineFindings.Of(machine, Lists, CoverOf, data, risks);
+        if (!book.IsOn)
+        {
+            findings = findings.WithoutAdvisories();
+        }
+
         kept[machine.Id] = new(machine, loaded, findings);
         return findings;
     }

@@ -14,6 +14,9 @@ public sealed class MachineFindings
     private static readonly UnknownReason UnlistedCode =
         new(DoubtKind.NotChecked, "Old code runs on it, and its versions are not known. Restart its services or the machine.");
 
+    private static readonly UnknownReason AdvisoriesOff =
+        new(DoubtKind.NoData, "Advisories are off. An administrator can switch on their download, or import them.");
+
     private MachineFindings(
         InstalledCode? code, FeedCoverage? cover, UnknownReason? doubt, IReadOnlyList<FindingSet> sets, string? looseKernel,
         UnmaintainedSoftware[] unmaintained)
@@ -32,6 +35,9 @@ public sealed class MachineFindings
 
     /// <summary>Why they may not be all; null when they are.</summary>
     public UnknownReason? Doubt { get; }
+
+    /// <summary>True while advisories are off. Only the software that gets no more updates is known then.</summary>
+    public bool AreAdvisoriesOff => Doubt == AdvisoriesOff;
 
     /// <summary>True when only repositories speak for the machine. They name no vulnerability that has no fix.</summary>
     public bool KnowsFixesOnly => Code?.Current.System.Family is not PlatformFamily.Debian;
@@ -110,6 +116,9 @@ public sealed class MachineFindings
             software => software with { Accepted = risks.Where(risk => risk.Cve == software.Id).MaxBy(risk => risk.Until) });
         return new(code, cover, doubt, open, looseKernel, [.. unmaintained]);
     }
+
+    /// <summary>Keeps what is known without advisories.</summary>
+    public MachineFindings WithoutAdvisories() => new(null, null, AdvisoriesOff, [], null, [.. Counts.Unmaintained ?? []]);
 
     /// <summary>The vulnerabilities: exploited ones first, then by state.</summary>
     /// <param name="withoutFix">Whether those without a fix are wanted too. Exploited and accepted ones always are.</param>

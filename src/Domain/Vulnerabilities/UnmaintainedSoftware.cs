@@ -24,6 +24,13 @@ public sealed record UnmaintainedSoftware(string Id, string Reason, string Cure)
         return id[..Math.Min(id.Length, MostIdLength)].TrimEnd('-', '.');
     }
 
+    /// <summary>Cuts a list down to what such software is found by. No more of it is kept in memory while advisories are off.</summary>
+    public static PackageList PartOf(PackageList list) => list with
+    {
+        Packages = [.. list.Packages.Where(package => package.Origin is not PackageOrigin.Distribution || package.Kernel is not null)],
+        Fixes = [],
+    };
+
     /// <summary>True for such an id, and false for the number of a vulnerability.</summary>
     public static bool IsId(string id) => id.StartsWith(CveNumbers.NoUpdates, StringComparison.Ordinal);
 }

@@ -12,9 +12,6 @@ namespace NannyOrleans.Grains.Clusters;
 // Keeps in memory what the vulnerabilities of its machines follow from. Who reads a view waits a while for it; reports do not.
 internal sealed partial class ClusterGrain
 {
-    private static readonly MachineFindings WithoutAdvisories = MachineFindings.Unknown(
-        new(DoubtKind.NoData, "Advisories are off. An administrator can switch on their download, or import them."));
-
     private Task matching = Task.CompletedTask;
     private long bookChanges = 1;
     private long bookRead;
@@ -31,7 +28,7 @@ internal sealed partial class ClusterGrain
 
     private bool IsBookOld => bookRead != bookChanges || clock.GetElapsedTime(bookReadAt) > SettingsStandFor;
 
-    private bool AreListsOld => shown.Holes?.Book is not null
+    private bool AreListsOld => shown.Holes.Book is not null
         && !(ReferenceEquals(matchedLedgers.Guests, index.Stored.Guests) && matchedLedgers.Nodes.SequenceEqual(ListsOfNodes));
 
     public Task AdvisoriesChanged()
@@ -48,24 +45,25 @@ internal sealed partial class ClusterGrain
     public async Task<IReadOnlyList<MachineHoleList>> ListHoles(HoleQuery query, IReadOnlyList<MachineLink> machines)
     {
         var matched = await Matched(machines, query.AgentIds);
-        return shown.Holes is null ? [] : [.. matched.Select(machine => FindingSums.ListOf(machine.Name, machine.Holes, query.WithoutFix))];
+        var areOff = shown.Holes.Book is { IsOn: false };
+        return areOff ? [] : [.. matched.Select(machine => FindingSums.ListOf(machine.Name, machine.Holes, query.WithoutFix))];
     }
 
     public async Task<CveAnswers> FindCve(CveQuery query, IReadOnlyList<MachineLink> machines)
     {
-        if (shown.Holes?.Book?.Revision < query.Revision || shown.Holes is null)
+        if (shown.Holes.Book?.Revision < query.Revision || shown.Holes.Book is { IsOn: false })
         {
             bookChanges = Math.Max(bookChanges, bookRead + 1); // it has not been told yet
         }
 
         var matched = await Matched(machines, ids: null);
-        if (shown.Holes?.Book?.Revision < query.Revision)
+        if (shown.Holes.Book?.Revision < query.Revision)
         {
             matched = [.. matched.Select(machine => (machine.Name, FindingMatcher.NotRead))];
         }
 
         var matcher = shown.Holes;
-        var search = new CveSearch(query, matcher?.Data ?? new([])) { Hosts = ViewFindings.HostsOfContainers(Id, Shown().Views) };
+        var search = new CveSearch(query, matcher.Data) { Hosts = ViewFindings.HostsOfContainers(Id, Shown().Views) };
         if (matcher is { Book: { } book })
         {
             await Advisories.Add(matcher.Data, book, search.Needs(matched.Select(machine => machine.Holes)));
@@ -96,7 +94,7 @@ internal sealed partial class ClusterGrain
     {
         var all = await Code(links, ids);
         var hour = Hour;
-        return [.. all.Select(machine => (machine.Name, shown.Holes?.Of(machine.Code, hour) ?? WithoutAdvisories))];
+        return [.. all.Select(machine => (machine.Name, shown.Holes.Of(machine.Code, hour)))];
     }
 
     /// <summary>
@@ -139,20 +137,24 @@ internal sealed partial class ClusterGrain
     {
         var number = bookChanges;
         var readsBook = IsBookOld;
+        var hasBook = false;
         try
         {
-            var book = shown.Holes?.Book;
-            if (readsBook)
+            var book = shown.Holes.Book;
+            if (readsBook || book is null)
             {
                 book = await GrainFactory.GetGrain<IAdvisoriesGrain>(0).Book();
             }
 
-            shown.Holes = book is { IsOn: true } ? shown.Holes ?? FindingMatcher.Unread() : null;
-            if (book is { IsOn: true })
+            hasBook = true;
+
+            // Whether advisories are on shows at once, also where the lists take long or can't be read.
+            if (book.IsOn != shown.Holes.Book?.IsOn)
             {
-                shown.Holes = await MatcherOf(book);
+                shown.Holes = book.IsOn ? FindingMatcher.Unread() : new(book, new([]));
             }
 
+            shown.Holes = await MatcherOf(book);
             matchingFailedAt = null;
             if (readsBook)
             {
@@ -163,7 +165,7 @@ internal sealed partial class ClusterGrain
         {
             LogAdvisoriesNotRead(logger, Id, failure.Message);
             matchingFailedAt = clock.GetTimestamp();
-            if (shown.Holes is null && bookRead != bookChanges)
+            if (!hasBook && shown.Holes.Book is { IsOn: false } && bookRead != bookChanges)
             {
                 shown.Holes = FindingMatcher.Unread(); // they may be on
             }
@@ -176,7 +178,7 @@ internal sealed partial class ClusterGrain
         var ids = ledgers.Guests.Select(note => note.Patches?.Installed).Concat(ledgers.Nodes)
             .SelectMany(installed => installed?.Seen ?? []).Select(list => list.Id).ToHashSet();
         var before = shown.Holes;
-        var matcher = before?.Book?.Revision == book.Revision ? before : new(book, await Advisories.DataOf(book));
+        var matcher = before.Book?.Revision == book.Revision ? before : new(book, await Advisories.DataOf(book));
         if (ids.Count != matcher.Lists.Count || !ids.All(matcher.Lists.ContainsKey))
         {
             var known = matcher.Lists;
@@ -184,7 +186,8 @@ internal sealed partial class ClusterGrain
             {
                 var added = await Advisories.Lists(ids.Where(id => !known.ContainsKey(id)));
                 await Advisories.Complete(matcher.Data, book, added);
-                return known.Values.Where(list => ids.Contains(list.Id)).Concat(added).ToDictionary(list => list.Id);
+                var kept = book.IsOn ? added : added.Select(UnmaintainedSoftware.PartOf);
+                return known.Values.Where(list => ids.Contains(list.Id)).Concat(kept).ToDictionary(list => list.Id);
             });
         }
 

@@ -19,8 +19,8 @@ internal sealed class ShownNodes
     /// <summary>The guest settings; null where there are none, and while they are not known.</summary>
     public IViewAccess? Access { get; set; }
 
-    /// <summary>The advisories; null while they are off.</summary>
-    public FindingMatcher? Holes { get; set; } = FindingMatcher.Unread();
+    /// <summary>The advisories. While they are off, it finds only the software that gets no more updates.</summary>
+    public FindingMatcher Holes { get; set; } = FindingMatcher.Unread();
 
     /// <summary>All nodes, and the rows of hosts and guests.</summary>
     public (IReadOnlyList<NodeView> Views, IEnumerable<AgentRow> Rows) Of(ClusterId cluster, ClusterIndex index, IReadOnlyList<MachineLink> machines, DateTimeOffset now)
@@ -67,7 +67,7 @@ internal sealed class ShownNodes
         {
             Disputed = index.Stored.Disputed,
             Access = Access,
-            Holes = (Holes, Holes?.Lists),
+            Holes = (Holes, Holes.Lists),
         };
         var known = kept.GetValueOrDefault(member.Node);
         var earlier = known?.From.HasSameFacts(from) is true ? known.View : null;

@@ -210,6 +210,25 @@ public sealed class HostKernelTests
         Assert.Equal(FacetState.Fine, Judged().State);
     }
 
+    [Fact]
+    public void That_needs_no_advisories_and_all_else_stays_off_without_them()
+    {
+        Run("6.8.12-13");
+        Change(list => list with { KernelOffers = [new("6.8", null)] });
+        Facet Off(params AcceptedRisk[] risks)
+        {
+            var kept = lists.Select(UnmaintainedSoftware.PartOf).ToDictionary(list => list.Id);
+            return VulnerabilityVerdict.Of(new FindingMatcher(new() { Accepted = risks }, new([])) { Lists = kept }.Of(machine, Noon));
+        }
+
+        Assert.Equal((FacetState.NeedsWork, FacetCode.NoUpdates), (Off().State, Off().Code));
+        Assert.Matches("^It runs the kernel 6.8.12-13-pve.*NO-UPDATES-KERNEL-6.8.*Advisories are off", Off().Reason);
+        var risk = new AcceptedRisk("a", "NO-UPDATES-KERNEL-6.8", null, "GPU", Noon.AddDays(1), "admin", Noon);
+        Assert.Equal(VulnerabilityVerdict.Off, Off(risk));
+        Change(list => list with { KernelOffers = [new("6.8", "6.8.12-13")] });
+        Assert.Equal(VulnerabilityVerdict.Off, Off());
+    }
+
     [Theory]
     [InlineData("6.11.11-2", "6.11.11-2", FacetState.NeedsWork)] // still offered, and 17 months behind
     [InlineData("6.11.11-2", "6.11.11-3", FacetState.Fine)] // an update whose changelog was not fetched
