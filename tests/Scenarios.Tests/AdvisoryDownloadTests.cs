@@ -38,6 +38,9 @@ public sealed class AdvisoryDownloadTests : IDisposable
         Assert.Empty(mirror.Requests);
 
         await advisories.SetDownload(true);
+        Assert.Equal(["debian", "exploited"], (await Downloaded(advisories)).Keys);
+        Assert.Equal(["/kev.json", "/debian.json"], mirror.Requests.Select(request => request.Path));
+        await advisories.AskFor(alpine);
         var feeds = await Downloaded(advisories);
         Assert.Equal([alpine, "debian", "exploited"], feeds.Keys);
         Assert.All(feeds.Values, feed => Assert.Null(feed.Problem));
@@ -47,7 +50,7 @@ public sealed class AdvisoryDownloadTests : IDisposable
         var good = (await advisories.Book()).FindFeed("debian");
 
         Assert.Null((await Again()).Problem);
-        Assert.Equal([200, 304], mirror.AnswersTo("/debian.json"));
+        Assert.Equal([200, 304, 304], mirror.AnswersTo("/debian.json"));
         mirror.Files["/debian.json"] = Debian("2.0") with { CutAfter = Task.CompletedTask };
         Assert.Contains("before the end of the file", (await Again()).Problem);
         mirror.Files["/debian.json"] = Debian("2.0") with { ModifiedAt = Yesterday.AddDays(-1) };
@@ -60,6 +63,8 @@ public sealed class AdvisoryDownloadTests : IDisposable
         Assert.Equal(fleet.Now.AddHours(3), refused.NextDownloadAt);
         Assert.Equal(good!.Generation, (await advisories.Book()).FindFeed("debian")!.Generation);
 
+        await advisories.RemoveFeed(alpine);
+        Assert.DoesNotContain(alpine, (await Downloaded(advisories)).Keys);
         await advisories.RemoveFeeds();
         Assert.False((await advisories.Book()).IsOn);
 

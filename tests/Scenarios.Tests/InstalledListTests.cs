@@ -13,6 +13,7 @@ using NannyOrleans.Grains.Operations;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Protocol.Protections;
+using NannyOrleans.Silo.Advisories;
 
 namespace NannyOrleans.Scenarios.Tests;
 
@@ -105,6 +106,30 @@ public sealed class InstalledListTests : IAsyncLifetime
         var option = new RollbackOption(new(RestorePoint.NameFor(undone.Id), fleet.Now), null, []);
         await Run(option.Prepare(fleet.NewId(), await fleet.Machine("own"), "admin", fleet.Now));
         await fleet.Until(() => ListsOf("own"), known => known.ConfirmedAt is null, "the machine to hear of the rollback by hand");
+    }
+
+    [Fact]
+    public async Task The_feed_of_a_distribution_is_downloaded_only_while_a_machine_has_it()
+    {
+        using var mirror = new FeedMirror();
+        fleet.Services.GetRequiredService<AdvisoryOptions>().UbuntuUrl = $"{mirror.Address}/osv.tar.xz";
+        var advisories = fleet.Grains.GetGrain<IAdvisoriesGrain>(0);
+        await fleet.AddCluster(1, Guest("web"));
+        fleet.Agents[0].Instead = Script;
+        await Check("web");
+        await advisories.SetDownload(true);
+        Assert.Empty((await Waiting.Until(advisories.Status, status => !status.IsBusy, "the plan")).Feeds);
+        Assert.Empty(mirror.Requests);
+
+        installed = Old.Replace("debian\t12\tbookworm", "ubuntu\t24.04\tnoble", StringComparison.Ordinal);
+        await Check("web");
+        await fleet.Until(advisories.Status, status => status.Feeds is [{ Name: "ubuntu", Problem: not null }], "Ubuntu's download");
+        Assert.Equal([404], mirror.AnswersTo("/osv.tar.xz"));
+
+        installed = Old;
+        await Check("web");
+        await advisories.DownloadNow();
+        Assert.Empty((await Waiting.Until(advisories.Status, status => !status.IsBusy, "the next plan")).Feeds);
     }
 
     private static string IdOf(string text) => PackageListText.IdOf(text);

@@ -11,6 +11,9 @@ internal sealed record MirroredFile(byte[] Bytes, DateTimeOffset ModifiedAt)
 {
     /// <summary>When set, half of the file is sent, and the connection is closed when this ends.</summary>
     public Task? CutAfter { get; init; }
+
+    /// <summary>When set, the answer is 403.</summary>
+    public bool IsForbidden { get; init; }
 }
 
 /// <summary>A web server on loopback with files of advisories. As a proxy it answers with the same files, and connects nowhere.</summary>
@@ -60,6 +63,7 @@ internal sealed class FeedMirror : IDisposable
         var tag = $"\"{Convert.ToHexString(SHA256.HashData(file?.Bytes ?? []))}\"";
         var status = head.Contains($"If-None-Match: {tag}", StringComparison.Ordinal) ? 304 : 200;
         status = file is null ? 404 : status;
+        status = file is { IsForbidden: true } ? 403 : status;
         Requests.Enqueue((path, head, status));
 
         var body = status is 200 ? file!.Bytes : [];

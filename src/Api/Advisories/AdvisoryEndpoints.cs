@@ -12,6 +12,7 @@ using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Vulnerabilities;
 using NannyOrleans.Grains.Advisories;
+using NannyOrleans.Grains.FeatureLevels;
 using NannyOrleans.Readers;
 using NannyOrleans.Silo.Advisories;
 
@@ -33,7 +34,7 @@ internal static class AdvisoryEndpoints
         advisories.MapPut("/", Put).NeedsEverywhere(Powers.Administer).WithName("PutAdvisories")
             .WithSummary("Switch the daily download of advisories on or off.");
         advisories.MapPost("/download", Download).NeedsEverywhere(Powers.Administer).WithName("DownloadAdvisories")
-            .WithSummary("Download all feeds now. The answer comes at once, and the list of feeds shows the result.");
+            .WithSummary("Download the wanted feeds now. The answer comes at once, and the list of feeds shows the result.");
         advisories.MapPost("/import", Import).NeedsEverywhere(Powers.Administer).WithName("ImportAdvisories")
             .Accepts<Stream>("application/octet-stream", "*/*").WithMetadata(new RequestSizeLimitAttribute(MostBodyBytes))
             .WithSummary("Import one file of advisories, which is the body. The answer comes when the file is read.");
@@ -63,9 +64,22 @@ internal static class AdvisoryEndpoints
         return await Get(grains);
     }
 
-    internal static async Task<Results<Accepted<AdvisoryStatus>, ProblemHttpResult>> Download(IGrainFactory grains)
+    internal static async Task<Results<Accepted<AdvisoryStatus>, ValidationProblem, ProblemHttpResult>> Download(
+        [Description("One more feed, such as ubuntu. It is downloaded daily until it is removed.")] string? feed,
+        IGrainFactory grains, AuditNote note)
     {
-        if ((await Book(grains).DownloadNow()).ToResult() is { } problem)
+        var name = feed?.Trim().ToLowerInvariant();
+        if (name is not null && !FeedName.IsValid(name))
+        {
+            return Problems.Invalid(
+                new Dictionary<string, string[]> { ["feed"] = ["It must be the name of a feed, such as ubuntu or alpine-3.22-main."] });
+        }
+
+        note.Detail = name;
+        var refusal = name is null
+            ? await Book(grains).DownloadNow()
+            : await grains.RefusedByOlderRelease("Asking for one more feed") ?? await Book(grains).AskFor(name);
+        if (refusal.ToResult() is { } problem)
         {
             return problem;
         }
@@ -142,7 +156,11 @@ internal static class AdvisoryEndpoints
         }
 
         var wasThere = await Book(grains).RemoveFeed(listed.Name);
-        if (listed.IsDownloading || listed.NextDownloadAt is not null)
+        if (listed.IsAskedFor)
+        {
+            notice.Say($"{listed.Name} is removed. It is downloaded again only if a machine needs it.");
+        }
+        else if (listed.IsDownloading || listed.NextDownloadAt is not null)
         {
             notice.Say(wasThere ? $"{listed.Name} is removed, and will be downloaded again." : $"{listed.Name} has no data to remove.");
             notice.Say("To leave it out, set its address to nothing (manual: Advisories).");

@@ -1,5 +1,5 @@
 namespace NannyOrleans.Contracts.Advisories;
 
 /// <summary>Whether advisories are downloaded.</summary>
-/// <param name="Download">True to download all feeds now and then daily. Ubuntu's file is large.</param>
+/// <param name="Download">True to download the feeds that the fleet needs, now and then daily.</param>
 public sealed record AdvisoryRequest(bool? Download) : IAudited;

@@ -26,7 +26,7 @@ internal static class AdvisoryCommands
         "advisories", "Advisories: the distributions' data that vulnerabilities are found with.",
         NamedThings.With(NamedThings.Plain("list", "List the feeds, with the dates of their data.", List), Listing.Option),
         ImportCommand.Build(),
-        NamedThings.Plain("enable", "Have the server download all feeds now, and then daily. Ubuntu's file is large.", Enable),
+        NamedThings.Plain("enable", "Have the server download the feeds that your machines need, now and then daily.", Enable),
         NamedThings.Plain("disable", "Stop the downloads. The data stays.", Disable),
         Download(),
         Remove());
@@ -86,8 +86,7 @@ internal static class AdvisoryCommands
         await call.Put<AdvisoryStatus>(Path, Body.Of(new AdvisoryRequest(Download: true)));
         return call.Server.HasSaidNotice
             ? null
-            : "The server downloads the feeds now, and then daily. Ubuntu's file is large, and takes some minutes. "
-                + "Without Ubuntu machines, set NANNY_Advisories__UbuntuUrl to nothing. For the result: nannyctl advisories";
+            : "The server downloads the feeds that your machines need, now and then daily. For the result: nannyctl advisories";
     }
 
     private static async Task<string?> Disable(Invocation call)
@@ -106,10 +105,16 @@ internal static class AdvisoryCommands
     private static Command Download()
     {
         var noWait = new Option<bool>("--no-wait") { Description = "Do not wait for the result." };
-        var command = new Command("download", "Have the server download all feeds now.") { noWait, Listing.Option };
+        var name = new Argument<string?>("FEED")
+        {
+            Description = "A feed that no machine needs, such as ubuntu. It is then downloaded daily, until you remove it.",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
+        var command = new Command("download", "Have the server download the feeds now.") { name, noWait, Listing.Option };
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
-            var status = await server.Post<AdvisoryStatus>($"{Path}/download", null, cancellation);
+            var asked = parsed.GetValue(name)?.Trim().ToLowerInvariant();
+            var status = await server.Post<AdvisoryStatus>(NannyServer.Address($"{Path}/download", ("feed", asked)), null, cancellation);
             if (parsed.GetValue(noWait))
             {
                 Console.WriteLine("The downloads begin. For the result: nannyctl advisories");
@@ -122,6 +127,11 @@ internal static class AdvisoryCommands
             if (wanted is [])
             {
                 throw new CtlFailure("Nothing was downloaded. Check that the server has an address for a feed (manual: Advisories).");
+            }
+
+            if (asked is not null && !wanted.Any(feed => feed.Name == asked))
+            {
+                throw new CtlFailure($"{asked} was not downloaded. Check that the server has an address for it (manual: Advisories).");
             }
 
             return ExitCodes.Of(wanted.Count(feed => feed.Problem is null), wanted.Length);

@@ -21,6 +21,10 @@ internal static class CveText
         {
             lines.Add($"It is known to be exploited, since {since:yyyy-MM-dd}.");
         }
+        else if (report.IsExploitedUnknown)
+        {
+            lines.Add("It is not known whether it is exploited. CISA's list is missing or too old.");
+        }
 
         lines.Add(report.WhyUnknown);
         foreach (var answer in affected)

@@ -57,6 +57,16 @@ public static class ReleaseTable
         return [.. rows.Where(row => row.LastDay is null || today <= row.LastDay).Select(row => row.Release), .. later];
     }
 
+    /// <summary>Ubuntu's releases, such as <c>24.04</c>, the newest first.</summary>
+    public static IEnumerable<string> UbuntuReleases() => UbuntuRows().Select(row => row.Release);
+
+    /// <summary>Those without long-term support that have ended before a day. Not even Ubuntu Pro has updates for them.</summary>
+    public static IReadOnlySet<string> EndedInterimsOfUbuntu(DateOnly today) =>
+        UbuntuRows().Where(row => row.LastDay < today && row.LastDay < row.Released.AddYears(2)).Select(row => row.Release).ToHashSet();
+
+    private static IEnumerable<ReleaseRow> UbuntuRows() =>
+        ReleaseRows.All.Where(row => row.Product == Products["ubuntu"].Key).OrderByDescending(row => row.Released);
+
     private static ReleaseSupport OfSystem(OsRelease os)
     {
         if (RollingName(os) is { } rolling)

@@ -23,7 +23,10 @@ public sealed record AdvisoryBook
     /// <summary>The feeds that the server downloads, in their order; empty while it downloads none.</summary>
     public IReadOnlyList<FeedDownload> Downloads { get; init; } = [];
 
-    /// <summary>False from the moment that downloads are switched on until a silo has said which feeds have an address.</summary>
+    /// <summary>The feeds that a person has asked for. They are downloaded also while no machine needs them.</summary>
+    public IReadOnlyList<string> Asked { get; init => field = value ?? field; } = [];
+
+    /// <summary>False from a person's change of the downloads until a silo has said which feeds are wanted.</summary>
     public bool HasPlan { get; init; }
 
     /// <summary>The names of feeds whose rows are gone from the database. They keep advisories on, so machines are unknown.</summary>
@@ -68,6 +71,17 @@ public static class FeedName
 
     /// <summary>A file of Alpine's, such as <c>alpine-3.22-main</c>.</summary>
     public static string Alpine(string version, string repository) => $"alpine-{version}-{repository}";
+
+    /// <summary>True for a name that a feed can have.</summary>
+    public static bool IsValid(string name)
+    {
+        if (name.Split('-') is ["alpine", var version, "main" or "community"])
+        {
+            return Version.TryParse(version, out var release) && release.ToString(2) == version;
+        }
+
+        return name is Debian or Ubuntu or Exploited;
+    }
 }
 
 /// <summary>A person's decision to live with a vulnerability for a time.</summary>

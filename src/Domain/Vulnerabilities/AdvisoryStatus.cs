@@ -47,6 +47,7 @@ public sealed record AdvisoryStatus(bool Download, bool IsOn, IReadOnlyList<Feed
             return new(name, feed?.DataAt, feed?.Entries, feed?.Releases ?? [], isOld, problem)
             {
                 IsDownloading = isDownloading,
+                IsAskedFor = book.Asked.Contains(name),
                 NextDownloadAt = download is null || isDownloading ? null : download.NextAt ?? now,
             };
         }
@@ -65,6 +66,9 @@ public sealed record FeedStatus(
 {
     /// <summary>True while it is being downloaded.</summary>
     public bool IsDownloading { get; init; }
+
+    /// <summary>True when a person has asked for it. It is then downloaded also while no machine needs it.</summary>
+    public bool IsAskedFor { get; init; }
 
     /// <summary>When its next download is due; null while one is under way, and for a feed that is not downloaded.</summary>
     public DateTimeOffset? NextDownloadAt { get; init; }

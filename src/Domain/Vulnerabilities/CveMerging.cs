@@ -28,7 +28,7 @@ public static class CveMerging
         var answers = Merged(clusters.SelectMany(cluster => cluster.Answers).SelectMany(holds.Apply));
         var findings = answers.SelectMany(answer => answer.Holes).ToArray();
         var notAffected = clusters.Sum(cluster => cluster.NotAffected);
-        var why = FeedFreshness.Of(book, now) ?? WhyNotKnown(cve, texts);
+        var why = FeedFreshness.OfSearch(book, now) ?? WhyNotKnown(cve, texts);
         if (answers is [] && notAffected is 0)
         {
             why ??= "There is no machine to look at. Connect a host first.";
@@ -40,6 +40,7 @@ public static class CveMerging
             Summary = texts.OrderBy(text => text.ExploitedSince is not null).Select(text => text.Summary).OfType<string>().FirstOrDefault(),
             Explained = why is null ? Merged(clusters.SelectMany(cluster => cluster.Explained)) : [],
             ExploitedSince = exploitedSince,
+            IsExploitedUnknown = exploitedSince is null && !FeedFreshness.KnowsExploited(book, now),
             IsKnown = texts.Count > 0 || findings.Length > 0,
             WhyUnknown = why,
         };

@@ -75,7 +75,7 @@ public sealed class CveSearch(CveQuery query, AdvisoryData data)
             return new(open.Min(finding => finding.State), open, null, []);
         }
 
-        if (machine is { Doubt: { } doubt, RunsUnlistedCode: false })
+        if (machine is { DoubtOfPackages: { } doubt, RunsUnlistedCode: false })
         {
             return new(doubt.Kind is DoubtKind.NotCovered ? FindingState.NotCovered : FindingState.Unknown, [], doubt.Reason, []);
         }

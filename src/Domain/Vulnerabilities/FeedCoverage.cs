@@ -7,10 +7,13 @@ namespace NannyOrleans.Domain.Vulnerabilities;
 /// <param name="Name">The release for a person, such as <c>Debian 12</c>.</param>
 /// <param name="Key">Its <see cref="AdvisoryEntry.Release"/>; null when no feed has it.</param>
 /// <param name="DataAt">The date of the oldest feed that counts for it; null without one.</param>
-/// <param name="Doubt">Why its vulnerabilities may not be all; null when they are.</param>
+/// <param name="Doubt">Why its vulnerabilities may not be all, by its distribution's feeds; null when they are.</param>
 public sealed record FeedCoverage(string Name, string? Key, DateTimeOffset? DataAt, UnknownReason? Doubt)
 {
     private const string Cure = "Check the downloads in the settings for advisories, or import the file.";
+
+    /// <summary>Why it is not known which of them are exploited; null when it is.</summary>
+    public UnknownReason? DoubtOfExploited { get; init; }
 
     /// <summary>The key of a system's release in its own feed; null when there is no such feed. Never that of another release.</summary>
     public static string? KeyOf(PackageSystem system) => system switch
@@ -35,36 +38,26 @@ public sealed record FeedCoverage(string Name, string? Key, DateTimeOffset? Data
             return new(name, null, null, new(DoubtKind.NotCovered, $"{reason} Install all its updates regularly."));
         }
 
-        string[] needed = [.. FeedsOf(system, key), FeedName.Exploited];
-        var feeds = book.Feeds.Where(feed => needed.Contains(feed.Name)).ToArray();
+        var own = FeedsOf(system);
+        var feeds = book.Feeds.Where(feed => own.Contains(feed.Name) || feed.Name is FeedName.Exploited).ToArray();
         var isCovered = feeds.Any(feed => feed.Releases.Contains(key));
-        var cover = new FeedCoverage(name, isCovered ? key : null, feeds.Min(feed => (DateTimeOffset?)feed.DataAt), null);
-        string[] missing = [.. needed.Except(feeds.Select(feed => feed.Name)).Select(TitleOf)];
-        if (missing is not [])
-        {
-            return cover with { Doubt = new(DoubtKind.NoData, $"This data is missing: {string.Join(", ", missing)}. {Cure}") };
-        }
-
-        if (key is not null && !isCovered)
+        var doubt = DoubtOf(own, book, now);
+        if (key is not null && !isCovered && doubt?.Kind is not DoubtKind.NoData)
         {
             var reason = $"The advisories do not cover {name}. If this release has ended, upgrade it. If it is new, get newer ones.";
-            return cover with { Doubt = new(DoubtKind.NoData, reason) };
+            doubt = new(DoubtKind.NoData, reason);
         }
 
-        var oldest = feeds.MinBy(feed => feed.DataAt)!;
-        if (now - oldest.DataAt > AdvisoryBook.StandsFor)
+        return new(name, isCovered ? key : null, feeds.Min(feed => (DateTimeOffset?)feed.DataAt), doubt)
         {
-            var day = oldest.DataAt.ToString("yyyy-MM-dd", CultureInfo.InvariantCulture);
-            var reason = $"This data is older than a week: {TitleOf(oldest.Name)}, from {day}. {Cure}";
-            return cover with { Doubt = new(DoubtKind.OldData, reason) };
-        }
-
-        return cover;
+            DoubtOfExploited = DoubtOf([FeedName.Exploited], book, now),
+        };
     }
 
-    private static string[] FeedsOf(PackageSystem system, string? key)
+    /// <summary>Names the feeds of its distribution that a system needs.</summary>
+    public static string[] FeedsOf(PackageSystem system)
     {
-        if (key is null)
+        if (KeyOf(system) is null)
         {
             return [];
         }
@@ -75,6 +68,24 @@ public sealed record FeedCoverage(string Name, string? Key, DateTimeOffset? Data
         }
 
         return [system.Id is "debian" ? FeedName.Debian : FeedName.Ubuntu];
+    }
+
+    private static UnknownReason? DoubtOf(string[] needed, AdvisoryBook book, DateTimeOffset now)
+    {
+        string[] missing = [.. needed.Where(name => book.FindFeed(name) is null).Select(TitleOf)];
+        if (missing is not [])
+        {
+            return new(DoubtKind.NoData, $"This data is missing: {string.Join(", ", missing)}. {Cure}");
+        }
+
+        var oldest = book.Feeds.Where(feed => needed.Contains(feed.Name)).MinBy(feed => feed.DataAt);
+        if (oldest is null || !FeedFiles.IsOld(oldest, now))
+        {
+            return null;
+        }
+
+        var day = oldest.DataAt.ToString("yyyy-MM-dd", CultureInfo.InvariantCulture);
+        return new(DoubtKind.OldData, $"This data is older than a week: {TitleOf(oldest.Name)}, from {day}. {Cure}");
     }
 
     private static string TitleOf(string feed) => feed switch

@@ -54,6 +54,28 @@ public static class FeedDownloads
     /// <summary>The answer to a wish for a download while they are off.</summary>
     public static readonly Refusal AreOff = new("downloads-off", "Downloads of advisories are off. Run: nannyctl advisories enable");
 
+    /// <summary>
+    /// Chooses the feeds to download. Debian's is always among them, since each host of Proxmox VE is a Debian. An imported feed would
+    /// turn old without a download, and a lost one would stay a problem.
+    /// </summary>
+    /// <param name="book">The book.</param>
+    /// <param name="addressed">The feeds that have an address, in their order.</param>
+    /// <param name="needed">Those that machines need; null when that is not known. Then the present downloads go on.</param>
+    public static string[] Wanted(AdvisoryBook book, IEnumerable<string> addressed, IEnumerable<string>? needed)
+    {
+        var imported = book.Feeds.Where(feed => feed.Content?.Download is null).Select(feed => feed.Name);
+        var ofMachines = needed ?? book.Downloads.Select(download => download.Name);
+        HashSet<string> wanted = [FeedName.Exploited, FeedName.Debian, .. ofMachines, .. book.Asked, .. book.Lost, .. imported];
+        return [.. addressed.Where(wanted.Contains)];
+    }
+
+    /// <summary>Names the stored feeds that nobody wants and that are about to turn old. Old data would make all answers unknown.</summary>
+    public static string[] Expiring(AdvisoryBook book, IReadOnlyList<string> addressed, IEnumerable<string> needed, DateTimeOffset now)
+    {
+        var unwanted = addressed.Except(Wanted(book, addressed, needed));
+        return [.. book.Feeds.Where(feed => FeedFiles.IsOld(feed, now + Every)).Select(feed => feed.Name).Intersect(unwanted)];
+    }
+
     /// <summary>The book with a download for each wanted feed and no other; the same book when it has them.</summary>
     public static AdvisoryBook Want(AdvisoryBook book, IReadOnlyList<string> wanted)
     {
@@ -95,9 +117,9 @@ public static class FeedDownloads
         return Change(next, ending.Name, download => ended with { NextAt = download.NextAt is null ? null : now + pause });
     }
 
-    /// <summary>The book with all downloads due.</summary>
+    /// <summary>The book with all downloads due. Which feeds are wanted is found out again first.</summary>
     public static AdvisoryBook AllDue(AdvisoryBook book) =>
-        book with { Downloads = [.. book.Downloads.Select(download => download with { NextAt = null })] };
+        book with { Downloads = [.. book.Downloads.Select(download => download with { NextAt = null })], HasPlan = false };
 
     /// <summary>True for an Alpine release without a file yet. Other releases have theirs, so the address is right.</summary>
     public static bool IsUnpublished(AdvisoryBook book, FeedDownload download) =>

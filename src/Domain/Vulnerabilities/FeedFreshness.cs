@@ -13,7 +13,17 @@ public static class FeedFreshness
     public static DateTimeOffset? DateOf(AdvisoryBook book) => book.Feeds.Min(feed => (DateTimeOffset?)feed.DataAt);
 
     /// <summary>Why a vulnerability may be open that no answer names, with the cure; null when the data counts.</summary>
-    public static string? Of(AdvisoryBook book, DateTimeOffset now)
+    public static string? Of(AdvisoryBook book, DateTimeOffset now) => Of(book, book.Feeds, now);
+
+    /// <summary>The same for a search for one number, which does not need the list of exploited vulnerabilities.</summary>
+    public static string? OfSearch(AdvisoryBook book, DateTimeOffset now) =>
+        Of(book, book.Feeds.Where(feed => feed.Name is not FeedName.Exploited), now);
+
+    /// <summary>True when a vulnerability that is not listed as exploited is not known to be.</summary>
+    public static bool KnowsExploited(AdvisoryBook book, DateTimeOffset now) =>
+        book.Feeds.Any(feed => feed.Name is FeedName.Exploited && now - feed.DataAt <= AdvisoryBook.StandsFor);
+
+    private static string? Of(AdvisoryBook book, IEnumerable<Feed> feeds, DateTimeOffset now)
     {
         if (!book.IsOn)
         {
@@ -21,7 +31,7 @@ public static class FeedFreshness
         }
 
         // The feed of a release that has ended gets no newer. The machines with that release have a doubt of their own.
-        if (book.Feeds.Where(feed => !FeedFiles.HasEnded(feed.Name, now)).MinBy(feed => feed.DataAt) is not { } oldest)
+        if (feeds.Where(feed => !FeedFiles.HasEnded(feed.Name, now)).MinBy(feed => feed.DataAt) is not { } oldest)
         {
             return "No advisories were downloaded yet. To see why, run: nannyctl advisories";
         }
@@ -34,8 +44,4 @@ public static class FeedFreshness
         var day = oldest.DataAt.UtcDateTime.ToString("yyyy-MM-dd", CultureInfo.InvariantCulture);
         return $"The advisories '{oldest.Name}' are from {day}, which is more than a week ago. Download or import newer ones.";
     }
-
-    /// <summary>True when a vulnerability that is not listed as exploited is not known to be.</summary>
-    public static bool KnowsExploited(AdvisoryBook book, DateTimeOffset now) =>
-        book.Feeds.Any(feed => feed.Name is FeedName.Exploited && now - feed.DataAt <= AdvisoryBook.StandsFor);
 }

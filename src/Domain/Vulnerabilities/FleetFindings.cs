@@ -86,6 +86,9 @@ public sealed record CveReport(string Cve, string Verdict, DateTimeOffset? DataA
     /// <summary>The day on which CISA listed it as exploited; null when it is not listed.</summary>
     public DateOnly? ExploitedSince { get; init; }
 
+    /// <summary>True when it is not known whether it is exploited, because CISA's list is missing or too old.</summary>
+    public bool IsExploitedUnknown { get; init; }
+
     /// <summary>False when no feed knows the number: it may be mistyped, too new, or of software that no distribution has.</summary>
     public bool IsKnown { get; init; }
 

@@ -23,7 +23,8 @@ public sealed class MachineFindings
     {
         Code = code;
         Cover = cover;
-        Doubt = doubt;
+        DoubtOfPackages = doubt;
+        Doubt = doubt ?? cover?.DoubtOfExploited;
         Sets = sets;
         LooseKernel = looseKernel;
         Uncovered = [.. FindUncovered()];
@@ -44,6 +45,9 @@ public sealed class MachineFindings
 
     /// <summary>True when the only doubt is old code of unknown versions. That is no doubt about packages that it does not have.</summary>
     internal bool RunsUnlistedCode => Doubt == UnlistedCode;
+
+    /// <summary>The same as <see cref="Doubt"/> for a search, which does not need the list of exploited vulnerabilities.</summary>
+    internal UnknownReason? DoubtOfPackages { get; }
 
     internal InstalledCode? Code { get; }
 

@@ -43,17 +43,9 @@ internal sealed partial class AdvisoriesGrain(
         }
     }
 
-    public async Task<Refusal?> DownloadNow()
-    {
-        if (!stored.State.Download)
-        {
-            return FeedDownloads.AreOff;
-        }
+    public Task<Refusal?> DownloadNow() => DownloadAll(stored.State);
 
-        await StoreDownloads(FeedDownloads.AllDue(stored.State));
-        signal.Raise();
-        return null;
-    }
+    public Task<Refusal?> AskFor(string feed) => DownloadAll(stored.State with { Asked = [.. stored.State.Asked.Union([feed])] });
 
     public async Task<Outcome<Feed>> TakeFile(StoredFile file)
     {
@@ -75,12 +67,13 @@ internal sealed partial class AdvisoriesGrain(
 
     public async Task<bool> RemoveFeed(string name)
     {
-        if (stored.State.FindFeed(name) is null && !stored.State.Lost.Contains(name))
+        var book = stored.State;
+        if (book.FindFeed(name) is null && !book.Lost.Contains(name) && !book.Asked.Contains(name))
         {
             return false;
         }
 
-        await Store(FeedFiles.Without(stored.State, name));
+        await Store(FeedFiles.Without(book, name) with { Asked = [.. book.Asked.Except([name])], HasPlan = false });
         signal.Raise();
         return true;
     }
@@ -89,7 +82,7 @@ internal sealed partial class AdvisoriesGrain(
     {
         if (stored.State.IsOn)
         {
-            await Store(stored.State with { Download = false, Feeds = [], Downloads = [], Lost = [] });
+            await Store(stored.State with { Download = false, Feeds = [], Downloads = [], Lost = [], Asked = [] });
             signal.Raise();
         }
     }
@@ -107,6 +100,17 @@ internal sealed partial class AdvisoriesGrain(
         lastDownload = (due.Name, clock.GetTimestamp());
         await StoreDownloads(FeedDownloads.Begin(book, due.Name, now));
         return new(due.Name, book.FindFeed(due.Name));
+    }
+
+    public async Task<DueDownload?> BeginWanted(string[] addressed, string[]? needed)
+    {
+        var expiring = needed is null ? [] : FeedDownloads.Expiring(stored.State, addressed, needed, clock.GetUtcNow());
+        if (expiring is not [] && stored.State.Download)
+        {
+            await Store(expiring.Aggregate(stored.State, FeedFiles.Without));
+        }
+
+        return await BeginDownload(FeedDownloads.Wanted(stored.State, addressed, needed));
     }
 
     public Task<bool> KeepDownloading(string name)
@@ -160,6 +164,18 @@ internal sealed partial class AdvisoriesGrain(
         {
             await Store(book);
         }
+    }
+
+    private async Task<Refusal?> DownloadAll(AdvisoryBook book)
+    {
+        if (!book.Download)
+        {
+            return FeedDownloads.AreOff;
+        }
+
+        await StoreDownloads(FeedDownloads.AllDue(book));
+        signal.Raise();
+        return null;
     }
 
     // Every change that machines are judged by goes through here.

@@ -12,15 +12,19 @@ public interface IAdvisoriesGrain : IGrainWithIntegerKey
     [Alias("SetDownload")]
     Task SetDownload(bool download);
 
-    /// <summary>Has all feeds downloaded now; refused while downloads are off.</summary>
+    /// <summary>Has all wanted feeds downloaded now; refused while downloads are off.</summary>
     [Alias("DownloadNow")]
     Task<Refusal?> DownloadNow();
+
+    /// <summary>The same, and makes one more feed wanted until a person removes it. The release before lacks this method.</summary>
+    [Alias("AskFor")]
+    Task<Refusal?> AskFor(string feed);
 
     /// <summary>Lets a file whose rows are all stored replace its feed, or says why not.</summary>
     [Alias("TakeFile")]
     Task<Outcome<Feed>> TakeFile(StoredFile file);
 
-    /// <summary>Removes a feed; false when there is none of this name.</summary>
+    /// <summary>Removes a feed, and a person's wish for it; false when there is none of this name.</summary>
     [Alias("RemoveFeed")]
     Task<bool> RemoveFeed(string name);
 
@@ -29,9 +33,15 @@ public interface IAdvisoriesGrain : IGrainWithIntegerKey
     Task RemoveFeeds();
 
     /// <summary>Gives the caller the next download that is due; null when none is, or one is under way.</summary>
-    /// <param name="wanted">The feeds that have an address.</param>
+    /// <param name="wanted">The feeds to download.</param>
     [Alias("BeginDownload")]
     Task<DueDownload?> BeginDownload(string[] wanted);
+
+    /// <summary>The same for the feeds that are wanted. It drops others before they turn old. The release before lacks this.</summary>
+    /// <param name="addressed">The feeds that have an address.</param>
+    /// <param name="needed">Those that machines need; null when that is not known now.</param>
+    [Alias("BeginWanted")]
+    Task<DueDownload?> BeginWanted(string[] addressed, string[]? needed);
 
     /// <summary>Takes that a download is still under way; false when it is not wanted any more.</summary>
     [AlwaysInterleave]

@@ -72,6 +72,14 @@ internal sealed partial class ClusterGrain
         return search.Of(matched);
     }
 
+    public async Task<string[]> NeededFeeds(IReadOnlyList<MachineLink> machines)
+    {
+        var all = await Code(machines, ids: null);
+        var ids = all.Select(machine => machine.Code.Lists?.Seen[^1].Id).OfType<string>().Distinct();
+        var lists = await Task.Run(() => Advisories.Lists(ids));
+        return [.. lists.Select(list => list.System).Distinct().SelectMany(FeedCoverage.FeedsOf).Distinct()];
+    }
+
     public async Task<PackageAnswers> FindPackages(PackageQuery query, IReadOnlyList<MachineLink> machines)
     {
         var wanted = await Code(machines, query.AgentIds);

@@ -161,6 +161,11 @@ public interface IClusterGrain : IGrainWithStringKey
     [Alias("FindCve")]
     Task<CveAnswers> FindCve(CveQuery query, IReadOnlyList<MachineLink> machines);
 
+    /// <summary>Names the feeds of the distributions that its machines have. The release before lacks this method.</summary>
+    [AlwaysInterleave]
+    [Alias("NeededFeeds")]
+    Task<string[]> NeededFeeds(IReadOnlyList<MachineLink> machines);
+
     /// <summary>Searches the installed packages of its machines. That needs no advisories.</summary>
     [AlwaysInterleave]
     [Alias("FindPackages")]

@@ -16,6 +16,14 @@ public static class FindingReading
     public static Task<CveAnswers[]> FindCve(this IGrainFactory grains, CveQuery query, IReadOnlyList<ClusterId> part) =>
         grains.AskEach(part, (_, cluster, links) => cluster.FindCve(query, links));
 
+    /// <summary>Names the feeds of the distributions that the fleet has.</summary>
+    public static async Task<string[]> NeededFeeds(this IGrainFactory grains)
+    {
+        var all = await grains.GetGrain<IFleetGrain>(0).Clusters();
+        var needed = await grains.AskEach(all, (_, cluster, links) => cluster.NeededFeeds(links));
+        return [.. needed.SelectMany(ofCluster => ofCluster).Distinct()];
+    }
+
     /// <summary>The open vulnerabilities of some machines. Only their clusters are asked.</summary>
     /// <param name="grains">The control plane.</param>
     /// <param name="machines">The ids of the machines, by their clusters.</param>

@@ -1,5 +1,7 @@
 using NannyOrleans.Domain.Vulnerabilities;
 using NannyOrleans.Grains.Advisories;
+using NannyOrleans.Grains.FeatureLevels;
+using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Recurring;
 
 namespace NannyOrleans.Silo.Advisories;
@@ -15,9 +17,13 @@ internal sealed partial class AdvisoryDownloads(
     internal static readonly TimeSpan RowsStay = TimeSpan.FromHours(1);
     private static readonly TimeSpan CheckEvery = TimeSpan.FromHours(1);
 
+    // Asking the fleet for its distributions takes at most one part in so many of the time.
+    private const int RestPerSurvey = 200;
+
     private (string Name, Task Work, CancellationTokenSource Stop)? running;
     private Task raised = Task.CompletedTask;
     private long? checkedAt;
+    private (long EndedAt, TimeSpan RestFor)? lastSurvey;
 
     protected override TimeSpan Period => TimeSpan.FromMinutes(1);
 
@@ -46,7 +52,7 @@ internal sealed partial class AdvisoryDownloads(
 
         if (book.Download && running is null)
         {
-            await Begin(stopping);
+            await Begin(book, stopping);
         }
 
         await tables.Prune([.. book.Feeds.Select(feed => feed.Generation)], Clock.GetUtcNow() - RowsStay, stopping);
@@ -79,17 +85,50 @@ internal sealed partial class AdvisoryDownloads(
         await download.Work;
     }
 
-    private async Task Begin(CancellationToken stopping)
+    private async Task Begin(AdvisoryBook book, CancellationToken stopping)
     {
         var addresses = options.Addresses(Clock.GetUtcNow()).ToArray();
-        if (await Advisories.BeginDownload([.. addresses.Select(address => address.Feed)]).WaitAsync(stopping) is not { } due)
+        if (await Choose(book, [.. addresses.Select(address => address.Feed)], stopping) is not { } due)
         {
             return;
         }
 
-        var wanted = addresses.Single(address => address.Feed == due.Name);
+        var next = addresses.Single(address => address.Feed == due.Name);
         var stop = CancellationTokenSource.CreateLinkedTokenSource(stopping);
-        running = (due.Name, Task.Run(() => Download(wanted, due.Stored, stop.Token), CancellationToken.None), stop);
+        running = (due.Name, Task.Run(() => Download(next, due.Stored, stop.Token), CancellationToken.None), stop);
+    }
+
+    private async Task<DueDownload?> Choose(AdvisoryBook book, string[] addressed, CancellationToken stopping)
+    {
+        // An older silo wants them all, and each would end the other's downloads.
+        if (!await grains.AreAllSilosUpgraded().WaitAsync(stopping))
+        {
+            return await Advisories.BeginDownload(addressed).WaitAsync(stopping);
+        }
+
+        var isResting = book.HasPlan && lastSurvey is { } last && Clock.GetElapsedTime(last.EndedAt) < last.RestFor;
+        var needed = isResting ? null : await Survey(stopping);
+        return await Advisories.BeginWanted(addressed, needed).WaitAsync(stopping);
+    }
+
+    // Null when a cluster does not answer. That must not stop the downloads for all others.
+    private async Task<string[]?> Survey(CancellationToken stopping)
+    {
+        var began = Clock.GetTimestamp();
+        try
+        {
+            return await grains.NeededFeeds().WaitAsync(stopping);
+        }
+        catch (Exception failure) when (!stopping.IsCancellationRequested)
+        {
+            LogNotSurveyed(failure.Message);
+            return null;
+        }
+        finally
+        {
+            var rest = Clock.GetElapsedTime(began) * RestPerSurvey;
+            lastSurvey = (Clock.GetTimestamp(), rest < CheckEvery ? rest : CheckEvery);
+        }
     }
 
     private async Task Download(FeedAddress address, Feed? stored, CancellationToken stopping)
@@ -106,7 +145,10 @@ internal sealed partial class AdvisoryDownloads(
         catch (Exception failure)
         {
             LogNotStored(address.Feed, failure);
-            ending = new(address.Feed) { Problem = "The file could not be stored. Check the server's free disk space, and read its log." };
+            var cause = failure is OutOfMemoryException
+                ? "The server has run out of memory while it read the file. Give it more memory."
+                : "The file could not be stored. Check the server's free disk space, and read its log.";
+            ending = new(address.Feed) { Problem = cause };
         }
 
         if (ending.Problem is { } problem)
@@ -122,4 +164,7 @@ internal sealed partial class AdvisoryDownloads(
 
     [LoggerMessage(3175, LogLevel.Error, "The download of the feed {Feed} could not be stored")]
     private partial void LogNotStored(string feed, Exception failure);
+
+    [LoggerMessage(3176, LogLevel.Warning, "It is not known which feeds the fleet needs, so the same ones are downloaded: {Reason}")]
+    private partial void LogNotSurveyed(string reason);
 }

@@ -10,6 +10,10 @@ public sealed class AdvisoryOptions
 {
     private static readonly AdvisoryOptions Publishers = new();
 
+    // cisa.gov refuses the servers of some hosters. CISA publishes the same file here.
+    private static readonly Uri ExploitedOnGitHub =
+        new("https://raw.githubusercontent.com/cisagov/kev-data/main/known_exploited_vulnerabilities.json");
+
     /// <summary>The JSON of Debian's security tracker.</summary>
     public string DebianUrl { get; set; } = "https://security-tracker.debian.org/tracker/data/json";
 
@@ -59,7 +63,7 @@ public sealed class AdvisoryOptions
     {
         if (Of(FeedName.Exploited, nameof(ExploitedUrl), ExploitedUrl, Publishers.ExploitedUrl) is { } exploited)
         {
-            yield return exploited;
+            yield return exploited.IsPublishers ? exploited with { SecondUrl = ExploitedOnGitHub } : exploited;
         }
 
         if (Of(FeedName.Debian, nameof(DebianUrl), DebianUrl, Publishers.DebianUrl) is { } debian)
@@ -97,4 +101,8 @@ public sealed class AdvisoryOptions
 /// <param name="Url">The address. Messages name only its host and port.</param>
 /// <param name="Setting">The setting that has the address.</param>
 /// <param name="IsPublishers">False for a mirror.</param>
-internal sealed record FeedAddress(string Feed, Uri Url, string Setting, bool IsPublishers);
+internal sealed record FeedAddress(string Feed, Uri Url, string Setting, bool IsPublishers)
+{
+    /// <summary>The address of a copy, which is tried after a failure; null without one.</summary>
+    public Uri? SecondUrl { get; init; }
+}

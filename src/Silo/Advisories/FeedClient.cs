@@ -12,7 +12,25 @@ internal sealed class FeedClient(FeedImports imports, TimeProvider clock)
     private const int MostRedirects = 5;
 
     /// <summary>Downloads and stores a feed that has changed. It throws for the server's own failures, and when stopped.</summary>
-    public Task<DownloadEnd> Download(FeedAddress address, Feed? stored, CancellationToken stopping) => imports.InTurn(
+    public async Task<DownloadEnd> Download(FeedAddress address, Feed? stored, CancellationToken stopping)
+    {
+        var first = await DownloadFrom(address, stored, stopping);
+        if (first.Problem is null || address.SecondUrl is not { } copy)
+        {
+            return first;
+        }
+
+        // It counts as a mirror: a copy that is no longer updated must turn old.
+        var second = await DownloadFrom(address with { Url = copy, IsPublishers = false }, stored, stopping);
+        if (second.Problem is null)
+        {
+            return second;
+        }
+
+        return Failed(address, $"{first.Problem} The second address has failed too: {second.Problem}");
+    }
+
+    private Task<DownloadEnd> DownloadFrom(FeedAddress address, Feed? stored, CancellationToken stopping) => imports.InTurn(
         async () =>
         {
             using var limit = new CancellationTokenSource(FeedDownloads.Longest, clock);

@@ -14,8 +14,11 @@ public sealed partial class FeedImports(
     private readonly SemaphoreSlim turn = new(1, 1);
 
     // Not the temporary directory, which is in memory from Debian 13 on.
-    private FeedLimits Limits =>
-        (options.AllowSmallFiles ? FeedLimits.WithoutFloors : FeedLimits.Default) with { SpoolDirectory = silo.PathOf(string.Empty) };
+    private FeedLimits Limits => (options.AllowSmallFiles ? FeedLimits.WithoutFloors : FeedLimits.Default) with
+    {
+        SpoolDirectory = silo.PathOf(string.Empty),
+        Today = DateOnly.FromDateTime(clock.GetUtcNow().UtcDateTime),
+    };
 
     /// <summary>Adds it, with its options, to a process.</summary>
     public static void AddTo(IHostApplicationBuilder builder, SiloOptions silo) => builder.Services

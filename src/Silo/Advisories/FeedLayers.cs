@@ -25,7 +25,7 @@ internal sealed class FeedLayers(FeedLimits limits, FeedCollector collector, Can
 
         if (packings < MostPackings && head.StartsWith(XzReader.Magic))
         {
-            using var xz = new XzReader(input);
+            using var xz = new XzReader(input, limits.FreeHeap);
             return ReadUnpacked("xz", xz.Read, packings);
         }
 

@@ -1,4 +1,5 @@
 using NannyOrleans.Domain;
+using NannyOrleans.Domain.Releases;
 
 namespace NannyOrleans.Silo.Advisories;
 
@@ -44,8 +45,23 @@ public sealed record FeedLimits
     /// <summary>Where a zip is kept while it is read; null for the system's temporary directory.</summary>
     public string? SpoolDirectory { get; init; }
 
+    /// <summary>Says how many more bytes the heap can take. An xz file needs as many as its dictionary has.</summary>
+    public Func<long> FreeHeap { get; init; } = MeasureFreeHeap;
+
+    /// <summary>The day on which the file is read. It decides which releases have ended.</summary>
+    public DateOnly Today { get; init; } = ReleaseTable.AsOf;
+
     /// <summary>The refusal of a file that has more than <see cref="FileBytes"/>.</summary>
     public Refusal TooLarge() => new(
         "feed-too-large",
         $"The file has more than {FileBytes >> 30} GiB, which is the limit. Use it as its publisher offers it, and do not unpack it.");
+
+    // Garbage counts as used until it is collected. That takes time, and matters only where memory is scarce.
+    private static long MeasureFreeHeap()
+    {
+        const long Plenty = 256L << 20;
+        var limit = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
+        var isScarce = limit - GC.GetTotalMemory(forceFullCollection: false) < Plenty;
+        return Math.Max(0, limit - GC.GetTotalMemory(forceFullCollection: isScarce));
+    }
 }

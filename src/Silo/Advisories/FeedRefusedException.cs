@@ -51,6 +51,14 @@ internal sealed class FeedRefusedException(string code, string message) : Except
         $"The server can't write a copy of the zip file to {directory}. Check the free space and the permissions there. "
         + "Or use Ubuntu's osv-all.tar.xz, which needs no copy.");
 
+    /// <summary>The dictionary of an xz file does not fit into the heap.</summary>
+    public static FeedRefusedException NoMemory(long neededBytes, long freeBytes) => new(
+        "feed-no-memory",
+        string.Create(
+            CultureInfo.InvariantCulture,
+            $"The server has too little memory to unpack this xz file. It needs {neededBytes >> 20} MiB for that, and has "
+            + $"{freeBytes >> 20} MiB free. Give the server more memory. Or pack the file again with gzip, and import it."));
+
     /// <summary>Runs a step of a library that unpacks. Those throw exceptions of many types for damaged data.</summary>
     public static T WhileUnpacking<T>(string format, Func<T> step)
     {

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using NannyOrleans.Domain.Releases;
 using NannyOrleans.Domain.Vulnerabilities;
 
 namespace NannyOrleans.Silo.Advisories;
@@ -13,6 +14,7 @@ internal static partial class UbuntuFeed
     public static FeedRead Read(IEnumerable<(string Name, Stream Content)> files, FeedLimits limits, FeedCollector collector)
     {
         var json = new JsonStream(limits.TextBytes);
+        var removed = ReleaseTable.EndedInterimsOfUbuntu(limits.Today);
         DateTimeOffset? newest = null;
         var isRecognised = false;
         foreach (var (_, content) in files.Where(file => MayBeCveRecord(Path.GetFileName(file.Name))))
@@ -25,7 +27,7 @@ internal static partial class UbuntuFeed
             }
 
             isRecognised = true;
-            collector.Count(Collect(record, collector));
+            collector.Count(Collect(record, removed, collector));
             if (newest is null || record.Modified > newest)
             {
                 newest = record.Modified;
@@ -67,7 +69,7 @@ internal static partial class UbuntuFeed
         }
     }
 
-    private static bool Collect(OsvRecord record, FeedCollector collector)
+    private static bool Collect(OsvRecord record, IReadOnlySet<string> removed, FeedCollector collector)
     {
         var own = record.Id![OwnPrefix.Length..];
         var cve = FeedText.IsCve(own) ? own : record.UpstreamCve ?? record.AliasCve;
@@ -79,7 +81,7 @@ internal static partial class UbuntuFeed
         var packages = record.Affected.Where(package => FeedText.IsPackage(package.Name)).ToList();
         var isUnderstood = record.HasAffected && packages.Count == record.Affected.Count
             && packages.TrueForAll(package => package.IsUnderstood && package.Ecosystem.StartsWith("Ubuntu:", StringComparison.Ordinal));
-        var placed = packages.Select(package => (Release: ReleaseOf(package.Ecosystem), Package: package))
+        var placed = packages.Select(package => (Release: ReleaseOf(package.Ecosystem, removed), Package: package))
             .Where(place => place.Release is not null).ToList();
         collector.Add(new CveText(cve, record.Summary, [.. placed.Select(place => place.Package.Name).Distinct()]));
         if (record.IsWithdrawn)
@@ -130,13 +132,13 @@ internal static partial class UbuntuFeed
     }
 
     /// <summary>The release of a plain or Pro ecosystem. Null for FIPS, real-time and the like, which are built differently.</summary>
-    private static string? ReleaseOf(string ecosystem)
+    private static string? ReleaseOf(string ecosystem, IReadOnlySet<string> removed)
     {
         var match = Ecosystem().Match(ecosystem);
         var number = match.Groups["number"].Value;
 
-        // Most records of these two ended releases were removed. The few that are left would make a machine look clean.
-        return match.Success && number is not ("24.10" or "25.04") ? $"ubuntu/{number}" : null;
+        // Ubuntu removes most records of an interim release that has ended. The few that are left would make a machine look clean.
+        return match.Success && !removed.Contains(number) ? $"ubuntu/{number}" : null;
     }
 
     [GeneratedRegex(@"\AUbuntu:(Pro:)?(?<number>[0-9]{2}\.[0-9]{2})(:LTS)?\z")]

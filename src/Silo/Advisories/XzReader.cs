@@ -6,12 +6,16 @@ namespace NannyOrleans.Silo.Advisories;
 /// Unpacks xz with SharpCompress, block by block. Its own XZStream takes as much memory as a block asks for, up to gigabytes, and ends
 /// silently after the first of several streams.
 /// </summary>
-internal sealed class XzReader(FeedInput input) : IDisposable
+internal sealed class XzReader(FeedInput input, Func<long> freeHeap) : IDisposable
 {
     /// <summary>How a block asks for a dictionary of 64 MiB, which <c>xz -9</c> uses.</summary>
     private const int LargestDictionary = 28;
     private const byte Lzma2 = 0x21;
 
+    /// <summary>What reading and storing the records take beside the dictionary.</summary>
+    private const long BesideDictionary = 16L << 20;
+
+    private long checkedDictionary;
     private XZHeader? header;
     private XZBlock? block;
     private ulong blocks;
@@ -83,13 +87,36 @@ internal sealed class XzReader(FeedInput input) : IDisposable
         {
             var id = TakeNumber(ref fields);
             var length = checked((int)TakeNumber(ref fields));
-            if (id is Lzma2 && fields[0] > LargestDictionary)
+            if (id is Lzma2)
             {
-                throw FeedRefusedException.TooLarge("The dictionary of the xz file", 64, "MiB");
+                CheckDictionary(fields[0]);
             }
 
             fields = fields[length..];
         }
+    }
+
+    private void CheckDictionary(byte code)
+    {
+        if (code > LargestDictionary)
+        {
+            throw FeedRefusedException.TooLarge("The dictionary of the xz file", 64, "MiB");
+        }
+
+        // Each block takes the place of the one before.
+        var bytes = (2L | (code & 1L)) << ((code / 2) + 11);
+        if (bytes <= checkedDictionary)
+        {
+            return;
+        }
+
+        var free = freeHeap();
+        if (bytes + BesideDictionary > free)
+        {
+            throw FeedRefusedException.NoMemory(bytes + BesideDictionary, free);
+        }
+
+        checkedDictionary = bytes;
     }
 
     private void ReadIndexAndFooter()

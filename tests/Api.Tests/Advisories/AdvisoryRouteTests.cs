@@ -96,10 +96,12 @@ public sealed class AdvisoryRouteTests(SharedServer shared)
         Assert.Contains(", forced", (await admin.Get("/api/audit?action=import-advisories")).Body);
 
         await Run(1, "nannyctl advisories enable", "advisories", "download");
-        await Run(0, "Ubuntu's file is large", "advisories", "enable");
+        await Run(0, "the feeds that your machines need", "advisories", "enable");
         await Run(1, "NANNY_Advisories__ExploitedUrl", "advisories", "download");
         proxy.Files["/kev.json"] = new(GeneratedFeeds.Bytes(file => GeneratedFeeds.Exploited(file, Now, 1200)), Now);
         await Run(0, "1200", "advisories", "download");
+        await Run(1, "ubuntu was not downloaded", "advisories", "download", "Ubuntu");
+        (await admin.PostLikeCurl("/api/advisories/download?feed=suse", "")).Is(400);
         Assert.All(proxy.Requests, request => Assert.StartsWith("GET http://127.0.0.2:", request.Head));
 
         await Run(0, "The data stays", "advisories", "disable");

@@ -28,6 +28,44 @@ public sealed class FeedBookTests
     }
 
     [Fact]
+    public void A_feed_is_downloaded_while_a_machine_needs_it_or_a_person_asks_and_goes_before_it_turns_old()
+    {
+        string[] addressed = ["exploited", "debian", Main, Community, "ubuntu"];
+        string Wanted(AdvisoryBook book, string[]? needed) => string.Join(' ', FeedDownloads.Wanted(book, addressed, needed).Skip(2));
+        Feed ubuntu = new("ubuntu", "1", Now, [], 1) { Content = new("hash", Now, new("address", true, null, null)) };
+        var released = On with { Feeds = [ubuntu], Downloads = [.. addressed.Select(name => new FeedDownload(name))] };
+
+        Assert.Equal(["exploited", "debian"], FeedDownloads.Wanted(released, addressed, []));
+        Assert.Equal($"{Main} {Community}", Wanted(released, [Community, Main, "alpine-3.1-main"]));
+        Assert.Equal($"{Main} {Community} ubuntu", Wanted(released, needed: null));
+        Assert.Equal("ubuntu", Wanted(On with { Asked = ["ubuntu"] }, []));
+        Assert.Equal("ubuntu", Wanted(On with { Lost = ["ubuntu"] }, []));
+        Assert.Equal("ubuntu", Wanted(With(On, Imported("ubuntu", "first", age: 1)), []));
+
+        var late = Now.AddDays(6).AddHours(1);
+        Assert.Empty(FeedDownloads.Expiring(released, addressed, [], Now.AddDays(6)));
+        Assert.Equal(["ubuntu"], FeedDownloads.Expiring(released, addressed, [], late));
+        Assert.Empty(FeedDownloads.Expiring(released, addressed, ["ubuntu"], late));
+        Assert.Empty(FeedDownloads.Expiring(released, ["debian"], [], late));
+    }
+
+    [Theory]
+    [InlineData("ubuntu", true)]
+    [InlineData(Community, true)]
+    [InlineData("alpine", false)]
+    [InlineData("alpine-3.22.1-main", false)]
+    [InlineData("alpine-edge-main", false)]
+    public void Only_a_feed_can_be_asked_for(string name, bool isValid) => Assert.Equal(isValid, FeedName.IsValid(name));
+
+    [Fact]
+    public void An_interim_release_of_Ubuntu_loses_its_records_at_its_end_and_one_with_long_term_support_never()
+    {
+        Assert.DoesNotContain("25.10", ReleaseTable.EndedInterimsOfUbuntu(new(2026, 7, 1)));
+        Assert.Contains("25.10", ReleaseTable.EndedInterimsOfUbuntu(new(2026, 7, 2)));
+        Assert.DoesNotContain("20.04", ReleaseTable.EndedInterimsOfUbuntu(new(2040, 1, 1)));
+    }
+
+    [Fact]
     public void The_files_own_date_comes_first_then_a_persons_then_its_modification_time_and_none_is_in_the_future()
     {
         var file = Imported("debian", "first", age: 1);

@@ -114,7 +114,6 @@ public sealed class MatchingTests
     [InlineData("devuan", "5", "daedalus", null, "no advisories for Devuan 5")]
     [InlineData("alpine", "3.22.0_alpha1", null, null, "no advisories for Alpine")]
     [InlineData("alpine", "3.22.1", null, "alpine-3.22-community", "missing: the advisories alpine-3.22-community")]
-    [InlineData("debian", "12", "bookworm", "exploited", "missing: CISA's list")]
     public void A_system_without_all_its_data_is_unknown(string id, string? version, string? codename, string? without, string reason)
     {
         Advise("sudo", One, "1");
@@ -123,6 +122,24 @@ public sealed class MatchingTests
         Assert.Equal(FacetState.Unknown, Judged().State);
         Assert.Contains(reason, Judged().Reason, StringComparison.Ordinal);
         Assert.NotEqual(FindingState.NotAffected, Search(One));
+    }
+
+    [Theory]
+    [InlineData(true, "missing: CISA's list")]
+    [InlineData(false, "older than a week: CISA's list")]
+    public void Without_CISAs_list_a_machine_is_not_fine_and_a_search_still_answers(bool isMissing, string reason)
+    {
+        Advise("sudo", One, "1");
+        Feed[] old = isMissing ? [] : [new(FeedName.Exploited, "2", Noon.AddDays(-8), [], 1)];
+        book = book with { Feeds = [book.Feeds[0], .. old] };
+        Install(Debian, Package("sudo"));
+        Assert.Equal((FacetState.Unknown, FindingState.NotAffected), (Judged().State, Search(One)));
+        Assert.Contains(reason, Judged().Reason, StringComparison.Ordinal);
+        var report = CveMerging.Of(One, book, [new(One, null, ["sudo"])], [new([], NotAffected: 1)], HeldFixes.None, Noon);
+        Assert.Equal((CveVerdict.NotAffected, true), (report.Verdict, report.IsExploitedUnknown));
+
+        machine = machine with { HasKernel = true };
+        Assert.Equal(FindingState.Unknown, Search(One));
     }
 
     [Fact]

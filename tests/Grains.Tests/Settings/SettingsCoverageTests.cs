@@ -27,7 +27,7 @@ public sealed class SettingsCoverageTests
         "ScheduleBook.PausedAt", "ScheduleBook.Revision", "ScheduleBook.Subscriptions",
         "ClusterState.Disputed",
         "AdvisoryBook.Revision", "AdvisoryBook.Download", "AdvisoryBook.Feeds", "AdvisoryBook.Downloads", "AdvisoryBook.Lost",
-        "AdvisoryBook.HasPlan",
+        "AdvisoryBook.HasPlan", "AdvisoryBook.Asked",
     ];
 
     // Stored states of work and of what was seen, and scripts, which are for systems.

@@ -167,6 +167,18 @@ public sealed class FeedFileTests
     }
 
     [Fact]
+    public async Task A_dictionary_that_does_not_fit_into_the_heap_is_refused_with_the_memory_that_it_needs()
+    {
+        var small = FeedLimits.WithoutFloors with { FreeHeap = () => 50L << 20 };
+
+        var large = await ReadFeed.Of(ReadFeed.Xz(Tar, "--lzma2=preset=0,dict=64MiB"), small);
+
+        Assert.Equal("feed-no-memory", large.Code);
+        Assert.Contains("It needs 80 MiB for that, and has 50 MiB free.", large.Outcome.Refusal!.Message, StringComparison.Ordinal);
+        Assert.Null((await ReadFeed.Of(ReadFeed.Xz(Tar, "--lzma2=preset=0,dict=8MiB"), small)).Code);
+    }
+
+    [Fact]
     public async Task The_copy_of_a_zip_leaves_nothing_and_a_place_that_takes_none_is_named()
     {
         var directory = Directory.CreateTempSubdirectory("nanny-spool-");

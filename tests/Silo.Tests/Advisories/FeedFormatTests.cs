@@ -199,7 +199,8 @@ public sealed class FeedFormatTests
     [Fact]
     public async Task Other_builds_of_Ubuntu_and_what_is_left_of_removed_releases_say_nothing()
     {
-        string[] others = ["Ubuntu:Pro:FIPS-updates:24.04:LTS", "Ubuntu:Pro:24.04:LTS:Realtime:Kernel", "Ubuntu:25.04", "Ubuntu:24.10"];
+        string[] others =
+            ["Ubuntu:Pro:FIPS-updates:24.04:LTS", "Ubuntu:Pro:24.04:LTS:Realtime:Kernel", "Ubuntu:25.10", "Ubuntu:25.04", "Ubuntu:24.10"];
 
         var advisories = await Ubuntu([.. others.Select(other => Affected(other, Fixed("3"))), Affected("Ubuntu:24.04", Open)]);
 

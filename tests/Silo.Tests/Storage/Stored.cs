@@ -352,6 +352,7 @@ internal static partial class Stored
             Downloads = [new("ubuntu") { NextAt = Noon, BeganAt = Noon, Problem = "It answers 404.", IsNotFound = true }],
             HasPlan = true,
             Lost = ["exploited"],
+            Asked = ["ubuntu"],
             Accepted =
             [
                 new("01M83HW1FS84TGPXTCYJ45S8G9", "CVE-2026-1000", Agent.Value, "not reachable", Noon.AddDays(7), "boss", Noon)
