@@ -14,9 +14,46 @@ list_packages() {
     [ -z "$is_proxmox" ] || running=$(uname -r)
     export work # for awk's own call of apt-cache
     awk -F '\t' -v OFS='\t' -v native="$native" -v running="$running" -v tables="$tables" \
-        "$system_functions$origin_functions$apt_list" "$work/archive-list" "$tables" "$work/held" "$work/query" || return 1
+        "$system_functions$origin_functions$apt_list" "$work/archive-list" "$tables" "$work/held" "$work/query" \
+        >"$work/dpkg-list" || return 1
+    : >"$work/in-service"
+    if grep -q '	l$' "$work/dpkg-list"; then find_leftovers_in_service >"$work/in-service" || return 1; fi
+    awk -F '\t' 'FILENAME == ARGV[1] { runs[$0] = 1; next } { mark = $10 == "l" && ($2 in runs) ? "r" : ""; print $0 mark }' \
+        "$work/in-service" "$work/dpkg-list" || return 1
     [ ! -s "$work/own-changelogs" ] || read_own_changelogs || return 1
     [ ! -s "$work/changelogs" ] || read_changelogs
+}
+
+# Prints the leftovers whose code a service runs. Where its program is one, the libraries go with that and are not named.
+# The program is the first file of a process that has code.
+find_leftovers_in_service() {
+    set +f
+    set -- /proc/[0-9]*/maps
+    set -f
+    grep -sHE '^[^ ]+ ..x. [^ ]+ [^ ]+ [1-9][0-9]* +/' "$@" >"$work/mapped"
+    [ $? -le 2 ] || return 1 # 2: a process has ended meanwhile
+    awk -F '\t' -v native="$native" '
+        function merged(path) { sub(/^\/usr\//, "/", path); return path }
+        function read_files(name, file,   path) {
+            while ((getline path <file) > 0) owner[merged(path)] = name
+            close(file)
+        }
+        FILENAME == ARGV[1] {
+            if ($10 != "l") next
+            read_files($2, "/var/lib/dpkg/info/" $2 ".list"); read_files($2, "/var/lib/dpkg/info/" $2 ":" native ".list")
+            next
+        }
+        {
+            split($0, part, "/"); pid = part[3]; is_program = !files[pid]++
+            path = $0; sub(/^[^ ]+ [^\/]*/, "", path); sub(/ \(deleted\)$/, "", path); path = merged(path)
+            if (!(path in owner) || (pid in is_old_program)) next
+            if (is_program) is_old_program[pid] = 1
+            if (!seen[pid, owner[path]]++) print pid, owner[path]
+        }' "$work/dpkg-list" "$work/mapped" >"$work/leftovers-loaded" || return 1
+    prepare_naming
+    while read -r pid leftover; do
+        if name_process "$pid" && [ -n "$is_service" ]; then printf '%s\n' "$leftover"; fi
+    done <"$work/leftovers-loaded"
 }
 
 # Whose an archive is, and whose a version that no archive has any more. The Release file tells the first: its address may be any mirror's.
@@ -32,7 +69,8 @@ origin_functions='
         name = release_field(fields, "n")
         if (name == "" || index(suite, name "-") == 1) name = suite # Ubuntu has its pocket there
         release = name; sub(/[-\/].*/, "", release)
-        maker = tolower(origin); sub(/^ubuntuesm(apps)?$/, "ubuntu", maker)
+        maker = tolower(origin)
+        if (sub(/^ubuntuesm(apps)?$/, "ubuntu", maker)) paid[list] = origin
         title[list] = origin != "" ? origin : label
         if (title[list] != "" && name != "") title[list] = title[list] " " name
         whose[list] = "o"
@@ -56,10 +94,10 @@ origin_functions='
         sub(/.*-/, "", version)
         return match(version, /[.~][1-9][02468][.]04/) ? substr(version, RSTART + 1, 5) : ""
     }
+    function names_other_release(version) { return release_in(version) != "" && own_number != "" && release_in(version) != own_number }
+    function has_foreign_mark(version) { return names_other_release(version) || has_foreign_word(version) }
     # A vendor writes a word of its own into the revision: "1~bookworm", "1.pgdg120+1", "0ubuntu1~ppa2", "1~bpo12+1".
-    function has_foreign_mark(version,   revision, number) {
-        number = release_in(version)
-        if (number != "" && own_number != "" && number != own_number) return 1
+    function has_foreign_word(version,   revision) {
         revision = version
         if (!sub(/.*-/, "", revision)) return version ~ /[~+.](bpo|ppa|local)/
         gsub(/deb[0-9]+u|[+]b[0-9]|nmu|dfsg|ds|really|exp/, "", revision)
@@ -73,12 +111,26 @@ origin_functions='
         return (name in newer_own) && words_of(version) == words_of(newer_own[name]) && release_in(version) == release_in(newer_own[name])
     }
     function series_of(version) { return match(version, /^[0-9]+[.][0-9]+/) ? substr(version, 1, RLENGTH) : version }
+    function upstream_series(version) { sub(/^[0-9]+:/, "", version); return series_of(version) }
+    # Debian has builds with a wrong number, such as "+deb131u3", and "+deb11u1" in Debian 12. Its next version continues their series.
+    function is_misnumbered(name, version) {
+        if (base == "ubuntu" || !(name in newer_own) || has_foreign_word(version)) return 0
+        return upstream_series(version) == upstream_series(newer_own[name])
+    }
+    # A build of the distribution that no archive has in any version, and that does not name this release. While the archive of the
+    # release itself is missing, that is true of all packages and says nothing.
+    function is_left_over(i) {
+        if (origin[i] != "o" || kernel[i] != "" || (names[i] in newest_offer) || has_foreign_word(version[i])) return 0
+        if (own_number == "" || !(("base-files" in own_version) || ("dpkg" in own_version))) return 0
+        if (release_in(version[i]) == "") return maintainer[i] ~ of_distribution
+        return names_other_release(version[i]) && (base != "ubuntu" || maintainer[i] ~ of_distribution)
+    }
 
     # The version that has a hole is the one that the archive has dropped. "?" leaves it to the maintainer of the next version.
     function judge_dropped(i,   name) {
         name = names[i]
         if (tolower(maintainer[i]) ~ /^proxmox|@proxmox[.]com/ || version[i] ~ /[-+~.](pve|pmx|pmg|pbs)[0-9]/) return "p"
-        if (has_foreign_mark(version[i]) && !has_own_words(name, version[i])) return "o"
+        if (has_foreign_mark(version[i]) && !has_own_words(name, version[i]) && !is_misnumbered(name, version[i])) return "o"
         if (own_number != "" && release_in(version[i]) == own_number && (base != "ubuntu" || maintainer[i] ~ of_distribution)) return "d"
         if (name in newer_own) return maintainer[i] ~ of_distribution ? "d" : "?"
         if (name in offered_by_proxmox) return "p"
@@ -224,12 +276,15 @@ apt_list='
     }
     END {
         for (list in nameless) if (address_of(list) in has_base) whose[list] = "d"
+        # Without a subscription, Ubuntu may list the archives of Pro with a negative priority. That for applications comes only with all.
+        for (list in paid) if (paid[list] == "UbuntuESMApps" && whose[list] == "d" && priority[list] > 0) has_all_of_pro = 1
         order["d"] = 3; order["p"] = 2; order["o"] = 1
         for (row = 1; row <= rows; row++) {
             split(offers[row], word, "\t"); name = word[1]; offer = word[2] ""; list = word[4]
             if (!(name in place)) continue
             i = place[name]; kind = list in whose ? whose[list] : "o"
             if (!(name in newest_offer)) newest_offer[name] = offer
+            if (kind == "d" && priority[list] > 0 && ((list in paid) || offer ~ /[+~]esm[0-9]/)) gets_pro[name] = 1
             if (kind == "d") {
                 own_version[name] = offer; own_series[source[i]] = own_series[source[i], series_of(offer)] = 1
                 if (word[3]) newer_own[name] = offer
@@ -264,7 +319,9 @@ apt_list='
             if (origin[i] == "o" && (i in is_dropped) && !(name in own_version) && !has_foreign_mark(version[i]) \
                 && ((source[i], source_version[i]) in is_own_build)) origin[i] = "d"
             if (name in is_pinned) is_held[i] = 1
-            print "p", name, version[i], origin[i], repository[i], source[i], source_version[i], kernel[i], is_held[i]
+            flags = is_left_over(i) ? "l" : ""
+            if (origin[i] == "d" && (has_all_of_pro || (name in gets_pro))) flags = "s"
+            print "p", name, version[i], origin[i], repository[i], source[i], source_version[i], kernel[i], is_held[i], flags
         }
         print_kernel_offers()
         want_own_changelogs()

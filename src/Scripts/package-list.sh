@@ -2,7 +2,8 @@
 # The list of all installed packages, which "finish" adds to the document. PackageListText has its format and reads it.
 #
 # A package manager's part has list_packages, which prints these lines in any order. Tabs part their fields.
-#   p, NAME, VERSION, ORIGIN, REPOSITORY, SOURCE, SOURCE VERSION, KERNEL, IS HELD    for each package of "after" that has files on disk
+#   p, NAME, VERSION, ORIGIN, REPOSITORY, SOURCE, SOURCE VERSION, KERNEL, IS HELD    for each package of "after" that has files on disk;
+#                                                                                    more of its FLAGS may follow
 #   f, NAME, VERSION, SEVERITY, CVE                                                  a version that closes a hole
 #   c, SOURCE, VERSION, DAY, UBUNTU'S KERNEL, CVES                                   an entry of a changelog of Proxmox
 #   k, SERIES, VERSION                                                               an offer for a kernel that is not the distribution's
@@ -90,7 +91,7 @@ list_text='
     $1 == "p" && $2 != "" && $3 != "" && $4 ~ /^[dpo]$/ {
         put_fix()
         delete missing[$2, $3]
-        put("p\t" plain($2) "\t" plain($3) "\t" $4 ($9 ? "h" : "") "\t" plain($5) "\t" ($6 "" == $2 "" ? "" : plain($6)) "\t" \
+        put("p\t" plain($2) "\t" plain($3) "\t" $4 ($9 ? "h" : "") $10 "\t" plain($5) "\t" ($6 "" == $2 "" ? "" : plain($6)) "\t" \
             ($7 "" == $3 "" ? "" : plain($7)) "\t" plain($8))
     }
     { last = $0 }

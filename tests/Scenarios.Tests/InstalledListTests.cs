@@ -8,6 +8,7 @@ using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Vulnerabilities;
 using NannyOrleans.Grains.Advisories;
+using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.Operations;
 using NannyOrleans.Protocol.Inventories;
@@ -130,6 +131,45 @@ public sealed class InstalledListTests : IAsyncLifetime
         await Check("web");
         await advisories.DownloadNow();
         Assert.Empty((await Waiting.Until(advisories.Status, status => !status.IsBusy, "the next plan")).Feeds);
+    }
+
+    [Fact]
+    public async Task Leftovers_and_what_Debian_rates_unimportant_are_read_from_the_stored_feed()
+    {
+        const string InLeftover = "CVE-2030-1000";
+        const string Unimportant = "CVE-2030-2000";
+        await fleet.AddCluster(1, Guest("web"));
+        fleet.Agents[0].Instead = Script;
+        installed = PackageListText.Write(
+            new(PlatformFamily.Debian, "debian", "13", "trixie", false),
+            [
+                new("openssh-server", "1", "openssh", "1", PackageOrigin.Distribution),
+                new("php8.2-fpm", "8.2.6-1", "php8.2", "8.2.6-1", PackageOrigin.Other) { IsLeftOver = true },
+            ],
+            []);
+        await Check("web");
+        AdvisoryEntry[] entries =
+        [
+            new("debian/bookworm", "php8.2", new(InLeftover, "8.2.24-1~deb12u1", null)),
+            new(UnimportantAdvisories.KeyOf("debian/trixie"), "openssh", new(Unimportant, null, UnimportantAdvisories.Severity)),
+        ];
+        await Store(FeedName.Debian, ["debian/bookworm", "debian/trixie"], new(entries, [new(Unimportant, null, ["openssh"])]));
+        await Store(FeedName.Exploited, [], new([], [new(InLeftover, null, []) { ExploitedSince = new(2027, 1, 1) }]));
+
+        var texts = await fleet.Grains.GetGrain<IAdvisoriesGrain>(0).Describe(Unimportant);
+        var found = await fleet.Grains.FindCve(CveMerging.Query(Unimportant, texts), [(await fleet.Machine("web")).Cluster]);
+        var finding = Assert.Single(found[0].Answers.SelectMany(answer => answer.Holes));
+        Assert.Equal("Debian has it open in openssh, and rates it unimportant.", finding.Note);
+
+        var run = await fleet.RunNow(await fleet.Add((fleet.Nightly() with { When = "0 0 29 2 *" }).WithExploitedOnly()));
+        Assert.Equal(["web fix-needs-removal"], run.Ends());
+
+        async Task Store(string name, string[] releases, FeedPart part)
+        {
+            using var writer = new FeedWriter(fleet.Grains);
+            await writer.Take(part);
+            Assert.Null((await writer.Finish(new(name, releases, 2, fleet.Now, name, new()))).Refusal);
+        }
     }
 
     private static string IdOf(string text) => PackageListText.IdOf(text);

@@ -26,6 +26,8 @@ public sealed class AptListTests
             new("a-of-a-person", "1.0-1"),
             new("a-fixed-before", $"1.0-1+deb{number}u1"),
             new("a-with-a-word", "1.0-1+fix1", Team),
+            new("a-misnumbered", $"13.0.1-1+deb{number}1u3", Team),
+            new("a-numbered-as-before", $"1:15.0.2-0+deb{earlier}u1", Team),
             new("a-not-built-any-more", "1:1.0-1", Team, "a-dropped"),
             new("a-held", "1.0-1", Status: "hold ok installed"),
             new("gone", "1.0-1", Status: "deinstall ok config-files"),
@@ -57,6 +59,8 @@ public sealed class AptListTests
             new("a-dropped", "1:1.0-2"),
             new("a-of-a-person", "1.0-2"),
             new("a-with-a-word", "1.0-1+fix2"),
+            new("a-misnumbered", $"13.0.2-1~deb{number}u1"),
+            new("a-numbered-as-before", $"1:15.0.2-0+deb{number}u2"),
             new("linux-image-amd64", "6.1.90-1"));
         var backports = new Archive("Debian Backports", "Debian Backports", "stable-backports", $"{release}-backports");
         Offer(machine, backports, [new("o-backport", $"2.0-1~bpo{number}+1")]);
@@ -69,7 +73,7 @@ public sealed class AptListTests
         Assert.Equal(new(PlatformFamily.Debian, "debian", $"{number}", release, false), list.System);
         var named = list.Packages.ToDictionary(package => package.Name);
         var ours = list.Packages.Where(package => package.Name[1] is '-').ToArray();
-        Assert.Equal(20, ours.Length);
+        Assert.Equal(22, ours.Length);
         Assert.All(ours, package => Assert.Equal((package.Name, OriginByName(package.Name)), (package.Name, package.Origin)));
         Assert.DoesNotContain("gone", named.Keys);
         Assert.Equal(
@@ -84,6 +88,68 @@ public sealed class AptListTests
             ],
             list.Packages.Where(package => package.Name.StartsWith("linux-", StringComparison.Ordinal))
                 .Select(package => (package.Source, package.SourceVersion, package.Kernel, package.Origin)));
+    }
+
+    [Fact]
+    public async Task What_an_earlier_release_has_left_is_marked_and_so_is_what_a_service_runs_of_it()
+    {
+        await using var machine = await ServiceMachine.Start("""
+            run web /system.slice/web.service /usr/lib/module.so; run shell /user.slice /usr/lib/by-hand.so
+            run guest /lxc/101/ns/system.slice/db.service /usr/lib/by-hand.so
+            cp /usr/bin/sleep /usr/lib/server; replace /usr/lib/of-server.so
+            LD_PRELOAD=/usr/lib/of-server.so setsid /usr/lib/server infinity </dev/null >/dev/null 2>&1 &
+            until grep -q /usr/lib/server /proc/$!/maps && grep -q of-server /proc/$!/maps; do :; done
+            echo 0::/system.slice/db.service >/run/db.group; mount --bind /run/db.group /proc/$!/cgroup
+            """);
+        machine.Write("/etc/os-release", "ID=debian\nVERSION_ID=\"13\"\nVERSION_CODENAME=trixie\n");
+        Pretend(
+            machine,
+            new("x-server", "15.20-0+deb12u1"),
+            new("x-of-server", "2.5.13+dfsg-5", Team),
+            new("x-module", "8.2.6-1", Team),
+            new("x-by-hand", "17.0.6+10-1", Team),
+            new("x-file", "1.0-1"),
+            new("x-vendor", "15.4-1.pgdg120+1", Team),
+            new("x-of-this-release", "1.0-1+deb13u1", Team),
+            new("x-with-an-update", "1.0-1+deb12u1", Team));
+        machine.Write("/var/lib/dpkg/info/x-server.list", "/usr/lib/server\n");
+        machine.Write("/var/lib/dpkg/info/x-of-server.list", "/usr/lib/of-server.so\n");
+        machine.Write("/var/lib/dpkg/info/x-module.list", "/lib/module.so\n");
+        machine.Write("/var/lib/dpkg/info/x-by-hand.list", "/usr/lib/by-hand.so\n");
+        Assert.Empty(await Leftovers()); // without the archive of the release, nothing is known
+
+        Offer(machine, Archive.Debian("trixie"), new("base-files", "1"), new("coreutils", "1"), new("x-with-an-update", "2.0-1"));
+
+        Assert.Equal(["x-by-hand", "x-module runs", "x-of-server", "x-server runs"], await Leftovers());
+
+        async Task<string[]> Leftovers() =>
+        [
+            .. (await Check(machine)).List.Packages.Where(package => package is { Name: ['x', '-', ..], IsLeftOver: true })
+                .Select(package => package.IsInService ? $"{package.Name} runs" : package.Name),
+        ];
+    }
+
+    [Long]
+    [Fact]
+    public async Task A_package_has_a_subscription_when_an_archive_of_Ubuntu_Pro_can_update_it()
+    {
+        await using var machine = await DebianMachine.Start();
+        await machine.Succeed("rm /etc/os-release");
+        machine.Write("/etc/os-release", "ID=ubuntu\nVERSION_ID=\"24.04\"\nVERSION_CODENAME=noble\nUBUNTU_CODENAME=noble\n");
+        Pretend(machine, new("x-app", "1.0-1"), new("x-base", "1.0-1"), new("x-free", "1.0-1"));
+        Offer(machine, Archive.Ubuntu(""), new("x-app", "1.0-1"), new("x-base", "1.0-1"), new("x-free", "1.0-1"));
+        Offer(machine, Archive.Ubuntu("-infra-security", "UbuntuESM"), [new("x-base", "1.0-1ubuntu0.1+esm1")]);
+        Offer(machine, Archive.Ubuntu("-apps-security", "UbuntuESMApps"), [new("x-app", "1.0-1ubuntu0.1~esm3")]);
+        Assert.Equal(["x-app", "x-base", "x-free"], await Subscribed());
+
+        machine.Write("/etc/apt/preferences.d/apps", "Package: *\nPin: release o=UbuntuESMApps\nPin-Priority: never\n");
+        Assert.Equal(["x-base"], await Subscribed());
+
+        async Task<string[]> Subscribed() =>
+        [
+            .. (await Check(machine)).List.Packages.Where(package => package is { Name: ['x', '-', ..], HasSubscription: true })
+                .Select(package => package.Name),
+        ];
     }
 
     [Long]

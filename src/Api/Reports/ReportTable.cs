@@ -134,6 +134,7 @@ internal sealed record ReportTable(string Title, string[] Columns, IEnumerable<s
     {
         FindingState.Fixable => "fixable",
         FindingState.Held => "held",
+        FindingState.LeftOver => "left-over",
         FindingState.OldCode => "old-code",
         FindingState.NoFix => "no-fix",
         _ => "unknown",

@@ -135,6 +135,7 @@ internal static class ReportWords
             { Until: not null } => "closed",
             { IsAccepted: true } => "accepted",
             { State: FindingState.Held } => "fix is held",
+            { State: FindingState.LeftOver } => "left over from an earlier release",
             { State: FindingState.OldCode } => "fix installed, old code runs",
             { State: FindingState.NoFix } => "no fix yet",
             _ => "fix can be installed",

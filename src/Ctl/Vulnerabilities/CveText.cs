@@ -74,7 +74,9 @@ internal static class CveText
         {
             FindingState.Fixable => "A fix can be installed",
             FindingState.Held => "The fix is held",
+            FindingState.LeftOver => "Left over from an earlier release",
             FindingState.OldCode => "The fix is installed, but old code runs",
+            FindingState.NoFix when answer.Holes.All(hole => hole.PaidFix is not null) => "A fix needs Ubuntu Pro",
             FindingState.NoFix => "There is no fix yet",
             FindingState.NotCovered => "Not covered",
             FindingState.NotAffected => "Not affected",
@@ -87,7 +89,12 @@ internal static class CveText
 
     private static IEnumerable<string> Details(Finding hole)
     {
-        var fix = hole.Fixed is null ? "has no fix" : $"is fixed in {hole.Fixed}";
+        var fix = hole switch
+        {
+            { Fixed: { } version } => $"is fixed in {version}",
+            { PaidFix: not null } => "has no free fix",
+            _ => "has no fix",
+        };
         var severity = hole.Severity is null ? null : $"Severity: {hole.Severity}.";
         yield return $"  {Sentences.Join($"{hole.Source} {hole.Installed} {fix}.", severity, hole.Note)}";
         if (hole.Accepted is { } risk)

@@ -130,6 +130,7 @@ internal static class ComplianceReasons
     private static string WaitOf(FindingState state) => state switch
     {
         FindingState.Held => "The fix is held.",
+        FindingState.LeftOver => "Its package is from an earlier release and gets no updates. Remove or replace it.",
         FindingState.OldCode => "The fix is installed, but old code runs.",
         _ => "The fix can be installed.",
     };

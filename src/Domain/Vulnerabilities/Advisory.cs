@@ -40,6 +40,10 @@ public sealed record CveText(string Cve, string? Summary, IReadOnlyList<string> 
     /// <summary>In the answer to a search: the releases of its feed. Else null.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? Releases { get; init; }
+
+    /// <summary>In the answer to a search: its advisories that Debian rates unimportant. Else null.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<AdvisoryEntry>? Unimportant { get; init; }
 }
 
 /// <summary>A part of a feed, of some thousand entries. Several parts may have the same source package or number.</summary>

@@ -16,12 +16,26 @@ public sealed class AdvisoryData(IEnumerable<CveText> exploited)
     private readonly Dictionary<string, DateOnly> exploitedSince = exploited.Where(text => text.ExploitedSince is not null)
         .DistinctBy(text => text.Cve).ToDictionary(text => text.Cve, text => text.ExploitedSince!.Value);
 
+    /// <summary>Names the releases whose advisories a list is matched with: its own, and earlier ones when it has leftovers.</summary>
+    public static IEnumerable<string> ReleasesOf(PackageList list)
+    {
+        if (FeedCoverage.KeyOf(list.System) is not { } own)
+        {
+            return [];
+        }
+
+        var earlier = list.Packages.Any(package => package.IsLeftOver) ? EarlierRelease.Before(list.System) : [];
+        return earlier.Select(release => release.Key).Prepend(own);
+    }
+
     /// <summary>Names the source packages of a list whose advisories have to be added before it can be matched.</summary>
     public IEnumerable<string> Lacks(string release, PackageList list)
     {
         var isOfKernel = Kernels.PartsOf(list);
+        var isOwn = release == FeedCoverage.KeyOf(list.System);
         return list.Packages
-            .Where(package => package.Origin is PackageOrigin.Distribution && !advisories.ContainsKey((release, package.Source)))
+            .Where(package => isOwn ? package.Origin is PackageOrigin.Distribution : package.IsLeftOver)
+            .Where(package => !advisories.ContainsKey((release, package.Source)))
             .Where(package => package.Kernel is not null || !isOfKernel(package)).Select(package => package.Source);
     }
 

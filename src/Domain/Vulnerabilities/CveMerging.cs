@@ -11,6 +11,7 @@ public static class CveMerging
         {
             Releases = [.. ofDistributions.SelectMany(text => text.Releases ?? []).Distinct()],
             IsOfUbuntuKernels = ofDistributions.Any(IsOfUbuntuKernels),
+            Unimportant = [.. ofDistributions.SelectMany(text => text.Unimportant ?? [])],
         };
     }
 

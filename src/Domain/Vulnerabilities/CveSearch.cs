@@ -117,7 +117,7 @@ public sealed class CveSearch(CveQuery query, AdvisoryData data)
                 FindingState.Unknown, [], "The fix is installed. But old code runs, and its versions are not known. Restart it.", []);
         }
 
-        return null;
+        return UnimportantAdvisories.AnswerOf(query, machine.Code, release);
     }
 
     // For a machine that is not affected, although it has a package of Proxmox that the number may be about.
@@ -163,7 +163,10 @@ public sealed class CveSearch(CveQuery query, AdvisoryData data)
         if (isKernel[false].Any())
         {
             var names = string.Join(", ", isKernel[false].Select(package => package.Name).Take(MostNames));
-            sentences.Add($"It may be in {names}. That is not the distribution's build, so ask its makers.");
+            var cause = isKernel[false].All(package => package.IsLeftOver)
+                ? "That is left over from another release and gets no updates. Remove or replace it."
+                : "That is not the distribution's build, so ask its makers.";
+            sentences.Add($"It may be in {names}. {cause}");
         }
 
         if (isKernel[true].Any())

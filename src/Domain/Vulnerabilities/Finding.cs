@@ -17,8 +17,16 @@ public sealed record Finding(string Cve, string Source, IReadOnlyList<string> Pa
     /// <summary>The day on which CISA listed it as exploited; null when it is not listed.</summary>
     public DateOnly? ExploitedSince { get; init; }
 
-    /// <summary>Why there is no fix; null when nothing is said.</summary>
+    /// <summary>Why there is no fix, or why it can't be installed; null when nothing is said.</summary>
     public string? Note { get; init; }
+
+    /// <summary>The version that closes it with Ubuntu Pro, which the machine lacks; null when there is none, or another fix.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? PaidFix { get; init; }
+
+    /// <summary>The earlier release that its packages are from, such as <c>Debian 12</c>; null for the machine's own.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? LeftOverFrom { get; init; }
 
     /// <summary>True when it is in the kernel that runs. Its fix comes with another package, and needs a restart.</summary>
     public bool InKernel { get; init; }
@@ -32,7 +40,7 @@ public sealed record Finding(string Cve, string Source, IReadOnlyList<string> Pa
 }
 
 /// <summary>
-/// How a machine stands with one vulnerability, from the worst to the best. An open <see cref="Finding"/> has one of the first four.
+/// How a machine stands with one vulnerability, from the worst to the best. An open <see cref="Finding"/> has one of the first five.
 /// </summary>
 [JsonConverter(typeof(JsonStringEnumConverter<FindingState>))]
 public enum FindingState
@@ -44,6 +52,10 @@ public enum FindingState
     /// <summary>A fix exists, and its package is held.</summary>
     [JsonStringEnumMemberName("held")]
     Held,
+
+    /// <summary>A fix exists only in the earlier release that its package is from. The package has to be removed or replaced.</summary>
+    [JsonStringEnumMemberName("left-over")]
+    LeftOver,
 
     /// <summary>The fix is installed, and old code runs.</summary>
     [JsonStringEnumMemberName("old-code")]
@@ -67,7 +79,7 @@ public enum FindingState
 }
 
 /// <summary>The sums of a machine's open vulnerabilities. A number counts once, by its worst state. Accepted ones count apart.</summary>
-/// <param name="Fixable">Those with a fix that is not installed, held or not.</param>
+/// <param name="Fixable">Those with a fix that is not installed, also held and left over ones.</param>
 /// <param name="OldCode">Those whose fix is installed while old code runs.</param>
 /// <param name="NoFix">Those without a fix.</param>
 /// <param name="Accepted">Those that a person has accepted.</param>

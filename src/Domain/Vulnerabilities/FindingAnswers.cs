@@ -85,6 +85,9 @@ public sealed record CveQuery(string Cve, IReadOnlyList<string>? Sources)
     /// <summary>True when Ubuntu has the number for any of its kernels. One that it leaves out is not affected then.</summary>
     public bool IsOfUbuntuKernels { get; init; }
 
+    /// <summary>Its advisories that Debian rates unimportant; null for none.</summary>
+    public IReadOnlyList<AdvisoryEntry>? Unimportant { get; init; }
+
     /// <summary>The revision of the book that all this is from. An answer from an older one would miss the newest findings.</summary>
     public long Revision { get; init; }
 }

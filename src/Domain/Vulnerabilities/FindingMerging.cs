@@ -53,7 +53,7 @@ public static class FindingMerging
         var folded = clusters.SelectMany(cluster => cluster.Unfixed).SelectMany(source => source.Cves);
         return new(
             Numbers(open.Where(finding => finding.ExploitedSince is not null)).Count(),
-            Numbers(open.Where(finding => finding.State is FindingState.Fixable or FindingState.Held)).Count(),
+            Numbers(open.Where(finding => finding.State.LacksFix())).Count(),
             Numbers(open.Where(finding => finding.State is FindingState.OldCode)).Count(),
             Numbers(open.Where(finding => finding.State is FindingState.NoFix)).Union(folded).Count(),
             Numbers(findings[false]).Count(),
@@ -119,6 +119,7 @@ public static class FindingMerging
         {
             InKernel = first.InKernel,
             IsOfProxmox = first.IsOfProxmox,
+            NeedsPro = findings.All(finding => finding.PaidFix is not null),
         };
     }
 

@@ -47,13 +47,21 @@ internal readonly record struct InstalledSourcePackage(
     /// <summary>True when its packages are Proxmox's own, and no kernel.</summary>
     public bool IsOfProxmox { get; init; }
 
+    /// <summary>True when the machine gets the fixes of Ubuntu Pro for it.</summary>
+    public bool HasSubscription { get; init; }
+
+    /// <summary>The earlier release that it is from, such as <c>Debian 12</c>; null for the machine's own.</summary>
+    public string? LeftOverFrom { get; init; }
+
     /// <summary>Finds its vulnerabilities, in a set for each state.</summary>
     public FindingSet[] Match(IEnumerable<Advisory> advisories, IComparer<string> order, IReadOnlyDictionary<string, DateOnly> exploited)
     {
         var findings = new Dictionary<string, Finding>();
         var packages = Packages.Split(' ');
-        foreach (var advisory in advisories)
+        var cure = LeftOverFrom is null ? null : $"It is from {LeftOverFrom} and gets no updates. Remove or replace it.";
+        foreach (var published in advisories)
         {
+            var advisory = WithPaidFix(published, order);
             if (StateOf(advisory, order) is not { } state)
             {
                 continue;
@@ -63,7 +71,9 @@ internal readonly record struct InstalledSourcePackage(
             var finding = new Finding(advisory.Cve, Source, packages, version, advisory.Fixed, state)
             {
                 Severity = advisory.Severity,
-                Note = advisory.Note,
+                Note = cure ?? advisory.Note,
+                PaidFix = advisory.Fixed is null && LeftOverFrom is null ? advisory.PaidFix : null,
+                LeftOverFrom = LeftOverFrom,
                 InKernel = IsKernel,
                 IsOfProxmox = IsOfProxmox,
                 ExploitedSince = exploited.TryGetValue(advisory.Cve, out var since) ? since : null,
@@ -86,6 +96,17 @@ internal readonly record struct InstalledSourcePackage(
         ((advisory.Fixed ?? advisory.PaidFix) is not { } fix || order.Compare(version, fix) < 0)
         && (advisory.Introduced is null || order.Compare(version, advisory.Introduced) >= 0);
 
+    // A fix of Ubuntu Pro is one like any other where the machine can get it, or has it.
+    private Advisory WithPaidFix(Advisory advisory, IComparer<string> order)
+    {
+        if (advisory is not { Fixed: null, PaidFix: { } paid })
+        {
+            return advisory;
+        }
+
+        return HasSubscription || order.Compare(Installed, paid) >= 0 ? advisory with { Fixed = paid, Note = null } : advisory;
+    }
+
     private FindingState? StateOf(Advisory advisory, IComparer<string> order)
     {
         var isInstalled = Has(Installed, advisory, order);
@@ -103,6 +124,11 @@ internal readonly record struct InstalledSourcePackage(
         if (order.Compare(Installed, advisory.Fixed) >= 0)
         {
             return FindingState.OldCode;
+        }
+
+        if (LeftOverFrom is not null)
+        {
+            return FindingState.LeftOver;
         }
 
         return IsHeld ? FindingState.Held : FindingState.Fixable;

@@ -29,7 +29,7 @@ public sealed record FleetFindings(
 
 /// <summary>The sums of <see cref="FleetFindings"/>. A number counts once, on however many machines it is open.</summary>
 /// <param name="Exploited">Open vulnerabilities that are known to be exploited.</param>
-/// <param name="Fixable">Holes with a fix that is not installed somewhere, held or not.</param>
+/// <param name="Fixable">Holes with a fix that is not installed somewhere, also held and left over ones.</param>
 /// <param name="OldCode">Holes whose fix waits for a restart somewhere.</param>
 /// <param name="NoFix">Holes without a fix.</param>
 /// <param name="Accepted">Holes that are accepted somewhere.</param>
@@ -55,6 +55,9 @@ public sealed record FixView(
 
     /// <summary>True for Proxmox's own packages but the kernel. They are installed with all other updates, never alone.</summary>
     public bool IsOfProxmox { get; init; }
+
+    /// <summary>True when each of its vulnerabilities has a fix in Ubuntu Pro, which the machines lack.</summary>
+    public bool NeedsPro { get; init; }
 
     /// <summary>How many vulnerabilities are left out at the end of <see cref="Holes"/>.</summary>
     public int MoreHoles { get; init; }

@@ -5,7 +5,11 @@ namespace NannyOrleans.Domain.Vulnerabilities;
 /// <param name="Earlier">Those at the start of the oldest code that still runs; null when no old code does.</param>
 /// <param name="Kernel">The package of the kernel that runs; null in a container, and when no package has that kernel.</param>
 /// <param name="Fixes">What any of its lists has named. A list names a fix only while it is pending, and if its source answers.</param>
-internal sealed record InstalledCode(PackageList Current, PackageList? Earlier, InstalledPackage? Kernel, IReadOnlyList<NamedFix> Fixes);
+internal sealed record InstalledCode(PackageList Current, PackageList? Earlier, InstalledPackage? Kernel, IReadOnlyList<NamedFix> Fixes)
+{
+    /// <summary>What earlier releases have left among its packages.</summary>
+    public required Leftovers Leftovers { get; init; }
+}
 
 /// <summary>Matches the packages of one machine, by source package and source version.</summary>
 /// <param name="code">The packages.</param>
@@ -79,7 +83,8 @@ internal sealed class ListMatching(InstalledCode code, string? release, Advisory
         var names = string.Join(' ', packages.Select(package => package.Name).Distinct());
         var use = new InstalledSourcePackage(
             judged.Source, installed, running, names, packages.Any(package => package.IsHeld), IsKernel: false);
-        return Match(use with { IsOfProxmox = judged.Origin is PackageOrigin.Proxmox }, hasFeed, named);
+        var hasSubscription = packages.Any(package => package.HasSubscription);
+        return Match(use with { IsOfProxmox = judged.Origin is PackageOrigin.Proxmox, HasSubscription = hasSubscription }, hasFeed, named);
     }
 
     private FindingSet[]? OfKernel(InstalledPackage kernel)
@@ -91,7 +96,10 @@ internal sealed class ListMatching(InstalledCode code, string? release, Advisory
         var names = Kernels.NamesToUpdate(newest, series);
         var isHeld = series.Any(package => package.IsHeld && names.Contains(package.Name));
         var use = new InstalledSourcePackage(
-            kernel.Source, VersionOf(newest, hasFeed), VersionOf(kernel, hasFeed), string.Join(' ', names), isHeld, IsKernel: true);
+            kernel.Source, VersionOf(newest, hasFeed), VersionOf(kernel, hasFeed), string.Join(' ', names), isHeld, IsKernel: true)
+        {
+            HasSubscription = series.Any(package => package.HasSubscription),
+        };
 
         // Tools that are built with the kernel can have versions of their own, as bpftool has.
         var alike = series.Where(package => package.Kernel is not null || package.Version == newest.Version);

@@ -86,13 +86,17 @@ public sealed class MachineFindings
             .Where(list => FeedCoverage.KeyOf(list.System) == FeedCoverage.KeyOf(current.System)).ToArray();
         var earlier = known.FirstOrDefault(list => list.Id == machine.EarlierList());
         var kernel = RunningKernel(machine, [.. earlier is null ? [] : (PackageList[])[earlier], .. Enumerable.Reverse(known)]);
-        var code = new InstalledCode(current, earlier, kernel, [.. known.SelectMany(list => list.Fixes).Distinct()]);
+        var code = new InstalledCode(current, earlier, kernel, [.. known.SelectMany(list => list.Fixes).Distinct()])
+        {
+            Leftovers = new(current, data),
+        };
         var cover = coverOf(current.System);
         if (new ListMatching(code, cover.Key, data).Find() is not { } sets)
         {
             return Unknown(new(DoubtKind.NotChecked, Unmatched));
         }
 
+        sets.AddRange(code.Leftovers.Match());
         if (sets.Sum(set => (long)set.Holes.Length * set.Holes[0].Packages.Count) > MostPairs)
         {
             return Unknown(new(DoubtKind.NotChecked, "Its list names far more fixes than any system has. Check its repositories."));
@@ -142,7 +146,8 @@ public sealed class MachineFindings
 
         var isCovered = Cover?.Key is not null || Code.Current.System.HasAdvisories;
         var isOfKernel = Kernels.PartsOf(Code.Current);
-        var packages = Code.Current.Packages.Where(package => IsLeftOut(package) && !isOfKernel(package));
+        var packages = Code.Current.Packages.Where(package => IsLeftOut(package) && !isOfKernel(package))
+            .Where(package => Code.Leftovers.ComparedWith(package) is null);
         if (Code.Kernel is { } kernel && IsLeftOut(kernel))
         {
             return packages.Prepend(kernel);
@@ -163,6 +168,11 @@ public sealed class MachineFindings
         if (Kernels.Unmaintained(machine, code) is { } kernel)
         {
             yield return kernel;
+        }
+
+        foreach (var service in code.Leftovers.InService())
+        {
+            yield return service;
         }
     }
 
@@ -224,7 +234,7 @@ public sealed class MachineFindings
             }
         }
 
-        var fixable = states.Values.Count(state => state is FindingState.Fixable or FindingState.Held);
+        var fixable = states.Values.Count(state => state.LacksFix());
         var oldCode = states.Values.Count(state => state is FindingState.OldCode);
         var mark = Sets.Aggregate(Doubt is null ? 1UL : 0UL, (sum, set) => unchecked(sum + set.Mark));
         return new(fixable, oldCode, states.Count - fixable - oldCode, accepted.Count, Uncovered.Count, exploited)

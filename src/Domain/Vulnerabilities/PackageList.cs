@@ -45,13 +45,25 @@ public sealed record InstalledPackage(string Name, string Version, string Source
 
     /// <summary>True when a person holds it on the machine itself, such as with <c>apt-mark hold</c>.</summary>
     public bool IsHeld { get; init; }
+
+    /// <summary>True when the machine gets the fixes of Ubuntu Pro for it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool HasSubscription { get; init; }
+
+    /// <summary>True for a build of the distribution that is not of the machine's release, and that no repository has.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsLeftOver { get; init; }
+
+    /// <summary>Of a leftover: true when a service runs its program, or a service with a current program its library.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsInService { get; init; }
 }
 
 /// <summary>Whose a package is.</summary>
 [JsonConverter(typeof(JsonStringEnumConverter<PackageOrigin>))]
 public enum PackageOrigin
 {
-    /// <summary>Another repository's, a backport, installed from a file, or not known.</summary>
+    /// <summary>Another repository's, a backport, a leftover, installed from a file, or not known.</summary>
     [JsonStringEnumMemberName("other")]
     Other,
 

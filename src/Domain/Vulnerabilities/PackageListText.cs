@@ -19,8 +19,9 @@ namespace NannyOrleans.Domain.Vulnerabilities;
 /// end         COUNT
 /// </code>
 /// MANAGER is <c>apt</c>, <c>dnf</c>, <c>zypper</c>, <c>apk</c> or <c>pacman</c>. ADVISORIES is 1 or 0. Blanks part CVES. FLAGS is
-/// <c>d</c> (the distribution's), <c>p</c> (Proxmox's) or <c>o</c> (other), with <c>h</c> after it for a held package. An empty SOURCE
-/// is NAME, an empty SOURCE_VERSION is VERSION. COUNT is the number of lines between the first and the last.
+/// <c>d</c> (the distribution's), <c>p</c> (Proxmox's) or <c>o</c> (other). After it come, in this order, <c>h</c> (held), <c>s</c> (with
+/// a subscription), <c>l</c> (left over) and <c>r</c> (runs in a service). An empty SOURCE is NAME, an empty SOURCE_VERSION is
+/// VERSION. COUNT is the number of lines between the first and the last.
 /// </remarks>
 public static class PackageListText
 {
@@ -50,6 +51,8 @@ public static class PackageListText
 
     private static readonly SearchValues<char> Allowed =
         SearchValues.Create([.. Enumerable.Range(' ', '~' - ' ' + 1).Select(code => (char)code), '\t', '\n']);
+
+    private static readonly SearchValues<char> Marks = SearchValues.Create("hslr");
 
     /// <summary>The id of a text: its SHA-256 in lower case.</summary>
     public static string IdOf(string text) => ReportedList.IdOf(text);
@@ -145,7 +148,9 @@ public static class PackageListText
             PackageOrigin.Proxmox => "p",
             _ => "o",
         };
-        var flags = package.IsHeld ? origin + "h" : origin;
+        var flags = string.Concat(
+            origin, package.IsHeld ? "h" : null, package.HasSubscription ? "s" : null, package.IsLeftOver ? "l" : null,
+            package.IsInService ? "r" : null);
         var source = package.Source == package.Name ? null : package.Source;
         var sourceVersion = package.SourceVersion == package.Version ? null : package.SourceVersion;
         return Line("p", package.Name, package.Version, flags, package.Repository, source, sourceVersion, package.Kernel);
@@ -196,12 +201,12 @@ public static class PackageListText
         var kernel = OrNull(Take(ref line, '\t'));
         PackageOrigin? origin = flags switch
         {
-            "d" or "dh" => PackageOrigin.Distribution,
-            "p" or "ph" => PackageOrigin.Proxmox,
-            "o" or "oh" => PackageOrigin.Other,
+            ['d', ..] => PackageOrigin.Distribution,
+            ['p', ..] => PackageOrigin.Proxmox,
+            ['o', ..] => PackageOrigin.Other,
             _ => null,
         };
-        if (name is null || version is null || origin is null || !line.IsEmpty)
+        if (name is null || version is null || origin is null || flags[1..].ContainsAnyExcept(Marks) || !line.IsEmpty)
         {
             return false;
         }
@@ -210,7 +215,10 @@ public static class PackageListText
         {
             Repository = repository,
             Kernel = kernel,
-            IsHeld = flags.Length == 2,
+            IsHeld = flags.Contains('h'),
+            HasSubscription = flags.Contains('s'),
+            IsLeftOver = flags.Contains('l'),
+            IsInService = flags.Contains('r'),
         });
         return true;
     }

@@ -28,7 +28,11 @@ internal sealed partial class AdvisoriesGrain(
         var found = new List<CveText>();
         foreach (var feed in stored.State.Feeds)
         {
-            found.AddRange((await store.Describe([feed.Generation], cve)).Select(text => text with { Releases = feed.Releases }));
+            foreach (var text in await store.Describe([feed.Generation], cve))
+            {
+                var unimportant = feed.Name is FeedName.Debian ? await Unimportant(feed, text) : null;
+                found.Add(text with { Releases = feed.Releases, Unimportant = unimportant });
+            }
         }
 
         return found.ToArray();
@@ -164,6 +168,21 @@ internal sealed partial class AdvisoriesGrain(
         {
             await Store(book);
         }
+    }
+
+    private async Task<List<AdvisoryEntry>> Unimportant(Feed feed, CveText text)
+    {
+        var entries = new List<AdvisoryEntry>();
+        foreach (var release in feed.Releases)
+        {
+            foreach (var (source, advisories) in await store.Read(feed.Generation, UnimportantAdvisories.KeyOf(release), text.Sources))
+            {
+                var named = advisories.Where(advisory => advisory.Cve == text.Cve);
+                entries.AddRange(named.Select(advisory => new AdvisoryEntry(release, source, advisory)));
+            }
+        }
+
+        return entries;
     }
 
     private async Task<Refusal?> DownloadAll(AdvisoryBook book)

@@ -63,10 +63,12 @@ public sealed class AdvisoryCache(IAdvisoryStore store, IPackageLists texts)
     /// <summary>Adds to the data the advisories that some lists need.</summary>
     public async Task Complete(AdvisoryData data, AdvisoryBook book, IEnumerable<PackageList> needing)
     {
-        foreach (var alike in needing.GroupBy(list => FeedCoverage.KeyOf(list.System)))
+        var uses = needing.SelectMany(AdvisoryData.ReleasesOf, (list, release) => (List: list, Release: release));
+        foreach (var alike in uses.GroupBy(use => use.Release, use => use.List))
         {
-            var feeds = book.Feeds.Where(feed => feed.Releases.Contains(alike.Key)).ToArray();
-            if (alike.Key is not { } release || feeds is [])
+            var release = alike.Key;
+            var feeds = book.Feeds.Where(feed => feed.Releases.Contains(release)).ToArray();
+            if (feeds is [])
             {
                 continue;
             }

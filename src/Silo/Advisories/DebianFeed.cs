@@ -56,7 +56,7 @@ internal sealed class DebianFeed(FeedCollector collector)
         var isFixed = said.Status is "resolved" && FeedText.IsVersion(said.FixedVersion);
         var isUnderstood = isFixed || said.Status is "open" or "undetermined";
         collector.AddRelease(release);
-        if (said.Urgency is "unimportant" || (isFixed && said.FixedVersion is NeverAffected))
+        if (isFixed && said.FixedVersion is NeverAffected)
         {
             return isUnderstood;
         }
@@ -66,7 +66,7 @@ internal sealed class DebianFeed(FeedCollector collector)
         var advisory = isFixed
             ? new Advisory(id, said.FixedVersion, severity)
             : new Advisory(id, Fixed: null, severity) { Note = FeedText.Line(WhyNoFix(said), FeedText.LongestNote) };
-        collector.Add(release, source, advisory);
+        collector.Add(severity is UnimportantAdvisories.Severity ? UnimportantAdvisories.KeyOf(release) : release, source, advisory);
         return isUnderstood;
     }
 

@@ -34,6 +34,23 @@ public sealed class CtlCveTests
         Assert.Equal(code, CveCommand.ExitCode([one, other]));
 
     [Fact]
+    public void No_installation_is_offered_for_a_leftover_or_without_Ubuntu_Pro_and_a_missing_list_of_CISA_is_named()
+    {
+        MachineName[] web = [new("a-lxc-1", "web", Cluster: default, IsHost: false)];
+        var leftover = new Finding("CVE-2099-1000", "php8.2", ["php8.2-fpm"], "1", "2", FindingState.LeftOver) { Note = "Remove it." };
+        var paid = leftover with { Fixed = null, PaidFix = "2~esm1", State = FindingState.NoFix };
+        CveAnswer[] answers = [new(leftover.State, [leftover], null, web), new(paid.State, [paid], null, web)];
+        var report = new CveReport(leftover.Cve, CveVerdict.Affected, null, answers, NotAffected: 0) { IsExploitedUnknown = true };
+
+        string[] lines = [.. Ctl.Vulnerabilities.CveText.Lines(report, new([]))];
+
+        Assert.Contains("Left over from an earlier release: web", lines);
+        Assert.Contains("A fix needs Ubuntu Pro: web", lines);
+        Assert.Contains("It is not known whether it is exploited. CISA's list is missing or too old.", lines);
+        Assert.DoesNotContain(lines, line => line.Contains("nannyctl install", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public void A_command_names_a_machine_by_its_id_unless_its_name_is_plain_and_its_alone()
     {
         MachineName[] machines =

@@ -172,6 +172,7 @@ public sealed class FindingRecordTests
     [Theory]
     [InlineData(FindingState.Fixable, "*", "Release the hold and install version 3.0.9-1")]
     [InlineData(FindingState.OldCode, "*", "The fix is installed. Restart the services")]
+    [InlineData(FindingState.LeftOver, "*", "It is from an earlier release and gets no updates. Remove or replace it")]
     [InlineData(FindingState.NoFix, "mc", null)]
     public void A_finding_says_what_closes_it(FindingState state, string held, string? cure)
     {

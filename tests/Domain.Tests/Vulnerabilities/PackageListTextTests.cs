@@ -33,6 +33,21 @@ public sealed class PackageListTextTests
         Assert.Equal(Whole, PackageListText.Write(list.System, list.Packages.Reverse(), list.Fixes.Reverse()));
     }
 
+    [Theory]
+    [InlineData("ds", false, true, false, false)]
+    [InlineData("ol", false, false, true, false)]
+    [InlineData("ohlr", true, false, true, true)]
+    public void Each_flag_has_its_letter(string flags, bool isHeld, bool hasSubscription, bool isLeftOver, bool isInService)
+    {
+        var text = $"{Head}p\ttool\t1\t{flags}\nend\t1\n";
+        var list = PackageListText.Read(text)!;
+
+        var tool = Assert.Single(list.Packages);
+        Assert.Equal(
+            (isHeld, hasSubscription, isLeftOver, isInService), (tool.IsHeld, tool.HasSubscription, tool.IsLeftOver, tool.IsInService));
+        Assert.Equal(text, PackageListText.Write(list.System, list.Packages, []));
+    }
+
     [Fact]
     public void Entries_of_changelogs_and_offers_of_kernels_are_read_and_written_again()
     {
@@ -64,6 +79,7 @@ public sealed class PackageListTextTests
     [InlineData("\t0\t", "\tyes\t")]
     [InlineData("\tdebian\t", "\t\t")]
     [InlineData("p\ttool\t1\to", "p\ttool\t1\tx")]
+    [InlineData("p\ttool\t1\to", "p\ttool\t1\tox")]
     [InlineData("p\ttool\t1\to", "p\t\t1\to")]
     [InlineData("p\ttool\t1\to", "p\ttool\t\to")]
     [InlineData("p\ttool\t1\to", "q\ttool\t1\to")]

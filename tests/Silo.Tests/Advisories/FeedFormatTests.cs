@@ -36,7 +36,7 @@ public sealed class FeedFormatTests
 
     [Theory]
     [InlineData("""{"status":"resolved","fixed_version":"0","urgency":"high"}""")]
-    [InlineData("""{"status":"open","urgency":"unimportant"}""")]
+    [InlineData("""{"status":"resolved","fixed_version":"0","urgency":"unimportant"}""")]
     public async Task What_never_matters_in_Debian_leaves_its_number_and_its_release(string said)
     {
         var feed = await ReadFeed.Of(Debian(said));
@@ -46,6 +46,16 @@ public sealed class FeedFormatTests
         Assert.Equal(["debian/bookworm", "debian/trixie"], feed.Read.Releases);
         Assert.Equal((FeedName.Debian, 1, 0), (feed.Read.Name, feed.Read.Entries, feed.Read.Skipped));
         Assert.Null(feed.Read.DataAt);
+    }
+
+    [Fact]
+    public async Task What_Debian_rates_unimportant_is_kept_under_a_release_that_no_machine_has()
+    {
+        var feed = await ReadFeed.Of(Debian("""{"status":"open","urgency":"unimportant"}"""));
+
+        var expected = new AdvisoryEntry("debian/bookworm/unimportant", "kettle", new Advisory(Cve, null, "unimportant"));
+        Assert.Equal(expected, Assert.Single(feed.Entries, entry => entry.Source is "kettle"));
+        Assert.Equal(["debian/bookworm", "debian/trixie"], feed.Read.Releases);
     }
 
     [Fact]

@@ -30,11 +30,11 @@ public sealed record FixLine(FixView Fix)
     };
 
     /// <summary>What tells it from the other rows of its list.</summary>
-    public string Key => $"{Fix.Release} {Fix.Source} {Fix.Fixed} {Fix.State} {Installed} {Accepted?.Id}";
+    public string Key => $"{Fix.Release} {Fix.Source} {Fix.Fixed} {Fix.State} {Fix.NeedsPro} {Installed} {Accepted?.Id}";
 
     /// <summary>The rows of some vulnerabilities that some machines have alike, in the order of the vulnerabilities.</summary>
     public static IReadOnlyList<FixLine> Of(IEnumerable<Finding> findings, IReadOnlyList<MachineName> machines) =>
-        [.. findings.GroupBy(finding => (finding.Source, finding.State, finding.Accepted?.Id))
+        [.. findings.GroupBy(finding => (finding.Source, finding.State, finding.Accepted?.Id, finding.PaidFix is null))
             .Select(alike => OfAlike([.. alike], machines))];
 
     /// <summary>One row for rows of the same fix that differ in their machines.</summary>
@@ -77,7 +77,8 @@ public sealed record FixLine(FixView Fix)
         VulnerabilityName[] names =
             [.. findings.Select(finding => new VulnerabilityName(finding.Cve, finding.Severity, finding.ExploitedSince))];
         var fix = new FixView(string.Empty, first.Source, fixedIn, first.State, packages, names, machines);
-        return new(fix with { InKernel = first.InKernel, IsOfProxmox = first.IsOfProxmox })
+        var needsPro = findings.All(finding => finding.PaidFix is not null);
+        return new(fix with { InKernel = first.InKernel, IsOfProxmox = first.IsOfProxmox, NeedsPro = needsPro })
         {
             Installed = first.Installed,
             Note = findings.All(finding => finding.Note == first.Note) ? first.Note : null,
