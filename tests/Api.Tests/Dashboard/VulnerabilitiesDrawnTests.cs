@@ -77,6 +77,24 @@ public sealed class VulnerabilitiesDrawnTests
         Assert.Null(line.RollingUpdatePage(Rights.None));
     }
 
+    [Fact]
+    public async Task One_update_is_offered_for_all_fixes_of_a_guest_that_the_person_may_update()
+    {
+        MachineName[] machines =
+            [Shop, new("01JBBBBBBBBBBBBBBBBBBBBBBB", "pve1", Home, IsHost: true), Shop with { Name = "other", Cluster = Office }];
+        var fixes = Enumerable.Range(0, 52).Select(number => Openssl with { Source = $"lib{number}", Machines = machines });
+        var leftover = Openssl with { State = FindingState.LeftOver };
+        FixLine[] lines = [.. fixes.Append(leftover).Select(fix => new FixLine(fix))];
+        Assert.True(Grant.TryParse($"operator@{Home}", out var grant));
+        await using var pages = DrawnPages.With(ClientWith(Clean));
+
+        var page = await pages.Draw<AllFixes>(new Dictionary<string, object?> { ["Lines"] = lines, ["Rights"] = new Rights([grant]) });
+
+        Assert.Contains("One update installs 52 fixes", page, StringComparison.Ordinal);
+        Assert.Contains("Install all fixes: shop", page, StringComparison.Ordinal);
+        Assert.Equal(1, page.AsSpan().Count("Install all fixes:"));
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
