@@ -2,11 +2,12 @@
 # Applications that a helper script or an administrator's command updates. A check runs no helper script and writes nothing.
 #
 #   NANNY_APPLICATIONS=COUNT     missing where the agent is too old for applications
-#   NANNY_APPLICATION_1 ...      NAME,ADDRESS,VERSION-COMMAND,UPDATE-COMMAND,PART=NEWEST/...,WHY-NO-NEWEST. Commands and reason are base64
+#   NANNY_APPLICATION_1 ...      NAME,ADDRESS,VERSION-COMMAND,UPDATE-COMMAND,PART=NEWEST/...,WHY-NO-NEWEST[,FACTS]. Commands, reason and
+#                                facts are base64. helper-states.sh describes the facts
 #   NANNY_APPLICATION_COMMANDS   what may run: "update" (all), "version", or "refused" when only the agent's configuration says no
 #
 # The lists of one application. Tabs part their fields.
-#   versions   file (or "command"), version, the text as it stands in the file
+#   versions   file (or "command", or another place), version, the text as it stands in the file
 #   parts      name, installed, newest, file: the first one is the application itself
 
 # NAME.unfinished has the versions from before an update until that is known to have ended well. A version file is written before the
@@ -30,7 +31,7 @@ main() {
     [ "$allowed" = update ] || fail commands-not-allowed \
         'Update commands may not run here. They need allow_commands, update_commands: true for the agent, and a snapshot or backup.'
     refuse_other_address
-    failure=
+    failure='' tried=''
     each_application install_application
     [ -z "$stopping" ] || finish 143 stopped "${message:-Told to stop before all applications were updated.}"
     [ -z "$failure" ] || finish 100 "$failure" "$message"
@@ -60,7 +61,7 @@ read_orders() {
 decoded() { [ -z "$1" ] || printf %s "$1" | base64 -d; }
 
 # each_application FUNCTION: calls it for the helper script, unless a command of that name replaces it, and for each command. It finds
-# name, item, address (of a helper script), is_ordered, version_command, update_command, newest_parts and why_no_newest.
+# name, item, address (of a helper script), is_ordered, version_command, update_command, newest_parts, why_no_newest and facts.
 each_application() {
     if [ -n "$helper_name" ] && ! cut -d , -f 1,2 "$work/orders" | grep -qixF -e "$helper_name,"; then
         take_order "$(prefix="$helper_name,$helper_address," awk 'index($0, ENVIRON["prefix"]) == 1 { print; exit }' "$work/orders")"
@@ -76,7 +77,8 @@ each_application() {
 
 take_order() {
     is_ordered=${1:+1}
-    IFS=, read -r name address version_command update_command newest_parts why_no_newest <<END
+    # shellcheck disable=SC2034 # facts is for helper-states.sh
+    IFS=, read -r name address version_command update_command newest_parts why_no_newest facts <<END
 $1
 END
     item=application:$name
@@ -94,7 +96,7 @@ look() {
     unfinished=$kept_directory/$name.unfinished
     : >"$work/versions"
     : >"$work/parts"
-    if [ -n "$address" ]; then read_version_files; else ask_for_version; fi
+    if [ -n "$address" ]; then read_helper_versions; else ask_for_version; fi
     [ -z "$reason" ] || return 0
 
     LC_ALL=C awk -F '\t' "$version_functions$part_judge" "$work/parts" >"$work/judged"
@@ -104,7 +106,11 @@ look() {
     case $verdict in
         newer) state=newer reason=${part:+These are the versions of its part $part.} ;;
         same) state=current reason=${missing:+Its part $missing has no version file, and counts as not installed.} ;;
-        higher) state=current reason="Version $installed is higher than its newest release, $newest. That is no update." ;;
+        higher)
+            left_alone=would-downgrade
+            reason="Version $installed${part:+ of its part $part} is higher than $newest, which an update would install. That may be a \
+release of an older line, so a newer version may exist. If you have just updated it, wait a day. Otherwise look at its releases."
+            ;;
         mixed)
             state=newer left_alone=would-downgrade
             reason="Its part $part has a newer version, but the update would take another part back to a lower one. Update it by hand."
@@ -117,7 +123,7 @@ look() {
         state=unknown
         reason="Its last update changed the version and did not end well. Update it again. If it works as it is, delete $unfinished."
     fi
-    [ -z "$address" ] || leave_some_helpers_alone
+    [ -z "$address" ] || judge_helper
 }
 
 reason_for_no_newest() {
@@ -127,25 +133,6 @@ reason_for_no_newest() {
         printf 'The agent is too old for that. Upgrade it.'
     else
         printf 'This check has found its helper script. The next check looks for the newest version, if asking forges is on.'
-    fi
-}
-
-leave_some_helpers_alone() {
-    if [ -n "$helper_others" ]; then
-        state=unknown left_alone=several-scripts
-        reason="$helper_file names a second script, $helper_others, so it is not known which one runs. Keep one of them."
-        return
-    fi
-    case $name in
-        almalinux | alpine | archlinux | centos | centosstream | debian | devuan | fedora | gentoo | openeuler | opensuse) ;;
-        rockylinux | ubuntu) ;;
-        *) return ;;
-    esac
-    state=managed left_alone=packages-only installed='' newest=''
-    reason="Its helper script only updates the system's packages. Install them as packages, where holds count."
-    if [ -s "$work/versions" ]; then
-        state=unknown
-        reason="Its helper script only updates the system's packages, but the guest has version files. Set an update command for those."
     fi
 }
 
@@ -196,6 +183,7 @@ version_functions='
 part_judge='
     NR == 1 { installed = $2; newest = $3 }
     NR > 1 && $2 == "" { missing = $1 }
+    $2 != "" && $3 == "" { lacks_newest = 1 }
     $2 != "" && $3 != "" {
         result = compare($2, $3)
         if (result == "unlike" && $4 != "") result = "newer" # a helper script installs any release that has another name
@@ -206,59 +194,12 @@ part_judge='
         if (installed == "") print "no-version,," newest
         else if (("newer" in first) && ("higher" in first)) print "mixed," newer
         else if ("newer" in first) print "newer," first["newer"]
-        else if (newest == "") print "no-newest," installed
-        else if ("unlike" in first) print "unlike," first["unlike"]
         else if ("higher" in first) print "higher," first["higher"]
+        else if (lacks_newest) print "no-newest," installed
+        else if ("unlike" in first) print "unlike," first["unlike"]
         else print "same," installed "," newest ",," missing
     }
 '
-
-# The helper script's version files: /root/.PART, or /opt/PART_version.txt in older guests. Other small files in /root may have passwords,
-# so one that nobody has named counts only by the application's name, or when its text is plainly a version.
-read_version_files() {
-    {
-        find /root/ -maxdepth 1 -type f -name '.*' -size -2
-        find /opt/ -maxdepth 1 -type f -name '*_version.txt' -size -2
-    } 2>/dev/null | head -n 500 | LC_ALL=C sort -r >"$work/files"
-    # shellcheck disable=SC2016 # awk's own text
-    name=$name newest_parts=$newest_parts parts=$work/parts LC_ALL=C awk -v OFS='\t' "$version_functions"'
-        function plain(text) { text = tolower(text); sub(/^alpine-/, "", text); gsub(/[^a-z0-9]/, "", text); return text }
-        BEGIN {
-            own = plain(ENVIRON["name"]); count = split(ENVIRON["newest_parts"], entry, "/")
-            for (i = 1; i <= count; i++) { split(entry[i], pair, "="); part[i] = pair[1]; newest[i] = pair[2]; is_named[pair[1]] = 1 }
-        }
-        { sub(/\/\//, "/") }
-        !/^\/root\/[.][A-Za-z0-9][A-Za-z0-9._-]*$/ && !/^\/opt\/[A-Za-z0-9][A-Za-z0-9._ -]*_version[.]txt$/ { next }
-        {
-            file = $0; stem = file; sub(/^\/root\/[.]|^\/opt\//, "", stem); is_old = sub(/_version[.]txt$/, "", stem)
-            text = more = ""; getline text <file; getline more <file; close(file)
-            sub(/[ \t\r]+$/, "", text); sub(/^[ \t]+/, "", text); version = more == "" ? version_of(text) : ""
-            if (version == "") next
-            if (!is_old && !(stem in is_named)) {
-                if (tolower(stem) ~ /pass|secret|token|key|cred|history|-version$|nvmrc/ && plain(stem) != own) next
-                if (version !~ (plain(stem) == own ? "[0-9][.][0-9]|^[0-9][0-9-]*$" : "^[0-9]+[.][0-9]+")) next
-            }
-            print file, version, text
-            of_file[file] = version
-            if (is_old) { old_files++; old = file }
-            if (is_old && !(plain(stem) in old_of)) old_of[plain(stem)] = file
-            if (plain(stem) == own && exact == "") exact = file
-            if (index(plain(stem), own) == 1 || index(own, plain(stem)) == 1) { similar_files++; similar = file }
-            if (stem !~ /^(intel-|libigdgmm|imagemagick$|meilisearch$)/) { any_files++; any = file } # these come with many applications
-        }
-        END {
-            if (part[1] != "") main = "/root/." part[1]
-            else if (exact != "") main = exact
-            else if (similar_files == 1) main = similar
-            else if (any_files == 1) main = any
-            else main = "/root/." tolower(ENVIRON["name"])
-            installed = of_file[main]
-            if (installed == "" && (plain(part[1]) in old_of)) installed = of_file[old_of[plain(part[1])]]
-            if (installed == "" && old_files == 1) installed = of_file[old]
-            print (part[1] != "" ? part[1] : ENVIRON["name"]), installed, newest[1], main >ENVIRON["parts"]
-            for (i = 2; i <= count; i++) print part[i], of_file["/root/." part[i]], newest[i], "/root/." part[i] >ENVIRON["parts"]
-        }' "$work/files" >"$work/versions"
-}
 
 # Sets reason where the version command gives no version.
 ask_for_version() {
@@ -419,7 +360,7 @@ install_application() {
     cp "$work/versions" "$work/versions-before"
     cp "$work/parts" "$work/parts-before"
     if is_unfinished; then was_unfinished=1; else remember_versions; fi
-    # One without a known newest version is in no plan yet. A failure must name it, so that a rollback holds it.
+    # One without a known newest version is in no plan yet. A failure must name it.
     cut -f 1 "$work/plan" | grep -qxF -e "$item" || printf '%s\t%s\t\t0\t%s\n' "$item" "$installed" "$address" >>"$work/plan"
 
     run_update
@@ -432,7 +373,15 @@ install_application() {
         look_after
         if [ "$exit_code" -eq 0 ]; then judge_exit_0; else judge_failure; fi
     fi
+    note_tried
     list_application_after
+}
+
+# A rollback holds what was tried. A version that could not even be downloaded is not at fault.
+note_tried() {
+    if [ -z "$is_download_failed" ] || [ -n "$is_changed" ]; then tried="$tried${tried:+,}\"$item\""; fi
+    # shellcheck disable=SC2034 # for finish
+    members=",\"tried\":[$tried]"
 }
 
 # True for an application that this run updates: one of the plan, or one whose state is unknown.
@@ -474,6 +423,9 @@ take_versions_back() {
         case $file in /root/.*/* | /opt/*/*) continue ;; /root/.?* | /opt/*_version.txt) ;; *) continue ;; esac
         [ -L "$file" ] || printf '%s\n' "$text" >"$file" || return 0
     done <"$unfinished"
+    # The version of a package of Python or Node.js can't be taken back, so the mark stays.
+    awk -F '\t' '$1 ~ /:/' "$work/versions" >"$work/of-packages"
+    awk 'FILENAME == ARGV[1] { known[$0] = 1; next } !($0 in known) { exit 1 }' "$unfinished" "$work/of-packages" || return 0
     rm -f "$unfinished"
     printf 'nanny-patch: the version files of %s are as before its unfinished update\n' "$name" >&2
 }
@@ -503,9 +455,9 @@ run_update() {
     run_foreign openly $own_scope "$@"
 }
 
-# Sets obstacle: cause and cure, where the output shows why nothing or not all was done. Sets wants_person for a question.
+# Sets obstacle: cause and cure, where the output shows why nothing or not all was done. Sets wants_person and is_download_failed.
 find_obstacle() {
-    obstacle='' wants_person=''
+    obstacle='' wants_person='' is_download_failed=''
     if tail -n 12 "$work/log" | LC_ALL=C grep -aqiE \
         'executing command read |/dev/tty|[[(]y(es)?/no?[])]|press (any key|enter)|not a (tty|terminal)|EOFError|terminal is required'; then
         wants_person=1
@@ -514,13 +466,23 @@ find_obstacle() {
     fi
     [ -n "$address" ] || return 0
     if ! LC_ALL=C grep -aqvE '^(curl|wget): |(curl|wget): (command )?not found|^Update helper unavailable' "$work/log"; then
+        is_download_failed=1
         obstacle="The helper script could not be downloaded. Check that the guest has curl or wget, and reaches $address."
     elif output_has 'does not match the recommended'; then
         obstacle="The helper script wants another release of the guest's system. Upgrade the guest to that release first."
     elif output_has 'script is (currently disabled|no longer available)' && ! output_has 'bypassing disable'; then
         obstacle='Its maintainers have disabled or withdrawn the helper script. Wait for them, or set an update command for it.'
-    elif output_has 'API (rate limit|(connection|authentication) failed)|cannot resolve .*(git|codeberg)|unable to fetch releases'; then
+    elif output_has 'User exited script'; then
+        obstacle="The helper script has no silent mode, and nobody can answer here. Name one that has in $helper_file."
+    elif output_has 'API rate limit'; then
+        is_download_failed=1
+        obstacle="The helper script got no answer from the forge: its limit of requests for this address is used up. Try again in an hour."
+    elif output_has 'API (connection|authentication) failed|cannot resolve .*(git|codeberg)|(unable|failed) to fetch release'; then
+        is_download_failed=1
         obstacle="The helper script got no answer from the forge. Check the guest's DNS and network, or try again in an hour."
+    elif output_has 'download failed|DNS resolution failed'; then
+        is_download_failed=1
+        obstacle="A download of the helper script has failed. Check the guest's DNS and network, and try again."
     elif output_has 'no stable releases|not found upstream'; then
         obstacle='The helper script found no release that it can install. Wait for its maintainers.'
     elif output_has 'no .*installation (was )?found|is not installed[.] nothing'; then
@@ -586,9 +548,10 @@ has_gone_down() {
 }
 
 note_success() {
-    note_done
     rm -f "$unfinished"
-    if [ -z "$is_changed" ]; then
+    if ! note_done; then
+        # It is neither updated nor failed.
+        item=$item awk -F '\t' '$1 != ENVIRON["item"]' "$work/plan" >"$work/rest" && mv "$work/rest" "$work/plan"
         same="$name is at $installed before and after its update."
         [ -n "$installed" ] || same="The version of $name is not known before or after its update."
         warn "$same Exit code 0 does not prove that it is current. $output"
@@ -600,14 +563,15 @@ note_success() {
     fi
 }
 
-# The versions before and after are the result, also where they are the same: a rollback holds what is listed here.
+# Lists the application as updated. False when its version is not known to have changed.
 note_done() {
     # Where a later part was the newer one, its versions are those that the check has listed.
     after=$(installed=$installed_before newest=$newest_before awk -F '\t' '
         FILENAME == ARGV[1] { if (part == "" && $2 "" == ENVIRON["installed"] && $3 "" == ENVIRON["newest"]) part = $1; next }
-        FNR == 1 || $1 == part { version = $2 }
+        FNR == 1 || $1 == part { version = $4 == "packages" ? "" : $2 }
         END { print version }' "$work/parts-before" "$work/parts")
-    printf '%s\t%s\t%s\t0\t%s\n' "$item" "$installed_before" "${after:-unknown}" "$address" >>"$work/done"
+    [ -n "$is_changed" ] && [ -n "$after" ] && [ "$after" != "$installed_before" ] || return 1
+    printf '%s\t%s\t%s\t0\t%s\n' "$item" "$installed_before" "$after" "$address" >>"$work/done"
 }
 
 note_not_updated() {

@@ -18,11 +18,11 @@ public sealed partial class SourceNameTests
 
     private static readonly string[] Allowed =
     [
-        // The name of a failed probe on the wire, spelled like the source. The agent compares no source's name.
-        "Agent/Protections/UpdateVerdict.cs: \"application\"",
-
         // The facet's word for an item that is no image, of whichever source.
         "Domain/Verdicts/ApplicationVerdict.cs: \"application\"",
+
+        // The name of a failed probe on the wire, spelled like the source. The agent compares no source's name.
+        "Protocol/Protections/Probe.cs: \"application\"",
     ];
 
     [Fact]

@@ -19,14 +19,17 @@ public sealed class ForgeTests
     [InlineData("RELEASE=\"v2.1\"\ncheck_for_gh_release \"shop\" \"acme/shop\" \"${RELEASE}\" \"tested; don't\"", "shop 2.1")]
     [InlineData("R=\"${R:-3.0}\"\ncheck_for_gh_release shop acme/shop \"$R\"", "shop 3.0")]
     [InlineData("R=$(curl x)\ncheck_for_gh_release shop acme/shop \"$R\"", "shop")]
-    [InlineData("""check_for_gh_tag "shop" "acme/shop" """, "shop")]
+    [InlineData("""check_for_gh_tag "shop" "acme/shop" """, "shop https://github.com/acme/shop  (tags)")]
+    [InlineData("""check_for_gh_tag "shop" "acme/shop" "v" """, "shop https://github.com/acme/shop v (tags)")]
+    [InlineData("""check_for_gh_release "shop" "acme/shop" "version/2031.5.6" """, "shop 2031.5.6")]
     [InlineData("""check_for_gh_release "shop" "acme/../../user" """, "shop")]
     [InlineData("""check_for_gh_release "../etc/shadow" "acme/shop" """, "")]
     [InlineData("""  #if check_for_gh_release "shop" "acme/shop"; then""", "")]
     [InlineData("check_for_gh_release tool a/b v1\ncheck_for_gh_release s-hop a/c v2", "s-hop 2, tool 1")]
     public void A_script_names_its_releases(string text, string parts)
     {
-        var found = ScriptCalls.Read(text, "shop").Select(part => $"{part.File} {part.Releases?.Key()}{part.Pinned}".TrimEnd());
+        var found = new HelperScript(text, "shop").Read(installation: null).Parts
+            .Select(part => $"{part.File} {part.Releases?.Key()}{part.Pinned}".TrimEnd());
         Assert.Equal(parts, string.Join(", ", found));
     }
 
@@ -34,6 +37,8 @@ public sealed class ForgeTests
     [InlineData("""{"tag_name":"v1.2.3"}""", null, "1.2.3")]
     [InlineData("""[{"tag_name":"3","prerelease":true},{"tag_name":"2","upcoming_release":true},{"tag_name":"1"}]""", null, "1")]
     [InlineData("""[{"tag_name":"app-v3"},{"tag_name":"web-v2.5"}]""", "web-v2", "web-v2.5")]
+    [InlineData("""{"tag_name":"shop@2.4"}""", null, "2.4")]
+    [InlineData("""{"tag_name":"2/"}""", null, null)]
     [InlineData("""{"tag_name":"latest"}""", null, null)]
     [InlineData("""{"tag_name":"1; reboot"}""", null, null)]
     [InlineData("""{"tag_name":""}""", null, null)]
@@ -43,6 +48,58 @@ public sealed class ForgeTests
     [InlineData("<html>", null, null)]
     public void Only_a_published_version_is_an_answer(string answer, string? prefix, string? version) =>
         Assert.Equal(version, ReleaseLists.Newest(answer, new(Shop, prefix)).Value);
+
+    [Theory]
+    [InlineData(Shop, null, """[{"name":"v1.2"},{"name":"v9"}]""", "1.2")]
+    [InlineData(Shop, "v", """[{"ref":"refs/tags/v1.10"},{"ref":"refs/tags/v1.9"}]""", "1.10")]
+    [InlineData(Shop, "v", "[]", null)]
+    [InlineData(Shop, null, "[{}]", null)]
+    [InlineData(ForgeQuestion.Npm + "shop", null, """{"version":"3.1.0"}""", "3.1.0")]
+    [InlineData(ForgeQuestion.PyPi + "shop", null, """{"info":{"version":"0.6"}}""", "0.6")]
+    [InlineData(ForgeQuestion.PyPi + "shop", null, """{"version":"0.6"}""", null)]
+    public void Tags_and_packages_have_a_newest_version_too(string repository, string? prefix, string answer, string? version) =>
+        Assert.Equal(version, ReleaseLists.Newest(answer, new(repository, prefix) { IsOfTags = repository is Shop }).Value);
+
+    [Fact]
+    public void A_forge_whose_limit_is_used_up_gets_no_question_until_its_reset()
+    {
+        const string Other = "https://github.com/acme/other";
+        var book = new ForgeBook().Ask(Shop, Noon)!.Take(Shop, new(Problem: "403") { RetryAt = Noon.AddMinutes(10) }, Noon);
+
+        Assert.Null(book.Ask(Other, Noon.AddMinutes(9)));
+        Assert.Null(book.Ask(Shop, Noon.AddMinutes(9)));
+        Assert.NotNull(book.Ask("https://codeberg.org/acme/shop", Noon));
+        Assert.NotNull(book.Ask(Other, Noon.AddMinutes(10)));
+        Assert.Null(book.Ask(Shop, Noon.AddMinutes(10))!.Ask(Shop, Noon.AddMinutes(20)));
+
+        var forEver = book.Take(Shop, new(Problem: "403") { RetryAt = Noon.AddYears(9) }, Noon);
+        Assert.NotNull(forEver.Ask(Other, Noon.AddDays(1)));
+    }
+
+    [Fact]
+    public void A_script_that_an_earlier_release_has_read_is_read_again_at_once()
+    {
+        var book = new ForgeBook().Take(Script, new(Parts: [new("shop", null, "1")]), Noon);
+        Assert.True(book.IsDue(Script, Noon));
+
+        var read = book.Take(Script, new() { Reading = new(HelperWay.Packages, [], []) }, Noon.AddMinutes(2));
+        Assert.False(read.IsDue(Script, Noon.AddMinutes(4)));
+        Assert.True(new ForgeInterest(Script, [], Noon.AddMinutes(1)).HasNews(read));
+    }
+
+    [Theory]
+    [InlineData(HelperWay.Releases, true)]
+    [InlineData(HelperWay.Packages, false)] // it would take the part for the application
+    [InlineData(HelperWay.NoUpdate, false)]
+    public void An_older_agent_gets_only_versions_that_it_reads_rightly(string way, bool getsVersions)
+    {
+        var book = new ForgeBook().Take(Script, new() { Reading = new(way, [new("tool", null, "7")], []) }, Noon);
+
+        var answer = Answer(book, Noon);
+
+        Assert.Equal(getsVersions, answer.Newest is not null);
+        Assert.Equal([new HelperPart("tool", "/root/.tool", "7")], answer.Script!.Parts);
+    }
 
     [Fact]
     public void A_question_is_asked_once_a_day_and_six_hours_after_a_failure_or_a_crash()

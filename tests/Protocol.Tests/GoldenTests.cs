@@ -105,6 +105,17 @@ public sealed class GoldenTests
                 new("kuma") { Address = "https://example.invalid/kuma.sh", Newest = [new("2.0.1", "kuma")] },
             ],
         }),
+        ["job.patch-host.helper-script.json"] = (typeof(Job), new PatchHost(Id, 900, PatchMode.Apply, [], Script)
+        {
+            Applications =
+            [
+                new("kuma")
+                {
+                    Address = "https://example.invalid/kuma.sh",
+                    Script = new("no-update", [new("kuma", "/root/.kuma", "2.0.1", "/opt/kuma")], [new("/opt/board", true)], "A hint."),
+                },
+            ],
+        }),
         ["job.roll-back-guest.owed.json"] = (typeof(Job), new RollBackGuest(Id, 900, new(100), RestorePoint.NameFor(Id))
         {
             Owed = new(Id, "packages") { Command = new("systemctl start queue") },

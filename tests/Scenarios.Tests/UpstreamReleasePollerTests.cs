@@ -1,6 +1,8 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Time.Testing;
+using NannyOrleans.Domain.Forges;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.UpdateSourceKinds;
 using NannyOrleans.Grains.Forges;
@@ -81,6 +83,54 @@ public sealed class UpstreamReleasePollerTests
                 Assert.Null((await fleet.End((await fleet.Grains.Queue(entry.Value!)).Value!.Id)).Failure);
             }
         }
+    }
+
+    [Fact]
+    public async Task A_script_is_followed_to_another_allowed_server_and_its_installation_is_read_where_it_decides()
+    {
+        using var raw = new CountingRegistry
+        {
+            Instead = request => new(200, request.Path is "/ct/db.sh" ? "#!/bin/sh\nupdate_script() {\napt upgrade\n}" : "#!/bin/sh\n"),
+        };
+        using var front = new CountingRegistry { Instead = request => new(302, "", $"Location: {raw.Address}{request.Path}") };
+
+        Assert.Contains("redirects to another server", (await Read(front.Address)).Problem, StringComparison.Ordinal);
+        Assert.Equal(HelperWay.Packages, (await Read($"{front.Address},{raw.Address}")).Reading!.Way);
+        Assert.Equal(["/ct/db.sh", "/install/db-install.sh"], raw.Requests.Select(request => request.Path));
+
+        Task<ForgeReply> Read(string servers) => new ForgeClient(new() { ScriptServers = servers }, new FakeTimeProvider())
+            .ReadScript($"{front.Address}/ct/db.sh", TestContext.Current.CancellationToken);
+    }
+
+    [Theory]
+    [InlineData(403, "x-ratelimit-remaining: 0|x-ratelimit-reset: 1600", 600)]
+    [InlineData(403, "retry-after: 90|x-ratelimit-remaining: 0|x-ratelimit-reset: 1600", 90)]
+    [InlineData(429, "x-ratelimit-remaining: 9", 3600)]
+    [InlineData(403, "x-ratelimit-remaining: 9|x-ratelimit-reset: 1600", null)]
+    public async Task A_refusal_says_when_the_forge_wants_the_next_question(int status, string headers, int? seconds)
+    {
+        using var forge = new CountingRegistry { Instead = _ => new(status, "", headers.Split('|')) };
+        var now = DateTimeOffset.FromUnixTimeSeconds(1000);
+        var client = new ForgeClient(new() { GitHubUrl = forge.Address }, new FakeTimeProvider(now));
+
+        var reply = await client.Ask(new("https://github.com/acme/shop"), TestContext.Current.CancellationToken);
+
+        Assert.Equal(seconds, (int?)(reply.RetryAt - now)?.TotalSeconds);
+    }
+
+    [Theory]
+    [InlineData(ForgeQuestion.Npm + "@acme/shop", null, "/npm/@acme/shop/latest")]
+    [InlineData(ForgeQuestion.PyPi + "shop", null, "/python/pypi/shop/json")]
+    [InlineData("https://github.com/acme/shop", "v", "/repos/acme/shop/git/matching-refs/tags/v")]
+    public async Task Packages_and_tags_are_asked_for_at_their_own_addresses(string repository, string? prefix, string path)
+    {
+        using var forge = new CountingRegistry { Instead = Answer };
+        var options = new ForgeOptions { GitHubUrl = forge.Address, NpmUrl = $"{forge.Address}/npm", PyPiUrl = $"{forge.Address}/python" };
+
+        await new ForgeClient(options, new FakeTimeProvider())
+            .Ask(new(repository, prefix) { IsOfTags = prefix is not null }, TestContext.Current.CancellationToken);
+
+        Assert.Equal([path], forge.Requests.Select(request => request.Path));
     }
 
     private static RegistryAnswer? Answer(RegistryRequest request) => request.Path switch

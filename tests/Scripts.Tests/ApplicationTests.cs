@@ -41,11 +41,11 @@ public sealed class ApplicationTests
     }
 
     [Theory]
-    [InlineData("1.10", "1.9", "current")]
+    [InlineData("1.10", "1.9", "unknown")]
     [InlineData("1.1", "1.10", "newer", Traits = [TestSize.Trait, TestSize.Long])]
     [InlineData("v2.0", "2.0.0", "current", Traits = [TestSize.Trait, TestSize.Long])]
     [InlineData("2.0-rc2", "2.0", "newer", Traits = [TestSize.Trait, TestSize.Long])]
-    [InlineData("2.0", "2.0-rc2", "current", Traits = [TestSize.Trait, TestSize.Long])]
+    [InlineData("2.0", "2.0-rc2", "unknown", Traits = [TestSize.Trait, TestSize.Long])]
     [InlineData("version/2031.6.1", "2031.10.0", "newer", Traits = [TestSize.Trait, TestSize.Long])]
     [InlineData("release-2.6.1-tag", "2.6.1", "current", Traits = [TestSize.Trait, TestSize.Long])]
     [InlineData("9fceb02", "1a2b3c4", "newer", Traits = [TestSize.Trait, TestSize.Long])]
@@ -75,6 +75,97 @@ public sealed class ApplicationTests
 
         await machine.Succeed("rm /root/.web /opt/Wiki_version.txt; sed -i s/wiki/debian/ /usr/bin/update");
         Assert.Equal("managed", State(await Run(machine, [], "--dry-run")));
+    }
+
+    [Fact]
+    public async Task The_state_follows_from_what_the_script_does()
+    {
+        const string Plain = "way,releases\npart,wiki,";
+        const string ByHand = "way,no-update\nnote,Use its page.\npart,wiki,/root/.wiki,2.0,/opt/wiki";
+        (string Setup, string Facts, string Expected)[] steps =
+        [
+            ("rm /root/.my-wiki", "way,packages\npart,ui,/root/.ui,3,\nextra,/opt/board,", "managed  packages-only"),
+            ("echo 2.1 >/root/.ui", "", "unknown  "), // another program's version
+            ("", "way,packages\npart,ui,/root/.ui,2.1,", "managed  packages-only"),
+            ("", "way,packages\npart,ui,/root/.ui,3,", "newer 2.1 "),
+            ("", "way,packages\npart,ui,/root/.ui,,", "unknown  packages-only"),
+            ("", "way,packages", "unknown  packages-only"),
+            ("rm /root/.ui; mkdir /opt/board", "way,packages\nextra,/opt/board,", "unknown  packages-only"),
+            ("", "way,packages\nextra,/opt/board,updated", "unknown  "),
+            ("ln -s true /usr/bin/podman", "way,containers", "managed  containers-only"),
+            ("mkdir -p /opt/w/.venv/lib/python3.13/site-packages/my_wiki-1.4.dist-info", $"{Plain}python:My-Wiki,1.5,", "newer 1.4 "),
+            ("mkdir -p /usr/lib/node_modules/w; echo '{\"version\": \"7.1\"}' >/usr/lib/node_modules/w/package.json",
+                $"{Plain}npm:w,7.1,", "current 7.1 "),
+            ("", $"{Plain}npm:w,7.1,\nextra,/,updated", "unknown 7.1 "),
+            ("printf 'ALL_CORE=v9\\nCORE=v6.1\\n' >/etc/versions", $"{Plain}/etc/versions:CORE,6.2,", "newer 6.1 "),
+            ("mkdir /opt/wiki; echo 1.0 >/root/.wiki; touch -t 202001010000 /root/.wiki", ByHand, "newer 1.0 no-update"),
+            ("cp /bin/true /opt/wiki/wiki", ByHand, "unknown  no-update"), // it has updated itself
+            ("echo 2.0 >/root/.wiki", ByHand, "current 2.0 no-update"),
+        ];
+        await using var machine = await WithHelper("");
+        foreach (var (setup, facts, expected) in steps)
+        {
+            await machine.Succeed($"{setup}\ntrue");
+
+            var item = (await Run(machine, [Told(facts)], "--dry-run"))["applications"]![0]!;
+
+            Assert.Equal((facts, expected), (facts, $"{item["state"]} {item["installed"]} {item["left_alone"]}"));
+        }
+    }
+
+    [Fact]
+    public async Task A_script_that_cannot_work_or_would_do_harm_is_not_run()
+    {
+        const string OfTteck = "https://github.com/tteck/Proxmox/raw/main/ct/wiki.sh";
+        const string Retired = "https://git.community-scripts.org/a/b/raw/branch/main/ct/wiki.sh";
+        (string Address, string Order, string Words)[] scripts =
+        [
+            (Address, Told("way,no-update\nnote,Use its page."), "does not update it. Use its page."),
+            (Address, Told("way,asks-question"), "asks a question"),
+            (Address, Told("way,packages"), "only updates the system's packages"),
+            (Address, Told("way,containers"), "containers"),
+            (Address, $"wiki,{Address},,,my-wiki=0.9,", "release of an older line"),
+            (OfTteck, $"wiki,{OfTteck},,,,,{Encoded("way,packages")}", "community-scripts/ProxmoxVE/main/ct/wiki.sh"),
+            (Retired, $"wiki,{Retired},,,,", "was shut down"),
+        ];
+        await using var machine = await WithHelper("touch /ran");
+        foreach (var (address, order, words) in scripts)
+        {
+            machine.Write("/usr/bin/update", Entry.Replace(Address, address, StringComparison.Ordinal));
+
+            var result = await Run(machine, [order]);
+
+            Assert.Equal((order, "nothing"), (order, $"{result["effect"]}{result["error"]}"));
+            Assert.Contains(words, $"{result["applications"]![0]!["reason"]}", StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
+    public async Task What_has_kept_its_version_is_not_updated_and_a_failed_download_is_not_tried()
+    {
+        await using var machine = await WithHelper("echo 5.1 >/root/.other; echo Done");
+        Assert.Equal("""[] [] ["application:wiki"]""", Lists(await Run(machine, [NoNewest])));
+
+        machine.Write("/srv/wiki.sh", "echo 'API rate limit exceeded'; exit 22");
+        var limited = await Run(machine, [Newer]);
+        Assert.Equal("""[] ["application:wiki"] []""", Lists(limited));
+        Assert.Contains("limit of requests", $"{limited["error"]!["message"]}", StringComparison.Ordinal);
+
+        static string Lists(JsonNode result) =>
+            string.Join(' ', ((string[])["packages", "failed", "tried"]).Select(list => result[list]!.ToJsonString()));
+    }
+
+    [Long]
+    [Fact]
+    public async Task A_package_of_Python_whose_update_has_failed_half_way_is_not_current()
+    {
+        const string Folder = "/opt/w/lib/python3.13/site-packages";
+        await using var machine = await WithHelper($"cd {Folder}; mv wiki-1.0.dist-info wiki-2.0.dist-info; echo Broken; false");
+        await machine.Succeed($"mkdir -p {Folder}/wiki-1.0.dist-info");
+        string[] order = [Told("way,releases\npart,wiki,python:wiki,2.0,")];
+
+        Assert.Equal("broken", $"{(await Run(machine, order))["effect"]}");
+        Assert.Equal("unknown", State(await Run(machine, order, "--dry-run")));
     }
 
     [Theory]
@@ -111,6 +202,7 @@ public sealed class ApplicationTests
     [InlineData("echo 'No Wiki Installation Found!'", NoNewest, "not-updated", "no installation", Traits = [TestSize.Trait, TestSize.Long])]
     [InlineData("echo 'API rate limit exceeded'", Newer, "not-updated", "no answer from the forge",
         Traits = [TestSize.Trait, TestSize.Long])]
+    [InlineData("echo 'User exited script'", NoNewest, "not-updated", "no silent mode", Traits = [TestSize.Trait, TestSize.Long])]
     [InlineData("echo Running; exit 75", Newer, "application-needs-person", "by hand", Traits = [TestSize.Trait, TestSize.Long])]
     [InlineData("echo Running; exit 3", NoNewest, "application-failed", "exit code 3", Traits = [TestSize.Trait, TestSize.Long])]
     public async Task An_update_that_leaves_the_version_as_it_was_fails_with_its_cause(
@@ -231,6 +323,8 @@ public sealed class ApplicationTests
         Assert.True(document["packages"] is JsonArray { Count: 1 }, $"{document}");
         return $"{document["packages"]![0]!["from"]} {document["packages"]![0]!["to"]}";
     }
+
+    private static string Told(string facts) => facts is "" ? NoNewest : $"{NoNewest},{Encoded($"{facts}\n")}";
 
     private static string Encoded(string command) => Convert.ToBase64String(Encoding.UTF8.GetBytes(command));
 

@@ -100,6 +100,11 @@ internal static class ApplicationOrders
                 string.Join('/', (order.Newest ?? []).Select(newest => $"{newest.Part}={newest.Version}")),
                 Encoded(PlainText.Of(order.WhyNoNewest ?? string.Empty, LongestReason)),
             ];
+            if (order.Script is { } script)
+            {
+                fields = [.. fields, Encoded(string.Concat(LinesOf(script).Select(line => $"{line}\n")))];
+            }
+
             yield return string.Create(CultureInfo.InvariantCulture, $"NANNY_APPLICATION_{index + 1}={string.Join(',', fields)}");
         }
     }
@@ -122,8 +127,21 @@ internal static class ApplicationOrders
             return $"the newest versions of application {order.Name} are not up to {NewestVersion.MaxCount} versions";
         }
 
+        if (order.Script?.IsSound() is false)
+        {
+            return $"what is said of the helper script of application {order.Name} has an odd name, path or version";
+        }
+
         return null;
     }
+
+    private static string[] LinesOf(HelperScriptFacts script) =>
+    [
+        $"way,{script.Way}",
+        $"note,{PlainText.Of(script.Note ?? string.Empty, LongestReason)}",
+        .. script.Parts.Select(part => $"part,{part.Name},{part.Place},{part.Newest},{part.Directory}"),
+        .. script.Extras.Select(extra => $"extra,{extra.Path},{(extra.IsUpdated ? "updated" : "")}"),
+    ];
 
     private static bool IsProtected(PatchJob job) => job.Protection?.Policy?.IsRequired() is true;
 

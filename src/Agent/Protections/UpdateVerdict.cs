@@ -26,7 +26,7 @@ internal enum PostUpdateAction
 internal static class UpdateVerdict
 {
     /// <summary>Stands among the probes for an application that its own update has left broken. No look has a probe of this name.</summary>
-    public const string Application = "application";
+    public const string Application = ProbeResult.Application;
 
     /// <summary>Stands among the probes for a release upgrade that did not finish. No look has a probe of this name.</summary>
     public const string Upgrade = "release upgrade";

@@ -21,17 +21,34 @@ public sealed record ForgeEntry(DateTimeOffset AskedAt)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Version { get; init; }
 
-    /// <summary>The parts of a helper script.</summary>
+    /// <summary>The parts of a helper script, as a release before <see cref="Reading"/> has read them.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<ScriptPart>? Parts { get; init; }
+
+    /// <summary>What a helper script does.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ScriptReading? Reading { get; init; }
+
+    /// <summary>Before when its server wants no question at all, as its last answer has said; null for no such time.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DateTimeOffset? RetryAt { get; init; }
 
     /// <summary>Why the last question got no answer; null when it got one.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Problem { get; init; }
 }
 
-/// <summary>The end of one question: a version, the parts of a script, or why there is neither.</summary>
-public sealed record ForgeReply(string? Version = null, IReadOnlyList<ScriptPart>? Parts = null, string? Problem = null);
+/// <summary>The end of one question: a version, what a script does, or why there is neither.</summary>
+public sealed record ForgeReply(string? Version = null, IReadOnlyList<ScriptPart>? Parts = null, string? Problem = null)
+{
+    /// <summary>See <see cref="ForgeEntry.Reading"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ScriptReading? Reading { get; init; }
+
+    /// <summary>See <see cref="ForgeEntry.RetryAt"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DateTimeOffset? RetryAt { get; init; }
+}
 
 /// <summary>All that forges have said, by <see cref="ForgeQuestion.Key"/> or the address of a helper script.</summary>
 public sealed record ForgeBook
@@ -39,6 +56,10 @@ public sealed record ForgeBook
     /// <summary>The most scripts and repositories. The helper scripts' own project has about 600 and 400.</summary>
     public const int MaxCount = 3000;
 
+    private const string AgentTooOld = "The agent is too old to be told what its helper script does. Upgrade it.";
+    private const string NotSaid = "Its helper script does not say which releases it installs.";
+
+    private static readonly TimeSpan ShortestPause = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan AskEvery = TimeSpan.FromDays(1);
     private static readonly TimeSpan AfterFailure = TimeSpan.FromHours(6);
     private static readonly TimeSpan StandsFor = TimeSpan.FromDays(2);
@@ -47,10 +68,24 @@ public sealed record ForgeBook
     /// <summary>The entries.</summary>
     public IReadOnlyDictionary<string, ForgeEntry> Entries { get; init; } = new Dictionary<string, ForgeEntry>();
 
-    /// <summary>True when something may be asked: once a day, and six hours after a question without an answer.</summary>
+    /// <summary>
+    /// True when something may be asked: once a day, and six hours after a question without an answer. A server whose limit is used up
+    /// gets no question before the time that it has named.
+    /// </summary>
     public bool IsDue(string key, DateTimeOffset now)
     {
-        if (Entries.GetValueOrDefault(key) is not { } entry)
+        if (Entries.Any(other => IsPaused(other.Value, now) && ServerOf(other.Key) == ServerOf(key)))
+        {
+            return false;
+        }
+
+        if (Entries.GetValueOrDefault(key) is not { RetryAt: null } entry)
+        {
+            return true;
+        }
+
+        // An earlier release has read less of a script.
+        if (entry.Parts is not null && entry.AnsweredAt >= entry.AskedAt)
         {
             return true;
         }
@@ -73,7 +108,7 @@ public sealed record ForgeBook
             return null;
         }
 
-        entries[key] = (entries.GetValueOrDefault(key) ?? new(now)) with { AskedAt = now };
+        entries[key] = (entries.GetValueOrDefault(key) ?? new(now)) with { AskedAt = now, RetryAt = null };
         return new() { Entries = entries };
     }
 
@@ -81,12 +116,13 @@ public sealed record ForgeBook
     public ForgeBook Take(string key, ForgeReply reply, DateTimeOffset now)
     {
         var known = Entries.GetValueOrDefault(key) ?? new(now);
-        var entry = known with { Problem = reply.Problem };
+        var entry = known with { Problem = reply.Problem, RetryAt = reply.RetryAt is { } asked ? Bounded(asked, now) : null };
         var isNews = !Stands(known, now) && reply.Problem != known.Problem;
         if (reply.Problem is null)
         {
-            entry = entry with { AnsweredAt = now, Version = reply.Version, Parts = reply.Parts };
-            isNews = !Stands(known, now) || reply.Version != known.Version || !(reply.Parts ?? []).SequenceEqual(known.Parts ?? []);
+            entry = entry with { AnsweredAt = now, Version = reply.Version, Parts = reply.Parts, Reading = reply.Reading };
+            var isSameScript = ReadingOf(entry) is not { } reading || ReadingOf(known)?.IsSameAs(reading) is true;
+            isNews = !Stands(known, now) || reply.Version != known.Version || !isSameScript;
         }
 
         return new() { Entries = new Dictionary<string, ForgeEntry>(Entries) { [key] = isNews ? entry with { ChangedAt = now } : entry } };
@@ -94,7 +130,7 @@ public sealed record ForgeBook
 
     /// <summary>Lists the questions that a helper script leads to, as far as it was read.</summary>
     public IEnumerable<ForgeQuestion> QuestionsOf(string script) =>
-        (Entries.GetValueOrDefault(script)?.Parts ?? []).Select(part => part.Releases).OfType<ForgeQuestion>();
+        (ReadingOf(Entries.GetValueOrDefault(script))?.Parts ?? []).Select(part => part.Releases).OfType<ForgeQuestion>();
 
     /// <summary>Answers for the addresses of one job. What is no repository of its settings is its helper script.</summary>
     public ForgeAnswers Answers(IEnumerable<string> addresses, GuestSettings settings, DateTimeOffset now)
@@ -104,50 +140,73 @@ public sealed record ForgeBook
         ForgeAnswer AnswerFor(string address)
         {
             var isRepository = settings.Applications?.Any(application => application.Repository == address) is true;
-            var newest = isRepository ? OfRepository(address, now) : OfScript(address, now);
-            return new(newest.Value, newest.Refusal?.Message);
+            return isRepository ? OfRepository(address, now) : OfScript(address, now);
         }
     }
 
-    private Outcome<IReadOnlyList<NewestVersion>> OfRepository(string repository, DateTimeOffset now)
+    private ForgeAnswer OfRepository(string repository, DateTimeOffset now)
     {
         var entry = Standing(new ForgeQuestion(repository).Key(), repository, now);
-        return entry.IsRefused ? entry.Refusal : new Outcome<IReadOnlyList<NewestVersion>>([new(entry.Value.Version!)], null);
+        return entry.IsRefused ? new(null, entry.Refusal.Message) : new([new(entry.Value.Version!)], null);
     }
 
-    private Outcome<IReadOnlyList<NewestVersion>> OfScript(string address, DateTimeOffset now)
+    private ForgeAnswer OfScript(string address, DateTimeOffset now)
     {
         var script = Standing(address, "its helper script", now);
         if (script.IsRefused)
         {
-            return script.Refusal;
+            return new(null, script.Refusal.Message);
         }
 
-        if (script.Value.Parts is not [_, ..] parts || parts.Any(part => part is { Releases: null, Pinned: null }))
+        // An older silo drops the reading when it stores the book.
+        if (ReadingOf(script.Value) is not { } reading)
         {
-            return Unknown("Its helper script does not say which releases it installs.");
+            return new(null, NotSaid);
         }
 
-        var versions = new List<NewestVersion>();
-        foreach (var part in parts)
+        var parts = new List<HelperPart>();
+        string? problem = null;
+        foreach (var part in reading.Parts)
         {
-            var version = part.Pinned;
-            if (part.Releases is { } question)
-            {
-                var entry = Standing(question.Key(), question.Repository, now);
-                if (entry.IsRefused)
-                {
-                    return entry.Refusal;
-                }
-
-                version = entry.Value.Version;
-            }
-
-            versions.Add(new(version!, part.File));
+            var newest = NewestOf(part, now);
+            problem ??= newest.Refusal?.Message;
+            parts.Add(new(part.File, part.PlaceOfVersion(), newest.Value, part.Directory));
         }
 
-        return new(versions, null);
+        var facts = script.Value.Reading is null ? null : new HelperScriptFacts(reading.Way, parts, reading.Extras, reading.Note);
+
+        // An older agent only passes on the versions of files in /root, and takes the first for the application's.
+        var isPlain = reading is { Way: HelperWay.Releases, Extras: [], Parts: [_, ..] } && reading.Parts.All(part => part.Place is null);
+        if (problem is null && isPlain)
+        {
+            return new([.. parts.Select(part => new NewestVersion(part.Newest!, part.Name))], null) { Script = facts };
+        }
+
+        var isFollowed = facts is { Way: not HelperWay.NotFollowed };
+        return new(null, problem ?? (isFollowed ? AgentTooOld : NotSaid)) { Script = facts };
     }
+
+    private Outcome<string> NewestOf(ScriptPart part, DateTimeOffset now)
+    {
+        if (part.Releases is not { } question)
+        {
+            return part.Pinned is null ? Unknown(NotSaid) : new Outcome<string>(part.Pinned, null);
+        }
+
+        var entry = Standing(question.Key(), question.Repository, now);
+        return new(entry.Value?.Version, entry.Refusal);
+    }
+
+    private static ScriptReading? ReadingOf(ForgeEntry? entry) =>
+        entry?.Reading ?? (entry?.Parts is { } parts ? new(HelperWay.Releases, parts, []) : null);
+
+    // A time that is further away than any pause comes from a clock that was wrong.
+    private static bool IsPaused(ForgeEntry entry, DateTimeOffset now) => entry.RetryAt > now && entry.RetryAt <= now + AskEvery;
+
+    private static DateTimeOffset Bounded(DateTimeOffset retryAt, DateTimeOffset now) =>
+        now + TimeSpan.FromTicks(Math.Clamp((retryAt - now).Ticks, ShortestPause.Ticks, AskEvery.Ticks));
+
+    private static string ServerOf(string key) => HelperScript.RawAddress(key).Split('/').ElementAtOrDefault(2) ?? key;
 
     private static bool Stands(ForgeEntry entry, DateTimeOffset now) => (now - entry.AnsweredAt)?.Duration() < StandsFor;
 

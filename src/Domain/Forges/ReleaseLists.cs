@@ -1,21 +1,37 @@
 using System.Text.Json;
+using System.Text.Json.Serialization;
+using System.Text.RegularExpressions;
 
 namespace NannyOrleans.Domain.Forges;
 
 /// <summary>Which release of a repository is the newest?</summary>
-/// <param name="Repository">Its address, as <c>https://HOST/OWNER/NAME</c>.</param>
+/// <param name="Repository">Its address, as <c>https://HOST/OWNER/NAME</c>, or the page of a package of npm or PyPI.</param>
 /// <param name="TagPrefix">What the tags that count begin with; null for all.</param>
 public sealed record ForgeQuestion(string Repository, string? TagPrefix = null)
 {
     /// <summary>The host of the forge that most repositories are on.</summary>
     public const string GitHub = "github.com";
 
+    /// <summary>What the page of a package of Node.js begins with.</summary>
+    public const string Npm = "https://www.npmjs.com/package/";
+
+    /// <summary>What the page of a package of Python begins with.</summary>
+    public const string PyPi = "https://pypi.org/project/";
+
+    /// <summary>True when tags count instead of releases. Only GitHub is asked for them.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsOfTags { get; init; }
+
     /// <summary>What it is remembered by. No forge tells upper from lower case in a repository's name.</summary>
-    public string Key() => $"{Repository.ToLowerInvariant()} {TagPrefix}".TrimEnd();
+    public string Key() => $"{Repository.ToLowerInvariant()} {TagPrefix}{(IsOfTags ? " (tags)" : "")}".TrimEnd();
+
+    /// <summary>True when a registry of packages answers it, and no forge.</summary>
+    public bool IsOfPackage() =>
+        Repository.StartsWith(Npm, StringComparison.Ordinal) || Repository.StartsWith(PyPi, StringComparison.Ordinal);
 }
 
 /// <summary>Reads what GitHub, GitLab, Forgejo and Gitea say of releases. Their answers have the same fields.</summary>
-public static class ReleaseLists
+public static partial class ReleaseLists
 {
     private const string Code = "forge-unreadable";
     private static readonly string[] NotPublished = ["draft", "prerelease", "upcoming_release"];
@@ -27,12 +43,9 @@ public static class ReleaseLists
         try
         {
             using var document = JsonDocument.Parse(answer);
-            var root = document.RootElement;
-            JsonElement[] releases = root.ValueKind is JsonValueKind.Array ? [.. root.EnumerateArray()] : [root];
-            var prefix = question.TagPrefix ?? string.Empty;
-            tag = releases.Select(PublishedTag).OfType<string>().FirstOrDefault(name => name.StartsWith(prefix, StringComparison.Ordinal));
+            tag = NewestName(document.RootElement, question);
         }
-        catch (Exception failure) when (failure is JsonException or InvalidOperationException)
+        catch (Exception failure) when (failure is JsonException or InvalidOperationException or KeyNotFoundException)
         {
             return new Refusal(Code, $"The forge of {question.Repository} does not answer with releases. Check the repository's address.");
         }
@@ -50,13 +63,40 @@ public static class ReleaseLists
         return version;
     }
 
-    /// <summary>Gives a tag as helper scripts write it down: without the <c>v</c> before a digit. Null when it is no version.</summary>
+    /// <summary>Gives a tag as a guest reads it in a version file: <c>v1.2</c>, <c>version/1.2</c> and <c>shop@1.2</c> are 1.2.</summary>
+    /// <returns>Null when it is no version.</returns>
     public static string? VersionOf(string tag)
     {
-        var version = tag is ['v', >= '0' and <= '9', ..] ? tag[1..] : tag;
+        var last = tag[(tag.LastIndexOfAny(['/', '@']) + 1)..];
+        var version = last is ['v', >= '0' and <= '9', ..] ? last[1..] : last;
         var isVersion = version.Length <= 64 && version.Any(char.IsAsciiDigit) && char.IsAsciiLetterOrDigit(version[0])
             && version.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '.' or '_' or '+' or '~' or '-');
         return isVersion ? version : null;
+    }
+
+    private static string? NewestName(JsonElement answer, ForgeQuestion question)
+    {
+        if (question.IsOfPackage())
+        {
+            var isOfPython = question.Repository.StartsWith(ForgeQuestion.PyPi, StringComparison.Ordinal);
+            return (isOfPython ? answer.GetProperty("info") : answer).GetProperty("version").GetString();
+        }
+
+        // As the helper scripts do: the first of all tags, or the highest of those with a prefix.
+        if (question is { IsOfTags: true, TagPrefix: null })
+        {
+            return answer.EnumerateArray().Select(tag => tag.GetProperty("name").GetString()).FirstOrDefault();
+        }
+
+        if (question.IsOfTags)
+        {
+            return answer.EnumerateArray().Select(tag => tag.GetProperty("ref").GetString()).OfType<string>()
+                .MaxBy(name => Number().Replace(name, number => number.Value.PadLeft(20, '0')), StringComparer.Ordinal);
+        }
+
+        JsonElement[] releases = answer.ValueKind is JsonValueKind.Array ? [.. answer.EnumerateArray()] : [answer];
+        var prefix = question.TagPrefix ?? string.Empty;
+        return releases.Select(PublishedTag).OfType<string>().FirstOrDefault(name => name.StartsWith(prefix, StringComparison.Ordinal));
     }
 
     private static string? PublishedTag(JsonElement release)
@@ -68,4 +108,7 @@ public static class ReleaseLists
 
         return release.TryGetProperty("tag_name", out var tag) ? tag.GetString() : null;
     }
+
+    [GeneratedRegex("[0-9]+")]
+    private static partial Regex Number();
 }

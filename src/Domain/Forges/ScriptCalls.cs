@@ -1,104 +1,182 @@
 using System.Text.RegularExpressions;
+using NannyOrleans.Protocol.Applications;
 
 namespace NannyOrleans.Domain.Forges;
 
-/// <summary>One program that a helper script keeps at the newest release of a repository.</summary>
-/// <param name="File">The file below <c>/root</c> that has its installed version, without the dot.</param>
-/// <param name="Releases">The question for its newest version; null when the script names a version, or can't be followed.</param>
-/// <param name="Pinned">The version that the script installs instead of the newest; null for none.</param>
-public sealed record ScriptPart(string File, ForgeQuestion? Releases, string? Pinned);
-
-/// <summary>Finds in the text of a helper script which releases it follows. The script is read, and never run.</summary>
-public static partial class ScriptCalls
+/// <summary>Finds the programs that one command of a helper script installs, and where their versions are.</summary>
+/// <param name="variables">What the script has assigned before that command.</param>
+internal sealed partial class ScriptCalls(IReadOnlyDictionary<string, string> variables)
 {
-    private const int MostParts = 10;
-    private const int LongestLine = 2000;
+    private const int LongestValue = 200;
 
-    /// <summary>Lists the parts of a script, the application itself first. Empty when it follows no releases.</summary>
-    /// <param name="script">Its text.</param>
-    /// <param name="name">Its name, without <c>.sh</c>.</param>
-    public static IReadOnlyList<ScriptPart> Read(string script, string name)
+    // These come with each environment of Python or Node.js.
+    private static readonly string[] Tools = ["pip", "setuptools", "wheel", "npm", "pnpm", "yarn", "corepack"];
+    private static readonly string[] OptionsWithValue = ["--python", "--constraint", "--prefix", "--index-url", "--extra-index-url"];
+
+    /// <summary>Pi-hole's own updater installs three repositories, and keeps their versions in one file.</summary>
+    public static ScriptPart[] OfPiHole { get; } =
+    [
+        new("pihole", new("https://github.com/pi-hole/pi-hole"), null) { Place = "/etc/pihole/versions:CORE_VERSION" },
+        new("web", new("https://github.com/pi-hole/web"), null) { Place = "/etc/pihole/versions:WEB_VERSION" },
+        new("ftl", new("https://github.com/pi-hole/FTL"), null) { Place = "/etc/pihole/versions:FTL_VERSION" },
+    ];
+
+    /// <summary>The part of a call such as <c>check_for_gh_release</c>; null without a sound name.</summary>
+    public ScriptPart? OfRelease(string function, string[] words)
     {
-        var variables = new Dictionary<string, string?>();
-        var parts = new List<ScriptPart>();
-        foreach (var line in script.Split('\n').Select(line => line.Trim()))
-        {
-            if (line.Length > LongestLine || line.StartsWith('#'))
-            {
-                continue;
-            }
-
-            if (Assignment().Match(line) is { Success: true } assigned)
-            {
-                variables[assigned.Groups["name"].Value] = Value(assigned.Groups["value"].Value, variables);
-            }
-            else if (Call().Match(line) is { Success: true } call && PartOf(call, variables) is { } part)
-            {
-                parts.Add(part);
-            }
-        }
-
-        var letters = Letters(name);
-        var distinct = parts.DistinctBy(part => part.File).Take(MostParts);
-        return [.. distinct.OrderByDescending(part => Letters(part.File) == letters)
-            .ThenByDescending(part => Letters(part.File).StartsWith(letters, StringComparison.Ordinal))];
-    }
-
-    private static ScriptPart? PartOf(Match call, Dictionary<string, string?> variables)
-    {
-        string?[] arguments = [.. call.Groups["argument"].Captures.Select(argument => Value(argument.Value, variables)), "", "", "", ""];
+        string?[] arguments = [.. words.Select(Value), "", "", "", "", ""];
         var file = arguments[0]?.Replace(" ", "", StringComparison.Ordinal).ToLowerInvariant();
-        if (file is null || !FileName().IsMatch(file))
+        if (file is null || !ApplicationOrder.IsName(file))
         {
             return null;
         }
 
-        var host = call.Groups["kind"].Value switch
+        var call = ReleaseCall().Match(function);
+        var isCheck = call.Groups["check"].Success;
+        var isOfTags = call.Groups["tag"].Success;
+        var host = call.Groups["forge"].Value switch
         {
-            "gh_release" => ForgeQuestion.GitHub,
-            "codeberg_release" => "codeberg.org",
-            "gl_release" => "gitlab.com",
+            "gh" => ForgeQuestion.GitHub,
+            "codeberg" when !isOfTags => "codeberg.org",
+            "gl" when !isOfTags => "gitlab.com",
             _ => null,
         };
-        if (host is null || arguments is not [_, { } repository, { } pin, _, { } prefix, ..] || !Repository().IsMatch(repository))
+        var (pin, prefix, directory) = (isCheck, isOfTags) switch
         {
-            return new(file, null, null);
+            (true, false) => (arguments[2], arguments[4], null),
+            (true, true) => ("", arguments[2], null),
+            (false, false) => (arguments[3], "", arguments[4]),
+            (false, true) => (arguments[2], "", arguments[3]),
+        };
+        directory = directory is "" ? $"/opt/{arguments[0]}" : directory;
+        var part = new ScriptPart(file, null, null) { Directory = HelperScriptFacts.IsPlace(directory) ? directory : null };
+        if (host is null || arguments[1] is not { } repository || !Repository().IsMatch(repository))
+        {
+            return part;
         }
 
-        if (pin is not "")
+        part = part with { Source = repository };
+        if (pin is null || prefix is null || !TagPrefix().IsMatch(prefix))
         {
-            return new(file, null, ReleaseLists.VersionOf(pin));
+            return part;
         }
 
-        return new(file, new($"https://{host}/{repository}", prefix is "" ? null : prefix), null);
+        if (pin is not ("" or "latest"))
+        {
+            return part with { Pinned = ReleaseLists.VersionOf(pin) };
+        }
+
+        return part with { Releases = new($"https://{host}/{repository}", prefix is "" ? null : prefix) { IsOfTags = isOfTags } };
     }
+
+    /// <summary>The part of a test that compares a version file with what GitHub has answered, and the variable with that answer.</summary>
+    public (ScriptPart Part, string Variable)? OfComparison(string test)
+    {
+        var compared = Comparison().Match(test);
+        var variable = compared.Groups["variable"].Value;
+        var asked = GitHubQuestion().Match(variables.GetValueOrDefault(variable) ?? string.Empty);
+        var file = VersionFile().Match(Expanded(compared.Groups["file"].Value));
+        var repository = asked.Groups["repository"].Value;
+        if (!file.Success || !Repository().IsMatch(repository))
+        {
+            return null;
+        }
+
+        var question = new ForgeQuestion($"https://{ForgeQuestion.GitHub}/{repository}") { IsOfTags = asked.Groups["tags"].Success };
+        var place = file.Groups["old"].Success ? file.Value : $"/root/.{file.Groups["name"].Value}";
+        return (new(file.Groups["name"].Value, question, null) { Place = place, Source = repository }, variable);
+    }
+
+    /// <summary>The parts of <c>pip install</c> or <c>npm install</c>; null when a word is no package of their registry.</summary>
+    public ScriptPart[]? OfPackages(IEnumerable<string> words, bool isOfPython)
+    {
+        var parts = new List<ScriptPart>();
+        var before = string.Empty;
+        foreach (var word in words)
+        {
+            var isOption = word.StartsWith('-') || OptionsWithValue.Contains(before);
+            before = word;
+            var named = (isOfPython ? PythonPackage() : NodePackage()).Match(word);
+            var package = named.Groups["package"].Value;
+            if (isOption || Tools.Contains(package))
+            {
+                continue;
+            }
+
+            var name = package[(package.LastIndexOf('/') + 1)..].ToLowerInvariant();
+            if (!ApplicationOrder.IsName(name) || !HelperScriptFacts.IsPlace(package))
+            {
+                return null;
+            }
+
+            // A limit such as <25 keeps a library back for its application's sake.
+            var wanted = named.Groups["version"].Value;
+            if (wanted is not ("" or "latest") && !IsAnswerOfPyPi(wanted))
+            {
+                if (named.Groups["limit"].Success)
+                {
+                    continue;
+                }
+
+                return null;
+            }
+
+            var question = new ForgeQuestion(isOfPython ? ForgeQuestion.PyPi + package : ForgeQuestion.Npm + package);
+            parts.Add(new(name, question, null) { Place = isOfPython ? $"python:{package}" : $"npm:{package}" });
+        }
+
+        return [.. parts];
+    }
+
+    /// <summary>A text with the values of its variables, as far as the script's text has them.</summary>
+    public string Expanded(string text) => Variable().Replace(text, variable =>
+    {
+        var value = variables.GetValueOrDefault(variable.Groups["name"].Value);
+        if (value is not null)
+        {
+            return IsPlain(value) ? value : variable.Value;
+        }
+
+        return variable.Groups["fallback"].Success ? variable.Groups["fallback"].Value : variable.Value;
+    });
+
+    private static bool IsPlain(string text) => text.Length <= LongestValue && !text.AsSpan().ContainsAny('$', '`');
+
+    private bool IsAnswerOfPyPi(string word) =>
+        variables.GetValueOrDefault(Variable().Match(word).Groups["name"].Value)?.Contains("//pypi.org/", StringComparison.Ordinal) is true;
 
     // Null for what only a shell that runs the script knows.
-    private static string? Value(string word, Dictionary<string, string?> variables)
+    private string? Value(string word)
     {
-        var text = word.Trim('"', '\'');
-        if (Variable().Match(text) is { Success: true } variable)
-        {
-            var fallback = variable.Groups["fallback"];
-            return variables.GetValueOrDefault(variable.Groups["name"].Value) ?? (fallback.Success ? fallback.Value : null);
-        }
-
-        return text.Length > 200 || text.AsSpan().ContainsAny('$', '`') ? null : text;
+        var text = Expanded(word);
+        return IsPlain(text) ? text : null;
     }
 
-    private static string Letters(string name) => string.Concat(name.Where(char.IsAsciiLetterOrDigit)).ToLowerInvariant();
+    [GeneratedRegex("^(?:(?<check>check_for)|fetch_and_deploy)_(?<forge>[a-z]+)_(?:release|(?<tag>tag))$")]
+    public static partial Regex ReleaseCall();
 
-    [GeneratedRegex("""^(?:local |export |readonly )?(?<name>[A-Za-z_]\w*)=(?<value>"[^"]*"|'[^']*'|\S*)""")]
-    private static partial Regex Assignment();
-
-    [GeneratedRegex("""\bcheck_for_(?<kind>[a-z]+_(?:release|tag))(?: +(?<argument>"[^"]*"|'[^']*'|[^\s;&|"']+))+""")]
-    private static partial Regex Call();
-
-    [GeneratedRegex("""^\$(?:(?<name>[A-Za-z_]\w*)|\{(?<name>[A-Za-z_]\w*)(?::-(?<fallback>[\w.+-]*))?\})$""")]
+    [GeneratedRegex("""\$(?:(?<name>[A-Za-z_]\w*)|\{(?<name>[A-Za-z_]\w*)(?::-(?<fallback>[\w.+/-]*))?\})""")]
     private static partial Regex Variable();
 
-    [GeneratedRegex("^[a-z0-9][a-z0-9._-]{0,63}$")]
-    private static partial Regex FileName();
+    [GeneratedRegex("""\$\{?(?<variable>\w+)\}? [!=]= \$\(cat "?(?<file>[^\s")]+)""")]
+    private static partial Regex Comparison();
+
+    [GeneratedRegex(
+        """https://api\.github\.com/repos/(?<repository>[\w.-]+/[\w.-]+)/(?:releases/latest|(?<tags>tags)"? \| jq -r '\.\[0]\.name')""")]
+    private static partial Regex GitHubQuestion();
+
+    [GeneratedRegex(
+        """^(?:(?:~|/root|\$HOME)/\.(?<name>[A-Za-z0-9][\w-]{0,63})|/opt/(?<name>[A-Za-z0-9][\w-]{0,63})(?<old>_version\.txt))$""")]
+    private static partial Regex VersionFile();
+
+    [GeneratedRegex("""^(?<package>[A-Za-z0-9][A-Za-z0-9._-]*)(?:\[[\w,-]+])?(?:(?:==|(?<limit><=?))(?<version>.+))?$""")]
+    private static partial Regex PythonPackage();
+
+    [GeneratedRegex("^(?<package>(?:@[a-z0-9][a-z0-9._-]*/)?[a-z0-9][a-z0-9._-]*)(?:@(?<version>.+))?$")]
+    private static partial Regex NodePackage();
+
+    [GeneratedRegex("^(?:[A-Za-z0-9@][A-Za-z0-9._@/+-]{0,63})?$")]
+    private static partial Regex TagPrefix();
 
     [GeneratedRegex("^[A-Za-z0-9][A-Za-z0-9._-]{0,99}(/[A-Za-z0-9_][A-Za-z0-9._-]{0,99}){1,3}$")]
     private static partial Regex Repository();

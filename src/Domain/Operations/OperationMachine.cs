@@ -87,7 +87,7 @@ public static class OperationMachine
         var isRehearsal = operation.Work.IsRehearsal();
         var evidence = !isRehearsal && report.Evidence?.IsSound() is true ? report.Evidence : null;
         var rehearsal = isRehearsal ? ReleaseReports.Sound(report.Rehearsal) : null;
-        var (status, failure) = VerdictOfProbes(operation, evidence) is { } worse
+        var (status, failure) = VerdictOfProbes(operation, evidence, findings) is { } worse
             ? (OperationStatus.Failed, worse)
             : Judge(operation, report, findings, diagnosis);
         if (isRehearsal && failure is null && VerdictOfCopy(rehearsal, findings!) is { } notPassed)
@@ -139,14 +139,16 @@ public static class OperationMachine
         return isSound ? found with { Error = null } : found;
     }
 
-    private static Refusal? VerdictOfProbes(OperationRecord operation, Evidence? evidence)
+    private static Refusal? VerdictOfProbes(OperationRecord operation, Evidence? evidence, PatchFindings? findings)
     {
         if (operation.Work is WorkKind.ServiceRestart)
         {
             return ServiceRestarts.Worse(evidence);
         }
 
-        if (evidence?.Verdict() is not var (code, message))
+        // An application's script may stop a service and then fail. Where no probe has failed, the agent has made its cause one.
+        var isCauseMissing = findings?.Tried is not null && evidence?.Failed is not [{ Name: ProbeResult.Application }];
+        if (evidence?.Verdict(isCauseMissing ? findings!.Error?.Message : null) is not var (code, message))
         {
             return null;
         }

@@ -95,6 +95,13 @@ public sealed record PatchFindings(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<PackageTraits>? Traits { get; init; }
 
+    /// <summary>
+    /// The applications whose updates have run, without those that failed to download. A rollback holds them instead of
+    /// <see cref="Failed"/>. Null when the script does not say.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? Tried { get; init; }
+
     /// <summary>Names the items whose state is not known. A stopped container is left out: nothing of it runs.</summary>
     public string[] NotCompared() =>
     [
@@ -161,7 +168,8 @@ public sealed record PatchFindings(
         }
 
         var names = found.Packages.Select(package => package?.Name).Concat(found.Held.Select(held => held?.Name))
-            .Concat(found.KeptBack).Concat(found.Failed).Concat((found.Applications ?? []).Select(item => item.Name));
+            .Concat(found.KeptBack).Concat(found.Failed).Concat(found.Tried ?? [])
+            .Concat((found.Applications ?? []).Select(item => item.Name));
         return names.All(name => SourceName.IsPrefixOf(source, name)) ? found : null;
     }
 
@@ -191,6 +199,7 @@ public sealed record PatchFindings(
         System = Sound(document.System),
         SourcesSeen = Names(document.SourcesSeen),
         Applications = document.Applications?.Take(ApplicationSeen.MaxCount).Select(Sound).ToArray(),
+        Tried = Names(document.Tried),
         Release = ReleaseReports.Sound(document.Release),
         Fetched = document.Fetched is true,
         DownloadBytes = document is { Fetched: true, DownloadBytes: >= 0 } ? document.DownloadBytes : null,
@@ -326,6 +335,7 @@ internal sealed record ScriptDocument(
     SystemSeen? System,
     IReadOnlyList<string>? SourcesSeen,
     IReadOnlyList<ApplicationSeen?>? Applications,
+    IReadOnlyList<string>? Tried,
     ReleaseDocument? Release,
     bool? Fetched,
     long? DownloadBytes,

@@ -177,6 +177,11 @@ public static class ApplicationRules
         }
 
         var answer = forges.ByAddress.GetValueOrDefault(address);
+        if (answer?.Script?.IsSound() is true)
+        {
+            order = order with { Script = answer.Script };
+        }
+
         if (answer?.Newest is not [_, ..] newest)
         {
             return order with { WhyNoNewest = answer?.WhyNoNewest ?? NoAnswer };
@@ -234,7 +239,7 @@ public static class ApplicationRules
 
         var isInstallation = operation.Mode is PatchMode.Apply;
         var running = orders.Where(order => isInstallation || order.VersionCommand is not null)
-            .Select(order => order with { Newest = null, WhyNoNewest = null }).ToArray();
+            .Select(order => order with { Newest = null, WhyNoNewest = null, Script = null }).ToArray();
         var isPrivileged = target.Guest is { Type: GuestType.Lxc, Seen.Unprivileged: false };
         return new(running) { Approved = operation.Applications?.Approved, IsPrivileged = isPrivileged };
     }

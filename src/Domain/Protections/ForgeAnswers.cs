@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using NannyOrleans.Protocol.Applications;
 
 namespace NannyOrleans.Domain.Protections;
@@ -13,4 +14,9 @@ public sealed record ForgeAnswers(IReadOnlyDictionary<string, ForgeAnswer> ByAdd
 /// <summary>The newest versions of one application, or why they are not known.</summary>
 /// <param name="Newest">See <see cref="ApplicationOrder.Newest"/>.</param>
 /// <param name="WhyNoNewest">See <see cref="ApplicationOrder.WhyNoNewest"/>.</param>
-public sealed record ForgeAnswer(IReadOnlyList<NewestVersion>? Newest, string? WhyNoNewest);
+public sealed record ForgeAnswer(IReadOnlyList<NewestVersion>? Newest, string? WhyNoNewest)
+{
+    /// <summary>See <see cref="ApplicationOrder.Script"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public HelperScriptFacts? Script { get; init; }
+}

@@ -191,7 +191,7 @@ public static class RollbackHolds
         {
             var installed = found.Packages.OfType<PackageChange>().Select(package => (package.Name, Version: package.To));
             var planned = (found.Traits ?? []).ToLookup(traits => traits.Name, traits => traits.Version);
-            var failed = found.Failed
+            var failed = (found.Tried ?? found.Failed)
                 .Select(name => (Name: name, Version: planned[name].FirstOrDefault() ?? offered[name].FirstOrDefault() ?? string.Empty));
             foreach (var (name, version) in installed.Concat(failed))
             {

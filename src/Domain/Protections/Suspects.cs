@@ -162,7 +162,7 @@ public static partial class Suspects
             items.Add(new(package.Name, package.From, package.To, package.Security, known[package.Name].FirstOrDefault()));
         }
 
-        foreach (var name in found.Failed.OfType<string>())
+        foreach (var name in (found.Tried ?? found.Failed).OfType<string>())
         {
             var traits = known[name].FirstOrDefault();
             items.Add(new(name, From: null, traits?.Version, traits?.Security is true, traits) { HasFailed = true });

@@ -83,7 +83,7 @@ public static partial class UpdateLedger
 
     private static ApplicationSeen AfterChange(ApplicationSeen before, ApplicationSeen? listed, PackageChange change)
     {
-        if (listed is { State: ApplicationState.Newer })
+        if (listed is { State: ApplicationState.Newer or ApplicationState.Managed })
         {
             return listed;
         }

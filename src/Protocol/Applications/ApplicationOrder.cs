@@ -32,6 +32,10 @@ public sealed record ApplicationOrder(string Name)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? WhyNoNewest { get; init; }
 
+    /// <summary>What its helper script does; null when that was not read. It says all that <see cref="Newest"/> says, and more.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public HelperScriptFacts? Script { get; init; }
+
     /// <summary>True for up to 64 letters, digits and <c>. _ -</c> that begin with a letter or digit.</summary>
     public static bool IsName(string? text) =>
         text is { Length: > 0 and <= 64 } && char.IsAsciiLetterOrDigit(text[0])

@@ -104,7 +104,8 @@ public sealed record Evidence
     }
 
     /// <summary>The code and message of an update that made its guest worse; null when it did not.</summary>
-    public (string Code, string Message)? Verdict()
+    /// <param name="cause">Why the update itself has failed, in whole sentences; null when it has not, or that says nothing more.</param>
+    public (string Code, string Message)? Verdict(string? cause = null)
     {
         if (Failed is null or [])
         {
@@ -112,6 +113,11 @@ public sealed record Evidence
         }
 
         var (code, failed) = WhatFailed(Failed);
+        if (cause is not null)
+        {
+            failed += $" {cause.TrimEnd('.')}.";
+        }
+
         if (!RolledBack)
         {
             return (code, $"{failed} Not rolled back: {NoRollback ?? "there is no snapshot"}.");

@@ -62,6 +62,9 @@ public sealed record ProbeResult(string Name, string? Problem = null)
     /// <summary>The probe that the guest runs and takes commands. When it fails, the others say nothing.</summary>
     public const string Guest = "guest";
 
+    /// <summary>The name under which an update of an image or application that did not finish counts as a failed probe.</summary>
+    public const string Application = "application";
+
     /// <summary>What the name of the probe of a container of Docker or Podman begins with.</summary>
     public const string Container = "container ";
 

@@ -12,19 +12,24 @@ public sealed class ForgeOptions
     [Setting(SettingForm.Token)]
     public string? GitHubToken { get; set; }
 
+    /// <summary>The registry of npm, or a mirror of it.</summary>
+    public string NpmUrl { get; set; } = "https://registry.npmjs.org";
+
+    /// <summary>PyPI, or a mirror that has its JSON API.</summary>
+    public string PyPiUrl { get; set; } = "https://pypi.org";
+
     /// <summary>The servers from which helper scripts are read, with commas between them. A guest may name any address.</summary>
-    public string ScriptServers { get; set; } = "https://raw.githubusercontent.com,https://git.community-scripts.org";
+    public string ScriptServers { get; set; } = "https://raw.githubusercontent.com";
 
     /// <summary>Reads and checks the section.</summary>
     /// <exception cref="CannotStartException">A value is wrong.</exception>
     public static ForgeOptions Read(IConfiguration configuration)
     {
         var options = Section.Read<ForgeOptions>(configuration, "Forges");
-        if (Address(options.GitHubUrl) is null)
-        {
-            throw Section.Wrong("Forges:GitHubUrl", "It must be a whole address, such as https://api.github.com.");
-        }
-
+        var usual = new ForgeOptions();
+        NeedAddress(nameof(GitHubUrl), options.GitHubUrl, usual.GitHubUrl);
+        NeedAddress(nameof(NpmUrl), options.NpmUrl, usual.NpmUrl);
+        NeedAddress(nameof(PyPiUrl), options.PyPiUrl, usual.PyPiUrl);
         if (options.Servers().Contains(null))
         {
             throw Section.Wrong("Forges:ScriptServers", "It must be addresses with commas between them, such as https://git.example.org.");
@@ -38,4 +43,12 @@ public sealed class ForgeOptions
         Uri.TryCreate(text, UriKind.Absolute, out var address) && address is { Scheme: "http" or "https", UserInfo: "" } ? address : null;
 
     internal IEnumerable<Uri?> Servers() => ScriptServers.Split([',', ';', ' '], StringSplitOptions.RemoveEmptyEntries).Select(Address);
+
+    private static void NeedAddress(string name, string value, string example)
+    {
+        if (Address(value) is null)
+        {
+            throw Section.Wrong($"Forges:{name}", $"It must be a whole address, such as {example}.");
+        }
+    }
 }

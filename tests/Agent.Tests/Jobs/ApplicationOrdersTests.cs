@@ -33,6 +33,17 @@ public sealed class ApplicationOrdersTests
     }
 
     [Fact]
+    public void What_a_helper_script_does_is_told_line_by_line()
+    {
+        var script = new HelperScriptFacts("no-update", [new("wiki", "/root/.wiki", "2.0", "/opt/wiki")], [new("/opt/b", true)], "A\nB.");
+
+        var told = Told(Good with { Applications = [new("wiki") { Address = "https://a.example/ct/wiki.sh", Script = script }] });
+
+        var facts = System.Text.Encoding.UTF8.GetString(Convert.FromBase64String(told.Split(',')[6]));
+        Assert.Equal("way,no-update\nnote,A B.\npart,wiki,/root/.wiki,2.0,/opt/wiki\nextra,/opt/b,updated\n", facts);
+    }
+
+    [Fact]
     public void No_command_is_for_a_host()
     {
         var job = new PatchHost(Good.Id, 60, PatchMode.Apply, [], Good.Script)
@@ -52,6 +63,8 @@ public sealed class ApplicationOrdersTests
         [
             [null!], [new("../shop")], [Shop, Shop], [Shop with { UpdateCommand = "a\nb" }], [Shop with { Newest = [new("1,2")] }],
             [Shop with { Newest = [new("1", "../x")] }], [new("wiki") { Address = "https://a.example/,/ct/wiki.sh" }],
+            [Shop with { Script = new("releases", [new("a", "/root/a,b")], []) }], [Shop with { Script = new("a\nb", [], []) }],
+            [Shop with { Script = new("releases", [], [new("/opt/../x", true)]) }],
             [Shop with { Address = "https://a.example/ct/shop.sh" }],
             [.. Enumerable.Range(0, 22).Select(number => new ApplicationOrder($"a{number}"))],
         ];

@@ -94,7 +94,7 @@ public sealed class ApplicationRulesTests
     {
         var forges = new ForgeAnswers(new Dictionary<string, ForgeAnswer>
         {
-            [Address] = new([new("2.0", "wiki")], null),
+            [Address] = new([new("2.0", "wiki")], null) { Script = new("releases", [], []) },
             [Shop.Repository!] = new([new("2,0")], null),
         });
         var asking = WithShop with { AskForges = true };
@@ -102,9 +102,28 @@ public sealed class ApplicationRulesTests
         Assert.Equal([Shop.Repository!, Address], ApplicationRules.AddressesToAsk(Entry().Operation, Guest(Wiki()), asking));
         Assert.Empty(ApplicationRules.AddressesToAsk(Entry().Operation, Guest(Wiki()), WithShop));
         var on = ((PatchJob)Rules(Entry(), Guest(Wiki()), asking, forges: forges).Value!.Job).Applications;
-        Assert.True(on is [{ Newest: [{ Version: "2.0" }] }, { Newest: null, WhyNoNewest: not null }]);
+        Assert.True(on is [{ Newest: [{ Version: "2.0" }], Script: not null }, { Newest: null, WhyNoNewest: not null }]);
         var off = ((PatchJob)Rules(Entry(), Guest(Wiki()), WithShop, forges: forges).Value!.Job).Applications!;
         Assert.All(off, order => Assert.StartsWith("Asking forges is off", order.WhyNoNewest, StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("""["application:wiki"],"tried":[]""", false)] // its download has failed
+    [InlineData("""["application:wiki"],"tried":["application:wiki"]""", true)]
+    [InlineData("""[],"tried":["application:wiki"]""", true)] // it ran, and its version is as before
+    public void A_rollback_holds_what_was_tried_and_names_the_scripts_cause(string lists, bool isHeld)
+    {
+        var operation = Rules(Entry(), Guest(Wiki()), Allowed).Value!.Operation;
+        var report = new JobReport(operation.Id, JobOutcome.Failed, null)
+        {
+            StandardOutput = $$"""{"mode":"apply","error":{"code":"application-failed","message":"No answer."},"failed":{{lists}}}""",
+            Evidence = new() { Failed = [new("unit wiki.service", "wiki.service has stopped")], RolledBack = true },
+        };
+
+        var ended = OperationMachine.Report(operation, report, Some.Noon);
+
+        Assert.Matches("^Update undone: .*has stopped. No answer. Changes since", ended.Failure!.Message);
+        Assert.Equal(isHeld ? ["application:wiki"] : null, RollbackHolds.Of(ended, [ended], [], Some.Noon)?.PackageNames);
     }
 
     [Fact]

@@ -23,6 +23,12 @@ namespace NannyOrleans.Silo.Tests.Storage;
 /// <summary>One value of everything that is stored, with nothing left at its default that can be set.</summary>
 internal static partial class Stored
 {
+    private static readonly ScriptReading Reading = new(
+        "no-update",
+        [new("wiki", new("https://github.com/a/b") { IsOfTags = true }, null) { Place = "npm:wiki", Directory = "/opt/wiki" }],
+        [new("/opt/board", true)],
+        "A hint.");
+
     private static readonly DateTimeOffset Noon = new(2026, 11, 23, 12, 0, 0, TimeSpan.Zero);
     private static readonly AgentId Agent = AgentId.Parse("01M83HYC366EDV4QB830883JAT");
     private static readonly NodeName Node = NodeName.Parse("pve1");
@@ -186,6 +192,7 @@ internal static partial class Stored
             IsListLost = true,
             ServicesRestartable = ["nginx"],
             ServicesFailed = ["shop"],
+            Tried = ["application:wiki"],
             Traits = [new("shop", "2", "shop") { Security = true, Runs = ["unit shop.service"], SetsKernel = true, HalfInstalled = true }],
             Gaps = [new("no-security-archive", "Add it.")],
             SecurityLeftOpen = ["libtls"],
@@ -364,8 +371,9 @@ internal static partial class Stored
         },
         ["forge-book"] = new ForgeBook()
             .Take("script", new(Parts: [new("wiki", new("https://github.com/a/b", "web-"), "1")]), Noon)
+            .Take("read", new() { Reading = Reading }, Noon)
             .Take("repository", new("2.0"), Noon)
-            .Take("repository", new(Problem: "It answers 500."), Noon),
+            .Take("repository", new(Problem: "It answers 500.") { RetryAt = Noon.AddMinutes(10) }, Noon),
         ["known-manifests"] = new KnownManifests { Facts = [new("nginx", $"{new string('a', 64)}:linux/amd64:{new string('b', 64)}")] },
         ["known-rollbacks"] = new KnownRollbacks { Jobs = [JobId.Parse("01M83HW1FS84TGPXTCYJ45S8G9")] },
         ["operation-state"] = new OperationState { Operation = Running },

@@ -1,0 +1,236 @@
+using System.Text.RegularExpressions;
+using NannyOrleans.Protocol.Applications;
+
+namespace NannyOrleans.Domain.Forges;
+
+/// <summary>Finds out from the text of a helper script how its application gets updates. The script is read, and never run.</summary>
+public sealed partial class HelperScript
+{
+    private const string UpdateFunction = "update_script";
+    private const int MostParts = 10;
+    private const int LongestHint = 200;
+
+    private readonly string own;
+    private readonly string[] sources;
+    private readonly bool isUnderstood;
+    private readonly List<ScriptStep> steps;
+    private readonly ScriptPart? application;
+
+    /// <summary>Reads a script.</summary>
+    /// <param name="text">Its text.</param>
+    /// <param name="name">Its name, without <c>.sh</c>.</param>
+    public HelperScript(string text, string name)
+    {
+        own = ScriptSteps.Letters(name.StartsWith("alpine-", StringComparison.Ordinal) ? name["alpine-".Length..] : name);
+        sources = [.. Address().Matches(SourceLine().Match(text).Value).Select(address => address.Groups["repository"].Value)];
+
+        var script = new ShellScript(text);
+        var hasUpdate = script.Commands.Any(command => command.Function is UpdateFunction);
+        var outside = script.Commands.Where(command => command.Function is null).ToArray();
+        steps = hasUpdate ? ScriptSteps.Of(outside, script.RunBy(UpdateFunction)) : ScriptSteps.Of([], script.Commands);
+
+        // A script that was withdrawn has no function any more. It prints why, and ends.
+        var isWithdrawn = outside.Length == script.Commands.Count && outside is [.., { Words: ["exit", ..] }];
+        isUnderstood = script.IsWhole && (hasUpdate || isWithdrawn);
+        application = ApplicationAmong(steps);
+    }
+
+    /// <summary>True when only the script that has installed the guest can tell where the application came from.</summary>
+    public bool NeedsInstallation => isUnderstood && application is null && !Does(StepKind.Images);
+
+    /// <summary>The address of the script that installs the application; null when a script at this address has none.</summary>
+    public static string? InstallationOf(string address) =>
+        ScriptAddress().IsMatch(address) ? ScriptAddress().Replace(address, "/install/${name}-install.sh") : null;
+
+    /// <summary>The address at which GitHub serves the text of one of its files. Any other address stays as it is.</summary>
+    public static string RawAddress(string address) => GitHubFile().Replace(address, "https://raw.githubusercontent.com/${repository}/");
+
+    /// <summary>Says what the script does.</summary>
+    /// <param name="installation">The text at <see cref="InstallationOf"/>; null when there is none, or it is not needed.</param>
+    public ScriptReading Read(string? installation)
+    {
+        var reading = Judge(installation);
+        var keepsDirectory = reading.Way is HelperWay.NoUpdate;
+        var parts = reading.Parts.DistinctBy(part => part.PlaceOfVersion())
+            .Select(part => part with { Source = null, Directory = keepsDirectory ? part.Directory : null }).ToArray();
+        var extras = reading.Extras.DistinctBy(extra => extra.Path).ToArray();
+        if (parts.Length > MostParts || extras.Length > MostParts)
+        {
+            extras = [new(HelperExtra.Always, IsUpdated: true)];
+        }
+
+        return reading with { Parts = [.. parts.Take(MostParts)], Extras = extras };
+    }
+
+    private ScriptReading Judge(string? installation)
+    {
+        var asksQuestion = isUnderstood && steps.Any(step => step is { Kind: StepKind.Question, Command.Guards: [] });
+        var bringsProgram = steps.Any(step => step.BringsProgram);
+        if (application is not null && isUnderstood && !bringsProgram)
+        {
+            return new(HelperWay.NoUpdate, [application], [], Hint());
+        }
+
+        if (application is not null)
+        {
+            var releases = OfReleases(application);
+            return asksQuestion ? releases with { Way = HelperWay.AsksQuestion } : releases;
+        }
+
+        if (asksQuestion)
+        {
+            return new(HelperWay.AsksQuestion, [], []);
+        }
+
+        if (isUnderstood && Does(StepKind.Images))
+        {
+            return new(HelperWay.Containers, [], []);
+        }
+
+        var (parts, rest) = Beside(null);
+        var extras = rest.Select(step => ExtraOf(step.Command)).ToArray();
+        var installed = installation is null ? null : new ScriptInstallation(installation);
+        var updatesPackages = steps.Any(step => step.Kind is StepKind.Packages);
+        if (isUnderstood && updatesPackages && !extras.Contains(null) && installed?.ExtrasBeside(parts) is { } ofInstallation)
+        {
+            return new(HelperWay.Packages, parts, [.. extras.OfType<HelperExtra>(), .. ofInstallation]);
+        }
+
+        if (!isUnderstood || bringsProgram)
+        {
+            return new(HelperWay.NotFollowed, [], []);
+        }
+
+        var upgrades = steps.Any(step => step.Kind is StepKind.Packages && !step.Command.Text.Contains("setup_", StringComparison.Ordinal));
+        var note = upgrades ? "It only updates packages, and the application may not be one of them." : Hint();
+        return new(HelperWay.NoUpdate, ApplicationAmong(installed?.Steps ?? []) is { } first ? [first] : [], [], note);
+    }
+
+    private ScriptReading OfReleases(ScriptPart first)
+    {
+        var (parts, rest) = Beside(first);
+        if (!steps.Any(step => step.Kind is StepKind.Check && step.Parts.Contains(first)))
+        {
+            var extras = rest.Select(step => ExtraOf(step.Command) ?? new(HelperExtra.Always, IsUpdated: true));
+            return new(HelperWay.Releases, parts, [.. extras]);
+        }
+
+        // A script that decides by its application's release also repairs old guests, and looks after libraries and tools.
+        if (rest.Any(step => step.Command.Guards is []))
+        {
+            return new(HelperWay.Releases, parts, [new(HelperExtra.Always, IsUpdated: true)]);
+        }
+
+        return new(HelperWay.Releases, parts, [], rest is [] ? null : "The libraries and tools that its script installs are not compared.");
+    }
+
+    // The parts that the script keeps at their newest versions, and the steps that bring anything else.
+    private (ScriptPart[] Parts, ScriptStep[] Others) Beside(ScriptPart? first)
+    {
+        var followed = steps.Where(step => step.Kind is StepKind.Check or StepKind.Comparison
+            || (step.Kind is StepKind.Fetch && (step.Parts.Contains(first) || IsInEachRun(step.Command)))).ToArray();
+        var parts = followed.SelectMany(step => step.Parts).Prepend(first).OfType<ScriptPart>()
+            .DistinctBy(part => part.PlaceOfVersion()).ToArray();
+        var places = parts.Select(part => part.PlaceOfVersion()).ToHashSet();
+        var answers = followed.Select(step => step.Text).OfType<string>().Distinct().Take(MostParts).ToArray();
+        var rest = steps.Where(step => step.BringsProgram && !IsOfRelease(step.Command, answers))
+            .Where(step => step.Parts is [] || !step.Parts.All(part => places.Contains(part.PlaceOfVersion())));
+
+        // A version that the script works out for another program of the same maker goes with that maker's release.
+        var makers = parts.Where(part => part.Releases is not null).Select(MakerOf).ToHashSet();
+        var checkedParts = steps.Where(step => step.Kind is StepKind.Check).SelectMany(step => step.Parts).Append(first).ToHashSet();
+        var workedOut = parts.Where(part => part is { Releases: null, Pinned: null, Source: not null } && makers.Contains(MakerOf(part)));
+        return ([.. parts.Except(workedOut.Where(part => !checkedParts.Contains(part)))], [.. rest]);
+    }
+
+    private static string? MakerOf(ScriptPart part) => part.Source?.Split('/')[0];
+
+    private static bool IsInEachRun(ShellCommand command) =>
+        command.Guards.All(guard => SystemTest().IsMatch(guard.Condition) || IsChoice(guard));
+
+    private static bool IsChoice(ShellGuard guard) => FirstChoice().IsMatch(guard.Condition);
+
+    // True for a command that only runs for a newer release, or that downloads that release.
+    private static bool IsOfRelease(ShellCommand command, string[] answers)
+    {
+        var texts = command.Guards.Where(guard => !guard.IsElse).Select(guard => guard.Condition).Append(command.Text);
+        return texts.Any(text => text.Contains("check_for_", StringComparison.Ordinal)
+            || answers.Any(answer => text.Contains($"${{{answer}}}", StringComparison.Ordinal)));
+    }
+
+    // Null unless the command only runs where some path exists.
+    private static HelperExtra? ExtraOf(ShellCommand command)
+    {
+        var paths = command.Guards.Where(guard => !guard.IsElse).Select(guard => PathTest().Match(guard.Condition).Groups["path"].Value);
+        return paths.FirstOrDefault(HelperScriptFacts.IsPlace) is { } path ? new(path, IsUpdated: true) : null;
+    }
+
+    // A check comes before a download of the same program: only the check says which version the script wants.
+    private ScriptPart? ApplicationAmong(IEnumerable<ScriptStep> some) => some
+        .OrderBy(step => step.Kind is StepKind.Fetch)
+        .GroupBy(step => step.Kind is StepKind.Fetch)
+        .SelectMany(alike => alike.SelectMany(step => step.Parts).OrderByDescending(Likeness))
+        .FirstOrDefault(part => Likeness(part) > 0);
+
+    // A name that only begins with the application's is often another program's, such as that of a web interface.
+    private int Likeness(ScriptPart part)
+    {
+        var name = ScriptSteps.Letters(part.File);
+        if (name == own || ScriptSteps.Letters(Path.GetFileNameWithoutExtension(part.File)) == own)
+        {
+            return 3;
+        }
+
+        if (part.Source is not { } source)
+        {
+            return 0;
+        }
+
+        if (sources.Contains(source, StringComparer.OrdinalIgnoreCase) || ScriptSteps.Letters(source.Split('/')[^1]) == own)
+        {
+            return 2;
+        }
+
+        return own.StartsWith(name, StringComparison.Ordinal) || own.EndsWith(name, StringComparison.Ordinal) ? 1 : 0;
+    }
+
+    private string? Hint()
+    {
+        var hints = steps.Where(step => step.Kind is StepKind.Hint && !step.Command.Guards.Any(IsOfMissingInstallation))
+            .OrderBy(step => step.Command.Words[0] is "msg_ok");
+        if (hints.FirstOrDefault()?.Text is not { } text)
+        {
+            return null;
+        }
+
+        return $"It says: \"{PrintableText.Of(text[..Math.Min(text.Length, LongestHint)]).Trim()}\"";
+    }
+
+    private static bool IsOfMissingInstallation(ShellGuard guard) => !guard.IsElse && MissingTest().IsMatch(guard.Condition);
+
+    private bool Does(StepKind kind) => steps.Any(step => step.Kind == kind);
+
+    [GeneratedRegex("^# Source:.{0,300}", RegexOptions.Multiline)]
+    private static partial Regex SourceLine();
+
+    [GeneratedRegex("""(?:github\.com|codeberg\.org|gitlab\.com)/(?<repository>[\w.-]+/[\w.-]+)""")]
+    private static partial Regex Address();
+
+    [GeneratedRegex("""/ct/(?<name>[\w.-]+)\.sh$""")]
+    private static partial Regex ScriptAddress();
+
+    [GeneratedRegex("""^https://github\.com/(?<repository>[\w.-]+/[\w.-]+)/raw/""")]
+    private static partial Regex GitHubFile();
+
+    [GeneratedRegex("""\$\(arch_resolve\) == """)]
+    private static partial Regex SystemTest();
+
+    [GeneratedRegex("""^(?:\[\[? )?\$\{?\w+\}? ==? 1(?: ]]?)?$""")]
+    private static partial Regex FirstChoice();
+
+    [GeneratedRegex("""^\[\[? -[defx] (?<path>/\S+) ]]?$""")]
+    private static partial Regex PathTest();
+
+    [GeneratedRegex("""^(?:\[\[? )?! (?!.*\$\(cat )""")]
+    private static partial Regex MissingTest();
+}

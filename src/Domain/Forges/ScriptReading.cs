@@ -1,0 +1,37 @@
+using System.Text.Json.Serialization;
+using NannyOrleans.Protocol.Applications;
+
+namespace NannyOrleans.Domain.Forges;
+
+/// <summary>One program that a helper script keeps at the newest release of a repository.</summary>
+/// <param name="File">Its name. Without a <see cref="Place"/>, its version is in <c>/root/.NAME</c>.</param>
+/// <param name="Releases">The question for its newest version; null when the script names a version, or can't be followed.</param>
+/// <param name="Pinned">The version that the script installs instead of the newest; null for none.</param>
+public sealed record ScriptPart(string File, ForgeQuestion? Releases, string? Pinned)
+{
+    /// <summary>See <see cref="HelperPart.Place"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Place { get; init; }
+
+    /// <summary>See <see cref="HelperPart.Directory"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Directory { get; init; }
+
+    /// <summary>Its repository as <c>OWNER/NAME</c>, while the script is read.</summary>
+    internal string? Source { get; init; }
+
+    /// <summary>Where a guest has its version.</summary>
+    public string PlaceOfVersion() => Place ?? $"/root/.{File}";
+}
+
+/// <summary>What a helper script does. The members are those of <see cref="HelperScriptFacts"/>, without the newest versions.</summary>
+public sealed record ScriptReading(
+    string Way,
+    IReadOnlyList<ScriptPart> Parts,
+    IReadOnlyList<HelperExtra> Extras,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Note = null)
+{
+    /// <summary>True when both say the same.</summary>
+    public bool IsSameAs(ScriptReading other) =>
+        Way == other.Way && Note == other.Note && Parts.SequenceEqual(other.Parts) && Extras.SequenceEqual(other.Extras);
+}
