@@ -24,6 +24,7 @@ internal static class CveCommand
         new("accepted_until", row => row.AcceptedUntil),
         new("reason", row => row.Reason),
         new("data_at", row => row.DataAt),
+        new("not_compared", row => row.NotCompared),
     ];
 
     public static Command Build()
@@ -156,7 +157,10 @@ internal static class CveCommand
     private static IEnumerable<CveRow> RowsOf(Answer<CveReport> whole)
     {
         var report = whole.Value;
-        var ofNumber = new CveRow(report.Cve, report.Verdict, report.WhyUnknown, report.DataAt is { } at ? Times.ForServer(at) : null);
+        var ofNumber = new CveRow(report.Cve, report.Verdict, report.WhyUnknown, report.DataAt is { } at ? Times.ForServer(at) : null)
+        {
+            NotCompared = UncomparedSoftware.Sentence(report.NotCompared),
+        };
         var rows =
             from answer in whole.Each(all => all.Answers)
             from machine in answer.Value.Machines
@@ -177,5 +181,5 @@ internal static class CveCommand
 
     private sealed record CveRow(
         string Cve, string Verdict, string? Reason, string? DataAt, string? Machine = null, string? AgentId = null, string? State = null,
-        string? Source = null, string? Installed = null, string? Fixed = null, string? AcceptedUntil = null);
+        string? Source = null, string? Installed = null, string? Fixed = null, string? AcceptedUntil = null, string? NotCompared = null);
 }

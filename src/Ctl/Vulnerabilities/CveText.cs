@@ -27,6 +27,7 @@ internal static class CveText
         }
 
         lines.Add(report.WhyUnknown);
+        lines.Add(UncomparedSoftware.Sentence(report.NotCompared));
         foreach (var answer in affected)
         {
             lines.AddRange([string.Empty, Heading(answer), .. answer.Holes.SelectMany(Details), .. Cure(answer, commands)]);

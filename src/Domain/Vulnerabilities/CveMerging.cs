@@ -42,6 +42,7 @@ public static class CveMerging
             Explained = why is null ? Merged(clusters.SelectMany(cluster => cluster.Explained)) : [],
             ExploitedSince = exploitedSince,
             IsExploitedUnknown = exploitedSince is null && !FeedFreshness.KnowsExploited(book, now),
+            NotCompared = UncomparedSoftware.Merge(clusters),
             IsKnown = texts.Count > 0 || findings.Length > 0,
             WhyUnknown = why,
         };

@@ -9,18 +9,6 @@ public sealed class CveSearch(CveQuery query, AdvisoryData data)
 {
     private const int MostNames = 5;
 
-    private static readonly char[] Digits = [.. "0123456789"];
-
-    // Names under which others ship what the distributions have as a source package of its own.
-    private static readonly Dictionary<string, string> ShippedIn = new()
-    {
-        ["runc"] = "containerd",
-        ["moby"] = "docker",
-        ["firmware-nonfree"] = "pve-firmware",
-        ["seabios"] = "pve-qemu",
-        ["ipxe"] = "pve-qemu",
-    };
-
     private readonly Dictionary<string, bool> related = [];
     private readonly bool isOfKernel = query.IsOfUbuntuKernels || query.Sources?.Any(Kernels.IsSource) is true;
 
@@ -31,10 +19,16 @@ public sealed class CveSearch(CveQuery query, AdvisoryData data)
     public IEnumerable<(string Release, string Source)> Needs(IEnumerable<MachineFindings> machines) =>
         isOfKernel ? machines.SelectMany(machine => ProxmoxKernel.Of(machine)?.Needs() ?? []).Distinct() : [];
 
+    /// <summary>The images and applications of the machines, by their ids.</summary>
+    public IReadOnlyDictionary<string, OtherSoftware> Others { get; init; } = new Dictionary<string, OtherSoftware>();
+
+    private SimilarNames Similar => field ??= new([.. (query.Sources ?? []).Where(source => !IsKernelOrFlavour(source))]);
+
     /// <summary>Answers for all machines, alike ones together.</summary>
     public CveAnswers Of(IEnumerable<(MachineName Name, MachineFindings Holes)> machines)
     {
-        var found = machines.Select(machine => (machine.Name, Answer: AnswerOf(machine.Holes) ?? Explained(machine.Holes))).ToArray();
+        var asked = machines.ToArray();
+        var found = asked.Select(machine => (machine.Name, Answer: WholeAnswerOf(machine.Name, machine.Holes))).ToArray();
         var isClear = found.ToLookup(machine => machine.Answer is null or { State: FindingState.NotAffected }, machine => machine.Name);
 
         // A container runs its host's kernel. It is not counted as not affected unless its host is.
@@ -55,14 +49,26 @@ public sealed class CveSearch(CveQuery query, AdvisoryData data)
 
         var all = answers.Values.Select(alike => alike.Answer with { Machines = alike.Machines }).OrderBy(answer => answer.State)
             .ToLookup(answer => answer.State is FindingState.NotAffected);
-        return new([.. all[false]], isClear[true].Count() - sharing.Values.Sum()) { Explained = [.. all[true]] };
+        var notCompared = asked.Where(machine => !open.Contains(machine.Name.AgentId))
+            .Select(machine => UncomparedSoftware.Of(machine.Name, OthersOf(machine.Name), machine.Holes.Uncovered.Count));
+        return new([.. all[false]], isClear[true].Count() - sharing.Values.Sum())
+        {
+            Explained = [.. all[true]],
+            NotCompared = [.. notCompared.OfType<UncomparedSoftware>()],
+        };
+    }
+
+    private OtherSoftware OthersOf(MachineName name) => Others.GetValueOrDefault(name.AgentId, OtherSoftware.None);
+
+    private CveAnswer? WholeAnswerOf(MachineName name, MachineFindings machine)
+    {
+        var ofPackages = AnswerOf(machine) ?? Explained(machine);
+        var isClear = ofPackages is null or { State: FindingState.NotAffected };
+        return isClear ? OthersOf(name).Doubt(Similar) ?? ofPackages : ofPackages;
     }
 
     private static string KeyOf(Finding finding) =>
         $"{finding.Source} {finding.Installed} {finding.Fixed} {finding.State} {finding.Accepted?.Id} {string.Join(' ', finding.Packages)}";
-
-    private static string[] WordsOf(string name) =>
-        [.. name.Split('-', '.').Select(word => word.TrimEnd(Digits)).Where(word => word is not ("" or "io"))];
 
     private static CveAnswer NotCovered(string reason) => new(FindingState.NotCovered, [], reason, []);
 
@@ -195,15 +201,11 @@ public sealed class CveSearch(CveQuery query, AdvisoryData data)
     private bool IsKernelOrFlavour(string source) =>
         Kernels.IsSource(source) || (isOfKernel && source.StartsWith("linux-", StringComparison.Ordinal));
 
-    // Others give their builds longer names: pve-qemu-kvm has qemu, lxc-pve has lxc, docker-ce has docker.io.
     private bool IsRelated(string name)
     {
         if (!related.TryGetValue(name, out var isRelated))
         {
-            var words = WordsOf(name);
-            var named = query.Sources!.Where(source => !IsKernelOrFlavour(source)).ToArray();
-            var sources = named.Concat(named.Select(ShippedIn.GetValueOrDefault).OfType<string>());
-            isRelated = sources.Any(source => source == name || (WordsOf(source) is [_, ..] own && own.All(words.Contains)));
+            isRelated = Similar.HasPackage(name);
             related[name] = isRelated;
         }
 

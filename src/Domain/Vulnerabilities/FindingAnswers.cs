@@ -99,6 +99,9 @@ public sealed record CveAnswers(IReadOnlyList<CveAnswer> Answers, int NotAffecte
 {
     /// <summary>Those of the others for which there is a reason to tell.</summary>
     public IReadOnlyList<CveAnswer> Explained { get; init => field = value ?? field; } = [];
+
+    /// <summary>What was not compared on those others; null from a silo of an earlier release.</summary>
+    public IReadOnlyList<UncomparedSoftware>? NotCompared { get; init; }
 }
 
 /// <summary>How some machines stand with one number, all alike.</summary>

@@ -92,6 +92,9 @@ public sealed record CveReport(string Cve, string Verdict, DateTimeOffset? DataA
     /// <summary>True when it is not known whether it is exploited, because CISA's list is missing or too old.</summary>
     public bool IsExploitedUnknown { get; init; }
 
+    /// <summary>The images, applications and packages of other makers on the machines that are not affected.</summary>
+    public IReadOnlyList<UncomparedSoftware> NotCompared { get; init => field = value ?? field; } = [];
+
     /// <summary>False when no feed knows the number: it may be mistyped, too new, or of software that no distribution has.</summary>
     public bool IsKnown { get; init; }
 

@@ -63,7 +63,11 @@ internal sealed partial class ClusterGrain
         }
 
         var matcher = shown.Holes;
-        var search = new CveSearch(query, matcher.Data) { Hosts = ViewFindings.HostsOfContainers(Id, Shown().Views) };
+        var search = new CveSearch(query, matcher.Data)
+        {
+            Hosts = ViewFindings.HostsOfContainers(Id, Shown().Views),
+            Others = ViewOtherSoftware.All(Id, Shown().Views, Hour, index.UpdatesStandFor),
+        };
         if (matcher is { Book: { } book })
         {
             await Advisories.Add(matcher.Data, book, search.Needs(matched.Select(machine => machine.Holes)));

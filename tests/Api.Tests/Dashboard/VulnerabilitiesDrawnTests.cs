@@ -140,6 +140,20 @@ public sealed class VulnerabilitiesDrawnTests
     }
 
     [Fact]
+    public async Task Not_affected_says_what_was_not_compared()
+    {
+        var report = new CveReport("CVE-2099-1001", CveVerdict.NotAffected, Day, [], NotAffected: 4)
+        {
+            NotCompared = [new(Shop, Images: 2, Applications: 0, Packages: 0, MayHaveMore: false)],
+        };
+        await using var pages = DrawnPages.With(ClientWith(report));
+
+        var page = await pages.Draw<CvePage>(new Dictionary<string, object?> { ["Cve"] = report.Cve });
+
+        Assert.Contains($"Not compared: 2 images on {Shop.Name}.", page, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void That_advisories_are_off_is_no_mark_on_a_machine()
     {
         var fine = new Facet(FacetState.Fine, FacetCode.Current, "fine");

@@ -358,6 +358,60 @@ public sealed class MatchingTests
         Assert.Equal(found, string.Join(' ', answers.Found.Select(answer => answer.Package.Name)));
     }
 
+    [Theory]
+    [InlineData("chromium", "google-chrome-stable", FindingState.NotCovered)]
+    [InlineData("nginx", "openresty", FindingState.NotCovered)]
+    [InlineData("openjdk-17", "temurin-17-jdk", FindingState.NotCovered)]
+    [InlineData("nginx", "google-chrome-stable", FindingState.NotAffected)]
+    public void A_package_of_other_makers_is_known_by_its_usual_name(string source, string package, FindingState state)
+    {
+        Advise(source, One, "2");
+        Install(Debian, Package("bash"), Package(package) with { Origin = PackageOrigin.Other });
+        Assert.Equal(state, Search(One));
+    }
+
+    [Theory]
+    [InlineData("nginx", "nginx:1.24.0", "the image nginx:1.24.0")]
+    [InlineData("nginx", "registry.lan:5000/jc21/nginx-proxy-manager", "the image registry.lan:5000/jc21/nginx-proxy-manager")]
+    [InlineData("postgresql-15", "ghcr.io/immich-app/postgres:14@sha256:0", "the image ghcr.io/immich-app/postgres:14@sha256:0")]
+    [InlineData("apache2", "httpd:2.4", "the image httpd:2.4")]
+    [InlineData("uptime-kuma", "shop:1", "the application uptimekuma")]
+    public void An_image_or_application_with_a_similar_name_is_not_covered(string source, string image, string named)
+    {
+        Install(Debian, Package("bash"));
+
+        var answer = Assert.Single(SearchBeside(source, new([image], ["uptimekuma"], MayHaveMore: false)).Answers);
+
+        Assert.Equal(FindingState.NotCovered, answer.State);
+        Assert.StartsWith($"It may be in {named}. ", answer.Reason, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Not_affected_says_what_was_not_compared()
+    {
+        Install(Debian, Package("bash"));
+        Assert.Null(Said(OtherSoftware.None));
+        Assert.Equal("Not compared: any unlisted images or applications on web.", Said(OtherSoftware.None with { MayHaveMore = true }));
+
+        Install(Debian, Package("bash"), Package("tailscale") with { Origin = PackageOrigin.Other });
+        Assert.Equal("Not compared: 2 images and 1 package on web.", Said(new(["docker.io/redis:7", "shop:docker"], [], false)));
+
+        string? Said(OtherSoftware others)
+        {
+            CveText[] texts = [new(One, null, ["docker.io"])];
+            var report = CveMerging.Of(One, book, texts, [SearchBeside("docker.io", others)], HeldFixes.None, Noon);
+            Assert.Equal(1, report.NotAffected);
+            return UncomparedSoftware.Sentence(report.NotCompared);
+        }
+    }
+
+    private CveAnswers SearchBeside(string source, OtherSoftware others)
+    {
+        var holes = Matcher().Of(machine, Noon);
+        var byId = new Dictionary<string, OtherSoftware> { [Name.AgentId] = others };
+        return new CveSearch(new(One, [source]), data) { Others = byId }.Of([(Name, holes)]);
+    }
+
     private static InstalledPackage Package(string name, string version = "1") =>
         new(name, version, name, version, PackageOrigin.Distribution);
 
