@@ -44,8 +44,7 @@ container_format() {
     printf '%s' '{{with .Config.Healthcheck}}{{.StartPeriod.Seconds}} {{.Interval.Seconds}}{{end}}' \
         '{{range $key, $value := .Config.Labels}}{{if eq $key'
     printf ' "%s"' com.docker.swarm.service.name io.kubernetes.pod.name coolify.managed supervisor_managed wud.watch \
-        com.centurylinklabs.watchtower com.centurylinklabs.watchtower.enable com.centurylinklabs.watchtower.scope \
-        com.centurylinklabs.watchtower.monitor-only
+        com.centurylinklabs.watchtower com.centurylinklabs.watchtower.enable com.centurylinklabs.watchtower.monitor-only
     printf '}}\t%s' '{{printf "%q" (print $key "=" $value)}}{{end}}{{end}}'
 }
 
@@ -112,64 +111,16 @@ list_containers() {
     need_room
 }
 
-# Writes updaters: for each running Watchtower and WUD its id, its kind, and one of its arguments or of the variables that say what it
-# updates.
-list_updaters() {
-    awk -F '\t' "$container_fields"'
-        !container() || status != "running" { next }
-        label["com.centurylinklabs.watchtower"] == "true" || reference ~ /(^|\/)watchtower([:@]|$)/ { print id, "Watchtower" }
-        reference ~ /(getwud\/wud|whats-up-docker)([:@]|$)/ { print id, "WUD" }' "$work/containers" >"$work/updater-ids"
-    while read -r updater kind; do
-        said=$(engine_says container inspect --format \
-            '{{range .Args}}{{printf "argument %q\n" .}}{{end}}{{range .Config.Env}}{{printf "variable %q\n" .}}{{end}}' "$updater") \
-            || fail_of_engine
-        printf '%s\t%s\tbegin\t\n' "$updater" "$kind"
-        printf '%s\n' "$said" | awk -v OFS='\t' -v updater="$updater" -v kind="$kind" '
-            $1 == "argument" || /^variable "WATCHTOWER_(LABEL_ENABLE|SCOPE|MONITOR_ONLY|DISABLE_CONTAINERS)=/ ||
-            /^variable "WUD_(TRIGGER_DOCKER|WATCHER_)/ {
-                print updater, kind, $1, substr($0, 11, length($0) - 11)
-            }'
-    done <"$work/updater-ids" >"$work/updaters"
-}
-
-# Functions for awk. setting() takes a line of "updaters"; owner() says who updates the container that was read last, if anybody does.
-# shellcheck disable=SC2016 # awk's own text
+# Functions for awk, about the container that was read last. note_updater() notes a Watchtower or WUD; owner() says who else updates it, if
+# anybody may. Their options are not read: an owner decides only who installs, and two that install would get in each other's way.
 owner_functions='
     function is_on(value) { return tolower(value) ~ /^(1|t|true)$/ }
-    function setting(   key, value) {
-        kind[$1] = $2; key = value = $4; sub(/=.*/, "", key)
-        if (!sub(/^[^=]*=/, "", value)) value = "true"
-        if (waiting != "" && $3 == "argument") { key = waiting; value = $4 }
-        else if ($4 ~ /^(--scope|--disable-containers|-x|--interval|-i|--schedule|-s|--stop-timeout|-t)$/) { waiting = $4; return }
-        waiting = ""
-        if (key ~ /^(WATCHTOWER_LABEL_ENABLE|--label-enable|-e)$/) wants_label[$1] = is_on(value)
-        else if (key ~ /^(WATCHTOWER_MONITOR_ONLY|--monitor-only|-m)$/) only_looks[$1] = is_on(value)
-        else if (key ~ /^(WATCHTOWER_SCOPE|--scope)$/) scope[$1] = value
-        else if (key ~ /^(WATCHTOWER_DISABLE_CONTAINERS|--disable-containers|-x)$/) {
-            gsub(/,/, " ", value); spares[$1] = spares[$1] " " value " "
-        }
-        else if (key ~ /^WUD_WATCHER_.*_WATCHBYDEFAULT$/) wants_label[$1] = !is_on(value)
-        else if (key ~ /^WUD_TRIGGER_DOCKER(COMPOSE)?_/) {
-            split(key, word, "_"); trigger = $1 SUBSEP word[3] word[4]
-            if (!(trigger in acts)) { acts[trigger] = 1; triggers[$1]++ }
-            if (acts[trigger] && (key ~ /_AUTO$/ && !is_on(value) || key ~ /_DRYRUN$/ && is_on(value))) {
-                acts[trigger] = 0; triggers[$1]--
-            }
-        }
-        else if ($3 == "argument" && key in is_container) named[$1] = named[$1] " " key " "
+    function is_off(key) { return label[key] != "" && !is_on(label[key]) }
+    function note_updater() {
+        if (label["com.centurylinklabs.watchtower"] == "true" || reference ~ /(^|\/)watchtower([:@]|$)/) has_watchtower = 1
+        if (reference ~ /(getwud\/wud|whats-up-docker)([:@]|$)/) has_wud = 1
     }
-    function watchtower_updates(updater,   enabled, its_scope) {
-        enabled = label["com.centurylinklabs.watchtower.enable"]; its_scope = label["com.centurylinklabs.watchtower.scope"]
-        if (only_looks[updater] || is_on(label["com.centurylinklabs.watchtower.monitor-only"])) return 0
-        if (enabled == "" ? wants_label[updater] : !is_on(enabled)) return 0
-        if (scope[updater] != "" && scope[updater] != (its_scope == "" ? "none" : its_scope)) return 0
-        if (index(spares[updater], " " own_name " ")) return 0
-        return named[updater] == "" || index(named[updater], " " own_name " ")
-    }
-    function wud_updates(updater) {
-        return triggers[updater] > 0 && (label["wud.watch"] == "" ? !wants_label[updater] : is_on(label["wud.watch"]))
-    }
-    function owner(   updater) {
+    function owner() {
         if ("com.docker.swarm.service.name" in label) return "Swarm"
         if ("io.kubernetes.pod.name" in label) return "Kubernetes"
         if ("coolify.managed" in label) return "Coolify"
@@ -177,17 +128,17 @@ owner_functions='
         if (reference ~ /(^|\/)nextcloud(-releases)?\/(all-in-one|aio-)/ && (!in_project || reference ~ /all-in-one/)) {
             return "Nextcloud AIO"
         }
-        for (updater in kind) if (kind[updater] == "WUD" ? wud_updates(updater) : watchtower_updates(updater)) return kind[updater]
+        is_spared = is_off("com.centurylinklabs.watchtower.enable") || is_on(label["com.centurylinklabs.watchtower.monitor-only"])
+        if (has_watchtower && !is_spared) return "Watchtower"
+        if (has_wud && !is_off("wud.watch")) return "WUD"
         return ""
     }
 '
 
 # Writes services. What a person has stopped is not among them.
 list_services() {
-    list_updaters
     awk -F '\t' -v OFS="$unit" "$container_fields$owner_functions"'
-        part == "names" { container(); is_container[own_name] = 1; next }
-        part == "updaters" { setting(); next }
+        part == "updaters" { if (container() && status == "running") note_updater(); next }
         !container() { next }
         { scale[item]++ }
         !runs { idle[item] = idle[item] " " number; next }
@@ -205,7 +156,7 @@ list_services() {
                 item = items[i]
                 print item, line[item], images[item], scale[item], idle[item], condition[item], owners[item]
             }
-        }' part=names "$work/containers" part=updaters "$work/updaters" part=containers "$work/containers" >"$work/services"
+        }' part=updaters "$work/containers" part=containers "$work/containers" >"$work/services"
     need_room
 }
 

@@ -102,10 +102,10 @@ leave_for_owner() {
         Kubernetes) leave_alone "$name" kubernetes 'Kubernetes manages it. Update it there.' ;;
         Watchtower)
             leave_alone "$name" other-updater \
-                'Watchtower updates it. To do that from here, stop it or set the label com.centurylinklabs.watchtower.enable=false.'
+                'It is left to Watchtower. To update it from here, stop that, or set the label com.centurylinklabs.watchtower.enable=false.'
             ;;
         WUD) leave_alone "$name" other-updater \
-            'A trigger of WUD updates it. To update it from here, remove the trigger or set the label wud.watch=false.' ;;
+            'It is left to WUD. To update it from here, stop that, or set the label wud.watch=false.' ;;
         *) leave_alone "$name" other-updater "$owner manages it. Update it there." ;;
     esac
 }
