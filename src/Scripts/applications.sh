@@ -3,6 +3,7 @@
 #
 # The lists that such a part writes for the document. Tabs part their fields, and a field may be empty.
 #   items   name, state, installed, newest, origin, the code of why it is left alone, reason: all that was found, see note_item
+#           An eighth field has more members of the item, as JSON
 #   plan    name, from, to, 0, origin: what is to be installed, see make_plan
 #   held    name, reason, 0, from, to
 #   done    name, from, to, 0, origin: what was installed
@@ -93,7 +94,7 @@ finish() {
         {
             if (!($1 in item)) names[++count] = $1
             item[$1] = "{\"name\":" quote($1) member("state", $2) member("installed", $3) member("newest", $4) member("origin", $5) \
-                member("left_alone", $6) member("reason", $7) "}"
+                member("left_alone", $6) member("reason", $7) $8 "}"
         }
         END {
             for (i = 1; i <= count; i++) items = add(items, item[names[i]])

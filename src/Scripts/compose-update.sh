@@ -53,6 +53,7 @@ main() {
         find_shares
         tell_of_shares
         settle_image_downloads
+        note_newer_tags
         end_run
     fi
 
@@ -111,10 +112,6 @@ describe_image() {
 check_service() {
     alone=$(awk -F '\t' -v name="$name" '$1 == name { print $2 " " $3; exit }' "$work/alone")
     left_alone=${alone%% *} why=${alone#* }
-    if [ -n "$owner" ]; then
-        note_item "$name" managed '' '' "$reference" "$left_alone" "$why"
-        return
-    fi
 
     # A job that no registry has would be "not checked" for good, although nothing of it runs.
     [ -n "$images" ] || return 0
@@ -154,6 +151,62 @@ note_stopped() {
             print item, "unknown", "", "", "", "container-stopped", ""
         }' part=running "$work/running" part=projects "$work/containers" part=others "$work/containers" >>"$work/items"
     need_room
+}
+
+# Sets tag_file and tag_line: where the service's image is named, or the variable that has its tag. Of several files the last one counts.
+# Files that these include or extend are searched after them. No text of a file is printed: they have passwords.
+# shellcheck disable=SC2317 # called by note_newer_tags
+find_tag_line() {
+    take_service "$name"
+    [ -n "$project" ] && [ -z "$(missing_file)" ] || return 0
+    variable_files=$env_files
+    [ -n "$env_files" ] || [ ! -f "$directory/.env" ] || variable_files=$directory/.env
+    # shellcheck disable=SC2016 # awk's own text
+    service=$service reference=$reference files=$files variable_files=$variable_files awk '
+        function offer(rank, path, number, text) {
+            if (rank >= best) { best = rank; found = number "\t" path; image = text }
+        }
+        function search(path, is_given,   text, number, section, indent, entry, entry_indent, key_indent, other) {
+            while ((getline text < path) > 0) {
+                number++
+                sub(/(^|[ \t])#.*/, "", text); gsub(/["\047\r]/, "", text)
+                if (!match(text, /[^ ]/)) continue
+                indent = RSTART - 1; text = substr(text, RSTART)
+                if (indent == 0 && text !~ /^-/) { section = text; entry = ""; entry_indent = 0 }
+                else if (!entry_indent || indent <= entry_indent) {
+                    entry = text; sub(/:.*/, "", entry); entry_indent = indent; key_indent = 0
+                }
+                else if (!key_indent) key_indent = indent
+
+                if ((section ~ /^include:/ || text ~ /^file:/) && match(text, /[^][ ,]+[.]ya?ml/) && count < 50) {
+                    other = substr(text, RSTART, RLENGTH); sub(/^[.]\//, "", other)
+                    if (other !~ /^\//) { match(path, /.*\//); other = substr(path, 1, RLENGTH) other }
+                    if (!seen[other]++) queue[++count] = other
+                }
+                if (text !~ /^image:/) continue
+                if (section ~ /^services:/ && entry == ENVIRON["service"] && indent == key_indent) {
+                    if (is_given || index(text, tag) || index(text, "$")) offer(2 + is_given, path, number, text)
+                }
+                else if (index(text, repository ":" tag) || (index(text, repository) && index(text, "$"))) offer(1, path, number, text)
+            }
+            close(path)
+        }
+        BEGIN {
+            repository = tag = ENVIRON["reference"]; sub(/:[^:]*$/, "", repository); sub(/.*:/, "", tag)
+            given = count = split(ENVIRON["files"], queue, ",")
+            found = "\t" queue[1]
+            for (i = 1; i <= count; i++) search(queue[i], i <= given)
+            count = split(ENVIRON["variable_files"], queue, ",")
+            for (i = 1; i <= count; i++) for (number = 1; (getline text < queue[i]) > 0; number++) {
+                sub(/^[ \t]*(export +)?/, "", text); gsub(/["\047\r]/, "", text); sub(/[ \t]+(#.*)?$/, "", text)
+                if (!match(text, /^[A-Za-z_][A-Za-z0-9_]*=/)) continue
+                variable = substr(text, 1, RLENGTH - 1); value = substr(text, RLENGTH + 1); sub(/.*:/, "", value)
+                is_used = (image " ") ~ ("[$][{]?" variable "[^A-Za-z0-9_]")
+                if (is_used && value ~ /[0-9]/ && index(tag, value)) found = number "\t" queue[i]
+            }
+            print found
+        }' >"$work/tag-line" 2>/dev/null </dev/null || return 0
+    tag_line=$(cut -f 1 "$work/tag-line") tag_file=$(cut -f 2 "$work/tag-line")
 }
 
 look_without_registry() {

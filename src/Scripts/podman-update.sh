@@ -47,6 +47,7 @@ main() {
         if is_stage tidy; then tidy; fi
     else
         settle_image_downloads
+        note_newer_tags
     fi
     finish_registry
     finish 0
@@ -84,9 +85,7 @@ check_container() {
     if [ -z "$service" ] || { [ "$policy" != registry ] && [ "$policy" != image ]; }; then
         left_alone=no-label why='Only containers of a systemd unit with AutoUpdate=registry are updated. Add that to its Quadlet file.'
     elif systemctl is-active --quiet podman-auto-update.timer; then
-        note_item "$name" managed '' '' "$reference" managed \
-            'podman-auto-update.timer updates it. Disable that timer to update it from here.'
-        return
+        left_alone=managed why='podman-auto-update.timer updates it. Disable that timer to update it from here.'
     elif ! systemctl is-active --quiet "$service"; then
         # podman-compose labels every container with a unit, also where there is none.
         left_alone=no-unit why="Its unit $service is not active, so nothing can restart it. Start the container with that unit."
@@ -140,6 +139,20 @@ take_container() {
     IFS='|' read -r name service policy reference running <"$work/one"
     repository=${reference%%@*}
     case ${repository##*/} in *:*) repository=${repository%:*} ;; esac
+}
+
+# Sets tag_file and tag_line: where the Quadlet file, or else the unit itself, names the image.
+# shellcheck disable=SC2317 # called by note_newer_tags
+find_tag_line() {
+    take_container "$name"
+    [ -n "$service" ] || return 0
+    for property in SourcePath FragmentPath; do
+        tag_file=$(systemctl show --property "$property" --value "$service" 2>/dev/null)
+        [ ! -f "$tag_file" ] || break
+        tag_file=
+    done
+    [ -n "$tag_file" ] || return 0
+    tag_line=$(image=${reference##*/} awk '!/^[ \t]*[#;]/ && index($0, ENVIRON["image"]) { print NR; exit }' "$tag_file")
 }
 
 # A unit starts its container from the tag. So a tag does not move while a container that is held or left alone has it.

@@ -1,5 +1,5 @@
 # shellcheck shell=sh disable=SC2154 # work, mode and effect are those of the parts before it, engine is of the part after it
-# Asks a registry whether the tag of an image has a newer build, without pulling it. The part after it sets engine to docker or podman,
+# Asks a registry whether the tag of an image has a newer build, without pulling it. The last part sets engine to docker or podman,
 # and calls ask_registry, remember_same_image, note_running and finish_registry. All other names here begin with reg_ or registry_.
 #
 # A HEAD request gives the digest of the tag, and Docker Hub does not count it. Only where that digest is not the image's own are manifests
@@ -22,6 +22,7 @@ ask_registry() {
 
     image_state=unknown image_installed='' image_newest='' image_reason=''
     registry_judge "$1" "$3" "${4:-}" </dev/null
+    ask_for_tags </dev/null
     reg_authorization='' reg_login='' reg_refresh=''
     [ "$effect" != nothing ] || go_on
     case $reg_question in *[\|[:cntrl:]]*) return 0 ;; esac
@@ -70,7 +71,7 @@ registry_begin() {
     reg_same=$reg_root/var/lib/nanny-patch/same-images
     [ ! -d "$reg_work" ] || return 0
     mkdir -m 700 "$reg_work" || fail no-space 'No directory can be made in the temporary directory.'
-    for reg_list in answers facts read silent; do : >"$reg_work/$reg_list"; done
+    for reg_list in answers facts read silent tags; do : >"$reg_work/$reg_list"; done
     case ${NANNY_MANIFESTS:-} in
         '' | *[!a-z0-9:,/._-]*) ;;
         *) printf '%s\n' "$NANNY_MANIFESTS" | tr ',:' '\n ' >"$reg_work/facts" ;;
@@ -336,11 +337,7 @@ registry_find_tag() {
             registry_says unknown "Podman's registries.conf blocks $reg_host. Allow it there, or choose another image."
             return
         fi
-        reg_server=${reg_base#*://}
-        reg_server=${reg_server%%/*}
-        reg_authorization='' reg_remaining='' reg_limit='' reg_was_token_refused=''
-        if [ "$reg_trust" != insecure ] && registry_is_insecure "$reg_server"; then reg_trust=insecure; fi
-        if registry_ask_place </dev/null; then
+        if registry_use_place </dev/null; then
             image_state=unknown image_reason=
             return 0
         fi
@@ -348,6 +345,14 @@ registry_find_tag() {
     done <"$reg_work/places"
     image_reason=$image_reason$reg_of_mirror
     return 1
+}
+
+registry_use_place() {
+    reg_server=${reg_base#*://}
+    reg_server=${reg_server%%/*}
+    reg_authorization='' reg_remaining='' reg_limit='' reg_was_token_refused=''
+    if [ "$reg_trust" != insecure ] && registry_is_insecure "$reg_server"; then reg_trust=insecure; fi
+    registry_ask_place
 }
 
 registry_ask_place() {
@@ -386,11 +391,15 @@ pulls for now, and a check leaves the last half to you. Check again later, or si
     registry_manifest GET "$1"
 }
 
-# registry_manifest METHOD TAG-OR-DIGEST: asks for a manifest, signs in when it is told to, and follows redirects. Fails unless it gets one.
-registry_manifest() {
-    reg_url=$reg_base/v2/$reg_path/manifests/$2
-    reg_home=$(registry_origin_of "$reg_url")
-    reg_at=$reg_home reg_sent=$reg_authorization reg_has_signed_in=''
+# registry_manifest METHOD TAG-OR-DIGEST
+registry_manifest() { registry_fetch "$1" "$reg_base/v2/$reg_path/manifests/$2" "$reg_authorization"; }
+
+# registry_fetch METHOD ADDRESS AUTHORIZATION: asks, signs in when it is told to, and follows redirects. Fails unless it gets an answer.
+registry_fetch() {
+    reg_url=$2
+    reg_home=$(registry_origin_of "$reg_base")
+    reg_at=$(registry_origin_of "$reg_url")
+    reg_sent=$3 reg_has_signed_in=''
     for reg_hop in 1 2 3 4 5 6 7 8; do
         registry_request "$1" "$reg_url" "$reg_sent" || return
         case $reg_status in
@@ -775,7 +784,13 @@ registry_request() {
 registry_types='application/vnd.oci.image.index.v1+json, application/vnd.docker.distribution.manifest.list.v2+json'
 registry_types=$registry_types', application/vnd.oci.image.manifest.v1+json, application/vnd.docker.distribution.manifest.v2+json'
 
-registry_accepted() { case $1 in */manifests/*) printf %s "$registry_types" ;; *) printf %s "$registry_types, */*" ;; esac; }
+registry_accepted() {
+    case $1 in
+        */manifests/*) printf %s "$registry_types" ;;
+        */tags/list\?*) printf application/json ;;
+        *) printf %s "$registry_types, */*" ;;
+    esac
+}
 
 registry_curl() {
     {
@@ -817,19 +832,20 @@ registry_read_headers() {
     LC_ALL=C awk '
         function count(text) { return match(text, /^[0-9]+/) && RLENGTH < 10 ? substr(text, 1, RLENGTH) + 0 : "" }
         { sub(/\r$/, ""); sub(/^ +/, "") }
-        /^HTTP\/[0-9.]+ [0-9][0-9][0-9]/ { split("", said); status = substr($2, 1, 3); next }
+        /^HTTP\/[0-9.]+ [0-9][0-9][0-9]/ { split("", said); next_page = ""; status = substr($2, 1, 3); next }
         {
             name = tolower($0); sub(/:.*/, "", name); sub(/^[^:]*:[ \t]*/, ""); sub(/[ \t]+$/, "")
+            if (name == "link" && match($0, /<[^>]*>[^<]*rel="?next/)) { $0 = substr($0, RSTART + 1); sub(/>.*/, ""); next_page = $0 }
             if (name != "www-authenticate" || tolower(said[name]) !~ /^bearer /) said[name] = substr($0, 1, 4096)
         }
         END {
             type = tolower(said["content-type"]); sub(/[,; ].*/, "", type)
             print status; print type; print said["docker-content-digest"]; print said["location"]; print said["www-authenticate"]
-            print count(said["ratelimit-limit"]); print count(said["ratelimit-remaining"])
+            print count(said["ratelimit-limit"]); print count(said["ratelimit-remaining"]); print substr(next_page, 1, 4096)
         }' "$reg_work/headers" >"$reg_work/said"
     {
         read -r reg_status; read -r reg_type; read -r reg_said_digest; read -r reg_location; read -r reg_challenge
-        read -r reg_said_limit; read -r reg_said_remaining
+        read -r reg_said_limit; read -r reg_said_remaining; read -r reg_link
     } <"$reg_work/said"
     [ -z "$reg_said_remaining" ] || reg_limit=$reg_said_limit reg_remaining=$reg_said_remaining
 }

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Globalization;
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
@@ -7,6 +8,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using System.Text.Json;
+using System.Web;
 
 namespace NannyOrleans.Tests.Registry;
 
@@ -40,6 +42,9 @@ internal sealed class CountingRegistry : IDisposable
     /// <summary>The counted requests so far.</summary>
     public int Pulls { get => pulls; set => pulls = value; }
 
+    /// <summary>The tags that each image has, in the order in which they are listed.</summary>
+    public IReadOnlyList<string> Tags { get; set; } = ["1"];
+
     /// <summary>Answers in the place of the registry; null leaves a request to it.</summary>
     public Func<RegistryRequest, RegistryAnswer?> Instead { get; set; } = _ => null;
 
@@ -62,6 +67,14 @@ internal sealed class CountingRegistry : IDisposable
         return new($"{Host}/{name}", index, own, id, armId);
 
         static object Platform(string os, string architecture, string variant = "") => new { os, architecture, variant };
+    }
+
+    /// <summary>Gives an image one more tag. That does not list it.</summary>
+    public PushedImage Tag(PushedImage image, string tag)
+    {
+        var name = image.Name[(Host.Length + 1)..];
+        manifests[$"{name}/manifests/{tag}"] = manifests[$"{name}/manifests/{image.Index}"];
+        return image with { Tag = tag };
     }
 
     public void Dispose()
@@ -168,6 +181,11 @@ internal sealed class CountingRegistry : IDisposable
             return new(401, "", $"WWW-Authenticate: Bearer realm=\"{Address}/token\",service=\"registry\"");
         }
 
+        if (request.IsForTags)
+        {
+            return PageOfTags(request);
+        }
+
         if (!manifests.TryGetValue(request.Path["/v2/".Length..], out var manifest))
         {
             return new(404);
@@ -177,11 +195,24 @@ internal sealed class CountingRegistry : IDisposable
         string[] limits = [$"RateLimit-Limit: {Limit};w=21600", $"RateLimit-Remaining: {Math.Max(0, Limit - used)};w=21600"];
         return used > Limit ? new(429, "", limits) : new(200, manifest, [$"Docker-Content-Digest: {DigestOf(manifest)}", .. limits]);
     }
+
+    private RegistryAnswer PageOfTags(RegistryRequest request)
+    {
+        var parts = request.Path.Split('?');
+        var query = HttpUtility.ParseQueryString(parts[1]);
+        var rest = query["last"] is { } last ? Tags.SkipWhile(tag => tag != last).Skip(1) : Tags;
+        string[] tags = [.. rest.Take(int.Parse(query["n"]!, CultureInfo.InvariantCulture))];
+        var isLast = tags is [] || tags[^1] == Tags[^1];
+        string[] headers = isLast ? [] : [$"Link: <{parts[0]}?last={tags[^1]}&n={query["n"]}>; rel=\"next\""];
+        return new(200, JsonSerializer.Serialize(new { tags }), headers);
+    }
 }
 
 internal sealed record RegistryRequest(string Method, string Path, string? Authorization, string? Accept)
 {
     public bool IsForToken => Path.StartsWith("/token", StringComparison.Ordinal);
+
+    public bool IsForTags => Path.Contains("/tags/list?", StringComparison.Ordinal);
 }
 
 internal sealed record RegistryAnswer(int Status, string Body = "", params string[] Headers)
@@ -189,9 +220,11 @@ internal sealed record RegistryAnswer(int Status, string Body = "", params strin
     public static readonly RegistryAnswer Silence = new(0);
 }
 
-/// <summary>A build of the tag 1, with the digests of its index and of its manifest for amd64, and its ids.</summary>
+/// <summary>A build, with the digests of its index and of its manifest for amd64, and its ids.</summary>
 internal sealed record PushedImage(string Name, string Index, string Manifest, string Id, string ArmId)
 {
+    public string Tag { get; init; } = "1";
+
     /// <summary>The arguments of ask_registry on a machine that has pulled it.</summary>
-    public string Pulled => $"{Name}:1 {Id} linux/amd64 {Name}@{Index}";
+    public string Pulled => $"{Name}:{Tag} {Id} linux/amd64 {Name}@{Index}";
 }

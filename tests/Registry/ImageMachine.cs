@@ -1,18 +1,21 @@
 using System.Diagnostics;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 
 namespace NannyOrleans.Tests.Registry;
 
 /// <summary>
-/// Runs the real registry.sh with the real curl or wget, in a directory that stands for a machine. Its engine only answers "info", and
-/// names the test's registry as its proxy: so no request can leave loopback.
+/// Runs the real registry.sh with the real curl or wget, in a directory that stands for a machine. Its engine only answers "info" and
+/// the age of an image, and names the test's registry as its proxy: so no request can leave loopback.
 /// </summary>
 internal sealed class ImageMachine : IDisposable
 {
+    private const string Answers = """if [ "$1" = info ]; then cat "$HOME/info"; else cat "$HOME/built"; fi""";
+
     private static readonly string[] Tools =
     [
-        "awk", "base64", "cat", "cut", "df", "grep", "id", "mkdir", "mktemp", "mv", "paste", "rm", "sed", "sha256sum", "tail", "timeout",
-        "tr", "wc",
+        "awk", "base64", "cat", "cut", "date", "df", "grep", "id", "mkdir", "mktemp", "mv", "paste", "rm", "sed", "sha256sum", "tail",
+        "timeout", "tr", "wc",
     ];
 
     private readonly string root = Directory.CreateTempSubdirectory("images-").FullName;
@@ -27,8 +30,9 @@ internal sealed class ImageMachine : IDisposable
             File.CreateSymbolicLink($"{root}/bin/{tool}", $"/usr/bin/{tool}");
         }
 
-        Program("docker", "cat \"$HOME/info\"");
-        Program("podman", "cat \"$HOME/info\"");
+        Program("docker", Answers);
+        Program("podman", Answers);
+        Built(daysAgo: 1);
         Info(new { });
     }
 
@@ -38,6 +42,9 @@ internal sealed class ImageMachine : IDisposable
 
     public void Info(object registryConfig, object? registries = null) =>
         Write("info", JsonSerializer.Serialize(new { RegistryConfig = registryConfig, HttpProxy = proxy, HttpsProxy = proxy, registries }));
+
+    /// <summary>Sets the age of all its images.</summary>
+    public void Built(int daysAgo) => Write("built", $"{DateTimeOffset.UtcNow.AddDays(-daysAgo):O}");
 
     public void Write(string path, string text)
     {
@@ -57,7 +64,7 @@ internal sealed class ImageMachine : IDisposable
     /// <summary>A check of these images, each given as the arguments of ask_registry.</summary>
     public async Task<ImageCheck> Check(IEnumerable<string> images, IEnumerable<string>? facts = null, string before = "")
     {
-        var parts = ((string[])["common.sh", "applications.sh", "registry.sh"])
+        var parts = ((string[])["common.sh", "applications.sh", "registry.sh", "image-tags.sh"])
             .Select(name => File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "Scripts", name)));
         var script = string.Concat(parts) + $$"""
             ask() {
@@ -65,12 +72,14 @@ internal sealed class ImageMachine : IDisposable
                 note_item "compose:shop/$1" "$image_state" "$image_installed" "$image_newest" "$2" '' "$image_reason"
             }
             take_proxies() { :; }
+            find_tag_line() { :; }
             main() {
                 begin_applications compose --dry-run
                 engine={{Engine}} registry_root=$HOME registry_seconds={{Seconds}}
                 {{before}}
                 {{string.Join('\n', images.Select((image, index) => $"ask {index} {image}"))}}
                 make_plan
+                note_newer_tags
                 finish_registry
                 finish 0
             }
@@ -109,6 +118,13 @@ internal sealed record ImageCheck(string Document)
     public string[] States => Members("state");
 
     public string[] Reasons => Members("reason");
+
+    /// <summary>The values of each item's newer tag, with blanks between them.</summary>
+    public string[] NewerTags =>
+    [
+        .. JsonNode.Parse(Document)!["applications"]!.AsArray()
+            .Select(item => string.Join(' ', item!["newer_tag"]?.AsObject().Select(member => member.Value) ?? [])),
+    ];
 
     private string[] Members(string name)
     {

@@ -77,6 +77,8 @@ public sealed class ImageDigestTests : IAsyncLifetime
         await Measure("another platform rebuilt", "current", pulls: 20);
         Rebuild("two", arm: "second");
         await Measure("all ten new", "newer", pulls: 20);
+        registry.Tags = ["1", .. Enumerable.Range(0, 2500).Select(build => $"pr-{build}"), "2"];
+        await Measure("all ten new, with a higher version among 2,500 tags", "newer", pulls: 0, pages: 3);
 
         var report = string.Join('\n', figures);
         TestContext.Current.TestOutputHelper!.WriteLine(report);
@@ -90,7 +92,7 @@ public sealed class ImageDigestTests : IAsyncLifetime
             }
         }
 
-        async Task Measure(string what, string state, int pulls)
+        async Task Measure(string what, string state, int pulls, int pages = 1)
         {
             await fleet.SetClockTo(fleet.Now.AddHours(1));
             registry.Requests.Clear();
@@ -98,7 +100,9 @@ public sealed class ImageDigestTests : IAsyncLifetime
             await CheckAll(guests, state);
             var heads = registry.Requests.Count(request => request.Method is "HEAD");
             var tokens = registry.Requests.Count(request => request.IsForToken);
-            figures.Add($"{what}: {heads} HEAD, {tokens} tokens, {registry.Pulls - before} GET");
+            var lists = registry.Requests.Count(request => request.IsForTags);
+            figures.Add($"{what}: {heads} HEAD, {tokens} tokens, {lists} pages of tags, {registry.Pulls - before} GET");
+            Assert.Equal(guests.Length * running.Length * pages, lists);
             Assert.Equal(pulls, registry.Pulls - before);
         }
     }

@@ -32,6 +32,7 @@ public sealed class SourceTests : IAsyncLifetime
     private readonly ConcurrentDictionary<string, string> running = [];
     private readonly ConcurrentQueue<string> begun = [];
     private string offered = Digest('2');
+    private string? higherTag;
     private InProcessFleet fleet = null!;
 
     public async ValueTask InitializeAsync()
@@ -114,6 +115,26 @@ public sealed class SourceTests : IAsyncLifetime
         var listed = await fleet.Grains.ListApplications(new(0, 10) { AgentIds = [allowed, other.Id] }, [other.Cluster]);
         var others = await fleet.Grains.ListApplications(new(0, 10) { AgentIds = [other.Id, "gone"] }, [other.Cluster]);
         Assert.Equal(("allowed", 0), (Assert.Single(listed.Items).Machine, others.Total));
+    }
+
+    [Fact]
+    public async Task A_schedule_installs_new_builds_of_an_old_tag_once_and_fails_for_no_newer_tag()
+    {
+        higherTag = "2026.8.1";
+        await AddGuests(["sso"], Guest("sso"));
+        var schedule = await fleet.Add(With("nightly", ComposeImages.Name));
+
+        Assert.Equal(["sso"], (await fleet.RunNow(schedule)).Ends());
+        Assert.Equal(Digest('2'), running["sso"]);
+        var check = new PatchOrder(PatchMode.DryRun, [], "admin") { Source = ComposeImages.Name };
+        var settings = fleet.Services.GetRequiredService<PatchSettings>();
+        var entry = await fleet.Grains.PreparePatch(settings, fleet.NewId(), await fleet.Machine("sso"), check, fleet.Now);
+        await fleet.End((await fleet.Grains.Queue(entry.Value!)).Value!.Id);
+        var second = RunSummary.Of(await fleet.RunNow(schedule));
+
+        Assert.DoesNotMatch("[1-9] (updated|failed|skipped)", second.Text);
+        var facet = (await fleet.Machine("sso")).Guest!.MachineStatus!.Facets.Applications;
+        Assert.Equal((FacetState.NeedsWork, "1 newer tag"), (facet.State, facet.Summary));
     }
 
     private static string Digest(char digit) => $"sha256:{new string(digit, 64)}";
@@ -206,7 +227,10 @@ public sealed class SourceTests : IAsyncLifetime
             var name = $"compose:{machine}/web";
             var from = running.GetValueOrDefault(machine, Digest('1'));
             var to = job.Versions?.SingleOrDefault()?.Split('=')[1] ?? offered;
-            applications = [];
+            var state = from == to ? "current" : "newer";
+            applications = higherTag is null || job.Mode is PatchMode.Apply
+                ? []
+                : [new { name, state, installed = from, newest = to, newer_tag = new { tag = higherTag } }];
             if (from != to && !Domain.Exceptions.HoldChecks.Covers(job.Exclusions, name))
             {
                 packages.Add(new { name, from, to, origin = machine is "test" ? "nginx" : "docker.io/library/nginx:latest" });

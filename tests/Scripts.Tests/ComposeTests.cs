@@ -15,7 +15,6 @@ public sealed partial class ComposeTests : IDisposable
         case $* in
             ps*ancestor*) [ ! -e users ] || cat users ;;
             ps*) cut -f 1 containers ;;
-            'container inspect'*.Args*) cat updater ;;
             'container inspect'*) cat containers ;;
             'compose version'*) echo 2.26.1 ;;
             compose*--hash*) echo 'web same' ;;
@@ -73,21 +72,49 @@ public sealed partial class ComposeTests : IDisposable
     }
 
     [Theory]
-    [InlineData("", "", "managed")]
-    [InlineData("", "com.centurylinklabs.watchtower.enable=false", "newer")]
-    [InlineData("argument \"--label-enable\"", "", "newer")]
-    [InlineData("variable \"WATCHTOWER_SCOPE=a\"", "com.centurylinklabs.watchtower.scope=a", "managed",
-        Traits = [TestSize.Trait, TestSize.Long])]
-    [InlineData("argument \"--scope\"\nargument \"a\"", "", "newer", Traits = [TestSize.Trait, TestSize.Long])]
-    [InlineData("variable \"WATCHTOWER_MONITOR_ONLY=true\"", "", "newer", Traits = [TestSize.Trait, TestSize.Long])]
-    public async Task Watchtower_keeps_what_it_updates(string settings, string label, string state)
+    [InlineData("containrrr/watchtower", "", "other-updater")]
+    [InlineData("containrrr/watchtower", "com.centurylinklabs.watchtower.enable=false", null)]
+    [InlineData("getwud/wud:8", "", "other-updater", Traits = [TestSize.Trait, TestSize.Long])]
+    [InlineData("getwud/wud:8", "wud.watch=false", null, Traits = [TestSize.Trait, TestSize.Long])]
+    public async Task Another_updater_decides_only_who_installs(string updater, string label, string? leftAlone)
     {
-        Write("updater", settings);
-        Write("containers", Container("web", label: label) + Container("tower", hash: "", label: "com.centurylinklabs.watchtower=true"));
+        Write("containers", Container("web", label: label) + Container("tower", hash: "", image: updater));
 
-        var items = (await Run("", "--dry-run"))["applications"]!.AsArray();
+        var document = await Run(AptDownloadTests.ForWindow, "--dry-run");
 
-        Assert.Equal(state, (string?)items.Single(item => (string?)item!["name"] is Web)!["state"]);
+        var web = document["applications"]!.AsArray().Single(item => (string?)item!["name"] is Web)!;
+        Assert.Equal(("newer", leftAlone), ((string?)web["state"], (string?)web["left_alone"]));
+        Assert.Equal(leftAlone is not null, document["kept_back"]!.AsArray().Any(name => (string?)name is Web));
+        Assert.Equal(leftAlone is null, Calls().Contains("pull "));
+    }
+
+    [Fact]
+    public async Task An_installation_that_names_what_Watchtower_updates_leaves_it_alone_and_succeeds()
+    {
+        Write("containers", Container("web") + Container("tower", hash: "", label: "com.centurylinklabs.watchtower=true"));
+
+        var document = await Run($"NANNY_VERSIONS={Web}={Newest}");
+
+        Assert.Equal((null, "nothing"), (Code(document), (string?)document["effect"]));
+        Assert.DoesNotMatch("(?m)^tag |^pull | up ", Calls());
+    }
+
+    [Theory]
+    [InlineData("services:\n  db:\n    image: shop:1\n  web:\n    # image: shop:1\n    image: 'shop:1'\n", "compose.yml 6")]
+    [InlineData("services:\n  web:\n    image: ${IMAGE:-shop}:${SHOP_TAG:-0}\n", ".env 3")]
+    [InlineData("services:\n  web:\n    image: shop:${SHOP:-1}\n", "compose.yml 3", Traits = [TestSize.Trait, TestSize.Long])]
+    [InlineData("x-a: &a\n  image: shop:1\nservices:\n  web:\n    <<: *a\n", "compose.yml 2", Traits = [TestSize.Trait, TestSize.Long])]
+    [InlineData("include:\n  - ./more/web.yml\n", "more/web.yml 3", Traits = [TestSize.Trait, TestSize.Long])]
+    public async Task A_newer_tag_comes_with_the_line_to_change(string file, string place)
+    {
+        Write("compose.yml", file);
+        Write("more/web.yml", "services:\n  web:\n    image: shop:1\n");
+        Write(".env", "PASSWORD=1\n#SHOP_TAG=1\nSHOP_TAG=\"1\"\n");
+
+        var newer = (await Run("HIGHER=2", "--dry-run"))["applications"]![0]!["newer_tag"]!;
+
+        Assert.Equal($"2 {directory}/{place}", $"{newer["tag"]} {newer["file"]} {newer["line"]}");
+        Assert.Equal(file, await File.ReadAllTextAsync(Path.Combine(directory, "compose.yml")));
     }
 
     [Fact]
@@ -245,6 +272,7 @@ public sealed partial class ComposeTests : IDisposable
             ask_registry() {
                 image_state=newer image_installed=sha256:old image_newest={{Newest}} image_reason=
                 case ${1#*:} in current | no-answer | built-locally) image_state=${1#*:} image_newest= ;; esac
+                [ -z "${HIGHER:-}" ] || { registry_begin; printf '%s\t\t\t%s\n' "$1" "$HIGHER" >>"$reg_work/tags"; }
             }
 
             """;

@@ -47,6 +47,19 @@ public sealed class PodmanTests : IDisposable
         Assert.Equal($"{state} {Newest}", $"{document["applications"]![0]!["state"]} {document["applications"]![0]!["newest"]}");
     }
 
+    [Fact]
+    public async Task What_the_timer_updates_is_compared_and_left_alone_and_a_newer_tag_names_the_line_of_the_Quadlet_file()
+    {
+        await File.WriteAllTextAsync($"{directory}/a.container", "[Container]\n#Image=shop:1\nImage=docker.io/shop:1\n");
+
+        var document = await Run(Container("a", "docker.io/library/shop:1"), "TIMER=on HIGHER=2", "--dry-run");
+
+        var item = document["applications"]![0]!;
+        Assert.Empty(document["packages"]!.AsArray());
+        Assert.Equal("newer managed", $"{item["state"]} {item["left_alone"]}");
+        Assert.Equal($"{directory}/a.container 3", $"{item["newer_tag"]!["file"]} {item["newer_tag"]!["line"]}");
+    }
+
     private static string Container(string name, string image, string policy = "registry") =>
         $"{name}|false|\"{name}.service\"|\"{policy}\"|{image}|running\n";
 
@@ -54,8 +67,14 @@ public sealed class PodmanTests : IDisposable
     {
         var script = CatalogueScript.Of("podman");
         var answers = $$"""
-            ask_registry() { image_state=newer image_installed=sha256:old image_newest={{Newest}} image_reason=; }
-            systemctl() { [ "$3" != podman-auto-update.timer ]; }
+            ask_registry() {
+                image_state=newer image_installed=sha256:old image_newest={{Newest}} image_reason=
+                [ -z "${HIGHER:-}" ] || { registry_begin; printf '%s\t\t\t%s\n' "$1" "$HIGHER" >>"$reg_work/tags"; }
+            }
+            systemctl() {
+                [ "$1" != show ] || echo "$registry_root/a.container"
+                [ "$3" != podman-auto-update.timer ] || [ -n "${TIMER:-}" ]
+            }
 
             """;
         await File.WriteAllTextAsync($"{directory}/script", script.Insert(script.LastIndexOf("{ main", StringComparison.Ordinal), answers));

@@ -137,7 +137,7 @@ public sealed class RegistryTests : IDisposable
         machine.Info(new { Mirrors = (string[])[$"{registry.Address}/"] });
         string[] names = ["nginx", "docker.io/nginx", "index.docker.io/library/nginx", "redis"];
 
-        var check = await machine.Check(names.Select(name => (image with { Name = name }).Pulled));
+        var check = await machine.Check(names.Select(name => (registry.Tag(image, "stable") with { Name = name }).Pulled));
 
         Assert.Equal(["current", "current", "current", "no-answer"], check.States);
         Assert.Equal("registry-1.docker.io:443", Assert.Single(registry.Requests, request => request.Method is "CONNECT").Path);
@@ -151,7 +151,7 @@ public sealed class RegistryTests : IDisposable
     {
         using var mirror = new CountingRegistry(withTls: true);
         using var machine = new ImageMachine(registry, client) { Engine = "podman" };
-        var image = mirror.Push("copy/web", "one");
+        var image = mirror.Tag(mirror.Push("copy/web", "one"), "stable");
         var rule = new { Location = "images.test/team", Mirrors = new[] { new { Location = $"{mirror.Host}/copy" } } };
         machine.Info(new { }, new Dictionary<string, object> { ["images.test/team"] = rule });
         machine.Write(".config/containers/auth.json", $$$"""{"auths": {"{{{mirror.Host}}}/copy": {"auth": "{{{Login}}}"} } }""");

@@ -102,6 +102,7 @@ internal static class TaskTexts
         _ when task.Mode is not PatchMode.DryRun => "nothing to install",
         _ when found.NotCompared() is [_, ..] => "not all checked",
         _ when task.Work is WorkKind.Download => "nothing to download",
+        _ when found.Applications?.Any(item => item.HasOldTag) is true => "a newer tag exists",
         _ => "up to date",
     };
 }

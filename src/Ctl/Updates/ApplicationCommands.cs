@@ -28,6 +28,9 @@ internal static class ApplicationCommands
         new("left_alone", row => row.LeftAlone) { IsInTable = false },
         new("accepted", row => row.Accepted) { IsInTable = false },
         new("reason", row => row.Reason) { IsInTable = false },
+        new("newer_tag", row => row.NewerTag!.Tag) { IsInTable = false },
+        new("tag_file", row => row.NewerTag!.File) { IsInTable = false },
+        new("tag_line", row => row.NewerTag!.Line) { IsInTable = false },
     ];
 
     public static Command Build()
@@ -73,7 +76,9 @@ internal static class ApplicationCommands
     {
         const int MostReasons = 10;
         const int MostNames = 3;
-        var reasons = rows.Where(row => row.Reason is not null).GroupBy(row => row.Reason).ToArray();
+        var reasons = rows.Where(row => row.Reason is not null)
+            .OrderBy(row => row is { State: ApplicationState.Current, NewerTag: not { Optional: false } })
+            .GroupBy(row => row.Reason).ToArray();
         foreach (var alike in reasons.Take(MostReasons))
         {
             string[] names = [.. alike.Select(row => $"{row.Name} on {row.Machine}")];
@@ -91,6 +96,7 @@ internal static class ApplicationCommands
         var row = answer.Value;
         var state = row.State switch
         {
+            ApplicationState.Current when row.NewerTag is { Optional: false } => "newer tag",
             ApplicationState.Current => UpdateSourceKind.Of(row.Source).VersionsAreDigests ? "newest of its tag" : "newest",
             ApplicationState.Unknown => "not known",
             _ => answer.Text(item => item.State)?.Replace('-', ' ') ?? "not known",

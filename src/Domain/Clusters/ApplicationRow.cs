@@ -28,10 +28,13 @@ public sealed record ApplicationRow(string AgentId, string Machine, ClusterId Cl
     /// <summary>Cause and cure in whole sentences; null where the state says all.</summary>
     public string? Reason { get; init; }
 
+    /// <summary>A higher version than its image's tag; null when none was seen. Its state is about the builds of its own tag.</summary>
+    public NewerTag? NewerTag { get; init; }
+
     /// <summary>True when a hold covered it at its last check.</summary>
     public bool Held { get; init; }
 
-    /// <summary>The reason of the hold by which a person accepts that its state is not known; null when nobody does.</summary>
+    /// <summary>The reason of the hold by which a person accepts an unknown state or an old tag; null when nobody does.</summary>
     public string? Accepted { get; init; }
 
     /// <summary>When its source was last checked, by its host's clock; null when not since an update or rollback.</summary>
@@ -153,7 +156,8 @@ public sealed class ApplicationRows(ClusterId cluster, IReadOnlyList<NodeView> n
             Newest = item.Newest,
             Origin = item.Origin,
             LeftAlone = item.LeftAlone,
-            Reason = ApplicationWords.ReasonOf(item),
+            Reason = NewerTagWords.Before(ApplicationWords.ReasonOf(item), item),
+            NewerTag = item.NewerTag,
             Held = item.Held,
             Accepted = item.Accepted,
             CheckedAt = summary.ListedAt,

@@ -34,11 +34,15 @@ public sealed record ApplicationSeen(string Name, ApplicationState State)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Reason { get; init; }
 
+    /// <summary>A higher version than its image's tag; null when none was seen. Its state is about the builds of its own tag.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public NewerTag? NewerTag { get; init; }
+
     /// <summary>True when a hold covers it. The server says this and what follows, not the script.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Held { get; init; }
 
-    /// <summary>The reason of the hold by which a person accepts that its state is not known; null when nobody does.</summary>
+    /// <summary>The reason of the hold by which a person accepts an unknown state or an old tag; null when nobody does.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Accepted { get; init; }
 
@@ -54,6 +58,31 @@ public sealed record ApplicationSeen(string Name, ApplicationState State)
     [JsonIgnore]
     public bool IsUnknown =>
         State is not (ApplicationState.Current or ApplicationState.Newer or ApplicationState.Pinned or ApplicationState.Managed);
+
+    /// <summary>True when only another tag brings it updates. Nothing is installed for that: a person changes the file.</summary>
+    [JsonIgnore]
+    public bool HasOldTag => State is ApplicationState.Current && NewerTag is { Optional: false };
+}
+
+/// <summary>A tag of the same form as an image's own, with a higher version. A guest may say anything.</summary>
+/// <param name="Tag">The highest one, such as <c>18.6</c> for <c>16.1</c>.</param>
+public sealed record NewerTag(string Tag)
+{
+    /// <summary>The highest one with the same first number, such as <c>16.15</c>; null when there is none, or it is that tag.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? InSameLine { get; init; }
+
+    /// <summary>The file on the machine that names the tag; null when it was not found.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? File { get; init; }
+
+    /// <summary>The line in that file, from 1; null when it was not found.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public int? Line { get; init; }
+
+    /// <summary>True when its makers still keep the image's own tag, such as <c>16</c>. The image is then fine.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Optional { get; init; }
 }
 
 /// <summary>Whether an application has a newer version.</summary>
@@ -80,7 +109,7 @@ public enum ApplicationState
     [JsonStringEnumMemberName("pinned")]
     Pinned,
 
-    /// <summary>Swarm, Kubernetes or another updater takes care of it.</summary>
+    /// <summary>Something else takes care of it, and it is not compared. Only earlier releases said that of an image.</summary>
     [JsonStringEnumMemberName("managed")]
     Managed,
 

@@ -220,6 +220,12 @@ public sealed record PatchFindings(
             Origin = Short(item?.Origin, LongestGap),
             LeftAlone = Short(item?.LeftAlone, LongestName),
             Reason = Short(item?.Reason, LongestGap),
+            NewerTag = item?.NewerTag is not { } newer ? null : newer with
+            {
+                Tag = Cut(newer.Tag ?? string.Empty, LongestTag),
+                InSameLine = Short(newer.InSameLine, LongestTag),
+                File = Short(newer.File, LongestName),
+            },
         };
 
         static string? Short(string? text, int longest) => text is null ? null : Cut(text, longest);
@@ -260,6 +266,7 @@ public sealed record PatchFindings(
 
     private const int MostGaps = 10;
     private const int MostNames = 200;
+    private const int LongestTag = 128;
     private const int LongestName = 256;
     private const int LongestGap = 1000;
     private static readonly char[] LineEnds = ['\r', '\n'];

@@ -73,13 +73,17 @@ public static partial class UpdateLedger
             var now = listed.GetValueOrDefault(before.Name);
             if (changes.TryGetValue(before.Name, out var change) && !failed.Contains(before.Name))
             {
-                return AfterChange(before, now, change);
+                return WithTagsOf(before, AfterChange(before, now, change));
             }
 
             var isNews = now is { State: ApplicationState.Newer } || (now?.Installed is not null && now.Installed != before.Installed);
-            return isNews ? now! : before;
+            return isNews ? WithTagsOf(before, now!) : before;
         }
     }
+
+    // Only a check reads the list of tags.
+    private static ApplicationSeen WithTagsOf(ApplicationSeen before, ApplicationSeen after) =>
+        after.Origin == before.Origin ? after with { NewerTag = before.NewerTag } : after;
 
     private static ApplicationSeen AfterChange(ApplicationSeen before, ApplicationSeen? listed, PackageChange change)
     {
@@ -129,7 +133,7 @@ public static partial class UpdateLedger
             && !string.IsNullOrWhiteSpace(hold.Reason)
             && !hold.Id.StartsWith("group:", StringComparison.Ordinal) // the server writes its reason
             && HoldChecks.Covers(hold.PackageNames.Where(name => SourceName.IsPrefixOf(ended.Source, name)), item.Name));
-        var canBeAccepted = item is { IsUnknown: true, WasNewer: false, State: not ApplicationState.RateLimited };
+        var canBeAccepted = item is { IsUnknown: true, WasNewer: false, State: not ApplicationState.RateLimited } or { HasOldTag: true };
         var longest = canBeAccepted ? accepting.MaxBy(hold => hold.ExpiresAt ?? DateTimeOffset.MaxValue) : null;
         return item with { Held = holds is not [], Accepted = Cut(longest?.Reason, LongestAcceptance), AcceptedUntil = longest?.ExpiresAt };
     }
@@ -140,13 +144,20 @@ public static partial class UpdateLedger
         var length = 0;
         foreach (var item in items.Take(ApplicationSeen.MaxCount))
         {
-            length += (item.Reason?.Length ?? 0) + (item.Origin?.Length ?? 0);
-            var isBeyond = length > MostTextOfItems;
-            bounded.Add(isBeyond ? item with { Reason = null, Origin = Cut(item.Origin, LongestTextBeyond) } : item);
+            var tagLength = item.NewerTag is { } newer ? newer.Tag.Length + (newer.InSameLine?.Length ?? 0) + (newer.File?.Length ?? 0) : 0;
+            length += (item.Reason?.Length ?? 0) + (item.Origin?.Length ?? 0) + tagLength;
+            bounded.Add(length > MostTextOfItems ? Shortened(item) : item);
         }
 
         return [.. bounded];
     }
+
+    private static ApplicationSeen Shortened(ApplicationSeen item) => item with
+    {
+        Reason = null,
+        Origin = Cut(item.Origin, LongestTextBeyond),
+        NewerTag = item.NewerTag is { } newer ? new(newer.Tag) { Optional = newer.Optional } : null,
+    };
 
     private static Dictionary<string, ApplicationSeen> ByName(IReadOnlyList<ApplicationSeen>? items) =>
         (items ?? []).DistinctBy(item => item.Name).ToDictionary(item => item.Name);

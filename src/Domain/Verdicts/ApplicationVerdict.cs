@@ -67,10 +67,11 @@ public static class ApplicationVerdict
 
         var items = ItemsOf(facts);
         var unknown = WhyUnknown(facts);
-        if (facts.Sources.Any(source => source.Pending > 0))
+        if (facts.Sources.Any(source => source.Pending > 0) || items.Any(NeedsOtherTag))
         {
             var summary = List([PendingWords(facts), UnknownWords(facts), .. NotCountedWords(items)]);
-            return new(FacetState.NeedsWork, FacetCode.Pending, summary, Sentences([.. OfNewer(items), unknown, Remark(facts)]));
+            string?[] sentences = [.. OfNewer(items), .. OfOldTags(items), unknown, Remark(facts)];
+            return new(FacetState.NeedsWork, FacetCode.Pending, summary, Sentences(sentences));
         }
 
         if (unknown is not null)
@@ -126,14 +127,40 @@ public static class ApplicationVerdict
     public static string? Remark(ApplicationFacts facts)
     {
         var items = ItemsOf(facts);
-        var accepted = items.Where(item => item.Accepted is not null).ToArray();
-        var reasons = string.Join("; ", accepted.Select(item => item.Accepted!.TrimEnd('.')).Distinct().Take(MostCauses));
         return Sentences(
         [
             Naming("Pinned to a digest, so not compared", items.Where(item => item.State is ApplicationState.Pinned)),
             Naming("Managed by another program, so not compared", items.Where(item => item.State is ApplicationState.Managed)),
-            accepted is [] ? null : $"Not known, and accepted by a hold: {Names(accepted)} ({reasons}).",
+            Accepting("Not known", [.. items.Where(item => item is { Accepted: not null, HasOldTag: false })]),
+            Accepting("Not the newest version", [.. items.Where(item => item is { Accepted: not null, HasOldTag: true })]),
         ]);
+    }
+
+    private static string? Accepting(string what, ApplicationSeen[] accepted)
+    {
+        var reasons = string.Join("; ", accepted.Select(item => item.Accepted!.TrimEnd('.')).Distinct().Take(MostCauses));
+        return accepted is [] ? null : $"{what}, and accepted by a hold: {Names(accepted)} ({reasons}).";
+    }
+
+    private static bool NeedsOtherTag(ApplicationSeen item) => item is { HasOldTag: true, Accepted: null };
+
+    private static IEnumerable<string> OfOldTags(ApplicationSeen[] items)
+    {
+        var groups = items.Where(NeedsOtherTag).GroupBy(item => item.NewerTag!).ToArray();
+        foreach (var alike in groups.Take(MostCauses))
+        {
+            yield return $"{Names(alike)}: {Cut(NewerTagWords.Of(alike.Key))}";
+        }
+
+        if (groups.Length > MostCauses)
+        {
+            yield return $"A higher version also exists for: {Names(groups.Skip(MostCauses).SelectMany(alike => alike))}.";
+        }
+
+        if (groups is not [])
+        {
+            yield return "To stay with a tag, hold the name of its image and give a reason.";
+        }
     }
 
     private static ApplicationSeen[] ItemsOf(ApplicationFacts facts) => [.. facts.Sources.SelectMany(source => source.Items)];
@@ -157,7 +184,8 @@ public static class ApplicationVerdict
     {
         var images = facts.Sources.Where(source => HasDigests(source.Source)).Sum(source => source.Pending);
         var others = facts.Sources.Sum(source => source.Pending) - images;
-        return List([Some(images, "newer image"), Some(others, "application update")]);
+        var tags = ItemsOf(facts).Count(NeedsOtherTag);
+        return List([Some(images, "newer image"), Some(tags, "newer tag"), Some(others, "application update")]);
     }
 
     private static string? UnknownWords(ApplicationFacts facts)
@@ -173,7 +201,7 @@ public static class ApplicationVerdict
         return parts is [null, null] ? null : $"{string.Join(" and ", parts.OfType<string>())} not checked";
     }
 
-    // A tag such as 1.2.3 keeps its digest while the program gets old, so an image is never called up to date.
+    // A tag may name an older line, or no version at all, so an image is never called up to date.
     private static string? CurrentWords(ApplicationFacts facts)
     {
         var current = facts.Sources
@@ -206,7 +234,8 @@ public static class ApplicationVerdict
         [
             (items.Count(item => item.State is ApplicationState.Pinned), "pinned"),
             (items.Count(item => item.State is ApplicationState.Managed), "managed elsewhere"),
-            (items.Count(item => item.Accepted is not null), "accepted as not known"),
+            (items.Count(item => item is { Accepted: not null, HasOldTag: false }), "accepted as not known"),
+            (items.Count(item => item is { Accepted: not null, HasOldTag: true }), "accepted with an old tag"),
         ];
         return counts.Where(kind => kind.Count > 0).Select(kind => $"{kind.Count} {kind.Word}");
     }

@@ -9,7 +9,7 @@ namespace NannyOrleans.Domain.Verdicts;
 /// <param name="Vulnerabilities">Advisories are off.</param>
 /// <param name="Packages">Advisories are on, and cover only some of the packages.</param>
 /// <param name="Applications">No check has looked for images and applications.</param>
-/// <param name="Items">Some images or applications are pinned, managed by another program, or accepted as not known.</param>
+/// <param name="Items">Some images or applications are pinned, managed by another program, or accepted by a hold.</param>
 public sealed record Omissions(int Vulnerabilities, int Packages, int Applications, int Items)
 {
     /// <summary>Nothing is left out.</summary>
@@ -45,7 +45,7 @@ public sealed record Omissions(int Vulnerabilities, int Packages, int Applicatio
             (Vulnerabilities, "Vulnerabilities are not checked", "advisories are off"),
             (Packages, "Some packages are not checked for vulnerabilities", "no advisories cover them"),
             (Applications, "Images and applications are not checked", "the last check did not look for them"),
-            (Items, "Some images or applications are not compared", "they are pinned, managed elsewhere or accepted as not known"),
+            (Items, "Some images or applications are not compared", "they are pinned, managed elsewhere or accepted by a hold"),
         ];
         return [.. all.Where(one => one.Machines > 0).Select(one => $"{one.What}{where(one.Machines)}: {one.Why}.")];
     }

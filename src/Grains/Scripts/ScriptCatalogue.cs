@@ -35,11 +35,11 @@ public static class ScriptCatalogue
             ["common.sh", "services.sh", "service-kinds.sh", "package-list.sh", "downloads.sh", "rpm.sh", name],
         "compose-update.sh" =>
         [
-            "common.sh", "applications.sh", "registry.sh", "image-downloads.sh",
+            "common.sh", "applications.sh", "registry.sh", "image-tags.sh", "image-downloads.sh",
             "compose-containers.sh", "compose-files.sh", "compose-jobs.sh", "compose-addresses.sh", "compose-projects.sh",
             "compose-install.sh", name,
         ],
-        "podman-update.sh" => ["common.sh", "applications.sh", "registry.sh", "image-downloads.sh", name],
+        "podman-update.sh" => ["common.sh", "applications.sh", "registry.sh", "image-tags.sh", "image-downloads.sh", name],
         "application-update.sh" => ["common.sh", "applications.sh", "helper-script.sh", "helper-states.sh", name],
         _ => ["common.sh", "services.sh", "service-kinds.sh", "package-list.sh", "downloads.sh", name],
     };

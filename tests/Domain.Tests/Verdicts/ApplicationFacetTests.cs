@@ -17,6 +17,13 @@ public sealed class ApplicationFacetTests
     private static readonly DateTimeOffset Noon = new(2026, 11, 23, 12, 0, 0, TimeSpan.Zero);
     private static readonly ApplicationSeen Db = new("compose:shop/db", ApplicationState.Current) { Installed = "1", Newest = "1" };
     private static readonly ApplicationSeen Web = new("compose:shop/web", ApplicationState.Newer) { Installed = "1", Newest = "2" };
+    private static readonly ApplicationSeen Sso = Db with
+    {
+        Name = "compose:sso/server",
+        Origin = "sso:2024.2.1",
+        NewerTag = new("2026.8.1") { File = "/srv/sso/.env", Line = 3 },
+    };
+
     private MachineUpdates known = new(null, null);
     private int minutes;
 
@@ -156,6 +163,73 @@ public sealed class ApplicationFacetTests
     }
 
     [Fact]
+    public void A_fixed_tag_with_a_higher_version_needs_work_and_is_nothing_to_install()
+    {
+        Take(Sees("compose"), Check(Db, Sso));
+
+        Assert.Equal((FacetState.NeedsWork, FacetCode.Pending, "1 newer tag"), (Judged().State, Judged().Code, Judged().Summary));
+        Assert.StartsWith(
+            "compose:sso/server: 2026.8.1 exists. Read its release notes, and change the tag in line 3 of /srv/sso/.env.",
+            Judged().Reason, StringComparison.Ordinal);
+
+        // Schedules install what is pending, and deadlines and their alerts count exposures.
+        var rows = UpdateLedger.TakeList(new([], []), Check(Db, Sso), Noon);
+        Assert.Equal((0, 0, 0), (known.Of("compose")!.Pending, rows.Pending.Count, rows.Exposures.Count));
+        Assert.Null(ApplicationVerdict.WhyUnknown(View().Facts()));
+    }
+
+    [Fact]
+    public void A_hold_with_a_reason_accepts_an_old_tag_and_a_tag_that_is_still_built_needs_none()
+    {
+        Take(Sees("compose"), Check(Sso) with { Exceptions = [new("hold", [Sso.Name], "waits for the audit")] });
+        Assert.Equal(FacetState.Fine, Judged().State);
+        Assert.Equal("Not the newest version, and accepted by a hold: compose:sso/server (waits for the audit).", Judged().Reason);
+
+        Take(Check(Sso) with { Exceptions = [new("hold", [Sso.Name], null)] });
+        Assert.Equal(FacetState.NeedsWork, Judged().State);
+
+        Take(Check(Db with { NewerTag = new("18") { Optional = true } }));
+        Assert.Equal(FacetState.Fine, Judged().State);
+    }
+
+    [Fact]
+    public void A_new_build_of_an_old_tag_does_not_make_it_fine()
+    {
+        var rebuilt = Sso with { State = ApplicationState.Newer, Newest = "2" };
+        Take(Sees("compose"), Check(rebuilt));
+        var installation = Check(rebuilt) with { Mode = PatchMode.Apply };
+        Take(installation with { Findings = installation.Findings! with { Applications = [] } });
+        Assert.Equal("1 newer tag", Judged().Summary);
+    }
+
+    [Fact]
+    public void A_newer_tag_is_read_from_a_document_and_cut_to_size()
+    {
+        var document = $$$"""
+            {"mode":"dry-run","packages":[],"kept_back":[],"held":[],"removed":[],"failed":[],"applications":[
+            {"name":"compose:a/b","state":"current","newer_tag":{"tag":"18","in_same_line":"16.2","file":"/a","line":7,"optional":true}},
+            {"name":"compose:a/c","state":"current","newer_tag":{"file":"{{{new string('x', 999)}}}"}}]}
+            """;
+        var items = PatchFindings.Read(document, "compose")!.Applications!;
+        Assert.Equal(new NewerTag("18") { InSameLine = "16.2", File = "/a", Line = 7, Optional = true }, items[0].NewerTag);
+        Assert.Equal((true, 256), (items[1].HasOldTag, items[1].NewerTag!.File!.Length));
+    }
+
+    [Fact]
+    public void A_search_for_a_vulnerability_gets_the_images_also_of_an_old_list()
+    {
+        Take(Sees("compose"), Check(Sso, Sso with { Name = "compose:sso/worker" }));
+        Assert.Equal(("sso:2024.2.1", false), Found(days: 0));
+        Assert.Equal(("sso:2024.2.1", true), Found(days: 3));
+
+        (string, bool) Found(int days)
+        {
+            var others = ViewOtherSoftware.Of(View(days));
+            return (Assert.Single(others.Images), others.MayHaveMore);
+        }
+    }
+
+    [Fact]
     public void A_page_takes_its_part_of_each_cluster()
     {
         var one = ClusterId.Parse("c0123456789abcdef");
@@ -185,8 +259,9 @@ public sealed class ApplicationFacetTests
 
     private void Take(params OperationRecord[] ended) => known = ended.Aggregate(known, UpdateLedger.Take);
 
-    private Facet Judged(int days = 0) =>
-        ApplicationVerdict.Of(new ViewApplications(known, null, Noon.AddDays(days), TimeSpan.FromDays(2)).Facts());
+    private ViewApplications View(int days = 0) => new(known, null, Noon.AddDays(days), TimeSpan.FromDays(2));
+
+    private Facet Judged(int days = 0) => ApplicationVerdict.Of(View(days).Facts());
 
     private OperationRecord Check(params ApplicationSeen[] items)
     {

@@ -268,6 +268,7 @@ internal static partial class Stored
                 {
                     Installed = "1", Newest = "2", Origin = "shop:1", LeftAlone = "files-differ", Reason = "Its files differ.",
                     Held = true, Accepted = "known", AcceptedUntil = Noon, WasNewer = true,
+                    NewerTag = new("3.1") { InSameLine = "1.9", File = "/srv/shop/compose.yml", Line = 4, Optional = true },
                 },
             ],
         },
