@@ -133,6 +133,16 @@ public sealed class UpstreamReleasePollerTests
         Assert.Equal([path], forge.Requests.Select(request => request.Path));
     }
 
+    [Theory]
+    [InlineData(ForgeQuestion.Npm + "shop", "NANNY_Forges__NpmUrl")]
+    [InlineData(ForgeQuestion.PyPi + "shop", "NANNY_Forges__PyPiUrl")]
+    public async Task No_registry_of_packages_is_asked_until_the_owner_names_one(string package, string setting)
+    {
+        var reply = await new ForgeClient(new(), new FakeTimeProvider()).Ask(new(package), TestContext.Current.CancellationToken);
+
+        Assert.Contains(setting, reply.Problem, StringComparison.Ordinal);
+    }
+
     private static RegistryAnswer? Answer(RegistryRequest request) => request.Path switch
     {
         "/ct/shop.sh" => new(200, "#!/bin/bash\nif check_for_gh_release \"Shop\" \"acme/shop\"; then\n"),

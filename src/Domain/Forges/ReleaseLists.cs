@@ -5,18 +5,18 @@ using System.Text.RegularExpressions;
 namespace NannyOrleans.Domain.Forges;
 
 /// <summary>Which release of a repository is the newest?</summary>
-/// <param name="Repository">Its address, as <c>https://HOST/OWNER/NAME</c>, or the page of a package of npm or PyPI.</param>
+/// <param name="Repository">Its address, as <c>https://HOST/OWNER/NAME</c>, or the name of a package behind its registry's prefix.</param>
 /// <param name="TagPrefix">What the tags that count begin with; null for all.</param>
 public sealed record ForgeQuestion(string Repository, string? TagPrefix = null)
 {
     /// <summary>The host of the forge that most repositories are on.</summary>
     public const string GitHub = "github.com";
 
-    /// <summary>What the page of a package of Node.js begins with.</summary>
-    public const string Npm = "https://www.npmjs.com/package/";
+    /// <summary>The prefix of a package of Node.js. The owner says which server answers for it.</summary>
+    public const string Npm = "registry://npm/";
 
-    /// <summary>What the page of a package of Python begins with.</summary>
-    public const string PyPi = "https://pypi.org/project/";
+    /// <summary>The prefix of a package of Python.</summary>
+    public const string PyPi = "registry://pypi/";
 
     /// <summary>True when tags count instead of releases. Only GitHub is asked for them.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]

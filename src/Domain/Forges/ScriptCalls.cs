@@ -143,7 +143,7 @@ internal sealed partial class ScriptCalls(IReadOnlyDictionary<string, string> va
     private static bool IsPlain(string text) => text.Length <= LongestValue && !text.AsSpan().ContainsAny('$', '`');
 
     private bool IsAnswerOfPyPi(string word) =>
-        variables.GetValueOrDefault(Variable().Match(word).Groups["name"].Value)?.Contains("//pypi.org/", StringComparison.Ordinal) is true;
+        variables.GetValueOrDefault(Variable().Match(word).Groups["name"].Value)?.Contains("/pypi/", StringComparison.Ordinal) is true;
 
     // Null for what only a shell that runs the script knows.
     private string? Value(string word)

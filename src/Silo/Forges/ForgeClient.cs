@@ -114,12 +114,17 @@ public sealed class ForgeClient(ForgeOptions options, TimeProvider clock)
         return text;
     }
 
-    private Task<Answer> Package(string page, CancellationToken stopping)
+    private async Task<Answer> Package(string package, CancellationToken stopping)
     {
-        var address = page.StartsWith(ForgeQuestion.Npm, StringComparison.Ordinal)
-            ? $"{options.NpmUrl.TrimEnd('/')}/{page[ForgeQuestion.Npm.Length..]}/latest"
-            : $"{options.PyPiUrl.TrimEnd('/')}/pypi/{page[ForgeQuestion.PyPi.Length..]}/json";
-        return Download(new(address), MostAnswerBytes, token: null, mayRedirectTo: null, stopping);
+        var (registry, setting, path) = package.StartsWith(ForgeQuestion.Npm, StringComparison.Ordinal)
+            ? (options.NpmUrl, nameof(options.NpmUrl), $"{package[ForgeQuestion.Npm.Length..]}/latest")
+            : (options.PyPiUrl, nameof(options.PyPiUrl), $"pypi/{package[ForgeQuestion.PyPi.Length..]}/json");
+        if (string.IsNullOrEmpty(registry))
+        {
+            return Failed($"The server asks no such registry. To allow it, write its address into the setting NANNY_Forges__{setting}.");
+        }
+
+        return await Download(new($"{registry.TrimEnd('/')}/{path}"), MostAnswerBytes, token: null, mayRedirectTo: null, stopping);
     }
 
     private async Task<Answer> Releases(ForgeQuestion question, CancellationToken stopping)
