@@ -843,6 +843,7 @@ registry_read_headers() {
             print status; print type; print said["docker-content-digest"]; print said["location"]; print said["www-authenticate"]
             print count(said["ratelimit-limit"]); print count(said["ratelimit-remaining"]); print substr(next_page, 1, 4096)
         }' "$reg_work/headers" >"$reg_work/said"
+    # shellcheck disable=SC2034 # image-tags.sh reads reg_link
     {
         read -r reg_status; read -r reg_type; read -r reg_said_digest; read -r reg_location; read -r reg_challenge
         read -r reg_said_limit; read -r reg_said_remaining; read -r reg_link

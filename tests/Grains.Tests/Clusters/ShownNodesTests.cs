@@ -14,7 +14,7 @@ public sealed class ShownNodesTests
     private static readonly DateTimeOffset Later = Start.AddSeconds(30);
 
     private readonly ClusterId cluster = Some.Cluster();
-    private readonly ShownNodes shown = new() { Holes = null };
+    private readonly ShownNodes shown = new() { Holes = new(new(), new([])) }; // advisories are off
     private readonly ClusterIndex first;
 
     public ShownNodesTests()
