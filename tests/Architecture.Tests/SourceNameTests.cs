@@ -18,8 +18,9 @@ public sealed partial class SourceNameTests
 
     private static readonly string[] Allowed =
     [
-        // The facet's word for an item that is no image, of whichever source.
+        // The word in a sentence for an item that is no image, of whichever source.
         "Domain/Verdicts/ApplicationVerdict.cs: \"application\"",
+        "Domain/Vulnerabilities/OtherSoftware.cs: \"application\"",
 
         // The name of a failed probe on the wire, spelled like the source. The agent compares no source's name.
         "Protocol/Protections/Probe.cs: \"application\"",
