@@ -66,7 +66,14 @@ public sealed partial class ReleasedCommandsTests
                 command = usage.Groups["command"].Value;
 
                 // Nobody types the word that stands for a value.
-                yield return $"{command}: {usage.Groups["arguments"].Value.Trim().Replace("<NODE>", "<HOST>", StringComparison.Ordinal)}";
+                var arguments = usage.Groups["arguments"].Value.Trim().Replace("<NODE>", "<HOST>", StringComparison.Ordinal);
+                yield return $"{command}: {arguments}";
+
+                // A command takes the same line without its last argument, if that is optional.
+                if (arguments.EndsWith(']'))
+                {
+                    yield return $"{command}: {arguments[..arguments.LastIndexOf('[')].TrimEnd()}";
+                }
             }
 
             if (Option().Match(line) is { Success: true } option)
