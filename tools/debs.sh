@@ -49,6 +49,7 @@ package_command() {
 
     cp "$staging"/debs/*.deb "$repository"
     [[ -z $key ]] || sign_repository "$repository"
+    [[ -z $key ]] || install deploy/proxmox/setup.sh "$repository/"
     [[ -z $image ]] || make_image
     say "Version $version is in $repository"
     (cd "$repository" && du -h -- *"_${version}_"*)

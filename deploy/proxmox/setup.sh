@@ -1,0 +1,388 @@
+#!/usr/bin/env bash
+# Makes an unprivileged container with the NannyOrleans server in it, on the Proxmox VE host that runs this, and connects the cluster.
+# With a package file it only makes the server: create.sh is a link to this file, since each of the two is copied to a host alone.
+# Only the last line acts: a script cut off in transit does nothing.
+set -euo pipefail
+
+# A release fills this in.
+repository=''
+
+tag=nannyorleans-setup
+
+usage() {
+    [[ $program == create.sh ]] || cat <<'END'
+Usage, as root on a Proxmox VE host: curl -fsSL REPOSITORY/setup.sh | bash -s -- --key FINGERPRINT [OPTION...]
+
+Makes a container with the server, turns on snapshots before updates, and connects all hosts of this cluster over HTTPS.
+Run it again at any time, on any host of the cluster: it does only what is missing.
+
+  --key FINGERPRINT  refuse the repository unless its release key has this fingerprint
+  --repository URL   the apt repository (the one that this script is from)
+  --watch-only       the hosts report and check, and refuse every change
+  --update-commands  the hosts allow helper scripts and other update commands in guests
+END
+    [[ $program != create.sh ]] || echo 'Usage, as root on a Proxmox VE host: create.sh [OPTION...] nannyorleans_VERSION_amd64.deb'
+    cat <<END
+
+  --id N             the container's number (the next free one)
+  --hostname NAME    (nannyorleans)
+  --cores N          (1)
+  --memory MIB       (1024)
+  --disk GIB         (8: with backups, enough for about 15 hosts and 150 guests)
+  --storage NAME     for the disk (the first that takes containers)
+  --bridge NAME      (vmbr0)
+  --ip ADDRESS       dhcp, or such as 192.0.2.10/24,gw=192.0.2.1 (dhcp)
+  --template VOLUME  a Debian 12 or 13 template (the newest Debian $(debian_release) is downloaded)
+  --yes              ask nothing; without a terminal nothing is asked either
+
+Exit codes: 0 done, 1 failed, 2 wrong usage.
+END
+}
+
+say() { printf '== %s\n' "$1"; }
+fail() { printf '%s: %s\n' "$program" "$1" >&2; exit "${2:-1}"; }
+
+read_options() {
+    while [[ $# -gt 0 ]]; do
+        case $1 in
+            --id | --hostname | --cores | --memory | --disk | --storage | --bridge | --ip | --template | --key | --repository)
+                [[ $# -gt 1 ]] || fail "$1 needs a value. See --help" 2
+                set[${1#--}]=$2
+                shift
+                ;;
+            --watch-only | --update-commands) for_hosts+=("$1") ;;
+            --yes | -y) yes=yes ;;
+            --help | -h) usage; exit ;;
+            -*) fail "Unknown option: $1. See --help" 2 ;;
+            *) package=$1 program=create.sh ;;
+        esac
+        shift
+    done
+}
+
+# choose NAME USUAL PATTERN WHAT: as given, asked, or usual. Only the names in $questions are asked.
+choose() {
+    local answer=${set[$1]:-}
+    if [[ -z $answer && -z $yes && " $questions " == *" $1 "* ]]; then read -rp "$1, $4 [$2]: " answer </dev/tty; fi
+    set[$1]=${answer:-$2}
+    [[ ${set[$1]} =~ ^($3)$ ]] || fail "--$1 must be $4, not '${set[$1]}'. Nothing was made." 2
+}
+
+storages() { pvesm status --content "$1" | awk '$3 == "active" { print $1 }' | paste -sd '|'; }
+
+choose_container() {
+    local number='[1-9][0-9]*' name='[A-Za-z0-9][A-Za-z0-9._-]*' disks
+    disks=$(storages rootdir)
+    [[ -n $disks ]] || fail "No active storage takes containers. See: pvesm status"
+    choose id "$(pvesh get /cluster/nextid)" '[1-9][0-9]{2,8}' 'a free number from 100'
+    choose hostname nannyorleans "$name" 'a host name'
+    choose cores 1 "$number" 'a number'
+    choose memory 1024 "$number" 'a number of MiB'
+    [[ ${set[memory]} -ge 256 ]] || fail "--memory must be 256 MiB or more. Nothing was made." 2
+    choose disk 8 "$number" 'a number of GiB'
+    choose storage "${disks%%|*}" "$disks" "one of ${disks//|/, }"
+    choose bridge vmbr0 "$name" "a bridge's name"
+    choose ip dhcp 'dhcp|[0-9.]+/[0-9]+(,gw=[0-9.]+)?' 'dhcp or ADDRESS/BITS,gw=GATEWAY'
+    id=${set[id]}
+}
+
+# An older pve-container refuses to start Debian 13.1 and later.
+debian_release() {
+    local version
+    version=$(dpkg-query --show --showformat '${Version}' pve-container 2>/dev/null) || version=0
+    if [[ $program != create.sh ]] && dpkg --compare-versions "$version" ge 6.0.10; then echo 13; else echo 12; fi
+}
+
+# make_container [OPTION...]: with further options of pct create.
+make_container() {
+    local template place
+    if [[ -z ${set[template]:-} ]]; then
+        say "Downloading Debian's template"
+        pveam update
+        template=$(pveam available --section system |
+            awk -v name="^debian-$(debian_release)-standard_.*_amd64" '$2 ~ name { print $2 }' | sort -V | tail -n 1)
+        place=$(storages vztmpl)
+        [[ -n $template && -n $place ]] || fail "There is no Debian template, or no storage for one. Name yours with --template."
+        pveam download "${place%%|*}" "$template"
+        set[template]=${place%%|*}:vztmpl/$template
+    fi
+
+    say "Making container $id"
+    # nesting: systemd confines the server by namespaces of its own.
+    pct create "$id" "${set[template]}" --hostname "${set[hostname]}" --unprivileged 1 --features nesting=1 --onboot 1 --timezone host \
+        --cores "${set[cores]}" --memory "${set[memory]}" --rootfs "${set[storage]}:${set[disk]}" \
+        --net0 "name=eth0,bridge=${set[bridge]},ip=${set[ip]}" "$@"
+}
+
+# its_pct ARGUMENT...: pct of the host that has the container. Another host is reached over the cluster's own ssh.
+its_pct() {
+    if [[ -z $other_node ]]; then
+        pct "$@"
+        return
+    fi
+    ssh -o BatchMode=yes -o ConnectTimeout=10 -o "HostKeyAlias=$other_node" \
+        -o "UserKnownHostsFile=/etc/pve/nodes/$other_node/ssh_known_hosts" "root@$other_ip" pct "${@@Q}"
+}
+
+# inside SCRIPT [ARGUMENT...]: runs it in the container.
+inside() { its_pct exec "$id" -- env LC_ALL=C.UTF-8 DEBIAN_FRONTEND=noninteractive sh -ec "$1" sh "${@:2}"; }
+
+wait_for_address() {
+    say "Waiting for its network"
+    for _ in {1..60}; do
+        address=$(its_pct exec "$id" -- hostname -I | awk '$1 ~ /^[0-9.]+$/ { print $1 }') || true
+        [[ -z $address ]] || return 0
+        sleep 1
+    done
+    fail "Container $id got no address. Give it one on Proxmox VE's page Network, or remove it and use --ip."
+}
+
+create_from_package() {
+    [[ $(dpkg-deb --field "$package" Package 2>/dev/null) == nannyorleans ]] || fail "Name the server's package file. See --help" 2
+    [[ -z ${set[key]:-}${set[repository]:-}${for_hosts[*]} ]] || fail "With a package file, no host is connected. See --help" 2
+    command -v pct >/dev/null || fail "Run this as root on a Proxmox VE host."
+    questions='id hostname cores memory disk storage bridge ip'
+    choose_container
+    make_container
+    trap 'echo "Container $id is unfinished. Look into it with: pct enter $id. Remove it with: pct destroy $id --force" >&2' EXIT
+    pct start "$id"
+    wait_for_address
+
+    say "Installing the server"
+    pct push "$id" "$package" /var/tmp/nannyorleans.deb
+    inside 'apt-get -qq update; apt-get -qq -y install /var/tmp/nannyorleans.deb; rm /var/tmp/nannyorleans.deb'
+    trap - EXIT
+    cat <<END
+
+The server is at http://$address:8090; the first password is above. Keep this address fixed: agents connect to it.
+
+Warning: a rolling update that restarts this node takes the server down with it. This node goes last, and the update goes on
+when the container is back. Leave "Start at boot" on for container $id.
+END
+}
+
+# rows PATH [OPTION...]: a list of Proxmox VE's API, with each object on a line.
+rows() { pvesh get "$@" --output-format json | tr '}' '\n'; }
+field() { sed -nE "s/.*\"$1\":\"?([^\",]*).*/\1/p"; }
+
+# Sets id to the container that an earlier run has made. pct create writes the tag with the container's first settings.
+find_container() {
+    local guests own node
+    guests=$(rows /cluster/resources --type vm)
+    own=$(grep '"type":"lxc"' <<<"$guests" | grep -E "\"tags\":\"([^\"]*;)?${tag}[;\"]") || return 0
+    if [[ -n ${set[id]:-} ]]; then
+        own=$(grep -F "\"id\":\"lxc/${set[id]}\"" <<<"$own") ||
+            fail "This cluster has a server already: the container with the tag $tag. Leave out --id." 2
+    fi
+    id=$(field vmid <<<"$own" | paste -sd ' ')
+    [[ $id != *' '* ]] || fail "Several containers have the tag $tag: $id. Name the server with --id." 2
+    node=$(field node <<<"$own")
+    say "Container $id on $node is from an earlier run. Its settings stay as they are"
+    own=$(rows /cluster/status | grep -F "\"id\":\"node/$node\"")
+    [[ $(field local <<<"$own") == 1 ]] || other_node=$node other_ip=$(field ip <<<"$own")
+}
+
+check_key() {
+    local found
+    curl -fsSL --max-time 60 -o "$work/key.gpg" "$repository/key.gpg" || fail "$repository/key.gpg could not be fetched."
+    found=$(sha256sum <"$work/key.gpg" | cut -c 1-64)
+    [[ $found == "$key" ]] || fail "The release key's fingerprint is $found, not $key. Nothing was installed."
+}
+
+server_of_this_host() { { nannyagent status 2>/dev/null || true; } | sed -n 's/^config: .*, api_url //p'; }
+
+plan_container() {
+    local known answer
+    known=$(server_of_this_host)
+    [[ -z $known ]] || fail "This host is connected to $known already. To leave that server, run its install.sh with --uninstall first."
+    check_key
+    questions=ip
+    [[ $(storages rootdir) != *'|'* ]] || questions='storage ip'
+    [[ -n $yes || -n ${set[ip]:-} ]] || echo "The hosts connect to the server's address, so it must not change. A fixed one is best."
+    choose_container
+    cat <<END
+Container $id (${set[hostname]}) gets ${set[cores]} core(s), ${set[memory]} MiB of memory, ${set[disk]} GiB on ${set[storage]}, \
+and the address ${set[ip]} on ${set[bridge]}.
+Each host of this cluster gets an agent, which runs as root. No update is installed until you say so.
+END
+    [[ -z $yes ]] || return 0
+    read -rp "Go on? [Y/n]: " answer </dev/tty
+    [[ ${answer,,} =~ ^(y|yes|)$ ]] || fail "Nothing was made. --help lists what you can choose."
+}
+
+# shellcheck disable=SC2016 # for the container's shell to expand
+install_server() {
+    local state
+    state=$(inside 'dpkg-query --show --showformat "\${db:Status-Status}" nannyorleans 2>/dev/null || true')
+    [[ $state != installed ]] || return 0
+    say "Installing the server from $repository"
+    check_key
+    inside '
+        umask 022
+        apt_get() { apt-get -qq -y -o DPkg::Lock::Timeout=300 "$@"; }
+        rm -f /etc/apt/sources.list.d/nannyorleans.list
+        dpkg --configure --pending
+        if [ ! -e /usr/sbin/update-ca-certificates ]; then apt_get update; apt_get install ca-certificates; fi
+        mkdir -p /etc/apt/keyrings
+        echo "$2" | base64 -d >/etc/apt/keyrings/nannyorleans.gpg
+        echo "deb [signed-by=/etc/apt/keyrings/nannyorleans.gpg] $1 ./" >/etc/apt/sources.list.d/nannyorleans.list
+        apt_get update --error-on=any
+        apt_get install nannyctl
+        apt_get install nannyorleans' "$repository" "$(base64 -w 0 "$work/key.gpg")" ||
+        fail "apt could not install the server; see above. The container must reach Debian's servers and $repository."
+}
+
+# ask_server PATH [OPTION...]: trusts only the authority that was read in the container.
+ask_server() { curl -fsS --max-time 60 --noproxy '*' --cacert "$work/authority.pem" "${@:2}" "$url$1"; }
+
+wait_for_server() {
+    url=https://$address:8443
+    say "Waiting for $url"
+    SECONDS=0
+    until inside 'nanny-api authority' >"$work/authority.pem" 2>"$work/why" && ask_server /healthz >/dev/null 2>"$work/why"; do
+        [[ $SECONDS -lt 120 ]] || fail "$(<"$work/why")
+This host does not reach $url. Check the firewall, and the server's log: pct exec $id -- journalctl -u nanny-api"
+        sleep 2
+    done
+    authority=$(openssl x509 -in "$work/authority.pem" -outform der | sha256sum | cut -c 1-64)
+}
+
+# Fails when the first password is no longer valid. Neither the password nor the token is ever in a list of processes.
+sign_in() {
+    [[ -n $password ]] || return 1
+    printf %s "$password" | ask_server /connect/token --data-urlencode password@- \
+        --data 'grant_type=password&client_id=nanny-cli&scope=api&username=admin' 2>/dev/null |
+        sed -nE 's/.*"access_token": *"([^"]*)".*/Authorization: Bearer \1/p' >"$work/token" && [[ -s $work/token ]]
+}
+
+read_password() {
+    password=$(inside 'journalctl --quiet --unit nanny-api --output cat' |
+        sed -n "s/^First administrator: .* password '\([^']*\)'.*/\1/p" | tail -n 1)
+    sign_in || password=''
+}
+
+# It is done once: a protection that a person has set, changed or removed since stays so.
+turn_protection_on() {
+    local mark=/etc/nannyorleans/protected-by-setup state
+    state=$(inside "[ -e $mark ] || echo new")
+    [[ -n $state ]] || return 0
+    if [[ -z $password ]]; then
+        echo "Snapshots before updates are left as they are. See Automation, Protection."
+        return
+    fi
+    state=$(ask_server /api/protections --header "@$work/token")
+    if [[ $state != *'"scope":"default"'* ]]; then
+        say "Turning on snapshots before updates"
+        ask_server /api/protections/default --header "@$work/token" --request PUT --header 'Content-Type: application/json' \
+            --data '{"method":"snapshot-or-backup"}' >/dev/null
+    fi
+    inside "touch $mark"
+}
+
+# Passes on what install.sh prints, and approves the code of this host alone. The others prove that they are members of its cluster.
+approve_this_host() {
+    local line code='' is_own=yes is_invitation=''
+    while IFS= read -r line; do
+        case $line in
+            '== Checking this host' | '== On '*) is_own='' ;;
+            'Open this address in a browser'*) is_invitation=yes ;;
+            '  code: '*) code=${line##* } ;;
+        esac
+        if [[ -z $is_invitation ]]; then
+            printf '%s\n' "$line"
+        elif [[ $line == 'Waiting until '* ]]; then
+            is_invitation=''
+            if [[ -n $is_own ]] && sign_in; then
+                ask_server /device --header "@$work/token" --data decision=approve --data-urlencode "user_code=$code" >/dev/null && continue
+            fi
+            echo "If this does not go on in a minute, approve the code $code at $url/device"
+        fi
+    done
+}
+
+connect_hosts() {
+    local known
+    known=$(server_of_this_host)
+    [[ -z $known || $known == *"$url"* ]] || fail "The agent of this host uses $known, but the server is at $url. No host was changed.
+If DHCP has changed the address, give container $id its old address again, on Proxmox VE's page Network.
+If that is your own name for the server, connect further hosts with the command under Settings, Agents."
+    say "Connecting the hosts"
+    ask_server /install.sh --output "$work/install.sh"
+    # A proxy is for the way to the repository. The agents would keep it for their way to the server.
+    (
+        unset {http,https,no}_proxy {HTTP,HTTPS,NO}_PROXY
+        sh "$work/install.sh" --server "$url" --key "$key" --authority "$authority" --all-nodes "${for_hosts[@]}"
+    ) | approve_this_host || fail "Not all hosts are connected; see above."
+}
+
+sum_up() {
+    local network
+    network=$(its_pct config "$id" | grep '^net0:') || true
+    echo
+    if [[ $network == *ip=dhcp* && $network =~ hwaddr=([0-9A-Fa-f:]+) ]]; then
+        echo "The address is from DHCP, and the hosts lose the server if it changes."
+        echo "Reserve $address for ${BASH_REMATCH[1]} in your router or DHCP server."
+    fi
+    cat <<END
+Leave "Start at boot" on for container $id. A rolling update restarts its host last, and goes on when the server is back.
+Your browser warns of the certificate, because the server has an authority of its own.
+
+  Address:    $url
+  Authority:  $authority (SHA-256)
+  User name:  admin
+  Password:   ${password:-"the one that you have set. For a new one: pct exec $id -- nanny-api reset-password admin"}
+END
+}
+
+at_exit() {
+    local code=$?
+    [[ -z $authority ]] || sum_up
+    [[ $code -eq 0 || -z $is_begun ]] || echo "The setup is not finished. Run the same line again: it goes on where it has stopped." >&2
+    rm -rf "$work"
+}
+
+set_up() {
+    key=$(tr -d ' :' <<<"${set[key]:-}" | tr A-F a-f)
+    repository=${set[repository]:-$repository}
+    repository=${repository%/}
+    [[ $key =~ ^[0-9a-f]{64}$ ]] || fail "--key must be the fingerprint of the release key, which has 64 digits. See --help" 2
+    [[ $repository =~ ^https?://[][A-Za-z0-9._~%+:/-]+$ ]] || fail "--repository must be the address of the apt repository. See --help" 2
+    command -v pct >/dev/null || fail "Run this as root on a Proxmox VE host."
+    work=$(mktemp -d)
+    trap at_exit EXIT
+    trap 'exit 1' INT TERM HUP
+
+    find_container
+    if [[ -z $id ]]; then
+        plan_container
+        make_container --tags "$tag" --description "The NannyOrleans server. Its setup.sh finds it by the tag $tag."
+    fi
+    is_begun=yes
+    local state
+    state=$(its_pct status "$id")
+    [[ $state == *running* ]] || its_pct start "$id"
+    wait_for_address
+    install_server
+    wait_for_server
+    read_password
+    turn_protection_on
+    connect_hosts
+}
+
+main() {
+    declare -gA set=()
+    program=setup.sh package='' yes='' for_hosts=() id='' other_node='' authority='' password='' is_begun=''
+    [[ $0 != *create.sh ]] || program=create.sh
+    read_options "$@"
+    if [[ $program == create.sh ]]; then
+        [[ -t 0 ]] || yes=yes
+        create_from_package
+        return
+    fi
+
+    # Standard input may be this script, so questions go to the terminal.
+    { : </dev/tty; } 2>/dev/null || yes=yes
+    set_up </dev/null
+}
+
+{ main "$@"; }
