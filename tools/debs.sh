@@ -21,9 +21,9 @@ package_command() {
     # Every time in a package is that of the commit, so two builds of one commit are the same bytes.
     SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(git log -1 --format=%ct)} || stop "Packages are made from a git clone."
     export SOURCE_DATE_EPOCH LC_ALL=C TZ=UTC
-    : "${version:=$(sed -n 's|.*<Version>\(.*\)</Version>.*|\1|p' Directory.Build.props)-$(date -d "@$SOURCE_DATE_EPOCH" +%Y%m%d%H%M%S)}"
+    : "${version:=$(product_version)-$(date -d "@$SOURCE_DATE_EPOCH" +%Y%m%d%H%M%S)}"
     [[ $version =~ ^[0-9][0-9a-z.~]*-[0-9a-z.~]+$ ]] || stop "--version must be a version with a revision, such as 0.2.0-1."
-    [[ -z $image || $EUID -eq 0 ]] || stop "--image needs root, for debootstrap."
+    [[ -z $image || $EUID -eq 0 ]] || stop "--image needs root, for mmdebstrap."
     umask 022
     need_packages dpkg-dev gpg gpg-agent
     staging=$(mktemp -d)
@@ -59,6 +59,8 @@ package_command() {
         echo "Not signed: this server has no agents to give to hosts. For that, add --sign release.key"
     fi
 }
+
+product_version() { sed -n 's|.*<Version>\(.*\)</Version>.*|\1|p' Directory.Build.props; }
 
 # Gives $staging/ARCHITECTURE the directories api, agent and ctl.
 publish_programs() {
@@ -183,11 +185,16 @@ read_release_key() {
         return
     fi
     [[ ! -e $repository/key.gpg ]] || stop "--sign: there is no $key. Name the key that $repository was signed with: hosts trust no other."
+    make_release_key "$key"
+}
+
+# make_release_key FILE
+make_release_key() {
     # Older than any commit: a signature has its commit's time, and must not be older than its key.
     gpg --batch --quiet --faked-system-time '20200101T000000!' --passphrase '' \
         --quick-generate-key 'NannyOrleans release' ed25519 sign never 2>/dev/null
-    (umask 077 && gpg --batch --armor --export-secret-keys >"$key")
-    say "Made a new release key, $key. Keep it, and not on the server: hosts take upgrades from this key alone"
+    (umask 077 && gpg --batch --armor --export-secret-keys >"$1")
+    say "Made a new release key, $1. Keep it, and not on the server: hosts take upgrades from this key alone"
 }
 
 # sign_repository DIRECTORY: makes the packages there a flat apt repository.
@@ -207,8 +214,10 @@ sign_repository() {
 make_image() {
     local root=$staging/image archive=$staging/archive
     say "The image"
-    need_packages debootstrap jq
-    unshare --mount debootstrap --variant=minbase --include=ca-certificates bookworm "$root" >/dev/null
+    need_packages mmdebstrap jq
+    # Unlike debootstrap, it also installs the security updates since Debian's last point release.
+    unshare --mount mmdebstrap --mode=root --format=directory --variant=minbase --include=ca-certificates bookworm "$root" </dev/null ||
+        stop "mmdebstrap could not make the image's Debian."
     rm -rf "$root"/var/cache/apt/archives/*.deb "$root"/var/lib/apt/lists/* "$root"/etc/{hostname,resolv.conf}
     cp -a "$staging/nannyorleans-amd64/usr/lib/nannyorleans/packaged" "$root/opt/nannyorleans"
     install -d -m 700 -o 1654 -g 1654 "$root/var/lib/nannyorleans"
