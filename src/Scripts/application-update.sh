@@ -201,21 +201,26 @@ part_judge='
     }
 '
 
+# Prints the cure where a check may run no command.
+why_no_commands() {
+    case $allowed in
+        version | update) ;;
+        refused) printf 'Set update_commands: true in the config.yml of the agent, and restart the agent.' ;;
+        *) printf 'An administrator can allow it in the guest settings: allow_commands.' ;;
+    esac
+}
+
+run_question() { run_foreign quietly timeout -k 2 "$version_seconds" "$@"; }
+
 # Sets reason where the version command gives no version.
 ask_for_version() {
-    case $allowed:$version_command in
-        version:?* | update:?*) ;;
-        refused:*)
-            reason='Its version command may not run: set update_commands: true in the config.yml of the agent, and restart the agent.'
-            return
-            ;;
-        *)
-            reason='Its version command may not run. An administrator can allow it in the guest settings: allow_commands.'
-            return
-            ;;
-    esac
+    why=$(why_no_commands)
+    if [ -n "$why" ] || [ -z "$version_command" ]; then
+        reason="Its version command may not run. ${why:-$(allowed='' why_no_commands)}"
+        return
+    fi
     write_command "$version_command"
-    run_foreign quietly timeout -k 2 "$version_seconds" sh "$work/command"
+    run_question sh "$work/command"
     [ "$effect" != nothing ] || go_on
     case $rc in
         0) ;;

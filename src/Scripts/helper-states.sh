@@ -1,10 +1,10 @@
 # shellcheck shell=sh disable=SC2034,SC2154 # application-update.sh sets and reads the variables of an application
-# The versions and the state of a helper script's application. Part of application-update.sh. It only reads files.
+# The versions and the state of a helper script's application. Part of application-update.sh. It changes nothing.
 #
 # The facts are what the server has read in the script. Commas part their fields.
-#   way,WAY                             releases, packages, containers, no-update, asks-question or not-followed
+#   way,WAY                             releases, packages, perhaps-packages, containers, no-update, asks-question or not-followed
 #   note,SENTENCES
-#   part,NAME,PLACE,NEWEST,DIRECTORY    PLACE is a version file, npm:PACKAGE, python:PACKAGE or FILE:VARIABLE
+#   part,NAME,PLACE,NEWEST,DIRECTORY    PLACE is a version file, npm:PACKAGE, python:PACKAGE, git:DIRECTORY or FILE:VARIABLE
 #   extra,PATH,[updated]                where PATH exists, the guest has something whose version nobody compares
 
 # Writes versions and parts. Sets way and note.
@@ -26,37 +26,8 @@ read_helper_versions() {
     while IFS=, read -r kind _ place _; do
         case $kind,$place in part,*:*) printf '%s\t%s\n' "$place" "$(version_at "${place%%:*}" "${place#*:}")" ;; esac
     done <"$work/facts" >"$work/found"
+    add_newest_of_guest
     read_version_files
-}
-
-# version_at npm|python|FILE NAME: prints the installed version; nothing when there is none, or more than one.
-version_at() (
-    set +f
-    case $1 in
-        npm)
-            for file in "/usr/lib/node_modules/$2" "/usr/local/lib/node_modules/$2" /opt/*/"node_modules/$2"; do
-                [ ! -f "$file/package.json" ] || head -c 65536 "$file/package.json" | tr ',' '\n' \
-                    | sed -n 's/^[ 	{]*"version" *: *"\([^"]*\)".*/\1/p' | head -n 1
-            done
-            ;;
-        python)
-            # An earlier installation for the whole system may have stayed beside the environment.
-            python_versions "$2" /opt/*/.venv/lib /opt/*/venv/lib /opt/*/lib /root/.local/share/uv/tools/*/lib \
-                || python_versions "$2" /usr/local/lib
-            ;;
-        /*) [ ! -f "$1" ] || head -c 65536 "$1" | tr -d "\"' " | awk -F = -v name="$2" '$1 == name { print $2 }' ;;
-    esac | sort -u | awk 'NR == 1 { only = $0 } END { if (NR == 1) print only }'
-)
-
-# python_versions PACKAGE DIRECTORY...: each installed package has a folder NAME-VERSION.dist-info. False when this one has none.
-python_versions() {
-    package=$1
-    shift
-    for directory; do printf '%s\n' "$directory"/python3*/*-packages/*.dist-info; done | awk -F / -v package="$package" '
-        function plain(text) { text = tolower(text); gsub(/[-_.]+/, "_", text); return text }
-        { name = $NF; sub(/[.]dist-info$/, "", name); version = name; sub(/-[^-]*$/, "", name); sub(/.*-/, "", version) }
-        plain(name) == plain(package) { print version; found = 1 }
-        END { exit !found }'
 }
 
 # The helper script's version files: /root/.PART, or /opt/PART_version.txt in older guests. Other small files in /root may have passwords,
@@ -133,6 +104,7 @@ judge_helper() {
     fi
     case $way,$address in
         packages,*) judge_packages ;;
+        perhaps-packages,*) judge_perhaps_packages ;;
         */tteck/Proxmox/*) leave_unknown script-retired "Its helper script is no longer kept, and can't run without a person. \
 The project community-scripts continues it. If $successor exists, write that address into $helper_file." ;;
         *://git.community-scripts.org/*) leave_unknown script-retired \
@@ -191,6 +163,18 @@ judge_packages() {
     reason="Its helper script only updates the system's packages. Install them as packages, where holds count."
     [ -z "$(sed 1d "$work/parts")" ] || reason="It is one of the system's packages, and no other part of it has a newer version."
     [ ! -s "$work/other-files" ] || reason="$reason The graphics drivers that its installation has downloaded are not compared."
+}
+
+# Its installation has also downloaded something. That is not the application if a repository has a package of the application's name.
+judge_perhaps_packages() {
+    installed='' newest=''
+    if is_from_repository "${name#alpine-}"; then
+        state=managed left_alone=packages-only
+        reason="It is one of the system's packages. What else its installation has downloaded is not compared."
+    else
+        leave_unknown no-update "Its helper script only updates the system's packages, and no repository of the guest has the application. \
+To have it checked, add it to the guest settings with a version command."
+    fi
 }
 
 # The script would make all containers of the guest again, past the holds of their images.

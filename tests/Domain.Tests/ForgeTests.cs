@@ -54,9 +54,6 @@ public sealed class ForgeTests
     [InlineData(Shop, "v", """[{"ref":"refs/tags/v1.10"},{"ref":"refs/tags/v1.9"}]""", "1.10")]
     [InlineData(Shop, "v", "[]", null)]
     [InlineData(Shop, null, "[{}]", null)]
-    [InlineData(ForgeQuestion.Npm + "shop", null, """{"version":"3.1.0"}""", "3.1.0")]
-    [InlineData(ForgeQuestion.PyPi + "shop", null, """{"info":{"version":"0.6"}}""", "0.6")]
-    [InlineData(ForgeQuestion.PyPi + "shop", null, """{"version":"0.6"}""", null)]
     public void Tags_and_packages_have_a_newest_version_too(string repository, string? prefix, string answer, string? version) =>
         Assert.Equal(version, ReleaseLists.Newest(answer, new(repository, prefix) { IsOfTags = repository is Shop }).Value);
 

@@ -28,11 +28,12 @@ public sealed class HelperScriptTests
         Assert.Equal(expected, Read(update, installation));
 
     [Theory]
-    [InlineData(Upgrade, null, "no-update")]
-    [InlineData(Upgrade, "bash <(curl https://a.example)", "no-update")]
-    [InlineData(Upgrade, "curl -o shop.tgz https://a.example/shop\n" + FromPackages, "no-update")]
-    [InlineData(Upgrade, IfWanted + "curl https://a.example | sh\nfi", "no-update")] // nothing shows which guests have it
-    [InlineData(Upgrade, FromPackages + "echo 'no end", "no-update")]
+    [InlineData(Upgrade, null, "perhaps-packages")]
+    [InlineData(Upgrade, "bash <(curl https://a.example)", "perhaps-packages")]
+    [InlineData(Upgrade, "curl -o shop.tgz https://a.example/shop\n" + FromPackages, "perhaps-packages")]
+    [InlineData(Upgrade, IfWanted + "curl https://a.example | sh\nfi", "perhaps-packages")] // nothing shows which guests have it
+    [InlineData(Upgrade, FromPackages + "echo 'no end", "perhaps-packages")]
+    [InlineData("read -r -p 'Which? ' line\ncurl -O https://a.example/x.deb\n" + Upgrade, FromPackages, "perhaps-packages")]
     [InlineData(Upgrade, FetchShop, "no-update /root/.shop")]
     [InlineData(Upgrade, "npm install shop", "no-update npm:shop")]
     [InlineData(Upgrade + "shopctl self-update", FromPackages, "not-followed")]
@@ -75,6 +76,23 @@ public sealed class HelperScriptTests
     public void A_menu_takes_its_first_entry(string choices, string expected) =>
         Assert.Equal(expected, Read($"PICK=$(msg_menu \"Options\" \\\n  \"1\" \"Update\" \\\n  \"2\" \"More\")\n{choices}", FromPackages));
 
+    [Theory]
+    [InlineData("git clone --depth 1 https://a.example/acme/shop.git /srv/shop", "releases git:/srv/shop")]
+    [InlineData("cd /opt\n$STD git clone https://a.example/acme/Shop.git -b main Till", "releases git:/opt/Till")]
+    [InlineData("cd /opt\ngit clone https://a.example/acme/Shop", "releases git:/opt/Shop")]
+    [InlineData("git clone https://a.example/acme/shop-ui /opt/shop", "not-followed")]
+    [InlineData("cd \"$PLACE\"\ngit clone https://a.example/acme/shop", "not-followed")]
+    public void A_clone_of_the_application_has_its_commit_as_version(string installation, string expected) =>
+        Assert.Equal(expected, Read("git pull", installation));
+
+    [Fact]
+    public void A_package_that_is_named_as_the_directory_of_the_installation_is_the_application()
+    {
+        var script = new HelperScript("update_script() {\n[[ ! -d /opt/till ]] && exit\nnpm install till@latest\n}", "shop");
+
+        Assert.Equal("npm:till", Assert.Single(script.Read(installation: null).Parts).Place);
+    }
+
     [Fact]
     public void A_script_without_an_update_gives_its_hint_and_the_release_of_its_installation()
     {
@@ -94,6 +112,7 @@ public sealed class HelperScriptTests
 
         Assert.Equal(("no-update", "It says: \"It is gone.\""), (withdrawn.Way, withdrawn.Note));
         Assert.Equal("asks-question", Read("read -r -p 'Sure? ' answer\nsh x", FromPackages));
+        Assert.Equal("containers", Read("read -r -p 'Sure? ' answer\ndocker compose pull", FromPackages));
         Assert.Equal("releases /root/.shop", Read("read -r a b <<<\"1 2\"\n" + CheckShop, FromPackages));
     }
 

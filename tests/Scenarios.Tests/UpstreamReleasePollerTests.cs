@@ -118,29 +118,15 @@ public sealed class UpstreamReleasePollerTests
         Assert.Equal(seconds, (int?)(reply.RetryAt - now)?.TotalSeconds);
     }
 
-    [Theory]
-    [InlineData(ForgeQuestion.Npm + "@acme/shop", null, "/npm/@acme/shop/latest")]
-    [InlineData(ForgeQuestion.PyPi + "shop", null, "/python/pypi/shop/json")]
-    [InlineData("https://github.com/acme/shop", "v", "/repos/acme/shop/git/matching-refs/tags/v")]
-    public async Task Packages_and_tags_are_asked_for_at_their_own_addresses(string repository, string? prefix, string path)
+    [Fact]
+    public async Task Tags_are_asked_for_at_their_own_address()
     {
         using var forge = new CountingRegistry { Instead = Answer };
-        var options = new ForgeOptions { GitHubUrl = forge.Address, NpmUrl = $"{forge.Address}/npm", PyPiUrl = $"{forge.Address}/python" };
 
-        await new ForgeClient(options, new FakeTimeProvider())
-            .Ask(new(repository, prefix) { IsOfTags = prefix is not null }, TestContext.Current.CancellationToken);
+        await new ForgeClient(new() { GitHubUrl = forge.Address }, new FakeTimeProvider())
+            .Ask(new("https://github.com/acme/shop", "v") { IsOfTags = true }, TestContext.Current.CancellationToken);
 
-        Assert.Equal([path], forge.Requests.Select(request => request.Path));
-    }
-
-    [Theory]
-    [InlineData(ForgeQuestion.Npm + "shop", "NANNY_Forges__NpmUrl")]
-    [InlineData(ForgeQuestion.PyPi + "shop", "NANNY_Forges__PyPiUrl")]
-    public async Task No_registry_of_packages_is_asked_until_the_owner_names_one(string package, string setting)
-    {
-        var reply = await new ForgeClient(new(), new FakeTimeProvider()).Ask(new(package), TestContext.Current.CancellationToken);
-
-        Assert.Contains(setting, reply.Problem, StringComparison.Ordinal);
+        Assert.Equal(["/repos/acme/shop/git/matching-refs/tags/v"], forge.Requests.Select(request => request.Path));
     }
 
     private static RegistryAnswer? Answer(RegistryRequest request) => request.Path switch

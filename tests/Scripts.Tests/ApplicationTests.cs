@@ -113,6 +113,45 @@ public sealed class ApplicationTests
         }
     }
 
+    [Theory]
+    [InlineData("npm", "npm:w", "echo 7.2", "7.1 7.2")]
+    [InlineData("uv", "python:w", "echo Resolved 1 package; echo w==1.5", "1.4 1.5", Traits = [TestSize.Trait, TestSize.Long])]
+    [InlineData("git", "git:/opt/w", "printf '%040d\\trefs/heads/main\\n' 0 | tr 0 b | sed s/b/2/", "1aaaaaaaaaaa 2bbbbbbbbbbb",
+        Traits = [TestSize.Trait, TestSize.Long])]
+    public async Task The_guests_own_tool_tells_the_newest_version_only_where_commands_may_run(
+        string tool, string place, string answer, string change)
+    {
+        await using var machine = await WithHelper("");
+        machine.Write("/usr/lib/node_modules/w/package.json", """{"version": "7.1"}""");
+        machine.Write("/opt/w/lib/python3.13/site-packages/w-1.4.dist-info/METADATA", "");
+        machine.Write("/opt/w/.git/HEAD", "ref: refs/heads/main\n");
+        machine.Write("/opt/w/.git/packed-refs", $"1{new string('a', 39)} refs/heads/main\n");
+        machine.Write($"/usr/bin/{tool}", $"#!/bin/sh\ntouch /asked; {answer}\n");
+        await machine.Succeed($"chmod 755 /usr/bin/{tool}");
+        string[] order = [Told($"way,releases\npart,wiki,{place},,")];
+
+        await using var forbidden = Start(machine, order, ["--dry-run"], "NANNY_APPLICATION_COMMANDS=");
+        Assert.Matches("\"unknown\".*allow_commands", (await forbidden.End()).Output);
+        await machine.Succeed("test ! -e /asked");
+
+        Assert.Equal(change, Change(await Run(machine, order, "--dry-run")));
+    }
+
+    [Fact]
+    public async Task The_packages_decide_after_an_installer_only_when_a_repository_has_the_application()
+    {
+        await using var machine = await WithHelper("");
+        string[] order = [Told("way,perhaps-packages")];
+        await machine.Install(new Package("wiki-server", "2.0"));
+        await machine.Publish(new Package("wiki-server", "1.0"));
+        await machine.Succeed("apt-get update");
+        Assert.Equal("unknown", State(await Run(machine, order, "--dry-run")));
+
+        await machine.Publish(new Package("wiki-server", "2.1"));
+        await machine.Succeed("apt-get update");
+        Assert.Equal("managed", State(await Run(machine, order, "--dry-run")));
+    }
+
     [Fact]
     public async Task A_script_that_cannot_work_or_would_do_harm_is_not_run()
     {

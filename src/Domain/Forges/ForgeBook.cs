@@ -168,6 +168,12 @@ public sealed record ForgeBook
         string? problem = null;
         foreach (var part in reading.Parts)
         {
+            if (part.IsAskedInGuest())
+            {
+                parts.Add(new(part.File, part.PlaceOfVersion()));
+                continue;
+            }
+
             var newest = NewestOf(part, now);
             problem ??= newest.Refusal?.Message;
             parts.Add(new(part.File, part.PlaceOfVersion(), newest.Value, part.Directory));

@@ -9,8 +9,10 @@ public sealed partial class HelperScript
     private const string UpdateFunction = "update_script";
     private const int MostParts = 10;
     private const int LongestHint = 200;
+    private const string OthersNotCompared = "The libraries and tools that its script installs are not compared.";
 
     private readonly string own;
+    private readonly string ownDirectory;
     private readonly string[] sources;
     private readonly bool isUnderstood;
     private readonly List<ScriptStep> steps;
@@ -22,6 +24,7 @@ public sealed partial class HelperScript
     public HelperScript(string text, string name)
     {
         own = ScriptSteps.Letters(name.StartsWith("alpine-", StringComparison.Ordinal) ? name["alpine-".Length..] : name);
+        ownDirectory = ScriptSteps.Letters(MissingDirectory().Match(text).Groups["name"].Value);
         sources = [.. Address().Matches(SourceLine().Match(text).Value).Select(address => address.Groups["repository"].Value)];
 
         var script = new ShellScript(text);
@@ -77,11 +80,6 @@ public sealed partial class HelperScript
             return asksQuestion ? releases with { Way = HelperWay.AsksQuestion } : releases;
         }
 
-        if (asksQuestion)
-        {
-            return new(HelperWay.AsksQuestion, [], []);
-        }
-
         if (isUnderstood && Does(StepKind.Images))
         {
             return new(HelperWay.Containers, [], []);
@@ -90,20 +88,41 @@ public sealed partial class HelperScript
         var (parts, rest) = Beside(null);
         var extras = rest.Select(step => ExtraOf(step.Command)).ToArray();
         var installed = installation is null ? null : new ScriptInstallation(installation);
-        var updatesPackages = steps.Any(step => step.Kind is StepKind.Packages);
-        if (isUnderstood && updatesPackages && !extras.Contains(null) && installed?.ExtrasBeside(parts) is { } ofInstallation)
+        var isOfPackages = isUnderstood && !asksQuestion && Does(StepKind.Packages) && !extras.Contains(null);
+        if (isOfPackages && installed?.ExtrasBeside(parts) is { } ofInstallation)
         {
             return new(HelperWay.Packages, parts, [.. extras.OfType<HelperExtra>(), .. ofInstallation]);
         }
 
-        if (!isUnderstood || bringsProgram)
+        if (!isUnderstood || (bringsProgram && !asksQuestion))
         {
-            return new(HelperWay.NotFollowed, [], []);
+            return OfClone(installed) ?? new(HelperWay.NotFollowed, [], []);
         }
 
         var upgrades = steps.Any(step => step.Kind is StepKind.Packages && !step.Command.Text.Contains("setup_", StringComparison.Ordinal));
-        var note = upgrades ? "It only updates packages, and the application may not be one of them." : Hint();
-        return new(HelperWay.NoUpdate, ApplicationAmong(installed?.Steps ?? []) is { } first ? [first] : [], [], note);
+        var released = ApplicationAmong(installed?.Steps ?? []);
+        if (upgrades && released is null)
+        {
+            return new(HelperWay.PerhapsPackages, [], []);
+        }
+
+        if (asksQuestion)
+        {
+            return new(HelperWay.AsksQuestion, [], []);
+        }
+
+        var note = upgrades ? "It only updates packages, and the application is none of them." : Hint();
+        return new(HelperWay.NoUpdate, released is null ? [] : [released], [], note);
+    }
+
+    private ScriptReading? OfClone(ScriptInstallation? installed)
+    {
+        if (!isUnderstood || installed?.Clones().FirstOrDefault(clone => ScriptSteps.Letters(clone.File) == own) is not { } ownClone)
+        {
+            return null;
+        }
+
+        return new(HelperWay.Releases, [ownClone], [], OthersNotCompared);
     }
 
     private ScriptReading OfReleases(ScriptPart first)
@@ -121,7 +140,7 @@ public sealed partial class HelperScript
             return new(HelperWay.Releases, parts, [new(HelperExtra.Always, IsUpdated: true)]);
         }
 
-        return new(HelperWay.Releases, parts, [], rest is [] ? null : "The libraries and tools that its script installs are not compared.");
+        return new(HelperWay.Releases, parts, [], rest is [] ? null : OthersNotCompared);
     }
 
     // The parts that the script keeps at their newest versions, and the steps that bring anything else.
@@ -183,7 +202,7 @@ public sealed partial class HelperScript
 
         if (part.Source is not { } source)
         {
-            return 0;
+            return name == ownDirectory ? 1 : 0;
         }
 
         if (sources.Contains(source, StringComparer.OrdinalIgnoreCase) || ScriptSteps.Letters(source.Split('/')[^1]) == own)
@@ -215,6 +234,9 @@ public sealed partial class HelperScript
 
     [GeneratedRegex("""(?:github\.com|codeberg\.org|gitlab\.com)/(?<repository>[\w.-]+/[\w.-]+)""")]
     private static partial Regex Address();
+
+    [GeneratedRegex("""\[\[ ! -d /opt/(?<name>[\w-]+) ]]""")]
+    private static partial Regex MissingDirectory();
 
     [GeneratedRegex("""/ct/(?<name>[\w.-]+)\.sh$""")]
     private static partial Regex ScriptAddress();

@@ -5,18 +5,12 @@ using System.Text.RegularExpressions;
 namespace NannyOrleans.Domain.Forges;
 
 /// <summary>Which release of a repository is the newest?</summary>
-/// <param name="Repository">Its address, as <c>https://HOST/OWNER/NAME</c>, or the name of a package behind its registry's prefix.</param>
+/// <param name="Repository">Its address, as <c>https://HOST/OWNER/NAME</c>.</param>
 /// <param name="TagPrefix">What the tags that count begin with; null for all.</param>
 public sealed record ForgeQuestion(string Repository, string? TagPrefix = null)
 {
     /// <summary>The host of the forge that most repositories are on.</summary>
     public const string GitHub = "github.com";
-
-    /// <summary>The prefix of a package of Node.js. The owner says which server answers for it.</summary>
-    public const string Npm = "registry://npm/";
-
-    /// <summary>The prefix of a package of Python.</summary>
-    public const string PyPi = "registry://pypi/";
 
     /// <summary>True when tags count instead of releases. Only GitHub is asked for them.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
@@ -24,10 +18,6 @@ public sealed record ForgeQuestion(string Repository, string? TagPrefix = null)
 
     /// <summary>What it is remembered by. No forge tells upper from lower case in a repository's name.</summary>
     public string Key() => $"{Repository.ToLowerInvariant()} {TagPrefix}{(IsOfTags ? " (tags)" : "")}".TrimEnd();
-
-    /// <summary>True when a registry of packages answers it, and no forge.</summary>
-    public bool IsOfPackage() =>
-        Repository.StartsWith(Npm, StringComparison.Ordinal) || Repository.StartsWith(PyPi, StringComparison.Ordinal);
 }
 
 /// <summary>Reads what GitHub, GitLab, Forgejo and Gitea say of releases. Their answers have the same fields.</summary>
@@ -76,12 +66,6 @@ public static partial class ReleaseLists
 
     private static string? NewestName(JsonElement answer, ForgeQuestion question)
     {
-        if (question.IsOfPackage())
-        {
-            var isOfPython = question.Repository.StartsWith(ForgeQuestion.PyPi, StringComparison.Ordinal);
-            return (isOfPython ? answer.GetProperty("info") : answer).GetProperty("version").GetString();
-        }
-
         // As the helper scripts do: the first of all tags, or the highest of those with a prefix.
         if (question is { IsOfTags: true, TagPrefix: null })
         {

@@ -110,19 +110,18 @@ internal sealed partial class ScriptCalls(IReadOnlyDictionary<string, string> va
             }
 
             // A limit such as <25 keeps a library back for its application's sake.
+            if (named.Groups["limit"].Success)
+            {
+                continue;
+            }
+
             var wanted = named.Groups["version"].Value;
             if (wanted is not ("" or "latest") && !IsAnswerOfPyPi(wanted))
             {
-                if (named.Groups["limit"].Success)
-                {
-                    continue;
-                }
-
                 return null;
             }
 
-            var question = new ForgeQuestion(isOfPython ? ForgeQuestion.PyPi + package : ForgeQuestion.Npm + package);
-            parts.Add(new(name, question, null) { Place = isOfPython ? $"python:{package}" : $"npm:{package}" });
+            parts.Add(new(name, null, null) { Place = isOfPython ? $"python:{package}" : $"npm:{package}" });
         }
 
         return [.. parts];

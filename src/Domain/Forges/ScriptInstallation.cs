@@ -45,6 +45,27 @@ internal sealed partial class ScriptInstallation
         return isWhole ? [.. extras] : null;
     }
 
+    /// <summary>Lists the repositories that it clones with git.</summary>
+    public IEnumerable<ScriptPart> Clones()
+    {
+        var here = "/";
+        foreach (var command in Steps.Select(step => step.Command))
+        {
+            if (command.Words is ["cd", var next, ..])
+            {
+                here = Path.Combine(here, next);
+            }
+
+            var clone = Clone().Match(command.Text);
+            var name = clone.Groups["name"].Value;
+            var directory = Path.Combine(here, clone.Groups["directory"].Success ? clone.Groups["directory"].Value : name);
+            if (ApplicationOrder.IsName(name) && HelperScriptFacts.IsPlace(directory))
+            {
+                yield return new(name.ToLowerInvariant(), null, null) { Place = $"git:{directory}" };
+            }
+        }
+    }
+
     private string[] PathsOf(ShellGuard branch)
     {
         if (!branch.IsElse && ArmTest().IsMatch(branch.Condition))
@@ -72,6 +93,9 @@ internal sealed partial class ScriptInstallation
         var isUnpacked = step.BringsProgram || step.Command.Words.Take(2).Contains("tar");
         return isUnpacked && Target().Match(step.Command.Text) is { Success: true } target ? target.Groups["path"].Value : null;
     }
+
+    [GeneratedRegex("""\bgit clone .*https://\S+/(?<name>[\w-]+)(?:\.git)?(?: -b \S+)?(?: (?<directory>[\w/][\w./-]*))?$""")]
+    private static partial Regex Clone();
 
     [GeneratedRegex("""/tools/addon/(?<name>[\w-]+)\.sh""")]
     private static partial Regex AddOn();

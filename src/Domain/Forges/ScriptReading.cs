@@ -5,7 +5,7 @@ namespace NannyOrleans.Domain.Forges;
 
 /// <summary>One program that a helper script keeps at the newest release of a repository.</summary>
 /// <param name="File">Its name. Without a <see cref="Place"/>, its version is in <c>/root/.NAME</c>.</param>
-/// <param name="Releases">The question for its newest version; null when the script names a version, or can't be followed.</param>
+/// <param name="Releases">The question for its newest version; null when no forge can tell it.</param>
 /// <param name="Pinned">The version that the script installs instead of the newest; null for none.</param>
 public sealed record ScriptPart(string File, ForgeQuestion? Releases, string? Pinned)
 {
@@ -22,6 +22,9 @@ public sealed record ScriptPart(string File, ForgeQuestion? Releases, string? Pi
 
     /// <summary>Where a guest has its version.</summary>
     public string PlaceOfVersion() => Place ?? $"/root/.{File}";
+
+    /// <summary>True when the guest's own npm, pip or git knows its newest version.</summary>
+    public bool IsAskedInGuest() => PlaceOfVersion().Split(':') is ["npm" or "python" or "git", _];
 }
 
 /// <summary>What a helper script does. The members are those of <see cref="HelperScriptFacts"/>, without the newest versions.</summary>

@@ -40,7 +40,7 @@ public static class ScriptCatalogue
             "compose-install.sh", name,
         ],
         "podman-update.sh" => ["common.sh", "applications.sh", "registry.sh", "image-tags.sh", "image-downloads.sh", name],
-        "application-update.sh" => ["common.sh", "applications.sh", "helper-script.sh", "helper-states.sh", name],
+        "application-update.sh" => ["common.sh", "applications.sh", "helper-script.sh", "helper-sources.sh", "helper-states.sh", name],
         _ => ["common.sh", "services.sh", "service-kinds.sh", "package-list.sh", "downloads.sh", name],
     };
 

@@ -32,7 +32,7 @@ public sealed record HelperScriptFacts(
 
 /// <summary>One program of a helper script.</summary>
 /// <param name="Name">Its name.</param>
-/// <param name="Place">Where its version is: a file's path, <c>npm:PACKAGE</c>, <c>python:PACKAGE</c>, or <c>PATH:VARIABLE</c>.</param>
+/// <param name="Place">Where its version is: a file's path, npm:PACKAGE, python:PACKAGE, git:DIRECTORY or PATH:VARIABLE.</param>
 /// <param name="Newest">Its newest version; null when that is not known.</param>
 /// <param name="Directory">Where it is installed, if its updates do not write its version file; else null.</param>
 public sealed record HelperPart(
@@ -58,6 +58,9 @@ public static class HelperWay
 
     /// <summary>The application is a package of the system.</summary>
     public const string Packages = "packages";
+
+    /// <summary>The script updates packages. Only the guest can tell whether the application is one of them.</summary>
+    public const string PerhapsPackages = "perhaps-packages";
 
     /// <summary>The application runs in containers, which the script makes again.</summary>
     public const string Containers = "containers";

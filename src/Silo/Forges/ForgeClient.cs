@@ -49,10 +49,10 @@ public sealed class ForgeClient(ForgeOptions options, TimeProvider clock)
         return new() { Reading = script.Read(installation.Body.Value) };
     }
 
-    /// <summary>Asks for the newest release of a repository, or the newest version of a package.</summary>
+    /// <summary>Asks for the newest release of a repository.</summary>
     public async Task<ForgeReply> Ask(ForgeQuestion question, CancellationToken stopping)
     {
-        var answer = question.IsOfPackage() ? await Package(question.Repository, stopping) : await Releases(question, stopping);
+        var answer = await Releases(question, stopping);
         if (answer.Body.IsRefused)
         {
             return answer.AsFailure($"The releases of {question.Repository}");
@@ -112,19 +112,6 @@ public sealed class ForgeClient(ForgeOptions options, TimeProvider clock)
         }
 
         return text;
-    }
-
-    private async Task<Answer> Package(string package, CancellationToken stopping)
-    {
-        var (registry, setting, path) = package.StartsWith(ForgeQuestion.Npm, StringComparison.Ordinal)
-            ? (options.NpmUrl, nameof(options.NpmUrl), $"{package[ForgeQuestion.Npm.Length..]}/latest")
-            : (options.PyPiUrl, nameof(options.PyPiUrl), $"pypi/{package[ForgeQuestion.PyPi.Length..]}/json");
-        if (string.IsNullOrEmpty(registry))
-        {
-            return Failed($"The server asks no such registry. To allow it, write its address into the setting NANNY_Forges__{setting}.");
-        }
-
-        return await Download(new($"{registry.TrimEnd('/')}/{path}"), MostAnswerBytes, token: null, mayRedirectTo: null, stopping);
     }
 
     private async Task<Answer> Releases(ForgeQuestion question, CancellationToken stopping)

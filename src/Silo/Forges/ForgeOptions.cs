@@ -12,12 +12,6 @@ public sealed class ForgeOptions
     [Setting(SettingForm.Token)]
     public string? GitHubToken { get; set; }
 
-    /// <summary>The registry of npm, or a mirror of it. Default none: asking forges gives no consent for it.</summary>
-    public string? NpmUrl { get; set; }
-
-    /// <summary>PyPI, or a mirror that has its JSON API. Default none.</summary>
-    public string? PyPiUrl { get; set; }
-
     /// <summary>The servers from which helper scripts are read, with commas between them. A guest may name any address.</summary>
     public string ScriptServers { get; set; } = "https://raw.githubusercontent.com";
 
@@ -28,16 +22,6 @@ public sealed class ForgeOptions
         var options = Section.Read<ForgeOptions>(configuration, "Forges");
         var usual = new ForgeOptions();
         NeedAddress(nameof(GitHubUrl), options.GitHubUrl, usual.GitHubUrl);
-        if (!string.IsNullOrEmpty(options.NpmUrl))
-        {
-            NeedAddress(nameof(NpmUrl), options.NpmUrl, "https://npm.example.org");
-        }
-
-        if (!string.IsNullOrEmpty(options.PyPiUrl))
-        {
-            NeedAddress(nameof(PyPiUrl), options.PyPiUrl, "https://python.example.org");
-        }
-
         if (options.Servers().Contains(null))
         {
             throw Section.Wrong("Forges:ScriptServers", "It must be addresses with commas between them, such as https://git.example.org.");
