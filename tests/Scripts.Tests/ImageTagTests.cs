@@ -102,6 +102,7 @@ public sealed class ImageTagTests : IDisposable
         var check = await machine.Check([image.Pulled, old.Pulled]);
 
         Assert.Equal([state, "newer"], check.States);
+        Assert.Contains("\"why_no_tags\":\"It is the newest build of its tag, but", check.Document, StringComparison.Ordinal);
         Assert.Contains("\"packages\":[{\"name\":\"compose:shop/1\"", check.Document, StringComparison.Ordinal);
         Assert.Equal(status is 429 ? 1 : 2, Pages());
     }

@@ -38,6 +38,10 @@ public sealed record ApplicationSeen(string Name, ApplicationState State)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public NewerTag? NewerTag { get; init; }
 
+    /// <summary>Of an image with a newer build: why its state is not known once that runs. Null when its tags were read.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? WhyNoTags { get; init; }
+
     /// <summary>True when a hold covers it. The server says this and what follows, not the script.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Held { get; init; }

@@ -220,6 +220,7 @@ public sealed record PatchFindings(
             Origin = Short(item?.Origin, LongestGap),
             LeftAlone = Short(item?.LeftAlone, LongestName),
             Reason = Short(item?.Reason, LongestGap),
+            WhyNoTags = Short(item?.WhyNoTags, LongestGap),
             NewerTag = item?.NewerTag is not { } newer ? null : newer with
             {
                 Tag = Cut(newer.Tag ?? string.Empty, LongestTag),

@@ -82,8 +82,20 @@ public static partial class UpdateLedger
     }
 
     // Only a check reads the list of tags.
-    private static ApplicationSeen WithTagsOf(ApplicationSeen before, ApplicationSeen after) =>
-        after.Origin == before.Origin ? after with { NewerTag = before.NewerTag } : after;
+    private static ApplicationSeen WithTagsOf(ApplicationSeen before, ApplicationSeen after)
+    {
+        if (after.Origin != before.Origin)
+        {
+            return after;
+        }
+
+        if (after.State is ApplicationState.Current && before.WhyNoTags is { } why)
+        {
+            return after with { State = ApplicationState.Unknown, Reason = why };
+        }
+
+        return after with { NewerTag = before.NewerTag, WhyNoTags = before.WhyNoTags };
+    }
 
     private static ApplicationSeen AfterChange(ApplicationSeen before, ApplicationSeen? listed, PackageChange change)
     {
@@ -145,7 +157,7 @@ public static partial class UpdateLedger
         foreach (var item in items.Take(ApplicationSeen.MaxCount))
         {
             var tagLength = item.NewerTag is { } newer ? newer.Tag.Length + (newer.InSameLine?.Length ?? 0) + (newer.File?.Length ?? 0) : 0;
-            length += (item.Reason?.Length ?? 0) + (item.Origin?.Length ?? 0) + tagLength;
+            length += (item.Reason?.Length ?? 0) + (item.WhyNoTags?.Length ?? 0) + (item.Origin?.Length ?? 0) + tagLength;
             bounded.Add(length > MostTextOfItems ? Shortened(item) : item);
         }
 
@@ -155,6 +167,7 @@ public static partial class UpdateLedger
     private static ApplicationSeen Shortened(ApplicationSeen item) => item with
     {
         Reason = null,
+        WhyNoTags = Cut(item.WhyNoTags, LongestTextBeyond),
         Origin = Cut(item.Origin, LongestTextBeyond),
         NewerTag = item.NewerTag is { } newer ? new(newer.Tag) { Optional = newer.Optional } : null,
     };

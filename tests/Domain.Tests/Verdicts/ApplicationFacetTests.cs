@@ -203,6 +203,19 @@ public sealed class ApplicationFacetTests
     }
 
     [Fact]
+    public void A_new_build_of_a_tag_whose_list_was_not_read_is_not_checked()
+    {
+        var rebuilt = Sso with { State = ApplicationState.Newer, Newest = "2", NewerTag = null, WhyNoTags = "It gives no list." };
+        Take(Sees("compose"), Check(rebuilt));
+        var installation = Check(rebuilt) with { Mode = PatchMode.Apply };
+
+        Take(installation with { Findings = installation.Findings! with { Applications = [] } });
+
+        Assert.Equal(FacetState.Unknown, Judged().State);
+        Assert.Contains("It gives no list.", Judged().Reason, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_newer_tag_is_read_from_a_document_and_cut_to_size()
     {
         var document = $$$"""

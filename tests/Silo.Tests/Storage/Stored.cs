@@ -267,7 +267,7 @@ internal static partial class Stored
                 new("app:shop/web", ApplicationState.Newer)
                 {
                     Installed = "1", Newest = "2", Origin = "shop:1", LeftAlone = "files-differ", Reason = "Its files differ.",
-                    Held = true, Accepted = "known", AcceptedUntil = Noon, WasNewer = true,
+                    Held = true, Accepted = "known", AcceptedUntil = Noon, WasNewer = true, WhyNoTags = "No list.",
                     NewerTag = new("3.1") { InSameLine = "1.9", File = "/srv/shop/compose.yml", Line = 4, Optional = true },
                 },
             ],
