@@ -111,15 +111,30 @@ list_containers() {
     need_room
 }
 
-# Functions for awk, about the container that was read last. note_updater() notes a Watchtower or WUD; owner() says who else updates it, if
-# anybody may. Their options are not read: an owner decides only who installs, and two that install would get in each other's way.
+# Writes updaters: "Watchtower" or "WUD" for each one that runs and installs, and "Watchtower-by-label" for one that waits for its label.
+# Their other options are not read: an owner decides only who installs, and two that install would get in each other's way.
+list_updaters() {
+    awk -F '\t' "$container_fields"'
+        !container() || status != "running" { next }
+        label["com.centurylinklabs.watchtower"] == "true" || reference ~ /(^|\/)watchtower([:@]|$)/ { print id, "Watchtower" }
+        reference ~ /(getwud\/wud|whats-up-docker)([:@]|$)/ { print id, "WUD" }' "$work/containers" >"$work/updater-ids"
+    while read -r updater kind; do
+        said=$(engine_says container inspect --format '{{range .Args}}{{println .}}{{end}}{{range .Config.Env}}{{println .}}{{end}}' \
+            "$updater") || fail_of_engine
+        if [ "$kind" = WUD ]; then
+            if has_said 'WUD_TRIGGER_DOCKER.*'; then echo WUD; fi
+        elif ! has_said '(-m|--monitor-only|WATCHTOWER_MONITOR_ONLY)(=(1|t|true))?'; then
+            if has_said '(-e|--label-enable|WATCHTOWER_LABEL_ENABLE)(=(1|t|true))?'; then echo Watchtower-by-label; else echo Watchtower; fi
+        fi
+    done <"$work/updater-ids" >"$work/updaters"
+}
+
+has_said() { printf '%s\n' "$said" | grep -qixE -e "$1"; }
+
+# Functions for awk. owner() says who else updates the container that was read last, if anybody may.
 owner_functions='
     function is_on(value) { return tolower(value) ~ /^(1|t|true)$/ }
     function is_off(key) { return label[key] != "" && !is_on(label[key]) }
-    function note_updater() {
-        if (label["com.centurylinklabs.watchtower"] == "true" || reference ~ /(^|\/)watchtower([:@]|$)/) has_watchtower = 1
-        if (reference ~ /(getwud\/wud|whats-up-docker)([:@]|$)/) has_wud = 1
-    }
     function owner() {
         if ("com.docker.swarm.service.name" in label) return "Swarm"
         if ("io.kubernetes.pod.name" in label) return "Kubernetes"
@@ -128,17 +143,19 @@ owner_functions='
         if (reference ~ /(^|\/)nextcloud(-releases)?\/(all-in-one|aio-)/ && (!in_project || reference ~ /all-in-one/)) {
             return "Nextcloud AIO"
         }
-        is_spared = is_off("com.centurylinklabs.watchtower.enable") || is_on(label["com.centurylinklabs.watchtower.monitor-only"])
-        if (has_watchtower && !is_spared) return "Watchtower"
-        if (has_wud && !is_off("wud.watch")) return "WUD"
+        enable = "com.centurylinklabs.watchtower.enable"
+        is_watched = (("Watchtower" in updaters) && !is_off(enable)) || (("Watchtower-by-label" in updaters) && is_on(label[enable]))
+        if (is_watched && !is_on(label["com.centurylinklabs.watchtower.monitor-only"])) return "Watchtower"
+        if (("WUD" in updaters) && !is_off("wud.watch")) return "WUD"
         return ""
     }
 '
 
 # Writes services. What a person has stopped is not among them.
 list_services() {
+    list_updaters
     awk -F '\t' -v OFS="$unit" "$container_fields$owner_functions"'
-        part == "updaters" { if (container() && status == "running") note_updater(); next }
+        part == "updaters" { updaters[$1] = 1; next }
         !container() { next }
         { scale[item]++ }
         !runs { idle[item] = idle[item] " " number; next }
@@ -156,7 +173,7 @@ list_services() {
                 item = items[i]
                 print item, line[item], images[item], scale[item], idle[item], condition[item], owners[item]
             }
-        }' part=updaters "$work/containers" part=containers "$work/containers" >"$work/services"
+        }' part=updaters "$work/updaters" part=containers "$work/containers" >"$work/services"
     need_room
 }
 

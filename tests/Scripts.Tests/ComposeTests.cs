@@ -15,6 +15,7 @@ public sealed partial class ComposeTests : IDisposable
         case $* in
             ps*ancestor*) [ ! -e users ] || cat users ;;
             ps*) cut -f 1 containers ;;
+            'container inspect'*.Args*) cat updater ;;
             'container inspect'*) cat containers ;;
             'compose version'*) echo 2.26.1 ;;
             compose*--hash*) echo 'web same' ;;
@@ -37,6 +38,7 @@ public sealed partial class ComposeTests : IDisposable
         Write("dockerd", "");
         Write("compose.yml", "");
         Write("size", "1000");
+        Write("updater", "");
         Write("containers", Container("web"));
     }
 
@@ -72,12 +74,18 @@ public sealed partial class ComposeTests : IDisposable
     }
 
     [Theory]
-    [InlineData("containrrr/watchtower", "", "other-updater")]
-    [InlineData("containrrr/watchtower", "com.centurylinklabs.watchtower.enable=false", null)]
-    [InlineData("getwud/wud:8", "", "other-updater", Traits = [TestSize.Trait, TestSize.Long])]
-    [InlineData("getwud/wud:8", "wud.watch=false", null, Traits = [TestSize.Trait, TestSize.Long])]
-    public async Task Another_updater_decides_only_who_installs(string updater, string label, string? leftAlone)
+    [InlineData("containrrr/watchtower", "WATCHTOWER_MONITOR_ONLY=false", "", "other-updater")]
+    [InlineData("containrrr/watchtower", "", "com.centurylinklabs.watchtower.enable=false", null)]
+    [InlineData("containrrr/watchtower", "WATCHTOWER_MONITOR_ONLY=true", "", null, Traits = [TestSize.Trait, TestSize.Long])]
+    [InlineData("containrrr/watchtower", "--label-enable", "", null, Traits = [TestSize.Trait, TestSize.Long])]
+    [InlineData("containrrr/watchtower", "--label-enable", "com.centurylinklabs.watchtower.enable=true", "other-updater",
+        Traits = [TestSize.Trait, TestSize.Long])]
+    [InlineData("getwud/wud:8", "WUD_TRIGGER_NTFY_A_TOPIC=a", "", null)]
+    [InlineData("getwud/wud:8", "WUD_TRIGGER_DOCKER_A_PRUNE=true", "", "other-updater", Traits = [TestSize.Trait, TestSize.Long])]
+    [InlineData("getwud/wud:8", "WUD_TRIGGER_DOCKER_A_PRUNE=true", "wud.watch=false", null, Traits = [TestSize.Trait, TestSize.Long])]
+    public async Task Another_updater_decides_only_who_installs(string updater, string option, string label, string? leftAlone)
     {
+        Write("updater", option);
         Write("containers", Container("web", label: label) + Container("tower", hash: "", image: updater));
 
         var document = await Run(AptDownloadTests.ForWindow, "--dry-run");
