@@ -200,10 +200,10 @@ install_services() {
     done 4<"$work/order"
     settle_project
     rm -f "$state/begun"
+    list_traits
 
     # What was not tried has not failed, and is not to be held.
     among "$work/tried" "$work/plan" >"$work/rest" && mv "$work/rest" "$work/plan"
-    list_traits
 }
 
 # After a job, the old services may not fit their data any more. So a cancel does not stop that project.

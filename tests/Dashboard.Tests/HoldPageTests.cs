@@ -107,7 +107,7 @@ public sealed class HoldPageTests
         var again = await staged.Fleet["pve1"].NextPatch();
 
         await tab.Visit("/schedules/guests");
-        await Expect(Row(page, "shop")).ToContainTextAsync("A second try installs the security fixes that are not held: curl.");
+        await Expect(Row(page, "shop")).ToContainTextAsync("A second try installs these updates, which are not held: curl.");
         await Inspect(tab, "second-try");
         var run = (await staged.Admin.Get("/api/schedules/guests")).Json.GetProperty("current").GetProperty("id");
         var targets = (await staged.Admin.Get($"/api/schedules/guests/runs/{run}")).Json.GetProperty("targets");

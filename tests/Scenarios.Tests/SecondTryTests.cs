@@ -29,7 +29,7 @@ public sealed class SecondTryTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("php", 1, "php", "1 failed; 1 rolled back, then got the security fixes without the suspects")]
+    [InlineData("php", 1, "php", "1 failed; 1 rolled back, then got updates without the suspects")]
     [InlineData("libc6", 2, "php libc6", "1 failed; 1 rolled back twice, so those fixes are held too")]
     public async Task A_run_tries_the_security_fixes_once_more_across_a_crash_and_has_one_alert(
         string bad, int undone, string held, string summary)

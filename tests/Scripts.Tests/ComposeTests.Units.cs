@@ -37,7 +37,7 @@ public sealed partial class ComposeTests
 
     [Theory]
     [InlineData("", "up app, up web", "books:True shop:False")]
-    [InlineData("install", "up app", "books:True")] // they share a snapshot, which is rolled back
+    [InlineData("install", "up app", "books:True shop:False")] // they share a snapshot, which is rolled back
     public async Task A_project_that_fails_is_named_and_stops_no_other(string stage, string starts, string failed)
     {
         BeginWithProjects("books:1");

@@ -3,6 +3,7 @@ using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Updates;
+using NannyOrleans.Domain.UpdateSourceKinds;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Readers;
@@ -10,8 +11,9 @@ using NannyOrleans.Readers;
 namespace NannyOrleans.Domain.Schedules;
 
 /// <summary>
-/// Gives each guest whose update was undone one more installation in its run: the security fixes that came with that update and are not
-/// held. These are further targets, in a second batch after the first one has ended. So all that withdraws a target withdraws them too.
+/// Gives each guest whose update was undone one more installation in its run: the security fixes or Compose projects that came with that
+/// update and are not held. These are further targets, in a second batch after the first one has ended. So all that withdraws a target
+/// withdraws them too.
 /// </summary>
 public static class SecondTries
 {
@@ -73,12 +75,12 @@ public static class SecondTries
         var fixes = Wording.FirstOf(second.SecondTryOf!, 5);
         if (second.IsOpen)
         {
-            return $"A second try installs the security fixes that are not held: {fixes}.";
+            return $"A second try installs these updates, which are not held: {fixes}.";
         }
 
         if (HasInstalled(second))
         {
-            return $"A second try has installed the security fixes that are not held: {fixes}.";
+            return $"A second try has installed these updates, which are not held: {fixes}.";
         }
 
         return second switch
@@ -98,7 +100,7 @@ public static class SecondTries
         var text = string.Empty;
         if (tries.Count(HasInstalled) is > 0 and var installed)
         {
-            text += $"; {installed} rolled back, then got the security fixes without the suspects";
+            text += $"; {installed} rolled back, then got updates without the suspects";
         }
 
         if (tries.Count(target => target.Outcome is UpdateOutcome.RolledBack) is > 0 and var undone)
@@ -137,8 +139,14 @@ public static class SecondTries
         }
 
         var held = own.SelectMany(hold => hold.PackageNames).ToArray();
-        var left = Suspects.SecurityFixesOf(update).Where(name => JobExclusions.CanName(name) && !HoldChecks.Covers(held, name));
+        var wanted = UpdateSourceKind.Of(update.Source).HasProjects ? OfOtherProjects(update, held) : Suspects.SecurityFixesOf(update);
+        var left = wanted.Where(name => JobExclusions.CanName(name) && !HoldChecks.Covers(held, name));
         var room = PackagePattern.MaxCount - update.Exclusions.Union(held).Count();
         return [.. left.Distinct().Take(room)];
     }
+
+    // In a VM with its own agent all projects share one snapshot, so one that fails has taken back or stopped the others.
+    private static IEnumerable<string> OfOtherProjects(OperationRecord update, string[] held) =>
+        (update.Findings?.Traits ?? []).GroupBy(image => image.Source, image => image.Name)
+            .Where(project => !project.Any(name => HoldChecks.Covers(held, name))).SelectMany(project => project);
 }

@@ -214,6 +214,31 @@ public sealed class SuspectTests
         Assert.Equal(1, RunSummary.Of(next).Total);
     }
 
+    [Fact]
+    public void A_run_tries_the_projects_again_that_a_failed_one_has_undone_or_stopped()
+    {
+        PackageTraits[] images =
+        [
+            new("compose:books/web", "2", "books"),
+            new("compose:db/main", "2", "db") { HalfInstalled = true },
+            new("compose:db/copy", "2", "db") { HalfInstalled = true },
+            new("compose:wiki/web", "2", "wiki"),
+        ];
+        PackageChange[] tried = [.. images.Take(2).Select(image => new PackageChange(image.Name, "1", image.Version, false, null))];
+        var update = Undone(BadGateway) with
+        {
+            Source = "compose",
+            Findings = new(PatchMode.Apply, tried, [], [], [], [], false, [], null) { Traits = images },
+        };
+        var run = Scheduled.Run(new RunTarget(update.Target, "web", Key) { Status = TargetStatus.Failed, Work = update.Id });
+        var context = new ScheduleContext(new(), run.Schedule, new([new(Domain.Access.Role.Administrator)]), Noon);
+
+        var next = SecondTries.Add(
+            run with { Batch = Id(8) }, [update], new Dictionary<JobId, UpdateOutcome>(), [HoldOf(update)], context, () => Id(++number));
+
+        Assert.Equal(["compose:books/web", "compose:wiki/web"], Assert.Single(SecondTries.Paired(next)).Second!.SecondTryOf);
+    }
+
     private static PackageTraits Fix(string name, string source) => new(name, "2", source) { Security = true };
 
     private static PackageTraits Plain(string name) => new(name, "2", name);
