@@ -137,7 +137,7 @@ internal static class ReportWords
             { State: FindingState.Held } => "fix is held",
             { State: FindingState.LeftOver } => "left over from an earlier release",
             { State: FindingState.OldCode } => "fix installed, old code runs",
-            { State: FindingState.NoFix } => "no fix yet",
+            { State: FindingState.NoFix } => "no fix in its repositories",
             _ => "fix can be installed",
         };
         if (!finding.Overdue)

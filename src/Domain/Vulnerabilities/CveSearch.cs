@@ -50,7 +50,7 @@ public sealed class CveSearch(CveQuery query, AdvisoryData data)
         var all = answers.Values.Select(alike => alike.Answer with { Machines = alike.Machines }).OrderBy(answer => answer.State)
             .ToLookup(answer => answer.State is FindingState.NotAffected);
         var notCompared = asked.Where(machine => !open.Contains(machine.Name.AgentId))
-            .Select(machine => UncomparedSoftware.Of(machine.Name, OthersOf(machine.Name), machine.Holes.Uncovered.Count));
+            .Select(machine => UncomparedSoftware.Of(machine.Name, OthersOf(machine.Name), CountUnjudged(machine.Holes)));
         return new([.. all[false]], isClear[true].Count() - sharing.Values.Sum())
         {
             Explained = [.. all[true]],
@@ -59,6 +59,9 @@ public sealed class CveSearch(CveQuery query, AdvisoryData data)
     }
 
     private OtherSoftware OthersOf(MachineName name) => Others.GetValueOrDefault(name.AgentId, OtherSoftware.None);
+
+    // The related packages of a machine that is not affected were judged by their changelogs.
+    private int CountUnjudged(MachineFindings machine) => machine.Uncovered.Count(package => !IsRelated(package));
 
     private CveAnswer? WholeAnswerOf(MachineName name, MachineFindings machine)
     {

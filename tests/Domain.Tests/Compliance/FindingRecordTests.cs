@@ -151,6 +151,19 @@ public sealed class FindingRecordTests
     }
 
     [Fact]
+    public void Software_without_updates_is_in_the_report_and_the_digest()
+    {
+        var host = Web with { Unmaintained = "It runs the kernel 6.8.12-13-pve, which gets no more updates." };
+
+        var digest = Digest.Of("1", new[] { host }.ToDictionary(machine => machine.Name), [], [], [], Some.Noon);
+
+        var reported = Assert.Single(Report(0, host).Machines);
+        Assert.NotEqual("compliant", reported.Status);
+        Assert.Contains(host.Unmaintained, reported.Reason);
+        Assert.Contains("Software that gets no more updates runs on web.", digest.Text());
+    }
+
+    [Fact]
     public void Twenty_numbers_on_many_machines_are_one_finding_that_names_the_version_that_closes_all()
     {
         Finding[] kernel =
